@@ -68,12 +68,10 @@ test('the last confirm ends the attempt, which removes its file and leaves no ti
   const attempt = await new Attempt().begin(bodies(2))
   await attempt.answer(true)
   const { openFiles } = await attempt.disk.subdirectory('kept-aside')
-  expect([attempt.outcome, await attempt.files(), openFiles, attempt.time.pendingTimers]).toEqual([
-    { kind: 'done' },
-    [],
-    0,
-    0,
-  ])
+  expect(attempt.outcome).toEqual({ kind: 'done' })
+  expect(await attempt.files()).toEqual([])
+  expect(openFiles).toBe(0)
+  expect(attempt.time.pendingTimers).toBe(0)
 })
 
 test.each([
@@ -99,10 +97,8 @@ test('progress is saved once a second, and at the end (SALVAGE-2)', async () => 
     if (left.length === 2) expect(await attempt.left()).toBeLessThan(400)
   }
   await attempt.pass(100)
-  expect([left, attempt.progress]).toEqual([
-    [0, 1, 1, 2],
-    [192, 128, 80],
-  ])
+  expect(left).toEqual([0, 1, 1, 2])
+  expect(attempt.progress).toEqual([192, 128, 80])
 })
 
 test.each([
@@ -117,11 +113,9 @@ test.each([
     await attempt.answer(true, 1)
     await attempt.pass(60_100)
     await attempt.answer(true)
-    expect([attempt.outcome, attempt.sent, await attempt.left()]).toEqual([
-      waiting('the queue does not answer'),
-      count + 1,
-      messages.length - count - 1,
-    ])
+    expect(attempt.outcome).toEqual(waiting('the queue does not answer'))
+    expect(attempt.sent).toEqual(count + 1)
+    expect(await attempt.left()).toEqual(messages.length - count - 1)
   },
 )
 
@@ -130,7 +124,8 @@ test('the attempt waits a minute for the last confirm, and saves nothing without
   await attempt.pass(59_999)
   expect(attempt.outcome).toBeUndefined()
   await attempt.pass(1)
-  expect([attempt.outcome, attempt.progress]).toEqual([waiting('the queue does not answer'), []])
+  expect(attempt.outcome).toEqual(waiting('the queue does not answer'))
+  expect(attempt.progress).toEqual([])
 })
 
 test('nothing more is sent after a refusal, and a shut gate does not delay the end (SALVAGE-1)', async () => {
@@ -139,19 +134,18 @@ test('nothing more is sent after a refusal, and a shut gate does not delay the e
   attempt.port.gate = { isShut: true, wait: waiters.add.bind(waiters), forget: waiters.delete.bind(waiters) }
   await attempt.begin(bodies(3))
   await attempt.answer(false)
-  expect([attempt.outcome, attempt.sent, await attempt.left(), waiters.size]).toEqual([
-    waiting('the queue refuses them'),
-    1,
-    3,
-    0,
-  ])
+  expect(attempt.outcome).toEqual(waiting('the queue refuses them'))
+  expect(attempt.sent).toBe(1)
+  expect(await attempt.left()).toBe(3)
+  expect(waiters.size).toBe(0)
 })
 
 test('the attempt ends with the reason why its queue has stopped being a target, and saves its progress', async () => {
   const attempt = await confirming().begin(bodies(70))
   attempt.target = 'the queue is down'
   await attempt.pass(5)
-  expect([attempt.outcome, await attempt.left()]).toEqual([waiting('the queue is down'), 6])
+  expect(attempt.outcome).toEqual(waiting('the queue is down'))
+  expect(await attempt.left()).toBe(6)
 })
 
 test.each([
@@ -166,7 +160,8 @@ test.each([
   attempt.isStopped = isStopped
   attempt.port.isBlocked = () => isStopped
   await attempt.pass(500)
-  expect([attempt.outcome, attempt.sent]).toEqual([outcome, sent])
+  expect(attempt.outcome).toEqual(outcome)
+  expect(attempt.sent).toEqual(sent)
 })
 
 test.each([false, true])(
@@ -175,7 +170,8 @@ test.each([false, true])(
     const attempt = await new Attempt().begin(bodies(1))
     attempt.isStopped = true
     await (isAnswered ? attempt.answer(true) : attempt.pass(500))
-    expect([attempt.outcome !== undefined, await attempt.left()]).toEqual([true, isAnswered ? 0 : 1])
+    expect(attempt.outcome !== undefined).toBe(true)
+    expect(await attempt.left()).toEqual(isAnswered ? 0 : 1)
   },
 )
 
@@ -184,7 +180,9 @@ test('skipped messages count as progress, until the node stops', async () => {
   attempt.isStopped = true
   const skipping = await confirming().begin(bodies(3), { held: [[1, 3]] })
   await attempt.pass(5)
-  expect([skipping.progress, attempt.progress, attempt.outcome]).toEqual([[3], [64], waiting('the node is stopping')])
+  expect(skipping.progress).toEqual([3])
+  expect(attempt.progress).toEqual([64])
+  expect(attempt.outcome).toEqual(waiting('the node is stopping'))
 })
 
 test.each([
@@ -195,9 +193,11 @@ test.each([
   for (let later = 1; later < WINDOW_MAX; later += 1) window.skip(1e6 + later, 1e6 + later + 1) // As in an earlier attempt.
   const attempt = await new Attempt().begin(bodies(2), { held }, window)
   await attempt.pass(60_100)
-  expect([attempt.sent, window.size]).toEqual([1, WINDOW_MAX])
+  expect(attempt.sent).toBe(1)
+  expect(window.size).toEqual(WINDOW_MAX)
   await attempt.answer(true)
-  expect([attempt.outcome, await attempt.left()]).toEqual([waiting('the queue does not answer'), 1])
+  expect(attempt.outcome).toEqual(waiting('the queue does not answer'))
+  expect(await attempt.left()).toBe(1)
 })
 
 test.each([

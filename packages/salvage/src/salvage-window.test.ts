@@ -12,19 +12,25 @@ function sent(count: number): SalvageWindow {
 test('the offset goes past what is done, and no further than the first that is not', () => {
   const window = sent(3)
   window.answered(10, true)
-  expect([window.offset, window.passed]).toEqual([0, 0])
+  expect(window.offset).toBe(0)
+  expect(window.passed).toBe(0)
   window.answered(0, true)
-  expect([window.offset, window.passed]).toEqual([20, 2])
+  expect(window.offset).toBe(20)
+  expect(window.passed).toBe(2)
   window.answered(20, true)
-  expect([window.offset, window.passed, window.size]).toEqual([30, 3, 0])
+  expect(window.offset).toBe(30)
+  expect(window.passed).toBe(3)
+  expect(window.size).toBe(0)
 })
 
 test('what the queue has already waits for what was sent in front of it', () => {
   const window = sent(1)
   window.skip(10, 20)
-  expect([window.offset, window.size]).toEqual([0, 2])
+  expect(window.offset).toBe(0)
+  expect(window.size).toBe(2)
   window.answered(0, true)
-  expect([window.offset, window.size]).toEqual([20, 0])
+  expect(window.offset).toBe(20)
+  expect(window.size).toBe(0)
 })
 
 test('begun again, it knows what was confirmed behind a refusal, and hears no late answers', () => {
@@ -33,7 +39,10 @@ test('begun again, it knows what was confirmed behind a refusal, and hears no la
   before.answered(10, false)
   before.answered(20, true)
   const window = before.beginAgain()
-  expect([window.offset, window.passed, window.failed, window.size]).toEqual([10, 0, 0, 1])
+  expect(window.offset).toBe(10)
+  expect(window.passed).toBe(0)
+  expect(window.failed).toBe(0)
+  expect(window.size).toBe(1)
   expect([10, 20, 30].map((offset) => window.isDone(offset))).toEqual([false, true, false])
   before.answered(30, true)
   expect(window.isDone(30)).toBe(false)
@@ -51,7 +60,8 @@ test('whatever the order of the answers, the offset is where everything before i
       for (const i of order) window.answered(i * 10, outcomes[i] === true)
       const firstFailed = outcomes.indexOf(false)
       const done = firstFailed < 0 ? outcomes.length : firstFailed
-      expect([window.offset, window.passed]).toEqual([done * 10, done])
+      expect(window.offset).toEqual(done * 10)
+      expect(window.passed).toEqual(done)
       expect(window.failed).toBe(outcomes.filter((isDone) => !isDone).length)
     }),
   )

@@ -339,7 +339,8 @@ test("a queue's remaining file is still retried early after another one is done"
   node.members.delete(TWO)
   node.declare('q')
   await node.pass(1_600)
-  expect([node.taken, node.time.pendingTimers]).toEqual([['b', 'a'], 0])
+  expect(node.taken).toEqual(['b', 'a'])
+  expect(node.time.pendingTimers).toBe(0)
 })
 
 test('the wait starts at a second again after an attempt has made progress', async () => {
@@ -367,7 +368,9 @@ test('a stopped salvager leaves no timer or listener', async () => {
   await node.pass(100)
   expect(salvager.isStopped).toBe(false)
   await salvager.stop()
-  expect([salvager.isStopped, node.time.pendingTimers, node.listeners.size]).toEqual([true, 0, 0])
+  expect(salvager.isStopped).toBe(true)
+  expect(node.time.pendingTimers).toBe(0)
+  expect(node.listeners.size).toBe(0)
 })
 
 test('a node that stops while its queue answers the comparison writes and publishes nothing more', async () => {
@@ -382,7 +385,9 @@ test('a node that stops while its queue answers the comparison writes and publis
   }
   await node.pass(2_000)
   const { entries } = await (await SalvageStore.open(node.disk)).entries()
-  expect([salvager.isStopped, entries[0].facts.held, node.takers.size]).toEqual([true, undefined, 0])
+  expect(salvager.isStopped).toBe(true)
+  expect(entries[0].facts.held).toBeUndefined()
+  expect(node.takers.size).toBe(0)
 })
 
 test('stopping waits for the current attempt, which keeps its file, and begins no other', async () => {
@@ -394,7 +399,10 @@ test('stopping waits for the current attempt, which keeps its file, and begins n
   await node.pass(100)
   const folder = await node.disk.subdirectory('kept-aside')
   const openFiles = await node.time.until(salvager.stop().then(() => folder.openFiles))
-  expect([openFiles, folder.files.size, node.time.pendingTimers, node.warnings]).toEqual([0, 4, 0, []])
+  expect(openFiles).toBe(0)
+  expect(folder.files.size).toBe(4)
+  expect(node.time.pendingTimers).toBe(0)
+  expect(node.warnings).toEqual([])
   expect(salvager.facts().map(({ reason }) => reason)).toEqual(['', ''])
 })
 
@@ -428,7 +436,8 @@ test('indexes are not compared with another queue of the same name', async () =>
   node.peer = () => ({ held: [[1, 1]] })
   await node.start()
   await node.pass(100)
-  expect([node.asked, node.taken]).toEqual([[], ['a']])
+  expect(node.asked).toEqual([])
+  expect(node.taken).toEqual(['a'])
 })
 
 test('the queue is asked only once which messages it has, also across a restart', async () => {
@@ -443,7 +452,8 @@ test('the queue is asked only once which messages it has, also across a restart'
   node.refuses = () => false
   await node.start()
   await node.pass(100)
-  expect([node.asked.length, node.taken]).toEqual([1, ['a']])
+  expect(node.asked.length).toBe(1)
+  expect(node.taken).toEqual(['a'])
 })
 
 test.each([
@@ -477,14 +487,16 @@ test.each([
   else folder.isUnreadable = (name) => name === '1.messages'
   await node.start()
   await node.pass(100)
-  expect([node.ask(PUBLISHED), node.warnings.length]).toEqual([{ published }, warnings])
+  expect(node.ask(PUBLISHED)).toEqual({ published })
+  expect(node.warnings.length).toEqual(warnings)
   folder.files.set('1.messages', intact)
   folder.isUnreadable = () => false
   node.refuses = () => true
   await node.pass(299_000)
   expect(node.takers.size).toBe(0)
   await node.pass(2_000)
-  expect([node.takers.size, node.ask(PUBLISHED)]).toEqual([1, { published: 'no' }])
+  expect(node.takers.size).toBe(1)
+  expect(node.ask(PUBLISHED)).toEqual({ published: 'no' })
 })
 
 test('the file that has been due for longest is tried first', async () => {

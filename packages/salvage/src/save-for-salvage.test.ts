@@ -247,7 +247,8 @@ test('the messages that the winning side may lack are saved, and those of later 
   const contents = [1, 2, 3].map((ordinal) => [INDEXES[ordinal], ordinal])
   const facts = { vhost: '/', queue: 'made', messages: 3, leader: SELF, lineage: 4, comparedIn: 5, offset: 0 }
   expect(await node.saved()).toMatchObject([{ ...facts, compared: [[SHARED + 1, 1]], contents }])
-  expect([await node.logged(), await readLostHistory(node.disk)]).toEqual([REMAINING, undefined])
+  expect(await node.logged()).toEqual(REMAINING)
+  expect(await readLostHistory(node.disk)).toBeUndefined()
   const led = await (await SalvageStore.open(node.disk)).led()
   expect(led).toEqual([{ lineage: 4, uids: [MADE], mayHaveMore: { [MADE]: ['third'] } }])
   expect((await node.disk.subdirectory('kept-aside')).openFiles).toBe(0)
@@ -259,7 +260,8 @@ test.each([
 ])('a queue that %s keeps its messages and producers, and gets no file', async (_, found, indexes) => {
   const node = Object.assign(await LosingNode.with(indexes), { found })
   expect(await node.start()).toMatchObject({ indexes, notes: BOTH_NOTES, lastIndex: indexes.at(-1) })
-  expect([await node.saved(), await node.logged()]).toEqual([[], { indexes, notes: BOTH_NOTES }])
+  expect(await node.saved()).toEqual([])
+  expect(await node.logged()).toEqual({ indexes, notes: BOTH_NOTES })
 })
 
 test('nothing changes without a lost history', async () => {
@@ -299,7 +301,9 @@ test('a paged-out message is read back, and a damaged one is neither saved nor c
   }
   await node.start()
   const [{ contents, messages }] = await node.saved()
-  expect([fetched, contents.map(([, ordinal]) => ordinal), messages]).toEqual([[1], [1, 2], 2])
+  expect(fetched).toEqual([1])
+  expect(contents.map(([, ordinal]) => ordinal)).toEqual([1, 2])
+  expect(messages).toBe(2)
 })
 
 test('many separate runs of messages are spread over several files, and all are compared with the queue', async () => {
@@ -324,7 +328,8 @@ test('scattered messages leave the log in settle records of at most 4,096 ranges
     }
   }
   await node.start()
-  expect([ranges, (await node.logged()).indexes]).toEqual([[4_096, 4_096], []])
+  expect(ranges).toEqual([4_096, 4_096])
+  expect((await node.logged()).indexes).toEqual([])
 })
 
 /** Starts the node, which crashes when the first message is about to leave the log. */

@@ -53,26 +53,35 @@ test('the decision follows all prepares, and no queue applies its part before it
   const { own, two, three, answers, tick, respond } = begun()
   expect(two.respond(DONE)).toEqual({ kind: 'prepare', ...ATTEMPT, coordinator: 1, text: 'part 2' })
   tick(200)
-  expect([own.notes.size, own.storing.length]).toEqual([0, 0])
+  expect(own.notes.size).toBe(0)
+  expect(own.storing.length).toBe(0)
   three.respond(DONE)
   tick()
   expect(own.head()).toEqual({ ...HEAD, others: [2, 3], chunks: 1 })
-  expect([own.effects, two.requests, own.storing.length]).toEqual([[], [], 1])
+  expect(own.effects).toEqual([])
+  expect(two.requests).toEqual([])
+  expect(own.storing.length).toBe(1)
   own.stored()
   tick()
-  expect([own.effects, two.requests, three.requests]).toEqual([['ack 5', 'flush', '10 m'], [APPLY], [APPLY]])
+  expect(own.effects).toEqual(['ack 5', 'flush', '10 m'])
+  expect(two.requests).toEqual([APPLY])
+  expect(three.requests).toEqual([APPLY])
   respond(DONE, DONE)
   expect(answers).toEqual([])
   own.stored()
-  expect([answers, own.claims, own.head()]).toEqual([[DONE], {}, { ...HEAD, others: [], chunks: 0 }])
+  expect(answers).toEqual([DONE])
+  expect(own.claims).toEqual({})
+  expect(own.head()).toEqual({ ...HEAD, others: [], chunks: 0 })
 })
 
 test('a decision that is not safe is stored again at the next tick, once at a time (DECIDE-2)', () => {
   const { own, two, tick } = written()
   own.stored(false)
-  expect([own.storing.length, two.requests]).toEqual([0, []])
+  expect(own.storing.length).toBe(0)
+  expect(two.requests).toEqual([])
   tick(2)
-  expect([own.storing.length, two.requests]).toEqual([1, []])
+  expect(own.storing.length).toBe(1)
+  expect(two.requests).toEqual([])
   own.stored()
   expect(two.requests).toEqual([APPLY])
 })
@@ -85,11 +94,13 @@ test.each([
   const { own, two, answers, tick, respond } = decided()
   respond(DONE, answer)
   own.stored(isSafe)
-  expect([answers, two.requests]).toEqual([[], []])
+  expect(answers).toEqual([])
+  expect(two.requests).toEqual([])
   tick()
   expect(respond(DONE, DONE)).toEqual([undefined, isSafe ? APPLY : undefined])
   own.stored()
-  expect([answers, own.effects.filter((effect) => effect.endsWith(' m'))]).toEqual([[DONE], ['10 m']])
+  expect(answers).toEqual([DONE])
+  expect(own.effects.filter((effect) => effect.endsWith(' m'))).toEqual(['10 m'])
 })
 
 test.each([
@@ -101,9 +112,14 @@ test.each([
   const { node, server, own, two, three, answers, respond } = begun()
   respond(first, second)
   expect([two.requests, three.requests]).toEqual(aborts)
-  expect([own.claims, answers.length]).toEqual([{}, aborts.flat().length > 0 ? 0 : 1])
+  expect(own.claims).toEqual({})
+  expect(answers.length).toEqual(aborts.flat().length > 0 ? 0 : 1)
   respond(DONE, DONE)
-  expect([answers, own.effects, own.notes.size, server.size, node.chargedBytes]).toEqual([[refusal], [], 0, 0, 0])
+  expect(answers).toEqual([refusal])
+  expect(own.effects).toEqual([])
+  expect(own.notes.size).toBe(0)
+  expect(server.size).toBe(0)
+  expect(node.chargedBytes).toBe(0)
 })
 
 test.each([
@@ -141,7 +157,10 @@ test.each([false, true])(
     const { node, server, own, two, answers } = written()
     Object.assign(own, { isClosed: true, isDeleted })
     own.stored(false)
-    expect([answers, two.requests, server.size, node.chargedBytes]).toEqual([[UNKNOWN], [], 0, 0])
+    expect(answers).toEqual([UNKNOWN])
+    expect(two.requests).toEqual([])
+    expect(server.size).toBe(0)
+    expect(node.chargedBytes).toBe(0)
   },
 )
 
@@ -150,7 +169,9 @@ test('a decided commit is left to the next leader, before or while it is applied
     own.isClosed = true
     respond(DONE, DONE)
     own.stored(own.effects.length === 0)
-    expect([answers, two.requests, server.size]).toEqual([[UNKNOWN], [], 0])
+    expect(answers).toEqual([UNKNOWN])
+    expect(two.requests).toEqual([])
+    expect(server.size).toBe(0)
   }
 })
 
@@ -208,16 +229,15 @@ test('a repeated request gets the outcome of the first, and is not applied again
   respond(DONE, DONE)
   own.stored()
   send()
-  expect([answers, own.effects]).toEqual([
-    [DONE, DONE, DONE],
-    ['ack 5', 'flush', '10 m'],
-  ])
+  expect(answers).toEqual([DONE, DONE, DONE])
+  expect(own.effects).toEqual(['ack 5', 'flush', '10 m'])
 })
 
 test("the decision is deleted when the client's node has the outcome", () => {
   const { server, own, send } = applied()
   send({ kind: 'forget' })
-  expect([own.notes.size, server.size]).toEqual([0, 0])
+  expect(own.notes.size).toBe(0)
+  expect(server.size).toBe(0)
 })
 
 test('otherwise the decision is kept for two minutes after it was applied everywhere (DECIDE-3)', () => {
@@ -226,9 +246,13 @@ test('otherwise the decision is kept for two minutes after it was applied everyw
   respond(DONE, DONE)
   own.stored()
   tick(120)
-  expect([own.notes.size, server.size, two.requests, own.storing]).toEqual([1, 1, [], []])
+  expect(own.notes.size).toBe(1)
+  expect(server.size).toBe(1)
+  expect(two.requests).toEqual([])
+  expect(own.storing).toEqual([])
   tick()
-  expect([own.notes.size, server.size]).toEqual([0, 0])
+  expect(own.notes.size).toBe(0)
+  expect(server.size).toBe(0)
 })
 
 test('the next leader makes a decision safe again before it applies the commit (DECIDE-2)', () => {
@@ -238,11 +262,15 @@ test('the next leader makes a decision safe again before it applies the commit (
   node.run()
   server.opened(next.handle)
   node.run()
-  expect([next.effects, two.requests, next.claims.locked]).toEqual([[], [], [5]])
+  expect(next.effects).toEqual([])
+  expect(two.requests).toEqual([])
+  expect(next.claims.locked).toEqual([5])
   next.stored()
   expect(respond(DONE, DONE)).toEqual([APPLY, APPLY])
   next.stored()
-  expect([answers, next.effects, server.size]).toEqual([[UNKNOWN], ['ack 5', 'flush', '100 m'], 1])
+  expect(answers).toEqual([UNKNOWN])
+  expect(next.effects).toEqual(['ack 5', 'flush', '100 m'])
+  expect(server.size).toBe(1)
 })
 
 test('the next leader finishes a partly applied part at once, and then asks the other queues again', () => {
@@ -253,9 +281,11 @@ test('the next leader finishes a partly applied part at once, and then asks the 
   next.held.delete(10)
   server.opened(next.handle)
   node.run()
-  expect([answers, next.effects]).toEqual([[UNKNOWN], ['flush', '100 m']])
+  expect(answers).toEqual([UNKNOWN])
+  expect(next.effects).toEqual(['flush', '100 m'])
   next.stored()
-  expect([next.claims, two.requests]).toEqual([{}, [APPLY]])
+  expect(next.claims).toEqual({})
+  expect(two.requests).toEqual([APPLY])
 })
 
 test('the end of a replaced coordinator does not remove its successor', () => {
@@ -319,7 +349,8 @@ test('a forgotten decision is kept until every queue has applied its part (DECID
 
   tick()
   respond(DONE, DONE)
-  expect([own.notes.size, server.size]).toEqual([0, 0])
+  expect(own.notes.size).toBe(0)
+  expect(server.size).toBe(0)
 })
 
 test("the coordinator's own acknowledgements wait for the next tick to be stored, but the answer does not", () => {

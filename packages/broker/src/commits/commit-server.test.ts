@@ -68,7 +68,8 @@ test.each([
 ] as const)("another node's response %j is the answer %j", (response, answer) => {
   const { coordinator, answers, send } = serving()
   send(INQUIRY, 2)
-  expect([coordinator.respond(response), answers]).toEqual([INQUIRY, [answer]])
+  expect(coordinator.respond(response)).toEqual(INQUIRY)
+  expect(answers).toEqual([answer])
 })
 
 test('a stopped server sends nothing, calls no callback, and answers other nodes that their requests had no effect', () => {
@@ -79,13 +80,17 @@ test('a stopped server sends nothing, calls no callback, and answers other nodes
   send(INQUIRY, 2)
   const texts: string[] = []
   server.answer(queue.handle, JSON.stringify({ ...INQUIRY, kind: 'abort' }), (text) => texts.push(text))
-  expect([answers, coordinator.requests, texts, server.size]).toEqual([[], [], [JSON.stringify(UNSENT)], 1])
+  expect(answers).toEqual([])
+  expect(coordinator.requests).toEqual([])
+  expect(texts).toEqual([JSON.stringify(UNSENT)])
+  expect(server.size).toBe(1)
 })
 
 test("a commit for another epoch of the coordinator's queue does not begin (SERVE-3)", () => {
   const { server, answers, send } = serving()
   send({ ...COMMIT, epoch: 0 })
-  expect([answers, server.size]).toEqual([[UNSENT], 0])
+  expect(answers).toEqual([UNSENT])
+  expect(server.size).toBe(0)
 })
 
 test.each([
@@ -149,16 +154,23 @@ test('a refused part leaves nothing behind', () => {
   const { server, queue, answers, send } = serving()
   queue.refusal = 'refused'
   send(PREPARE)
-  expect([answers, server.size, queue.notes.size]).toEqual([[refused(1, 'refused')], 0, 0])
+  expect(answers).toEqual([refused(1, 'refused')])
+  expect(server.size).toBe(0)
+  expect(queue.notes.size).toBe(0)
 })
 
 test('an applied part is forgotten once it is safe', () => {
   const { node, server, queue, answers, send } = prepared()
   send(APPLY)
   send(APPLY)
-  expect([answers, queue.effects]).toEqual([[], APPLIED])
+  expect(answers).toEqual([])
+  expect(queue.effects).toEqual(APPLIED)
   queue.stored()
-  expect([answers, server.size, queue.notes.size, queue.claims, node.chargedBytes]).toEqual([[DONE, DONE], 0, 0, {}, 0])
+  expect(answers).toEqual([DONE, DONE])
+  expect(server.size).toBe(0)
+  expect(queue.notes.size).toBe(0)
+  expect(queue.claims).toEqual({})
+  expect(node.chargedBytes).toBe(0)
 })
 
 test('a part that has begun to be applied ignores an abort, and is applied again without an inquiry', () => {
@@ -166,18 +178,26 @@ test('a part that has begun to be applied ignores an abort, and is applied again
   send(APPLY)
   queue.stored(false)
   send({ kind: 'abort' })
-  expect([answers, server.size]).toEqual([[UNKNOWN, DONE], 1])
+  expect(answers).toEqual([UNKNOWN, DONE])
+  expect(server.size).toBe(1)
   tick(2)
   queue.stored()
-  expect([coordinator.requests, server.size, queue.effects]).toEqual([[], 0, APPLIED])
+  expect(coordinator.requests).toEqual([])
+  expect(server.size).toBe(0)
+  expect(queue.effects).toEqual(APPLIED)
 })
 
 test('only a request for its own attempt ends a part', () => {
   const { server, queue, answers, send } = prepared()
   for (const kind of ['apply', 'abort', 'forget']) send({ ...APPLY, kind, attempt: 2 })
-  expect([server.size, queue.effects, answers]).toEqual([1, [], [DONE, DONE]])
+  expect(server.size).toBe(1)
+  expect(queue.effects).toEqual([])
+  expect(answers).toEqual([DONE, DONE])
   send({ kind: 'abort' })
-  expect([server.size, queue.notes.size, queue.claims, queue.effects]).toEqual([0, 0, {}, []])
+  expect(server.size).toBe(0)
+  expect(queue.notes.size).toBe(0)
+  expect(queue.claims).toEqual({})
+  expect(queue.effects).toEqual([])
 })
 
 test('a later attempt is refused while the earlier part exists, and makes the queue ask about that part', () => {
@@ -187,7 +207,8 @@ test('a later attempt is refused while the earlier part exists, and makes the qu
   expect(coordinator.respond(refused(2, 'unavailable'))).toEqual(INQUIRY)
   send(again)
   queue.stored()
-  expect([answers, queue.head()]).toEqual([[refused(1, 'busy'), DONE], { attempt: 2, coordinator: 2, chunks: 1 }])
+  expect(answers).toEqual([refused(1, 'busy'), DONE])
+  expect(queue.head()).toEqual({ attempt: 2, coordinator: 2, chunks: 1 })
 })
 
 test('a prepared queue asks from the second tick on, one inquiry at a time, until it is refused (SERVE-1)', () => {
@@ -196,10 +217,13 @@ test('a prepared queue asks from the second tick on, one inquiry at a time, unti
   expect(coordinator.requests).toEqual([])
   for (const answer of [UNKNOWN, UNSENT, DELETED, refused(2, 'unavailable')]) {
     tick(answer === UNKNOWN ? 1 : 3)
-    expect([server.size, coordinator.requests]).toEqual([1, [INQUIRY]])
+    expect(server.size).toBe(1)
+    expect(coordinator.requests).toEqual([INQUIRY])
     coordinator.respond(answer)
   }
-  expect([server.size, queue.notes.size, queue.claims]).toEqual([0, 0, {}])
+  expect(server.size).toBe(0)
+  expect(queue.notes.size).toBe(0)
+  expect(queue.claims).toEqual({})
 })
 
 test.each([
@@ -237,14 +261,18 @@ test('a late answer about an aborted attempt does not delete the part of the nex
   send({ kind: 'abort' })
   send({ ...PREPARE, attempt: 2 })
   coordinator.respond(refused(2, 'unavailable'))
-  expect([server.size, queue.head()]).toEqual([1, { attempt: 2, coordinator: 2, chunks: 1 }])
+  expect(server.size).toBe(1)
+  expect(queue.head()).toEqual({ attempt: 2, coordinator: 2, chunks: 1 })
 })
 
 test('the part of a closed queue releases its memory, and its notes stay for the next leader', () => {
   const { node, server, queue, coordinator, tick } = prepared()
   queue.isClosed = true
   tick(2)
-  expect([server.size, node.chargedBytes, queue.notes.size, coordinator.requests]).toEqual([0, 0, 2, []])
+  expect(server.size).toBe(0)
+  expect(node.chargedBytes).toBe(0)
+  expect(queue.notes.size).toBe(2)
+  expect(coordinator.requests).toEqual([])
 })
 
 test('a queue that opens with a part asks about it at once, and replaces the part of its earlier leader', () => {
@@ -253,9 +281,12 @@ test('a queue that opens with a part asks about it at once, and replaces the par
   const next = queue.reopen()
   server.opened(next.handle)
   node.run()
-  expect([coordinator.requests, node.chargedBytes, server.size]).toEqual([[INQUIRY], chargedBytes, 1])
+  expect(coordinator.requests).toEqual([INQUIRY])
+  expect(node.chargedBytes).toEqual(chargedBytes)
+  expect(server.size).toBe(1)
   send(APPLY)
-  expect([queue.effects, next.effects]).toEqual([[], ['ack 5', 'flush', '100 m']])
+  expect(queue.effects).toEqual([])
+  expect(next.effects).toEqual(['ack 5', 'flush', '100 m'])
 })
 
 test.each([
@@ -283,7 +314,8 @@ test('the pending parts are those of open queues that a running coordinator has 
   finished.stored()
   closed.isClosed = true
   const pending = server.pendingParts(new Set([1, 3, 4, 5, 7] as QueueUid[]))
-  expect([pending.map(({ queue }) => queue.uid), server.size]).toEqual([[1, 3], 6])
+  expect(pending.map(({ queue }) => queue.uid)).toEqual([1, 3])
+  expect(server.size).toBe(6)
 })
 
 test('acknowledgements are answered once they are safe, and leave no note', () => {
@@ -294,7 +326,8 @@ test('acknowledgements are answered once they are safe, and leave no note', () =
 
   queue.stored()
   expect(answers).toEqual([DONE])
-  expect([server.size, queue.notes.size]).toEqual([0, 0])
+  expect(server.size).toBe(0)
+  expect(queue.notes.size).toBe(0)
 })
 
 test('acknowledgements are refused for a locked message, and for a full disk', () => {

@@ -43,14 +43,17 @@ test('a local commit is one group of the log, and its messages are withheld unti
   commit(commitOf([publishOf('abc', [queue, other]), publishOf('de', [queue])], { 1: [5] }))
   expect([queue.asked, other.asked]).toMatchObject([[{ count: 2, bodyBytes: 5 }], [{ count: 1, bodyBytes: 3 }]])
   node.confirm()
-  expect([node.messageLog.groups, outcomes, queue.claims]).toEqual([[[1, 3]], [], { withheld: [10] }])
+  expect(node.messageLog.groups, 'one block').toEqual([[1, 3]])
+  expect(outcomes, 'no outcome before the sync').toEqual([])
+  expect(queue.claims).toEqual({ withheld: [10] })
+
   node.messageLog.durableSequence = 3
   node.logWaiters[0]()
-  expect([queue.effects, other.effects]).toEqual([
-    ['10 abc', '11 de', 'ack 5', 'safe 11'],
-    ['10 abc', 'safe 10'],
-  ])
-  expect([outcomes, queue.claims, node.time.pendingTimers]).toEqual([[COMMITTED], {}, 0])
+  expect(queue.effects).toEqual(['10 abc', '11 de', 'ack 5', 'safe 11'])
+  expect(other.effects).toEqual(['10 abc', 'safe 10'])
+  expect(outcomes).toEqual([COMMITTED])
+  expect(queue.claims).toEqual({})
+  expect(node.time.pendingTimers).toBe(0)
 })
 
 test.each([
@@ -61,13 +64,17 @@ test.each([
   Object.assign(node.messageLog, { appendedSequence: 9, durableSequence })
   commit(commitOf([publishOf(transient(), [queue]), publishOf(transient(), [queue])]))
   node.confirm(isSafe)
-  expect([outcomes, queue.effects, queue.claims, node.logWaiters]).toEqual([[outcome], ['10 t', '11 t'], {}, []])
+  expect(outcomes).toEqual([outcome])
+  expect(queue.effects).toEqual(['10 t', '11 t'])
+  expect(queue.claims).toEqual({})
+  expect(node.logWaiters).toEqual([])
 })
 
 test('a single message is delivered without waiting for the log', () => {
   const { queue, commit } = committing()
   commit(commitOf([publishOf('m', [queue])]))
-  expect([queue.effects, queue.claims]).toEqual([['10 m'], {}])
+  expect(queue.effects).toEqual(['10 m'])
+  expect(queue.claims).toEqual({})
 })
 
 test('an empty commit succeeds at once', () => {
@@ -83,7 +90,8 @@ test('a commit that publishes is rolled back if a message that it acknowledges i
   commit(commitOf([], { 1: [5, 6] }))
   node.logWaiters[0]()
   const reason = "queue 'q1' no longer has a message that the transaction acknowledges"
-  expect([outcomes, queue.effects]).toEqual([[rolledBack(reason), COMMITTED], ['ack 5 6']])
+  expect(outcomes).toEqual([rolledBack(reason), COMMITTED])
+  expect(queue.effects).toEqual(['ack 5 6'])
 })
 
 test('acknowledgements wait for the log only until the disk is full', () => {
@@ -94,7 +102,9 @@ test('acknowledgements wait for the log only until the disk is full', () => {
   expect(outcomes).toEqual([])
   node.time.advance(500)
   commit(commitOf([], { 1: [5] }))
-  expect([outcomes, node.logWaiters.length, node.time.pendingTimers]).toEqual([[COMMITTED, COMMITTED], 1, 0])
+  expect(outcomes).toEqual([COMMITTED, COMMITTED])
+  expect(node.logWaiters.length).toBe(1)
+  expect(node.time.pendingTimers).toBe(0)
   node.logWaiters[0]()
   expect(outcomes).toHaveLength(2)
 })
@@ -103,7 +113,8 @@ test('nothing is written if one queue refuses its messages (COMMIT-1)', () => {
   const { node, queue, outcomes, commit } = committing()
   const full = Object.assign(node.add(2), { refusal: 'refused' })
   commit(commitOf([publishOf('m', [queue, full])], { 1: [5] }))
-  expect([outcomes, queue.effects]).toEqual([[rolledBack("queue 'q2' is full, or refuses a message")], []])
+  expect(outcomes).toEqual([rolledBack("queue 'q2' is full, or refuses a message")])
+  expect(queue.effects).toEqual([])
 })
 
 test.each([
@@ -133,7 +144,8 @@ test("a remote queue needs a leader, but not this node's disk", () => {
   node.confirm()
   remote.takesPublishes = false
   commit(commitOf([publishOf('m', [remote])]))
-  expect([outcomes, remote.asked]).toEqual([[COMMITTED, rolledBack("queue 'q2' is unavailable")], []])
+  expect(outcomes).toEqual([COMMITTED, rolledBack("queue 'q2' is unavailable")])
+  expect(remote.asked).toEqual([])
 })
 
 test.each([
@@ -178,13 +190,15 @@ test.each(['remote', 'mirrored', 'rejected', 'locked'])('a commit that removes a
   const removals = new Map([[2, { acks: [5], discards: kind === 'rejected' ? [[6, '']] : [] }]])
   commit(commitOf([], {}, { removals }))
   commit(commitOf([], {}, { removals }))
-  expect([method(), node.asked.map(({ request }) => request.id)]).toEqual(['two phases', ['a.1.1', 'a.1.2']])
+  expect(method()).toBe('two phases')
+  expect(node.asked.map(({ request }) => request.id)).toEqual(['a.1.1', 'a.1.2'])
 })
 
 test('a commit is rolled back if one of its streams has too few replicas in sync', () => {
   const { node, queue, outcomes, commit } = committing()
   commit(commitOf([publishOf('m', [queue, node.add(2, 'stream', BELOW_MINIMUM)])]))
-  expect([outcomes, node.published]).toEqual([[rolledBack("queue 'q2' has too few replicas in sync")], []])
+  expect(outcomes).toEqual([rolledBack("queue 'q2' has too few replicas in sync")])
+  expect(node.published).toEqual([])
 })
 
 test.each([true, false])(
@@ -194,7 +208,8 @@ test.each([true, false])(
     node.featureFlags.clear()
     commit(commitOf([publishOf('a', [queue]), publishOf('b', [node.add(2, 'remote')])], { 1: [5] }))
     node.published.shift()?.answer(isSafe)
-    expect([outcomes, queue.effects]).toEqual([[], ['10 a']])
+    expect(outcomes).toEqual([])
+    expect(queue.effects).toEqual(['10 a'])
     node.confirm()
     expect(outcomes).toEqual([isSafe ? COMMITTED : UNCONFIRMED])
   },
@@ -233,7 +248,8 @@ test.each([
   const entries = [{ id: 'i'.repeat(TWO_PHASE_BYTES_MAX - 10 - message.recordBytes + excess), outcome: undefined }]
   const staged = new Map([[remote, { count: 1, bodyBytes: 1, entries }]])
   commit(commitOf([publishOf(message, [remote])], {}, { staged }))
-  expect([outcomes, node.asked.length]).toEqual([expected, 1 - excess])
+  expect(outcomes).toEqual(expected)
+  expect(node.asked.length).toEqual(1 - excess)
 })
 
 test("a queue admits its staged messages together with the commit's other ones (STAGED-2)", () => {
@@ -245,7 +261,8 @@ test("a queue admits its staged messages together with the commit's other ones (
   expect(exchange.asked).toMatchObject([
     { count: 2, bodyBytes: 8, isStaged: true, entries: [{ id: 's' }, { id: 't' }] },
   ])
-  expect([demand.entries.length, exchange.claims]).toEqual([1, { withheld: [10] }])
+  expect(demand.entries.length).toBe(1)
+  expect(exchange.claims).toEqual({ withheld: [10] })
 })
 
 test('a commit with both staged messages and removals is not a single publish', () => {
@@ -271,7 +288,8 @@ test('a commit of more than 500,000 messages, counted for each queue, is refused
   const wide = publishOf('m', new Array(1_000).fill(queue))
   commit(commitOf([...new Array(500).fill(wide), publishOf('m', [queue])]))
   expect(outcomes).toEqual([rolledBack(expect.stringContaining('more than 500000 messages'))])
-  expect([node.published, node.asked]).toEqual([[], []])
+  expect(node.published).toEqual([])
+  expect(node.asked).toEqual([])
 })
 
 test.each([[{ acks: [5, 5], discards: [] }], [{ acks: [5], discards: [[5, '']] }]])(

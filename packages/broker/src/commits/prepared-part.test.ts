@@ -40,14 +40,16 @@ test('a part is refused for a full disk, a full queue, a locked message, and a m
   node.messageLog.isDiskFull = true
   obstacles.push(admit(partText([])))
   expect(obstacles).toEqual(['busy', 'removed', 'refused', 'refused', 'diskFull'])
-  expect([queue.claims, node.chargedBytes]).toEqual([{ locked: [7] }, 0])
+  expect(queue.claims).toEqual({ locked: [7] })
+  expect(node.chargedBytes).toBe(0)
 })
 
 test('a full queue accepts a part that only removes messages, and skips those that are gone', () => {
   const { queue, store } = queueWithMessages()
   queue.refusal = 'refused'
   apply(store(partText([], { acks: [5, 8, 9], discards: [[4, 'eA==']], isStrict: false })))
-  expect([queue.effects, queue.claims]).toEqual([['ack 5', 'flush'], {}])
+  expect(queue.effects).toEqual(['ack 5', 'flush'])
+  expect(queue.claims).toEqual({})
 })
 
 test('a decision for a transactional exchange is admitted, although it takes no space', () => {
@@ -70,11 +72,18 @@ test('a part holds memory, space and locks until it is released, and its notes u
     locked: [5, 6],
     reserved: [{ count: 3, bodyBytes: 13, recordBytes: expect.any(Number), isStaged: true }],
   })
-  expect([node.chargedBytes, part.isPending, part.isApplying]).toEqual([2 * text.length, true, false])
+  expect(node.chargedBytes).toEqual(2 * text.length)
+  expect(part.isPending).toBe(true)
+  expect(part.isApplying).toBe(false)
   part.release()
-  expect([queue.claims, node.chargedBytes, part.isPending, queue.notes.size]).toEqual([{}, 0, false, 2])
+  expect(queue.claims).toEqual({})
+  expect(node.chargedBytes).toBe(0)
+  expect(part.isPending).toBe(false)
+  expect(queue.notes.size).toBe(2)
   part.delete()
-  expect([node.chargedBytes, queue.notes.size, queue.effects]).toEqual([0, 0, []])
+  expect(node.chargedBytes).toBe(0)
+  expect(queue.notes.size).toBe(0)
+  expect(queue.effects).toEqual([])
 })
 
 test('an applied part settles each message once, and withholds its own messages until they are safe (PART-3)', () => {
@@ -83,13 +92,14 @@ test('an applied part settles each message once, and withholds its own messages 
   const part = store(partText(['a', messageOf('b', { deliveryMode: 1 })], { acks: [5, 5, 6], discards }))
   const results = apply(part)
   expect(queue.effects).toEqual(['annotate 6 note', 'discard 6', 'discard 7', 'ack 5', 'flush', '10 a', '11 b'])
-  expect([results, queue.claims, queue.head()]).toEqual([
-    [],
-    { withheld: [10] },
-    { ...HEAD, chunks: 1, indexes: [10, 11] },
-  ])
+  expect(results).toEqual([])
+  expect(queue.claims).toEqual({ withheld: [10] })
+  expect(queue.head()).toEqual({ ...HEAD, chunks: 1, indexes: [10, 11] })
   queue.stored()
-  expect([results, queue.claims, queue.notes.size, node.chargedBytes]).toEqual([[true], {}, 0, 0])
+  expect(results).toEqual([true])
+  expect(queue.claims).toEqual({})
+  expect(queue.notes.size).toBe(0)
+  expect(node.chargedBytes).toBe(0)
 })
 
 test("the coordinator's part keeps only its head once it is safe, and is not applied again", () => {
@@ -97,20 +107,26 @@ test("the coordinator's part keeps only its head once it is safe, and is not app
   const part = store(partText(['a']), { others: [3] })
   apply(part)
   queue.stored(false)
-  expect([queue.notes.size, part.isPending]).toEqual([2, true])
+  expect(queue.notes.size).toBe(2)
+  expect(part.isPending).toBe(true)
   apply(part)
   queue.stored()
-  expect([queue.notes.size, queue.head(), queue.claims]).toEqual([1, { ...HEAD, others: [3], chunks: 0 }, {}])
+  expect(queue.notes.size).toBe(1)
+  expect(queue.head()).toEqual({ ...HEAD, others: [3], chunks: 0 })
+  expect(queue.claims).toEqual({})
   const results = apply(part)
   queue.stored()
-  expect([results, queue.effects, node.chargedBytes]).toEqual([[true], ['flush', '10 a'], 0])
+  expect(results).toEqual([true])
+  expect(queue.effects).toEqual(['flush', '10 a'])
+  expect(node.chargedBytes).toBe(0)
 })
 
 test.each([{ isClosed: true }, { isReady: false }])('a part is not applied to a queue with %j', (state) => {
   const { queue, store } = queueWithMessages()
   const part = store(partText(['a']))
   Object.assign(queue, state)
-  expect([apply(part), queue.effects]).toEqual([[false], []])
+  expect(apply(part)).toEqual([false])
+  expect(queue.effects).toEqual([])
 })
 
 test('a later leader writes only the missing messages, and marks the transient ones as redelivered (PART-2)', () => {
@@ -119,12 +135,11 @@ test('a later leader writes only the missing messages, and marks the transient o
   const next = queue.reopen()
   for (const index of [10, 12]) next.held.delete(index)
   const [part] = recall(next)
-  expect([part.isApplying, next.claims.withheld]).toEqual([true, [10]])
+  expect(part.isApplying).toBe(true)
+  expect(next.claims.withheld).toEqual([10])
   apply(part)
-  expect([next.effects, next.head()]).toEqual([
-    ['flush', '100 a', '102 c*'],
-    { ...HEAD, chunks: 1, indexes: [100, 11, 102] },
-  ])
+  expect(next.effects).toEqual(['flush', '100 a', '102 c*'])
+  expect(next.head()).toEqual({ ...HEAD, chunks: 1, indexes: [100, 11, 102] })
 })
 
 test('a large part is stored in chunks, and recovered whole', () => {
@@ -159,7 +174,9 @@ test('a head without all its chunks has ended, and chunks without a head are del
     ['partial', { ...HEAD, chunks: 0 }, false],
     ['applied', { ...HEAD, chunks: 0 }, false],
   ])
-  expect([queue.notes.startingWith('transaction chunk'), queue.claims, node.chargedBytes]).toEqual([[], {}, 0])
+  expect(queue.notes.startingWith('transaction chunk')).toEqual([])
+  expect(queue.claims).toEqual({})
+  expect(node.chargedBytes).toBe(0)
 })
 
 test.each([

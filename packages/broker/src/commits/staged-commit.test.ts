@@ -87,7 +87,8 @@ test('a large commit is staged in batches, and the queues that may refuse admit 
   const targets = [staging.queue, staging.node.add(4)]
   const large = messageOf(Buffer.alloc(4 * 1024 ** 2, 'l'))
   staging.begin([publishOf('a', targets), publishOf(large, targets), publishOf('b', targets)], true)
-  expect([staging.confirm(), staging.rests]).toEqual([['a to q3,q4', 'then lllll to q3,q4'], []])
+  expect(staging.confirm()).toEqual(['a to q3,q4', 'then lllll to q3,q4'])
+  expect(staging.rests).toEqual([])
   expect(staging.confirm()).toEqual(['then b to q3,q4'])
   expect(staging.rest).toMatchObject([['commit to 1'], [[3, { count: 3, bodyBytes: large.bodyBytes + 2 }]]])
 })
@@ -123,7 +124,9 @@ test("nothing is staged if a stream's messages exceed the limit of its vhost", (
 test('a commit without a message to stage is committed directly', () => {
   const staging = new Staging()
   staging.begin([publishOf('unroutable', [])], true).decide(COMMITTED)
-  expect([staging.outcomes, staging.rest, staging.node.proposals]).toEqual([[COMMITTED], [['unrou to '], []], []])
+  expect(staging.outcomes).toEqual([COMMITTED])
+  expect(staging.rest).toEqual([['unrou to '], []])
+  expect(staging.node.proposals).toEqual([])
 })
 
 test.each([
@@ -136,7 +139,8 @@ test.each([
   expect(command).toMatchObject({ kind: 'declareQueue', vhost: '/', name: COMMIT_QUEUE, durable: true, leader: 'a' })
   if (isDeclared) staging.node.add(9, 'remote', { name: COMMIT_QUEUE })
   done()
-  expect([staging.confirm(), staging.outcomes]).toEqual([entries, outcomes])
+  expect(staging.confirm()).toEqual(entries)
+  expect(staging.outcomes).toEqual(outcomes)
 })
 
 test.each([
@@ -149,7 +153,9 @@ test.each([
     staging.commitQueue.takesPublishes = takesPublishes
     staging.confirm(false)
     const outcome = { kind: 'rolledBack', reason: `queue '${COMMIT_QUEUE}' ${text}` }
-    expect([staging.confirm(), staging.outcomes, staging.rests]).toEqual([['rollback'], [outcome], []])
+    expect(staging.confirm()).toEqual(['rollback'])
+    expect(staging.outcomes).toEqual([outcome])
+    expect(staging.rests).toEqual([])
   },
 )
 
@@ -158,7 +164,9 @@ test.each([
   ['unknown', []],
 ] as const)('after the outcome %s the commit queue gets %j (COMMIT-2)', (kind, entries) => {
   const staging = new Staging().begin().decide({ kind, reason: 'why' })
-  expect([staging.confirm(), staging.outcomes, staging.node.asked]).toEqual([entries, [{ kind, reason: 'why' }], []])
+  expect(staging.confirm()).toEqual(entries)
+  expect(staging.outcomes).toEqual([{ kind, reason: 'why' }])
+  expect(staging.node.asked).toEqual([])
 })
 
 test.each([
@@ -170,7 +178,8 @@ test.each([
   node.time.advance(RETRY_MS)
   expect([outcomes, node.asked]).toMatchObject([[], [{ uid: 1, request: { kind: 'awaitRelease', id: 'c' } }]])
   node.answer(answer)
-  expect([outcomes, node.time.pendingTimers]).toEqual([[outcome], 0])
+  expect(outcomes).toEqual([outcome])
+  expect(node.time.pendingTimers).toBe(0)
 })
 
 test.each([DONE, UNKNOWN])(
@@ -179,7 +188,8 @@ test.each([DONE, UNKNOWN])(
     const { node, outcomes } = new Staging().begin().decide(COMMITTED)
     node.time.advance(DEADLINE_MS)
     node.answer(answer)
-    expect([outcomes, node.time.pendingTimers]).toEqual([[UNRELEASED], 0])
+    expect(outcomes).toEqual([UNRELEASED])
+    expect(node.time.pendingTimers).toBe(0)
   },
 )
 
@@ -209,7 +219,8 @@ test.each([
   while (node.published.length === 0) node.time.step()
   if (cause === 'a stop') Object.assign(node.dependencies.directory, { isOpen: false })
   staging.confirm(cause === 'a stop')
-  expect([staging.confirm(), rests]).toEqual([entries, []])
+  expect(staging.confirm()).toEqual(entries)
+  expect(rests).toEqual([])
 })
 
 test('the deadline of the release starts again with each report of progress (STAGED-4)', () => {

@@ -50,9 +50,12 @@ test('the coordinator gets the whole commit, and may forget it once the outcome 
   const { node, outcomes, request, parts } = sent()
   const part = JSON.parse(partText(['m']))
   expect(request()).toMatchObject({ kind: 'commit', id: 'c', attempt: 1, epoch: 4, isRepeated: false })
-  expect([parts(), node.chargedBytes]).toEqual([[1, 2].map((uid) => [uid, part]), 2 * partText(['m']).length])
+  expect(parts()).toEqual([1, 2].map((uid) => [uid, part]))
+  expect(node.chargedBytes).toEqual(2 * partText(['m']).length)
   node.answer(DONE)
-  expect([outcomes, node.chargedBytes, node.time.pendingTimers]).toEqual([[COMMITTED], 0, 0])
+  expect(outcomes).toEqual([COMMITTED])
+  expect(node.chargedBytes).toBe(0)
+  expect(node.time.pendingTimers).toBe(0)
   expect(node.asked).toMatchObject([{ uid: 1, request: { kind: 'forget', id: 'c', attempt: 1 } }])
 })
 
@@ -144,7 +147,9 @@ test.each([
 ])('the answers %j end the commit with %j (COMMIT-2)', (answers, outcome) => {
   const { node, outcomes, answerAndWait } = sent()
   for (const answer of answers) answerAndWait(answer)
-  expect([outcomes, node.asked, node.chargedBytes]).toEqual([[outcome], [], 0])
+  expect(outcomes).toEqual([outcome])
+  expect(node.asked).toEqual([])
+  expect(node.chargedBytes).toBe(0)
 })
 
 test.each([
@@ -169,7 +174,8 @@ test('the outcome is unknown if an attempt is unanswered at the deadline, and a 
   const { node, outcomes } = sent()
   node.time.advance(DEADLINE_MS)
   node.answer(DONE)
-  expect([outcomes, node.chargedBytes]).toEqual([[IN_DOUBT], 0])
+  expect(outcomes).toEqual([IN_DOUBT])
+  expect(node.chargedBytes).toBe(0)
 })
 
 test('a commit that is rolled back at the deadline is not sent again (COMMIT-2)', () => {
@@ -177,7 +183,8 @@ test('a commit that is rolled back at the deadline is not sent again (COMMIT-2)'
   node.time.advance(DEADLINE_MS - 1)
   answerAndWait(refused(2, 'busy'))
   const reason = "queue 'q2' has a message of this transaction locked for another one"
-  expect([outcomes, node.asked]).toEqual([[rolledBack(reason)], []])
+  expect(outcomes).toEqual([rolledBack(reason)])
+  expect(node.asked).toEqual([])
 })
 
 test.each([
@@ -195,7 +202,8 @@ test('a commit succeeds at once if all its queues are deleted or discard their p
   queues[0].delete()
   queues[1].resendBuffer = { discardsPublishes: true }
   answerAndWait(UNSENT)
-  expect([outcomes, node.asked]).toEqual([[COMMITTED], []])
+  expect(outcomes).toEqual([COMMITTED])
+  expect(node.asked).toEqual([])
 })
 
 test.each([

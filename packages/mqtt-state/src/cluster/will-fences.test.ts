@@ -41,7 +41,8 @@ test('cluster time starts at the wall time, follows the node that is furthest ah
 test.each(['connecting', 'raise'] as const)('`%s` remembers the latest connection of a client', (method) => {
   const { fences } = open()
   for (const connectedMs of [10, 30, 20]) fences[method](KEY, connectedMs)
-  expect([fences.latestMs(KEY), fences.latestMs(mqttClientKey('/', 'c2'))]).toEqual([30, 0])
+  expect(fences.latestMs(KEY)).toBe(30)
+  expect(fences.latestMs(mqttClientKey('/', 'c2'))).toBe(0)
 })
 
 test('a message of a later connection, but not its takeover, discards the wills of earlier ones in its vhost', () => {

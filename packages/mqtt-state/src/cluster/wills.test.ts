@@ -53,12 +53,18 @@ describe('the will of a connection', () => {
     const period = { incarnation: 1, returns: 0 }
     const copy = { from: { id: 'a', ...period }, to: { id: 'b', ...period }, key: KEY }
     expect(node.asked.splice(0)).toEqual([['b', 'mqtt.will', { ...copy, version: 1, will: COPIED }]])
-    expect([wills.isUnderWay(KEY), done.mock.calls, node.account.bytes]).toEqual([true, [], 1_024 + CONTENT.length])
+    expect(wills.isUnderWay(KEY)).toBe(true)
+    expect(done.mock.calls).toEqual([])
+    expect(node.account.bytes).toEqual(1_024 + CONTENT.length)
     published[0].end()
     node.settle()
     expect(node.asked).toEqual([['b', 'mqtt.will', { ...copy, version: 2 }]])
-    expect([wills.isUnderWay(KEY), done.mock.calls, node.account.bytes]).toEqual([false, [[]], 0])
-    expect([wills.of(KEY), disconnect().mock.calls, published.length]).toEqual([undefined, [[]], 1])
+    expect(wills.isUnderWay(KEY)).toBe(false)
+    expect(done.mock.calls).toEqual([[]])
+    expect(node.account.bytes).toBe(0)
+    expect(wills.of(KEY)).toBeUndefined()
+    expect(disconnect().mock.calls).toEqual([[]])
+    expect(published.length).toBe(1)
   })
 
   test.each([
@@ -96,9 +102,11 @@ describe('the will of a connection', () => {
     connect()
     const [first, second] = [disconnect(), vi.fn()]
     wills.reconnected(KEY, false, second)
-    expect([second.mock.calls, published.length]).toEqual([[], 1])
+    expect(second.mock.calls).toEqual([])
+    expect(published.length).toBe(1)
     published[0].end()
-    expect([first.mock.calls, second.mock.calls]).toEqual([[[]], [[]]])
+    expect(first.mock.calls).toEqual([[]])
+    expect(second.mock.calls).toEqual([[]])
   })
 
   test('that was replaced is obsolete, still counts as under way, and leaves its successor alone', () => {
@@ -109,10 +117,12 @@ describe('the will of a connection', () => {
     }
     expect(verdict()).toEqual(['obsolete'])
     published[0].end()
-    expect([wills.isUnderWay(KEY), wills.of(KEY)?.connectedMs]).toEqual([true, 8])
+    expect(wills.isUnderWay(KEY)).toBe(true)
+    expect(wills.of(KEY)?.connectedMs).toBe(8)
     published[1].end()
     node.settle()
-    expect([wills.isUnderWay(KEY), node.account.bytes]).toEqual([false, 0])
+    expect(wills.isUnderWay(KEY)).toBe(false)
+    expect(node.account.bytes).toBe(0)
   })
 
   test('without permission is neither copied nor published, and is checked again every 30 s (WILL-4)', () => {
@@ -121,7 +131,9 @@ describe('the will of a connection', () => {
     node.permit({ write: '' })
     connect()
     connect({}, OTHER)
-    expect([disconnect(OTHER).mock.calls, published, takeCopies()]).toEqual([[[]], [], ['b discard']])
+    expect(disconnect(OTHER).mock.calls).toEqual([[]])
+    expect(published).toEqual([])
+    expect(takeCopies()).toEqual(['b discard'])
     node.permit()
     tick(29_999)
     expect(takeCopies()).toEqual([])
@@ -136,7 +148,8 @@ describe('the will of a connection', () => {
     tick()
     node.permit({ write: '' })
     tick(30_000)
-    expect([takeCopies(), node.broker.metadata.barrier.mock.calls]).toEqual([['b keep'], []])
+    expect(takeCopies()).toEqual(['b keep'])
+    expect(node.broker.metadata.barrier.mock.calls).toEqual([])
     grants.recheck()
     node.settle()
     expect(takeCopies()).toEqual(['b discard'])
@@ -211,7 +224,8 @@ describe('the backup', () => {
     const { calls } = metadata.request.mock
     request(...calls.shift())
     node.settle()
-    expect([node.asked.length, calls.length]).toEqual([256, 3])
+    expect(node.asked.length).toBe(256)
+    expect(calls.length).toBe(3)
     for (const call of calls) request(...call)
     metadata.request = request
     node.settle()
@@ -233,7 +247,8 @@ describe('a copy', () => {
     receive(2, COPIED)
     receive(...next)
     tick()
-    expect([published, node.asked]).toEqual([[], []])
+    expect(published).toEqual([])
+    expect(node.asked).toEqual([])
     node.member('b').incarnation = 3
     tick()
     expect(published.map(({ origin }) => origin.connectedMs)).toEqual(times)
@@ -306,7 +321,8 @@ describe('in a cluster of one node (WILL-3)', () => {
     messageLog.isDiskFull = false
     tick()
     tick()
-    expect([stored(node), messageLog.appendNodeNote.mock.calls.length]).toEqual([[KEY, OTHER], 2])
+    expect(stored(node)).toEqual([KEY, OTHER])
+    expect(messageLog.appendNodeNote.mock.calls.length).toBe(2)
   })
 
   test('a stop stores the last changes, and nothing is published or written afterwards', () => {
@@ -319,7 +335,8 @@ describe('in a cluster of one node (WILL-3)', () => {
     node.pass(1_000)
     node.members.push({ id: 'b', running: true, incarnation: 1, returns: 0 })
     wills.tick()
-    expect([stored(node), published]).toEqual([[KEY, OTHER], []])
+    expect(stored(node)).toEqual([KEY, OTHER])
+    expect(published).toEqual([])
   })
 
   test('a drain waits for the stored wills that are under way', () => {
@@ -338,7 +355,8 @@ describe('in a cluster of one node (WILL-3)', () => {
     connect()
     node.members.push({ id: 'b', running: true, incarnation: 1, returns: 0 })
     tick()
-    expect([stored(node), takeCopies()]).toEqual([[], ['b keep']])
+    expect(stored(node)).toEqual([])
+    expect(takeCopies()).toEqual(['b keep'])
   })
 })
 

@@ -81,7 +81,8 @@ test('a single-message carrier that loses its source ends only once its message 
   expect(ended).not.toHaveBeenCalled()
   destination?.settled(1, false, true)
   destination?.turnEnded()
-  expect([tally.confirmed, ended.mock.calls]).toEqual([1, [['source: closed']]])
+  expect(tally.confirmed).toBe(1)
+  expect(ended.mock.calls).toEqual([['source: closed']])
 })
 
 test('an exchange that nacks is probed with one message at growing intervals, and gets the rest once it accepts', () => {

@@ -5,9 +5,10 @@ import { OpenTags } from './open-tags.ts'
 test('what is settled twice counts once', () => {
   const tags = new OpenTags()
   for (let tag = 1; tag <= 5; tag += 1) tags.open()
-  expect([tags.settle(3, false), tags.settle(3, false), tags.settle(4, true), tags.settle(9, true)]).toEqual([
-    1, 0, 3, 0,
-  ])
+  expect(tags.settle(3, false)).toBe(1)
+  expect(tags.settle(3, false)).toBe(0)
+  expect(tags.settle(4, true)).toBe(3)
+  expect(tags.settle(9, true)).toBe(0)
   expect(tags.size).toBe(1)
 })
 

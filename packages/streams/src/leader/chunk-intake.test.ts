@@ -76,7 +76,9 @@ describe('chunks', () => {
     publish(['c#eu', 'd'], { from: 'c' })
     publish([subBatch(['e', 'f'])])
     publish(['g'])
-    expect([texts(), intake.published, leader.flush.mock.calls.length]).toEqual([['a b c#eu d', '[2]', 'g'], 7, 1])
+    expect(texts()).toEqual(['a b c#eu d', '[2]', 'g'])
+    expect(intake.published).toBe(7)
+    expect(leader.flush.mock.calls.length).toBe(1)
   })
 
   test.each([
@@ -119,7 +121,9 @@ describe('chunks', () => {
     publish(['x'])
     intake.close()
     intake.seal()
-    expect([texts(), waiting, leader.flush.mock.calls]).toEqual([[], [], []])
+    expect(texts()).toEqual([])
+    expect(waiting).toEqual([])
+    expect(leader.flush.mock.calls).toEqual([])
   })
 
   test('a batch is answered with its own chunk, and a duplicate with the end of the log', () => {
@@ -128,10 +132,8 @@ describe('chunks', () => {
     publish(['y'])
     texts()
     publish(['y'], { sequence: 2 })
-    expect([texts(), waiting.map(({ chunks }) => chunks)]).toEqual([
-      ['[1]', 'y'],
-      [1, 2, 2],
-    ])
+    expect(texts()).toEqual(['[1]', 'y'])
+    expect(waiting.map(({ chunks }) => chunks)).toEqual([1, 2, 2])
     waiting[2].committed()
     expect(node.network.sent).toEqual([{ to: 'b', kind: 'committed', incarnation: 1, sequence: 2 }])
   })
@@ -160,7 +162,8 @@ describe('deduplication', () => {
     publish(['c', 'e'], { publisher: 'p', ids: [3, 4] })
     texts()
     publish(['f'])
-    expect([texts(), Object.fromEntries(tracking.sequences)]).toEqual([['plain a b c d', 'e', 'f'], { p: 4n, q: 1n }])
+    expect(texts()).toEqual(['plain a b c d', 'e', 'f'])
+    expect(Object.fromEntries(tracking.sequences)).toEqual({ p: 4n, q: 1n })
     const recorded = (chunk) =>
       [...publisherIdsOf(chunk, 0)].map(([at, { publisher, id }]) => `${at} ${publisher}${id}`)
     expect(chunks.map(recorded)).toEqual([['101 p0', '102 p2', '103 p3', '104 q1'], ['105 p4'], []])
@@ -171,7 +174,8 @@ describe('deduplication', () => {
     const { publish, texts, tracking } = setUp()
     publish(['a', 'b'], { publisher: 'amq.salvage.as.p', ids: [1, 5] })
     publish(['a', 'new'], { publisher: 'p', ids: [1, 2] })
-    expect([texts(), [...tracking.sequences]]).toEqual([['a b new'], [['p', 5n]]])
+    expect(texts()).toEqual(['a b new'])
+    expect([...tracking.sequences]).toEqual([['p', 5n]])
   })
 
   test('salvage stores no checksums in a stream with 4,096 states, including those of the open chunk', () => {
@@ -219,11 +223,13 @@ describe('offsets and states', () => {
     intake.track([{ ...offset('deleted'), value: undefined }, state('deleted'), offset('o', 2n), state('s', 'new')])
     intake.track([{ kind: 'head', name: '', value: 1n }])
     const values = ['kept', 'deleted', 'o', 's', ''].map((name) => [intake.offset(name), intake.state(name)].join())
-    expect([values, chunks]).toEqual([['1,old', ',', '2,', ',new', ','], []])
+    expect(values).toEqual(['1,old', ',', '2,', ',new', ','])
+    expect(chunks).toEqual([])
     expect(texts()).toEqual([''])
     tracking.offsets.clear()
     tracking.states.clear()
-    expect([intake.offset('o'), intake.state('s')]).toEqual([undefined, undefined])
+    expect(intake.offset('o')).toBeUndefined()
+    expect(intake.state('s')).toBeUndefined()
   })
 
   test('have a common limit of 65,536 names, which counts each new name once', () => {
@@ -231,12 +237,10 @@ describe('offsets and states', () => {
     tracking.offsets.set('old', 1n).unlisted = 60_000
     tracking.states.set('oldState', '').unlisted = 5_531
     intake.track([state('oldState', 'x'), state('gone'), { kind: 'sequence', name: 'p', value: 1n }, state('old', '')])
-    expect([store(offsets(3)), store(offsets(2)), store(offsets(2)), store(offsets(3))]).toEqual([
-      false,
-      true,
-      true,
-      false,
-    ])
+    expect(store(offsets(3))).toBe(false)
+    expect(store(offsets(2))).toBe(true)
+    expect(store(offsets(2))).toBe(true)
+    expect(store(offsets(3))).toBe(false)
     expect(store([offset('old'), { ...offset('gone'), value: undefined }, state('any', '')])).toBe(true)
   })
 
@@ -269,15 +273,18 @@ describe('offsets and states', () => {
     const { intake, tracking } = setUp()
     tracking.offsets.unlisted = 65_536
     const admitted = [1000, 25, 24, 1].map((count) => intake.admitNames(count, 'u'))
-    expect([admitted, intake.admitNames(1, 'v')]).toEqual([[true, false, true, false], true])
+    expect(admitted).toEqual([true, false, true, false])
+    expect(intake.admitNames(1, 'v')).toBe(true)
     expect(Object.fromEntries(intake.tracking.states)).toEqual({ 'amq.names.u': '1024', 'amq.names.v': '1' })
     tracking.offsets.unlisted = 65_533
-    expect([intake.admitNames(1, 'u'), [...intake.tracking.states.keys()]]).toEqual([true, ['amq.names.v']])
+    expect(intake.admitNames(1, 'u')).toBe(true)
+    expect([...intake.tracking.states.keys()]).toEqual(['amq.names.v'])
   })
 
   test('below the limit, admitting a name writes nothing', () => {
     const { intake, texts } = setUp()
-    expect([intake.admitNames(1, 'u'), texts()]).toEqual([true, []])
+    expect(intake.admitNames(1, 'u')).toBe(true)
+    expect(texts()).toEqual([])
   })
 
   test.each([
@@ -297,7 +304,8 @@ describe('offsets and states', () => {
     node.account.node.setLimit('deduplication', 0)
     take(chunkOf(0, [], offsets(1)))
     publish(['x'])
-    expect([texts(), tracking.offsets.size]).toEqual([['x'], 0])
+    expect(texts()).toEqual(['x'])
+    expect(tracking.offsets.size).toBe(0)
     expect(node.network.sent).toMatchObject([
       { to: 'b', kind: 'refused', sequence: 1, reason: expect.stringContaining('at most 65536 consumer offsets') },
       { to: 'b', kind: 'refused', sequence: 2, reason: expect.stringContaining('memory for deduplication ids') },

@@ -89,7 +89,8 @@ test.each([
   check.run()
   for (const [from, summary] of Object.entries(answers)) answer(from, summary)
   const leaders = [...lead.mock.calls.map(() => 'a'), ...node.proposals.map(({ to }) => to)]
-  expect([leaders.join(''), asked()]).toEqual([leader, own.isUnverified || own.damageEndIndex ? 'bc' : ''])
+  expect(leaders.join('')).toEqual(leader)
+  expect(asked()).toEqual(own.isUnverified || own.damageEndIndex ? 'bc' : '')
 })
 
 test.each([

@@ -56,14 +56,21 @@ describe('a session', () => {
     const { open, have, sent, held } = setUp()
     const feed = open()
     feed.commit({ index: 6 })
-    expect([sent(), feed.isReading, feed.hasReported]).toEqual(['open', false, false])
+    expect(sent()).toBe('open')
+    expect(feed.isReading).toBe(false)
+    expect(feed.hasReported).toBe(false)
     have(feed, 1)
-    expect([sent(), feed.isInSync, feed.hasReported]).toEqual(['commit b1 b2 b3 b4', false, true])
+    expect(sent()).toBe('commit b1 b2 b3 b4')
+    expect(feed.isInSync).toBe(false)
+    expect(feed.hasReported).toBe(true)
     feed.acknowledge(2)
-    expect([sent(), feed.isInSync]).toEqual(['b5', true])
+    expect(sent()).toBe('b5')
+    expect(feed.isInSync).toBe(true)
     feed.acknowledge(6)
     feed.acknowledge(10)
-    expect([sent(), held.batches, held.waiting.size]).toEqual(['b6 b7 b8 b9', 0, 0])
+    expect(sent()).toBe('b6 b7 b8 b9')
+    expect(held.batches).toBe(0)
+    expect(held.waiting.size).toBe(0)
   })
 
   test('starts with an empty window, and releases the reader of the previous one', () => {
@@ -72,11 +79,15 @@ describe('a session', () => {
     have(feed, 0)
     sent()
     feed.acknowledge(1)
-    expect([sent(), held.readers]).toEqual(['b4', 1])
+    expect(sent()).toBe('b4')
+    expect(held.readers).toBe(1)
     log.blocked = 'damaged'
     feed.acknowledge(5)
     feed.open(2)
-    expect([held.readers, held.waiting.size, feed.isReading, feed.session]).toEqual([0, 0, false, 2])
+    expect(held.readers).toBe(0)
+    expect(held.waiting.size).toBe(0)
+    expect(feed.isReading).toBe(false)
+    expect(feed.session).toBe(2)
   })
 
   test('needs an open lane, and pauses while the lane is congested', () => {
@@ -86,7 +97,9 @@ describe('a session', () => {
     expect(sent()).toBe('open commit')
     node.network.unreachable.add('b')
     feed.open(2)
-    expect([sent(), feed.session, feed.isInSync]).toEqual(['', 0, false])
+    expect(sent()).toBe('')
+    expect(feed.session).toBe(0)
+    expect(feed.isInSync).toBe(false)
   })
 
   test.each([
@@ -97,7 +110,8 @@ describe('a session', () => {
     log.firstIndex = 3
     const feed = have(open(), index)
     await promisesSettled()
-    expect([sent(), feed.isReading]).toEqual([`open ${expected}`, isReading])
+    expect(sent()).toEqual(`open ${expected}`)
+    expect(feed.isReading).toEqual(isReading)
   })
 
   test.each([
@@ -112,7 +126,8 @@ describe('a session', () => {
     if (isReopened) feed.open(2)
     sent()
     await promisesSettled()
-    expect([sent(), feed.session]).toEqual(['', session])
+    expect(sent()).toBe('')
+    expect(feed.session).toEqual(session)
   })
 })
 
@@ -138,7 +153,8 @@ describe('what a replica may lack', () => {
     const { log, open, have } = setUp()
     log.blocked = 'damaged'
     const feed = have(open(), index, report)
-    expect([feed.isPartial, feed.lacks(8)]).toEqual([isPartial, lacks])
+    expect(feed.isPartial).toEqual(isPartial)
+    expect(feed.lacks(8)).toEqual(lacks)
   })
 
   test('a replica is overdue after the timeout without progress', () => {

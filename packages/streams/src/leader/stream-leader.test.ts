@@ -88,7 +88,8 @@ describe('commits', () => {
     await ack('b')
     await ack('c', lastIndex)
     const points = sentTo('b', 'commit').map(({ point }) => `${point.chunkOffset}-${point.endOffset}`)
-    expect([points, sentTo('d', 'committed').length]).toEqual([['-1-0', '0-1', '1-3'], 1])
+    expect(points).toEqual(['-1-0', '0-1', '1-3'])
+    expect(sentTo('d', 'committed').length).toBe(1)
   })
 
   test('stop while the sync set is no majority, and continue when it is one again', async () => {
@@ -113,7 +114,10 @@ describe('commits', () => {
     service.leader.update(streamRecord(ALONE))
     service.tick(node.time.nowMs() + 5000)
     await settle()
-    expect([replica.committed.endOffset, log.endOffset, replica.isCurrent, fetched()]).toEqual([0, 1, false, undefined])
+    expect(replica.committed.endOffset).toBe(0)
+    expect(log.endOffset).toBe(1)
+    expect(replica.isCurrent).toBe(false)
+    expect(fetched()).toBeUndefined()
     expect(coordinator.close).toHaveBeenCalledOnce()
   })
 
@@ -125,7 +129,8 @@ describe('commits', () => {
     node.network.sent.length = 0
     leader.append(builderOf('y'))
     leader.flush()
-    expect([node.network.sent.length, tick(0, 5000)]).toEqual([0, []])
+    expect(node.network.sent.length).toBe(0)
+    expect(tick(0, 5000)).toEqual([])
   })
 
   test('chunks name the epoch by the index at which it began (STREAM-6)', async () => {
@@ -147,7 +152,9 @@ describe('commits', () => {
     leader.appendRestored(builderOf('y'), 3, 4000)
     leader.flush()
     await settle()
-    expect([replica.committed.endOffset, await log.timeAt(10), await log.timeAt(11)]).toEqual([12, 5000, 5000])
+    expect(replica.committed.endOffset).toBe(12)
+    expect(await log.timeAt(10)).toBe(5000)
+    expect(await log.timeAt(11)).toBe(5000)
   })
 })
 
@@ -169,10 +176,8 @@ describe('replication sessions', () => {
     leader.update(streamRecord({ mirrors: ['b', 'f'], syncSet: ['a', 'b'], mirrorsChangedAt: 2 }))
     await publish('y')
     const counts = (kind: string) => [...'bcf'].map((node) => sentTo(node, kind).length)
-    expect([counts('open'), counts('chunks')]).toEqual([
-      [1, 1, 1],
-      [1, 0, 0],
-    ])
+    expect(counts('open')).toEqual([1, 1, 1])
+    expect(counts('chunks')).toEqual([1, 0, 0])
   })
 
   test('start again for a replica outside the sync set when the list changes, because it may be a new copy', async () => {
@@ -191,7 +196,8 @@ describe('the sync set', () => {
     await stream.publish('y')
     await stream.have('c', 1)
     await stream.ack('b')
-    expect([stream.replica.committed.endOffset, stream.node.proposals]).toEqual([1, []])
+    expect(stream.replica.committed.endOffset).toBe(1)
+    expect(stream.node.proposals).toEqual([])
     return stream
   }
 
@@ -222,7 +228,8 @@ describe('the sync set', () => {
     const { ack, tick } = await joining()
     tick(0, 3000)
     await ack('c')
-    expect([tick(), tick(4000)]).toEqual([[], ['growSyncSet c']])
+    expect(tick()).toEqual([])
+    expect(tick(4000)).toEqual(['growSyncSet c'])
   })
 
   test.each([
@@ -266,20 +273,23 @@ describe('damage that the leader cannot repair (STREAM-7)', () => {
   ])('hands the stream to %s', async (_, isLost, reports, proposals, isSkipped) => {
     const { have, transfers, maySkip } = await damaged(isLost)
     for (const [node, report] of Object.entries(reports)) await have(node, ...report)
-    expect([transfers(), maySkip()]).toEqual([proposals, isSkipped])
+    expect(transfers()).toEqual(proposals)
+    expect(maySkip()).toEqual(isSkipped)
   })
 
   test('is skipped, and moves nothing, if the chunks are committed', async () => {
     const { log, have, transfers, maySkip } = await damaged(true)
     log.commit(2)
     await have('b', 1)
-    expect([transfers(), maySkip()]).toEqual([[], true])
+    expect(transfers()).toEqual([])
+    expect(maySkip()).toBe(true)
   })
 
   test('is proposed again only after an outcome', async () => {
     const { node, have, transfers } = await damaged(true)
     await have('b', 1)
-    expect([transfers().length, transfers().length]).toEqual([1, 1])
+    expect(transfers().length).toBe(1)
+    expect(transfers().length).toBe(1)
     node.proposals[0].done()
     expect(transfers().length).toBe(2)
   })
@@ -294,11 +304,15 @@ describe('the first chunk (STREAM-9)', () => {
     await publish('x')
     const [after, statistics] = [await ask('resolve', { spec: { kind: 'next' } }), await ask('statistics')]
     await have('b')
-    expect([log.endOffset, before(), after(), statistics().ok]).toEqual([0, ok(0), undefined, true])
+    expect(log.endOffset).toBe(0)
+    expect(before()).toEqual(ok(0))
+    expect(after()).toBeUndefined()
+    expect(statistics().ok).toBe(true)
     expect(coordinator.received).not.toHaveBeenCalled()
     await have('c')
     await ack('bc')
-    expect([after(), coordinator.received.mock.calls.join(' ')]).toEqual([ok(1), 'd,1 f,2'])
+    expect(after()).toEqual(ok(1))
+    expect(coordinator.received.mock.calls.join(' ')).toBe('d,1 f,2')
   })
 
   test('drops the waiting writes of a node whose lane has closed, because the node resends them', async () => {
@@ -340,7 +354,8 @@ describe('questions', () => {
     await have('bc')
     await publish('x')
     const [shape, time] = [await ask('logShape'), await ask('timeAt', { offset: 0 })]
-    expect([shape(), time()]).toEqual([undefined, ok(1_700_000_001_000)])
+    expect(shape()).toBeUndefined()
+    expect(time()).toEqual(ok(1_700_000_001_000))
     await ack('bc')
     expect(shape()).toMatchObject(ok({ firstIndex: 0, endIndex: 1 }))
   })
@@ -384,7 +399,8 @@ describe('questions', () => {
     await ask('truncate', { offset: 1 })
     const { value } = (await ask('statistics'))()
     expect(value).toMatchObject({ messagesReady: 2, consumers: 3, delivered: 16, acknowledged: 10 })
-    expect([value.stream.readers, coordinator.disconnected.mock.calls]).toEqual([{ b: 1 }, [['d']]])
+    expect(value.stream.readers).toEqual({ b: 1 })
+    expect(coordinator.disconnected.mock.calls).toEqual([['d']])
   })
 
   test('the status has the times of the first and last message, and each replica', async () => {

@@ -243,7 +243,8 @@ describe('waking', () => {
     await cluster.pass(1000)
     const { directory, turn, metadata } = cluster.node('a')
     const ledByA = [...metadata.metadata.queues()].filter(({ leader }) => leader === a)
-    expect([ledByA.length, directory.dormant.size]).toEqual([count / 2, count / 2])
+    expect(ledByA.length).toEqual(count / 2)
+    expect(directory.dormant.size).toEqual(count / 2)
 
     cluster.halt('c') // The node is not declared down, so its queues get no new leader.
     await cluster.quiet()

@@ -191,10 +191,12 @@ describe('confirms', () => {
     const opened = open({ ...QUORUM, mirrors: [b, c], isForming: true })
     opened.publish()
     act(opened)
-    expect([opened.leader.cannotForm, opened.take()]).toEqual([false, []])
+    expect(opened.leader.cannotForm).toBe(false)
+    expect(opened.take()).toEqual([])
     opened.nodes.down = [b, c]
     act(opened)
-    expect([opened.leader.cannotForm, opened.take()]).toEqual([true, ['nack 1']])
+    expect(opened.leader.cannotForm).toBe(true)
+    expect(opened.take()).toEqual(['nack 1'])
   })
 })
 
@@ -209,7 +211,10 @@ test('a closed leader sends and proposes nothing, and its indexes stay', () => {
   leader.opened(b)
   tick()
   lane.mark() // Another queue flushes the lane.
-  expect([sent(), take(), leader.safe, leader.known.value]).toEqual([[], [], 0, 0])
+  expect(sent()).toEqual([])
+  expect(take()).toEqual([])
+  expect(leader.safe).toBe(0)
+  expect(leader.known.value).toBe(0)
 })
 
 test('answers from a node that is not a mirror are ignored', () => {
@@ -218,7 +223,8 @@ test('answers from a node that is not a mirror are ignored', () => {
   leader.compared(c, IndexRuns.of([]))
   leader.acknowledged(c, 3)
   leader.sliceAcknowledged(c)
-  expect([take(), leader.safe]).toEqual([[], 2])
+  expect(take()).toEqual([])
+  expect(leader.safe).toBe(2)
 })
 
 test('a member that does not answer the start of its session for 3 s is removed from the sync set', () => {
@@ -247,7 +253,8 @@ describe('a replication session', () => {
   test('carries messages, notes and settlements in order', () => {
     const { leader, publish, settle, sent } = inSync()
     leader.noted(['key', 'text'])
-    expect([publish(), sent()]).toEqual([undefined, ['note', 'new 3']])
+    expect(publish()).toBeUndefined()
+    expect(sent()).toEqual(['note', 'new 3'])
     settle(1)
     expect(sent()).toEqual(['settle 1'])
   })
@@ -276,7 +283,8 @@ describe('a replication session', () => {
   test('with an awaited mirror makes publishers wait while its lane is congested', () => {
     const { lane, publish, sent } = inSync()
     lane.isCongested = true
-    expect([publish(), sent()]).toEqual([b, ['new 3']])
+    expect(publish()).toEqual(b)
+    expect(sent()).toEqual(['new 3'])
   })
 
   test('with any other mirror ends while its lane is congested, and starts again at a tick', () => {
@@ -314,7 +322,8 @@ describe('synchronisation', () => {
   test('of a mirror that is not awaited pauses for three times as long as each slice took', () => {
     const { leader, time, sent } = open({}, 3)
     leader.compared(b, IndexRuns.of([]))
-    expect([sent(), leader.syncedCount]).toEqual([['fill 1', 'fill 2', 'slice'], 2])
+    expect(sent()).toEqual(['fill 1', 'fill 2', 'slice'])
+    expect(leader.syncedCount).toBe(2)
     time.advance(10)
     leader.sliceAcknowledged(b)
     time.advance(29)
@@ -322,7 +331,8 @@ describe('synchronisation', () => {
     time.advance(1)
     expect(sent()).toEqual(['fill 3', 'filled'])
     leader.sliceAcknowledged(b)
-    expect([leader.syncedCount, time.pendingTimers]).toEqual([undefined, 0])
+    expect(leader.syncedCount).toBeUndefined()
+    expect(time.pendingTimers).toBe(0)
   })
 
   test('continues without a pause after a slice that took no time', () => {
@@ -336,9 +346,11 @@ describe('synchronisation', () => {
   test('of an awaited mirror sends a slice in every turn, while its lane is not congested', () => {
     const { leader, lane, sent, isMarked } = open({ syncSet: [a, b] }, 70)
     leader.compared(b, IndexRuns.of([]))
-    expect([sent().length, sent().length]).toEqual([32, 32])
+    expect(sent().length).toBe(32)
+    expect(sent().length).toBe(32)
     lane.isCongested = true
-    expect([sent(), isMarked()]).toEqual([[], false])
+    expect(sent()).toEqual([])
+    expect(isMarked()).toBe(false)
     lane.isCongested = false
     leader.writable(b)
     expect(sent().slice(-2)).toEqual(['fill 70', 'filled'])
@@ -349,7 +361,8 @@ describe('synchronisation', () => {
     for (const node of [b, c]) leader.compared(node, IndexRuns.of([]))
     sent()
     leader.sliceAcknowledged(b)
-    expect([sent().length, leader.syncedCount]).toEqual([5, 2])
+    expect(sent().length).toBe(5)
+    expect(leader.syncedCount).toBe(2)
   })
 
   test('that an operator has cancelled pauses the move to that mirror', () => {

@@ -190,8 +190,11 @@ describe('acknowledgements (REPLICA-1)', () => {
     const { replica, log, receive, answered, synced, logged } = holding()
     const record = receive(4)
     receive(5, { isPersistent: false })
-    expect([answered(), replica.isAwaitingSync, logged()]).toEqual([[], true, ['message 4']])
-    expect([synced(), replica.isAwaitingSync]).toEqual([['ack 5'], false])
+    expect(answered()).toEqual([])
+    expect(replica.isAwaitingSync).toBe(true)
+    expect(logged()).toEqual(['message 4'])
+    expect(synced()).toEqual(['ack 5'])
+    expect(replica.isAwaitingSync).toBe(false)
     expect(log.records.get(replica.positionOf(4))).toEqual(record)
   })
 
@@ -238,7 +241,8 @@ describe('acknowledgements (REPLICA-1)', () => {
     turn.logDirty()
     open()
     replica.sliceEnded(true)
-    expect([answered(), synced()]).toEqual([[], ['fill ack']])
+    expect(answered()).toEqual([])
+    expect(synced()).toEqual(['fill ack'])
   })
 
   test('a synced note is acknowledged once the disk has it and the earlier settlements', () => {
@@ -246,14 +250,16 @@ describe('acknowledgements (REPLICA-1)', () => {
     replica.settleRun(1, 1)
     replica.note(['mqtt owner', 'x'], 4)
     expect(logged()).toEqual(['mqtt owner=x', 'settle 1'])
-    expect([answered(), synced()]).toEqual([[], ['ack 4']])
+    expect(answered()).toEqual([])
+    expect(synced()).toEqual(['ack 4'])
   })
 
   test('the next sync covers the settlements before a synced note that repeats its text', () => {
     const { replica, answered, synced } = holding([['mqtt owner', 'x']])
     replica.settleRun(1, 1)
     replica.note(['mqtt owner', 'x'], 4)
-    expect([answered(), synced()]).toEqual([[], ['ack 4']])
+    expect(answered()).toEqual([])
+    expect(synced()).toEqual(['ack 4'])
   })
 
   test('no other note makes an acknowledgement wait for the disk', () => {
@@ -283,7 +289,9 @@ describe('settlements', () => {
     receive(4, { isPersistent: false })
     synced()
     replica.settle(IndexRuns.of([1, 3, 4, 5]))
-    expect([logged(), replica.size, log.records.size]).toEqual([['settle 1,3'], 1, 1])
+    expect(logged()).toEqual(['settle 1,3'])
+    expect(replica.size).toBe(1)
+    expect(log.records.size).toBe(1)
     time.advance(10)
     synced()
     expect(log.durableSequence).toBe(log.appendedSequence)
@@ -294,7 +302,8 @@ describe('settlements', () => {
   test('of a huge run drop only the messages in that run', () => {
     const { replica, logged } = holding()
     replica.settleRun(2, 2 ** 32 - 1)
-    expect([logged(), replica.size]).toEqual([['settle 2,3'], 1])
+    expect(logged()).toEqual(['settle 2,3'])
+    expect(replica.size).toBe(1)
   })
 })
 
@@ -359,20 +368,20 @@ describe('producers (REPLICA-3)', () => {
     open([1], [producer(1)])
     receive(2, { sequence: 2 })
     replica.sliceEnded(false)
-    expect([fates(1, 2, 3), logged()]).toEqual([
-      ['unknown', 'taken', 'new'],
-      ['numbered message 2', 'producer 1 c=1 2 2 2'],
-    ])
+    expect(fates(1, 2, 3)).toEqual(['unknown', 'taken', 'new'])
+    expect(logged()).toEqual(['numbered message 2', 'producer 1 c=1 2 2 2'])
     receive(1, { isFill: true })
     replica.sliceEnded(true)
-    expect([fates(1, 2, 3), logged()]).toEqual([['taken', 'taken', 'new'], ['message 1']])
+    expect(fates(1, 2, 3)).toEqual(['taken', 'taken', 'new'])
+    expect(logged()).toEqual(['message 1'])
   })
 
   test('a publish of a producer that the leader announces during the synchronisation is unknown until its end', () => {
     const { replica, open, logged, fates } = scripted()
     open([1])
     replica.note(producer(1), 0)
-    expect([fates(1, 2), logged()]).toEqual([['unknown', 'new'], []])
+    expect(fates(1, 2)).toEqual(['unknown', 'new'])
+    expect(logged()).toEqual([])
     replica.sliceEnded(true)
     expect(fates(1, 2)).toEqual(['taken', 'new'])
   })
@@ -385,7 +394,8 @@ describe('producers (REPLICA-3)', () => {
     receive(4, { sequence: 1 })
     logged()
     open([2, 3, 4], [producer(1)], { epoch })
-    expect([fates(1), logged()]).toEqual([[fate], [...entries, 'settle 1']])
+    expect(fates(1)).toEqual([fate])
+    expect(logged()).toEqual([...entries, 'settle 1'])
   })
 
   test('a producer whose node has restarted does not return with the end of the synchronisation', () => {
@@ -393,7 +403,8 @@ describe('producers (REPLICA-3)', () => {
     open([1], [producer(1)])
     replica.forgetProducers(() => true)
     replica.sliceEnded(true)
-    expect([fates(1), logged()]).toEqual([[undefined], ['producer 1 c=']])
+    expect(fates(1)).toEqual([undefined])
+    expect(logged()).toEqual(['producer 1 c='])
   })
 })
 
@@ -458,15 +469,14 @@ describe('recovery and demotion', () => {
 
   test('messages that are still being loaded are present (REPLICA-6)', () => {
     const { replica, log, open, receive, logged } = loading()
-    expect([replica.holds(4), replica.positionOf(4), replica.holds(5), replica.positionOf(5)]).toEqual([
-      true,
-      4,
-      false,
-      undefined,
-    ])
+    expect(replica.holds(4)).toBe(true)
+    expect(replica.positionOf(4)).toBe(4)
+    expect(replica.holds(5)).toBe(false)
+    expect(replica.positionOf(5)).toBeUndefined()
     expect(open([1, 2, 4])).toEqual([1, 2, 4])
     receive(4, { isFill: true })
-    expect([logged(), [...log.records.keys()]]).toEqual([['settle 3'], [1, 2, 4]])
+    expect(logged()).toEqual(['settle 3'])
+    expect([...log.records.keys()]).toEqual([1, 2, 4])
   })
 
   /** The leader has only message 3. Message 1 has been released, and 2, 4 and 5 have not. */
@@ -486,11 +496,14 @@ describe('recovery and demotion', () => {
     const { replica, log, finish } = returning()
     expect(log.entries).toEqual(['settle 1,2,4,5'])
     expect([...log.records.keys()]).toEqual([2, 3, 4, 5])
-    expect([replica.size, replica.holds(3), replica.holds(4)]).toEqual([1, true, false])
+    expect(replica.size).toBe(1)
+    expect(replica.holds(3)).toBe(true)
+    expect(replica.holds(4)).toBe(false)
     expect(log.pauses, 'compaction would copy them behind their settlement').toBe(1)
     replica.settleRun(4, 1)
     expect(finish()).toEqual([3])
-    expect([log.entries, log.pauses]).toEqual([['settle 1,2,4,5'], 0])
+    expect(log.entries).toEqual(['settle 1,2,4,5'])
+    expect(log.pauses).toBe(0)
   })
 
   test('a later leader can resend a message that has yet to be released (REPLICA-7)', () => {
@@ -505,25 +518,29 @@ describe('recovery and demotion', () => {
     const { log, open, receive, finish } = returning()
     receive(6)
     expect(open([], [], { epoch: 3 })).toEqual([])
-    expect([finish(), log.pauses]).toEqual([[], 0])
+    expect(finish()).toEqual([])
+    expect(log.pauses).toBe(0)
     expect(log.entries).toEqual(['settle 1,2,4,5', 'message 6', 'settle 3,6'])
   })
 
   test('a promotion omits the messages that have yet to be released (REPLICA-7)', () => {
     const { replica, log, finish } = returning()
     expect(listed(replica.handOver().messages.runs())).toEqual([3])
-    expect([finish(), log.pauses]).toEqual([[3], 0])
+    expect(finish()).toEqual([3])
+    expect(log.pauses).toBe(0)
   })
 
   test('a discarded replica releases each message once (REPLICA-7)', () => {
     const { replica, log, finish } = returning()
     replica.discard(false)
-    expect([finish(), log.pauses]).toEqual([[], 0])
+    expect(finish()).toEqual([])
+    expect(log.pauses).toBe(0)
   })
 
   test('a promotion takes the messages that are still being loaded', () => {
     const { replica } = loading()
-    expect([replica.handOver().messages.size, replica.size]).toEqual([4, 0])
+    expect(replica.handOver().messages.size).toBe(4)
+    expect(replica.size).toBe(0)
   })
 
   test('a damaged message is reported as missing, and replaced by the next copy', () => {
@@ -532,7 +549,9 @@ describe('recovery and demotion', () => {
     log.damage.hasAny = true
     expect(open([1, 2, 3, 4])).toEqual([1, 2, 4])
     receive(3, { isFill: true })
-    expect([logged(), replica.size, [...log.records.keys()]]).toEqual([['message 3'], 4, [1, 2, 4, 101]])
+    expect(logged()).toEqual(['message 3'])
+    expect(replica.size).toBe(4)
+    expect([...log.records.keys()]).toEqual([1, 2, 4, 101])
   })
 
   test('a demoted queue adds its messages and notes, without its watermark and the producers of a past session', () => {
@@ -544,7 +563,9 @@ describe('recovery and demotion', () => {
     replica.hold(5, 5, 0)
     replica.sliceEnded(true)
     const { messages, lastIndex } = replica.handOver()
-    expect([messages.size, lastIndex, replica.notes.all()]).toEqual([6, 9, [['ttl', 'x']]])
+    expect(messages.size).toBe(6)
+    expect(lastIndex).toBe(9)
+    expect(replica.notes.all()).toEqual([['ttl', 'x']])
     expect(replica.notes.producers.inherited).toBeUndefined()
   })
 })
@@ -576,7 +597,9 @@ describe('the end of a replica', () => {
     const { replica, log } = holding([['ttl', 'x']])
     replica.settleRun(3, 1)
     replica.discard(isDeleted)
-    expect([log.entries, log.records.size, log.isReleased]).toEqual([[...notes, 'settle 3', 'settle 1,2'], 0, true])
+    expect(log.entries).toEqual([...notes, 'settle 3', 'settle 1,2'])
+    expect(log.records.size).toBe(0)
+    expect(log.isReleased).toBe(true)
   })
 })
 

@@ -39,9 +39,12 @@ test('a publish between two slices follows the backlog, and a get waits for both
   const tracker = new TestTracker()
   cluster.publish('b', [cluster.handle('b', uid)], 'new', { tracker })
   const got = get(cluster.handle('b', uid), true)
-  expect([isLoading(cluster, 'b', uid), got.text]).toEqual([true, undefined])
+  expect(isLoading(cluster, 'b', uid)).toBe(true)
+  expect(got.text).toBeUndefined()
   await cluster.quiet()
-  expect([tracker.state, got.text, got.remaining]).toEqual(['a', 'm0', 12])
+  expect(tracker.state).toBe('a')
+  expect(got.text).toBe('m0')
+  expect(got.remaining).toBe(12)
   expect(await drain('b', 12)).toEqual([...TEXTS.slice(1), 'new', ''])
 })
 
@@ -51,7 +54,8 @@ test('unloaded messages count towards the length limit', async () => {
   const tracker = new TestTracker()
   cluster.publish('b', [cluster.handle('b', uid)], 'new', { tracker })
   await cluster.quiet()
-  expect([tracker.state, cluster.node('b').directory.localQueue(uid)?.readyCount]).toEqual(['n', 12])
+  expect(tracker.state).toBe('n')
+  expect(cluster.node('b').directory.localQueue(uid)?.readyCount).toBe(12)
 })
 
 test('a replica that is promoted while it loads hands over all its messages', async () => {
@@ -85,7 +89,8 @@ test('a leader lists its unloaded messages among those that its mirrors must kee
   await move('b')
   const listed = present(cluster.node('b').directory.localQueue(uid)).storedRuns()
   expect(isLoading(cluster, 'b', uid)).toBe(true)
-  expect([listed.total, held.without(listed).total]).toEqual([12, 0])
+  expect(listed.total).toBe(12)
+  expect(held.without(listed).total).toBe(0)
 })
 
 test('a replica drops the messages that are settled before it has loaded them (REPLICA-6)', async () => {
@@ -96,7 +101,8 @@ test('a replica drops the messages that are settled before it has loaded them (R
   const replica = present(directory.replica(uid))
   expect(replica.size).toBe(12)
   replica.settle(held)
-  expect([replica.handOver().messages.size, live()[0]]).toEqual([0, 0])
+  expect(replica.handOver().messages.size).toBe(0)
+  expect(live()[0]).toBe(0)
 })
 
 test('a deletion between two slices releases every message and answers a waiting purge', async () => {
@@ -106,7 +112,8 @@ test('a deletion between two slices releases every message and answers a waiting
   cluster.handle('b', uid).purge(done)
   await apply({ kind: 'deleteQueue', vhost: VHOST, name: 'q' as QueueName, uid, force: false })
   await cluster.quiet()
-  expect([live(), purged.error]).toEqual([[0, 0, 0], 'notFound'])
+  expect(live()).toEqual([0, 0, 0])
+  expect(purged.error).toBe('notFound')
 })
 
 test('a removed leader releases its messages in slices, and recovers none of them', async () => {

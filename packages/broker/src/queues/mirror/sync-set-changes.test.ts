@@ -37,18 +37,23 @@ describe('adding a mirror', () => {
     changes.review(b, { isInSync: false, acknowledged: 10 }, STAY_OR_JOIN)
     expect(notified()).toEqual([])
     changes.review(b, inSyncAt(9), STAY_OR_JOIN)
-    expect([notified(), changes.isJoining(b), proposed()]).toEqual([[b], true, []])
+    expect(notified()).toEqual([b])
+    expect(changes.isJoining(b)).toBe(true)
+    expect(proposed()).toEqual([])
     expect(changes.lowestIndex({ reachedBy: (node) => (node === a ? 12 : 9) })).toBe(9)
     queue.lastIndex = 20
     changes.review(b, inSyncAt(10), STAY_OR_JOIN)
     changes.review(b, inSyncAt(20), STAY_OR_JOIN)
-    expect([notified(), changes.isJoining(b), proposed()]).toEqual([[b], false, [grow(b)]])
+    expect(notified()).toEqual([b])
+    expect(changes.isJoining(b)).toBe(false)
+    expect(proposed()).toEqual([grow(b)])
   })
 
   test('several mirrors join at once, and other queues do not wait for them', () => {
     const { changes, awaited } = open()
     for (const node of [b, c]) changes.grow(node, inSyncAt(9))
-    expect([awaited(), open().awaited()]).toEqual([[b, c], []])
+    expect(awaited()).toEqual([b, c])
+    expect(open().awaited()).toEqual([])
     changes.end(b)
     expect(awaited()).toEqual([c])
   })
@@ -83,7 +88,8 @@ describe('adding a mirror', () => {
     changes.grow(b, inSyncAt(10))
     answer(outcome)
     changes.review(b, inSyncAt(10), STAY_OR_JOIN)
-    expect([notified(), proposed()]).toEqual([[b], [grow(b), grow(b, 6)]])
+    expect(notified()).toEqual([b])
+    expect(proposed()).toEqual([grow(b), grow(b, 6)])
   })
 
   test('an unknown outcome is ignored once the metadata has settled it', () => {
@@ -118,7 +124,8 @@ test('a member that may not stay has one removal in flight at a time, and is awa
   }
   expect([true, false, false].map(review)).toEqual([[], [shrink(b)], []])
   answer('unknown')
-  expect([awaited(), review(false)]).toEqual([[b], [shrink(b)]])
+  expect(awaited()).toEqual([b])
+  expect(review(false)).toEqual([shrink(b)])
 })
 
 test('a replaced leader proposes nothing', () => {
