@@ -44,7 +44,7 @@ const SHARED_SUBSCRIPTIONS_MAX = 100
 /** These keep the one metadata change of a SUBSCRIBE below the size limit of a command. */
 const BINDINGS_PER_CHANGE_MAX = 2_000
 const LONG_FILTER_BYTES_PER_CHANGE_MAX = 262_144
-/** Values of the subscription option Retain Handling. With the third value, only a new subscription gets the messages. */
+/** Values of the subscription option Retain Handling. With the value 1, only a new subscription gets the messages. */
 const SEND_ALWAYS = 0
 const SEND_NEVER = 2
 /** For a message that reached the session's queue without a subscription, such as one that was sent to it by name. */
