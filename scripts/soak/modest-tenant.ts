@@ -36,8 +36,9 @@ async function amqpErrand({ node, signal, name }: Context): Promise<void> {
   })
 
   const work = async (): Promise<void> => {
-    // More channels than a connection's own allowance covers.
-    for (let left = 20; left > 0; left -= 1) await model.createChannel()
+    // More channels than a connection's own allowance covers. They open at once, because the errand has one deadline,
+    // which 20 round trips can use up on a busy machine.
+    await Promise.all(Array.from({ length: 20 }, () => model.createChannel()))
     const channel = (await model.createConfirmChannel()).on('error', () => {})
     await channel.assertExchange(name, 'topic', { autoDelete: true })
     await channel.assertQueue(name, { arguments: { 'x-message-deduplication': true } })
