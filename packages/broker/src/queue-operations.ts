@@ -88,7 +88,7 @@ export interface ConsumerHandle {
   setCredit(credit: number): void
   /**
    * Calls `done` once the sink has received every available message, or has refused one. It may never be called if the
-   * consumer is cancelled meanwhile.
+   * consumer is cancelled meanwhile, or if a later call replaces this one.
    */
   afterDeliveries(done: () => void): void
 }

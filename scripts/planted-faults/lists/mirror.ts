@@ -410,4 +410,11 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     faulty: '|| true',
     test: 'packages/broker/src/queues/local/pump/hand-over.test.ts',
   },
+  {
+    name: 'mirror/later-deliveries-overtake-a-damaged-copy',
+    file: 'packages/broker/src/queues/peers/client/remote-consumer.ts',
+    original: '!this.#client.canRewind()',
+    faulty: 'true',
+    test: 'packages/broker/src/queues/damage-handler.test.ts',
+  },
 ]

@@ -217,6 +217,21 @@ test('a mirror gets from its leader what is damaged on its own disk (REPAIR-4)',
   expect(sink.seen).toEqual(names)
 })
 
+test.each([{}, { prefetch: COUNT }, { noAck: true }, { usesCredit: true }])(
+  'a consumer on a mirror with damaged copies receives the messages in order: %j',
+  async (options) => {
+    const [cluster, uid] = await filled(['a', 'b'])
+    for (const i of [7, 40]) damage(cluster, 'b', i)
+    const sink = new TestSink()
+    consume(cluster.handle('b', uid), sink, options)
+    await cluster.quiet()
+    if (options.usesCredit) sink.handle.setCredit(COUNT)
+    await pass(cluster, 5)
+    // The leader marks the messages that another node has returned as redelivered.
+    expect(sink.seen.map((text) => text.replace('*', ''))).toEqual(names)
+  },
+)
+
 test.each([
   ['its own standby replica when it is found', 'found', [{ uid: 7, index: 1 }], [[7]]],
   ['all standby replicas if it names no queue (REPAIR-6)', 'found', [], ['all']],

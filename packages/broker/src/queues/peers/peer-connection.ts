@@ -95,6 +95,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       timers,
       log,
       replicas: options.mirrors,
+      canRewind: () => options.metadata.metadata.featureFlags.has(WARREN_0_4.name),
       afterPublishes,
       mark: this.#mark,
     })

@@ -11,7 +11,8 @@
  *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken
  *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive, bit 2 reads TTLs, bit 3 link credit,
  *               bit 4 reads failures) | i32 priority | u32 prefetch | names | arguments
- *   withdraw    request | u32 consumer | u32 link credit to take back | u8 1: reply after the possible deliveries
+ *   withdraw    request | u32 consumer | u32 message credit to take back | u8 1: reply after the possible deliveries
+ *   (after a withdrawal of 0xffffffff, the consumer's redelivered messages are sent with their content)
  *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
  *   annotate    request | u64 index | u32 bytes | an AMQP 1.0 map. It precedes the message's settlement.
  *   browse      request | u64 first index | u32 count. The reply has u64 next index | u8 1 for the last page | u32 count

@@ -404,6 +404,16 @@ describe('a consumer', () => {
     expect(opened.take()).toEqual(expected)
   })
 
+  test('waits for the answer to a withdrawal beyond the timeout of other requests', () => {
+    const { client, handle, time, receive, note, take } = consuming({ usesCredit: true })
+    client.withdrawCredit(handle, 5, note('withdrawn'))
+    time.advance(REQUEST_TIMEOUT_MS)
+    expect(take()).toEqual([])
+
+    receive(reply(2, 0))
+    expect(take()).toEqual(['withdrawn'])
+  })
+
   test.each([
     ['nothing happens', () => {}, [wire.KIND_WITHDRAW, wire.KIND_CANCEL, wire.KIND_CANCEL], []],
     ['the lane closes', ({ lane }) => Object.assign(lane, { isOpen: false }), [], ['done']],

@@ -91,6 +91,7 @@ interface PeerClientOptions {
   readonly timers: Timers
   readonly log: Log
   readonly replicas: LocatesReplicated
+  readonly canRewind: () => boolean
   /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
   readonly afterPublishes: (uid: QueueUid, action: () => void) => void
   /** Schedules `flush` for the end of the turn. */
@@ -105,6 +106,7 @@ export class PeerClient implements ConsumerPeer {
   readonly #mark: () => void
   readonly replicas: LocatesReplicated
   readonly clock: Clock
+  readonly canRewind: () => boolean
   readonly #afterPublishes: PeerClientOptions['afterPublishes']
   readonly #timers: Timers
   readonly #requests: QueueRequests
@@ -129,6 +131,7 @@ export class PeerClient implements ConsumerPeer {
     this.#mark = options.mark
     this.replicas = options.replicas
     this.clock = options.clock
+    this.canRewind = options.canRewind
     this.#afterPublishes = options.afterPublishes
     this.#timers = options.timers
     this.#requests = new QueueRequests(options.clock, options.timers)
@@ -456,7 +459,8 @@ export class PeerClient implements ConsumerPeer {
   #sendWithdraw(consumer: RemoteConsumer, messages: number, isDrain: boolean, done: () => void): void {
     if (!this.#lane.isOpen || !this.#consumers.has(consumer.id)) return
     const request = new AnsweredRequest(done, (error) => error.kind === 'timeout' && done())
-    const body = this.#begin(request, consumer.settles.uid, REQUEST_TIMEOUT_MS)
+    // Only the answer to a withdrawal shows that no delivery is in transit, so it is awaited until the session ends.
+    const body = this.#begin(request, consumer.settles.uid, isDrain ? REQUEST_TIMEOUT_MS : Number.POSITIVE_INFINITY)
     body.u32(consumer.id)
     body.u32(messages)
     body.u8(isDrain ? 1 : 0)

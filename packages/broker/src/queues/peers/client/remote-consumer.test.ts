@@ -27,7 +27,7 @@ interface Delivery {
 function open(
   credit: number,
   options: Partial<ConsumeOptions> = {},
-  { isAnswered = true, copies = new BodyCopies(), uid = 1 } = {},
+  { isAnswered = true, copies = new BodyCopies(), uid = 1, canRewind = true } = {},
 ) {
   const events: string[] = []
   const time = new ManualTime()
@@ -79,6 +79,7 @@ function open(
     settle: (_settles, index, outcome) => events.push(`${outcome} ${index}`),
     wakeLater: vi.fn(),
     sendCredit: (_id, messages, bytes) => events.push(`credit ${messages} ${bytes}`),
+    canRewind: () => canRewind,
     withdrawCredit: (_consumer, messages, done) => ask(`withdraw ${messages}`, done),
     drain: (_consumer, done) => ask('drain', done),
     writeSettles: () => events.push('write settlements'),
@@ -131,7 +132,7 @@ function open(
     client.wakeLater.mockClear()
     return events.splice(0)
   }
-  const answer = () => answers.shift()?.()
+  const answer = (position = 0) => answers.splice(position, 1)[0]?.()
   const note = (event: string) => () => void events.push(event)
   return { consumer, sink, replica, time, buffers, receive, receivePagedOut, pageIn, give, take, answer, note }
 }
@@ -240,20 +241,97 @@ describe('a message in the replica', () => {
     give(1)
     expect(take()).toEqual(['m1'])
   })
+})
+
+describe('a message that the replica lacks', () => {
+  const STOP = `withdraw ${0xffffffff}`
+  const RESUME = `credit ${0xffffffff} 0`
 
   test.each([
-    [{}, 1],
-    [{ usesCredit: true }, 1],
+    [{}, 3],
+    [{ usesCredit: true }, 3],
     [{ prefetch: 10 }, 0],
     [{ noAck: true }, 0],
-  ])('that is missing is returned with the credit that its settlement does not return: %j', (options, messages) => {
-    const { replica, receive, receivePagedOut, pageIn, take } = open(5, options)
-    receive(9, { isInReplica: true, content: 'hello' })
-    expect(take()).toEqual(['return 9', `credit ${messages} 5`])
-    receivePagedOut(10)
+  ])('is returned with all later deliveries, and the credit that settlements do not return: %j', (options, credit) => {
+    const { sink, receive, take, answer } = open(5, options)
+    receive(1, { isInReplica: true, content: 'hello' })
+    receive(2)
+    expect(take()).toEqual([STOP])
+
+    receive(3)
+    answer()
+    expect(take()).toEqual(['return 1', 'return 2', 'return 3', 'write settlements', `credit ${credit} 9`, RESUME])
+    expect(sink.heldBytes).toBe(0)
+
+    receive(1)
+    expect(take()).toContain('m1')
+  })
+
+  test('after a read does not hold back the earlier deliveries', () => {
+    const { replica, receive, receivePagedOut, pageIn, give, take, answer } = open(0)
+    receive(1)
+    receivePagedOut(2)
     replica.stored.clear()
-    pageIn(10)
-    expect(take()).toEqual(['return 10', `credit ${messages} 3`])
+    pageIn(2)
+    give(5)
+    expect(take()).toEqual(['m1', STOP])
+    answer()
+    expect(take()).toEqual(['return 2', 'write settlements', 'credit 1 2', RESUME])
+  })
+
+  test.each(['before', 'during'])('is delivered before the end of a drain that began %s the rewind', (moment) => {
+    const { consumer, receive, take, answer, note } = open(5, { usesCredit: true })
+    if (moment === 'before') consumer.afterDeliveries(note('drained'))
+    receive(1, { isInReplica: true })
+    take()
+    if (moment === 'before') answer()
+    else consumer.afterDeliveries(note('drained'))
+    expect(take()).toEqual([])
+
+    answer()
+    expect(take().slice(-2)).toEqual([RESUME, 'drain'])
+    receive(1)
+    answer()
+    expect(take()).toEqual(['m1', 'drained'])
+  })
+
+  test('is delivered before the end of a drain that the leader answers after the withdrawal', () => {
+    const { consumer, receive, take, answer, note } = open(5, { usesCredit: true })
+    consumer.afterDeliveries(note('drained'))
+    receive(1, { isInReplica: true })
+    take()
+    answer(1)
+    answer()
+    expect(take().slice(-2)).toEqual([RESUME, 'drain'])
+    receive(1)
+    answer()
+    expect(take()).toEqual(['m1', 'drained'])
+  })
+
+  test('does not let an earlier drain replace the latest one', () => {
+    const { consumer, receive, take, answer, note } = open(5, { usesCredit: true })
+    consumer.afterDeliveries(note('earlier'))
+    receive(1, { isInReplica: true })
+    take()
+    consumer.afterDeliveries(note('latest'))
+    for (let left = 3; left > 0; left -= 1) answer()
+    expect(take().slice(-2)).toEqual(['drain', 'latest'])
+  })
+
+  test('is returned once if the consumer is cancelled during the rewind', () => {
+    const { consumer, receive, take, answer } = open(5)
+    receive(1, { isInReplica: true })
+    take()
+    consumer.cancel(() => {})
+    answer()
+    expect(take()).toEqual(['return 1', 'cancel'])
+  })
+
+  test('is returned alone if the leader may be of an older version', () => {
+    const { receive, take } = open(5, {}, { canRewind: false })
+    receive(1, { isInReplica: true })
+    receive(2)
+    expect(take()).toEqual(['return 1', 'write settlements', 'credit 1 2', 'm2'])
   })
 })
 

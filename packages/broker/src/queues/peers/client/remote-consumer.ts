@@ -9,6 +9,10 @@
  *
  * With link credit the window is the sink's credit. If that is lowered, deliveries in transit are stashed until the
  * leader has answered, and the excess is then returned. No later delivery is in transit then, so the order is kept.
+ *
+ * A delivery can refer to a message that this node's replica lacks, because its copy is damaged or the replica was
+ * removed. The consumer then rewinds: it withdraws all credit, and returns the whole stash once the leader has answered.
+ * The leader sends those messages again, in their order and with their content.
  */
 import { readU32, readU64 } from '@warren/codec'
 import { type Clock, fail, type LogIndex, NO_TTL, type QueueUid, type Result } from '@warren/kernel'
@@ -41,6 +45,8 @@ const CREDIT_MESSAGES = WINDOW_MESSAGES / 4
 const CREDIT_BYTES = WINDOW_BYTES / 4
 /** The message credit of a consumer whose prefetch limit was removed. The byte window still applies. */
 const UNLIMITED_MESSAGES = 0x7fffffff
+/** No consumer has more message credit, so withdrawing this much stops the leader's deliveries. */
+export const ALL_CREDIT = 0xffffffff
 
 /** A delivery of this size is sent to its client without a copy. */
 const SHARED_BYTES_MIN = 65_536
@@ -63,6 +69,8 @@ export interface ConsumerPeer {
   /** Schedules `takeStash` for the end of the turn. */
   wakeLater(consumer: RemoteConsumer): void
   sendCredit(consumerId: number, messages: number, bytes: number): void
+  /** False while the leader can be older than 0.4.0. It could refer to the missing message again after each rewind. */
+  readonly canRewind: () => boolean
   /** `done` follows the deliveries that the leader sent before. */
   withdrawCredit(consumer: RemoteConsumer, messages: number, done: () => void): void
   /** `done` follows the deliveries that the leader can make with the consumer's credit. */
@@ -79,7 +87,7 @@ interface StashedMessage {
   readonly index: LogIndex
   readonly redelivered: boolean
   readonly failures: number | undefined
-  /** The content, or only its size if the message is paged out in this node's replica. A large one is pinned there. */
+  /** The content, or only its size if this node's replica does not have it in memory. A large one is pinned there. */
   readonly content: Buffer | number
   /** By this node's monotonic clock; `NO_TTL` if the message has no TTL of its own. */
   readonly expiresAtMs: number
@@ -112,8 +120,10 @@ export class RemoteConsumer implements ConsumerHandle {
   #credit = 0
   /** Withdrawals of link credit that the leader has not answered. */
   #withdrawals = 0
-  /** A drain that waits for a paged-out message of the replica. */
-  #drained: (() => void) | undefined = undefined
+  /** The sink takes nothing until the leader has stopped delivering and the stash is returned. */
+  #isRewinding = false
+  /** The latest drain. After the leader's answer, it can still wait for a paged-out message or for a rewind. */
+  #drain: { readonly done: () => void; isAnswered: boolean } | undefined = undefined
 
   constructor(
     id: number,
@@ -160,18 +170,18 @@ export class RemoteConsumer implements ConsumerHandle {
     }
     const { replicas } = this.#client
     const bytes = readU32(record, contentStart)
-    if (replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) {
-      const expiresAtMs = this.#expiry(ttlLeftMs)
-      this.#stash.push({ index, redelivered: isRedelivered, failures, content: bytes, expiresAtMs })
-      if (this.#state !== 'active') this.leave() // As in `deliver`.
-      return
-    }
-    const located = replicas.locate(this.settles.uid, index)
-    if (located === undefined) this.#giveBack(index, bytes)
-    else {
+    const isPagedOut = replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)
+    const located = isPagedOut ? undefined : replicas.locate(this.settles.uid, index)
+    if (located !== undefined) {
       const { buffer, contentStart: from, contentEnd: to } = located
       this.deliver(index, isRedelivered, buffer, from, to, false, ttlLeftMs, failures)
+      return
     }
+
+    const expiresAtMs = this.#expiry(ttlLeftMs)
+    this.#stash.push({ index, redelivered: isRedelivered, failures, content: bytes, expiresAtMs })
+    if (this.#state !== 'active') this.leave() // As in `deliver`.
+    if (!isPagedOut) this.creditAvailable() // `takeStash` rewinds when it reaches the missing message.
   }
 
   /** Hot. Passes a delivery to the sink, stashes it, or returns it. */
@@ -242,8 +252,11 @@ export class RemoteConsumer implements ConsumerHandle {
   }
 
   afterDeliveries(done: () => void): void {
+    const drain = { done, isAnswered: false }
+    this.#drain = drain
+    if (this.#isRewinding) return // `#finishRewind` sends it.
     this.#client.drain(this, () => {
-      this.#drained = done
+      drain.isAnswered = true
       this.takeStash()
     })
   }
@@ -258,7 +271,7 @@ export class RemoteConsumer implements ConsumerHandle {
       this.#stashHead += 1
       const ttlLeftMs =
         expiresAtMs === NO_TTL ? NO_TTL : Math.max(0, Math.ceil(expiresAtMs - this.#client.clock.nowMs()))
-      if (isStored) this.#handStored(stashed, content, ttlLeftMs)
+      if (isStored) this.#handStored(stashed, ttlLeftMs)
       else {
         this.#hand(index, redelivered, content, 0, content.length, ttlLeftMs, failures)
         this.#sink.bodies?.releaseBody(content)
@@ -267,10 +280,11 @@ export class RemoteConsumer implements ConsumerHandle {
     }
     this.#stash = this.#stash.slice(this.#stashHead)
     this.#stashHead = 0
-    const drained = this.#drained
-    if (drained === undefined || (this.#stash.length > 0 && this.#mayDeliver())) return
-    this.#drained = undefined
-    drained()
+
+    const drain = this.#drain
+    if (drain?.isAnswered !== true || this.#isRewinding || (this.#stash.length > 0 && this.#mayDeliver())) return
+    this.#drain = undefined
+    drain.done()
   }
 
   cancel(done: () => void, delaysHandOver = false): void {
@@ -329,7 +343,7 @@ export class RemoteConsumer implements ConsumerHandle {
 
   /** Hot. */
   #mayDeliver(): boolean {
-    return !this.#isPaused && this.#sink.hasCredit()
+    return !this.#isPaused && !this.#isRewinding && this.#sink.hasCredit()
   }
 
   #expiry(ttlLeftMs: number): number {
@@ -339,28 +353,50 @@ export class RemoteConsumer implements ConsumerHandle {
   #withdrawn(): void {
     this.#withdrawals -= 1
     if (this.#withdrawals > 0) return
-    const excess = this.#stash.splice(this.#credit)
-    if (excess.length === 0) return
+    this.#giveBack(this.#stash.splice(this.#credit))
+  }
+
+  /** `stashed` is the message before `#stashHead`. */
+  #handStored(stashed: StashedMessage, ttlLeftMs: number): void {
+    const { index, redelivered, failures } = stashed
+    const located = this.#client.replicas.locate(this.settles.uid, index)
+    if (located !== undefined) {
+      this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd, ttlLeftMs, failures)
+      return
+    }
+    if (!this.#client.canRewind()) {
+      this.#giveBack([stashed])
+      return
+    }
+
+    this.#stashHead -= 1 // The message is returned together with the later ones.
+    this.#isRewinding = true
+    this.#client.withdrawCredit(this, ALL_CREDIT, () => this.#finishRewind())
+  }
+
+  /** No delivery is in transit, so none can overtake the returned messages. */
+  #finishRewind(): void {
+    this.#isRewinding = false
+    if (this.#state === 'gone') return
+
+    this.#giveBack(this.#stash.splice(0))
+    this.#client.sendCredit(this.id, ALL_CREDIT, 0)
+
+    // The answer to an earlier drain request does not cover the returned messages.
+    if (this.#drain !== undefined) this.afterDeliveries(this.#drain.done)
+  }
+
+  /** Returns messages to the leader, and then the credit that their settlement does not return. */
+  #giveBack(messages: readonly StashedMessage[]): void {
+    if (messages.length === 0) return
     let bytes = 0
-    for (const message of excess) {
+    for (const message of messages) {
       const { content } = message
       this.#return(message)
       bytes += typeof content === 'number' ? content : content.length
     }
     this.#client.writeSettles()
-    this.#client.sendCredit(this.id, excess.length, bytes)
-  }
-
-  #handStored({ index, redelivered, failures }: StashedMessage, bytes: number, ttlLeftMs: number): void {
-    const located = this.#client.replicas.locate(this.settles.uid, index)
-    if (located === undefined) this.#giveBack(index, bytes)
-    else this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd, ttlLeftMs, failures)
-  }
-
-  /** Returns a message, and its credit, that the leader wrongly expected in this node's replica. */
-  #giveBack(index: LogIndex, bytes: number): void {
-    this.#client.settle(this.settles, index, 'return')
-    this.#client.sendCredit(this.id, this.#isCreditedWhenTaken || this.#usesCredit ? 1 : 0, bytes)
+    this.#client.sendCredit(this.id, this.#isCreditedWhenTaken || this.#usesCredit ? messages.length : 0, bytes)
   }
 
   #hand(

@@ -3,8 +3,14 @@ import { NO_TTL } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { contentOf } from '../../../../test-support/queue-fakes.ts'
 import { RecordedLane, record, u8, u32, u64 } from '../../../../test-support/wire-records.ts'
-import { DELIVER_FROM_REPLICA, DELIVER_HAS_FAILURES, DELIVER_HAS_TTL, KIND_DELIVER } from '../../wire/peer-codec.ts'
-import { WINDOW_BYTES } from '../client/remote-consumer.ts'
+import {
+  DELIVER_FROM_REPLICA,
+  DELIVER_HAS_FAILURES,
+  DELIVER_HAS_TTL,
+  DELIVER_REDELIVERED,
+  KIND_DELIVER,
+} from '../../wire/peer-codec.ts'
+import { ALL_CREDIT, WINDOW_BYTES } from '../client/remote-consumer.ts'
 import { PeerConsumer } from './peer-consumer.ts'
 import { UnackedMessages } from './unacked-messages.ts'
 
@@ -60,6 +66,18 @@ describe('a delivery', () => {
     deliverFromReplica(300)
 
     expect(lane.sent()).toEqual([delivery(DELIVER_FROM_REPLICA, u32(300))])
+  })
+
+  test.each([
+    [1, delivery(DELIVER_REDELIVERED | DELIVER_FROM_REPLICA, u32(CONTENT.length))],
+    [ALL_CREDIT, delivery(DELIVER_REDELIVERED, CONTENT)],
+  ])('of a returned message has its content only after a rewind (withdrawn: %i)', (withdrawn, expected) => {
+    const { consumer, lane } = subscribe()
+    consumer.withdraw(withdrawn)
+    consumer.credit(withdrawn, 0)
+    consumer.deliver(5, true, CONTENT, 0, CONTENT.length, true)
+
+    expect(lane.sent()).toEqual([expected])
   })
 
   test('with changed headers has them in place of the stored ones', () => {

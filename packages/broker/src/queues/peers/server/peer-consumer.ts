@@ -19,7 +19,7 @@ import {
   KIND_DELIVER,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
-import { isCreditedWhenTaken, WINDOW_BYTES, WINDOW_MESSAGES } from '../client/remote-consumer.ts'
+import { ALL_CREDIT, isCreditedWhenTaken, WINDOW_BYTES, WINDOW_MESSAGES } from '../client/remote-consumer.ts'
 import type { UnackedMessages } from './unacked-messages.ts'
 
 /** The peer stashes a message of this size from its replica without a copy. */
@@ -58,13 +58,15 @@ export class PeerConsumer implements ConsumerSink {
   readonly #onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
   readonly #readsTtl: boolean
   readonly #readsFailures: boolean
-  /** Negative if link credit was withdrawn after it had been used. */
+  /** Negative if the peer has withdrawn more credit than was left. */
   #messages: number
   /** A drain that waits for byte credit or for the lane. */
   #drained: (() => void) | undefined = undefined
   #bytes = WINDOW_BYTES
   /** The last delivery referred to a large message in the peer's replica. That adds little to the lane. */
   #isFromReplica = false
+  /** The peer's replica has lacked a message, which the peer has returned (`RemoteConsumer`). */
+  #hasRewound = false
   /** A delivery was refused because the lane was congested, so `resume` must wake the queue. */
   isBlocked = false
 
@@ -116,7 +118,8 @@ export class PeerConsumer implements ConsumerSink {
     if (this.#bytes < 0) this.#excess.bytes += Math.min(bytes, -this.#bytes)
     this.unacked.add(index, this.id)
     // If the peer mirrors the queue and has received the message on this lane, only the index is sent.
-    const isThere = isAsStored && this.unacked.queue.mirrors?.isAt(this.#lane.peer, index) === true
+    const mayBeMissing = redelivered && this.#hasRewound
+    const isThere = isAsStored && !mayBeMissing && this.unacked.queue.mirrors?.isAt(this.#lane.peer, index) === true
     this.#isFromReplica = isThere && bytes >= LARGE_BYTES_MIN
     const writer = this.#lane.writer
     const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
@@ -164,6 +167,7 @@ export class PeerConsumer implements ConsumerSink {
 
   withdraw(messages: number): void {
     this.#messages -= messages
+    this.#hasRewound ||= messages === ALL_CREDIT
   }
 
   /** Calls `done` once the link credit is used up, or no message is available. It replaces an earlier call. */
