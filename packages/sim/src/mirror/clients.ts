@@ -349,11 +349,9 @@ class Subscription implements ConsumerSink {
 
   /** Checks the order of each publisher's messages within each priority or group. */
   #checkOrder(entry: Entry, redelivered: boolean, group: string): void {
-    const { wishes, record, node, dependencies, name } = this.#consumer
+    const { wishes, dependencies, name } = this.#consumer
     const id = entry.copy
     if (redelivered || !wishes.isAlone || isDeadLetter(id)) return
-    // A stale leader loses its consumers to the new one, and their unacked messages come back.
-    if (node.metadata?.queueByUid(record.uid)?.epoch !== dependencies.ledger.queue(record.uid).record.epoch) return
     const at = id.lastIndexOf(':')
     const publisher = id.slice(0, at)
     const sequence = Number(id.slice(at + 1))

@@ -15,12 +15,13 @@ import { RateOperator } from '../operators/rate-operator.ts'
 import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
 import { World } from '../world/world.ts'
 import { Drain } from './checks/drain.ts'
-import { Endings } from './checks/endings.ts'
 import { Groups } from './checks/groups.ts'
 import { HandOuts } from './checks/hand-outs.ts'
 import { Ledger } from './checks/ledger.ts'
-import { Losses } from './checks/losses.ts'
 import { MirrorChecker } from './checks/mirror-checker.ts'
+import { DeadLetterRoutes } from './checks/removals/dead-letter-routes.ts'
+import { Endings } from './checks/removals/endings.ts'
+import { Losses } from './checks/removals/losses.ts'
 import { RetryDelayCheck } from './checks/retry-delay-check.ts'
 import type { ClientDependencies } from './clients.ts'
 import { MirrorWorkload } from './mirror-workload.ts'
@@ -71,6 +72,7 @@ export class MirrorRun {
   readonly #checker: MirrorChecker
   readonly #endings: Endings
   readonly #losses: Losses
+  readonly #routes: DeadLetterRoutes
   readonly #rot: RottingDisks | undefined
   readonly #rate: RateOperator | undefined
   readonly #drain: Drain
@@ -132,7 +134,8 @@ export class MirrorRun {
     this.#rot = isRotting === true ? new RottingDisks(world, this.#ledger, nodes) : undefined
     this.#rate = isRateLimited ? new RateOperator(world, this.#cluster) : undefined
     const checks = { world, ledger: this.#ledger, losses: this.#losses, jumpedMs }
-    this.#endings = new Endings({ ...checks, checker: this.#checker, truth: () => truth })
+    this.#routes = new DeadLetterRoutes(world, this.#nodes)
+    this.#endings = new Endings({ ...checks, routes: this.#routes, checker: this.#checker, truth: () => truth })
     this.#drain = new Drain({ ...checks, nodes: this.#nodes, isRotting: isRotting === true })
     this.#flags =
       world.chance(0.8) || isQuorum || isChanging || isZoned || isMaintained || isRateLimited
@@ -206,6 +209,7 @@ export class MirrorRun {
 
   #check(): void {
     this.#checker.scan()
+    this.#routes.scan()
     this.#losses.checkTold()
     this.#rate?.scan()
     if (this.#world.ran % CHECK_EVENTS === 0) this.#checker.checkAll()

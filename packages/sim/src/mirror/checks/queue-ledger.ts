@@ -59,6 +59,12 @@ export interface End {
   readonly ending: Ending
 }
 
+/** A larger dead-lettered message would not fit even into the empty queue. */
+export function deadLetterBytesMax({ settings }: QueueRecord): number {
+  if (settings.overflow === 'drop-head') return Number.POSITIVE_INFINITY
+  return settings.messagesMax === 0 ? -1 : (settings.messageBytesMax ?? Number.POSITIVE_INFINITY)
+}
+
 export class QueueLedger {
   readonly uid: QueueUid
   readonly name: string
@@ -94,8 +100,6 @@ export class QueueLedger {
   hasHadLengthLimit = false
   hasHadDeliveryLimit = false
   readonly declaredMs: number
-  /** The time at which the current leader took over. */
-  ledSinceMs: number
   /** The time at which a policy last changed the dead-letter route. */
   deadLettersSinceMs = Number.NEGATIVE_INFINITY
   record: QueueRecord
@@ -108,16 +112,12 @@ export class QueueLedger {
     this.record = record
     this.declaredMs = nowMs
     this.usedMs = nowMs
-    this.ledSinceMs = nowMs
     this.#noteRules(record)
   }
 
   update(record: QueueRecord, nowMs: number): void {
     const before = this.record
-    if (record.epoch !== before.epoch) {
-      this.disturbances += 1
-      this.ledSinceMs = nowMs
-    }
+    if (record.epoch !== before.epoch) this.disturbances += 1
     const { deadLetterExchange, deadLetterRoutingKey } = record.settings
     const isSame =
       deadLetterExchange === before.settings.deadLetterExchange && isRetaining(record) === isRetaining(before)
@@ -127,12 +127,10 @@ export class QueueLedger {
     this.#noteRules(record)
   }
 
-  #noteRules({ settings }: QueueRecord): void {
+  #noteRules(record: QueueRecord): void {
+    const { settings } = record
     this.hasHadLengthLimit ||= settings.messagesMax !== undefined || settings.messageBytesMax !== undefined
-    if (settings.overflow !== 'drop-head') {
-      const bytesMax = settings.messagesMax === 0 ? -1 : (settings.messageBytesMax ?? Number.POSITIVE_INFINITY)
-      this.deadLetterBytesMax = Math.min(this.deadLetterBytesMax, bytesMax)
-    }
+    this.deadLetterBytesMax = Math.min(this.deadLetterBytesMax, deadLetterBytesMax(record))
     this.shortestTtlMs = Math.min(this.shortestTtlMs, settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
     this.hasHadDeliveryLimit ||= settings.deliveryLimit !== undefined
   }

@@ -11,17 +11,18 @@
  *   dead-lettered only by another leader.
  */
 import type { LocalQueue, PumpedQueue } from '@warren/broker'
-import type { ExchangeName, LogIndex, Position, QueueUid } from '@warren/kernel'
-import { droppedQueueName, isRetaining, type Metadata, type QueueRecord } from '@warren/model'
+import type { LogIndex, Position, QueueUid } from '@warren/kernel'
+import { isRetaining, type Metadata } from '@warren/model'
 import type { DeadEnding, Ending } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { SimNode } from '../../cluster/sim-node.ts'
-import type { World } from '../../world/world.ts'
-import type { Ledger } from './ledger.ts'
+import type { SimNode } from '../../../cluster/sim-node.ts'
+import type { World } from '../../../world/world.ts'
+import type { Ledger } from '../ledger.ts'
+import { deadLetterOf, goesRound } from '../message-copy.ts'
+import type { MirrorChecker } from '../mirror-checker.ts'
+import type { Entry, QueueLedger } from '../queue-ledger.ts'
+import { type DeadLetterRoutes, deadLetterTargets } from './dead-letter-routes.ts'
 import type { Losses } from './losses.ts'
-import { deadLetterOf, goesRound } from './message-copy.ts'
-import type { MirrorChecker } from './mirror-checker.ts'
-import type { Entry, QueueLedger } from './queue-ledger.ts'
 
 /** `Replica` treats clocks that differ by less as equal. One more millisecond allows for rounding. */
 const HANDOVER_MS = 21
@@ -35,6 +36,7 @@ export class Endings {
   readonly #ledger: Ledger
   readonly #checker: MirrorChecker
   readonly #losses: Losses
+  readonly #routes: DeadLetterRoutes
   readonly #truth: () => Metadata
   /** The sum of all clock jumps. */
   readonly #jumpedMs: () => number
@@ -56,6 +58,7 @@ export class Endings {
     readonly ledger: Ledger
     readonly checker: MirrorChecker
     readonly losses: Losses
+    readonly routes: DeadLetterRoutes
     readonly truth: () => Metadata
     readonly jumpedMs: () => number
   }) {
@@ -63,6 +66,7 @@ export class Endings {
     this.#ledger = options.ledger
     this.#checker = options.checker
     this.#losses = options.losses
+    this.#routes = options.routes
     this.#truth = options.truth
     this.#jumpedMs = options.jumpedMs
   }
@@ -77,7 +81,8 @@ export class Endings {
   ): void {
     this.counts[ending] += 1
     const queue = this.#ledger.queue(local.uid)
-    const { handle } = local as LocalQueue // The only implementation.
+    const leader = local as LocalQueue // The only implementation.
+    const { handle } = leader
     if (!this.#checker.hasObserved(handle, index)) this.#checker.observe(node, messageLog, handle, index, position)
     const copy =
       queue.byIndex.get(index) ?? this.#world.fail(`queue ${queue.name} has let go ${index}, which it had not`)
@@ -95,7 +100,7 @@ export class Endings {
     if (isLeading && node.application !== undefined)
       queue.ends.set(index, { epoch: local.epoch, life, atMs: this.#world.nowMs, ending })
     if (isDead(ending) && (local.record.settings.deadLetterExchange !== undefined || isRetaining(local.record))) {
-      this.#checkDeadLetters(node, queue, local.record, entry, ending)
+      this.#checkDeadLetters(node, queue, leader, entry, ending)
     }
   }
 
@@ -160,31 +165,32 @@ export class Endings {
   }
 
   /** The original was removed, so the dead-lettered message must be safe in each target queue. */
-  #checkDeadLetters(node: SimNode, queue: QueueLedger, record: QueueRecord, entry: Entry, ending: DeadEnding): void {
-    const { vhost, name, settings } = record
+  #checkDeadLetters(node: SimNode, queue: QueueLedger, leader: LocalQueue, entry: Entry, ending: DeadEnding): void {
+    const { record } = leader
+    const { name } = record
     const deadLetter = deadLetterOf(entry.copy, { queue: name, ending })
-    const targets: QueueRecord[] = []
-    const exchange = settings.deadLetterExchange ?? ('' as ExchangeName)
-    const key = isRetaining(record) ? droppedQueueName(name) : (settings.deadLetterRoutingKey ?? '')
-    this.#truth().router.routeInternally(vhost, exchange, key, () => [], targets)
     this.#checker.scan()
-    for (const { uid } of targets) {
+    for (const { uid } of deadLetterTargets(record, this.#truth())) {
       const target = this.#ledger.queue(uid)
       if (target.isDeleted || goesRound(deadLetter, target.name)) continue
+      const isOwed = this.#routes.isOwed(node, leader, entry, uid) || this.#hasAlwaysGone(queue, target, entry)
       // A replaced leader may have written to the deleted queue, and its successor to this one.
       const isReplaced = record.epoch !== queue.record.epoch
-      if (isReplaced && this.#isRecreated(target) && !this.#hasAlwaysGone(queue, target, entry)) continue
+      if (isReplaced && this.#isRecreated(target) && !isOwed) continue
       const isStopping = node.application === undefined // The queues of this node have not been scanned since.
       if (target.entries.has(deadLetter) || (isStopping && target.record.leader === node.id)) {
         this.#ledger.confirm(uid, deadLetter)
         if (!isStopping) this.#checker.checkMessage(uid, deadLetter)
-      } else if (this.#hasAlwaysGone(queue, target, entry)) {
+      } else if (isOwed) {
         this.#world.fail(`queue ${name} has let go ${entry.copy}, and ${deadLetter} is not in queue ${target.name}`)
       }
     }
   }
 
-  /** Whether the dead-letter route has been the same on all nodes for as long as the message has existed. */
+  /**
+   * Whether the committed dead-letter route has been the same for as long as the message has existed. Unlike
+   * `DeadLetterRoutes`, this also covers a target that the leader's node does not know yet.
+   */
   #hasAlwaysGone(queue: QueueLedger, target: QueueLedger, { takenMs, bytes }: Entry): boolean {
     if (bytes > target.deadLetterBytesMax) return false
     // The writer may still route to a deleted queue of the same name, with which the message is then dropped.

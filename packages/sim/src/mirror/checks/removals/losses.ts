@@ -5,13 +5,10 @@
 import { type LocalQueue, lostMessages, type PumpedQueue } from '@warren/broker'
 import type { LogIndex, NodeId, Position } from '@warren/kernel'
 import type { MessageLog } from '@warren/storage'
-import type { SimNode } from '../../cluster/sim-node.ts'
-import type { World } from '../../world/world.ts'
-import { isRottenAt } from './contents.ts'
-import type { QueueLedger } from './queue-ledger.ts'
-
-/** A leader waits this long for a mirror that may have the message. */
-const PATIENCE_MS = 30_000
+import type { SimNode } from '../../../cluster/sim-node.ts'
+import type { World } from '../../../world/world.ts'
+import { isRottenAt } from '../contents.ts'
+import type { QueueLedger } from '../queue-ledger.ts'
 
 export class Losses {
   readonly #world: World
@@ -37,7 +34,9 @@ export class Losses {
       this.#world.fail(`${node.id} calls ${index} of queue ${queue.name} damaged, and has it as it was written`)
     }
     this.#untold.push({ node, queue, index })
-    if (epoch !== queue.record.epoch || this.#world.nowMs > queue.ledSinceMs + PATIENCE_MS) return
+    if (epoch !== queue.record.epoch) return
+
+    // A leader waits 30 seconds for a mirror, which is longer than the faults of a run.
     for (const id of queue.record.syncSet) {
       const other = this.#nodes.get(id)
       if (other === undefined || other === node || !record.syncSet.includes(id)) continue
