@@ -4,11 +4,11 @@
  * SIM-MESSAGE-1 Every confirmed message is acknowledged by a consumer in the end, in its queue or further down the
  * dead-letter chain. A transient message is exempt if a classic queue that it can reach has since lost the memory of
  * all its in-sync replicas (`MemoryLosses`).
- * SIM-MESSAGE-2 A message appears only in its queue or down that queue's dead-letter chain, unless an operator moved
- * it.
+ * SIM-MESSAGE-2 A message appears only in its queue or down that queue's dead-letter chain. The operator moves a
+ * message only back to that queue.
  * SIM-MESSAGE-3 A queue that caches deduplication ids never delivers a publish whose id had been confirmed before. A
- * message with an `x-death` header is exempt: the broker takes it for a dead-lettered message, which is never a
- * duplicate. A delayed message reaches the queue after its confirm, so its id counts from its first delivery, and
+ * moved message and one with an `x-death` header are exempt, because the broker never takes them for
+ * duplicates. A delayed message reaches the queue after its confirm, so its id counts from its first delivery, and
  * only under the same leader: no client can see when that id is safe.
  * SIM-MESSAGE-4 A message is delayed each time that it passes the delayed exchange, and does not expire before its TTL.
  * SIM-MESSAGE-5 A message is dead-lettered only for a reason that applies to it.
@@ -119,15 +119,14 @@ export class MessageLedger {
   delivered(publish: Publish, queue: string, headers: FieldTable): void {
     const { name, message } = publish
     this.counts.delivered += 1
-    if (publish.isMoved) return
     const isDeadLettered = queue !== message.queue.name
     const reason = isDeadLettered ? deathReason(headers, message.queue.name) : undefined
-    if (message.queue.deduplication === 'cached' && message.inheritedHeaders.length === 0) this.#checkId(publish, queue)
+    const isAlwaysStored = publish.isMoved || message.inheritedHeaders.length > 0
+    if (message.queue.deduplication === 'cached' && !isAlwaysStored) this.#checkId(publish, queue, reason)
 
     let earliestMs = publish.atMs + this.#delayCount(publish, queue) * (message.delayMs ?? 0)
-    if (isDeadLettered) this.counts.deadLettered += 1
-    // Inherited headers also describe deaths from before this publish.
-    if (isDeadLettered && message.inheritedHeaders.length === 0) {
+    if (isDeadLettered) {
+      this.counts.deadLettered += 1
       if (!isPossibleDeath(publish, reason)) {
         this.#world.fail(
           `SIM-MESSAGE-5: ${message.queue.name} dead-lettered ${name} as ${reason}, which does not apply to it`,
@@ -140,19 +139,20 @@ export class MessageLedger {
     }
   }
 
-  #checkId(publish: Publish, queue: string): void {
+  #checkId(publish: Publish, queue: string, reason: string | undefined): void {
     const { name, message } = publish
     const problem = `SIM-MESSAGE-3: ${queue} delivered ${name}, although its id ${message.id} had been`
     if (!message.isDelayed) {
       if (publish.isDuplicate) this.#world.fail(`${problem} confirmed before`)
       return
     }
-    if (queue !== message.queue.name) return // A full queue dead-letters a message without storing its id.
+    // A full queue dead-letters a refused message without storing its id.
+    if (reason === 'maxlen' && message.queue.limits['x-overflow'] === 'reject-publish-dlx') return
 
     const stored = this.#storedDelayed.get(message.id) ?? publish
     this.#storedDelayed.set(message.id, publish)
     // A restart or failover can undo a message that was delivered before it was safe, together with its id.
-    const hasKeptLeader = this.#disturbances.hasKeptLeader(queue, Math.min(stored.atMs, publish.atMs))
+    const hasKeptLeader = this.#disturbances.hasKeptLeader(message.queue.name, Math.min(stored.atMs, publish.atMs))
     if (stored !== publish && hasKeptLeader) this.#world.fail(`${problem} delivered as ${stored.name}`)
   }
 

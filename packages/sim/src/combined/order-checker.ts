@@ -308,9 +308,9 @@ export class OrderChecker {
   /** Dead-lettering is at least once: after a failure or a leader change, a second copy may follow later messages. */
   #checkDeadLetterOrder(delivery: Delivery, plan: QueuePlan): void {
     const { publish, headers, isRedelivered } = delivery
-    const { queue: source, expirationMs, inheritedHeaders } = publish.message
+    const { queue: source, expirationMs } = publish.message
     if (source.hasConsumers || source.deadLetter?.target !== plan || source.deadLetter.isDelayed) return
-    if (isRedelivered || expirationMs !== undefined || inheritedHeaders.length > 0) return
+    if (isRedelivered || expirationMs !== undefined) return
     const sinceMs = publish.atMs - PROPAGATION_MS
     const haveKeptLeaders = [source, plan].every(({ name }) => this.#disturbances.hasKeptLeader(name, sinceMs))
     if (!haveKeptLeaders || this.#disturbances.hasAnyNodeFailed(sinceMs)) return

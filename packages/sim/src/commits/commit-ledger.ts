@@ -10,8 +10,11 @@
  * ATOMIC-5 A transaction that publishes takes effect only if it acknowledges no two deliveries of the same message.
  * Otherwise a batching worker has published that message's result twice.
  *
- * Once both nodes of a pair have continued alone, a message may exist twice, and a commit with an unknown outcome may be
- * partial. A successful commit must still be whole, and a rollback must still leave nothing.
+ * If both nodes of a pair have continued alone, a message from before the merge may exist twice, and its commit may be
+ * partial if the outcome is unknown. A successful commit must still be whole, and a rollback must still leave nothing.
+ *
+ * A commit that only acknowledges may be partial if its outcome is unknown and two failures have followed it. In a run
+ * with network faults, each broken lane counts as a failure. Once a disk has filled up, such a commit may be unstored.
  */
 import type { World } from '../world/world.ts'
 
@@ -21,6 +24,11 @@ export interface SimCommit {
   readonly acknowledged: SimMessage[]
   /** `open` until the commit is sent. */
   outcome: 'open' | 'committed' | 'rolledBack' | 'unknown'
+  /** The number of failures before the transaction began. */
+  readonly failuresBefore: number
+  readonly followsMerge: boolean
+  /** The outcome was reported before any disk had filled up. */
+  precedesFullDisk: boolean
 }
 
 export interface SimMessage {
@@ -36,16 +44,29 @@ export class CommitLedger {
   readonly counts = { commits: 0, committed: 0, rolledBack: 0, left: 0, repeatedInBatch: 0 }
   /** Both nodes of a pair may have served at the same time. */
   hasSplit = false
+  hasMerged = false
+  /** How often a node has ended or, in a run with network faults, lost a lane. */
+  failures = 0
   readonly #world: World
+  readonly #wasDiskFull: () => boolean
   readonly #messages = new Map<string, SimMessage>()
 
-  constructor(world: World) {
+  constructor(world: World, wasDiskFull: () => boolean) {
     this.#world = world
+    this.#wasDiskFull = wasDiskFull
   }
 
   begin(): SimCommit {
     this.counts.commits += 1
-    return { id: this.counts.commits, published: [], acknowledged: [], outcome: 'open' }
+    return {
+      id: this.counts.commits,
+      published: [],
+      acknowledged: [],
+      outcome: 'open',
+      failuresBefore: this.failures,
+      followsMerge: this.hasMerged,
+      precedesFullDisk: false,
+    }
   }
 
   publish(origin: SimCommit, queue: string): SimMessage {
@@ -71,6 +92,7 @@ export class CommitLedger {
   ended(commit: SimCommit, outcome: 'committed' | 'rolledBack'): void {
     this.#world.note(outcome, commit.id)
     commit.outcome = outcome
+    commit.precedesFullDisk = !this.#wasDiskFull()
     this.counts[outcome] += 1
   }
 
@@ -84,19 +106,55 @@ export class CommitLedger {
   /** The message is in its queue at the end. */
   left(body: string): void {
     const message = this.delivered(body)
-    if (message.isLeft && !this.hasSplit) this.#world.fail(`ATOMIC-4: message ${message.id} is in its queue twice`)
+    if (message.isLeft && this.#isExact(message))
+      this.#world.fail(`ATOMIC-4: message ${message.id} is in its queue twice`)
     message.isLeft = true
     this.counts.left += 1
   }
 
-  /** `wasDiskFull`: on a full disk, a commit that only acknowledges is confirmed before it is stored. */
-  checkAll(wasDiskFull: boolean): void {
+  checkAll(): void {
     for (const message of this.#messages.values()) {
-      const problem = lossOf(message) ?? (this.hasSplit ? undefined : inexactnessOf(message, wasDiskFull))
+      const problem = lossOf(message) ?? (this.#isExact(message) ? this.#inexactnessOf(message) : undefined)
       if (problem === undefined) continue
       const consumers = message.consumers.map(({ id, outcome }) => `${id} ${outcome}`)
       this.#world.fail(`${problem}: message ${message.id} (${message.origin.outcome}), acknowledged by [${consumers}]`)
     }
+  }
+
+  #isExact({ origin }: SimMessage): boolean {
+    return !this.hasSplit || origin.followsMerge
+  }
+
+  #inexactnessOf(message: SimMessage): string | undefined {
+    const { origin, consumers, isDelivered, isLeft } = message
+    const effective = consumers.filter(hasEffect)
+    const publishing = effective.filter(({ published }) => published.length > 0)
+    const acknowledgesTwice = ({ acknowledged }: SimCommit): boolean =>
+      acknowledged.indexOf(message) !== acknowledged.lastIndexOf(message)
+    const mayBeGone =
+      effective.length > 0 || consumers.some((each) => this.#mayHaveApplied(each)) || mayBeUndone(origin)
+    const mustBeGone = effective.some((each) => !this.#mayBeUnstored(each))
+
+    if (isDelivered && !isLeft && !mayBeGone) return 'ATOMIC-3: removed by a partial commit'
+    if (!isDelivered && hasEffect(origin)) return 'ATOMIC-2: missing from a commit'
+    if (isLeft && mustBeGone) return 'ATOMIC-2: left after its acknowledgement'
+    if (publishing.length > 1) return 'ATOMIC-4: consumed twice'
+    if (publishing.some(acknowledgesTwice)) return 'ATOMIC-5: consumed twice by one commit'
+    return undefined
+  }
+
+  /** Whether a commit with an unknown outcome, and without messages that show its effect, may have removed a message. */
+  #mayHaveApplied(commit: SimCommit): boolean {
+    const { outcome, published, acknowledged, failuresBefore } = commit
+    if (outcome !== 'unknown' || published.length > 0) return false
+
+    const mayBePartial = this.failures - failuresBefore >= 2 || this.#mayBeUnstored(commit)
+    return mayBePartial || !acknowledged.some((message) => message.isLeft && this.#isExact(message))
+  }
+
+  /** On a full disk, a commit that publishes nothing becomes ordinary acknowledgements. */
+  #mayBeUnstored({ published, precedesFullDisk }: SimCommit): boolean {
+    return published.length === 0 && !precedesFullDisk && this.#wasDiskFull()
   }
 }
 
@@ -109,24 +167,6 @@ function lossOf({ origin, consumers, isDelivered, isLeft }: SimMessage): string 
   if (isDelivered && origin.outcome === 'open') return 'ATOMIC-1: delivered without a commit'
   if (!isDelivered && origin.outcome === 'committed') return 'ATOMIC-2: missing from a successful commit'
   if (isDelivered && !isLeft && !mayBeGone) return 'ATOMIC-3: removed without a commit'
-  return undefined
-}
-
-function inexactnessOf(message: SimMessage, wasDiskFull: boolean): string | undefined {
-  const { origin, consumers, isDelivered, isLeft } = message
-  const effective = consumers.filter(hasEffect)
-  const publishing = effective.filter(({ published }) => published.length > 0)
-  const acknowledgesTwice = ({ acknowledged }: SimCommit): boolean =>
-    acknowledged.indexOf(message) !== acknowledged.lastIndexOf(message)
-  // A commit with an unknown outcome has taken effect if it has removed a message, so its own messages must exist.
-  const isUndecidable = consumers.some(({ outcome, published }) => outcome === 'unknown' && published.length === 0)
-  const mayBeGone = effective.length > 0 || isUndecidable || mayBeUndone(origin)
-
-  if (isDelivered && !isLeft && !mayBeGone) return 'ATOMIC-3: removed by a commit whose messages are missing'
-  if (!isDelivered && hasEffect(origin)) return 'ATOMIC-2: missing from a commit'
-  if (isLeft && (wasDiskFull ? publishing : effective).length > 0) return 'ATOMIC-2: left after its acknowledgement'
-  if (publishing.length > 1) return 'ATOMIC-4: consumed twice'
-  if (publishing.some(acknowledgesTwice)) return 'ATOMIC-5: consumed twice by one commit'
   return undefined
 }
 

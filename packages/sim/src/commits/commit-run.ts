@@ -59,7 +59,7 @@ export class CommitRun {
     this.plan = drawCommitPlan(world)
     const pairSettings = { ...AUTOHEAL_SETTINGS, partitionHandling: { kind: 'auto' } } as const
     this.#cluster = new SimCluster(world, this.plan.layout === 'pair' ? pairSettings : DEFAULT_SETTINGS)
-    this.#ledger = new CommitLedger(world)
+    this.#ledger = new CommitLedger(world, () => [...this.#cluster.nodes.values()].some((node) => node.wasDiskFull))
   }
 
   /** `pair`, or the faults of another cluster. */
@@ -70,7 +70,14 @@ export class CommitRun {
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { layout, faults }] = [this.#world, this.#cluster, this.plan]
     world.note('plan', this.plan)
-    await cluster.form({ onServing: (host) => this.#onServing(host) }, layout === 'pair' ? 2 : undefined)
+    const countFailure = (): void => {
+      this.#ledger.failures += 1
+    }
+    if (faults === 'all-faults' || layout === 'pair') cluster.fabric.lanes.onBroken = countFailure
+    await cluster.form(
+      { onServing: (host) => this.#onServing(host), onEnded: countFailure },
+      layout === 'pair' ? 2 : undefined,
+    )
     declareTargets(world, cluster, this.plan)
     await cluster.settle('all nodes know the queues')
 
@@ -92,7 +99,7 @@ export class CommitRun {
       await cluster.pass(LINGER_MS)
     } while (!this.#isQuiet())
     await this.#readQueues()
-    this.#ledger.checkAll([...cluster.nodes.values()].some(({ wasDiskFull }) => wasDiskFull))
+    this.#ledger.checkAll()
 
     const { crashes, stops, cuts } = cluster.faults
     const splits = Number(this.#ledger.hasSplit)
@@ -133,6 +140,7 @@ export class CommitRun {
     await cluster.pass(world.between(0, LINGER_MS))
     await cluster.heal()
     this.#isPartitioned = false
+    this.#ledger.hasMerged = true
     await cluster.pass(world.between(0, LEAD_IN_MS))
     for (const [host, client] of burst) this.#leave(host, client)
   }

@@ -5,9 +5,10 @@
  * 1. A message confirmed on any side is delivered at least once, unless its queue was deleted on that side or before
  *    the partition.
  * 2. A queue delivers only messages that were published to it.
- * 3. Without faults after the partition, the confirmed messages of one publisher on one side stay in order within one
- *    leader's epoch. Later publishes, and messages on a mirror that was synchronising, may precede those that only the
- *    losing side had. A republished message that the queue refused may arrive at any later time.
+ * 3. The confirmed messages of one publisher on one side stay in order within one leader's epoch. Later publishes, and
+ *    messages on a mirror that was synchronising, may precede those that only the losing side had.
+ *    A republished message that the queue refused may arrive at any later time. The order is not checked if faults
+ *    have delayed the republishing until the next partition.
  */
 import type { QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'

@@ -46,6 +46,8 @@ export class SalvageRun {
   /** The side of each node. A node keeps it after the cut has healed, until its next start. */
   readonly #sides = new Map<NodeId, SideName>()
   #round = 0
+  /** A partition began before the messages of the previous one were republished. */
+  #haveRoundsOverlapped = false
   #isCut = false
   #isOver = false
   readonly #counts = { forks: 0, kept: 0, crashes: 0, deletions: 0 }
@@ -83,7 +85,7 @@ export class SalvageRun {
     this.#isOver = true
     await cluster.pass(2_000)
     await this.#drain()
-    await this.#stream?.check()
+    await this.#stream?.check(this.#haveRoundsOverlapped)
     const { published, confirmed, failed, given, again } = this.#ledger
     const counts = { published, confirmed, failed, given, again, named: this.#stream?.confirmed ?? 0, ...this.#counts }
     const { checkedAfterFork } = cluster.streams
@@ -148,6 +150,7 @@ export class SalvageRun {
     const ids = [...cluster.nodes.keys()]
     const drawn = ids.filter(() => world.chance(0.5))
     const part = drawn.length === 0 || drawn.length === ids.length ? [cluster.pickNode()] : drawn
+    this.#haveRoundsOverlapped ||= this.#round > 0 && !this.#isAllPublished()
     this.#round += 1
     this.#isCut = true
     for (const [id, node] of cluster.nodes) {
@@ -235,7 +238,7 @@ export class SalvageRun {
       const local = this.#cluster.nodes.get(record.leader)?.application?.directory.localQueue(record.uid)
       if (local === undefined) throw this.#world.fail(`${record.leader} does not lead queue ${record.name}`)
       const given = await takeAll(local, this.#world)
-      if (this.#isOrderly) this.#ledger.checkOrder(record.name, given)
+      if (this.#isOrderly || !this.#haveRoundsOverlapped) this.#ledger.checkOrder(record.name, given)
       for (const { id } of given) this.#ledger.give(record.name, id)
     }
     this.#ledger.checkNothingLost()

@@ -3,7 +3,8 @@
  *
  * 1. The stream has every message that was confirmed on any side.
  * 2. A message that a publisher always sends with the same id is stored once. If the stream's sequence has passed that
- *    id, each losing side that has the message may append it once.
+ *    id, each losing side that has the message may append it once. A message whose id the other side has also used may
+ *    be repeated if a second partition interrupts its republishing.
  * 3. The messages of a publisher that continues after the stream's last id are stored in order.
  */
 
@@ -82,7 +83,7 @@ export class SalvageStream {
     for (const habit of HABITS) this.#publishAs(habit, isOver)
   }
 
-  async check(): Promise<void> {
+  async check(haveRoundsOverlapped: boolean): Promise<void> {
     const world = this.#world
     const stored = new Map<string, readonly string[]>()
     let lastReplayed = 0
@@ -90,7 +91,8 @@ export class SalvageStream {
       const [habit, id] = text.split(':')
       const senders = [...(stored.get(text) ?? []), sender]
       const losingSides = new Set(senders.filter((name) => name.startsWith(INTERNAL_PUBLISHERS.salvage)))
-      if (senders.length > Math.max(1, losingSides.size) && habit !== 'renumber')
+      const mayRepeat = habit === 'renumber' && haveRoundsOverlapped
+      if (senders.length > Math.max(1, losingSides.size) && !mayRepeat)
         world.fail(`the stream has ${text} twice, from ${senders.join(' and ')}`)
       stored.set(text, senders)
       if (habit !== 'replay') continue

@@ -113,11 +113,12 @@ export class StallRun {
     victim.process.resume()
     await cluster.pass(VERDICT_MS_MAX / 10)
     await cluster.settle('the node has returned')
+
+    if (hasMoved && (consumer.isConnected || consumer.deliveries !== MESSAGES))
+      world.fail(`SIM-STALL-2: the consumer of ${round.replicated.queue} has continued on its former leader`)
     if (stall === 'long') return
 
     if (hasMoved) this.#returns += 1
-    if (hasMoved && (consumer.isConnected || consumer.deliveries !== MESSAGES))
-      world.fail(`SIM-STALL-2: the consumer of ${round.replicated.queue} has continued on its former leader`)
     await this.#checkKept(stall, round)
     owner.close()
     consumer.close()
