@@ -4,13 +4,13 @@
  */
 import type { LocalQueue } from '@warren/broker'
 import type { LogIndex, NodeId } from '@warren/kernel'
-import type { SimNode } from '../../cluster/sim-node.ts'
-import type { World } from '../../world/world.ts'
-import { goesFirst, levelOf } from './hand-outs.ts'
-import type { Ledger } from './ledger.ts'
-import { copyOf, isDeadLetter } from './message-copy.ts'
-import type { QueueLedger } from './queue-ledger.ts'
-import type { Losses } from './removals/losses.ts'
+import type { SimNode } from '../../../cluster/sim-node.ts'
+import type { World } from '../../../world/world.ts'
+import { goesFirst, levelOf } from '../hand-outs.ts'
+import type { Ledger } from '../ledger.ts'
+import { copyOf, isDeadLetter } from '../message-copy.ts'
+import type { QueueLedger } from '../queue-ledger.ts'
+import type { Losses } from './losses.ts'
 
 /** A TTL may be exceeded by a mirror's delay in learning the leader's time, and by clock jumps. */
 const LATE_MS = 5_000
