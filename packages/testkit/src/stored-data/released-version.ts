@@ -5,8 +5,10 @@ import { join, resolve } from 'node:path'
 import type { LocalNodeOptions } from '../nodes/index.ts'
 
 export const RELEASED_COMMIT = '2bea9aa6'
-/** Every release from which a cluster upgrades node by node: 0.1.0, 0.2.0 and 0.3.0. */
-export const UPGRADABLE_COMMITS: readonly string[] = [RELEASED_COMMIT, 'd92283d5', '29d90f95']
+/** Release 0.4.0. */
+export const LAST_RELEASE_COMMIT = 'a1699b732'
+/** Every release from which a cluster upgrades node by node: 0.1.0 to 0.4.0. */
+export const UPGRADABLE_COMMITS: readonly string[] = [RELEASED_COMMIT, 'd92283d5', '29d90f95', LAST_RELEASE_COMMIT]
 /** From 0.3.0 on, the code for `proto/` is not committed, and this script writes it. */
 const PROTO_GENERATOR = 'scripts/generate/generate-proto.js'
 const ROOT = resolve(import.meta.dirname, '../../../..')
