@@ -1,8 +1,8 @@
 /** After a merge, two queues of the losing side are one queue, whose length limit is too low for both. */
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { AmqpClient } from '../../packages/sim/src/clients/amqp-client.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../../packages/sim/src/cluster/sim-cluster.ts'
-import { AmqpClient } from '../../packages/sim/src/combined/amqp-client.ts'
 import { consumeMethod } from '../../packages/sim/src/transactional/service-client.ts'
 import { World } from '../../packages/sim/src/world/world.ts'
 

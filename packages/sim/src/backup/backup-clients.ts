@@ -1,8 +1,8 @@
 /** The clients of the backup workload: a publisher on each node, and a reader that lists all queues at the end. */
 import { type BasicProperties, type Method, plainToTable, tableToPlain } from '@warren/codec'
+import { AmqpClient } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { AmqpClient } from '../combined/amqp-client.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import type { World } from '../world/world.ts'
 import {

@@ -1,9 +1,9 @@
 /** A connection with one or two consumers of a queue, which acknowledge, reject, requeue and republish at random. */
 import { type FieldTable, longstr, type Method } from '@warren/codec'
 import { SELECTOR_ARGUMENT } from '@warren/model'
+import { AmqpClient, type ClientListener, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
-import { AmqpClient, type ClientListener, type Content } from './amqp-client.ts'
 import type { ClientContext } from './client-context.ts'
 import { type Delivery, type Outcome, type SimSelector, Subscription } from './order-checker.ts'
 import { GROUP_HEADER, type QueuePlan } from './queue-plan.ts'

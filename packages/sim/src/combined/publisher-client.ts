@@ -1,8 +1,8 @@
 /** A connection that publishes with confirms, and retries unconfirmed messages where a queue deduplicates them. */
 import { type FieldTable, type Method, plainToTable } from '@warren/codec'
+import { AmqpClient, type ClientListener } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { bodyOf } from '../mirror/checks/message-copy.ts'
-import { AmqpClient, type ClientListener } from './amqp-client.ts'
 import type { ClientContext } from './client-context.ts'
 import type { Message, Publish } from './message-ledger.ts'
 import { BODY_BYTES_MAX, DELAYED_EXCHANGE, GROUP_HEADER, type QueuePlan } from './queue-plan.ts'

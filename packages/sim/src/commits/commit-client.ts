@@ -6,8 +6,8 @@
  *   leader can therefore change, and deliver the same messages again, within one of its transactions.
  */
 import type { Method } from '@warren/codec'
+import { AmqpClient, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
-import { AmqpClient, type Content } from '../combined/amqp-client.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import type { World } from '../world/world.ts'
 import type { CommitLedger, SimCommit, SimMessage } from './commit-ledger.ts'

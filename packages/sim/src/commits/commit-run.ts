@@ -6,9 +6,9 @@
  */
 import type { QueueName } from '@warren/kernel'
 import { COMMIT_QUEUE } from '@warren/model'
+import { AmqpClient } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AUTOHEAL_SETTINGS, DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { AmqpClient } from '../combined/amqp-client.ts'
 import { VHOST } from '../combined/queue-plan.ts'
 import { isRepublished } from '../salvage/salvage-stream.ts'
 import { consumeMethod } from '../transactional/service-client.ts'

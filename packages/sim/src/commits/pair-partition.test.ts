@@ -1,7 +1,7 @@
 /** A pair is partitioned during a commit, and each side promotes or keeps a leader of the queue that stores the decision. */
 import { expect, test } from 'vitest'
+import { AmqpClient } from '../clients/amqp-client.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { AmqpClient } from '../combined/amqp-client.ts'
 import { World } from '../world/world.ts'
 
 const FLAGS = { vhost: '/', durable: true, autoDelete: false, exclusive: false, serverNamed: false, arguments: [] }

@@ -2,8 +2,8 @@
 import { type Method, plainToTable } from '@warren/codec'
 import { COMMIT_QUEUE } from '@warren/model'
 import { expect, test, vi } from 'vitest'
+import { AmqpClient } from '../clients/amqp-client.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { AmqpClient } from '../combined/amqp-client.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
 

@@ -1,8 +1,8 @@
 /** The forced promotion of a standby site and the return of the old site, as whole nodes. */
 import { promoteSite } from '@warren/server/lifecycle'
 import { describe, expect, test } from 'vitest'
+import { AmqpClient } from '../clients/amqp-client.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { AmqpClient } from '../combined/amqp-client.ts'
 import { World } from '../world/world.ts'
 
 const WAIT_MS = 60_000

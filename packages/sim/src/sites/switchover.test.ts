@@ -1,7 +1,7 @@
 /** Rounds and planned switchovers on whole nodes, with 80 ms of round trip between the sites and AMQP clients. */
 import { expect, test } from 'vitest'
+import { AmqpClient } from '../clients/amqp-client.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { AmqpClient } from '../combined/amqp-client.ts'
 import { World } from '../world/world.ts'
 
 const WAIT_MS = 90_000

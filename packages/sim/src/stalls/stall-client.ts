@@ -1,8 +1,8 @@
 /** A scripted AMQP client with one channel. Each request runs the cluster until it has been answered. */
 import { EMPTY_TABLE, type FieldTable, type Method } from '@warren/codec'
+import { AmqpClient } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { AmqpClient } from '../combined/amqp-client.ts'
 
 const CHANNEL = 1
 const ANSWER_MS_MAX = 15_000

@@ -1,6 +1,6 @@
 import { fieldInteger, type Method, plainToTable, tableLookup } from '@warren/codec'
+import { AmqpClient, type ClientListener, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
-import { AmqpClient, type ClientListener, type Content } from '../combined/amqp-client.ts'
 import type { Member } from './group-checker.ts'
 import { type StreamContext, SUPER_STREAM } from './stream-context.ts'
 import { idIn } from './stream-history.ts'

@@ -1,8 +1,8 @@
 /** The kinds of stream publishers: AMQP 0-9-1 connections, and named ones as the stream protocol has them. */
 import type { Stream, StreamDone } from '@warren/broker'
 import { ByteWriter, type Method, plainToTable } from '@warren/codec'
+import { AmqpClient, type ClientListener } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
-import { AmqpClient, type ClientListener } from '../combined/amqp-client.ts'
 import { KEY_HEADER, type StreamContext, SUPER_STREAM } from './stream-context.ts'
 import { markedId } from './stream-history.ts'
 

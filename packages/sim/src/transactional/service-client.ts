@@ -1,7 +1,7 @@
 /** One instance of the application: it runs transactions and answers checks, until it or its node crashes. */
 import { type Method, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
+import { AmqpClient, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
-import { AmqpClient, type Content } from '../combined/amqp-client.ts'
 import type { World } from '../world/world.ts'
 import type { Outcome, SimTransaction, TransactionLedger } from './transaction-ledger.ts'
 

@@ -1,8 +1,8 @@
 /** An AMQP 0-9-1 connection that reports its publishes, confirms, deliveries and acknowledgements to the checks. */
 import { fieldInteger, type Method, type PlainTable, plainToTable, tableLookup } from '@warren/codec'
 import type { VhostName } from '@warren/kernel'
+import { AmqpClient, type Content } from '../../clients/amqp-client.ts'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
-import { AmqpClient, type Content } from '../../combined/amqp-client.ts'
 import { BODY_BYTES_MAX, DELAYED_EXCHANGE } from '../../combined/queue-plan.ts'
 import { bodyOf, idOf } from '../../mirror/checks/message-copy.ts'
 import { consumeMethod } from '../../transactional/service-client.ts'
