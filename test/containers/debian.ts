@@ -1,30 +1,11 @@
-// Installs Debian packages, and makes Debian root file systems for containers. Both need root.
-import { execFileSync, spawnSync } from 'node:child_process'
-import { copyFileSync, cpSync, existsSync, mkdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+// Makes Debian root file systems for containers, which needs root.
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, cpSync, existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { installDebianPackages } from '@warren/testkit/install'
 
-const APT = ['-qq', '-o', 'DPkg::Lock::Timeout=600', '-o', 'Acquire::Retries=3']
 const EXCLUDED_FOLDERS = ['/usr/share/doc', '/usr/share/man', '/usr/share/locale']
-/** Package scripts start no service while this program exits with 101. */
-const SERVICE_POLICY = '/usr/sbin/policy-rc.d'
 const CA_FILE = '/etc/ssl/certs/ca-certificates.crt'
-
-/** Installs the missing packages on this machine, without starting their services. */
-export function installDebianPackages(names: readonly string[]): void {
-  const statusOf = (name: string): string => spawnSync('dpkg-query', ['--status', name], { encoding: 'utf8' }).stdout
-  const missing = names.filter((name) => !statusOf(name).includes('Status: install ok installed'))
-  if (missing.length === 0) return
-  const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }
-  const apt = (...args: string[]) => execFileSync('apt-get', [...APT, ...args], { env, stdio: ['ignore', 'ignore', 2] })
-  apt('update')
-  const hasPolicy = existsSync(SERVICE_POLICY)
-  if (!hasPolicy) writeFileSync(SERVICE_POLICY, '#!/bin/sh\nexit 101\n', { mode: 0o755 })
-  try {
-    apt('install', '-y', '--no-install-recommends', ...missing)
-  } finally {
-    if (!hasPolicy) rmSync(SERVICE_POLICY)
-  }
-}
 
 /**
  * Fills `root` with what the official Node.js image contains: a minimal Debian 12, and this process's Node.js with npm

@@ -6,8 +6,9 @@ import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { installDebianPackages } from '@warren/testkit/install'
 import { namespacesRefusal } from '@warren/testkit/network'
-import { installDebianPackages, makeDebianRoot } from '../containers/debian.ts'
+import { makeDebianRoot } from '../containers/debian.ts'
 import { makeRepository } from './repository.ts'
 
 /**

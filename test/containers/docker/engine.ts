@@ -6,8 +6,8 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync, openSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { installDebianPackages } from '@warren/testkit/install'
 import { until } from '@warren/testkit/nodes'
-import { installDebianPackages } from '../debian.ts'
 import { ROOT, run, WAIT_MS } from '../programs.ts'
 
 const COMPOSE_PREFIX = join(ROOT, '.warren/docker')

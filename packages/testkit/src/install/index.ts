@@ -1,2 +1,3 @@
+export { installDebianPackages } from './debian-packages.ts'
 export * from './own-packages.ts'
 export * from './started-program.ts'
