@@ -1,6 +1,7 @@
 // `npm test` runs the checks and the fast tests, `npm run check` only the checks, and `npm run slow-tests` the other
-// tests. Further arguments go to vitest.
+// tests. Further arguments go to vitest. With a path, `npm test` runs the tests of both suites below it.
 import { type ChildProcess, spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
 import { join, resolve } from 'node:path'
 
@@ -14,6 +15,7 @@ const node = process.execPath
 const checksOnly = process.argv.includes('--checks-only')
 const isSlow = process.argv[2] === '--slow'
 if (isSlow) process.env['WARREN_TESTS'] = 'slow'
+else if (process.argv.slice(2).some((argument) => existsSync(argument))) process.env['WARREN_TESTS'] = 'all'
 const colors = `--colors=${process.stdout.isTTY ? 'force' : 'off'}`
 
 /** Parallel type checkers repeat much of each other's work, and the other steps already keep the cores busy. */
