@@ -21,3 +21,8 @@ export function stop(text: string): never {
   console.error(text)
   process.exit(64)
 }
+
+/** A signal would otherwise skip the exit handlers, which stop nodes and remove temporary files. */
+export function exitOnSignals(): void {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
+}

@@ -8,7 +8,7 @@ import { heapFlags, useBundle } from '@warren/testkit/nodes'
 import { runStandbyDrill } from '@warren/testkit/standby'
 import { moveQueues, pagedKills } from '@warren/testkit/workloads'
 import { cutZones } from '@warren/testkit/zones'
-import { stop, wholeNumber } from '../command-line.ts'
+import { exitOnSignals, stop, wholeNumber } from '../command-line.ts'
 import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
 import { root, runOnNode24 } from '../with-node-24.js'
 import { sendBursts } from './bursts.ts'
@@ -168,11 +168,6 @@ function counted(syntax: string, defaultCount: number, purpose: string, run: (nu
       return run({ count: parse(count, 1), seed: parse(seed, Number.MIN_SAFE_INTEGER), rate: parse(rate, 1) })
     },
   }
-}
-
-/** A signal would otherwise skip the exit handlers, which stop nodes and remove temporary files. */
-function exitOnSignals(): void {
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
 }
 
 /** A run that is a program with a command line of its own. */

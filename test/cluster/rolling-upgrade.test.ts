@@ -183,7 +183,10 @@ test('the Kubernetes manifest waits for the same queues as the manual before it 
   expect(steps(readFileSync(join(ROOT, 'deploy/kubernetes/warren.yaml'), 'utf8'))).toEqual(expected)
 })
 
-test.for(UPGRADABLE_COMMITS)(
+/** CI selects the last release for every commit, and runs the others in rotation. */
+const RELEASES = process.env['WARREN_UPGRADE_FROM']?.split(',') ?? UPGRADABLE_COMMITS
+
+test.for(RELEASES)(
   'a rolling upgrade from %s nacks and loses nothing',
   { timeout: TEST_MS },
   async (commit, context) => {
@@ -266,7 +269,7 @@ test.for(UPGRADABLE_COMMITS)(
 )
 
 // Every release lacks some of the current feature flags.
-test.for(UPGRADABLE_COMMITS)(
+test.for(RELEASES)(
   'a node can return to release %s until the feature flags are enabled',
   {
     timeout: TEST_MS,

@@ -1,0 +1,138 @@
+// The steps of CI, by job.
+import { LAST_RELEASE_COMMIT } from '@warren/testkit/stored-data'
+import type { Step } from './step.ts'
+
+type Details = Partial<Step> & Pick<Step, 'seconds'>
+type JobStep = Omit<Step, 'job'>
+
+const SEEDS_PER_COMMIT = 20
+/** Shards of a few minutes let the rotation fill the remaining time. */
+const PROCESS_SHARDS = 6
+const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node-24.js']
+const IMAGE_FILES = ['.dockerignore', 'deploy/container/', 'deploy/compose/', 'test/containers/docker/']
+const CHART_FILES = ['deploy/helm/', 'deploy/kubernetes/', 'deploy/compose/', 'test/containers/']
+const SERVICE_FILES = ['deploy/warren', 'deploy/ctl', 'packages/docs/install.md', 'test/service/']
+const ALERT_FILES = ['deploy/prometheus-alerts.yml', 'packages/docs/alerts.md', 'packages/testkit/src/drill/']
+
+const WITH_NODES: Partial<Step> = { needs: ['debian'], usesTmpfs: true }
+const WITH_CONDA: Partial<Step> = { needs: ['debian', 'micromamba'] }
+
+export function stepsFor(commit: string): readonly Step[] {
+  // Each commit has its own block of seeds. The blocks begin above the seeds of test/sim, and end below 2^32, the size
+  // of the generator's state.
+  const firstSeed = 1_000_000 + SEEDS_PER_COMMIT * Number.parseInt(commit.slice(0, 6), 16)
+  const jobs: Record<string, readonly JobStep[]> = {
+    unit: unitSteps(),
+    simulator: simulatorSteps(firstSeed),
+    regressions: regressionSteps(),
+    processes: processSteps(),
+    packages: packageSteps(),
+    deployments: deploymentSteps(),
+    soak: soakSteps(),
+  }
+  return Object.entries(jobs).flatMap(([job, steps]) => steps.map((step) => ({ ...step, job })))
+}
+
+function unitSteps(): JobStep[] {
+  return [
+    { name: 'npm-test', command: ['npm', 'test'], seconds: 180, cores: 2, when: 'always', needs: ['debian'] },
+    slowTests('long-unit-tests', '--project exhaustive --project isolated', {
+      ...WITH_NODES,
+      seconds: 300,
+      when: 'always',
+    }),
+  ]
+}
+
+function simulatorSteps(firstSeed: number): JobStep[] {
+  // One process for each core runs all workloads, because they share most of their compiled code.
+  const count = SEEDS_PER_COMMIT / 2
+  const newSeeds = [0, 1].map((half) =>
+    soak(`sim --from ${firstSeed + half * count} --seeds ${count}`, {
+      name: `new-seeds-${half + 1}`,
+      seconds: 300,
+      when: 'always',
+      usesPackageBundle: false,
+    }),
+  )
+  return [
+    slowTests('fixed-seeds', '--project simulator', { seconds: 240, when: 'always' }),
+    ...newSeeds,
+    // The faults are planted in the sources.
+    soak('faults --sample 6', { seconds: 180, usesPackageBundle: false }),
+  ]
+}
+
+function regressionSteps(): JobStep[] {
+  return [
+    slowTests('upgrade', 'test/cluster/rolling-upgrade.test.ts', {
+      ...WITH_NODES,
+      seconds: 90,
+      cores: 1,
+      when: 'always',
+      env: { WARREN_UPGRADE_FROM: LAST_RELEASE_COMMIT },
+    }),
+  ]
+}
+
+function processSteps(): JobStep[] {
+  const shards = Array.from({ length: PROCESS_SHARDS }, (_, index) =>
+    slowTests(`processes-${index + 1}`, `--project processes --shard ${index + 1}/${PROCESS_SHARDS}`, {
+      ...WITH_NODES,
+      seconds: 270,
+    }),
+  )
+  return [...shards, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 240, cores: 1 })]
+}
+
+function packageSteps(): JobStep[] {
+  const nodeRelease = ['node', 'scripts/bootstrap.js', 'scripts/node-release/check.ts']
+  return [
+    { name: 'node-release', command: nodeRelease, seconds: 5, cores: 1, when: 'always' },
+    soak('installed', { seconds: 150, when: PACKAGE_FILES, usesPackageBundle: false }),
+    soak('node-versions', {
+      seconds: 180,
+      when: [...PACKAGE_FILES, 'scripts/bootstrap.js'],
+      needs: ['micromamba'],
+      usesPackageBundle: false,
+    }),
+    soak('frameworks', { seconds: 240, when: ['test/frameworks/'], needs: ['debian'] }),
+    slowTests('browser', '--project browser', {
+      ...WITH_NODES,
+      seconds: 270,
+      when: ['packages/console/', 'test/browser/'],
+    }),
+  ]
+}
+
+function deploymentSteps(): JobStep[] {
+  return [
+    soak('docker', { ...WITH_CONDA, seconds: 360, when: IMAGE_FILES }),
+    soak('service', { seconds: 360, when: SERVICE_FILES, needs: ['debian'] }),
+    soak('containers', { ...WITH_CONDA, seconds: 240, when: CHART_FILES }),
+    soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
+    soak('zones', { seconds: 120, needs: ['debian'] }),
+    soak('drill', { seconds: 180, when: ALERT_FILES, needs: ['debian'] }),
+    soak('standby', { seconds: 120, when: ['packages/standby/', 'packages/docs/standby-site.md'], needs: ['debian'] }),
+  ]
+}
+
+function soakSteps(): JobStep[] {
+  return [
+    soak('kill 20', { seconds: 90 }),
+    soak('drop 20000', { seconds: 90 }),
+    soak('memory 45', { seconds: 90 }),
+    soak('tenants 90', { seconds: 120 }),
+    soak('moves 12', { seconds: 60 }),
+    soak('mirrored 5', { seconds: 90 }),
+  ]
+}
+
+function slowTests(name: string, args: string, details: Details): JobStep {
+  return { name, command: ['npm', 'run', 'slow-tests', '--', ...args.split(' ')], cores: 2, ...details }
+}
+
+function soak(run: string, details: Details): JobStep {
+  const [name = '', ...args] = run.split(' ')
+  return { name, command: ['npm', 'run', 'soak', '--', name, ...args], cores: 1, usesPackageBundle: true, ...details }
+}
