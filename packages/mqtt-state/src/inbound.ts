@@ -385,6 +385,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
       this.#isThrottled = false
       this.#step(publish, 'new')
     })
+    if (this.#resumeInput === undefined) this.#holdInput() // A DISCONNECT would discard the message.
     return false
   }
 

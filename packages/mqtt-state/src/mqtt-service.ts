@@ -24,7 +24,7 @@ import { RetainedLeader } from './leader/retained-leader.ts'
 import { type SessionNotes, serveSessionNotes } from './leader/session-notes.ts'
 import { type ClientRegistry, MqttClient, type VhostParts } from './mqtt-client.ts'
 import { MqttOperations } from './mqtt-operations.ts'
-import type { MqttOptions, MqttSession, MqttSink } from './rules/contract.ts'
+import type { MqttEnd, MqttOptions, MqttSession, MqttSink } from './rules/contract.ts'
 import type { HostSession } from './rules/host-session.ts'
 import type { TopicSpace } from './rules/names.ts'
 import { SubscriptionMemory } from './subscription-memory.ts'
@@ -34,6 +34,9 @@ const TICK_MS = 1_000
 const SWEEP_TICKS = 30
 /** A will that a full queue keeps rejecting must not keep its client from connecting, and is discarded then. */
 const EVICTION_MS_MAX = 2_000
+/** A takeover asks a finishing connection's node again after a delay that doubles within this range. */
+const RETRY_MS_MIN = 2
+const RETRY_MS_MAX = 250
 
 export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'dropped' | 'slowClientsClosed'>> {
   readonly backlogBytes: number
@@ -50,6 +53,8 @@ interface Takeover {
   readonly isDeletion?: true
   /** As in `MqttOrigin`. Absent for a deletion, in a cluster of one node, and from older versions. */
   readonly connectedMs?: number
+  /** The asking node understands the answer `finishing`. Absent for a deletion, and from older versions. */
+  readonly mayWait?: true
 }
 
 /** Older versions answer with a boolean. */
@@ -59,6 +64,12 @@ interface Eviction {
   /** As in `WillFences`. */
   readonly clusterMs: number
 }
+
+/**
+ * `finishing`: an earlier connection still processes its input (MQTTCONN-6), so the question has to be repeated. A late
+ * answer would instead delay the other takeovers of its batch.
+ */
+type TakeoverAnswer = Eviction | boolean | 'finishing'
 
 export class MqttService implements BrokerExtension, ClientRegistry {
   readonly broker: BrokerContext
@@ -74,9 +85,11 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   readonly disconnects: DisconnectHistory
   readonly operations: MqttOperations
   readonly #groups: SharedGroups
-  readonly #takeovers: BatchedRequest<Takeover, Eviction | boolean>
+  readonly #takeovers: BatchedRequest<Takeover, TakeoverAnswer>
   readonly #fences: BatchedRequest<{ readonly key: string; readonly connectedMs: number }, true>
   readonly #clients = new Map<string, MqttClient>()
+  /** The connections for which takeovers wait. A later connection may have replaced them in `#clients`. */
+  readonly #finishing = new Map<string, MqttClient>()
   readonly #vhosts = new Map<string, VhostParts>()
   readonly #hubs = new Map<TopicSpace, Hub>()
   #timer: Timer | undefined = undefined
@@ -102,16 +115,16 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       (key) => this.#clients.get(key)?.isConnected === true,
     )
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
-      this.#evict(takeover, this.#clients.get(takeover.key), (isSettled) =>
-        done({ isSettled, clusterMs: this.willFences.clusterMs() }),
-      ),
+      this.#answerTakeover(takeover, this.#clients.get(takeover.key), done),
     )
     this.#fences = new BatchedRequest(broker, { name: 'mqtt.fence', batchMax: 256 }, ({ key, connectedMs }, done) => {
       this.willFences.raise(key, connectedMs)
       done(true)
     })
     this.operations = new MqttOperations(this, this.#clients, (key, done) =>
-      this.#evictEverywhere({ key, endsSession: true, isDeletion: true }, this.#clients.get(key), () => done()),
+      this.#evictEverywhere({ key, endsSession: true, isDeletion: true }, { earlier: this.#clients.get(key) }, () =>
+        done(),
+      ),
     )
     this.#tickLater()
   }
@@ -166,7 +179,8 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const startMs = clock.nowMs()
     const connectedMs = Math.max(this.willFences.clusterMs(startMs), this.willFences.latestMs(key) + 1)
     const [, second] = metadata.metadata.members()
-    this.#evictEverywhere({ key, endsSession, ...(second && { connectedMs }) }, earlier, (answered, isConfirmed) => {
+    const takeover: Takeover = { key, endsSession, mayWait: true, ...(second && { connectedMs }) }
+    this.#evictEverywhere(takeover, { earlier, successor: client }, (answered, isConfirmed) => {
       // The answers may have advanced the cluster time, for example after this node has restarted.
       client.connectedMs = Math.max(connectedMs, this.willFences.clusterMs(startMs))
       if (isConfirmed || !metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name)) done()
@@ -176,6 +190,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
 
   forget(client: MqttClient): void {
     if (this.#clients.get(client.key) === client) this.#clients.delete(client.key)
+    if (this.#finishing.get(client.key) === client) this.#finishing.delete(client.key)
   }
 
   /** A hub that remained would make publishes wait while this node stops. */
@@ -204,7 +219,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   /** `done` receives the other nodes that have answered, and whether all confirm that no will of the client is under way. */
   #evictEverywhere(
     takeover: Takeover,
-    earlier: MqttClient | undefined,
+    { earlier, successor }: { readonly earlier: MqttClient | undefined; readonly successor?: MqttClient },
     done: (answered: readonly NodeId[], isConfirmed: boolean) => void,
   ): void {
     const { metadata, nodeId } = this.broker
@@ -212,14 +227,21 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const nodes = members.filter(({ id, running }) => running && id !== nodeId && metadata.reachable(id))
     const answered: NodeId[] = []
     let confirmed = 0
-    const evict = (node: NodeId, ended: () => void): void => {
-      const evicted = (answer: Eviction | boolean | undefined): void => {
+    const evict = (node: NodeId, ended: () => void, retryMs = RETRY_MS_MIN): void => {
+      const evicted = (answer: TakeoverAnswer | undefined): void => {
+        if (answer === 'finishing') {
+          this.broker.timers.after(retryMs, () => {
+            if (successor?.isOpen === true) evict(node, ended, Math.min(2 * retryMs, RETRY_MS_MAX))
+          })
+          return
+        }
+
         if (answer !== undefined && node !== nodeId) answered.push(node)
         if (typeof answer === 'object') this.willFences.advanceTo(answer.clusterMs)
         if (typeof answer === 'object' ? answer.isSettled : answer === true) confirmed += 1
         ended()
       }
-      if (node === nodeId) this.#evict(takeover, earlier, evicted)
+      if (node === nodeId) this.#answerTakeover(takeover, earlier, evicted)
       else this.#takeovers.ask(node, takeover, evicted)
     }
     whenAll([nodeId, ...nodes.map(({ id }) => id)], evict, () => done(answered, confirmed >= members.length))
@@ -243,11 +265,23 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     })
   }
 
-  #evict(
-    { key, endsSession, isDeletion, connectedMs }: Takeover,
-    client: MqttClient | undefined,
-    done: (isSettled: boolean) => void,
-  ): void {
+  #answerTakeover(takeover: Takeover, client: MqttClient | undefined, done: (answer: TakeoverAnswer) => void): void {
+    const { key, mayWait = false } = takeover
+    if (mayWait && client?.isConnected === true && this.#finishing.get(key) !== client) {
+      const isFinishing = client.sink.finishBeforeTakeover(() => client.end({ kind: 'takenOver' }))
+      if (isFinishing) this.#finishing.set(key, client)
+    }
+
+    // An earlier successor of the finishing connection has been waiting too, and is replaced at once.
+    const holder = this.#finishing.get(key) ?? client
+    if (client !== holder) client?.end(endOf(takeover))
+
+    if (mayWait && this.#finishing.get(key)?.isOpen === true) done('finishing')
+    else this.#evict(takeover, holder, (isSettled) => done({ isSettled, clusterMs: this.willFences.clusterMs() }))
+  }
+
+  #evict(takeover: Takeover, client: MqttClient | undefined, done: (isSettled: boolean) => void): void {
+    const { key, endsSession, isDeletion, connectedMs } = takeover
     if (connectedMs !== undefined) this.willFences.connecting(key, connectedMs)
     let timer: Timer | undefined
     let isDone = false
@@ -262,7 +296,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       if (last !== undefined && isDeletion !== true) last.hasReconnected = true
       this.wills.reconnected(key, endsSession, finish)
     }
-    client?.end({ kind: isDeletion === true ? 'sessionDeleted' : 'takenOver' })
+    client?.end(endOf(takeover))
     if (client === undefined) closed()
     else client.whenClosed(closed)
     const will = this.wills.of(key)
@@ -305,4 +339,8 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       if (this.broker.metadata.metadata.vhost(space.vhost) === undefined) this.#vhosts.delete(key)
     }
   }
+}
+
+function endOf({ isDeletion }: Takeover): MqttEnd {
+  return { kind: isDeletion === true ? 'sessionDeleted' : 'takenOver' }
 }

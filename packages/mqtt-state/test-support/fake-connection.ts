@@ -44,6 +44,7 @@ export function fakeProtocol(node: FakeNode, principal = GUEST) {
     admitChannel: (done) => done(() => ({ publisher, isBusy: false, enableConfirms: () => {} })),
   }
   const sink = {
+    finishBeforeTakeover: () => false,
     opened: (isPresent) => events.push(isPresent ? 'resumed' : 'opened'),
     ended: ({ kind }) => events.push(`ended ${kind}`),
     deliver: ({ packetId, qos }) => events.push(`PUBLISH ${packetId} at QoS ${qos}`) > 0,

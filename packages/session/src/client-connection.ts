@@ -44,6 +44,14 @@ export interface ProtocolNames {
   readonly mayExceedNodeChannelLimit?: true
 }
 
+interface InputFacts {
+  /** Changes whenever the input continues after a wait. */
+  readonly finishedWaits: number
+  /** The input waits for its turn or for a rate limit. */
+  readonly isPaced: boolean
+  readonly isConsuming: boolean
+}
+
 /** `password` is undefined if a certificate has established the user's identity. */
 type Claim = { readonly user: string; readonly password: string | undefined }
 type Login = Result<Principal, LoginError>
@@ -84,6 +92,7 @@ export class OpenConnection implements SessionHost {
   readonly #transportInput: Lease
   /** Reading is paused until the scheduler gives the connection a turn. */
   #awaitsTurn = false
+  #finishedWaits = 0
 
   constructor(
     broker: BrokerContext,
@@ -243,6 +252,18 @@ export class OpenConnection implements SessionHost {
     this.#broker.turn.handled(bytes)
   }
 
+  /** O(channels). */
+  inputFacts(): InputFacts {
+    const { session } = this
+    let finishedWaits = this.#finishedWaits
+    for (const { waits } of session?.channels ?? []) finishedWaits += waits.finishedWaits
+    return { finishedWaits, isPaced: session?.isPaced === true, isConsuming: session?.isConsuming === true }
+  }
+
+  get isBlocked(): boolean {
+    return this.session?.isBlocked === true
+  }
+
   /** Ends the session, if any. At `done` its messages are requeued and its exclusive queues deleted. Idempotent. */
   close(done: () => void = () => {}): void {
     this.#isClosed = true
@@ -291,6 +312,7 @@ export class OpenConnection implements SessionHost {
     this.sink.holdInput()
     this.reading.hold()
     start((value) => {
+      this.#finishedWaits += 1
       this.reading.release()
       if (this.#isClosed) return
       this.#broker.turn.scheduler.runAs(this.work, () => {

@@ -2,6 +2,13 @@
  * The life of a client's byte stream, as far as it is the same in every protocol: registration, traffic counts,
  * heartbeats, the deadlines of login and close, and the end of the transport. The protocol keeps its framing, its states
  * and its error codes. A connection has at most one deadline, and each new one replaces it.
+ *
+ * DRIVER-1 Input that precedes an orderly close is processed, however long it waits for its turn or a rate limit. The
+ * close timeout runs only while that input neither makes progress nor has such a reason to wait.
+ * DRIVER-2 The input of a lost connection is processed likewise. A consumer gets only the close timeout, because others
+ * wait for its messages.
+ * DRIVER-3 Only an orderly close waits for the end of an alarm. After the transport has closed, the connection must not
+ * prolong the alarm: it waits only if it has no consumer and the node has memory for input.
  */
 import type { Broker } from './broker.ts'
 import type { ClientConnection, ProtocolNames } from './client-connection.ts'
@@ -14,8 +21,14 @@ import type { Transport } from './transport/transport.ts'
 export interface DrivenSink extends ConnectionSink {
   /** The output has capacity again, after it has refused a delivery or was full. */
   outputDrained(): void
+  /** The protocol withholds publishes during an alarm, although the session is not blocked. */
+  readonly withholdsPublishes?: boolean
 }
 
+/** `orderly`: the input contains the protocol's close. */
+export type InputEnd = 'orderly' | 'lost'
+/** `finishedWaits` is the count at the last `check`. */
+type Finishing = { readonly end: InputEnd; finishedWaits: number }
 type Traffic = Pick<ProtocolFacts, 'receivedBytes' | 'receivedCount' | 'sentBytes' | 'sentCount' | 'sendPending'>
 
 export class ConnectionDriver {
@@ -23,7 +36,10 @@ export class ConnectionDriver {
   readonly output: Outbox
   readonly #services: Broker['services']
   readonly #transport: Transport
+  readonly #sink: DrivenSink
   readonly #liveness: Liveness
+  /** Set while the present deadline is that of `finishInput`. */
+  #finishing: Finishing | undefined = undefined
   /** Sends the refusal of a login at the present deadline. */
   #refuse: (() => void) | undefined = undefined
   #isTransportClosed = false
@@ -38,6 +54,7 @@ export class ConnectionDriver {
   constructor(broker: Broker, protocol: ProtocolNames, transport: Transport, sink: DrivenSink, loginTimeoutMs: number) {
     this.#services = broker.services
     this.#transport = transport
+    this.#sink = sink
     this.#liveness = new Liveness(broker.services.clock.nowMs(), loginTimeoutMs)
     this.output = broker.createOutbox(transport, () => {
       if (this.#awaitsOutput) this.client.reading.release()
@@ -92,6 +109,8 @@ export class ConnectionDriver {
    * heartbeats are not the client's fault.
    */
   check(nowMs: number, stallMs: number, isReadingPaused = this.client.reading.isPaused): LivenessOutcome | 'refused' {
+    if (this.#finishing !== undefined) this.#extendDeadline(this.#finishing, nowMs)
+
     const { hasSent } = this.output
     const outcome = this.#liveness.check({ nowMs, stallMs, hasReceived: this.#hasReceived, hasSent, isReadingPaused })
     this.#hasReceived = false
@@ -112,6 +131,7 @@ export class ConnectionDriver {
   /** Ends the heartbeats. `check` reports `deadlinePassed` after `waitMs`, or never if that is undefined. */
   setDeadline(waitMs: number | undefined): void {
     this.#refuse = undefined
+    this.#finishing = undefined
     this.#liveness.setHeartbeats(0, 0)
     this.#liveness.setDeadline(waitMs === undefined ? undefined : this.#services.clock.nowMs() + waitMs)
   }
@@ -120,6 +140,23 @@ export class ConnectionDriver {
   beginClose(waitMs: number): void {
     this.setDeadline(waitMs)
     this.client.reading.releaseAll()
+  }
+
+  /** No further input follows. Starts the close timeout for the input that is not processed yet (DRIVER-1, DRIVER-2). */
+  finishInput(end: InputEnd): void {
+    const { clock, config } = this.#services
+    this.#refuse = undefined
+    this.#finishing = { end, finishedWaits: this.client.inputFacts().finishedWaits }
+    this.#liveness.ignoreSilence()
+    this.#liveness.setDeadline(clock.nowMs() + config.closeTimeoutMs)
+    this.client.reading.releaseAll()
+  }
+
+  /** DRIVER-3. An alarm blocks the remaining input of a closed transport, and the protocol has to discard it. */
+  get mustDiscardInput(): boolean {
+    if (!this.#isTransportClosed || !this.#isBlocked) return false
+    const { client } = this
+    return this.#finishing?.end !== 'orderly' || client.inputFacts().isConsuming || client.account.isFull('input')
   }
 
   /** Sends the remaining output and closes the sending side. The client has `waitMs` to close its own. */
@@ -133,7 +170,23 @@ export class ConnectionDriver {
   /** Discards further output. The protocol calls `client.release` once it has processed the remaining input. */
   transportClosed(): void {
     this.#isTransportClosed = true
+    this.#liveness.setHeartbeats(0, 0)
     this.output.close()
     this.client.reading.releaseAll()
+  }
+
+  get #isBlocked(): boolean {
+    return this.client.isBlocked || this.#sink.withholdsPublishes === true
+  }
+
+  #extendDeadline(finishing: Finishing, nowMs: number): void {
+    const { finishedWaits, isPaced, isConsuming } = this.client.inputFacts()
+    if (finishing.end === 'lost' && isConsuming) return // DRIVER-2
+
+    const hasProgressed = finishedWaits !== finishing.finishedWaits
+    const awaitsAlarm = this.#isBlocked && !this.mustDiscardInput
+    finishing.finishedWaits = finishedWaits
+    if (hasProgressed || isPaced || awaitsAlarm)
+      this.#liveness.setDeadline(nowMs + this.#services.config.closeTimeoutMs)
   }
 }

@@ -5,7 +5,7 @@ export { JMS_GROUP_HEADER, NO_LOCAL_ARGUMENT, SCHEDULE_QUEUE, SELECTOR_ARGUMENT 
 export { Broker, type Protocol, type ProtocolConnection } from './broker.ts'
 export type { BrokerExtension, BrokerOptions } from './broker-assembly.ts'
 export type { ClientConnection } from './client-connection.ts'
-export { ConnectionDriver, type DrivenSink } from './connection-driver.ts'
+export { ConnectionDriver, type DrivenSink, type InputEnd } from './connection-driver.ts'
 export type { ConnectionSink, ProtocolFacts } from './connection-sink.ts'
 export type { DeliverySink } from './consuming/consumer.ts'
 export type { ConsumerSpec } from './consuming/consumers.ts'

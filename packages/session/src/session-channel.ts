@@ -62,6 +62,7 @@ export type SessionChannel = Omit<
   OpenChannel,
   | 'claim'
   | 'checkTimeout'
+  | 'waits'
   | 'unackedSources'
   | 'sources'
   | 'groupsLost'
@@ -106,6 +107,10 @@ export class OpenChannel {
 
   get isBusy(): boolean {
     return this.#scope.isBusy
+  }
+
+  get waits(): Readonly<Pick<ChannelScope, 'awaitsTurn' | 'finishedWaits'>> {
+    return this.#scope
   }
 
   get serial(): number {

@@ -134,6 +134,17 @@ export class OpenSession implements ChannelHost {
     return this.#blockedAtMs !== undefined
   }
 
+  get isConsuming(): boolean {
+    if (this.#host.sink.isConsuming === true) return true
+    for (const channel of this.channels) if (channel.consumerCount > 0) return true
+    return false
+  }
+
+  /** A request or publish waits for its turn or for a rate limit. */
+  get isPaced(): boolean {
+    return this.#throttle?.reason !== undefined || [...this.channels].some(({ waits }) => waits.awaitsTurn)
+  }
+
   /** Hot path. Why an alarm of a node or of the vhost would block a publish; undefined if none would. */
   get alarmReason(): string | undefined {
     return this.#broker.alarms.reasonFor(this.vhost)
@@ -241,9 +252,7 @@ export class OpenSession implements ChannelHost {
     const { account } = this
     const bytes = this.#blockedBytes + account.bytesOf('input')
     if (bytes > INPUT_ALLOWANCE_BYTES || account.isFull('input')) return false
-    if (this.#host.sink.isConsuming === true) return true
-    for (const channel of this.channels) if (channel.consumerCount > 0) return true
-    return false
+    return this.isConsuming
   }
 
   alarmsEnded(): void {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { limitRate, SLOW_BATCH, SLOW_BATCH_MS } from '../../amqp/test-support/limit-rate.ts'
 import { singleNode } from '../test-support/single-node.ts'
 
 describe('ALARM-2: behind a blocked SEND', () => {
@@ -122,4 +123,35 @@ test('a forced close discards the backlog and reads the socket again', async () 
 
   client.send('SEND', { destination: 'q' })
   expect(broker.memory.shares.input.bytes).toBe(0)
+})
+
+test.each([
+  ['a rate limit (DRIVER-1)', ({ cluster }) => limitRate(cluster)],
+  ['an alarm (DRIVER-3)', ({ broker }) => broker.setAlarm('disk', true)],
+])('frames before DISCONNECT outlast the socket while they wait for %s', async (_, delay) => {
+  const node = await singleNode()
+  const { cluster, client, broker } = node
+  await delay(node)
+
+  for (let i = 0; i < SLOW_BATCH; i += 1) client.send('SEND', { destination: 'q' }, 'm')
+  client.send('DISCONNECT', {}).vanish()
+  await cluster.pass(SLOW_BATCH_MS)
+  broker.setAlarm('disk', false)
+  await cluster.pass(1_000)
+
+  expect(broker.connectionCount).toBe(0)
+  expect(await node.readyBodies()).toHaveLength(SLOW_BATCH)
+})
+
+test('a lost consumer returns its messages at the close timeout, although its frames still wait (DRIVER-2)', async () => {
+  const { cluster, client, broker, fill, readyBodies } = await singleNode()
+  client.send('SUBSCRIBE', { destination: 'q', ack: 'client' })
+  await fill('held')
+  await limitRate(cluster)
+
+  for (let i = 0; i < SLOW_BATCH; i += 1) client.send('SEND', { destination: '/topic/t' }, 'm')
+  client.vanish()
+  await cluster.pass(broker.services.config.closeTimeoutMs + 1_000)
+
+  expect(await readyBodies()).toEqual(['held'])
 })

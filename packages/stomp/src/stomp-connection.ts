@@ -4,8 +4,7 @@
  *
  * STOMP-4 Frames are executed one at a time. While one waits, later input is buffered; above a limit the socket is not
  * read. Only a settlement may pass the SEND frames that an alarm blocks (ALARM-2).
- * STOMP-5 Frames that arrived before the transport closed are still executed, within the close timeout, unless an alarm
- * blocks them.
+ * STOMP-5 Frames that arrived before the transport closed are still executed (DRIVER-1 to DRIVER-3).
  */
 import { ByteWriter } from '@warren/codec'
 import { type Clock, InvariantError } from '@warren/kernel'
@@ -121,7 +120,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     this.#isWaiting = outcome === 'waiting'
     this.#reader.release()
     if (outcome === 'idle' && this.#reader.isInMessage) this.#session?.messageBegun()
-    if (this.#driver.isTransportClosed && (outcome === 'idle' || this.#session?.isBlocked === true)) this.#close()
+    if (this.#driver.isTransportClosed && (outcome === 'idle' || this.#driver.mustDiscardInput)) this.#close()
     else this.#limitBacklog()
   }
 
@@ -133,7 +132,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
   }
 
   transportClosed(error?: Error): void {
-    const { log, config } = this.#services
+    const { log } = this.#services
     const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
     if (this.#session === undefined) log.debug('STOMP connection closed before the login', fields)
     else log.info('STOMP connection closed', fields)
@@ -142,7 +141,8 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
       this.#client.release()
       return
     }
-    this.#driver.setDeadline(config.closeTimeoutMs)
+    const hasDisconnect = this.#reader.endsWithDisconnect || this.#passed.at(-1)?.frame.command === 'DISCONNECT'
+    this.#driver.finishInput(hasDisconnect ? 'orderly' : 'lost')
     this.progressed()
   }
 

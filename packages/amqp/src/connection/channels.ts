@@ -10,7 +10,6 @@ import {
   readMethodId,
   undecodableMethod,
 } from '@warren/codec'
-import type { Timer } from '@warren/kernel'
 import { whenAll } from '@warren/session'
 import { Channel, type ChannelHost } from '../channel/channel.ts'
 
@@ -20,8 +19,7 @@ export class Channels {
   readonly #byNumber = new Map<number, Channel>()
   /** The channel of the previous frame, which most frames share. */
   #last: Channel | undefined = undefined
-  /** The deadline of `finish`. */
-  #finishing: Timer | undefined = undefined
+  #isTerminated = false
 
   constructor(connection: Omit<ChannelHost, 'receive' | 'remove'>, channelMax: number) {
     this.host = { ...connection, receive: (scanner) => this.receive(scanner), remove: (number) => this.#remove(number) }
@@ -47,23 +45,17 @@ export class Channels {
     for (const channel of this.#byNumber.values()) channel.outputDrained()
   }
 
-  /** Waits, up to the close timeout, until the channels have processed their frames. `terminate` cancels `done`. */
+  /** Waits until the channels have processed their frames. `terminate` cancels `done`. */
   finish(done: () => void): void {
-    const { timers, config } = this.host.services
     const finished = (): void => {
-      if (this.#finishing === undefined) return
-      this.#finishing.cancel()
-      this.#finishing = undefined
-      done()
+      if (!this.#isTerminated) done()
     }
-    this.#finishing = timers.after(config.closeTimeoutMs, finished)
     whenAll(Array.from(this.#byNumber.values()), (channel, idle) => channel.whenIdle(idle), finished)
   }
 
   /** Called when the connection closes. The caller closes the session, which aborts its channels together. */
   terminate(): void {
-    this.#finishing?.cancel()
-    this.#finishing = undefined
+    this.#isTerminated = true
     for (const channel of this.#byNumber.values()) channel.terminate()
     this.#byNumber.clear()
     this.#last = undefined

@@ -397,9 +397,7 @@ test.each(['closes', 'vanishes'])('a client that %s is not waited for beyond the
   await cluster.pass(29_000)
   expect(broker.connectionCount).toBe(1)
   await cluster.pass(2_000)
-  expect(await client.kinds()).toEqual(how === 'closes' ? ['connection.close-ok'] : [])
-  client.vanish()
-  await cluster.quiet()
+  expect(await client.kinds(), 'no close-ok for an unfinished request').toEqual([])
   expect(broker.connectionCount).toBe(0)
 })
 

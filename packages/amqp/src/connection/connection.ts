@@ -5,8 +5,8 @@
  * AMQP-1 A channel error closes that channel, and any other protocol error this connection. Other connections are
  * unaffected.
  * AMQP-2 After connection.close was sent, only close and close-ok are processed, and the wait for them is bounded.
- * AMQP-3 Frames that preceded connection.close or the end of the transport are processed within the close timeout,
- * unless an alarm blocks them.
+ * AMQP-3 Frames that preceded connection.close or the end of the transport are processed (DRIVER-1 to DRIVER-3).
+ * close-ok is sent only after all of them.
  * AMQP-4 While the broker does not read, missed heartbeats do not close the connection.
  * AMQP-5 After close-ok the client closes the socket, so that its data in flight causes no reset. That wait is bounded.
  */
@@ -34,6 +34,7 @@ import {
   type ClientConnection,
   ConnectionDriver,
   type DrivenSink,
+  type InputEnd,
   type Outbox,
   type Protocol,
   type ProtocolConnection,
@@ -98,7 +99,8 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   }
 
   receive(chunk: Buffer, length: number): void {
-    if (this.#state === 'closed') return
+    // Reading cannot be paused during a close, so later input must not be buffered.
+    if (this.#state === 'closed' || this.#state === 'finishing') return
     this.#driver.received(length)
     this.#intake.receive(chunk, length)
     const { error } = this.#intake
@@ -113,11 +115,10 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
       wasOpen: this.#channels !== undefined,
       error,
     })
-    this.#driver.setDeadline(undefined)
     this.#driver.transportClosed()
-    if (this.#state === 'finishing') return
-    if (this.#state === 'running' && this.#channels?.host.session.isBlocked !== true) this.#finish()
-    else this.#leave()
+    if (this.#driver.mustDiscardInput) this.#leave()
+    else if (this.#state === 'running') this.#finish('lost')
+    else if (this.#state !== 'finishing') this.#leave()
   }
 
   /** Ends the connection with 320 `CONNECTION_FORCED - <reason>`. */
@@ -136,7 +137,8 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     }
     if (outcome === 'peerDead') this.#journal.missedHeartbeats(this.#handshake.tuning.heartbeatSeconds)
     else if (this.#state === 'header' || this.#state === 'handshake') this.#journal.handshakeTimedOut()
-    this.#transport.destroy()
+    if (this.#driver.isTransportClosed) this.#leave()
+    else this.#transport.destroy()
     return true
   }
 
@@ -280,9 +282,8 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     else if (kind === 'connection.close-ok') this.#end()
   }
 
-  /** As in RabbitMQ, exclusive and auto-delete queues are deleted before close-ok is sent. */
   #closeForClient(): void {
-    // The publishes that an alarm has blocked precede the close, and must not meet its deadline.
+    // A blocked consumer is no longer read, because the end of its socket would discard its publishes (DRIVER-3).
     const session = this.#channels?.host.session
     if (session?.isBlocked === true) {
       session.holdInputUntilAlarmsEnd()
@@ -290,8 +291,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
       return
     }
 
-    this.#beginClosing(this.#services.config.closeTimeoutMs)
-    this.#finish()
+    this.#finish('orderly')
   }
 
   /** Sends close-ok and waits for the client to close the socket (AMQP-5). */
@@ -301,8 +301,10 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     this.#driver.setDeadline(this.#closeWaitMs)
   }
 
-  #finish(): void {
+  /** As in RabbitMQ, exclusive and auto-delete queues are deleted before close-ok is sent. */
+  #finish(end: InputEnd): void {
     this.#state = 'finishing'
+    this.#driver.finishInput(end)
     this.#channels?.finish(() => {
       if (this.#driver.isTransportClosed) this.#leave()
       else this.#closeSession(() => this.#closed())

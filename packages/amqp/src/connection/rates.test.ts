@@ -1,7 +1,8 @@
 import { LIMITS_NAME, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
-import type { TestClient } from '../../test-support/test-client.ts'
+import { limitRate, SLOW_BATCH, SLOW_BATCH_MS } from '../../test-support/limit-rate.ts'
+import { queueDeclare, type TestClient } from '../../test-support/test-client.ts'
 
 const VHOST = { component: VHOST_LIMITS, vhost: '/' as never, name: LIMITS_NAME }
 const USER = { component: USER_LIMITS, vhost: '' as const, name: 'guest' }
@@ -148,4 +149,20 @@ test('a vhost that holds as much as it may refuses publishes, until it has room'
   await cluster.pass(1_500)
   one.publish(1, 'q', Buffer.alloc(100))
   expect(await one.kinds()).toEqual(['basic.ack'])
+})
+
+test.each(['closes', 'vanishes'])('a publisher that %s loses nothing to the rate (DRIVER-1, DRIVER-2)', async (how) => {
+  const cluster = await BrokerCluster.open()
+  const client = await publisher(cluster)
+  await limitRate(cluster)
+
+  for (let i = 0; i < SLOW_BATCH; i += 1) client.publish(1, 'q', Buffer.from('m'))
+  if (how === 'closes')
+    client.send(0, { kind: 'connection.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+  else client.vanish()
+  await cluster.pass(SLOW_BATCH_MS)
+
+  expect(await client.kinds()).toEqual(how === 'closes' ? ['connection.close-ok'] : [])
+  const { method } = await (await publisher(cluster)).call(1, queueDeclare('q'))
+    expect(method).toMatchObject({ messageCount: SLOW_BATCH })
 })

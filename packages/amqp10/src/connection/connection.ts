@@ -2,8 +2,8 @@
  * One client's connection: handshake, sessions, idle time-outs and close. `receive` never throws because of a client's
  * input.
  *
- * AMQPCONN-1 Frames that preceded a close or the end of the transport are processed, within the close timeout, unless
- * an alarm blocks them. The answer to a close follows the requeue of the client's messages.
+ * AMQPCONN-1 Frames that preceded a close or the end of the transport are processed (DRIVER-1 to DRIVER-3).
+ * The answer to a close follows the requeue of the client's messages.
  * AMQPCONN-2 During a resource alarm the publishing sessions close their windows or withhold credit, and the connection
  * keeps reading, so that its consumers can settle and commit. Transfers that still arrive wait for the end of the alarm,
  * and a client that sends too many is not read.
@@ -70,13 +70,17 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     this.#reader = new Amqp10FrameReader(this, limits.initialFrameMax, this.client.input)
   }
 
+  get withholdsPublishes(): boolean {
+    return this.#sessions?.hasWithheldFrames === true
+  }
+
   alarmsChanged(): void {
     for (const session of this.#sessions?.all() ?? []) session.alarmChanged()
   }
 
   receive(chunk: Buffer, length: number): void {
     this.#driver.received(length)
-    if (this.#state !== 'closed' && this.#state !== 'refusing') {
+    if (this.#state !== 'closed' && this.#state !== 'refusing' && this.#state !== 'finishing') {
       this.#reader.receive(chunk, length)
       this.#driver.pauseIfOutputIsFull()
     }
@@ -90,9 +94,9 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     else if (this.#session === undefined) log.debug('connection closed during the handshake', fields)
     else log.info('connection closed', fields)
     this.#driver.transportClosed()
-    const isBlocked = this.#session?.isBlocked === true || this.#sessions?.hasWithheldFrames === true
-    if (this.#state === 'running' && !isBlocked) this.#finish(false)
-    else if (this.#state !== 'finishing' || isBlocked) this.#leave()
+    if (this.#driver.mustDiscardInput) this.#leave()
+    else if (this.#state === 'running') this.#finish(false)
+    else if (this.#state !== 'finishing') this.#leave()
   }
 
   header(buffer: Buffer, start: number): void {
@@ -199,6 +203,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     if (this.output.hasSent) this.#sentAtMs = nowMs
     const outcome = this.#driver.check(nowMs, stallMs)
     if (outcome === 'deadlinePassed') return this.#timedOut()
+    if (this.#state === 'finishing') this.#sendHeartbeatIfDue(nowMs)
     if (this.#state !== 'running') return outcome === 'refused'
     if (outcome === 'peerDead') {
       this.#fail({ condition: 'resource-limit-exceeded', description: 'the client has exceeded the idle time-out' })
@@ -209,8 +214,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
       this.#fail({ condition: 'unauthorized-access', description: 'credential expired' })
       return true
     }
-    const { idleMs } = this.#handshake
-    if (idleMs > 0 && nowMs - this.#sentAtMs + TWO_TICKS_MS >= idleMs / 2) this.frames.empty()
+    this.#sendHeartbeatIfDue(nowMs)
     for (const session of this.#sessions?.all() ?? []) session.tick()
     return false
   }
@@ -240,6 +244,11 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     this.broker.services.timers.soon(() => this.#fail({ condition: 'frame-size-too-small', description }))
   }
 
+  #sendHeartbeatIfDue(nowMs: number): void {
+    const { idleMs } = this.#handshake
+    if (idleMs > 0 && nowMs - this.#sentAtMs + TWO_TICKS_MS >= idleMs / 2) this.frames.empty()
+  }
+
   #timedOut(): boolean {
     if (this.#state === 'handshake')
       this.broker.services.log.error('handshake timeout', { connection: this.client.name })
@@ -255,7 +264,8 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
 
   /** AMQPCONN-1. `isOrderly`: the client has sent a close without an error. */
   #finish(isOrderly: boolean): void {
-    this.#wait('finishing', this.broker.services.config.closeTimeoutMs)
+    this.#state = 'finishing'
+    this.#driver.finishInput(this.#driver.isTransportClosed ? 'lost' : 'orderly')
     this.#sessions?.finish(() => {
       if (this.#state !== 'finishing') return
       if (isOrderly) this.#sessions?.closedByClient()

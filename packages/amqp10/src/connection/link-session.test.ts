@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { limitRate, SLOW_BATCH, SLOW_BATCH_MS } from '../../../amqp/test-support/limit-rate.ts'
 import {
   attached,
   fieldList,
@@ -236,18 +237,27 @@ describe('AMQPCONN-2: during an alarm', () => {
     expect(await readyCount()).toBe(1)
   })
 
-  test.each([true, false])(
-    'a lost connection is removed despite its withheld messages (close frame: %s)',
-    async (hasClose) => {
-      const { client, broker } = await withWithheldMessage()
+  test('a lost connection is removed despite its withheld messages (DRIVER-3)', async () => {
+    const { client, broker } = await withWithheldMessage()
 
-      if (hasClose) client.frame('close', [])
-      client.disconnect()
-      await client.read()
+    client.disconnect()
+    await client.read()
 
-      expect(broker.connectionCount, "only the admin's connection").toBe(1)
-    },
-  )
+    expect(broker.connectionCount, "only the admin's connection").toBe(1)
+  })
+
+  test('withheld messages before a close are stored after the alarm, although the socket has closed (DRIVER-3)', async () => {
+    const { cluster, client, broker, readyCount } = await withWithheldMessage()
+
+    client.frame('close', [])
+    client.disconnect()
+    await cluster.pass(40_000)
+    broker.setAlarm('memory', false)
+    await cluster.quiet()
+
+    expect(await readyCount()).toBe(1)
+    expect(broker.connectionCount, "only the admin's connection").toBe(1)
+  })
 
   test('the window of a withheld flow applies at once, and does not replace a later one', async () => {
     const { client, broker, sender, sessionFacts } = await withWithheldMessage()
@@ -292,4 +302,18 @@ describe('AMQPCONN-2: during an alarm', () => {
     expect(creditChanges(later)).toEqual([false, true])
     expect(creditChanges(client.management)).toEqual([true])
   })
+})
+
+test('a close is answered after the messages that wait for a rate limit (DRIVER-1)', async () => {
+  const { cluster, client, readyCount } = await singleNode()
+  const sender = await attached(client, client.sender(Q))
+  await limitRate(cluster)
+
+  for (let i = 0; i < SLOW_BATCH; i += 1) client.send(sender, 'm')
+  client.frame('close', [])
+  await cluster.pass(SLOW_BATCH_MS)
+  await client.read()
+
+  expect(await readyCount()).toBe(SLOW_BATCH)
+  expect(framesNamed(client, 'close')).toHaveLength(1)
 })

@@ -93,6 +93,11 @@ export interface MqttSink {
   opened(isPresent: boolean): void
   /** Before `opened` this refuses the connection. The protocol closes the connection, and calls `MqttSession.close`. */
   ended(reason: MqttEnd): void
+  /**
+   * Called once, when another connection asks for the client id. Returns true if input that ends with DISCONNECT may
+   * still be waiting. The protocol then either closes the session after that input, or calls `abandon`.
+   */
+  finishBeforeTakeover(abandon: () => void): boolean
   /** Answers a publish of QoS 1 or 2, in any order. */
   published(packetId: number, outcome: PublishOutcome): void
   /** Answers a publish of any QoS that breaks a rule, such as a permission or the size limit. */

@@ -5,6 +5,7 @@
  */
 import type { InputBuffer } from '@warren/session'
 import { MqttError, malformed, Reason } from './mqtt-error.ts'
+import { DISCONNECT } from './packet-types.ts'
 
 export interface PacketHandler {
   /** `first` is the packet's first byte. The bytes from `start` to `end` follow its fixed header, until the call returns. */
@@ -38,6 +39,23 @@ export class PacketIntake {
 
   get pendingBytes(): number {
     return this.#pending.bytes
+  }
+
+  /** Whether a packet that waits is DISCONNECT. The packets are validated only when they are handled. O(packets). */
+  hasPendingDisconnect(): boolean {
+    const { buffer, start, end } = this.#pending
+    for (let at = start; at < end; ) {
+      if (buffer[at] === DISCONNECT) return true
+      let bodyBytes = 0
+      at += 1
+      for (let shift = 0, byte = 0x80; byte >= 0x80 && shift <= 21 && at < end; shift += 7) {
+        byte = buffer[at] as number // at < end.
+        bodyBytes |= (byte & 0x7f) << shift
+        at += 1
+      }
+      at += bodyBytes
+    }
+    return false
   }
 
   receive(chunk: Buffer, length: number): void {

@@ -53,7 +53,7 @@ const FILTER_REASONS: Readonly<Record<SubscribeOutcome | UnsubscribeOutcome, num
 }
 
 /** The connection, as its client sees it. */
-export interface ClientHost {
+export interface ClientHost extends Pick<MqttSink, 'finishBeforeTakeover'> {
   readonly output: Output
   /** Sends CONNACK. */
   accepted(isSessionPresent: boolean): void
@@ -126,6 +126,10 @@ export class ConnectedClient implements MqttSink, Recipient {
 
   ended(reason: MqttEnd): void {
     this.#host.failed(toMqttError(reason))
+  }
+
+  finishBeforeTakeover(abandon: () => void): boolean {
+    return this.#host.finishBeforeTakeover(abandon)
   }
 
   published(packetId: number, outcome: PublishOutcome): void {

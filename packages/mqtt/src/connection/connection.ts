@@ -4,10 +4,11 @@
  * MQTTCONN-1 Any error closes this connection and no other. An MQTT 5.0 client first gets the reason code, in CONNACK
  * before it is accepted and in DISCONNECT afterwards. An MQTT 3 client gets a CONNACK if a return code fits.
  * MQTTCONN-2 No packet is processed after an error or a DISCONNECT, and none is sent after the server's last.
- * MQTTCONN-3 Packets that preceded the end of the transport are processed within the close timeout, unless an alarm
- * blocks them.
+ * MQTTCONN-3 Packets that preceded the end of the transport are processed (DRIVER-1 to DRIVER-3).
  * MQTTCONN-4 The will is published unless the client has sent DISCONNECT with the reason code 0.
  * MQTTCONN-5 While the broker does not read, the keep-alive does not close the connection.
+ * MQTTCONN-6 A takeover waits for the packets that precede a DISCONNECT. Without a DISCONNECT it waits only for the
+ * read-ahead, and it never waits for a subscriber that an alarm blocks, which may be needed to end that alarm.
  */
 import { EMPTY_TABLE } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'
@@ -34,6 +35,7 @@ import { encodeConnack, encodeDisconnect } from '../codec/server-packets.ts'
 import { type ClientHost, ConnectedClient } from './connected-client.ts'
 import { chooseClientId, chooseLogin } from './login.ts'
 import type { MqttConfig } from './mqtt-config.ts'
+import { ReadAhead } from './read-ahead.ts'
 import { toMqttError } from './session-errors.ts'
 import { SharedState } from './shared-state.ts'
 import {
@@ -50,6 +52,8 @@ import {
 const LINGER_MS = 3_000
 /** The driver waits for two heartbeats, and MQTT for one and a half keep-alive periods. */
 const HEARTBEATS_PER_KEEP_ALIVE = 0.75
+/** After this much input within a second, more can be on its way although all that has arrived is processed. */
+const BURST_BYTES_MIN = 8_192
 const NAMES = { name: 'mqtt', metricsLabel: 'mqtt', isExemptFromChannelRules: true } as const
 
 export function mqttProtocol(config: MqttConfig): Protocol {
@@ -75,6 +79,11 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   #terms: Terms | undefined = undefined
   #session: Session | undefined = undefined
   #client: ConnectedClient | undefined = undefined
+  /** Set once a takeover waits for this connection. `abandon` ends the connection, so that the takeover proceeds. */
+  #takeover: { readonly readAhead: ReadAhead; readonly abandon: () => void } | undefined = undefined
+  /** The input since the last tick and in the period before it, which shows a client in the middle of a burst. */
+  #recentBytes = 0
+  #earlierBytes = 0
 
   constructor(shared: SharedState, broker: Broker, transport: Transport) {
     const { config } = shared
@@ -88,18 +97,44 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   }
 
   receive(chunk: Buffer, length: number): void {
+    const readAhead = this.#takeover?.readAhead
+    if (readAhead?.hasEnded === true) return // Reading can no longer be paused, so nothing more is buffered.
+
+    this.#recentBytes += length
     this.#driver.received(length)
     this.#intake.receive(chunk, length)
     this.#driver.pauseIfOutputIsFull()
     this.#connection.inputHandled(length)
+
+    if (readAhead === undefined) return
+    if (this.#connection.account.isFull('input')) readAhead.end()
+    else readAhead.received(length)
   }
 
   transportClosed(error?: Error): void {
     this.#driver.transportClosed()
     const isServed = this.#state === 'opening' || this.#state === 'running'
-    if (isServed && this.#intake.isPaused && this.#session?.isBlocked !== true)
-      this.#driver.setDeadline(this.#broker.services.config.closeTimeoutMs)
+    const hasInput = isServed && this.#intake.isPaused
+    if (hasInput) this.#driver.finishInput(this.#intake.hasPendingDisconnect() ? 'orderly' : 'lost')
+    if (hasInput && !this.#driver.mustDiscardInput) this.#takeover?.readAhead.end()
     else this.#leave(error)
+  }
+
+  /** MQTTCONN-6 */
+  finishBeforeTakeover(abandon: () => void): boolean {
+    const { reading } = this.#connection
+    const isInBurst = this.#recentBytes + this.#earlierBytes >= BURST_BYTES_MIN
+    const mayHaveInput = isInBurst || reading.isPaused || this.#intake.pendingBytes > 0
+    if (this.#state !== 'running' || !mayHaveInput || this.#isBlockedSubscriber) return false
+
+    const readAhead = new ReadAhead(this.#broker.services.timers, () => {
+      if (this.#intake.hasPendingDisconnect()) this.#driver.finishInput('orderly')
+      else abandon()
+    })
+    this.#takeover = { readAhead, abandon }
+    if (this.#driver.isTransportClosed) readAhead.end()
+    else reading.releaseAll()
+    return true
   }
 
   packet(first: number, buffer: Buffer, start: number, end: number): void {
@@ -193,6 +228,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   }
 
   tick(nowMs: number, stallMs: number): boolean {
+    this.#earlierBytes = this.#recentBytes
+    this.#recentBytes = 0
+    if (this.#takeover !== undefined && this.#isBlockedSubscriber) this.#takeover.abandon()
+
     if (this.#hasSendTimedOut(nowMs)) {
       this.failed(
         new MqttError(Reason.unspecifiedError, 'the client does not read (mqtt.tcp_listen_options.send_timeout)'),
@@ -206,6 +245,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     else if (outcome !== 'deadlinePassed') return outcome === 'refused'
     else if (this.#driver.isTransportClosed) this.#leave(undefined)
     else if (this.#state === 'closing') this.#transport.destroy()
+    else if (this.#takeover !== undefined) this.#takeover.abandon()
     else {
       this.#broker.services.log.error('handshake timeout', { connection: this.#connection.name })
       this.#stop()
@@ -235,6 +275,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       },
       ...this.#driver.traffic,
     }
+  }
+
+  get #isBlockedSubscriber(): boolean {
+    return this.#connection.isBlocked && this.isConsuming
   }
 
   #hasSendTimedOut(nowMs: number): boolean {
@@ -299,6 +343,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** Ends all input, output and session activity (MQTTCONN-2, MQTTCONN-4). */
   #stop(): void {
     this.#state = 'closing'
+    this.#takeover?.readAhead.cancel()
     this.#intake.stop()
     this.output.close()
     this.#client?.close()

@@ -109,6 +109,10 @@ export class ChannelScope {
   readonly name: string
   isOpen = true
   isBusy = false
+  /** The channel is busy because of `awaitTurn`. */
+  awaitsTurn = false
+  /** How many waits have ended, which shows that a busy channel makes progress. */
+  finishedWaits = 0
   /** Why the last `refresh` could not confirm an absence: no quorum, or a partition. Undefined if it could. */
   doubt: string | undefined = undefined
   /** Runs the current request from its beginning. */
@@ -156,9 +160,11 @@ export class ChannelScope {
   awaitTurn(action: () => void, heldBytes = 0, gate?: FlowGate): void {
     const { account, work } = this.host
     this.begin()
+    this.awaitsTurn = true
     const lease = account.lease('input')
     lease.resize(heldBytes)
     const task = (): void => {
+      this.awaitsTurn = false
       lease.release()
       this.finish(action)
     }
@@ -198,6 +204,7 @@ export class ChannelScope {
       return
     }
     this.isBusy = false
+    this.finishedWaits += 1
     this.scheduler.runAs(this.host.work, () => {
       this.#attempt(action)
       if (!this.isBusy) this.sink.ready()

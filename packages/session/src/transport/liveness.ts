@@ -42,6 +42,11 @@ export class Liveness {
     this.#sendMs = sendSeconds * 1000
   }
 
+  /** The client has closed and need not send heartbeats, but it still expects them until it has its response. */
+  ignoreSilence(): void {
+    this.#receiveMs = 0
+  }
+
   /** Replaces the deadline; undefined removes it. */
   setDeadline(atMs: number | undefined): void {
     this.#deadlineAtMs = atMs

@@ -6,6 +6,8 @@ import type { InputBuffer } from '@warren/session'
 import { type Frame, parseInteger, quoted, StompError, unescapeValue, type Version } from './frame.ts'
 
 const [NUL, LF, CR] = [0x00, 0x0a, 0x0d]
+/** A DISCONNECT frame has a receipt id at most. */
+const DISCONNECT_BYTES_MAX = 1_024
 const EMPTY = Buffer.alloc(0)
 /** The headers become the properties of a message, which must fit into one frame of an AMQP 0-9-1 consumer. */
 export const HEAD_BYTES_MAX = 65_536
@@ -49,6 +51,12 @@ export class StompFrameReader {
   /** The head of a SEND frame has arrived, and its body has not. */
   get isInMessage(): boolean {
     return this.#head?.command === 'SEND'
+  }
+
+  /** The unread input ends with the bytes of a DISCONNECT frame. The frames before it are not decoded. */
+  get endsWithDisconnect(): boolean {
+    const tailStart = Math.max(this.#start, this.#input.length - DISCONNECT_BYTES_MAX)
+    return /(?:^|\0)[\r\n]*DISCONNECT\r?\n[^\0]*\0[\0\r\n]*$/.test(this.#input.toString('latin1', tailStart))
   }
 
   /** The caller must call `release` before `chunk` changes. */

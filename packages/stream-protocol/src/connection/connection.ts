@@ -2,7 +2,8 @@
  * One client's connection: handshake, commands and close. `receive` never throws because of a client's input.
  *
  * Frames are processed in order. While a request waits for the cluster, during a resource alarm, and while the client has
- * too many unconfirmed messages or does not read its responses, the socket is not read and earlier input waits.
+ * too many unconfirmed messages or does not read its responses, the socket is not read and earlier input waits. Frames
+ * that preceded the end of the transport are still processed (DRIVER-1 to DRIVER-3).
  */
 import { readU16 } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'
@@ -114,7 +115,10 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     }
     if (this.#session?.isBlocked !== true) return
     this.#splitter.holdPublishes()
-    this.#session.whenAlarmsEnd(() => this.#splitter.resumePublishes())
+    this.#session.whenAlarmsEnd(() => {
+      this.#splitter.resumePublishes()
+      this.#leaveIfFinished()
+    })
   }
 
   unreadable(error: ProtocolError): void {
@@ -123,12 +127,14 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
 
   transportClosed(error?: Error): void {
     const fields = error === undefined ? {} : { reason: error.message }
+    const isOrderly = this.#isClosed || this.#splitter.hasHeldClose()
     if (this.#commands === undefined) this.#log('debug', 'connection closed during the handshake', fields)
-    else if (this.#isClosed) this.#log('info', 'connection closed', fields)
+    else if (isOrderly) this.#log('info', 'connection closed', fields)
     else this.#log('warn', 'client closed the TCP connection unexpectedly', fields)
     this.#driver.transportClosed()
-    this.#stop(0)
-    this.client.release()
+    this.#driver.finishInput(isOrderly ? 'orderly' : 'lost')
+    this.#endOutputWait()
+    this.#leaveIfFinished()
   }
 
   /** As in RabbitMQ, no Close frame is sent: the JavaScript client throws an uncaught exception when it receives one. */
@@ -150,7 +156,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     }
     if (outcome === 'peerDead')
       this.#log('error', 'missed heartbeats from client', { timeout: `${this.#handshake.heartbeatSeconds}s` })
-    else if (!this.#isClosed) this.#log('error', 'handshake timeout')
+    else if (!this.#isClosed) this.#log('error', this.#commands === undefined ? 'handshake timeout' : 'close timeout')
     this.#stop(0)
     this.#transport.destroy()
     return true
@@ -195,10 +201,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   }
 
   outputDrained(): void {
-    if (this.#awaitsOutput) {
-      this.#awaitsOutput = false
-      this.resume()
-    }
+    this.#endOutputWait()
     this.#commands?.outputDrained()
   }
 
@@ -208,6 +211,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
 
   resumeInput(): void {
     this.#splitter.resume()
+    this.#leaveIfFinished()
   }
 
   /** Stops both reading and processing until `resume`. */
@@ -259,6 +263,17 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     return true
   }
 
+  #endOutputWait(): void {
+    if (!this.#awaitsOutput) return
+    this.#awaitsOutput = false
+    this.resume()
+  }
+
+  #leaveIfFinished(): void {
+    if (!this.#driver.isTransportClosed) return
+    if (this.#commands === undefined || !this.#splitter.hasHeldInput || this.#driver.mustDiscardInput) this.#stop(0)
+  }
+
   #raise(error: unknown): void {
     if (error instanceof InvariantError) throw error // A failed assertion stops the node.
     if (error instanceof ProtocolError) this.fail(error.code, error.message)
@@ -272,7 +287,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   #end(): void {
     const { silentCloseDelayMs } = this.broker.services.config
     this.#stop(silentCloseDelayMs)
-    this.#driver.end(silentCloseDelayMs)
+    if (!this.#driver.isTransportClosed) this.#driver.end(silentCloseDelayMs)
   }
 
   /** Ends the session and ignores further input. The socket is destroyed after `waitMs`. */
@@ -281,7 +296,8 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     this.#splitter.stop()
     this.#commands?.close()
     this.client.close()
-    this.#driver.beginClose(waitMs)
+    if (this.#driver.isTransportClosed) this.client.release()
+    else this.#driver.beginClose(waitMs)
   }
 
   #log(level: 'debug' | 'info' | 'warn' | 'error', text: string, fields: LogFields = {}): void {

@@ -1,6 +1,7 @@
 import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
-import { publishFrame, sized, subBatch, u8 } from '@warren/testkit/streams'
+import { publishFrame, sized, subBatch, u8, u32 } from '@warren/testkit/streams'
 import { expect, test, vi } from 'vitest'
+import { limitRate, SLOW_BATCH, SLOW_BATCH_MS } from '../../../amqp/test-support/limit-rate.ts'
 import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
 
@@ -157,4 +158,23 @@ test('a frame whose sub-batches unpack to more than one turn allows is stored in
     ),
   )
   expect((await client.drain()).map(([, { ids }]) => ids)).toEqual([[0, 1], [2, 3], [4]])
+})
+
+test.each([
+  ['a rate limit (DRIVER-1)', limitRate],
+  ['an alarm (DRIVER-3)', (cluster) => cluster.node().broker.setAlarm('disk', true)],
+])('frames before Close outlast the socket while they wait for %s', async (_, delay) => {
+  const { cluster, client } = await withStream({ name: 'p' })
+  const { broker } = cluster.node()
+  await delay(cluster)
+
+  for (let id = 1; id <= SLOW_BATCH; id += 1) client.write(publishFrame(0, entries(id)))
+  client.send('close', u32(1))
+  client.transport.destroy()
+  await cluster.pass(SLOW_BATCH_MS)
+  broker.setAlarm('disk', false)
+  await cluster.pass(1_000)
+
+  expect(broker.connectionCount).toBe(0)
+  expect(await (await open(cluster)).request('querySequence', 'p', 's')).toMatchObject({ sequence: SLOW_BATCH })
 })

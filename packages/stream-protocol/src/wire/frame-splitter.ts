@@ -55,6 +55,20 @@ export class FrameSplitter {
     return !this.#isStopped && this.#items !== undefined && this.#items.partBytes > 0
   }
 
+  get hasHeldInput(): boolean {
+    return (this.#holds > 0 || this.#isSplitting) && !this.#isStopped && this.#pending.bytes > 0
+  }
+
+  /** Whether the held input contains a Close frame. O(frames). */
+  hasHeldClose(): boolean {
+    const { buffer, start, end } = this.#pending
+    const first = start + (this.#items?.restBytes ?? 0)
+    for (let at = first; at + FRAME_HEAD_BYTES <= end; at += SIZE_BYTES + readU32(buffer, at)) {
+      if (readU16(buffer, at + SIZE_BYTES) === Key.close) return true
+    }
+    return false
+  }
+
   receive(chunk: Buffer, length: number): void {
     let at = 0
     while (at < length && this.#pending.bytes > 0 && this.#holds === 0) {

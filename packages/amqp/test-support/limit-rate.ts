@@ -1,0 +1,12 @@
+import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
+import type { BrokerCluster } from './broker-cluster.ts'
+
+/** At one message per second, this many take longer than the close timeout. */
+export const SLOW_BATCH = 40
+export const SLOW_BATCH_MS = 45_000
+
+/** Limits the default vhost to one message per second. */
+export async function limitRate(cluster: BrokerCluster): Promise<void> {
+  const value = JSON.stringify({ 'max-messages-per-second': 1 })
+  await cluster.commit({ kind: 'setParameter', component: VHOST_LIMITS, vhost: '/', name: LIMITS_NAME, value })
+}
