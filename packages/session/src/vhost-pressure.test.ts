@@ -11,7 +11,7 @@ const MIB = 2 ** 20
 const WATERMARK = 1000 * MIB
 
 /** Each vhost has one queue, and uses the given MiB of both memory and disk. */
-function open(mibByVhost) {
+function open(mibByVhost, messageMibByVhost = mibByVhost) {
   const time = new ManualTime()
   const memory = new NodeMemory(time)
   const alarms = new Alarms()
@@ -24,7 +24,12 @@ function open(mibByVhost) {
     memory,
     setVhostAlarms: (all) => alarms.setOfVhosts(all),
     listVhostUse: () =>
-      Object.entries(mibByVhost).map(([vhost, mib]) => ({ vhost, memoryBytes: mib * MIB, diskBytes: mib * MIB })),
+      Object.entries(mibByVhost).map(([vhost, mib]) => ({
+        vhost,
+        memoryBytes: mib * MIB,
+        messageBytes: messageMibByVhost[vhost] * MIB,
+        diskBytes: mib * MIB,
+      })),
   }
   const pressure = new VhostPressure({ broker, metadata: { metadata }, clock: time, log: SILENT_LOG })
   const blockedAt = (headroomMib, resource = 'memory') => {
@@ -173,11 +178,23 @@ test('each alarm is logged once while it lasts', () => {
   const { time, memory, metadata } = open({ large: 600, modest: 1 })
   const logged: string[] = []
   const log = { warn: (_text, { vhost }) => logged.push(vhost) }
-  const broker = { memory, listVhostUse: () => [{ vhost: 'large', memoryBytes: 600 * MIB }] }
+  const broker = { memory, listVhostUse: () => [{ vhost: 'large', memoryBytes: 600 * MIB, messageBytes: 600 * MIB }] }
   const pressure = new VhostPressure({ broker, metadata: { metadata }, clock: time, log })
   memory.reviewQueueOverruns = () => ['modest']
 
   for (let sample = 0; sample < 2; sample += 1) pressure.sampleMemory(MIB, WATERMARK)
 
   expect(logged.sort()).toEqual(['large', 'modest'])
+})
+
+test('the alarm of a vhost with many consumers ends with its backlog, and its shares stay reduced (PRESSURE-5)', () => {
+  const messageMib = { large: 100, other: 0 }
+  const { blockedAt, memory } = open({ large: 600, other: 1 }, messageMib)
+  const large = memory.vhost('large')
+  expect(blockedAt(1)).toEqual(['large'])
+
+  messageMib.large = 0
+
+  expect(blockedAt(1)).toEqual([])
+  expect(large.isUnderPressure).toBe(true)
 })

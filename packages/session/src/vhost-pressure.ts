@@ -10,6 +10,8 @@
  *   vhost's use, so draining, purging or deleting its queues always ends the alarm.
  * PRESSURE-4 A vhost whose open queues overrun their share (OPENING-5) has a memory alarm too. The node has no shortage
  *   then, so that alarm only blocks publishers: it neither shrinks the vhost's shares nor delays the node's alarm.
+ * PRESSURE-5 Blocking publishers frees only the memory of messages. A vhost that causes a shortage with consumers or
+ *   definitions has its shares reduced, but has no alarm unless its messages take memory too.
  */
 import type { VhostUse } from '@warren/broker'
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
@@ -36,6 +38,12 @@ export interface RaisedVhostAlarm extends VhostAlarm {
   readonly sinceMs: number
 }
 
+interface ResourceUse extends Pick<VhostUse, 'vhost'> {
+  readonly bytes: number
+  /** The part of `bytes` that blocking the publishers can reduce. */
+  readonly messageBytes: number
+}
+
 interface VhostPressureDependencies {
   readonly broker: Pick<Broker, 'listVhostUse' | 'setVhostAlarms' | 'memory'>
   readonly metadata: Pick<MetadataAccess, 'metadata'>
@@ -46,6 +54,8 @@ interface VhostPressureDependencies {
 export class VhostPressure {
   readonly #dependencies: VhostPressureDependencies
   readonly #raised: Record<AlarmKind, Map<string, RaisedVhostAlarm>> = { memory: new Map(), disk: new Map() }
+  /** The vhosts that cause a shortage, including those without an alarm (PRESSURE-5). */
+  readonly #causes: Record<AlarmKind, ReadonlySet<string>> = { memory: new Set(), disk: new Set() }
   /** PRESSURE-4 */
   #overruns = new Map<string, RaisedVhostAlarm>()
 
@@ -60,24 +70,27 @@ export class VhostPressure {
     return [...memory.values(), ...overruns.slice(0, ALARMS_MAX - memory.size), ...disk.values()]
   }
 
-  /** Whether a vhost is blocked for the node's shortage of the resource. */
+  /** Whether a vhost is restricted for the node's shortage of the resource. */
   has(resource: AlarmKind): boolean {
-    return this.#raised[resource].size > 0
+    return this.#causes[resource].size > 0
   }
 
   /** Returns whether the alarms have changed. O(vhosts). */
   sampleMemory(headroomBytes: number, watermarkBytes: number): boolean {
     const { memory } = this.#dependencies.broker
     // With a watermark that only serves to block publishers, no vhost is the cause.
-    const uses = memory.onlyBlocksPublishers ? [] : this.#greatestUses(({ memoryBytes }) => memoryBytes)
+    const uses = memory.onlyBlocksPublishers ? [] : this.#greatestUses('memory')
+    const before = this.#causes.memory
     const hasChanged = this.#update('memory', uses, headroomBytes, watermarkBytes * MEMORY_MARGIN_PART)
-    if (hasChanged) memory.setVhostsUnderPressure(new Set(this.#raised.memory.keys()))
+    const after = this.#causes.memory
+    if (after.size !== before.size || [...after].some((vhost) => !before.has(vhost)))
+      memory.setVhostsUnderPressure(after)
     return this.#updateOverruns() || hasChanged
   }
 
   /** As `sampleMemory`. */
   sampleDisk(headroomBytes: number): boolean {
-    const uses = this.#greatestUses(({ diskBytes }) => diskBytes)
+    const uses = this.#greatestUses('disk')
     const marginBytes = Math.max(DISK_MARGIN_BYTES_MIN, (uses[0]?.bytes ?? 0) * DISK_MARGIN_PART)
     return this.#update('disk', uses, headroomBytes, marginBytes)
   }
@@ -108,7 +121,7 @@ export class VhostPressure {
   }
 
   /** The vhosts that may be blocked, the greatest use first. */
-  #greatestUses(bytesOf: (use: VhostUse) => number): readonly { readonly vhost: string; readonly bytes: number }[] {
+  #greatestUses(resource: AlarmKind): readonly ResourceUse[] {
     const { broker, metadata: access } = this.#dependencies
     const { metadata } = access
     // An older node would not block the vhost's publishers.
@@ -116,30 +129,28 @@ export class VhostPressure {
 
     return broker
       .listVhostUse()
-      .filter((use) => bytesOf(use) >= USE_BYTES_MIN && metadata.queueCountIn(use.vhost) < metadata.queueCount)
-      .map((use) => ({ vhost: use.vhost, bytes: bytesOf(use) }))
+      .map((use) => resourceUseOf(use, resource))
+      .filter((use) => use.bytes >= USE_BYTES_MIN && metadata.queueCountIn(use.vhost) < metadata.queueCount)
       .sort((one, other) => other.bytes - one.bytes)
       .slice(0, ALARMS_MAX)
   }
 
-  #update(
-    resource: AlarmKind,
-    uses: readonly { readonly vhost: string; readonly bytes: number }[],
-    headroomBytes: number,
-    marginBytes: number,
-  ): boolean {
+  #update(resource: AlarmKind, uses: readonly ResourceUse[], headroomBytes: number, marginBytes: number): boolean {
     const { clock, log } = this.#dependencies
     const before = this.#raised[resource]
     const after = new Map<string, RaisedVhostAlarm>()
+    const causes = new Set<string>()
     const greatestBytes = uses[0]?.bytes ?? 0
 
-    for (const { vhost, bytes } of uses) {
-      const raised = before.get(vhost)
+    for (const { vhost, bytes, messageBytes } of uses) {
       const thresholdBytes = Math.min(bytes, (marginBytes * bytes) / greatestBytes)
-      const isShort = headroomBytes < thresholdBytes * (raised === undefined ? 1 : CLEAR_FACTOR)
+      const isShort = headroomBytes < thresholdBytes * (this.#causes[resource].has(vhost) ? CLEAR_FACTOR : 1)
       const canEndShortage = headroomBytes + bytes > 0
       if (!isShort || !canEndShortage) continue
+      causes.add(vhost)
 
+      const raised = before.get(vhost)
+      if (messageBytes * (raised === undefined ? 1 : CLEAR_FACTOR) < USE_BYTES_MIN) continue // PRESSURE-5
       after.set(vhost, raised ?? { vhost, resource, sinceMs: clock.wallMs() })
       if (raised === undefined)
         log.warn('vhost resource alarm set: blocking its publishers', { vhost, resource, bytes, headroomBytes })
@@ -148,6 +159,13 @@ export class VhostPressure {
     const cleared = [...before.keys()].filter((vhost) => !after.has(vhost))
     for (const vhost of cleared) log.info('vhost resource alarm cleared', { vhost, resource })
     this.#raised[resource] = after
+    this.#causes[resource] = causes
     return cleared.length > 0 || after.size !== before.size
   }
+}
+
+function resourceUseOf({ vhost, memoryBytes, messageBytes, diskBytes }: VhostUse, resource: AlarmKind): ResourceUse {
+  return resource === 'memory'
+    ? { vhost, bytes: memoryBytes, messageBytes }
+    : { vhost, bytes: diskBytes, messageBytes: diskBytes }
 }

@@ -60,6 +60,18 @@ export type MemoryUse = keyof typeof MEMORY_USES
 
 export const MEMORY_USE_NAMES = Object.keys(MEMORY_USES) as readonly MemoryUse[] // The keys of a literal.
 
+/** The uses that consist of messages in transit. Only these shrink when publishers are blocked and consumers continue. */
+export const TRAFFIC_USES: readonly MemoryUse[] = [
+  'input',
+  'http',
+  'output',
+  'unacknowledged',
+  'annotations',
+  'backlog',
+  'shovel',
+  'copies',
+]
+
 export function isPaced(use: MemoryUse): boolean {
   const rule: UseRule = MEMORY_USES[use]
   return rule.isPaced === true

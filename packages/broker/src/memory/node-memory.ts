@@ -16,6 +16,7 @@ import {
   MEMORY_USES,
   type MemoryUse,
   SCARCE_FACTOR,
+  TRAFFIC_USES,
 } from './memory-uses.ts'
 import { VhostMemory } from './vhost-memory.ts'
 
@@ -112,6 +113,11 @@ export class NodeMemory {
   /** The sum of the vhost's uses. Opens no account. */
   bytesOfVhost(name: VhostName): number {
     return this.#vhosts.get(name)?.totalBytes ?? 0
+  }
+
+  trafficBytesOfVhost(name: VhostName): number {
+    const bytes = this.#vhosts.get(name)?.bytes
+    return TRAFFIC_USES.reduce((sum, use) => sum + (bytes?.[use] ?? 0), 0)
   }
 
   vhost(name: VhostName): VhostMemory {

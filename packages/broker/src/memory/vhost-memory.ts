@@ -6,7 +6,7 @@
  *   proportion to the part that others hold. So the vhost with the greatest use is refused first, and a vhost that is
  *   alone stops at the share.
  * VHOST-MEMORY-2 Whatever other vhosts hold, a vhost may have its reserved minimum of each share.
- * VHOST-MEMORY-3 A vhost whose publishers are blocked for memory may hold only what a share allows while memory is
+ * VHOST-MEMORY-3 A vhost that causes a shortage of memory may hold only what a share allows while memory is
  *   scarce, because subscriptions take memory without a publish.
  */
 import type { VhostName } from '@warren/kernel'
@@ -28,7 +28,7 @@ export class VhostMemory {
   readonly bytes = byUse(() => 0)
   /** The sum of all uses. */
   totalBytes = 0
-  /** The vhost has a memory alarm on this node. */
+  /** The vhost causes a shortage of memory on this node. */
   isUnderPressure = false
   readonly #node: NodeMemory
   /** The memory of the vhost's open queues when their overrun began. Undefined without an overrun. */

@@ -9,8 +9,14 @@ test('the log is divided by the bytes in queues and replicas, without streams an
   const stored = { of: ({ name }) => totals[name], all: () => Object.values(totals) }
   const messageLog = { liveBytes: 400, contentBytes: 200, diskBytes: 800 }
 
-  const use = vhostUse([{ name: 'a' }], { stored, messageLog, memory: { bytesOfVhost: () => 7 } })
+  const use = vhostUse([{ name: 'a' }], {
+    stored,
+    messageLog,
+    memory: { bytesOfVhost: () => 7, trafficBytesOfVhost: () => 2 },
+  })
 
   // The vhost has 100 of the 400 queued bytes: a quarter of the 200 bytes in memory, and of the 400 live bytes on disk.
-  expect(use).toEqual([{ vhost: 'a', backlogBytes: 50, memoryBytes: 50 + 7, diskBytes: 100 + 40 }])
+  expect(use).toEqual([
+    { vhost: 'a', backlogBytes: 50, memoryBytes: 50 + 7, messageBytes: 50 + 2, diskBytes: 100 + 40 },
+  ])
 })

@@ -18,12 +18,14 @@ export interface VhostUse {
   readonly memoryBytes: number
   /** The indexes of the vhost's queues and replicas, and its messages that are not paged out. */
   readonly backlogBytes: number
+  /** The part of `memoryBytes` that blocking the publishers can reduce: the backlog, and messages in transit. */
+  readonly messageBytes: number
   /** The vhost's queues, streams and replicas. */
   readonly diskBytes: number
 }
 
 interface UseSources {
-  readonly memory: Pick<NodeMemory, 'bytesOfVhost'>
+  readonly memory: Pick<NodeMemory, 'bytesOfVhost' | 'trafficBytesOfVhost'>
   readonly stored: Pick<StoredTotals, 'of' | 'all'>
   readonly messageLog: Pick<MessageLog, 'liveBytes' | 'contentBytes' | 'diskBytes'>
 }
@@ -41,7 +43,8 @@ export function vhostUse(vhosts: Iterable<{ readonly name: VhostName }>, sources
     const part = totals === undefined || allQueuedBytes === 0 ? 0 : queuedBytes(totals) / allQueuedBytes
     const backlogBytes = (totals?.messages ?? 0) * INDEX_ENTRY_BYTES + Math.round(part * inMemoryBytes)
     const diskBytes = (totals?.streamBytes ?? 0) + Math.round(part * onDiskBytes)
-    return { vhost: name, memoryBytes: memory.bytesOfVhost(name) + backlogBytes, backlogBytes, diskBytes }
+    const messageBytes = memory.trafficBytesOfVhost(name) + backlogBytes
+    return { vhost: name, memoryBytes: memory.bytesOfVhost(name) + backlogBytes, backlogBytes, messageBytes, diskBytes }
   })
 }
 
