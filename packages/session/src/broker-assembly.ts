@@ -102,6 +102,7 @@ export interface BrokerOptions {
 }
 
 interface BrokerParts {
+  readonly sharedRoutes: LRUCache<string, RouteCache>
   readonly context: BrokerContext
   readonly transactions: NodeTransactions
   readonly commits: CommitServer
@@ -161,7 +162,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
         : new RouteCache(context, vhost, user),
     releaseOwner,
   }
-  return { context, transactions, commits }
+  return { context, transactions, commits, sharedRoutes: routes }
 }
 
 /** The queue directory and the services that it calls, which in turn publish through it. */
@@ -170,7 +171,8 @@ function createQueues(
   turn: Turn,
   limits: LimitTable,
   tracer: Tracer | undefined,
-): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> & Omit<BrokerParts, 'context'> {
+): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> &
+  Pick<BrokerParts, 'transactions' | 'commits'> {
   const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
   const streamGroups: StreamGroups = new StreamGroups({
     ...options,

@@ -39,6 +39,7 @@ import type { BrokerContext } from './node/broker-context.ts'
 import { type BrokerCounters, countsChurn, type ProtocolCounters, type ProtocolSums } from './node/broker-counters.ts'
 import { whenAll } from './node/when-all.ts'
 import { OwnAbsence } from './own-absence.ts'
+import { RouteSweeper } from './route-sweeper.ts'
 import type { OpenChannel } from './session-channel.ts'
 import { MemoryGuard } from './transport/memory-guard.ts'
 import { Outbox } from './transport/outbox.ts'
@@ -91,12 +92,13 @@ export class Broker {
   #connectionRefusal: string | undefined = undefined
   readonly #confirmRefusals = new Set<ConfirmRefusal>()
   readonly #connectionTimer: ConnectionTimer
+  readonly #routeSweeper: RouteSweeper
   #allClosed: (() => void) | undefined = undefined
 
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
     const { metadata, messageLog, clock, timers, nodeId } = options
-    const { context, transactions, commits } = assembleBroker(options, (ownerId, done) =>
+    const { context, transactions, commits, sharedRoutes } = assembleBroker(options, (ownerId, done) =>
       this.#releaseOwner(ownerId, done),
     )
     this.#context = context
@@ -110,6 +112,7 @@ export class Broker {
     })
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
+    this.#routeSweeper = new RouteSweeper({ sharedRoutes, connections: this.#connections }, timers)
     this.counters = context.counters
     this.turn = context.turn
     this.memory = context.account.node
@@ -132,6 +135,7 @@ export class Broker {
     metadata.metadata.router.setLocalNode(nodeId)
     const stopRestores = metadata.onRestored(({ router }) => {
       router.setLocalNode(nodeId)
+      this.#routeSweeper.schedule()
       this.#context.events.readVhosts()
       absence.closeSelected(this.#extensions)
     })
@@ -415,6 +419,7 @@ export class Broker {
       waiting.cancel()
       giveUp.cancel()
       this.#connectionTimer.end()
+      this.#routeSweeper.stop()
       for (const extension of this.#extensions) extension.stop()
       this.transactions.close()
       this.commits.stop()
@@ -458,6 +463,7 @@ export class Broker {
     if (event.kind === 'queueDeclared') {
       if (countsChurn(this.#context.metadata.metadata, event.queue, this.#context)) this.counters.queuesCreated += 1
     } else if (event.kind === 'queueDeleted') {
+      this.#routeSweeper.schedule()
       if (countsChurn(this.#context.metadata.metadata, event.queue, this.#context)) this.counters.queuesDeleted += 1
     } else if (event.kind === 'exchangeDeleted') {
       this.#context.exchangeCounts.forget(event.exchange.vhost, event.exchange.name)

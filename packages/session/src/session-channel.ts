@@ -63,6 +63,7 @@ export type SessionChannel = Omit<
   | 'claim'
   | 'checkTimeout'
   | 'waits'
+  | 'dropOutdatedRoute'
   | 'unackedSources'
   | 'sources'
   | 'groupsLost'
@@ -123,6 +124,11 @@ export class OpenChannel {
 
   get publisher(): Publisher {
     return this.#publisher
+  }
+
+  dropOutdatedRoute(): void {
+    // A busy channel may be in the middle of a publish.
+    if (!this.isBusy) this.#publisher.dropOutdatedRoute()
   }
 
   get streams(): StreamRequests {

@@ -2,6 +2,8 @@
  * Caches the routes of one user in one vhost: from the bytes of an exchange and a routing key to queue handles, with
  * permissions checked. A route is valid until the generation of the metadata or of the queue directory changes. The
  * user's channels share the cache, and each also remembers its last route.
+ *
+ * ROUTE-CACHE-1 An outdated route is dropped, because its handles would keep deleted queues in memory without a charge.
  */
 
 import type { Principal } from '@warren/auth'
@@ -135,8 +137,16 @@ export class RouteCache implements CacheHolder {
     this.#chargedBytes = 0
   }
 
+  /** ROUTE-CACHE-1. Every route is outdated once a queue has been deleted. */
+  queuesDeleted(): void {
+    if (this.#routes.size > 0) this.#release()
+  }
+
   connectionClosed(): void {
-    if (this.#isShared) return
+    if (!this.#isShared) this.#release()
+  }
+
+  #release(): void {
     this.reclaim()
     this.#source.account.hold(this, 0)
   }

@@ -133,6 +133,14 @@ export class ChannelPublisher implements Publisher {
     return this.#lastRoute
   }
 
+  /** ROUTE-CACHE-1. The address remains for `lastAddress`. */
+  dropOutdatedRoute(): void {
+    const route = this.#lastRoute
+    if (route === undefined || route.targets.length === 0 || this.#scope.host.routes.isCurrent(route)) return
+    this.countRoute()
+    this.#lastRoute = { ...route, targets: [] }
+  }
+
   get confirms(): ConfirmTracker | undefined {
     return this.#confirms ?? this.#skippedConfirms
   }
