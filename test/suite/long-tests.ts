@@ -9,6 +9,7 @@ export const LONG: readonly string[] = [
   'packages/amqp/src/channel/delivering/failover.test.ts',
   'packages/amqp/src/channel/delivering/holders.test.ts',
   'packages/amqp/src/channel/delivering/large-messages.test.ts',
+  'packages/amqp/src/channel/delivering/stalls.test.ts',
   'packages/amqp/src/channel/delivering/stream-consumers.test.ts',
   'packages/amqp/src/channel/delivering/stream-groups.test.ts',
   'packages/amqp/src/channel/delivering/strict-priorities.test.ts',

@@ -1,6 +1,6 @@
 /** What a client can do with a queue, on whichever node its leader is. `QueueHandle` lists the implementations. */
 import type { FieldTable } from '@warren/codec'
-import type { LogIndex, Result } from '@warren/kernel'
+import type { LogIndex, NodeId, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MachineOutcome, Selector } from '@warren/queue'
 
@@ -12,6 +12,8 @@ export interface BodyHolder {
 
 /** Where a queue puts the messages of one consumer: a channel's consumer, or a peer's lane. */
 export interface ConsumerSink {
+  /** The node of the consumer's client, unless it is this node. */
+  readonly node?: NodeId
   /** Whether one more delivery may come now. Asked before each delivery, so it must be cheap. */
   hasCredit(): boolean
   /** How many deliveries the sink's limits allow now, or Infinity. Absent if the sink cannot tell. */

@@ -32,7 +32,7 @@ export {
   historyPointOf,
   type LineageStart,
 } from './history/lineage.ts'
-export { hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'
+export { awaitsReturn, hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'
 export { CLUSTER_WIDE, type DefinitionOwner, DefinitionTotals } from './memory/definition-totals.ts'
 export type { MergeOrigin } from './merge/prepare-merge.ts'
 export * from './metadata.ts'

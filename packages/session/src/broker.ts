@@ -124,7 +124,10 @@ export class Broker {
     this.services = context
     // Listeners are called in the order of their subscription, and the directory subscribes when it opens.
     const absence = new OwnAbsence(context, this.#connections)
-    const beforeQueues = [metadata.onEvents(() => absence.select()), metadata.onRestored(() => absence.select())]
+    const beforeQueues = [
+      metadata.onEvents((events) => absence.onEvents(events)),
+      metadata.onRestored(() => absence.onRestored()),
+    ]
     this.directory.open()
     this.#extensions = options.extensions.map((Extension) => new Extension(context))
     this.#subscriptions = [...beforeQueues, this.#follow(metadata, nodeId, absence)]

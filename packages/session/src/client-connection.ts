@@ -19,6 +19,7 @@ import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
 import { sessionErrorOf } from './node/session-error.ts'
+import { CLIENT_ID } from './requests/holdings.ts'
 import { OpenSession, type Session, type SessionHost } from './session.ts'
 import { InputBuffer } from './transport/input-buffer.ts'
 import { INPUT_ALLOWANCE_BYTES, type MemoryGuard } from './transport/memory-guard.ts'
@@ -460,6 +461,7 @@ export class OpenConnection implements SessionHost {
     this.account.enter(vhost)
     this.sink.output.chargeTo?.(this.account.ofVhost(vhost))
     this.session = new OpenSession(this.#broker, this, this.#user, vhost)
+    if (this.mqtt !== undefined || this.uniqueId !== undefined) this.session.holdings.take(CLIENT_ID)
     this.#transport.loggedIn?.()
     if (this.mqtt === undefined) this.announce(true)
     done(this.session)

@@ -10,7 +10,7 @@ function effectsOfAbsence({ node, client }, incarnation = 1) {
   const absence = new OwnAbsence({ ...node.context, incarnation }, new Map([[1, client.connection]]))
   node.service.addNode('b')
   node.service.commit(UNREACHABLE)
-  absence.select()
+  absence.onEvents([])
   absence.closeSelected([])
   return node.run()
 }
@@ -41,6 +41,25 @@ test.each([
   },
 )
 
+test.each([
+  ['during', CLOSED],
+  ['before', []],
+])('a snapshot lacks an exclusive queue that was deleted %s the absence: %j', (when, effects) => {
+  const { node, client, channel } = openScripted()
+  const absence = new OwnAbsence(node.context, new Map([[1, client.connection]]))
+  channel.declareQueue({ queue: 'lock', durable: false, exclusive: true, autoDelete: false, arguments: [] }, () => {})
+  node.run()
+  node.service.addNode('b')
+
+  node.service.commit({ kind: 'deleteQueue', vhost: '/', name: 'lock', force: true })
+  if (when === 'before') absence.onRestored()
+  node.service.commit(UNREACHABLE)
+  absence.onRestored()
+  absence.closeSelected([])
+
+  expect(node.run()).toEqual(effects)
+})
+
 test.each(['events', 'a snapshot'])(
   'a broker that learns of its absence from %s closes the clients with unique ids once',
   async (source) => {
@@ -49,10 +68,12 @@ test.each(['events', 'a snapshot'])(
       declaredUnreachable = declaredUnreachable
     }
     const { service, connect, run, logged } = await startBroker({ extensions: [Extension] })
-    service.addNode('b')
     connect().open()
-    connect().connection.uniqueId = 'id'
+    const named = connect()
+    named.connection.uniqueId = 'id'
+    named.open()
     run()
+    service.addNode('b')
 
     if (source !== 'events') service.eventListeners.clear()
     service.commit(UNREACHABLE)

@@ -1,22 +1,17 @@
 /**
  * Closes the clients that cannot continue after the cluster has declared this node unreachable. The others stay
- * connected, with their exclusive queues, and are served again when the node has returned.
+ * connected, and are served again when the node has returned.
  *
- * ABSENCE-6 A connection is closed if the cluster may have given something of it to another client:
- * - an MQTT connection, whose will is published by another node and whose client id is free again;
- * - a connection with a unique client id, and one of the stream protocol, whose publishing ids may be in use again;
- * - a consumer of a stream, whose group may have reassigned its partitions;
- * - a consumer of a replicated queue that this node has led, because the new leader delivers the same messages;
- * - a consumer of another node's queue that has message groups or allows only one consumer;
- * - a client with unacknowledged deliveries of another node's queue, because that node has requeued them.
- * Unacknowledged deliveries count like their consumer. Output that still waits is dropped, so a node that wakes from a
- * stall delivers nothing from a leadership that has moved.
+ * ABSENCE-6 A connection is closed if the cluster may have given one of its `Holdings` to another client. Output that
+ * still waits is dropped, so a node that wakes from a stall delivers nothing from a leadership that has moved.
+ * ABSENCE-9 A permission that was revoked during the absence ends its subscriptions as soon as this node applies the
+ * change, and so before the node returns (ABSENCE-8).
  */
-import type { QueueHandle } from '@warren/broker'
+import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { BrokerExtension } from './broker-assembly.ts'
 import type { OpenConnection } from './client-connection.ts'
 import type { BrokerContext } from './node/broker-context.ts'
-import type { OpenChannel } from './session-channel.ts'
+import { serialOfOwner } from './session.ts'
 
 const REASON = 'the node was unreachable, and other nodes have taken over'
 
@@ -25,7 +20,11 @@ export class OwnAbsence {
   readonly #connections: ReadonlyMap<number, OpenConnection>
   /** The count of returns at the last absence that was noticed. */
   #returns = -1
-  #lost: readonly OpenConnection[] | undefined = undefined
+  /** The current change of the metadata has begun an absence. */
+  #hasBegun = false
+  readonly #lost = new Set<OpenConnection>()
+  /** The generation of the permissions at the last check of all connections. */
+  #checkedGeneration: number | undefined = undefined
 
   constructor(broker: BrokerContext, connections: ReadonlyMap<number, OpenConnection>) {
     this.#broker = broker
@@ -33,47 +32,75 @@ export class OwnAbsence {
   }
 
   /** Call it when the metadata has changed, before the queues follow the change and move or cancel their consumers. */
-  select(): void {
-    const { metadata, nodeId, incarnation } = this.#broker
-    const member = metadata.metadata.member(nodeId)
-    if (member?.mayReturn !== true || member.incarnation !== incarnation || member.returns === this.#returns) return
-    this.#returns = member.returns
-    this.#lost = [...this.#connections.values()].filter(cannotContinue)
+  onEvents(events: readonly MetadataEvent[]): void {
+    this.#selectHolders()
+    for (const event of events) if (event.kind === 'queueDeleted') this.#queueDeleted(event.queue)
+  }
+
+  /** As `onEvents`, for a snapshot. */
+  onRestored(): void {
+    const { metadata } = this.#broker.metadata
+    this.#checkedGeneration = undefined
+    this.#selectHolders()
+    for (const connection of this.#connections.values()) {
+      for (const uid of connection.session?.holdings.missingQueues(metadata) ?? []) this.#loseQueue(connection, uid)
+    }
   }
 
   /** Call it after the queues have followed the change. */
   closeSelected(extensions: readonly BrokerExtension[]): void {
-    const lost = this.#lost
-    if (lost === undefined) return
-    this.#lost = undefined
-    const fields = { closed: lost.length, kept: this.#connections.size - lost.length }
-    this.#broker.log.warn('node was declared unreachable: closing the connections that cannot continue', fields)
+    if (!this.#isAbsent) return
+    const [lost, hasBegun] = [[...this.#lost], this.#hasBegun]
+    this.#lost.clear()
+    this.#hasBegun = false
+    if (hasBegun || lost.length > 0) {
+      const fields = { closed: lost.length, kept: this.#connections.size - lost.length }
+      this.#broker.log.warn('node was declared unreachable: closing the connections that cannot continue', fields)
+    }
 
-    for (const extension of extensions) extension.declaredUnreachable()
+    if (hasBegun) for (const extension of extensions) extension.declaredUnreachable()
     for (const connection of lost) {
       connection.sink.forceClose(REASON)
       connection.destroy()
     }
+    this.#recheckPermissions()
   }
-}
 
-/** ABSENCE-6 */
-function cannotContinue({ mqtt, uniqueId, session }: OpenConnection): boolean {
-  if (mqtt !== undefined || uniqueId !== undefined) return true
-  return [...(session?.channels ?? [])].some(isReassigned)
-}
+  get #isAbsent(): boolean {
+    const { metadata, nodeId, incarnation } = this.#broker
+    const member = metadata.metadata.member(nodeId)
+    return member?.mayReturn === true && member.incarnation === incarnation
+  }
 
-function isReassigned(channel: OpenChannel): boolean {
-  if (channel.streamFacts() !== undefined) return true
-  const { consumed, unacked } = channel.sources()
-  if (unacked.some(({ queue }) => queue.kind !== 'local')) return true
-  return [...consumed, ...unacked].some(({ queue, consumer }) =>
-    isTakenOver(queue, consumer?.options.exclusive === true),
-  )
-}
+  #selectHolders(): void {
+    const { metadata, nodeId } = this.#broker
+    const returns = metadata.metadata.member(nodeId)?.returns ?? 0
+    if (!this.#isAbsent || returns === this.#returns) return
 
-function isTakenOver({ kind, record }: QueueHandle, isExclusiveConsumer: boolean): boolean {
-  if (kind === 'stream') return true
-  if (kind === 'local') return record.mirrors.length > 0
-  return isExclusiveConsumer || record.settings.singleActiveConsumer || record.settings.groupKey !== undefined
+    this.#returns = returns
+    this.#hasBegun = true
+    for (const connection of this.#connections.values()) {
+      if (connection.session?.holdings.isAnyReassignable === true) this.#lost.add(connection)
+    }
+  }
+
+  #queueDeleted({ uid, exclusiveOwner }: QueueRecord): void {
+    if (exclusiveOwner === undefined) return
+    const connection = this.#connections.get(serialOfOwner(exclusiveOwner))
+    if (connection?.session?.ownerId === exclusiveOwner) this.#loseQueue(connection, uid)
+  }
+
+  /** Outside an absence, only the owner or an operator can have caused the deletion. */
+  #loseQueue(connection: OpenConnection, uid: QueueRecord['uid']): void {
+    connection.session?.holdings.releaseQueue(uid)
+    if (this.#isAbsent) this.#lost.add(connection)
+  }
+
+  /** ABSENCE-9 */
+  #recheckPermissions(): void {
+    const { generation } = this.#broker.metadata.metadata.access
+    if (generation === this.#checkedGeneration) return
+    this.#checkedGeneration = generation
+    for (const connection of this.#connections.values()) connection.recheckPermissions()
+  }
 }

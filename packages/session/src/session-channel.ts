@@ -23,7 +23,7 @@ import { type QueueUid, WORK } from '@warren/kernel'
 import type { BindingRecord, QueueRecord } from '@warren/model'
 import type { DeliverySink } from './consuming/consumer.ts'
 import { type ConsumerSpec, Consumers, type Got } from './consuming/consumers.ts'
-import type { Deliveries, DeliverySource } from './consuming/deliveries.ts'
+import type { Deliveries } from './consuming/deliveries.ts'
 import { DeliveryTimeout } from './consuming/delivery-timeout.ts'
 import { openBrowser, type QueueBrowser } from './consuming/queue-browser.ts'
 import { ChannelTotals } from './node/broker-counters.ts'
@@ -35,6 +35,7 @@ import { ChannelPublisher, type Publisher } from './publishing/publisher.ts'
 import { declareSchedule } from './publishing/schedule.ts'
 import { Transaction } from './publishing/transaction.ts'
 import type { ChannelScope } from './requests/channel-scope.ts'
+import { STREAM_NAMES } from './requests/holdings.ts'
 import { OpenStreams, type StreamRequests } from './streams/stream-requests.ts'
 import {
   type BindingSpec,
@@ -65,7 +66,6 @@ export type SessionChannel = Omit<
   | 'waits'
   | 'dropOutdatedRoute'
   | 'unackedSources'
-  | 'sources'
   | 'groupsLost'
   | 'facts'
   | 'consumerFacts'
@@ -132,6 +132,7 @@ export class OpenChannel {
   }
 
   get streams(): StreamRequests {
+    if (this.#streams === undefined) this.#scope.host.holdings.take(STREAM_NAMES)
     this.#streams ??= new OpenStreams(this.#scope)
     return this.#streams
   }
@@ -377,13 +378,10 @@ export class OpenChannel {
   }
 
   groupsLost(queue: QueueRecord): void {
+    const hasConsumers = this.consumerCount > 0
     this.#abortWith({ kind: 'groupsReassigned', queue })
-  }
-
-  /** The queues from which the channel consumes, and those from which it has unacknowledged deliveries. */
-  sources(): { readonly consumed: readonly DeliverySource[]; readonly unacked: readonly DeliverySource[] } {
-    const consumed = Array.from(this.#consumers.byTag.values(), ({ source }) => source)
-    return { consumed, unacked: this.#deliveries.unackedSources() }
+    // RESUME-3
+    if (hasConsumers) this.#scope.host.closeConnection(`the message groups of queue '${queue.name}' are reassigned`)
   }
 
   checkTimeout(nowMs: number): void {

@@ -25,6 +25,7 @@ import { contentError } from './publishing/message-checks.ts'
 import { declaredQueue } from './requests/access.ts'
 import { type ChannelHost, ChannelScope, type ChannelSink } from './requests/channel-scope.ts'
 import { Grants } from './requests/grants.ts'
+import { Holdings } from './requests/holdings.ts'
 import { RateThrottle } from './requests/rate-throttle.ts'
 import { OpenChannel, type SessionChannel } from './session-channel.ts'
 import { INPUT_ALLOWANCE_BYTES } from './transport/memory-guard.ts'
@@ -76,6 +77,11 @@ export interface SessionHost {
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void
 }
 
+/** The serial of the connection in an `ownerId`. */
+export function serialOfOwner(ownerId: string): number {
+  return Number(ownerId.slice(ownerId.lastIndexOf(':') + 1))
+}
+
 export class OpenSession implements ChannelHost {
   readonly serial: number
   readonly name: string
@@ -83,6 +89,7 @@ export class OpenSession implements ChannelHost {
   readonly user: UserName
   principal: Principal
   readonly grants: Grants
+  readonly holdings = new Holdings()
   readonly vhost: VhostName
   routes: RouteCache
   readonly output: Backpressure
@@ -310,6 +317,10 @@ export class OpenSession implements ChannelHost {
   /** The metadata may now hold an exclusive queue that has to be deleted with this session. */
   ownsQueue(): void {
     this.#ownsQueues = true
+  }
+
+  closeConnection(reason: string): void {
+    if (!this.isClosed) this.#host.sink.forceClose(reason)
   }
 
   /** Aborts all channels. `done` is called when their queues have responded and the exclusive queues are deleted. */

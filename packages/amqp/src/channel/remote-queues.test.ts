@@ -77,13 +77,12 @@ test('purge and delete reach the owner, and the texts are the same', async () =>
   expect(await here.refusal(1, GET)).toContain('404 NOT_FOUND')
 })
 
-test('when the owner goes away, its consumers are cancelled and its operations refused', async () => {
+test('while the leader is unreachable, its consumers wait and its operations are refused', async () => {
   const { cluster, here, there } = await open()
   there.send(1, consumeOf('q', 't'))
   here.publish(1, 'q', 'a')
   expect(shown(await there.all())).toEqual(['basic.consume-ok', '1 a'])
   cluster.network.break('a' as never, 'b' as never)
-  expect((await there.next()).method).toEqual({ kind: 'basic.cancel', consumerTag: 't', noWait: true })
   there.send(1, { kind: 'basic.ack', deliveryTag: 1, multiple: false })
   expect(await there.all()).toEqual([])
   there.send(1, GET)

@@ -142,7 +142,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
 }
 
 const OPENED = ['open 1 in 1', 'resend 1', 'changed']
-const UPDATED = ['remote 1', 'strays 1', 'changed', 'resend 1']
+const UPDATED = ['remote 1 false', 'strays 1', 'changed', 'resend 1']
 
 function removed(uid: number, isLost: boolean): string[] {
   return [`drop replica ${uid}`, `end remote ${uid}`, `end resend ${uid} ${isLost}`, `release ${uid}`, 'changed']
@@ -209,7 +209,7 @@ describe('a changed queue', () => {
     leadership.isAnnounced = false
     expect([change(queue()), change(queue({ leader: B }))]).toEqual([
       ['resend 1'],
-      ['leave 1', 'remote 1', 'changed', 'resend 1'],
+      ['leave 1', 'remote 1 false', 'changed', 'resend 1'],
     ])
   })
 
@@ -356,7 +356,7 @@ describe('queues that this node gains at once', () => {
   test.each([
     ['that is idle', queue({}, 9), 'renew 9'],
     ['that is open', queue(MIRRORED), 'update 1'],
-    ['of another node', queue(MIRRORED_HERE, 9), 'remote 9'],
+    ['of another node', queue(MIRRORED_HERE, 9), 'remote 9 false'],
     ['that is a stream', queue(STREAM, 9), 'renew 9'],
   ])('do not delay the change of a queue %s', (_name, record, call) => {
     expect(waiting().change(record)).toContain(call)

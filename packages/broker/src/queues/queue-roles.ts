@@ -289,7 +289,7 @@ export class QueueRoles {
       remote.promoted(record.uid)
       this.lead(record)
     }
-    remote.update(record)
+    remote.update(record, this.#parts.metadata.metadata.member(record.leader)?.mayReturn === true)
     if (leadership.isAnnounced) unclaimed.releaseIfStray(record, nodeId)
     changed()
   }

@@ -256,7 +256,8 @@ export class RemoteQueues {
     return handle
   }
 
-  update(record: QueueRecord): void {
+  /** A leader that `mayReturn` keeps its consumers while the session lasts. It would take a cancel for their departure. */
+  update(record: QueueRecord, mayReturn: boolean): void {
     const known = this.#queues.get(record.uid)
     if (known === undefined) return
     const before = known.facts.record
@@ -266,7 +267,7 @@ export class RemoteQueues {
     if (record.pausedAtMs !== before.pausedAtMs) client.setPaused(record.uid, record.pausedAtMs !== undefined)
     // One command can take a restarted leader down and up again, and then only the epoch changes.
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
-    const isUnavailable = record.leader !== before.leader || hasFailed
+    const isUnavailable = record.leader !== before.leader || (hasFailed && !mayReturn)
     if (isUnavailable) client.abandonQueue(record.uid, record.leader !== before.leader)
     if (record.leader !== before.leader) this.#remove(record.uid)
   }

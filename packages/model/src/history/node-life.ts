@@ -3,7 +3,7 @@
  * their records at once would stall every node of the cluster at the same moment. A record is instead updated when it
  * is next read, with the same result on every replica.
  */
-import type { Epoch } from '@warren/kernel'
+import type { Epoch, NodeId } from '@warren/kernel'
 import type { EpochRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { SiteChange } from '../schema/sites/site.ts'
 
@@ -27,6 +27,15 @@ export function livesAlone({ durable, mirrors, parted, settings, syncSet, standb
 export function hasEnded(member: MemberRecord, incarnation: number, returns = member.returns): boolean {
   if (member.incarnation !== incarnation) return member.incarnation > incarnation
   return member.returns === returns ? !member.running : member.returns > returns
+}
+
+/** True for a queue that is down while its leader, or a replica that could succeed it, is unreachable and may return. */
+export function awaitsReturn(
+  members: { member(node: NodeId): MemberRecord | undefined },
+  queue: QueueRecord | undefined,
+): boolean {
+  if (queue?.state !== 'down') return false
+  return [queue.leader, ...queue.syncSet].some((node) => members.member(node)?.mayReturn === true)
 }
 
 /** True for a transient queue that waits for an unreachable node. A client may replace or delete it (ABSENCE-4). */

@@ -8,7 +8,7 @@ import type { BrokerContext } from '@warren/session'
 import type { SessionChange, SessionNotes } from '../leader/session-notes.ts'
 import type { MqttEnd } from '../rules/contract.ts'
 import type { HostSession } from '../rules/host-session.ts'
-import { retry } from '../rules/retry.ts'
+import { awaitsNode, retry } from '../rules/retry.ts'
 
 /** The connection is not read while this many callers wait for the next write, because each PUBREL adds one. */
 const WAITING_MAX = 256
@@ -67,6 +67,7 @@ export class SessionStore {
       subject: 'MQTT session',
       // A client often disconnects right after its PUBCOMP, and would otherwise get the PUBREL again.
       isWanted: () => isFirstAttempt || owner.isOpen,
+      isSuspended: () => awaitsNode(this.#broker, uid),
       failed: (error: MqttEnd) => owner.end(error),
     }
     retry(this.#broker, attempts, (again) => {

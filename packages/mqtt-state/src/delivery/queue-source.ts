@@ -4,7 +4,8 @@ import type { CancelReason, ConsumerHandle, ConsumerSink, QueueHandle } from '@w
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import type { BrokerContext } from '@warren/session'
 import type { MqttEnd } from '../rules/contract.ts'
-import { retry } from '../rules/retry.ts'
+import type { HostSession } from '../rules/host-session.ts'
+import { awaitsNode, retry } from '../rules/retry.ts'
 import { IN_FLIGHT_MAX } from './flights.ts'
 import type { OfferedMessage, Terms } from './offered-message.ts'
 import type { Outbound } from './outbound.ts'
@@ -15,7 +16,7 @@ const RESUMED: Terms = { qos: 2, retainAsPublished: false, subscriptionIds: [] }
 
 export interface SourceClient {
   readonly broker: BrokerContext
-  readonly session: { readonly ownerId: string; readonly name: string; readonly user: string }
+  readonly session: Pick<HostSession, 'ownerId' | 'name' | 'user' | 'grants'>
   readonly outbound: Outbound
   readonly offered: OfferedMessage
   readonly receiveMaximum: number
@@ -45,12 +46,21 @@ export class QueueSource implements ConsumerSink {
   }
 
   /** The first delivery follows `done`. A failure ends the connection. */
-  start(done: () => void, isOwnerConfirmed = true): void {
+  start(done: () => void, isResuming = false): void {
     const client = this.#client
     const isWanted = (): boolean => client.isOpen && !this.#isStopped
-    let isConfirmed = isOwnerConfirmed
-    retry(client.broker, { subject: 'MQTT session queue', isWanted, failed: (error) => client.end(error) }, (again) => {
-      const consume = (): void => this.#consume(isWanted, again, done)
+    let isConfirmed = !isResuming
+    const attempts = {
+      subject: 'MQTT session queue',
+      isWanted,
+      isSuspended: () => awaitsNode(client.broker, this.#uid),
+      failed: (error: MqttEnd) => client.end(error),
+    }
+    retry(client.broker, attempts, (again) => {
+      const consume = (): void => {
+        if (isResuming) client.session.grants.recheck() // RESUME-2
+        if (isWanted()) this.#consume(isWanted, again, done)
+      }
       if (isConfirmed || this.#rules.confirmOwner === undefined) consume()
       else this.#rules.confirmOwner(consume)
       isConfirmed = false
@@ -107,7 +117,7 @@ export class QueueSource implements ConsumerSink {
     this.#client.broker.timers.soon(() => {
       this.#client.outbound.withdraw((origin) => origin?.queue === queue)
       if (reason === 'queueDeleted') this.#client.end({ kind: 'sessionDeleted' })
-      else this.start(() => {}, false)
+      else this.start(() => {}, true)
     })
   }
 

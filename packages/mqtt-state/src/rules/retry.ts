@@ -1,7 +1,8 @@
 /** Repeats an operation of the cluster through a leader change. */
 
 import type { ProposeOutcome } from '@warren/cluster'
-import type { Command } from '@warren/model'
+import type { QueueUid } from '@warren/kernel'
+import { awaitsReturn, type Command } from '@warren/model'
 import type { BrokerContext, SessionError } from '@warren/session'
 
 /** Several times as long as failure detection and the promotion of a replica take. */
@@ -21,18 +22,21 @@ export interface Attempts {
   readonly subject: string
   /** While this is true, `attempt` is called until it no longer calls `again`. */
   isWanted(): boolean
+  /** While this is true, the deadline starts again: the operation needs a node that may return (RESUME-1). */
+  isSuspended?(): boolean
   failed(error: SessionError): void
 }
 
 export function retry(
   { clock, timers }: Pick<BrokerContext, 'clock' | 'timers'>,
-  { subject, isWanted, failed }: Attempts,
+  { subject, isWanted, isSuspended, failed }: Attempts,
   attempt: (again: () => void) => void,
 ): void {
-  const deadlineMs = clock.nowMs() + DEADLINE_MS
+  let deadlineMs = clock.nowMs() + DEADLINE_MS
   let pauseMs = PAUSE_MS_MIN
   const run = (): void => {
     if (!isWanted()) return
+    if (isSuspended?.() === true) deadlineMs = clock.nowMs() + DEADLINE_MS
     if (clock.nowMs() < deadlineMs) attempt(again)
     else failed({ kind: 'timedOut', subject })
   }
@@ -41,6 +45,14 @@ export function retry(
     pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)
   }
   run()
+}
+
+/** For `Attempts.isSuspended`. Without a quorum, no node returns. */
+export function awaitsNode(
+  { metadata: { metadata, servesAlone } }: Pick<BrokerContext, 'metadata'>,
+  uid: QueueUid,
+): boolean {
+  return !servesAlone && awaitsReturn(metadata, metadata.queueByUid(uid))
 }
 
 /** One attempt at a metadata change. It ends with `done`, `again` or `failed`. */

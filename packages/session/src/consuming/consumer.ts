@@ -3,7 +3,7 @@
 import type { CancelReason, ConsumerHandle, ConsumerSink, Lease, QueueHandle } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import { type LogIndex, NO_TTL } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import type { MemberRecord, QueueRecord } from '@warren/model'
 import type { EntrySink, StreamMessage } from '@warren/streams'
 import type { Deliveries, DeliverySource } from './deliveries.ts'
 import { LinkCredit } from './link-credit.ts'
@@ -30,7 +30,7 @@ export interface DeliverySink {
    * valid only during the call.
    */
   deliverEntry?(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, offset: number): void
-  /** The queue was deleted or has no leader. Unacknowledged deliveries can still be settled. */
+  /** The queue was deleted, or its node is gone. Unacknowledged deliveries can still be settled. */
   cancelled(): void
 }
 
@@ -52,6 +52,8 @@ export class Consumer implements ConsumerSink, EntrySink {
   /** Undefined for a consumer with a prefetch limit. */
   readonly credit: LinkCredit | undefined
   source: DeliverySource
+  /** The queue's leader at the last attempt to subscribe. */
+  leader: Pick<MemberRecord, 'id' | 'incarnation'> | undefined = undefined
   /** Set once the consumer is admitted. A cancelled consumer keeps it until its deliveries are settled. */
   lease: Lease | undefined = undefined
   /** Counted since the subscription began, across leader changes. */

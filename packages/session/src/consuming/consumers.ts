@@ -14,14 +14,15 @@ import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
 import { MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, REPLY_QUEUE, roleOf, SELECTOR_ARGUMENT } from '@warren/model'
 import { heapBytesOf } from '../node/heap-bytes.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
-import { openQueue, queueRefusal } from '../requests/access.ts'
+import { isReplaced, openQueue, queueRefusal } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import type { Grant } from '../requests/grants.ts'
+import type { Holding } from '../requests/holdings.ts'
 import { type BindingSpec, bindingGrants } from '../topology/exchanges.ts'
 import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { ConsumerDeparture } from './consumer-departure.ts'
-import { Deliveries } from './deliveries.ts'
-import { followQueue, mayFollow } from './failover.ts'
+import { Deliveries, type DeliverySource } from './deliveries.ts'
+import { followQueue, type SuspendedSubscription } from './failover.ts'
 import { withSentTime } from './sent-time-sink.ts'
 import {
   openConsumedQueue,
@@ -52,7 +53,7 @@ const CONSUMER_BYTES = 2_560
 /** Direct replies are in no queue. */
 const NO_INDEX = 0 as LogIndex
 
-export class Consumers {
+export class Consumers implements Holding {
   readonly deliveries: Deliveries
   readonly byTag = new Map<string, Consumer>()
   /** The consumer of the direct reply-to pseudo-queue. `name` replaces `reply_to` in the channel's requests. */
@@ -72,6 +73,13 @@ export class Consumers {
     const prefetch = host.hasChannelRules ? config.defaultConsumerPrefetch : 0
     this.prefetch = config.isDefaultPrefetchGlobal ? 0 : prefetch
     if (config.isDefaultPrefetchGlobal) this.deliveries.limit(prefetch)
+  }
+
+  /** Another node requeues its unacknowledged deliveries. Those of this node count like their consumer. */
+  get isReassignable(): boolean {
+    const unacked = this.deliveries.unackedSources()
+    if (unacked.some(({ queue }) => queue.kind !== 'local')) return true
+    return unacked.some(hasSuccessor) || [...this.byTag.values()].some(({ source }) => hasSuccessor(source))
   }
 
   setPrefetch(count: number, isGlobal: boolean): void {
@@ -111,6 +119,7 @@ export class Consumers {
     consumer.lease = lease.value
     // Registered before the queue responds, because a delivery may follow `done` immediately.
     this.byTag.set(tag, consumer)
+    scope.host.holdings.take(this)
     scope.begin()
     const subscribed = (result: Result<ConsumerHandle, QueueError | MemoryRefusal>): void => {
       if (result.ok) consumer.subscribed(result.value)
@@ -129,7 +138,7 @@ export class Consumers {
         () => result.ok && consumer.abandon(result.value),
       )
     }
-    if (queue.kind !== 'stream' || stream === undefined) queue.consume(this.#subscription(consumer), subscribed)
+    if (queue.kind !== 'stream' || stream === undefined) this.#consume(consumer, queue, grants, subscribed)
     else {
       const entrySink = sink.deliverEntry === undefined ? undefined : consumer
       scope.broker.streamConsumers.consume(queue, this.#subscription(consumer), { ...stream, entrySink }, subscribed)
@@ -162,6 +171,7 @@ export class Consumers {
     const { type, singleActiveConsumer } = queue.record.settings
     if (singleActiveConsumer && type === 'quorum') throw new Refusal({ kind: 'singleActiveGet', queue: queue.record })
     if (!noAck) this.deliveries.checkGet()
+    scope.host.holdings.take(this)
     scope.begin()
     // Always taken with acknowledgement, so that it can be requeued if the channel closes before it arrives.
     queue.get(false, (result) => {
@@ -275,18 +285,39 @@ export class Consumers {
     }
   }
 
-  /** The queue has dropped the consumer: it follows the queue to its next leader, or is cancelled. */
+  /** The grants show that the caller has just checked the permissions (decision 0050). */
+  #consume(
+    consumer: Consumer,
+    queue: QueueHandle,
+    _grants: Iterable<Grant>,
+    done: Parameters<QueueHandle['consume']>[1],
+  ): void {
+    consumer.leader = this.#scope.broker.metadata.metadata.member(queue.record.leader)
+    queue.consume(this.#subscription(consumer), done)
+  }
+
+  /** The queue has dropped the consumer, which is suspended unless the queue was deleted on request. */
   #dropped(consumer: Consumer, reason: CancelReason): void {
-    const { broker } = this.#scope
-    const isSubscribed = (): boolean => this.byTag.get(consumer.options.tag) === consumer
-    const giveUp = (): void => {
-      this.#remove(consumer)
-      consumer.sink.cancelled()
+    const { broker, host } = this.#scope
+    const { metadata } = broker.metadata
+    const subscription: SuspendedSubscription = {
+      isSubscribed: () => this.byTag.get(consumer.options.tag) === consumer,
+      consume: (queue, done) => {
+        const grants = host.grants.renew(consumer) // RESUME-2
+        if (grants !== undefined) this.#consume(consumer, queue, grants, done)
+      },
+      cancel: () => {
+        this.#remove(consumer)
+        consumer.sink.cancelled()
+      },
+      closeConnection: (text) => host.closeConnection(text),
     }
-    if (!isSubscribed()) return
-    if (reason === 'leaderDown' && mayFollow(broker, consumer))
-      followQueue(broker, consumer, this.#subscription(consumer), { isSubscribed, giveUp })
-    else giveUp()
+    if (!subscription.isSubscribed()) return
+
+    const { record } = consumer.source.queue
+    const isReplacedInAbsence = metadata.member(record.leader)?.mayReturn === true && isReplaced(metadata, record)
+    if (reason === 'leaderDown' || isReplacedInAbsence) followQueue(broker, consumer, subscription)
+    else subscription.cancel()
   }
 
   #remove(consumer: Consumer): void {
@@ -300,6 +331,7 @@ export class Consumers {
   }
 
   #removeAll(): void {
+    this.#scope.host.holdings.release(this)
     for (const consumer of this.byTag.values()) {
       this.#scope.host.grants.release(consumer)
       this.#unregister(consumer)
@@ -313,6 +345,14 @@ export class Consumers {
     if (this.byTag.get(consumer.options.tag) !== consumer) return false
     return this.byTag.delete(consumer.options.tag)
   }
+}
+
+/** Whether another consumer takes over the source's partitions, messages, groups or turn when this node is unreachable. */
+function hasSuccessor({ queue: { kind, record }, consumer }: DeliverySource): boolean {
+  if (kind === 'stream') return true
+  if (kind === 'local') return record.mirrors.length > 0
+  const { singleActiveConsumer, groupKey } = record.settings
+  return consumer?.options.exclusive === true || singleActiveConsumer || groupKey !== undefined
 }
 
 function bytesOf({ options }: Consumer): number {

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { openScripted } from '../../test-support/scripted-node.ts'
 
 /** A consumer of the queue `far`, which node b leads. */
-function start(table = {}) {
+function start(table = {}, queueTable = {}) {
   const opened = openScripted()
   const { node, consume } = opened
   node.service.addNode('b')
-  const queue = node.declare('far', {}, { leader: 'b' })
+  const queue = node.declare('far', queueTable, { leader: 'b' })
   consume('far', { arguments: table })
   return { ...opened, queue, next: node.replace(queue, 'next'), loseLeader: () => queue.sink().cancelled('leaderDown') }
 }
@@ -19,14 +19,32 @@ test('a consumer with x-cancel-on-ha-failover set to false follows its queue', (
   expect(node.run()).toEqual(['next: consume t'])
 })
 
-test('a consumer is cancelled after 30 seconds without a leader', () => {
+test('the connection is closed after 60 seconds without a leader (RESUME-3)', () => {
   const { node, next, loseLeader } = start()
   next.isDown = true
 
   loseLeader()
 
-  expect(node.run(29_990)).toEqual([])
-  expect(node.run(10)).toEqual(['cancelled t'])
+  expect(node.run(59_990)).toEqual([])
+  expect(node.run(10)).toEqual(["closed: the consumer of queue 'far' cannot resume: the queue's leader is unavailable"])
+})
+
+test('the connection is closed if an older leader has given the queue to an exclusive consumer', () => {
+  const { node, next, loseLeader } = start()
+  next.consume = (_options, done) => done({ ok: false, error: { kind: 'exclusiveUse' } })
+
+  loseLeader()
+
+  expect(node.run(500)).toEqual([expect.stringMatching(/^closed: .* another consumer has taken the queue/)])
+})
+
+test('the connection is closed if an older leader has let the queue expire', () => {
+  const { node, loseLeader } = start({}, { 'x-expires': 1000 })
+  node.service.commit({ kind: 'deleteQueue', vhost: '/', name: 'far' })
+
+  loseLeader()
+
+  expect(node.run()).toEqual([expect.stringMatching(/^closed: .* the queue was deleted meanwhile/)])
 })
 
 test.each([

@@ -1,65 +1,139 @@
 /**
- * Subscribes consumers at their queue's new leader without notifying the client, unless it asked for a cancel
- * (`x-cancel-on-ha-failover`; RabbitMQ: Mirrored Queue Failover and Consumers).
+ * Suspends a consumer that has lost its queue's leader, and subscribes it again without notifying the client. Client
+ * libraries recover when their connection closes, and most of them ignore a cancel (decision 0071).
+ *
+ * RESUME-1 A consumer is cancelled only if its queue is deleted, if the queue's node is gone, or if the leader changes
+ * and the client has asked for a cancel (`x-cancel-on-ha-failover`). It waits for as long as the node may return.
+ * RESUME-2 Resuming is a new subscription, so its permissions are checked again, against current metadata.
+ * RESUME-3 The connection is closed if the consumer cannot resume for any other reason.
  */
 
-import type { ConsumeOptions, QueueHandle } from '@warren/broker'
+import { type QueueError, type QueueHandle, SUSPENDED_MS_MAX } from '@warren/broker'
 import { tableLookup } from '@warren/codec'
+import { assertNever } from '@warren/kernel'
+import { awaitsReturn, type Metadata } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
+import { isReplaced } from '../requests/access.ts'
 import type { Consumer } from './consumer.ts'
 
-const TRY_AGAIN_MS = 50
-/** Failure detection and promotion take seconds. A queue that is marked down ends the wait sooner. */
-const FOLLOW_MS_MAX = 30_000
+/** A failover or a new lane usually takes a moment. */
+const RETRY_MS = 50
+/** Failure detection and promotion are over after this time. Thousands of consumers may wait for much longer. */
+const FAILOVER_MS = 10_000
+const SLOW_RETRY_MS = 250
+/** The leader may still be removing the consumer's own earlier subscription, which takes a few turns. */
+const EXCLUSIVE_REFUSALS_MAX = 10
 
-/** True if the queue has mirrors, or if its former leader is still running and so has transferred the leadership. */
-export function mayFollow(broker: BrokerContext, consumer: Consumer): boolean {
-  const cancels = tableLookup(consumer.options.arguments, 'x-cancel-on-ha-failover')
-  if (cancels?.type === 'bool' && cancels.value) return false
-  const record = broker.metadata.metadata.queueByUid(consumer.options.record.uid)
-  return record !== undefined && (record.mirrors.length > 0 || !consumer.source.queue.isDown)
+/** The channel's side of a suspended consumer. */
+export interface SuspendedSubscription {
+  isSubscribed(): boolean
+  /** Ends the subscription instead, without calling `done`, if one of its permissions has been revoked. */
+  consume(queue: QueueHandle, done: Parameters<QueueHandle['consume']>[1]): void
+  cancel(): void
+  closeConnection(reason: string): void
 }
 
+type Step =
+  | { readonly kind: 'cancel' | 'awaitReturn' | 'retry' }
+  | { readonly kind: 'close'; readonly problem: string }
+  | { readonly kind: 'consume'; readonly queue: QueueHandle }
+
 /**
- * Retries until a leader accepts the consumer, or calls `giveUp`. The loss can be reported twice (by the old leader, then
- * by the metadata); only the last call continues, so that the consumer is not subscribed twice.
+ * The loss can be reported twice (by the old leader, then by the metadata). Only the last call continues, so that the
+ * consumer is not subscribed twice.
  */
-export function followQueue(
-  broker: BrokerContext,
-  consumer: Consumer,
-  options: ConsumeOptions,
-  { isSubscribed, giveUp }: { isSubscribed(): boolean; giveUp(): void },
-): void {
-  const { clock, timers, metadata, directory } = broker
-  const deadlineMs = clock.nowMs() + FOLLOW_MS_MAX
+export function followQueue(broker: BrokerContext, consumer: Consumer, subscription: SuspendedSubscription): void {
+  const { timers } = broker
   const attempt = consumer.beginMove()
-  const isWanted = () => isSubscribed() && consumer.isMoving(attempt)
-  const tryLater = (): void => {
+  const isWanted = (): boolean => subscription.isSubscribed() && consumer.isMoving(attempt)
+  // The sum of the delays, unlike the clock, does not include a stall of this node.
+  let waitedMs = 0
+  let exclusiveRefusals = 0
+
+  const close = (problem: string): void =>
+    subscription.closeConnection(`the consumer of queue '${consumer.options.record.name}' cannot resume: ${problem}`)
+  const retry = (error?: QueueError): void => {
     if (!isWanted()) return
-    if (clock.nowMs() >= deadlineMs) giveUp()
-    else timers.after(TRY_AGAIN_MS, tryNow)
+    if (error?.kind === 'exclusiveUse') exclusiveRefusals += 1
+    const delayMs = waitedMs < FAILOVER_MS ? RETRY_MS : SLOW_RETRY_MS
+    waitedMs += delayMs
+
+    if (exclusiveRefusals > EXCLUSIVE_REFUSALS_MAX) close('another consumer has taken the queue')
+    else if (waitedMs > SUSPENDED_MS_MAX) close("the queue's leader is unavailable")
+    else timers.after(delayMs, proceed)
   }
-  const tryNow = (): void => {
-    if (!isWanted()) return
-    const record = metadata.metadata.queueByUid(consumer.options.record.uid)
-    if (record === undefined || record.state === 'down') {
-      giveUp()
-      return
-    }
-    const queue: QueueHandle = directory.get(record)
-    if (queue.isDown) {
-      tryLater()
-      return
-    }
+  const consume = (queue: QueueHandle): void => {
     consumer.moved(queue)
-    queue.consume(options, (result) => {
-      if (!result.ok) {
-        tryLater()
-        return
-      }
-      if (isWanted()) consumer.subscribed(result.value)
+    subscription.consume(queue, (result) => {
+      if (!result.ok) retry(result.error)
+      else if (isWanted()) consumer.subscribed(result.value)
       else consumer.abandon(result.value)
     })
   }
-  timers.soon(tryNow) // The caller is still processing the loss of the leader.
+  const proceed = (): void => {
+    if (!isWanted()) return
+    const step = nextStep(broker, consumer)
+    switch (step.kind) {
+      case 'cancel':
+        subscription.cancel()
+        break
+      case 'close':
+        close(step.problem)
+        break
+      case 'awaitReturn':
+        waitedMs = 0
+        timers.after(SLOW_RETRY_MS, proceed)
+        break
+      case 'retry':
+        retry()
+        break
+      case 'consume':
+        consume(step.queue)
+        break
+      default:
+        assertNever(step)
+    }
+  }
+  timers.soon(proceed) // The caller is still processing the loss of the leader.
+}
+
+function nextStep({ metadata: service, directory, clock, nodeId }: BrokerContext, consumer: Consumer): Step {
+  const { metadata, servesAlone } = service
+  const record = metadata.queueByUid(consumer.options.record.uid)
+  if (record === undefined) return stepWithoutQueue(metadata, consumer)
+
+  // Without a quorum, no node returns or is declared down.
+  if (awaitsReturn(metadata, record)) return { kind: servesAlone ? 'retry' : 'awaitReturn' }
+  if (record.state === 'down') return { kind: 'cancel' }
+
+  const hasMoved = record.leader !== consumer.leader?.id
+  const hasExited = isLeaderGone(metadata, consumer) || (servesAlone && service.hasExited(record.leader))
+  if (hasExited && !hasMoved && record.mirrors.length === 0) return { kind: 'cancel' }
+  if ((hasExited || hasMoved) && cancelsOnFailover(consumer)) return { kind: 'cancel' }
+
+  const isCurrent = service.isCurrent(clock.nowMs()) && metadata.member(nodeId)?.mayReturn !== true
+  if (!isCurrent && !servesAlone) return { kind: 'retry' } // RESUME-2
+  const queue = directory.get(record)
+  return queue.isDown ? { kind: 'retry' } : { kind: 'consume', queue }
+}
+
+/** A client that recovers declares its queue again, which is right unless the queue was deleted on request. */
+function stepWithoutQueue(metadata: Metadata, consumer: Consumer): Step {
+  const { record } = consumer.source.queue
+  if (isLeaderGone(metadata, consumer)) return { kind: 'cancel' }
+  if (isReplaced(metadata, record)) return { kind: 'close', problem: 'another client has replaced the queue' }
+
+  // A leader older than 0.5.0 does not wait for suspended consumers.
+  const endsWhenUnused = record.autoDelete || record.settings.expiresMs !== undefined
+  return endsWhenUnused ? { kind: 'close', problem: 'the queue was deleted meanwhile' } : { kind: 'cancel' }
+}
+
+function isLeaderGone(metadata: Metadata, { leader }: Consumer): boolean {
+  const member = leader && metadata.member(leader.id)
+  return member === undefined || member.incarnation !== leader?.incarnation || !(member.running || member.mayReturn)
+}
+
+function cancelsOnFailover({ options }: Consumer): boolean {
+  const cancels = tableLookup(options.arguments, 'x-cancel-on-ha-failover')
+  return cancels?.type === 'bool' && cancels.value
 }

@@ -14,6 +14,12 @@ export function declaredQueue(metadata: Metadata, vhost: VhostName, name: string
   return record === undefined || isReplaceable(record) ? undefined : record
 }
 
+/** Whether another queue has taken the name of this transient one (ABSENCE-4). */
+export function isReplaced(metadata: Metadata, { vhost, name, uid, durable }: QueueRecord): boolean {
+  const current = metadata.queue(vhost, name)
+  return !durable && current !== undefined && current.uid !== uid
+}
+
 /** Refuses a queue that does not exist, is exclusive to another connection, or whose leader is down. */
 export function openQueue(scope: ChannelScope, { name }: QueueGrant<'read' | 'write'>): QueueHandle {
   return existingQueue(scope, name)

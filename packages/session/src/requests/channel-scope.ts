@@ -32,6 +32,7 @@ import { randomName } from '../node/random-name.ts'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 import type { Backpressure } from '../transport/outbox.ts'
 import type { GrantedCommand, Grants } from './grants.ts'
+import type { Holdings } from './holdings.ts'
 import type { RateThrottle } from './rate-throttle.ts'
 
 /** A little longer than failure detection takes; after that the queue is marked down and the error is certain. */
@@ -76,6 +77,7 @@ export interface ChannelHost {
   readonly user: UserName
   readonly principal: Principal
   readonly grants: Grants
+  readonly holdings: Holdings
   readonly vhost: VhostName
   readonly routes: RouteCache
   readonly output: Backpressure
@@ -95,6 +97,8 @@ export interface ChannelHost {
   takeSubscription(bytes: number): Result<Lease, SessionError>
   waitAtGate(gate: FlowGate): void
   ownsQueue(): void
+  /** For a client that cannot be served any more, because only a closed connection starts its recovery. */
+  closeConnection(reason: string): void
 }
 
 export class ChannelScope {

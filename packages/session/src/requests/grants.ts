@@ -126,6 +126,19 @@ export class Grants {
     this.#held?.delete(holder)
   }
 
+  /** Rechecks one holder at once. Returns its grants, or calls its `revoked` and returns undefined. */
+  renew(holder: unknown): Iterable<Grant> | undefined {
+    const held = this.#held?.get(holder)
+    if (held === undefined) return undefined // An earlier check has called `revoked`.
+    const { grants, revoked } = held
+    const error = this.revocationOf([...grants, VHOST])
+    if (error === undefined) return grants
+
+    this.release(holder)
+    revoked(error)
+    return undefined
+  }
+
   /** Deliveries check nothing, so `ConnectionTimer` calls this every few seconds. O(held grants). */
   recheck(): void {
     const { metadata } = this.#source

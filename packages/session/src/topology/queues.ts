@@ -17,7 +17,14 @@ import {
   withDefaultType,
 } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
-import { type InspectedQueue, inspectQueue, openQueue, queueRefusal, queueToDelete } from '../requests/access.ts'
+import {
+  type InspectedQueue,
+  inspectQueue,
+  isReplaced,
+  openQueue,
+  queueRefusal,
+  queueToDelete,
+} from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { placeQueue } from './queue-placement.ts'
 
@@ -107,6 +114,12 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     entityText({ entity: 'queue', name, vhost }),
     (outcome) => {
       broker.counters.queuesDeclared += 1
+      if (exclusive && outcome.kind === 'queueDeclared') {
+        // The node may have stalled between the declaration and this response.
+        if (isReplaced(broker.metadata.metadata, outcome.queue))
+          throw new Refusal({ kind: 'resourceLocked', queue: name, vhost })
+        host.holdings.takeQueue(outcome.queue.uid)
+      }
       if (outcome.kind === 'queueDeclared' && outcome.changed) {
         done({ queue: outcome.queue.name, messageCount: 0, consumerCount: 0, isNew: true })
         return

@@ -2,6 +2,7 @@
 import type { Incarnation, NodeId, PolicyName, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
+import { passSlowly } from '../../../test-support/stalling-cluster.ts'
 import { consumeOf, type Received, type TestClient } from '../../../test-support/test-client.ts'
 
 const vhost = '/' as VhostName
@@ -151,6 +152,6 @@ test('an auto-delete queue outlives a break of the lane to its consumers, and no
   const bodies = await publish(cluster, 1)
   expect(shown(await consumer.all())).toEqual(bodies)
   cluster.network.break(a, c)
-  await cluster.pass(20_000)
+  await passSlowly(cluster, 71_000)
   expect(queues()).toHaveLength(0)
 })

@@ -324,7 +324,7 @@ test('the channel of a holder that is cut off from the leader is closed before i
   const other = await consumer(b, 0)
   cluster.network.break(a, c)
   await cluster.pass(16_000)
-  expect([await received(holder), await received(other)]).toEqual(['channel.close', ''])
+  expect([await received(holder), await received(other)]).toEqual(['channel.close connection.close', ''])
   await cluster.pass(5_000)
   expect(await received(other)).toBe('a1 a2')
 })
@@ -421,7 +421,11 @@ test.each([a, c])('isolated node %s closes the channels that hold a group, and n
   await idle.call(1, { kind: 'basic.cancel', consumerTag: 't', noWait: false })
   for (const peer of [a, b, c]) if (peer !== node) cluster.network.break(node, peer)
   cluster.node(node).broker.abortGroupHolders()
-  expect([await received(holder), await received(idle), await received(others)]).toEqual(['channel.close', '', ''])
+  expect([await received(holder), await received(idle), await received(others)]).toEqual([
+    'channel.close connection.close',
+    '',
+    '',
+  ])
 })
 
 test('the group of a holder whose node is down is reassigned at once', async () => {

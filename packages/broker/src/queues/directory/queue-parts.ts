@@ -126,6 +126,7 @@ export class QueueParts {
 
     this.local = new LocalQueues({
       ...shared,
+      isConnected,
       standby: this.standby.feeds,
       publishing: this.publishing,
       mirroredIdBytes: () => this.mirrors.idBytes,

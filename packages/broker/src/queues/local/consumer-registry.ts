@@ -17,12 +17,13 @@ import type { QueuePump } from './pump/queue-pump.ts'
 import { RETURNED_MAX } from './pump/sliced-work.ts'
 import type { QueueDeletion } from './queue-deletion.ts'
 import { ConsumerSelector, ConsumerSelectors, type SelectorDependencies } from './selectors.ts'
+import type { AwaitingQueue, SuspendedConsumers } from './suspended-consumers.ts'
 import { ClaimedMessages } from './takeover/claimed-messages.ts'
 
 export type GetDone = (result: Result<GotMessage | undefined, QueueError>) => void
 
 export interface LocalConsumer extends ConsumerHandle {
-  /** The consumer's node is unreachable. The consumer may subscribe again as a new one. */
+  /** The lane to the consumer's node has broken, which suspends the consumer. */
   lost(): void
 }
 
@@ -36,11 +37,12 @@ interface ConsumedQueue {
 export interface ConsumerDependencies extends SelectorDependencies {
   readonly clock: Clock
   readonly turn: Turn
+  readonly suspended: SuspendedConsumers
   /** The queue is in use, so its `x-expires` period starts again. */
   renew(record: QueueRecord): void
 }
 
-export class ConsumerRegistry {
+export class ConsumerRegistry implements AwaitingQueue {
   readonly #queue: ConsumedQueue
   readonly #host: MachineHost
   readonly #machine: QueueMachine<LocalRequest>
@@ -65,9 +67,19 @@ export class ConsumerRegistry {
     this.#dependencies = dependencies
   }
 
+  get record(): QueueRecord {
+    return this.#queue.record
+  }
+
+  /** The number of consumers, including the suspended ones (SUSPENDED-1). */
+  get userCount(): number {
+    return this.#machine.consumerCount + this.#dependencies.suspended.countOf(this)
+  }
+
   /** `noAck` may differ from the option: deliveries to another node stay unacknowledged until that node has taken them. */
   add(options: ConsumeOptions, noAck: boolean): Result<LocalConsumer, QueueError> {
     if (this.#queue.closedWith !== undefined || this.#deletion.isUnderWay) return fail({ kind: 'notFound' })
+    if (this.#dependencies.suspended.excludes(this, options)) return fail({ kind: 'exclusiveUse' })
     this.#pump.deliverNow()
     const { sink, exclusive, priority } = options
     const selector = this.#acquireSelector(options)
@@ -79,6 +91,7 @@ export class ConsumerRegistry {
       return fail({ kind: added.error })
     }
     this.#machine.returns.countsFailures ||= options.usesCredit === true
+    this.#dependencies.suspended.added(this, options)
     this.#claimed?.resume(added.value)
     this.#pump.markIfBusy()
     return ok(this.#handleOf(added.value))
@@ -94,7 +107,12 @@ export class ConsumerRegistry {
     return this.#locked !== undefined || this.#claimed?.isEmpty === false
   }
 
+  suspensionsEnded(): void {
+    this.#consumerLeft(() => {})
+  }
+
   close(): void {
+    this.#dependencies.suspended.forget(this)
     this.#selectors?.close()
     this.#claimed = undefined
   }
@@ -210,12 +228,12 @@ export class ConsumerRegistry {
     return {
       cancel: (done, delaysHandOver = false) => {
         consumer.delaysHandOver ||= delaysHandOver
-        pump.afterDeliveries(() => this.#remove(consumer, done))
+        pump.afterDeliveries(() => this.#remove(consumer, 'cancelled', done))
       },
       handOver,
       lost: () => {
         handOver()
-        this.#remove(consumer, undefined)
+        this.#remove(consumer, 'lost', () => {})
       },
       deliverNow: () => pump.deliverNow(),
       creditAvailable,
@@ -225,16 +243,24 @@ export class ConsumerRegistry {
     }
   }
 
-  /** `done` is undefined for a consumer that was lost. */
-  #remove(consumer: QueueConsumer<LocalRequest>, done: (() => void) | undefined): void {
-    const machine = this.#machine
-    const { record } = this.#queue
-    const wasThere = machine.removeConsumer(consumer)
-    if (wasThere) this.#releaseSelector(consumer.request)
+  #remove(consumer: QueueConsumer<LocalRequest>, cause: 'cancelled' | 'lost', done: () => void): void {
+    const wasThere = this.#machine.removeConsumer(consumer)
     this.#pump.markIfBusy()
-    if (wasThere && machine.consumerCount === 0) this.#dependencies.renew(record)
-    if (wasThere && record.autoDelete && machine.isAbandoned) this.#deletion.abandoned(done)
-    else done?.()
+    if (!wasThere) {
+      done()
+      return
+    }
+
+    this.#releaseSelector(consumer.request)
+    this.#dependencies.suspended.removed(this, consumer.request.options, cause)
+    this.#consumerLeft(done)
+  }
+
+  #consumerLeft(done: () => void): void {
+    const isUnused = this.userCount === 0
+    if (isUnused) this.renewLease()
+    if (isUnused && this.record.autoDelete) this.#deletion.abandoned(done)
+    else done()
   }
 
   #take(noAck: boolean, done: GetDone, isWanted: () => boolean): void {

@@ -251,7 +251,7 @@ export class LocalQueue {
   /** DORMANT-1. The queue only holds ready messages, and no part of it has work or a waiting caller. */
   get isAtRest(): boolean {
     const { machine } = this
-    const isUsed = this.pins > 0 || machine.consumerCount > 0 || this.consumerRegistry.hasHolders
+    const isUsed = this.pins > 0 || this.consumerRegistry.userCount > 0 || this.consumerRegistry.hasHolders
     const hasOnlyReady = machine.unackedCount + machine.delayed.size + machine.endings.table.size === 0
     const isEnding = this.isClosed || this.#deletion.isUnderWay || (this.#record.autoDelete && machine.isAbandoned)
     return !isUsed && hasOnlyReady && !isEnding && this.pump.isAtRest && this.admission.isAtRest
@@ -408,9 +408,9 @@ export class LocalQueue {
 
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
     this.pump.afterDeliveries(() => {
-      const { readyCount, delayed, consumerCount } = this.machine
+      const { readyCount, delayed } = this.machine
       const waiting = readyCount + delayed.size + this.pump.blockedDeadLetterCount
-      const obstacle = this.#closedWith ?? obstacleTo(options, waiting, consumerCount)
+      const obstacle = this.#closedWith ?? obstacleTo(options, waiting, this.consumerRegistry.userCount)
       const cause = options.ifUnused || options.ifEmpty ? 'unused' : 'wanted'
       if (obstacle !== undefined) done(fail(obstacle))
       else this.#deletion.begin(cause, (result) => done(result.ok ? ok(this.#readyWhenClosed) : result))
@@ -432,8 +432,8 @@ export class LocalQueue {
   /** The queue has been unused for its `x-expires` period. It is deleted once it has no pending dead letters. */
   leaseEnded(): void {
     this.deliverNow() // Messages that expire at the same time are dead-lettered first.
-    const { consumerCount, endings } = this.machine
-    if (this.isClosed || consumerCount > 0) return
+    const { endings } = this.machine
+    if (this.isClosed || this.consumerRegistry.userCount > 0) return
     if (endings.table.size > 0 || this.pump.isRestoringDeadLetters) this.#dependencies.renew(this.#record)
     else this.#deletion.expired(() => this.#dependencies.renew(this.#record))
   }

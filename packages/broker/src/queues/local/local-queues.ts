@@ -29,6 +29,7 @@ import type { DepartureListener, WatchEndings } from './pump/machine-host.ts'
 import { QueueTimes, type TimedQueues } from './pump/queue-times.ts'
 import type { DeletionCause } from './queue-deletion.ts'
 import { conditionsOf, deletionResult } from './queue-deletion.ts'
+import { SuspendedConsumers } from './suspended-consumers.ts'
 
 const TREND_MS = 1_000
 /** The heap memory of an open queue without messages, beyond that of a dormant one. */
@@ -61,6 +62,8 @@ interface LocalQueuesOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
+  /** Whether the session with a peer is open. */
+  readonly isConnected: (node: NodeId) => boolean
   /** Starts replicating a queue that has mirrors. */
   readonly lead: LocalQueueDependencies['lead']
   readonly publishing: PublishingDependencies
@@ -90,6 +93,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   readonly publisher: LocalPublisher
   readonly standby: StandbyWriter
   readonly times: QueueTimes
+  readonly suspended: SuspendedConsumers
   readonly time: TurnTime
   readonly watchEndings: WatchEndings | undefined
   readonly tracer: Tracer | undefined
@@ -125,6 +129,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.time = options.publisher.time
     this.#options = options
     this.times = new QueueTimes(options.clock, options.timers, options.turn.scheduler, this)
+    this.suspended = new SuspendedConsumers(options)
     this.stored = options.stored
     this.lengthLimits = options.lengthLimits
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
@@ -319,6 +324,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   stop(): void {
     this.#isStopped = true
     this.times.stop()
+    this.suspended.stop()
     for (const queue of this.#queues.values()) queue.stop()
   }
 }

@@ -14,7 +14,7 @@ const REFUSED: Outcome = fail({ kind: 'leaderDown' })
 const UNANSWERED: Outcome = fail({ kind: 'unavailable', text: 'no majority' })
 
 function open() {
-  const queue = { record: recordWith(), isClosed: false, machine: { isAbandoned: true } }
+  const queue = { record: recordWith(), isClosed: false, consumerRegistry: { userCount: 0 } }
   const [time, log] = [new ManualTime(), new LineLog()]
   const proposals: ((outcome: Outcome) => void)[] = []
   const calls: unknown[] = []
@@ -107,7 +107,7 @@ describe('an auto-delete queue without consumers', () => {
 
   test('retries a refused deletion every 5 s until it has closed', () => {
     const { queue, time, log, deletion, proposals, calls, callback, answer } = open()
-    deletion.abandoned(undefined)
+    deletion.abandoned(() => {})
     answer(REFUSED)
     time.advance(5000)
     queue.isClosed = true

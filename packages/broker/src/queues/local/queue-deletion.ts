@@ -17,11 +17,6 @@ import type { DeleteOptions, QueueError } from '../../queue-operations.ts'
 const RETRY_MS = 5_000
 /** Short, because the proposal itself has already waited long for a majority. */
 const DOUBT_RETRY_MS = 1_000
-/**
- * The consumers of a mirrored queue return when their node is reachable again. After this time it has been declared
- * down.
- */
-const RETURN_MS = 10_000
 
 /**
  * `wanted`: an unconditional request. `unused`: the queue was found unused or empty. `expired`: `x-expires` has passed.
@@ -33,8 +28,7 @@ type Done = (result: Result<void, QueueError>) => void
 interface DeletableQueue {
   readonly record: QueueRecord
   readonly isClosed: boolean
-  /** `isAbandoned`: the queue had consumers, and has none now. */
-  readonly machine: { readonly isAbandoned: boolean }
+  readonly consumerRegistry: { readonly userCount: number }
 }
 
 export interface DeletionDependencies {
@@ -111,20 +105,19 @@ export class QueueDeletion {
 
   /**
    * An auto-delete queue has lost its last consumer. `done` is called after the attempt, so that a client that cancels
-   * and then declares again does not get the old queue. `done` is undefined if the consumer's node became unreachable.
+   * and then declares again does not get the old queue.
    * The consumers of a mirrored queue may have moved to a leader that this node does not know yet, so the metadata is
    * refreshed first.
    */
-  abandoned(done: (() => void) | undefined): void {
-    if (this.#queue.record.mirrors.length === 0) this.#beginAbandoned(done ?? (() => {}))
-    else if (done === undefined) this.#dependencies.timers.after(RETURN_MS, () => this.abandoned(() => {}))
+  abandoned(done: () => void): void {
+    if (this.#queue.record.mirrors.length === 0) this.#beginAbandoned(done)
     else this.#dependencies.refresh(() => this.#beginAbandoned(done))
   }
 
   /** A refused deletion is retried for as long as the queue has no consumer. */
   #beginAbandoned(done: () => void): void {
     const queue = this.#queue
-    if (this.isUnderWay || queue.isClosed || !queue.machine.isAbandoned) {
+    if (this.isUnderWay || queue.isClosed || queue.consumerRegistry.userCount > 0) {
       done()
       return
     }

@@ -4,7 +4,7 @@
  * (`isCreditedWhenTaken`). Link credit never returns by itself: the peer grants and withdraws it.
  */
 import { contentFrontEnd, writeU32, writeU64 } from '@warren/codec'
-import { type LogIndex, NO_TTL } from '@warren/kernel'
+import { type LogIndex, NO_TTL, type NodeId } from '@warren/kernel'
 import type { CancelReason, ConsumerSink } from '../../../queue-operations.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import {
@@ -82,6 +82,10 @@ export class PeerConsumer implements ConsumerSink {
     this.#excess = options.excess
     this.#mark = options.mark
     this.#onCancelled = options.onCancelled
+  }
+
+  get node(): NodeId {
+    return this.#lane.peer
   }
 
   hasCredit(): boolean {

@@ -6,7 +6,7 @@
  * too, as in RabbitMQ. A publish to a queue that has another leader fails.
  * PEERSERVER-2 A delivered message is held in the peer's name until the peer settles it, and other settlements are
  * ignored. So a late or repeated settlement cannot affect a message that another consumer holds.
- * PEERSERVER-3 When the session ends, its consumers are removed and its messages are requeued once, unless the peer
+ * PEERSERVER-3 When the session ends, its consumers are suspended and its messages are requeued once, unless the peer
  * claims them (`DeliveryClaims`).
  * PEERSERVER-4 A record for a queue whose declaration this node has not applied yet is parked, with all later records.
  * A queue's uid is the index of its declaration in the metadata log, which distinguishes "not yet" from "deleted".
