@@ -1,12 +1,12 @@
 /**
  * Generates what follows from the declarations of operator actions: ctl's table of their commands, and then the response
- * schemas of the OpenAPI document. `--check` only compares.
+ * schemas of the OpenAPI document. It also generates the tables of queue settings and columns. `--check` only compares.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { ACTIONS, type AnyAction, type CommandDeclaration } from '../../packages/operations/src/index.ts'
 
-const TARGET = join(import.meta.dirname, '../../packages/ctl/src/commands/generated/action-commands.ts')
+import { ACTIONS, type AnyAction, type CommandDeclaration } from '../../packages/operations/src/index.ts'
+import { writeGenerated } from './write-generated.ts'
+
+const TARGET = 'packages/ctl/src/commands/generated/action-commands.ts'
 /** Only the node reads these. */
 const NODE_FIELDS = new Set([
   'field',
@@ -60,9 +60,6 @@ import type { ActionCommand } from '../../spec/spec-parts.ts'
 export const ACTION_COMMANDS: readonly ActionCommand[] = [
 ${lines.join('')}]
 `
-if (!process.argv.includes('--check')) writeFileSync(TARGET, text)
-else if (readFileSync(TARGET, 'utf8') !== text) {
-  process.stderr.write(`${TARGET} is out of date: run node scripts/bootstrap.js scripts/generate/generate-actions.ts\n`)
-  process.exitCode = 1
-}
+writeGenerated(TARGET, text)
+await import('./generate-queue-tables.ts')
 await import('./generate-responses.ts')

@@ -53,6 +53,10 @@ export function metadataWithQueue(declared: PlainTable = {}): { metadata: Metada
   return { metadata, record: present(metadata.queueByUid(uid as QueueUid)) }
 }
 
+export function settingsOf(declared: PlainTable): QueueRecord['settings'] {
+  return metadataWithQueue(declared).record.settings
+}
+
 const PLAIN_RECORD = metadataWithQueue().record
 
 export type RecordChanges = {

@@ -1,15 +1,17 @@
+export * from './admittance.ts'
 export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'
 export { areOrderedAlike } from './arguments/former-queue.ts'
 export { checkQueueArguments, withDefaultType } from './arguments/queue-arguments.ts'
-export { queueSettings, queueTypeOf } from './arguments/queue-settings.ts'
+export { queueSettings, queueTypeOf, settingsIn, valuesOf } from './arguments/queue-settings.ts'
 export {
   defaultPrioritiesOf,
   hasPriorities,
   quorumPrioritiesOf,
   withCopiedPriorities,
 } from './arguments/quorum-defaults.ts'
-export { QUEUE_ARGUMENTS } from './arguments/setting-table.ts'
+export { isApplied, type MissingFeature, type Setting } from './arguments/setting.ts'
+export { ALL_SETTINGS, QUEUE_ARGUMENTS } from './arguments/setting-table.ts'
 export * from './arguments/transaction-arguments.ts'
 export {
   EXPIRY_MS_MAX,
@@ -19,6 +21,7 @@ export {
   positiveInteger,
 } from './arguments/value-types.ts'
 export type { DefinitionGrowth } from './definition-growth.ts'
+export { disabledFlagOf } from './disabled-flag.ts'
 export { needsDiskSpace } from './disk-space.ts'
 export * from './domain-error-text.ts'
 export * from './encoding/proposal-encoding.ts'
@@ -37,7 +40,12 @@ export { CLUSTER_WIDE, type DefinitionOwner, DefinitionTotals } from './memory/d
 export type { MergeOrigin } from './merge/prepare-merge.ts'
 export * from './metadata.ts'
 export * from './patterns/pattern.ts'
-export { isForQueueType, parsePolicyDefinition, policyDefinitionText } from './policies/policy-definition.ts'
+export {
+  isForQueueType,
+  OPERATOR_POLICY_KEYS,
+  parsePolicyDefinition,
+  policyDefinitionText,
+} from './policies/policy-definition.ts'
 export { compilePolicyPattern } from './policies/policy-table.ts'
 export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export { type PossibleSplits, possibleSplitRecord, possibleSplits } from './possible-splits.ts'

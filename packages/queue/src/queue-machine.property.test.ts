@@ -342,7 +342,9 @@ class Pair {
 
   #publish(bytes: number, priority: number, ttlMs: number | undefined): void {
     const { machine } = this
-    if (machine.isFullFor(bytes)) machine.enqueueRefused(1 as Position, bytes, 0)
+    const { isRefusing, messagesMax, bytesMax } = this.model.rules
+    const isFull = machine.backlogCount >= messagesMax || machine.backlogBytes + bytes > bytesMax
+    if (isRefusing && isFull) machine.enqueueRefused(1 as Position, bytes, 0)
     else machine.enqueue(1 as Position, bytes, 0, priority, ttlMs ?? NO_TTL, this.#nowMs)
     this.model.publish(bytes, Math.min(priority, this.#priorityMax ?? 0), ttlMs, this.#nowMs)
   }

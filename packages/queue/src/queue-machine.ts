@@ -143,6 +143,13 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   get readyBytes(): number {
     return this.#ready.bytes + (this.stored.unloaded?.bytes ?? 0)
   }
+  /** QUEUE-7. The messages that count against the length limits when a publish arrives, and their body bytes. */
+  get backlogCount(): number {
+    return this.readyCount + this.delayed.size + (this.endings.lacksTarget ? this.endings.table.size : 0)
+  }
+  get backlogBytes(): number {
+    return this.readyBytes + this.delayed.bytes + (this.endings.lacksTarget ? this.endings.table.bytes : 0)
+  }
   get unackedCount(): number {
     return this.#unacked.table.size
   }
@@ -239,14 +246,6 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.delayed.reorder(groups, priorityOf, this.lastIndex)
     this.reach.reshape(levels)
     this.#roster.setSingleActive(options.singleActiveConsumer, options.isQuorum === true)
-  }
-
-  /**
-   * True if `count` publishes of this total size do not all fit. Call `pump` first if it can deliver anything
-   * (QUEUE-7).
-   */
-  isFullFor(bodyBytes: number, count = 1): boolean {
-    return this.#drops.isFullFor(bodyBytes, this.readyCount + count - 1, this.readyBytes)
   }
 
   /**

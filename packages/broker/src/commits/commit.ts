@@ -1,6 +1,7 @@
 /** The work of one transaction of a client, in any protocol, and the possible outcomes of its commit. */
+
 import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
-import { isTransactionQueue, type QueueRecord, readTransactionHeaders } from '@warren/model'
+import { admittanceOf, isRefusal, isTransactionQueue, type QueueRecord, readTransactionHeaders } from '@warren/model'
 import type { FlowGate } from '../flow-gate.ts'
 import type { GroupSettlement } from '../groups/group-messages.ts'
 import type { Demand } from '../queues/local/admission.ts'
@@ -96,6 +97,7 @@ export function addDemand(demand: Demand, target: { readonly record: QueueRecord
     if (read.ok) demand.entries.push(read.value)
     if (read.ok && read.value.outcome !== undefined) return
   }
+  if (isRefusal(admittanceOf(target.record.settings, 0, 0, message))) demand.hasRefused = true
   demand.count += 1
   demand.bodyBytes += message.bodyBytes
   demand.recordBytes = (demand.recordBytes ?? 0) + message.recordBytes

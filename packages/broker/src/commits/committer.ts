@@ -16,7 +16,7 @@
  */
 
 import { assertNever, MessageRef, present, type QueueUid, type Timer } from '@warren/kernel'
-import { isBelowMinimum, isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { isBelowMinimum, isTransactionQueue, mayRefuse, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
@@ -239,7 +239,7 @@ export class Committer {
     const isLimited = (owner: LimitOwner): boolean => Number.isFinite(this.#limits.of(owner)?.lengthBytes)
     if (isLimited({ kind: 'vhost', name: vhost })) return true
     if (declaredBy !== undefined && isLimited({ kind: 'user', name: declaredBy })) return true
-    return settings.overflow !== 'drop-head' || isTransactionQueue(name) || isBelowMinimum(record)
+    return mayRefuse(settings) || isTransactionQueue(name) || isBelowMinimum(record)
   }
 
   /** COMMIT-1, as far as this node can decide it. */

@@ -2,13 +2,16 @@
  * Builds the dead-lettered messages of one queue: their content, their route, and the targets that they must skip.
  * `DeadLetterWriter` decides when they are published.
  */
+
 import { ByteWriter, contentExchange, contentFrontEnd, type FieldValue, tableLookup } from '@warren/codec'
 import { assert, type ExchangeName, headRecentDeaths, type QueueName } from '@warren/kernel'
 import {
+  admittanceOf,
   droppedQueueName,
   isDelayQueue,
   isTransactionQueue,
   type KeepDroppedSettings,
+  mayRefuse,
   type QueueRecord,
   type QueueSettings,
   readTransactionHeaders,
@@ -130,7 +133,5 @@ function routeToDroppedQueue(deadLetter: DeadLetter, source: QueueName, ttlMs: n
 
 /** Whether the target would refuse the message even when empty. A target that dead-letters its overflow accepts it. */
 function neverTakes(settings: QueueSettings, bodyBytes: number): boolean {
-  const { overflow, messagesMax, messageBytesMax, deadLetterExchange } = settings
-  if (overflow === 'drop-head' || (overflow === 'reject-publish-dlx' && deadLetterExchange !== undefined)) return false
-  return messagesMax === 0 || (messageBytesMax !== undefined && bodyBytes > messageBytesMax)
+  return mayRefuse(settings) && admittanceOf(settings, 0, 0, { bodyBytes }) === 'refused'
 }

@@ -119,10 +119,13 @@ const COLUMNS: Columns<QueueItem> = {
     ]),
   ),
 }
+/** ctl has a generated copy. */
+export const QUEUE_COLUMNS: readonly string[] = Object.keys(COLUMNS)
 const PRESET = ['name', 'messages']
+
 export async function queueList(context: AppContext): Promise<Listed> {
   const { app, request } = context
-  const columns = chosenColumns(request.columns, Object.keys(COLUMNS), PRESET)
+  const columns = chosenColumns(request.columns, QUEUE_COLUMNS, PRESET)
   const members = membersOf({ app })
   const isDown = (record: QueueRecord): boolean => isQueueDown(record, members)
   const vhost = vhostOption(request) as VhostName // Only looked up.

@@ -3,13 +3,12 @@
 import type { OptionSpec } from '../spec/command-spec.ts'
 import { inSection, MONITORING } from '../spec/command-spec.ts'
 import { LIST_TIMEOUT_SECONDS, listCommand } from '../spec/spec-parts.ts'
+import { QUEUE_COLUMNS } from './generated/queue-columns.ts'
 
 const LOCAL: OptionSpec = { flags: '--local', text: 'lists only objects on the target node' }
 const HEADERS = '[--no-table-headers]'
 const TIMEOUT = '[--timeout <timeout>]'
 
-const QUEUE_COLUMNS =
-  'name durable auto_delete arguments policy pid owner_pid exclusive exclusive_consumer_pid exclusive_consumer_tag messages_ready messages_unacknowledged messages_delayed messages_dlx message_groups messages messages_ready_ram messages_unacknowledged_ram messages_ram messages_persistent message_bytes message_bytes_ready message_bytes_unacknowledged message_bytes_ram message_bytes_persistent head_message_timestamp disk_reads disk_writes consumers consumer_utilisation consumer_capacity memory slave_pids synchronised_slave_pids mirror_pids synchronised_mirror_pids state type leader members online mirrors synchronised_mirrors sync_set epoch former_names quorum_priorities paused moving_to operator_policy effective_policy_definition messages_deduplicated deduplication_ids segments disk_bytes first_offset committed_offset'
 const CONNECTION_COLUMNS =
   'pid name port host peer_port peer_host ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash peer_cert_subject peer_cert_issuer peer_cert_validity state channels protocol auth_mechanism user vhost timeout frame_max channel_max client_properties recv_oct recv_cnt send_oct send_cnt send_pend connected_at'
 const CHANNEL_COLUMNS =
@@ -42,7 +41,7 @@ export const LIST_SPECS = inSection(MONITORING, [
       `Listing queues for vhost ${vhost} ...`,
     ],
     preset: 'name messages',
-    columns: QUEUE_COLUMNS,
+    columns: QUEUE_COLUMNS.join(' '),
     kinds: {
       arguments: 'table',
       pid: 'pid',

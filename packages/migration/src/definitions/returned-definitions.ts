@@ -1,5 +1,12 @@
 /** Warren's definitions in the form that a given RabbitMQ accepts, with a report of everything that it cannot do. */
-import { type Json, type Metadata, MQTT_GROUP_PREFIX, type QueueRecord } from '@warren/model'
+import {
+  type Json,
+  type Metadata,
+  type MissingFeature,
+  MQTT_GROUP_PREFIX,
+  type QueueRecord,
+  settingsIn,
+} from '@warren/model'
 import {
   definitionName,
   definitionOf,
@@ -78,18 +85,19 @@ export function lostFeatures(
 ): readonly string[] {
   const isQuorum = settings.type === 'quorum'
   const hasDeduplicationPlugin = exchangeTypes?.includes('x-message-deduplication') === true
+  const exceptions: Record<NonNullable<MissingFeature['except']>, boolean> = {
+    quorumQueues: isQuorum,
+    'quorumQueuesSince4.3': isQuorum && isStrictRelease(version),
+    // The queue of an MQTT session deduplicates only for Warren's own purposes.
+    deduplicationPlugin: hasDeduplicationPlugin || isSessionQueue(queue),
+  }
+  const isMissing = ({ except, isInEffect }: MissingFeature): boolean =>
+    isInEffect?.(settings) !== false && (except === undefined || !exceptions[except])
+
+  const ofSettings = new Set(settingsIn(settings).flatMap(({ rabbitmq }) => (rabbitmq === 'same' ? [] : rabbitmq)))
   const features: readonly (readonly [isLost: boolean, name: string])[] = [
-    [settings.groupKey !== undefined, 'message groups (x-message-group-key)'],
-    [settings.retry !== undefined && !(isQuorum && isStrictRelease(version)), 'delayed retry (x-delayed-retry-*)'],
-    [
-      settings.deduplication !== undefined && !hasDeduplicationPlugin && !isSessionQueue(queue),
-      'deduplication (x-message-deduplication)',
-    ],
+    ...Array.from(ofSettings, (feature) => [isMissing(feature), feature.lacks] as const),
     [queue.startsWith(MQTT_GROUP_PREFIX), 'shared MQTT subscriptions'],
-    [settings.keepDropped !== undefined, 'retention of dropped messages (x-retain-dropped)'],
-    [settings.deliveryLimit !== undefined && !isQuorum, 'a delivery limit on a classic queue (x-delivery-limit)'],
-    [settings.deliveryRate !== undefined, 'a limit on the delivery rate (x-max-delivery-rate)'],
-    [settings.traceSamplingRate !== undefined, 'message tracing (x-trace-sampling-rate)'],
     [(former?.names.length ?? 0) > 0, `former names (${former?.names.join(', ')})`],
     [(former?.declarations.length ?? 0) > 0, 'declaring the queue with its former arguments'],
   ]

@@ -2,12 +2,13 @@
 import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
 import type { QueueName, VhostName } from '@warren/kernel'
 import type { ArgumentDetail, DomainError } from '../schema/domain-error.ts'
-import { isArgumentOfWarren04, QUORUM_PRIORITIES_ARGUMENT, WARREN_0_4 } from '../schema/feature-flags.ts'
+import { QUORUM_PRIORITIES_ARGUMENT } from '../schema/feature-flags.ts'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { QueueType } from '../schema/record.ts'
 import { type Difference, differentArgument, differentValue } from './field-equality.ts'
 import { queueTypeOf } from './queue-settings.ts'
-import { ALL_SETTINGS, SETTINGS } from './setting-table.ts'
+import { isRefused } from './setting.ts'
+import { ALL_SETTINGS, disabledFlagOfArgument, SETTINGS, settingOf } from './setting-table.ts'
 
 type QueueArgumentProblem =
   | { readonly kind: 'invalidArgument'; readonly argument: string; readonly detail: ArgumentDetail }
@@ -31,17 +32,17 @@ export function checkQueueArguments(
     return { kind: 'invalidArgumentType', argument: DEAD_LETTER_EXCHANGE, type: exchange.type }
   }
   const queueType = queueTypeOf(declared)
-  const { refused, unvalidated } = QUEUE_TYPES[queueType].arguments
-  for (const { argument, type, flag, onlyFor = queueType } of ALL_SETTINGS) {
-    if (onlyFor !== queueType) continue
+  for (const { argument, type, flag, [queueType]: support } of ALL_SETTINGS) {
+    const isValidated = support === 'checked' || support === 'uncompared'
     const value = tableLookup(declared, argument)
-    if (value === undefined || refused.includes(argument) || unvalidated.includes(argument)) continue
+    if (value === undefined || !isValidated) continue
     const detail = flag === undefined || enabled.has(flag.name) ? type.checkArgument(value, declared) : undefined
     if (detail !== undefined) return { kind: 'invalidArgument', argument, detail }
   }
-  // An older node accepts the arguments of this release for every type, and all nodes must decide alike.
-  const isKnown = (name: string): boolean => !isArgumentOfWarren04(name) || enabled.has(WARREN_0_4.name)
-  const foreign = declared.find(({ name }) => refused.includes(name) && isKnown(name))
+
+  // An older node accepts the arguments of later releases for every type, and all nodes must decide alike.
+  const isKnown = (name: string): boolean => disabledFlagOfArgument(name, enabled) === undefined
+  const foreign = declared.find(({ name }) => isRefused(settingOf(name)?.[queueType] ?? 'ignored') && isKnown(name))
   return foreign === undefined ? undefined : { kind: 'argumentOfOtherQueueType', argument: foreign.name, queueType }
 }
 
@@ -49,9 +50,9 @@ export function checkQueueArguments(
 export function differentQueueArgument(received: FieldTable, current: FieldTable): Difference | undefined {
   if (received.length === 0 && current.length === 0) return undefined
   const queueType = queueTypeOf(current)
-  const { refused, uncompared } = QUEUE_TYPES[queueType].arguments
-  for (const { argument, isUncompared, onlyFor = queueType } of ALL_SETTINGS) {
-    if (isUncompared || onlyFor !== queueType || refused.includes(argument) || uncompared.includes(argument)) continue
+  for (const { argument, isUncompared, [queueType]: support } of ALL_SETTINGS) {
+    const isCompared = !isUncompared && (support === 'checked' || support === 'unvalidated')
+    if (!isCompared) continue
     const difference = differentArgument(argument, received, current)
     if (difference === undefined) continue
     if (argument !== QUEUE_TYPE || differentValue(argument, typeValue(received), typeValue(current)) !== undefined) {

@@ -12,14 +12,22 @@ import type {
   QueueType,
   QuorumDefaults,
   RetrySettings,
+  SettingDormancy,
   StreamSettings,
 } from '../schema/record.ts'
 import { keepDroppedPolicy } from './dropped-queue.ts'
-import { SETTINGS, type Setting } from './setting-table.ts'
+import { isApplied, type Setting } from './setting.ts'
+import { NAMED_SETTINGS, SETTINGS, type SettingValues } from './setting-table.ts'
 import { COUNT, EXPIRY_MS_MAX, parseAgeMs, perSecondOf, STREAM_COUNT } from './value-types.ts'
 
+type ValueSource<Value> = Pick<Setting<Value>, 'argument' | 'type' | 'policy'>
+
 /** Unlike those in `SETTINGS`, this argument is neither validated nor compared. */
-const TARGET_GROUP_SIZE: Setting<number> = { argument: 'x-quorum-target-group-size', type: COUNT }
+const TARGET_GROUP_SIZE: ValueSource<number> = {
+  argument: 'x-quorum-target-group-size',
+  type: COUNT,
+  policy: undefined,
+}
 /** Those of a quorum queue whose record has none: the values of RabbitMQ 4.0 to 4.2. */
 export const ORIGINAL_DEFAULTS: QuorumDefaults = { groupSize: 3, priorities: 2 }
 /** RabbitMQ's default `max_segment_size_bytes`. */
@@ -32,6 +40,7 @@ const SYNC_BATCH_SIZE = 4096
 const BURSTS_PER_SECOND = 10
 
 const NO_POLICY: PolicyDefinition = {}
+const NO_VALUES: QueueSettings['values'] = {}
 /** Thousands of queues have the same policy and the same table of arguments (`SharedTables`), and so share settings. */
 const sharedSettings = new WeakMap<PolicyDefinition, WeakMap<FieldTable, QueueSettings>>()
 /** Likewise the variants of those settings, by the values of the `QuorumDefaults`. */
@@ -65,10 +74,14 @@ function mergedSettings(
   isExclusive: boolean,
   defaults?: QuorumDefaults,
 ): QueueSettings {
-  const policy = keepDroppedPolicy(declared, definition)
-  const get = <Value>(setting: Setting<Value>) => effectiveValue(setting, declared, policy)
+  // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.
+  const priorityMax = effectiveValue(SETTINGS.maxPriority, declared)
+  const policy = keepDroppedPolicy(declared, priorityMax === undefined ? definition : withoutGroupKey(definition))
+  const get = <Value>(setting: ValueSource<Value>) => effectiveValue(setting, declared, policy)
   const type = queueTypeOf(declared)
-  const priorityMax = get(SETTINGS.maxPriority)
+  const values = effectiveValues(type, declared, policy)
+  const rows = settingsIn({ values })
+  const rules = rows.flatMap((row) => (typeof row.admission === 'object' ? { ...row.admission, value: get(row) } : []))
   const keepDropped = { ms: get(SETTINGS.retainDropped), bytesMax: get(SETTINGS.retainDroppedBytes) }
   const overflow = get(SETTINGS.overflow) ?? 'drop-head'
   const keepsUnroutable = get(SETTINGS.deadLetterStrategy) === 'at-least-once' && overflow === 'reject-publish'
@@ -79,13 +92,15 @@ function mergedSettings(
           get(TARGET_GROUP_SIZE) ?? 0,
         )
       : mirroringSettings(policy)
-  // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.
-  const groupKey = effectiveValue(SETTINGS.groupKey, declared, priorityMax === undefined ? policy : NO_POLICY)
+  const groupKey = get(SETTINGS.groupKey)
   // Without `defaults`, the cluster may have an older node, which ignores the argument.
   const priorities = defaults && (get(SETTINGS.quorumPriorities) ?? defaults.priorities)
   const deliveryRate = deliveryRateSettings(declared, policy)
   return {
     type,
+    values,
+    dormancy: dormancyOf(rows),
+    messageRules: rules.length === 0 ? undefined : rules,
     messageTtlMs: get(SETTINGS.messageTtl),
     expiresMs: get(SETTINGS.expires),
     messagesMax: get(SETTINGS.maxLength),
@@ -113,9 +128,40 @@ function mergedSettings(
   }
 }
 
+function withoutGroupKey({ 'message-group-key': _groupKey, ...others }: PolicyDefinition): PolicyDefinition {
+  return others
+}
+
+function effectiveValues(type: QueueType, declared: FieldTable, policy: PolicyDefinition): QueueSettings['values'] {
+  if (declared.length === 0 && policy === NO_POLICY) return NO_VALUES
+
+  const values: Record<string, unknown> = {}
+  for (const [name, setting] of NAMED_SETTINGS) {
+    const value = isApplied(setting[type]) ? effectiveValue(setting, declared, policy) : undefined
+    if (value !== undefined) values[name] = value
+  }
+  return values
+}
+
+/** Hot. The effective value of each row of `SETTINGS`, by the row's name. */
+export function valuesOf({ values }: Pick<QueueSettings, 'values'>): SettingValues {
+  return values as SettingValues // As `effectiveValues` has stored them.
+}
+
+/** The rows of the settings that a queue has. The value `false` counts as no setting. */
+export function settingsIn({ values }: Pick<QueueSettings, 'values'>): readonly Setting<unknown>[] {
+  if (values === NO_VALUES) return []
+  return NAMED_SETTINGS.filter(([name]) => (values[name] ?? false) !== false).map(([, setting]) => setting)
+}
+
+function dormancyOf(rows: readonly Setting<unknown>[]): SettingDormancy {
+  if (rows.every(({ dormancy }) => dormancy === 'sleeps')) return 'sleeps'
+  return rows.some(({ dormancy }) => dormancy === 'staysOpen') ? 'staysOpen' : 'wakesOnPublish'
+}
+
 /** Starts from a queue without settings, so that no policy key for queues has an effect on a stream. */
 function settingsOfStream(declared: FieldTable, policy: PolicyDefinition): QueueSettings {
-  const get = <Value>(setting: Setting<Value>) => effectiveValue(setting, declared, policy)
+  const get = <Value>(setting: ValueSource<Value>) => effectiveValue(setting, declared, policy)
   const stream: StreamSettings = {
     bytesMax: get({ ...SETTINGS.maxLengthBytes, type: STREAM_COUNT }),
     ageMsMax: parseAgeMs(get(SETTINGS.maxAge) ?? ''),
@@ -125,6 +171,7 @@ function settingsOfStream(declared: FieldTable, policy: PolicyDefinition): Queue
   return {
     ...mergedSettings([], NO_POLICY, false),
     type: 'stream',
+    values: { ...effectiveValues('stream', declared, policy), maxLengthBytes: stream.bytesMax },
     consumerTimeoutMs: get(SETTINGS.consumerTimeout),
     traceSamplingRate: get(SETTINGS.traceSamplingRate),
     mirroring: groupSettings(get(SETTINGS.initialClusterSize) || ALL_NODES, 0),
@@ -132,7 +179,11 @@ function settingsOfStream(declared: FieldTable, policy: PolicyDefinition): Queue
   }
 }
 
-function effectiveValue<Value>(setting: Setting<Value>, declared: FieldTable, policy = NO_POLICY): Value | undefined {
+function effectiveValue<Value>(
+  setting: ValueSource<Value>,
+  declared: FieldTable,
+  policy = NO_POLICY,
+): Value | undefined {
   const field = tableLookup(declared, setting.argument)
   const fromArgument = field && setting.type.readArgument(field)
   const fromPolicy = setting.policy && (policy[setting.policy.key] as Value | undefined) // Validated when it was set.

@@ -1,7 +1,10 @@
+/**
+ * Declares every queue argument with its policy key. Validation, feature flags, effective values, dormancy, the console,
+ * ctl's help and the migration all follow from these rows. `Setting` describes their fields.
+ */
+
 import {
   DELAYED_RETRY,
-  DELIVERY_BURST_ARGUMENT,
-  DELIVERY_RATE_ARGUMENT,
   type FeatureFlag,
   KEEP_DROPPED,
   MESSAGE_GROUP_POLICY,
@@ -9,319 +12,342 @@ import {
   MESSAGE_SELECTORS,
   MESSAGE_TRACES,
   NO_LOCAL_ARGUMENT,
-  QUORUM_PRIORITIES_ARGUMENT,
-  RABBITMQ_4_DEFINITIONS,
   SELECTOR_ARGUMENT,
   WARREN_0_4,
 } from '../schema/feature-flags.ts'
-import { QUEUE_TYPE_NAMES } from '../schema/queue-types.ts'
-import type { QueueType } from '../schema/record.ts'
+import { BASIC_SETTINGS } from './basic-settings.ts'
+import { ALL_TYPES, type MissingFeature, mustBe, mustBePositive, QUEUES_ONLY, type Setting } from './setting.ts'
+import { STREAM_SETTINGS } from './stream-settings.ts'
 import {
-  AGE,
   BOOLEAN,
   CAPPED_POSITIVE,
-  CLUSTER_SIZE,
-  COUNT,
-  DEAD_LETTER_ROUTING_KEY,
-  DELIVERY_LIMIT,
   DELIVERY_RATE,
   DELIVERY_RATE_FORMS,
-  DURATION_MS,
-  FILTER_BYTES,
   GROUP_KEY,
-  HEADER_NAME,
   oneOf,
   POSITIVE,
   POSITIVE_DURATION_MS,
   POSITIVE_OR_DIGITS,
-  PRIORITY,
   perSecondOf,
   QUEUE_TEXT,
-  QUEUE_VERSION,
-  QUORUM_PRIORITIES,
   SAMPLING_RATE,
-  SEGMENT_BYTES,
   SELECTOR,
-  TEXT,
-  type ValueType,
 } from './value-types.ts'
 
-export interface PolicyKey {
-  readonly key: string
-  /** The error for an invalid value. A string completes "VALUE is not a valid ...". */
-  readonly invalid: string | ((value: string, key: string) => string)
-  /** A policy with this key is refused until the flag is enabled, because older nodes would refuse it. */
-  readonly flag?: FeatureFlag
-  /** Present if an operator policy may set the key. */
-  readonly operator?: {
-    readonly flag?: FeatureFlag
-    /** Combines the numbers of a policy and an operator policy. By default the smaller one wins. */
-    readonly merge?: (own: number, operator: number) => number
-    /** For a number that has several notations. The value with the smaller number wins. */
-    readonly numberOf?: (value: unknown) => number | undefined
-  }
+const RATE_LIMIT: MissingFeature = {
+  lacks: 'a limit on the delivery rate (x-max-delivery-rate)',
+  isInEffect: ({ deliveryRate }) => deliveryRate !== undefined,
 }
-
-export interface Setting<Value> {
-  readonly argument: string
-  readonly type: ValueType<Value>
-  /** Until the flag is enabled any value is accepted, because older nodes ignore the argument. */
-  readonly flag?: FeatureFlag
-  /** A redeclare may give another value, or none. */
-  readonly isUncompared?: true
-  /** Other types neither validate nor compare the argument. */
-  readonly onlyFor?: QueueType
-  readonly policy?: PolicyKey
+const RETRY: MissingFeature = {
+  lacks: 'delayed retry (x-delayed-retry-*)',
+  except: 'quorumQueuesSince4.3',
+  isInEffect: ({ retry }) => retry !== undefined,
 }
-
-export function mustBe(choices: string): PolicyKey['invalid'] {
-  return (value, key) => `${key} must be ${choices}, got ${value}`
-}
-
-export function mustBePositive(value: string, key: string): string {
-  return `${key} takes an integer greater than 0, ${value} given`
-}
-
-function retrySetting<Value>(
-  argument: string,
-  type: ValueType<Value>,
-  invalid: string,
-  operator: PolicyKey['operator'] = {},
-): Setting<Value> {
-  const key = argument.slice('x-'.length)
-  const policy = { key, invalid: `delayed retry ${invalid}`, flag: DELAYED_RETRY, operator }
-  return { argument, type, flag: DELAYED_RETRY, policy }
+const RETENTION: MissingFeature = { lacks: 'retention of dropped messages (x-retain-dropped)' }
+const DEDUPLICATION: MissingFeature = {
+  lacks: 'deduplication (x-message-deduplication)',
+  except: 'deduplicationPlugin',
+  isInEffect: ({ deduplication }) => deduplication !== undefined,
 }
 
 /** In the order in which RabbitMQ checks arguments, because the first failure is the one that is reported. */
 export const SETTINGS = {
-  expires: {
-    argument: 'x-expires',
-    type: POSITIVE_DURATION_MS,
-    policy: { key: 'expires', invalid: 'queue expiry', operator: {} },
-  },
-  messageTtl: {
-    argument: 'x-message-ttl',
-    type: DURATION_MS,
-    policy: { key: 'message-ttl', invalid: 'message TTL', operator: {} },
-  },
-  deadLetterExchange: {
-    argument: 'x-dead-letter-exchange',
-    type: TEXT,
-    policy: { key: 'dead-letter-exchange', invalid: 'dead letter exchange name' },
-  },
-  deadLetterRoutingKey: {
-    argument: 'x-dead-letter-routing-key',
-    type: DEAD_LETTER_ROUTING_KEY,
-    policy: { key: 'dead-letter-routing-key', invalid: 'dead letter routing key' },
-  },
-  deadLetterStrategy: {
-    argument: 'x-dead-letter-strategy',
-    type: oneOf(['at-most-once', 'at-least-once'], () => ({ kind: 'invalidStrategy' })),
-    policy: { key: 'dead-letter-strategy', invalid: 'dead letter strategy' },
-  },
-  maxLength: {
-    argument: 'x-max-length',
-    type: COUNT,
-    policy: { key: 'max-length', invalid: 'maximum length', operator: {} },
-  },
-  maxLengthBytes: {
-    argument: 'x-max-length-bytes',
-    type: COUNT,
-    policy: { key: 'max-length-bytes', invalid: 'maximum length in bytes', operator: {} },
-  },
-  maxInMemoryLength: {
-    argument: 'x-max-in-memory-length',
-    type: COUNT,
-    // RabbitMQ's text, although it is wrong.
-    policy: { key: 'max-in-memory-length', invalid: 'maximum memory in bytes', operator: {} },
-  },
-  maxInMemoryBytes: {
-    argument: 'x-max-in-memory-bytes',
-    type: COUNT,
-    policy: { key: 'max-in-memory-bytes', invalid: 'maximum memory in bytes', operator: {} },
-  },
-  maxPriority: { argument: 'x-max-priority', type: PRIORITY },
-  overflow: {
-    argument: 'x-overflow',
-    type: oneOf(['drop-head', 'reject-publish', 'reject-publish-dlx'], () => ({ kind: 'invalidOverflow' })),
-    policy: { key: 'overflow', invalid: 'overflow value', operator: { flag: RABBITMQ_4_DEFINITIONS } },
-  },
-  mode: {
-    argument: 'x-queue-mode',
-    type: oneOf(['default', 'lazy'], (value) => ({ kind: 'unsupportedMode', value })),
-    policy: { key: 'queue-mode', invalid: 'queue-mode value' },
-  },
-  version: {
-    argument: 'x-queue-version',
-    type: QUEUE_VERSION,
-    policy: {
-      key: 'queue-version',
-      invalid: 'queue-version value',
-      operator: { flag: RABBITMQ_4_DEFINITIONS, merge: (_own, operator) => operator },
-    },
-  },
-  singleActiveConsumer: { argument: 'x-single-active-consumer', type: BOOLEAN },
-  queueType: {
-    argument: 'x-queue-type',
-    type: oneOf(QUEUE_TYPE_NAMES, (value) => ({ kind: 'unsupportedQueueType', value })),
-  },
-  initialGroupSize: { argument: 'x-quorum-initial-group-size', type: POSITIVE },
-  quorumPriorities: { argument: QUORUM_PRIORITIES_ARGUMENT, type: QUORUM_PRIORITIES, flag: WARREN_0_4 },
-  masterLocator: {
-    argument: 'x-queue-master-locator',
-    type: oneOf(['client-local', 'min-masters', 'random'], () => ({ kind: 'invalidLocator' })),
-    policy: {
-      key: 'queue-master-locator',
-      invalid: (value, key) => `${value} invalid ${key} value`,
-      operator: { flag: RABBITMQ_4_DEFINITIONS },
-    },
-  },
-  leaderLocator: {
-    argument: 'x-queue-leader-locator',
-    type: oneOf(['client-local', 'balanced', 'random', 'least-leaders'], () => ({ kind: 'invalidLocator' })),
-    policy: { key: 'queue-leader-locator', invalid: 'queue leader locator value' },
-  },
-  deliveryLimit: {
-    argument: 'x-delivery-limit',
-    type: DELIVERY_LIMIT,
-    policy: {
-      key: 'delivery-limit',
-      invalid: 'delivery limit',
-      // A negative limit means no limit, so the other value is the stricter one.
-      operator: {
-        merge: (own, operator) => (own < 0 || operator < 0 ? Math.max(own, operator) : Math.min(own, operator)),
-      },
-    },
-  },
-  consumerTimeout: {
-    argument: 'x-consumer-timeout',
-    type: COUNT,
-    policy: { key: 'consumer-timeout', invalid: 'consumer timeout' },
-  },
+  ...BASIC_SETTINGS,
   deliveryRate: {
-    argument: DELIVERY_RATE_ARGUMENT,
+    argument: 'x-max-delivery-rate',
     type: DELIVERY_RATE,
-    flag: WARREN_0_4,
     policy: {
       key: 'max-delivery-rate',
       invalid: mustBe(DELIVERY_RATE_FORMS),
-      flag: WARREN_0_4,
       operator: { numberOf: perSecondOf },
     },
+    flag: WARREN_0_4,
+    classic: 'checked',
+    quorum: 'checked',
+    stream: 'foreign',
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: 'rate limit',
+    form: {
+      title: 'Max delivery rate',
+      kind: 'text',
+      help: 'The most messages that all consumers together receive, for example 5/s, 10/m or 100/h.',
+    },
+    rabbitmq: RATE_LIMIT,
   },
   deliveryBurst: {
-    argument: DELIVERY_BURST_ARGUMENT,
+    argument: 'x-max-delivery-burst',
     type: CAPPED_POSITIVE,
+    policy: { key: 'max-delivery-burst', invalid: mustBePositive, operator: {} },
     flag: WARREN_0_4,
-    policy: { key: 'max-delivery-burst', invalid: mustBePositive, flag: WARREN_0_4, operator: {} },
+    classic: 'checked',
+    quorum: 'checked',
+    stream: 'foreign',
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: {
+      title: 'Max delivery burst',
+      kind: 'count',
+      help: 'The most messages delivered at once under a rate limit. The default is a tenth of the rate per second, at least 1.',
+    },
+    rabbitmq: RATE_LIMIT,
   },
   groupKey: {
     argument: 'x-message-group-key',
     type: GROUP_KEY,
-    flag: MESSAGE_GROUPS,
     policy: {
       key: 'message-group-key',
       invalid: 'message group key. Must be the name of a header',
       flag: MESSAGE_GROUP_POLICY,
     },
+    flag: MESSAGE_GROUPS,
+    isAcceptedBeforeFlag: true,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'staysOpen',
+    label: 'message groups',
+    form: {
+      title: 'Message group key',
+      kind: 'text',
+      help: 'Messages with the same value in this header go to one consumer at a time.',
+    },
+    rabbitmq: { lacks: 'message groups (x-message-group-key)' },
   },
-  retryType: retrySetting(
-    'x-delayed-retry-type',
-    oneOf(['all', 'failed', 'returned', 'disabled'], (value) => ({ kind: 'unsupportedRetryType', value })),
-    'type. Must be one of: all, failed, returned, disabled',
-  ),
-  retryMin: retrySetting('x-delayed-retry-min', CAPPED_POSITIVE, 'minimum delay. Must be a positive integer', {
-    merge: Math.max,
-  }),
-  retryMax: retrySetting('x-delayed-retry-max', CAPPED_POSITIVE, 'maximum delay. Must be a positive integer'),
-  retryMultiplier: retrySetting(
-    'x-delayed-retry-multiplier',
-    CAPPED_POSITIVE,
-    'multiplier. Must be a positive integer',
-  ),
+  retryType: {
+    argument: 'x-delayed-retry-type',
+    type: oneOf(['all', 'failed', 'returned', 'disabled'], (value) => ({ kind: 'unsupportedRetryType', value })),
+    policy: {
+      key: 'delayed-retry-type',
+      invalid: 'delayed retry type. Must be one of: all, failed, returned, disabled',
+      operator: {},
+    },
+    flag: DELAYED_RETRY,
+    isAcceptedBeforeFlag: true,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: 'delayed retry',
+    form: {
+      title: 'Delayed retry',
+      kind: 'text',
+      help: 'Which requeued messages are delayed: all, failed (rejected, or the consumer was lost) or returned (nacked).',
+    },
+    rabbitmq: RETRY,
+  },
+  retryMin: {
+    argument: 'x-delayed-retry-min',
+    type: CAPPED_POSITIVE,
+    policy: {
+      key: 'delayed-retry-min',
+      invalid: 'delayed retry minimum delay. Must be a positive integer',
+      operator: { merge: Math.max },
+    },
+    flag: DELAYED_RETRY,
+    isAcceptedBeforeFlag: true,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: { title: 'Minimum retry delay', kind: 'duration', help: 'The delay before the first retry.' },
+    rabbitmq: RETRY,
+  },
+  retryMax: {
+    argument: 'x-delayed-retry-max',
+    type: CAPPED_POSITIVE,
+    policy: {
+      key: 'delayed-retry-max',
+      invalid: 'delayed retry maximum delay. Must be a positive integer',
+      operator: {},
+    },
+    flag: DELAYED_RETRY,
+    isAcceptedBeforeFlag: true,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: { title: 'Maximum retry delay', kind: 'duration', help: 'Without a maximum, the delay is constant.' },
+    rabbitmq: RETRY,
+  },
+  retryMultiplier: {
+    argument: 'x-delayed-retry-multiplier',
+    type: CAPPED_POSITIVE,
+    policy: {
+      key: 'delayed-retry-multiplier',
+      invalid: 'delayed retry multiplier. Must be a positive integer',
+      operator: {},
+    },
+    flag: DELAYED_RETRY,
+    isAcceptedBeforeFlag: true,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: {
+      title: 'Retry delay multiplier',
+      kind: 'count',
+      help: 'Without a multiplier, each retry adds the minimum delay.',
+    },
+    rabbitmq: RETRY,
+  },
   retainDropped: {
     argument: 'x-retain-dropped',
     type: POSITIVE_DURATION_MS,
-    flag: KEEP_DROPPED,
     policy: {
       key: 'retain-dropped',
       invalid: 'time to keep dropped messages for. Must be a positive integer',
-      flag: KEEP_DROPPED,
       operator: {},
     },
+    flag: KEEP_DROPPED,
+    isAcceptedBeforeFlag: true,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: 'retain dropped',
+    form: {
+      title: 'Dropped message retention',
+      kind: 'duration',
+      help: 'How long dropped messages can be browsed and restored. Ignored with a dead letter exchange.',
+    },
+    rabbitmq: RETENTION,
   },
   retainDroppedBytes: {
     argument: 'x-retain-dropped-bytes',
     type: POSITIVE,
-    flag: KEEP_DROPPED,
     policy: {
       key: 'retain-dropped-bytes',
       invalid: 'size of dropped messages to keep. Must be a positive integer',
-      flag: KEEP_DROPPED,
       operator: {},
     },
+    flag: KEEP_DROPPED,
+    isAcceptedBeforeFlag: true,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: 'retain dropped bytes',
+    form: {
+      title: 'Dropped message size limit',
+      kind: 'bytes',
+      help: 'For example 64 MiB. The oldest messages are deleted first.',
+    },
+    rabbitmq: RETENTION,
   },
   deduplication: {
     argument: 'x-message-deduplication',
     type: BOOLEAN,
     isUncompared: true,
     policy: { key: 'x-message-deduplication', invalid: mustBe('true or false') },
+    flag: undefined,
+    ...QUEUES_ONLY,
+    admission: 'discards',
+    dormancy: 'sleeps',
+    label: 'deduplication',
+    form: {
+      title: 'Message deduplication',
+      kind: 'yes',
+      help: 'Discards messages with a repeated x-deduplication-header.',
+    },
+    rabbitmq: DEDUPLICATION,
   },
   cacheSize: {
     argument: 'x-cache-size',
     type: POSITIVE_OR_DIGITS,
     isUncompared: true,
     policy: { key: 'x-cache-size', invalid: mustBePositive },
+    flag: undefined,
+    ...ALL_TYPES,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: { title: 'Deduplication cache size', kind: 'count', help: 'The number of recent IDs to cache.' },
+    rabbitmq: DEDUPLICATION,
   },
   cacheTtl: {
     argument: 'x-cache-ttl',
     type: POSITIVE_OR_DIGITS,
     isUncompared: true,
     policy: { key: 'x-cache-ttl', invalid: mustBePositive },
+    flag: undefined,
+    ...ALL_TYPES,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: {
+      title: 'Deduplication cache TTL',
+      kind: 'duration',
+      help: 'How long a message ID is cached. For a queue, the default is until its message leaves.',
+    },
+    rabbitmq: DEDUPLICATION,
   },
   traceSamplingRate: {
     argument: 'x-trace-sampling-rate',
     type: SAMPLING_RATE,
-    flag: MESSAGE_TRACES,
     isUncompared: true,
     policy: {
       key: 'trace-sampling-rate',
       invalid: 'trace sampling rate. Must be a number from 0 to 1',
-      flag: MESSAGE_TRACES,
     },
-  },
-  selector: { argument: SELECTOR_ARGUMENT, type: SELECTOR, flag: MESSAGE_SELECTORS },
-  noLocal: { argument: NO_LOCAL_ARGUMENT, type: QUEUE_TEXT, flag: MESSAGE_SELECTORS },
-  maxAge: { argument: 'x-max-age', type: AGE, policy: { key: 'max-age', invalid: 'max age' } },
-  segmentBytes: {
-    argument: 'x-stream-max-segment-size-bytes',
-    type: SEGMENT_BYTES,
-    policy: { key: 'stream-max-segment-size-bytes', invalid: 'segment size' },
-  },
-  // It has no effect, because streams store exact filter values instead of Bloom filters.
-  filterBytes: {
-    argument: 'x-stream-filter-size-bytes',
-    type: FILTER_BYTES,
-    isUncompared: true,
-    onlyFor: 'stream',
-    policy: {
-      key: 'stream-filter-size-bytes',
-      invalid: 'filter size. Valid range is 16-255',
-      flag: RABBITMQ_4_DEFINITIONS,
+    flag: MESSAGE_TRACES,
+    isAcceptedBeforeFlag: true,
+    ...ALL_TYPES,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: 'traced',
+    form: {
+      title: 'Trace sampling rate',
+      kind: 'number',
+      help: 'The fraction of messages traced with OpenTelemetry, from 0 to 1, in addition to those sampled by clients.',
     },
+    rabbitmq: { lacks: 'message tracing (x-trace-sampling-rate)' },
   },
-  initialClusterSize: {
-    argument: 'x-initial-cluster-size',
-    type: CLUSTER_SIZE,
-    policy: { key: 'initial-cluster-size', invalid: 'cluster size' },
+  selector: {
+    argument: SELECTOR_ARGUMENT,
+    type: SELECTOR,
+    policy: undefined,
+    flag: MESSAGE_SELECTORS,
+    ...ALL_TYPES,
+    admission: 'discards',
+    dormancy: 'wakesOnPublish',
+    label: 'selector',
+    form: undefined,
+    rabbitmq: { lacks: 'a selector for publishes (x-jms-selector)' },
   },
-  compactionKey: { argument: 'x-stream-compaction-key', type: HEADER_NAME, onlyFor: 'stream' },
+  noLocal: {
+    argument: NO_LOCAL_ARGUMENT,
+    type: QUEUE_TEXT,
+    policy: undefined,
+    flag: MESSAGE_SELECTORS,
+    ...ALL_TYPES,
+    admission: 'discards',
+    dormancy: 'wakesOnPublish',
+    label: 'no local',
+    form: undefined,
+    rabbitmq: { lacks: 'the exclusion of a publisher (x-jms-no-local)' },
+  },
+  ...STREAM_SETTINGS,
 } satisfies Record<string, Setting<unknown>>
 
+type Rows = typeof SETTINGS
+
+/** The effective values by the names of the rows. A value is undefined unless the queue has the setting. */
+export type SettingValues = {
+  readonly [Name in keyof Rows]: ReturnType<Rows[Name]['type']['merge']>
+}
+
+export const NAMED_SETTINGS: readonly (readonly [name: string, setting: Setting<unknown>])[] = Object.entries(SETTINGS)
 export const ALL_SETTINGS: readonly Setting<unknown>[] = Object.values(SETTINGS)
 
 /** The arguments that have an effect on a queue of some type. */
-export const QUEUE_ARGUMENTS: readonly string[] = Object.values(SETTINGS).flatMap((setting) =>
-  'argument' in setting ? [setting.argument] : [],
-)
+export const QUEUE_ARGUMENTS: readonly string[] = ALL_SETTINGS.map(({ argument }) => argument)
+
+const BY_ARGUMENT = new Map(ALL_SETTINGS.map((setting) => [setting.argument, setting]))
+
+export function settingOf(argument: string): Setting<unknown> | undefined {
+  return BY_ARGUMENT.get(argument)
+}
+
+/** The flag without which the argument cannot be declared, unless that flag is `enabled`. */
+export function disabledFlagOfArgument(argument: string, enabled: ReadonlySet<string>): FeatureFlag | undefined {
+  const { flag, isAcceptedBeforeFlag } = settingOf(argument) ?? {}
+  return flag === undefined || isAcceptedBeforeFlag || enabled.has(flag.name) ? undefined : flag
+}

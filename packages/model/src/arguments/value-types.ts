@@ -8,6 +8,8 @@ import type { ArgumentDetail } from '../schema/domain-error.ts'
 import type { JsonValue } from '../schema/json-value.ts'
 
 export interface ValueType<Value> {
+  /** The valid values, if they are a list of words. */
+  readonly choices?: readonly string[]
   /** Returns the problem with an argument's value, if any. `all` are the queue's arguments. */
   checkArgument(value: FieldValue, all: FieldTable): ArgumentDetail | undefined
   isPolicyValue(value: JsonValue): boolean
@@ -49,6 +51,7 @@ export function oneOf<const Word extends string>(
   invalid: (text: string) => ArgumentDetail,
 ): ValueType<Word> {
   return {
+    choices: words,
     checkArgument: (value, all) =>
       value.type === 'longstr' && !words.some((word) => word === value.value)
         ? invalid(value.value)
@@ -168,7 +171,7 @@ export const DEAD_LETTER_ROUTING_KEY: ValueType<string> = {
     (tableLookup(all, 'x-dead-letter-exchange') === undefined ? { kind: 'routingKeyButNoDlx' } : undefined),
 }
 
-/** A string that a stream refuses. Unlike `QUEUE_TYPES`, a value type refuses nothing until its flag is enabled. */
+/** A string that a stream refuses. A value type refuses nothing until its flag is enabled. */
 export const QUEUE_TEXT: ValueType<string> = {
   ...TEXT,
   checkArgument(value, all) {

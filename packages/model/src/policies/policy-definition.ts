@@ -2,15 +2,16 @@
  * Parses and validates policy definitions, with RabbitMQ 3.10's checks in its order. `min-in-sync` is Warren's own key.
  */
 
-import { fail, ok, type Result } from '@warren/kernel'
+import { fail, ok, present, type Result } from '@warren/kernel'
 import { isPersistence } from '../arguments/exchange-arguments.ts'
-import { ALL_SETTINGS, mustBe, mustBePositive, type PolicyKey } from '../arguments/setting-table.ts'
+import { mustBe, mustBePositive, type PolicyKey } from '../arguments/setting.ts'
+import { ALL_SETTINGS } from '../arguments/setting-table.ts'
 import { POSITIVE } from '../arguments/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyProblem } from '../schema/domain-error.ts'
 import { type FeatureFlag, NEWER_POLICIES, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
 import { isJsonList, type JsonValue, parseJson } from '../schema/json-value.ts'
-import { QUEUE_TYPES } from '../schema/queue-types.ts'
+import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyDefinition, QueueType } from '../schema/record.ts'
 
 type Fields = ReadonlyMap<string, JsonValue>
@@ -32,8 +33,8 @@ const isPromotion = (value: JsonValue) => value === 'when-synced' || value === '
 
 /** The keys from `SETTINGS`, followed by those without a queue argument. */
 const PLAIN_KEYS: readonly KeyRule[] = [
-  ...ALL_SETTINGS.flatMap(({ policy, type }) =>
-    policy === undefined ? [] : { ...policy, accepts: type.isPolicyValue },
+  ...ALL_SETTINGS.flatMap(({ policy, type, flag }) =>
+    policy === undefined ? [] : { ...(flag && { flag }), ...policy, accepts: type.isPolicyValue },
   ),
   { key: 'alternate-exchange', accepts: isText, invalid: 'alternate exchange name' },
   { key: UPSTREAM, accepts: isText, invalid: 'federation upstream name' },
@@ -69,6 +70,15 @@ const MIRRORING_KEYS: readonly KeyRule[] = [
 ]
 
 const RULES: ReadonlyMap<string, KeyRule> = new Map([...PLAIN_KEYS, ...MIRRORING_KEYS].map((rule) => [rule.key, rule]))
+
+export const OPERATOR_POLICY_KEYS: readonly string[] = PLAIN_KEYS.flatMap(({ key, operator }) => (operator ? key : []))
+
+const FOREIGN_KEYS = new Map(QUEUE_TYPE_NAMES.map((type) => [type, foreignKeysOf(type)]))
+
+function foreignKeysOf(type: QueueType): readonly string[] {
+  const foreign = ALL_SETTINGS.filter((setting) => setting[type] === 'foreign')
+  return [...foreign.flatMap(({ policy }) => policy?.key ?? []), ...QUEUE_TYPES[type].policies.foreignKeys]
+}
 
 /** RabbitMQ's error for an invalid value, which is given as an Erlang term. */
 export function invalidValueText(key: string, value: string): string {
@@ -120,7 +130,7 @@ export function policyDefinitionText(definition: PolicyDefinition): string {
 }
 
 export function isForQueueType(type: QueueType, definition: PolicyDefinition): boolean {
-  return QUEUE_TYPES[type].policies.foreignKeys.every((key) => definition[key] === undefined)
+  return present(FOREIGN_KEYS.get(type)).every((key) => definition[key] === undefined)
 }
 
 function firstProblem(fields: Fields): PolicyProblem | undefined {

@@ -1,6 +1,7 @@
 import type { UserName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import { changeQueue, clusterAfter, guest, merged } from '../builders.arbitrary.ts'
+import { disabledFlagOf } from '../disabled-flag.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import {
   addMember,
@@ -19,7 +20,6 @@ import { setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from './command.ts'
 import {
   declarer,
-  disabledFlagOf,
   exchangeDeclarer,
   FEATURE_FLAG_NAMES,
   FEDERATION,

@@ -286,15 +286,6 @@ export const WARREN_0_5 = stableFlag(
 /** The queue argument that selects 2 or 32 priorities. It needs `WARREN_0_4`. */
 export const QUORUM_PRIORITIES_ARGUMENT = 'x-quorum-priorities'
 
-/** The queue arguments that limit the delivery rate. They need `WARREN_0_4`. */
-export const DELIVERY_RATE_ARGUMENT = 'x-max-delivery-rate'
-export const DELIVERY_BURST_ARGUMENT = 'x-max-delivery-burst'
-
-/** An older node accepts these queue arguments with any value and for every type, and ignores them. */
-export function isArgumentOfWarren04(name: string): boolean {
-  return name === QUORUM_PRIORITIES_ARGUMENT || name === DELIVERY_RATE_ARGUMENT || name === DELIVERY_BURST_ARGUMENT
-}
-
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -362,19 +353,15 @@ const FLAG_OF_COMMAND: ReadonlyMap<Command['kind'], string> = new Map(
   FEATURE_FLAGS.flatMap(({ name, commands }) => commands.map((command) => [command, name] as const)),
 )
 
-/** Returns the flag that `command` needs, if it is not enabled. */
-export function disabledFlagOf(command: Command, enabled: ReadonlySet<string>): string | undefined {
+/** As `disabledFlagOf`, but only for the kind and the fields of the command, and not for its queue arguments. */
+export function disabledFlagOfFields(command: Command, enabled: ReadonlySet<string>): string | undefined {
   const inner = command.kind === 'mergeDefinition' ? command.command : command
   const hasFormer = inner.kind === 'declareQueue' && inner.former !== undefined
   const isMergedChange = inner !== command && inner.kind === 'changeQueue'
   if ((hasFormer || isMergedChange) && !enabled.has(PORTABLE_QUEUE_CHANGES.name)) return PORTABLE_QUEUE_CHANGES.name
-  const table = inner.kind === 'declareQueue' || inner.kind === 'changeQueue' ? inner.arguments : []
-  const hasFilter = table.some(({ name }) => name === SELECTOR_ARGUMENT || name === NO_LOCAL_ARGUMENT)
-  if (hasFilter && !enabled.has(MESSAGE_SELECTORS.name)) return MESSAGE_SELECTORS.name
   const hasDefaults =
     (inner.kind === 'declareQueue' || inner.kind === 'changeQueue') && inner.quorumDefaults !== undefined
-  const hasNewArgument = table.some(({ name }) => isArgumentOfWarren04(name))
-  if ((hasDefaults || hasNewArgument) && !enabled.has(WARREN_0_4.name)) return WARREN_0_4.name
+  if (hasDefaults && !enabled.has(WARREN_0_4.name)) return WARREN_0_4.name
   const listsQueues = inner.kind === 'connectionClosed' && inner.queues !== undefined
   if (listsQueues && !enabled.has(WARREN_0_4.name)) return WARREN_0_4.name
   if (inner.kind === 'setQueuePaused' && !enabled.has(QUEUE_MAINTENANCE.name)) return QUEUE_MAINTENANCE.name

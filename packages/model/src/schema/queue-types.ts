@@ -1,6 +1,6 @@
 /**
- * The queue types, and everything in which they differ. Code asks this table for a property instead of comparing the
- * type's name, so that a new type is a new row. The values follow RabbitMQ 3.10.
+ * The queue types, and their differences apart from `SETTINGS`. Code asks this table for a property instead of comparing
+ * the type's name, so that a new type is a new row. The values follow RabbitMQ 3.10.
  */
 import { MIRRORED_QUEUES, QUORUM_QUEUES, REPLICA_SUCCESSION, STREAMS } from './feature-flags.ts'
 import type { PolicyTarget, QueueRecord, QueueType } from './record.ts'
@@ -19,19 +19,10 @@ interface QueueTypeRules {
   readonly countsDeliveries: boolean
   /** Messages have priorities without any argument, and consumer priority picks the active consumer. */
   readonly hasBuiltInPriorities: boolean
-  /** Every declared queue argument is validated and compared on a redeclare, except for these. */
-  readonly arguments: {
-    /** Arguments of other types. A declaration that has one fails. */
-    readonly refused: readonly string[]
-    /** Any value is accepted. */
-    readonly unvalidated: readonly string[]
-    /** A redeclare may give another value. */
-    readonly uncompared: readonly string[]
-  }
   readonly policies: {
     /** The `apply-to` value that selects only this type. */
     readonly target: PolicyTarget
-    /** Keys of other types. As in RabbitMQ 4.2, a policy that has one does not apply to a queue of this type at all. */
+    /** The keys without a row in `SETTINGS` that are `foreign` to this type (`TypeSupport`). */
     readonly foreignKeys: readonly string[]
   }
   readonly allows: {
@@ -45,42 +36,6 @@ interface QueueTypeRules {
   }
 }
 
-const STREAM_ARGUMENTS = ['x-max-age', 'x-stream-max-segment-size-bytes', 'x-initial-cluster-size']
-const STREAM_KEYS = ['max-age', 'stream-max-segment-size-bytes', 'initial-cluster-size']
-/** The settings that only queues have, as policy keys and, after `x-`, as arguments. */
-const QUEUE_KEYS = [
-  'expires',
-  'message-ttl',
-  'dead-letter-exchange',
-  'dead-letter-routing-key',
-  'dead-letter-strategy',
-  'max-length',
-  'max-in-memory-length',
-  'max-in-memory-bytes',
-  'overflow',
-  'queue-mode',
-  'queue-master-locator',
-  'delivery-limit',
-  'max-delivery-rate',
-  'max-delivery-burst',
-]
-/** Further arguments that only queues have, without `x-`. As policy keys, a stream ignores them. */
-const QUEUE_ONLY_ARGUMENTS = [
-  'max-priority',
-  'queue-version',
-  'single-active-consumer',
-  'quorum-initial-group-size',
-  'quorum-priorities',
-  'message-group-key',
-  'delayed-retry-type',
-  'delayed-retry-min',
-  'delayed-retry-max',
-  'delayed-retry-multiplier',
-  'retain-dropped',
-  'retain-dropped-bytes',
-  'message-deduplication',
-]
-
 export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
   classic: {
     featureFlags: [],
@@ -88,21 +43,9 @@ export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
     isAlwaysDurable: false,
     countsDeliveries: false,
     hasBuiltInPriorities: false,
-    arguments: {
-      refused: [
-        'x-dead-letter-strategy',
-        'x-max-in-memory-length',
-        'x-max-in-memory-bytes',
-        'x-quorum-initial-group-size',
-        'x-quorum-priorities',
-        ...STREAM_ARGUMENTS,
-      ],
-      unvalidated: [],
-      uncompared: [],
-    },
     policies: {
       target: 'classic_queues',
-      foreignKeys: ['dead-letter-strategy', 'target-group-size', ...STREAM_KEYS],
+      foreignKeys: ['target-group-size'],
     },
     allows: { serverNaming: true, exclusiveConsumers: true, globalPrefetch: true, conditionalDelete: true },
   },
@@ -112,14 +55,9 @@ export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
     isAlwaysDurable: true,
     countsDeliveries: true,
     hasBuiltInPriorities: true,
-    arguments: {
-      refused: ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator', ...STREAM_ARGUMENTS],
-      unvalidated: ['x-delivery-limit', 'x-consumer-timeout'],
-      uncompared: ['x-consumer-timeout'],
-    },
     policies: {
       target: 'quorum_queues',
-      foreignKeys: ['queue-mode', 'ha-mode', 'queue-master-locator', ...STREAM_KEYS],
+      foreignKeys: ['ha-mode'],
     },
     allows: { serverNaming: false, exclusiveConsumers: false, globalPrefetch: false, conditionalDelete: false },
   },
@@ -129,12 +67,7 @@ export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
     isAlwaysDurable: true,
     countsDeliveries: false,
     hasBuiltInPriorities: false,
-    arguments: {
-      refused: [...QUEUE_KEYS, ...QUEUE_ONLY_ARGUMENTS].map((key) => `x-${key}`),
-      unvalidated: [],
-      uncompared: ['x-consumer-timeout'],
-    },
-    policies: { target: 'streams', foreignKeys: [...QUEUE_KEYS, 'ha-mode', 'target-group-size'] },
+    policies: { target: 'streams', foreignKeys: ['ha-mode', 'target-group-size'] },
     // A stream accepts `if-unused` and `if-empty`, and ignores them.
     allows: { serverNaming: false, exclusiveConsumers: false, globalPrefetch: false, conditionalDelete: true },
   },

@@ -83,9 +83,27 @@ export type MirrorPlaces =
    */
   | { readonly mode: 'group'; readonly size: number; readonly target: number }
 
-/** The queue's arguments merged with its policies. Computed when either changes, never per message. */
+/**
+ * The effect of a setting on a dormant queue, which only stores messages. It wakes for every consumer, get and deadline.
+ *
+ * - `sleeps`: the setting acts only on such an event, or `admittanceOf` or `DormantQueue` enforces it.
+ * - `wakesOnPublish`: the open queue must see each message that arrives.
+ * - `staysOpen`: the open queue also has state about its ready messages, so it falls asleep only when it is empty.
+ */
+export type SettingDormancy = 'sleeps' | 'wakesOnPublish' | 'staysOpen'
+
+/**
+ * The queue's arguments merged with its policies. Computed when either changes, never per message. A setting needs a
+ * field of its own only if it is combined with others: `values` has them all.
+ */
 export interface QueueSettings {
   readonly type: QueueType
+  /** The effective values by their names in `SETTINGS`. `valuesOf` returns them with their types. */
+  readonly values: Readonly<Record<string, unknown>>
+  /** The strongest effect among the settings in `values`. */
+  readonly dormancy: SettingDormancy
+  /** Undefined unless a setting refuses some messages, however short the queue is. */
+  readonly messageRules: readonly MessageRule[] | undefined
   readonly messageTtlMs: number | undefined
   /** Idle time after which the queue is deleted. */
   readonly expiresMs: number | undefined
@@ -129,6 +147,17 @@ export interface QueueSettings {
   readonly mirroring: MirroringSettings | undefined
   /** Defined only for a stream. The settings above that remove or reorder messages are then unset. */
   readonly stream: StreamSettings | undefined
+}
+
+/** The `admission` rule of a row of `SETTINGS`, with the queue's value. */
+export interface MessageRule {
+  refuses(value: unknown, message: OfferedMessage): boolean
+  readonly value: unknown
+}
+
+/** The part of a `MessageRef` on which admission may depend. */
+export interface OfferedMessage {
+  readonly bodyBytes: number
 }
 
 /** In any `t` seconds, the queue hands out at most `burst + perSecond * t` messages. */

@@ -1,7 +1,7 @@
 /** Policies and operator policies. Setting one returns the warnings about it. */
 
 import { ok } from '@warren/kernel'
-import type { Command } from '@warren/model'
+import { type Command, OPERATOR_POLICY_KEYS } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
 import { deliveryLimitWarning, POLICY_RULE } from '../previews/policy-preview.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
@@ -64,7 +64,7 @@ export const setOperatorPolicy = defineAction({
         POLICY_PATTERN,
         {
           name: 'definition',
-          text: 'a JSON document of limits: expires, message-ttl, max-length, max-length-bytes, max-in-memory-length, max-in-memory-bytes, delivery-limit, max-delivery-rate, max-delivery-burst, delayed-retry-type, -min, -max, -multiplier, retain-dropped, retain-dropped-bytes',
+          text: `a JSON document of limits: ${OPERATOR_POLICY_KEYS.join(', ')}`,
           parse: parseLenientJson,
         },
       ],

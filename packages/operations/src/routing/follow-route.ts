@@ -2,7 +2,7 @@
 
 import { type FieldTable, plainToTable, tableToPlain } from '@warren/codec'
 import { ok } from '@warren/kernel'
-import { type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
+import { admittanceOf, type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { headerFilter } from '../messages/message-options.ts'
 import { stringsIn } from '../messages/message-view.ts'
@@ -125,15 +125,13 @@ function outcomeAt(
   { bodyBytes, expiration }: SampleMessage,
 ): RouteOutcomeCode {
   if (numbers === undefined) return 'unknown'
-  const { messagesMax, messageBytesMax, messageTtlMs, overflow, deadLetterExchange } = queue.settings
   if (isBelowMinimum(queue)) return 'unsafe'
-  const isFull =
-    numbers.messagesReady >= (messagesMax ?? Number.POSITIVE_INFINITY) ||
-    numbers.messageBytesReady + bodyBytes > (messageBytesMax ?? Number.POSITIVE_INFINITY)
-  if (isFull && overflow === 'drop-head') return 'drops_first'
-  if (isFull)
-    return overflow === 'reject-publish-dlx' && deadLetterExchange !== undefined ? 'refused_dead_lettered' : 'refused'
-  return messageTtlMs === 0 || Number(expiration) === 0 ? 'expires' : 'taken'
+
+  const admittance = admittanceOf(queue.settings, numbers.messagesReady, numbers.messageBytesReady, { bodyBytes })
+  if (admittance === 'dropsHead') return 'drops_first'
+  if (admittance === 'refusedAndDeadLettered') return 'refused_dead_lettered'
+  if (admittance === 'refused') return 'refused'
+  return queue.settings.messageTtlMs === 0 || Number(expiration) === 0 ? 'expires' : 'taken'
 }
 
 function bindingFacts({ destination, routingKey, arguments: table }: BindingRecord): Json {

@@ -2,20 +2,20 @@ import { expect, test } from 'vitest'
 import { DELAYING, TestQueue } from '../../test-support/test-queue.ts'
 
 test.each([
-  [{ messagesMax: 2 }, false, true],
-  [{ messagesMax: 3 }, false, false],
-  [{ messagesMax: 3 }, true, true],
-  [{ bytesMax: 14 }, false, true],
-  [{ bytesMax: 15 }, false, false],
-  [{ bytesMax: 19 }, true, true],
-])('a ready, a delayed and a leaving message fill %j (no dead-letter target: %s): %s', (limit, lacksTarget, isFull) => {
-  const queue = new TestQueue({}, { ...DELAYING, ...limit, isRefusing: true, isDeadLettering: true }).publish(3)
-  queue.settle('requeue', queue.get(1))
-  queue.settle('discard', queue.get(1))
-  queue.machine.endings.lacksTarget = lacksTarget
+  [false, 2, 10],
+  [true, 3, 15],
+])(
+  'the backlog has the ready and delayed messages, and those without a dead-letter target: %s',
+  (lacksTarget, count, bytes) => {
+    const queue = new TestQueue({}, { ...DELAYING, isRefusing: true, isDeadLettering: true }).publish(3)
+    queue.settle('requeue', queue.get(1))
+    queue.settle('discard', queue.get(1))
+    queue.machine.endings.lacksTarget = lacksTarget
 
-  expect(queue.machine.isFullFor(5)).toBe(isFull)
-})
+    expect(queue.machine.backlogCount).toBe(count)
+    expect(queue.machine.backlogBytes).toBe(bytes)
+  },
+)
 
 test('a queue that rejects publishes drops nothing above its byte limit', () => {
   const queue = new TestQueue({}, { bytesMax: 5, isRefusing: true }).publish(2)

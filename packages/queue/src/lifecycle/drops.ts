@@ -29,14 +29,6 @@ export class Drops {
     return this.limits.areExceededBy(this.ready.size + this.#delayed.size, this.ready.bytes + this.#delayed.bytes)
   }
 
-  /** True if a publish of this size must be rejected, given the number and the bytes of all ready messages. */
-  isFullFor(bodyBytes: number, readyCount: number, readyBytes: number): boolean {
-    const { size, bytes } = this.#delayed
-    const { lacksTarget, table } = this.#endings
-    if (!lacksTarget) return this.limits.refuse(readyCount + size, readyBytes + bytes, bodyBytes)
-    return this.limits.refuse(readyCount + size + table.size, readyBytes + bytes + table.bytes, bodyBytes)
-  }
-
   /** Ends the expired messages up to index `last`. Returns true if more may remain than one call handles. */
   expire(nowMs: number, last: number): boolean {
     const due = new MessageRing()
@@ -76,17 +68,11 @@ const NONE = Number.POSITIVE_INFINITY
 
 /** The `max-length` and `max-length-bytes` limits of a queue, with its overflow behaviour. */
 export class MaxLength {
-  #messagesMax = NONE
-  #bytesMax = NONE
-  #isRefusing = false
   /** The limits for `drop-head`. Infinity if the queue rejects publishes instead. */
   #dropAbove = NONE
   #dropAboveBytes = NONE
 
   applyRules({ messagesMax, bytesMax, isRefusing }: QueueRules): void {
-    this.#messagesMax = messagesMax
-    this.#bytesMax = bytesMax
-    this.#isRefusing = isRefusing
     this.#dropAbove = isRefusing ? NONE : messagesMax
     this.#dropAboveBytes = isRefusing ? NONE : bytesMax
   }
@@ -94,10 +80,5 @@ export class MaxLength {
   /** Hot path. True if messages must be dropped from the head. */
   areExceededBy(messages: number, bytes: number): boolean {
     return messages > this.#dropAbove || bytes > this.#dropAboveBytes
-  }
-
-  /** True if one more message of `bodyBytes` must be rejected. */
-  refuse(messages: number, bytes: number, bodyBytes: number): boolean {
-    return this.#isRefusing && (messages >= this.#messagesMax || bytes + bodyBytes > this.#bytesMax)
   }
 }

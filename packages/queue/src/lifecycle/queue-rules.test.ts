@@ -92,12 +92,12 @@ test('of what comes back to a full queue the first is dropped before anybody is 
 
 test('a queue that refuses keeps what it has, and what comes back', () => {
   const { machine, log, publish, consume, settle } = open({ messagesMax: 1, isRefusing: true })
-  expect(machine.isFullFor(10)).toBe(false)
+  expect(machine.backlogCount).toBe(0)
   publish()
-  expect(machine.isFullFor(10)).toBe(true)
+  expect(machine.backlogCount).toBe(1)
   consume(1)
   machine.pump(10, 0)
-  expect(machine.isFullFor(10)).toBe(false)
+  expect(machine.backlogCount).toBe(0)
   publish()
   settle(1, 'requeue')
   machine.pump(10, 0)
@@ -112,8 +112,7 @@ test('bytes are limited too', () => {
   publish(3)
   machine.pump(10, 0)
   expect(log).toEqual(['1 overflow'])
-  machine.applyRules({ ...NO_RULES, bytesMax: 25, isRefusing: true })
-  expect([machine.isFullFor(5), machine.isFullFor(6)]).toEqual([false, true])
+  expect(machine.backlogBytes).toBe(20)
 })
 
 test('a short time to live does not wait behind a long one, and comes to nobody once it is over (QUEUE-6)', () => {

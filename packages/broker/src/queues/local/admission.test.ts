@@ -1,5 +1,5 @@
 import type { PlainTable } from '@warren/codec'
-import type { ExchangeName, LogIndex, MessageRef, Position } from '@warren/kernel'
+import type { ExchangeName, LogIndex, MessageRef } from '@warren/kernel'
 import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
@@ -7,7 +7,6 @@ import {
   contentOf,
   messageOf,
   NotedQueue,
-  plainMachine,
   type RecordChanges,
   recordWith,
   withId,
@@ -16,7 +15,6 @@ import { NodeMemory } from '../../memory/node-memory.ts'
 import { SEQUENCE_HEADER } from '../../publishing/sequence-header.ts'
 import { FOR_EVER } from '../deduplication/remembered-ids.ts'
 import { Admission, type AdmissionDependencies, type AdmittedDemand } from './admission.ts'
-import { rulesOf } from './pump/machine-settings.ts'
 
 const DEDUPLICATING = { deduplication: { idsMax: 100, ttlMs: undefined } }
 const EXCHANGES = new Map([['once', { name: 'once', declaredAt: 7, ...DEDUPLICATING }]])
@@ -31,20 +29,21 @@ const [STAGE, COMMIT, ROLLBACK] = [undefined, 'commit', 'rollback'].map((outcome
 ]
 
 class LimitedQueue extends NotedQueue {
-  readonly lengths = plainMachine(() => {})
   readonly mirrors = undefined
   readonly machine = {
     readyCount: 0,
     readyBytes: 0,
     withheldCount: 0,
-    isFullFor: (bodyBytes: number, count: number) => this.lengths.isFullFor(bodyBytes, count),
+    backlogCount: 0,
+    backlogBytes: 0,
   }
 
   deliverNow(): void {}
 
   enqueue(bodyBytes: number): void {
     this.append()
-    this.lengths.enqueue(0 as Position, bodyBytes, 0)
+    this.machine.backlogCount += 1
+    this.machine.backlogBytes += bodyBytes
     this.machine.readyCount += 1
     this.machine.readyBytes += bodyBytes
   }
@@ -75,7 +74,6 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     time: { nowMs: 0, wallMs: 0 },
     idBudget: { isSpent: () => false },
   } as unknown as AdmissionDependencies)
-  queue.lengths.applyRules(rulesOf(queue.record))
   admission.update(queue.record)
   admission.recall({ lastIndex: queue.nextIndex - 1, isRestart: true })
   /** Writes the message if it is admitted, and describes the answer. */

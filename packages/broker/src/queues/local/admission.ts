@@ -3,9 +3,13 @@
 import type { Brand, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import {
   acceptsTombstones,
+  admittanceAtLength,
+  admittanceOf,
   COMMIT_QUEUE,
   isBelowMinimum,
+  isRefusal,
   isTransactionQueue,
+  mayRefuse,
   type QueueRecord,
   type TransactionHeaders,
 } from '@warren/model'
@@ -66,6 +70,8 @@ export interface Demand {
   bodyBytes: number
   /** Counts against the limits of vhosts and users. Older versions omit it from a staged demand. */
   recordBytes?: number
+  /** The queue's settings refuse one of the messages, even if the queue is empty. */
+  hasRefused?: boolean
   /** The messages wait in the commit queue, where they count already. */
   isStaged?: boolean
   /** For the queue of a transactional exchange: its messages and decisions in order. Decisions are not in `count`. */
@@ -128,7 +134,8 @@ interface AdmittingQueue extends DeduplicatingQueue {
     readonly readyCount: number
     readonly readyBytes: number
     readonly withheldCount: number
-    isFullFor(bodyBytes: number, count: number): boolean
+    readonly backlogCount: number
+    readonly backlogBytes: number
   }
   /** Makes pending deliveries, after which the queue may no longer be full. */
   deliverNow(): void
@@ -156,8 +163,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #deduplicates = false
   #vhost = ''
   #isBelowMinimum = false
-  /** The answer to a message that does not fit. A queue that drops its head takes it. */
-  #whenFull: 'taken' | 'refused' | 'refusedAndDeadLettered' = 'taken'
+  /** The result of `mayRefuse`, so that most queues skip `admittanceOf`. */
+  #mayRefuse = false
   /** The messages of prepared commits, which count against the length limits before they are written. */
   #reservedCount = 0
   #reservedBytes = 0
@@ -238,8 +245,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     this.#isBelowMinimum = isBelowMinimum(record)
     if (this.#deduplicates && settings.deduplication === undefined) this.#deduplication?.prune()
     this.#deduplicates = settings.deduplication !== undefined
-    const deadLetters = settings.overflow === 'reject-publish-dlx' && settings.deadLetterExchange !== undefined
-    this.#whenFull = settings.overflow === 'drop-head' ? 'taken' : deadLetters ? 'refusedAndDeadLettered' : 'refused'
+    this.#mayRefuse = mayRefuse(settings)
   }
 
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
@@ -285,7 +291,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     if (entries?.some((entry) => this.#isContraryToReserved(entry)) === true) return 'refused'
     if (count === 0) return { admittedBy: this }
 
-    const fits = this.#checkLengths(bodyBytes, count) === 'taken' && this.#fitsQuota(recordBytes, isStaged)
+    const fits = demand.hasRefused !== true && this.#fitsAll(count, bodyBytes) && this.#fitsQuota(recordBytes, isStaged)
     return fits ? { admittedBy: this } : 'refused'
   }
 
@@ -410,7 +416,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   /** Hot. Applies the queue's own limits, and then those of its vhost and user. */
   #checkLimits(message: MessageRef): Admittance {
-    const admittance = this.#checkLengths(message.bodyBytes, 1, message)
+    const admittance = this.#mayRefuse && !this.#isAdmitted ? this.#checkSettings(message) : 'taken'
     if (!this.#lengthLimits.isOn || admittance === 'refused') return admittance
 
     const freesSpace = message.bodyBytes === 0 && acceptsTombstones(this.#queue.record)
@@ -426,23 +432,45 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return this.#lengthLimits.takes(this.#queue.record, recordBytes, isInTransit)
   }
 
-  #checkLengths(bodyBytes: number, count: number, message?: MessageRef): Admittance {
-    if (this.#isAdmitted) return 'taken'
-    if (this.#whenFull === 'taken' || !this.#isFullFor(bodyBytes, count)) return 'taken'
+  /** Hot. QUEUE-7: a queue is full only if it still is after its pending deliveries. */
+  #checkSettings(message: MessageRef): Admittance {
+    if (this.#admittanceWithout(0, 0, message) === 'taken') return 'taken'
     this.#queue.deliverNow()
-    if (!this.#isFullFor(bodyBytes, count)) return 'taken'
-    if (message?.isCommitted === true && this.#fitsBehindWithheld(bodyBytes)) return 'taken'
-    return this.#whenFull
-  }
 
-  /** Committed messages that consumers have credit for only wait to be safe, so they count as delivered, at the mean size. */
-  #fitsBehindWithheld(bodyBytes: number): boolean {
+    // Committed messages that consumers have credit for only wait to be safe, so they count as delivered, at the mean size.
     const { readyCount, readyBytes, withheldCount } = this.#queue.machine
-    const leaving = Math.min(withheldCount, readyCount)
-    return leaving > 0 && !this.#isFullFor(bodyBytes - (readyBytes * leaving) / readyCount, 1 - leaving)
+    const leaving = message.isCommitted ? Math.min(withheldCount, readyCount) : 0
+    return this.#admittanceWithout(leaving, leaving === 0 ? 0 : (readyBytes * leaving) / readyCount, message)
   }
 
-  #isFullFor(bodyBytes: number, count: number): boolean {
-    return this.#queue.machine.isFullFor(bodyBytes + this.#reservedBytes, count + this.#reservedCount)
+  #admittanceWithout(leavingCount: number, leavingBytes: number, message: MessageRef): Admittance {
+    const { settings } = this.#queue.record
+    const admittance = admittanceOf(
+      settings,
+      this.#backlogCount - leavingCount,
+      this.#backlogBytes - leavingBytes,
+      message,
+    )
+    return isRefusal(admittance) ? admittance : 'taken'
+  }
+
+  /** As `#checkSettings`, for the total of a commit. */
+  #fitsAll(count: number, bodyBytes: number): boolean {
+    if (!this.#mayRefuse || this.#isAdmitted || this.#hasSpaceFor(count, bodyBytes)) return true
+    this.#queue.deliverNow()
+    return this.#hasSpaceFor(count, bodyBytes)
+  }
+
+  #hasSpaceFor(count: number, bodyBytes: number): boolean {
+    const { settings } = this.#queue.record
+    return !isRefusal(admittanceAtLength(settings, this.#backlogCount + count, this.#backlogBytes + bodyBytes))
+  }
+
+  get #backlogCount(): number {
+    return this.#queue.machine.backlogCount + this.#reservedCount
+  }
+
+  get #backlogBytes(): number {
+    return this.#queue.machine.backlogBytes + this.#reservedBytes
   }
 }

@@ -2,7 +2,7 @@ import { EPOCH_INDEXES, MessageRef, NO_TTL } from '@warren/kernel'
 import { MESSAGE_LOGGED, messageMeta } from '@warren/queue'
 import { describe, expect, test } from 'vitest'
 import { dormantServices } from '../../../test-support/dormant-fakes.ts'
-import { A, B, contentOf, messageOf, recordWith } from '../../../test-support/queue-fakes.ts'
+import { A, B, contentOf, messageOf, recordWith, settingsOf } from '../../../test-support/queue-fakes.ts'
 import { NOTES } from '../notes/note-kinds.ts'
 import { DormantQueue } from './dormant-queue.ts'
 
@@ -28,8 +28,8 @@ function expiringIn(ttlMs) {
 describe('DORMANT-3: a dormant queue', () => {
   test.each([
     ['mustWake', 'it has mirrors', { record: { mirrors: [B] } }],
-    ['mustWake', 'it has a selector', { settings: { selector: 'a = 1' } }],
-    ['mustWake', 'it excludes a publisher', { settings: { noLocal: 'client' } }],
+    ['mustWake', 'it has a selector', { settings: settingsOf({ 'x-jms-selector': 'a = 1' }) }],
+    ['mustWake', 'it excludes a publisher', { settings: settingsOf({ 'x-jms-no-local': 'client' }) }],
     ['mustWake', 'its TTL is 0', { settings: { messageTtlMs: 0 } }],
     ['mustWake', 'the message is committed', { message: { isCommitted: true } }],
     ['mustWake', 'an exchange may know the id', { hasId: true, services: { deduplicating: { isOn: true } } }],

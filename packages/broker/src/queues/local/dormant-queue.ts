@@ -12,7 +12,7 @@ import {
   type Position,
   type QueueUid,
 } from '@warren/kernel'
-import { isBelowMinimum, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { admittanceOf, isBelowMinimum, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { IndexRuns, MESSAGE_LOGGED, MESSAGE_TIMED, messageMeta, metaBytes, type QueueCounts } from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
 import type { QueueStatistics } from '../../queue-operations.ts'
@@ -261,14 +261,13 @@ export class DormantQueue {
     if (this.isReplicated) return true // VISIT-2
 
     const { settings } = this.record
-    const { messagesMax = DORMANT_MESSAGES_MAX, messageBytesMax = Number.POSITIVE_INFINITY } = settings
-    const readsContent =
-      settings.selector !== undefined || settings.noLocal !== undefined || settings.groupKey !== undefined
+    if (settings.dormancy !== 'sleeps') return true
+
     const expiresAtOnce = message.ttlMs === 0 || settings.messageTtlMs === 0
     const isPlain = message.priority === 0 && !message.isCommitted && !expiresAtOnce
     const fits =
-      this.size < Math.min(messagesMax, DORMANT_MESSAGES_MAX) && this.storedBytes + message.bodyBytes <= messageBytesMax
-    if (readsContent || !isPlain || !fits || !this.isUpToDate) return true
+      this.size < DORMANT_MESSAGES_MAX && admittanceOf(settings, this.size, this.storedBytes, message) === 'taken'
+    if (!isPlain || !fits || !this.isUpToDate) return true
 
     const mayDeduplicate = settings.deduplication !== undefined || this.#dependencies.deduplicating.isOn
     return mayDeduplicate && publish.hasId(message)

@@ -6,8 +6,8 @@
  * DORMANT-1 A queue falls asleep only between turns, while it has no consumers, unacknowledged or delayed
  * messages, dead letters, commits or waiting requests. Every holder that outlives a turn has its handle or a pin.
  * DORMANT-2 Waking restores the same messages with the same flags, deadlines and counts, including transient ones.
- * DORMANT-3 A dormant queue accepts a message only if no selector, group, priority, deduplication id or length limit
- * applies to it. Otherwise the queue wakes and decides.
+ * DORMANT-3 A dormant queue accepts a message only if all its settings let it sleep, `admittanceOf` takes the message,
+ * and no priority or deduplication id applies to it. Otherwise the queue wakes and decides.
  * DORMANT-4 The log has the same notes for a message that a dormant queue has accepted as for any other, so a restart
  * neither marks it as redelivered nor changes its TTL.
  * DORMANT-5 A dormant queue wakes when a message expires, when its `x-expires` period ends, and before its messages or

@@ -2,7 +2,7 @@ import { EPOCH_INDEXES } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta, ProducerTable } from '@warren/queue'
 import { describe, expect, test } from 'vitest'
 import { dormantServices } from '../../../../test-support/dormant-fakes.ts'
-import { B, recordWith } from '../../../../test-support/queue-fakes.ts'
+import { B, recordWith, settingsOf } from '../../../../test-support/queue-fakes.ts'
 import { DormantReplica } from '../../mirror/dormant-replica.ts'
 import { NOTES } from '../../notes/note-kinds.ts'
 import { idBytesOf } from '../../notes/queue-notes.ts'
@@ -29,7 +29,7 @@ describe('DORMANT-6: a start', () => {
       'thousands of notes',
       { notes: Object.fromEntries(Array.from({ length: 2_000 }, (_, id) => [NOTES.mqttIncoming + id, 'id'])) },
     ],
-    ['grouped messages', { settings: { groupKey: 'group' } }],
+    ['grouped messages', { settings: settingsOf({ 'x-message-group-key': 'group' }) }],
     ['too many messages', { settings: { messagesMax: 1 } }],
     ['too many bytes', { settings: { messageBytesMax: 19 } }],
     ['pending dead-lettered messages', { notes: { 'dead 1': '1 0 r1' } }],
@@ -48,7 +48,7 @@ describe('DORMANT-6: a start', () => {
 
   test.each([
     ['the longest dormant backlog', { count: DORMANT_MESSAGES_MAX }],
-    ['groups, but no messages', { count: 0, settings: { groupKey: 'group' } }],
+    ['groups, but no messages', { count: 0, settings: settingsOf({ 'x-message-group-key': 'group' }) }],
     ['a backlog at its limits', { settings: { messagesMax: 2, messageBytesMax: 20 } }],
     ['a retry delay that has just ended', { notes: { 'returns 1': `1 ${WALL_MS} 0` } }],
     ['a message at the delivery limit', { settings: { deliveryLimit: 2 }, notes: { 'returns 1': '2' } }],

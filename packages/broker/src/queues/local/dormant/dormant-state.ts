@@ -1,7 +1,7 @@
 /** Moves the state of a queue between its open form, its dormant form, and the form in which the log has recovered it. */
 
 import { type LogIndex, type Position, present } from '@warren/kernel'
-import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { admittanceAtLength, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { DeliveryReach, type MessageFeed, ProducerTable, priorityLevels, readProducerNote, slotOf } from '@warren/queue'
 import type { Notes, RecoveredQueue } from '@warren/storage'
 import { SEQUENCE_SCOPE } from '../../deduplication/committed-sequences.ts'
@@ -41,9 +41,9 @@ export function canSleep(queue: LocalQueue): boolean {
 
 /** Whether the indexes, flags, priorities and deadlines of the ready messages determine all that will happen to them. */
 function hasPlainBacklog({ machine, notes, record, isAlwaysDurable }: LocalQueue): boolean {
-  const { groupKey, traceSamplingRate, hasStrictPriorities } = record.settings
+  const { dormancy, traceSamplingRate, hasStrictPriorities } = record.settings
   if (machine.readyCount === 0) return true
-  if (groupKey !== undefined) return false
+  if (dormancy === 'staysOpen') return false
 
   // A trace has a span for each requeued message, and a quorum queue delivers such a message before all priorities.
   const hasRequeued = machine.freshCount < machine.readyCount
@@ -202,7 +202,7 @@ function dormantFrom(
 ): DormantQueue | undefined {
   const { indexes, notes, lastIndex } = inherited
   if (indexes.length > DORMANT_MESSAGES_MAX || notes.size > NOTES_MAX) return undefined
-  if (indexes.length > 0 && record.settings.groupKey !== undefined) return undefined
+  if (indexes.length > 0 && record.settings.dormancy === 'staysOpen') return undefined
 
   const dormant = new DormantQueue(record, lastIndex, dependencies)
   if (!dormant.isDurable) dormant.keepNotes(notes)
@@ -215,8 +215,7 @@ function dormantFrom(
   }
 
   const hasWatermark = indexes.length > 0 && addInherited(dormant, inherited, dependencies)
-  const { messagesMax = Number.POSITIVE_INFINITY, messageBytesMax = Number.POSITIVE_INFINITY } = record.settings
-  if (dormant.size > messagesMax || dormant.storedBytes > messageBytesMax) return undefined
+  if (admittanceAtLength(record.settings, dormant.size, dormant.storedBytes) !== 'taken') return undefined
 
   if (hasWatermark)
     dormant.writeWatermark() // For the new epoch.

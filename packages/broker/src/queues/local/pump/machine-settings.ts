@@ -19,6 +19,7 @@ import {
   type QueueRecord,
   type QueueSettings,
   roleOf,
+  valuesOf,
 } from '@warren/model'
 import { DeliveryRate, type OrderOptions, priorityLevel, type QueueRules } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
@@ -66,7 +67,7 @@ function groupIdOf(buffer: Buffer, start: number, end: number): number {
   return id === undefined ? 0 : hashText(id) + 1
 }
 
-/** The settings that the queue machine enforces. */
+/** The settings that the queue machine enforces. A field of `QueueRules` with the name of a row gets that row's value. */
 export function rulesOf(record: QueueRecord): QueueRules {
   const { settings } = record
   return {
@@ -77,6 +78,7 @@ export function rulesOf(record: QueueRecord): QueueRules {
     isDeadLettering: settings.deadLetterExchange !== undefined || isRetaining(record),
     returnsMax: settings.deliveryLimit ?? (isCounting(settings) ? Number.POSITIVE_INFINITY : undefined),
     retryDelays: settings.retry,
+    ...valuesOf(settings),
   }
 }
 

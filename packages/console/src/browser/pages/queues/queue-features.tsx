@@ -3,35 +3,15 @@ import type { Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Clipped, Tag } from '../../parts/name.tsx'
 import { visibleText } from '../../text/visible-text.ts'
+import { ARGUMENT_LABELS } from '../policies/known-arguments.ts'
 
+/** An argument with the label null is not shown, because it only refines another setting. */
 const LABELS = new Map([
-  ['x-message-ttl', 'TTL'],
-  ['x-expires', 'expires'],
-  ['x-max-length', 'max length'],
-  ['x-max-length-bytes', 'max bytes'],
-  ['x-max-age', 'max age'],
-  ['x-overflow', 'overflow'],
-  ['x-dead-letter-exchange', 'DLX'],
-  ['x-dead-letter-routing-key', 'DLK'],
-  ['x-delivery-limit', 'delivery limit'],
-  ['x-max-delivery-rate', 'rate limit'],
-  ['x-consumer-timeout', 'consumer timeout'],
-  ['x-delayed-retry-type', 'delayed retry'],
-  ['x-message-deduplication', 'deduplication'],
-  ['x-message-group-key', 'message groups'],
-  ['x-retain-dropped', 'retain dropped'],
-  ['x-retain-dropped-bytes', 'retain dropped bytes'],
-  ['x-trace-sampling-rate', 'traced'],
+  ...ARGUMENT_LABELS,
   ['x-internal-purpose', 'federation'],
-  ['x-max-priority', 'priorities'],
-  ['x-single-active-consumer', 'single active consumer'],
-  ['x-stream-compaction-key', 'compacted'],
-  ['x-queue-mode', 'lazy'],
+  ['x-cache-persistence', null],
+  ['x-quorum-target-group-size', null],
 ])
-
-/** Arguments that get no label, because they only refine another setting. */
-const DETAILS =
-  /^x-(?:queue-type|max-delivery-burst|delayed-retry-(?:min|max|multiplier)|cache-\w+|queue-(?:leader|master)-locator|queue-version|quorum-\w+-group-size|initial-cluster-size|dead-letter-strategy|stream-(?:max-segment|filter)-size-bytes)$/
 
 interface Feature {
   readonly label: string
@@ -45,7 +25,7 @@ function featuresOf({ durable, auto_delete, exclusive, arguments: table = {} }: 
     ...(auto_delete === true ? [{ label: 'auto-delete' }] : []),
     ...(exclusive === true ? [{ label: 'exclusive' }] : []),
     ...Object.entries(table)
-      .filter(([name]) => !DETAILS.test(name))
+      .filter(([name]) => LABELS.get(name) !== null)
       .map(([name, value]) => ({ label: LABELS.get(name) ?? name, detail: `${name}: ${JSON.stringify(value)}` })),
   ]
 }

@@ -1,0 +1,96 @@
+/** The rows of `SETTINGS` that apply only to streams. */
+
+import { RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import type { Setting } from './setting.ts'
+import { AGE, CLUSTER_SIZE, FILTER_BYTES, HEADER_NAME, SEGMENT_BYTES } from './value-types.ts'
+
+export const STREAM_SETTINGS = {
+  maxAge: {
+    argument: 'x-max-age',
+    type: AGE,
+    policy: { key: 'max-age', invalid: 'max age' },
+    flag: undefined,
+    classic: 'foreign',
+    quorum: 'foreign',
+    stream: 'checked',
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: 'max age',
+    form: { title: 'Max age', kind: 'text', help: 'How long a stream keeps messages, for example 12h or 7D.' },
+    rabbitmq: 'same',
+  },
+  segmentBytes: {
+    argument: 'x-stream-max-segment-size-bytes',
+    type: SEGMENT_BYTES,
+    policy: { key: 'stream-max-segment-size-bytes', invalid: 'segment size' },
+    flag: undefined,
+    classic: 'foreign',
+    quorum: 'foreign',
+    stream: 'checked',
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: {
+      title: 'Stream segment size',
+      kind: 'bytes',
+      help: 'Retention deletes whole segments. The default is 500 MB.',
+    },
+    rabbitmq: 'same',
+  },
+  // It has no effect, because streams store exact filter values instead of Bloom filters.
+  filterBytes: {
+    argument: 'x-stream-filter-size-bytes',
+    type: FILTER_BYTES,
+    isUncompared: true,
+    policy: {
+      key: 'stream-filter-size-bytes',
+      invalid: 'filter size. Valid range is 16-255',
+      flag: RABBITMQ_4_DEFINITIONS,
+    },
+    flag: undefined,
+    classic: 'ignored',
+    quorum: 'ignored',
+    stream: 'checked',
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: undefined,
+    rabbitmq: 'same',
+  },
+  initialClusterSize: {
+    argument: 'x-initial-cluster-size',
+    type: CLUSTER_SIZE,
+    policy: { key: 'initial-cluster-size', invalid: 'cluster size' },
+    flag: undefined,
+    classic: 'foreign',
+    quorum: 'foreign',
+    stream: 'checked',
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: {
+      title: 'Stream replicas',
+      kind: 'count',
+      help: 'The number of replicas of a new stream. The default is all nodes.',
+    },
+    rabbitmq: 'same',
+  },
+  compactionKey: {
+    argument: 'x-stream-compaction-key',
+    type: HEADER_NAME,
+    policy: undefined,
+    flag: undefined,
+    classic: 'ignored',
+    quorum: 'ignored',
+    stream: 'checked',
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: 'compacted',
+    form: {
+      title: 'Compaction key',
+      kind: 'text',
+      help: 'Keeps only the latest message for each value of this header.',
+    },
+    rabbitmq: { lacks: 'stream compaction (x-stream-compaction-key)' },
+  },
+} satisfies Record<string, Setting<unknown>>
