@@ -2,7 +2,7 @@
 import type { FieldTable } from '@warren/codec'
 import type { LogIndex, NodeId, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { MachineOutcome, Selector } from '@warren/queue'
+import type { MachineOutcome, QueueCounts, Selector } from '@warren/queue'
 
 /** Charges the memory behind a view once, however many hold it. */
 export interface BodyHolder {
@@ -131,7 +131,8 @@ export interface ConsumerFacts {
   readonly active: boolean
 }
 
-export interface QueueStatistics {
+/** Streams, remote handles and older nodes report only the counters that are mandatory here. */
+export interface QueueStatistics extends Readonly<Partial<QueueCounts>> {
   readonly messagesReady: number
   readonly messagesUnacknowledged: number
   /** Requeued messages that wait for their retry delay. */
@@ -144,18 +145,11 @@ export interface QueueStatistics {
   readonly messageBytesReady: number
   readonly messageBytesUnacknowledged: number
   readonly consumers: number
-  /** The counts from here on start when the queue is opened on its leader. */
   readonly published: number
   readonly delivered: number
   readonly acknowledged: number
   readonly redelivered: number
   readonly got: number
-  /** As in `QueueCounts`. These are known only on the leader, and are absent where an older node leads. */
-  readonly deliveredNoAck?: number
-  readonly gotNoAck?: number
-  readonly getsEmpty?: number
-  /** Reads of paged-out messages that the queue has started. */
-  readonly diskReads?: number
   /** Present only for a stream. */
   readonly stream?: StreamStatistics
 }

@@ -332,7 +332,7 @@ describe('persistent sessions', () => {
     expect(await second.next()).toMatchObject({ cmd: 'pubrec', code: 0 })
     expect(await client.messages()).toHaveLength(20)
     const { uid, leader } = metadataOf(world).queue('/', SESSION)
-    expect(world.cluster.node(leader).broker.directory.localQueue(uid).admission.deduplicationFacts.duplicates).toBe(1)
+    expect(world.cluster.node(leader).broker.directory.localQueue(uid).numbers().duplicates).toBe(1)
   })
 
   test('are not stored for a user who may only publish, who can connect but not subscribe', async () => {

@@ -4,6 +4,7 @@
  * types are in this package. Most fields are optional: older nodes and unavailable queues omit them.
  */
 
+import type { CounterField } from '@warren/broker'
 import type { Json, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
 import type { Consumer } from './client-responses.ts'
 import type { policyDefinition, userDefinition } from './definitions/export-definitions.ts'
@@ -39,6 +40,7 @@ type Lengths = Rated<'messages' | 'messages_ready' | 'messages_unacknowledged'>
 
 export type Queue = ObjectName &
   Lengths &
+  Fields<CounterField, number> &
   Fields<`message_bytes${'' | `_${'ready' | 'unacknowledged' | 'persistent' | 'ram' | 'paged_out'}`}`, number> &
   Fields<`messages_${'persistent' | 'ram' | 'ready_ram' | 'unacknowledged_ram' | 'paged_out' | 'dlx'}`, number> &
   Fields<'consumer_capacity' | 'consumer_utilisation' | 'storage_version', number> &
@@ -76,7 +78,6 @@ export type Queue = ObjectName &
     readonly online?: readonly string[]
     readonly messages_delayed?: number
     readonly message_groups?: number
-    readonly messages_deduplicated?: number
     readonly deduplication_ids?: number
     readonly memory?: number
     readonly consumers?: number

@@ -1,4 +1,5 @@
 /** Moves ready messages to consumers and to `basic.get`, as far as the rules in `queue-machine.ts` allow. */
+
 import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import type { ConsumerRoster } from './consumers/consumer-roster.ts'
@@ -11,7 +12,8 @@ import type { StoredMessages } from './lifecycle/stored-messages.ts'
 import { MESSAGE_REDELIVERED } from './messages/message-meta.ts'
 import type { MessageContents } from './messages/message-table.ts'
 import type { GroupOrder } from './order/group-order.ts'
-import type { QueueCounts, QueueHost } from './queue-host.ts'
+import type { QueueCounts } from './queue-counters.ts'
+import type { QueueHost } from './queue-host.ts'
 import type { SelectiveDispatch } from './selectors/selective-dispatch.ts'
 
 /** The cap for `withheldCount`, which bounds the cost of summing the consumers' credit. */

@@ -19,5 +19,13 @@ export { type Inheritance, Producer, ProducerTable, type SequenceFate } from './
 export { SettleRanges } from './mirror/settle-ranges.ts'
 export { type OrderOptions, priorityLevels } from './order/order-choice.ts'
 export { NORMAL_PRIORITY_MAX } from './order/quorum-order.ts'
-export type { MachineOutcome, QueueCounts, QueueHost } from './queue-host.ts'
+export {
+  type CounterField,
+  countersListedAs,
+  countPublish,
+  countRefusal,
+  noCounts,
+  type QueueCounts,
+} from './queue-counters.ts'
+export type { MachineOutcome, QueueHost } from './queue-host.ts'
 export { QueueMachine } from './queue-machine.ts'

@@ -1,10 +1,12 @@
 /** The interface between a `QueueMachine` and its host. */
+
 import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import type { EndingHost } from './lifecycle/endings.ts'
 import type { ReturnsHost } from './lifecycle/returns.ts'
 import type { MessageContents } from './messages/message-table.ts'
 import type { OrderOptions } from './order/order-choice.ts'
+import type { QueueCounts } from './queue-counters.ts'
 
 /** The callbacks of the state machine. A callback may settle, enqueue or remove a consumer, but must not pump. */
 export interface QueueHost<Request extends ConsumerRequest<CreditSource>> extends EndingHost, ReturnsHost {
@@ -28,34 +30,6 @@ export interface QueueMachineOptions<Request extends ConsumerRequest<CreditSourc
   readonly host: QueueHost<Request>
   /** If absent, all contents are in memory. */
   readonly contents?: MessageContents
-}
-
-/** Counted since the queue was opened. */
-export interface QueueCounts {
-  published: number
-  /** The published messages that were logged for this queue. */
-  logged: number
-  delivered: number
-  /** The part of `delivered` that needed no acknowledgement. */
-  deliveredNoAck: number
-  redelivered: number
-  got: number
-  /** The part of `got` that needed no acknowledgement. These also count as `acknowledged`. */
-  gotNoAck: number
-  getsEmpty: number
-  acknowledged: number
-}
-
-export function noCounts(): QueueCounts {
-  return {
-    published: 0,
-    logged: 0,
-    delivered: 0,
-    deliveredNoAck: 0,
-    redelivered: 0,
-    got: 0,
-    gotNoAck: 0,
-    getsEmpty: 0,
-    acknowledged: 0,
-  }
+  /** The counters of a queue that wakes. */
+  readonly counts?: QueueCounts | undefined
 }

@@ -180,7 +180,7 @@ test('what the log holds for the queue is counted wherever it is', () => {
   for (let n = 0; n < 10_000; n += 1) machine.enqueue((n * 1000) as Position, 10, n % 2 === 0 ? MESSAGE_LOGGED : 0)
   for (let n = 0; n < 300; n += 1) machine.get(0)
   for (let index = 1; index <= 200; index += 1) machine.settle(index as LogIndex, 'requeue', 0)
-  expect([machine.stored.first(), machine.counts.logged, machine.stored.inLog()]).toEqual([
+  expect([machine.stored.first(), machine.counts.diskWrites, machine.stored.inLog()]).toEqual([
     1,
     5000,
     { messages: 5000, bytes: 50_000 },

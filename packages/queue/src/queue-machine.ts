@@ -24,6 +24,7 @@
  * While a consumer has a selector, QUEUE-2 and QUEUE-10 hold for each consumer by itself (`SelectiveDispatch`).
  * Otherwise no object, closure or promise is allocated per message.
  */
+
 import { assert, type LogIndex, NO_TTL, type Position, type PositionBatch, type Result } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import { ConsumerRoster } from './consumers/consumer-roster.ts'
@@ -48,20 +49,15 @@ import type { GroupOrder } from './order/group-order.ts'
 import { NO_DEADLINE } from './order/message-ring.ts'
 import { adoptFromOrder, chooseOrder, moveAtOnce, type OrderOptions, type PriorityOf } from './order/order-choice.ts'
 import type { ReadyOrder } from './order/ready-order.ts'
-import {
-  type MachineOutcome,
-  noCounts,
-  type QueueCounts,
-  type QueueHost,
-  type QueueMachineOptions,
-} from './queue-host.ts'
+import { countPublish, noCounts, type QueueCounts } from './queue-counters.ts'
+import type { MachineOutcome, QueueHost, QueueMachineOptions } from './queue-host.ts'
 import { SelectiveDispatch } from './selectors/selective-dispatch.ts'
 
 /** The most delivered messages that `uncoverSkipped` records individually. */
 const MARKED_MAX = 4096
 
 export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
-  readonly counts: QueueCounts = noCounts()
+  readonly counts: QueueCounts
   /** All messages, in every state. */
   readonly stored: StoredMessages
   /** The ended messages that wait for dead-lettering. */
@@ -114,6 +110,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   constructor(options: QueueMachineOptions<Request>) {
     this.#host = options.host
+    this.counts = options.counts ?? noCounts()
     this.deliverer = options.host
     this.#contents = options.contents ?? ALL_HERE
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
@@ -295,14 +292,10 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
    * of its own TTL and the queue's, and does not change with later rules.
    */
   enqueue(position: Position, bodyBytes: number, flags: number, priority = 0, ttlMs = NO_TTL, arrivedMs = 0): void {
-    const { counts } = this
     this.#lastIndex += 1
-    counts.published += 1
-    if ((flags & MESSAGE_LOGGED) !== 0) {
-      counts.logged += 1
-      this.#lastLoggedIndex = this.#lastIndex
-    }
+    if ((flags & MESSAGE_LOGGED) !== 0) this.#lastLoggedIndex = this.#lastIndex
     const meta = messageMeta(bodyBytes, flags)
+    countPublish(this.counts, meta)
     const deadlineMs = this.#deadline(ttlMs, arrivedMs)
     const { unloaded } = this.stored
     if (unloaded === undefined) this.#ready.push(this.#lastIndex, position, meta, priority, deadlineMs)

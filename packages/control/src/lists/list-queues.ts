@@ -3,6 +3,7 @@
  * Those columns are blank for a queue that is down or whose leader does not respond.
  */
 
+import { countersListedAs } from '@warren/broker'
 import type { NodeId, VhostName } from '@warren/kernel'
 import { policyDefinitionText, type QueueRecord, quorumPrioritiesOf } from '@warren/model'
 import {
@@ -92,8 +93,12 @@ const LIVE_COLUMNS: Readonly<Record<string, Live>> = {
   message_bytes_persistent: ({ messageBytesPersistent }) => messageBytesPersistent ?? ABSENT,
   head_message_timestamp: ({ headTimestamp }) => headTimestamp ?? ABSENT,
   messages_dlx: ({ messagesDeadLettered = 0 }) => messagesDeadLettered,
-  disk_reads: ({ diskReads }) => diskReads ?? 0,
-  disk_writes: ({ diskWrites }) => diskWrites ?? ABSENT,
+  ...Object.fromEntries(
+    countersListedAs('column').map(({ name, read }): [string, Live] => [
+      name,
+      (statistics) => read(statistics) ?? ABSENT,
+    ]),
+  ),
   consumers: (statistics) => statistics.consumers,
   consumer_utilisation: consumerCapacity,
   consumer_capacity: consumerCapacity,
@@ -103,11 +108,10 @@ const LIVE_COLUMNS: Readonly<Record<string, Live>> = {
   disk_bytes: ({ stream }) => stream?.diskBytes ?? ABSENT,
   first_offset: ({ stream }) => stream?.firstOffset ?? ABSENT,
   committed_offset: ({ stream }) => (stream === undefined ? ABSENT : stream.endOffset - 1),
-  messages_deduplicated: ({ duplicates }) => duplicates ?? ABSENT,
   deduplication_ids: ({ idsRemembered }) => idsRemembered ?? ABSENT,
 }
 
-/** The leader scans every message for these columns. */
+/** The leader scans every message for these columns. Older nodes report `disk_writes` only with that scan. */
 const CONTENTS_COLUMNS = ['messages_persistent', 'message_bytes_persistent', 'head_message_timestamp', 'disk_writes']
 
 const COLUMNS: Columns<QueueItem> = {

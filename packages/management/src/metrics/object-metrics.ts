@@ -1,5 +1,5 @@
 /** Metrics of single queues, exchanges, channels and connections, by their family in `/metrics/detailed`. */
-import type { ExchangeCount } from '@warren/broker'
+import { countersListedAs, type ExchangeCount } from '@warren/broker'
 import {
   consumerCapacity,
   messagesIn,
@@ -59,9 +59,14 @@ export const QUEUE_FAMILIES: Families<StatisticsJson> = {
       // Specific to Warren, like `queue_wait_seconds`.
       queue_oldest_message_age_seconds: ['Age of the oldest waiting message', (one) => (one.oldestWaitMs ?? 0) / 1000],
     }),
-    ...metrics<StatisticsJson>('counter', {
-      queue_messages_published_total: ['Total number of messages published to queues', (one) => one.published],
-    }),
+    ...countersListedAs('metric').map(
+      ({ name, help, read }): Metric<StatisticsJson> => ({
+        name,
+        type: 'counter',
+        help,
+        value: (one) => read(one) ?? 0,
+      }),
+    ),
     {
       name: 'queue_wait_seconds',
       type: 'summary',

@@ -1,4 +1,5 @@
 /** The JSON of a queue. */
+import { countersListedAs } from '@warren/broker'
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { QueueRecord } from '@warren/model'
 import {
@@ -17,6 +18,8 @@ import {
 import type { Queue } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Counters, GrowthOf } from './rates.ts'
+
+const COUNTER_FIELDS = countersListedAs('field')
 
 /** The fields that come from the metadata. */
 function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Queue & JsonObject {
@@ -135,15 +138,19 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     ...contents(statistics),
     // Specific to Warren.
     oldest_message_age_seconds: statistics.oldestWaitMs === undefined ? null : statistics.oldestWaitMs / 1000,
-    ...deduplicationFields(statistics),
+    ...counterFields(statistics),
+    ...(statistics.idsRemembered === undefined ? {} : { deduplication_ids: statistics.idsRemembered }),
     ...(hasActivity(counters) ? { message_stats: growth.details(counters, 'msg_rates', statistics.recent) } : {}),
   }
 }
 
-/** Specific to Warren, for queues with deduplication. */
-function deduplicationFields({ duplicates, idsRemembered }: StatisticsJson): Partial<Queue> {
-  if (duplicates === undefined || idsRemembered === undefined) return {}
-  return { messages_deduplicated: duplicates, deduplication_ids: idsRemembered }
+function counterFields(statistics: StatisticsJson): Counters {
+  const fields: Record<string, number> = {}
+  for (const { name, read } of COUNTER_FIELDS) {
+    const count = read(statistics)
+    if (count !== undefined) fields[name] = count
+  }
+  return fields
 }
 
 function contents({ messagesPersistent, messageBytesPersistent }: StatisticsJson): Partial<Queue> {

@@ -68,8 +68,6 @@ export type LeaderStatistics = QueueStatistics &
   Partial<QueueWaits> &
   DeduplicationFacts & {
     readonly syncing?: number
-    /** The publishes that the queue refused. Absent if there are none, and from older nodes. */
-    readonly refused?: number
     /** Set while `cancel_sync_queue` keeps the new replica of a move from synchronising. */
     readonly isMovePaused?: boolean
     readonly replication?: ReplicationFacts

@@ -312,7 +312,6 @@ export class RunningApp implements AppControl {
     return Object.assign(
       Object.assign({}, statistics.value, queue?.waits.facts(), queue?.deduplicationFacts),
       contents ? queue?.contents() : undefined,
-      queue === undefined || queue.refusedCount === 0 ? undefined : { refused: queue.refusedCount },
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
       recent === undefined ? undefined : { recent },

@@ -51,8 +51,6 @@ interface NewId {
 const OWN = ''
 
 export class Deduplication {
-  /** The duplicates discarded since the queue was opened here. */
-  duplicates = 0
   readonly #queue: DeduplicatingQueue
   readonly #dependencies: DeduplicationDependencies
   readonly #scopes = new Map<string, RememberedIds>()
@@ -115,7 +113,6 @@ export class Deduplication {
     const isExempt = message.isReplacement || isDeadLetteredOrMoved(headers.value)
     if (!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))) {
       this.#takers.length = 0
-      this.duplicates += 1
       return true
     }
     this.#id = id

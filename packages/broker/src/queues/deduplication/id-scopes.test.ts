@@ -56,7 +56,7 @@ test('a message records its id for the queue and for its exchange, and its dupli
   const { deduplication, publish, notes } = open(WHILE_STORED)
   expect([withId('x', 'once'), withId('x'), withId('x', 'once')].map(publish)).toEqual([true, false, false])
   expect(notes()).toEqual({ 'id 0 ': '1 0 "x', 'id 0 7': '1 - "x' })
-  expect([deduplication.idCount, deduplication.duplicates, deduplication.hasId]).toEqual([2, 2, false])
+  expect([deduplication.idCount, deduplication.hasId]).toEqual([2, false])
 })
 
 test('an id is recorded once', () => {

@@ -1,6 +1,7 @@
 import type { PlainTable } from '@warren/codec'
 import type { ExchangeName, LogIndex, MessageRef } from '@warren/kernel'
 import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
+import { noCounts } from '@warren/queue'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import {
@@ -31,6 +32,7 @@ const [STAGE, COMMIT, ROLLBACK] = [undefined, 'commit', 'rollback'].map((outcome
 class LimitedQueue extends NotedQueue {
   readonly mirrors = undefined
   readonly machine = {
+    counts: noCounts(),
     readyCount: 0,
     readyBytes: 0,
     withheldCount: 0,
@@ -148,11 +150,11 @@ test('an empty queue refuses a committed message above its limit of bytes', () =
 })
 
 test('a message that the extension hook excludes is discarded, and does not count as refused', () => {
-  const { admission, publish, state } = open({})
+  const { queue, publish, state } = open({})
   state.hookDiscards = true
 
   expect(publish()).toBe('discarded')
-  expect(admission.refusedCount).toBe(0)
+  expect(queue.machine.counts.refused).toBe(0)
 })
 
 test("a storage limit is named only for the client's publish that it has just refused", () => {
@@ -206,11 +208,12 @@ describe('deduplication', () => {
   })
 
   test('reports figures while it is on, and forgets its ids only when it is turned off', () => {
-    const { admission, publish, change, transactions } = open({ settings: DEDUPLICATING })
-    expect(admission.deduplicationFacts).toEqual({ duplicates: 0, idsRemembered: 0 })
+    const { queue, admission, publish, change, transactions } = open({ settings: DEDUPLICATING })
+    expect(admission.deduplicationFacts).toEqual({ idsRemembered: 0 })
     for (const id of ['a', 'a']) publish(withId(id))
     change({ lazy: true })
-    expect([admission.deduplicationFacts, transactions.indexes]).toEqual([{ duplicates: 1, idsRemembered: 1 }, []])
+    expect([admission.deduplicationFacts, transactions.indexes]).toEqual([{ idsRemembered: 1 }, []])
+    expect(queue.machine.counts.duplicates).toBe(1)
     change({ deduplication: undefined })
     expect(admission.deduplicationFacts).toEqual({})
   })
@@ -224,7 +227,7 @@ describe('deduplication', () => {
   test('reports the ids of an exchange, although the queue does not deduplicate', () => {
     const { admission } = open()
     admission.restoreId('once', { id: '"a', index: 1 as LogIndex, untilMs: FOR_EVER, isTransient: false })
-    expect(admission.deduplicationFacts).toEqual({ duplicates: 0, idsRemembered: 1 })
+    expect(admission.deduplicationFacts).toEqual({ idsRemembered: 1 })
   })
 
   test('applies to an id that was restored from a backup', () => {
@@ -338,10 +341,10 @@ describe('when its vhost is full', () => {
     ['dead-lettered', () => deadLettered()],
     ['committed', () => committed(1)],
   ])('a refusal that the broker retries is not counted (%s)', (_, create) => {
-    const { admission, state } = open()
+    const { queue, admission, state } = open()
     state.ownerAllows = false
 
     expect(admission.ask(create(), true)).toBe('refused')
-    expect(admission.refusedCount).toBe(0)
+    expect(queue.machine.counts.refused).toBe(0)
   })
 })

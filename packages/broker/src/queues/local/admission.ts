@@ -13,6 +13,7 @@ import {
   type QueueRecord,
   type TransactionHeaders,
 } from '@warren/model'
+import { countRefusal, type QueueCounts } from '@warren/queue'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import type { StoredTotals } from '../../limits/stored-totals.ts'
 import { CommittedSequences } from '../deduplication/committed-sequences.ts'
@@ -122,15 +123,14 @@ export interface AdmissionDependencies extends DeduplicationDependencies, Select
   withholdUntilSafe(uid: QueueUid): void
 }
 
-/** The duplicates discarded since the queue was opened here, and the number of ids that it remembers. */
 export interface DeduplicationFacts {
-  readonly duplicates?: number
   readonly idsRemembered?: number
 }
 
 interface AdmittingQueue extends DeduplicatingQueue {
   readonly mirrors: { readonly cannotForm: boolean } | undefined
   readonly machine: {
+    readonly counts: QueueCounts
     readonly readyCount: number
     readonly readyBytes: number
     readonly withheldCount: number
@@ -146,8 +146,6 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   readonly isTransactional: boolean
   /** A further condition of a deduplicating queue. The queue of retained MQTT messages has one. */
   guard: ((message: MessageRef) => boolean) | undefined = undefined
-  /** The publishes that were refused since the queue was opened here, because it was full or lacked replicas. */
-  refusedCount = 0
   /** The text of the storage limit that caused the last `ask` to refuse a client's publish. */
   reachedLimit: string | undefined = undefined
   /** Set during `writeAdmitted`. */
@@ -193,14 +191,6 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     this.#sequences = CommittedSequences.recall(this.#queue, this.#dependencies, before)
   }
 
-  /** The queue has woken, and had counted these publishes before. */
-  continueCounts(refused: number, duplicates: number): void {
-    this.refusedCount = refused
-    if (duplicates === 0) return
-    this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
-    this.#deduplication.duplicates = duplicates
-  }
-
   /** False while a commit has reserved space, or a source of dead letters has yet to retry. */
   get isAtRest(): boolean {
     return this.#reservations === 0 && this.#refusedSources?.hasAny(this.#dependencies.time.nowMs) !== true
@@ -233,8 +223,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   /** Empty if the queue does not deduplicate. */
   get deduplicationFacts(): DeduplicationFacts {
-    const { duplicates = 0 } = this.#deduplication ?? {}
-    return this.#deduplicates || this.idCount > 0 ? { duplicates, idsRemembered: this.idCount } : {}
+    return this.#deduplicates || this.idCount > 0 ? { idsRemembered: this.idCount } : {}
   }
 
   update(record: QueueRecord): void {
@@ -255,9 +244,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     if (!matchesFilter || this.#dependencies.extensionHook.discards(this.#vhost, message)) return 'discarded'
 
     const admittance = message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
-    // Dead-lettered and committed messages are not counted, because the broker itself retries them.
-    const isRefused = admittance !== 'taken' && admittance !== 'duplicate'
-    if (isRefused && !(message.isDeadLetter || message.isCommitted)) this.refusedCount += 1
+    if (admittance !== 'taken' && admittance !== 'duplicate') countRefusal(this.#queue.machine.counts, message)
     if (!isWritten(admittance)) return admittance
 
     const isOverflow = admittance === 'refusedAndDeadLettered'
@@ -399,7 +386,11 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   #askDeduplication(message: MessageRef): Admittance {
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
-    if (this.#deduplication.isDuplicate(message)) return 'duplicate'
+    if (this.#deduplication.isDuplicate(message)) {
+      this.#queue.machine.counts.duplicates += 1
+      return 'duplicate'
+    }
+
     const admittance = this.guard?.(message) === false ? 'refused' : this.#checkLimits(message)
     if (admittance !== 'taken') this.#deduplication.refused()
     return admittance

@@ -92,7 +92,7 @@ describe('a message of a commit', () => {
 
     expect(queue.readyCount).toBe(1)
     expect(queue.nextIndex).toBe(nextIndex + 2)
-    expect(queue.operator.refusedCount).toBe(0)
+    expect(queue.operator.numbers().refused).toBe(0)
   })
 
   test.each([true, false])('has the redelivered flag %s before and after a restart', async (isRedelivered) => {

@@ -67,7 +67,7 @@ describe('DORMANT-3: a dormant queue', () => {
 
     queue.countRefusal(message)
 
-    expect(queue.history.refused).toBe(count)
+    expect(queue.counts.refused).toBe(count)
   })
 })
 
@@ -182,6 +182,6 @@ describe('DORMANT-7: a dormant queue', () => {
     ['group', 0],
     [undefined, undefined],
   ])('with the group key %s reports %s groups', (groupKey, count) => {
-    expect(open({ settings: { groupKey } }).queue.statistics().messageGroups).toBe(count)
+    expect(open({ settings: { groupKey } }).queue.numbers().messageGroups).toBe(count)
   })
 })

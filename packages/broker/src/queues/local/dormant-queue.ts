@@ -13,9 +13,18 @@ import {
   type QueueUid,
 } from '@warren/kernel'
 import { admittanceOf, isBelowMinimum, QUEUE_TYPES, type QueueRecord } from '@warren/model'
-import { IndexRuns, MESSAGE_LOGGED, MESSAGE_TIMED, messageMeta, metaBytes, type QueueCounts } from '@warren/queue'
+import {
+  countPublish,
+  countRefusal,
+  IndexRuns,
+  MESSAGE_LOGGED,
+  MESSAGE_TIMED,
+  messageMeta,
+  metaBytes,
+  noCounts,
+  type QueueCounts,
+} from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
-import type { QueueStatistics } from '../../queue-operations.ts'
 import type { NodeCounts } from '../../statistics/node-counts.ts'
 import type { Turn } from '../../turn.ts'
 import type { FormerMembers } from '../mirror/former-members.ts'
@@ -24,6 +33,7 @@ import { NOTES } from '../notes/note-kinds.ts'
 import type { AdmissionDependencies } from './admission.ts'
 import { erasOf, hasLedSince } from './inheritance.ts'
 import { watermarkNote } from './pump/delivery-notes.ts'
+import { type LocalStatistics, statisticsAtRest } from './pump/queue-statistics.ts'
 import type { QueueTimes } from './pump/queue-times.ts'
 
 /** A longer backlog takes several times the memory of the open queue, and waking it would take more than a slice. */
@@ -34,32 +44,8 @@ const FIELDS = 4
 const NO_DEADLINE = Number.POSITIVE_INFINITY
 const NO_NOTES: Notes = new Map()
 
-/** The counters of a queue since this node began to lead it. */
-export interface QueueHistory extends QueueCounts {
-  diskReads: number
-  waitedCount: number
-  waitedMs: number
-  refused: number
-  duplicates: number
-}
-
 /** Shared by all queues that have counted nothing. */
-const NO_HISTORY: Readonly<QueueHistory> = {
-  published: 0,
-  logged: 0,
-  delivered: 0,
-  deliveredNoAck: 0,
-  redelivered: 0,
-  got: 0,
-  gotNoAck: 0,
-  getsEmpty: 0,
-  acknowledged: 0,
-  diskReads: 0,
-  waitedCount: 0,
-  waitedMs: 0,
-  refused: 0,
-  duplicates: 0,
-}
+const NO_COUNTS: Readonly<QueueCounts> = noCounts()
 
 /** The sums of all dormant queues of the node. */
 export interface DormantTotals {
@@ -111,18 +97,18 @@ export class DormantQueue {
   readonly #dependencies: DormantDependencies
   /** `FIELDS` numbers for each message, in index order. A plain array is smaller than a short typed one. */
   #messages: number[] | undefined = undefined
-  #history: QueueHistory | undefined = undefined
+  #counts: QueueCounts | undefined = undefined
   /** Only for a queue that is not logged. */
   #notes: Notes = NO_NOTES
   /** The earliest deadline of the backlog. It is undefined instead of infinite, which would take a heap number. */
   #deadlineMs: number | undefined = undefined
 
   /** No index up to `lastIndex` is assigned again. */
-  constructor(record: QueueRecord, lastIndex: LogIndex, dependencies: DormantDependencies, history?: QueueHistory) {
+  constructor(record: QueueRecord, lastIndex: LogIndex, dependencies: DormantDependencies, counts?: QueueCounts) {
     this.record = record
     this.lastIndex = Math.max(lastIndex, record.epoch * EPOCH_INDEXES) as LogIndex
     this.#dependencies = dependencies
-    this.#history = history
+    this.#counts = counts
   }
 
   get uid(): QueueUid {
@@ -148,8 +134,8 @@ export class DormantQueue {
   get size(): number {
     return (this.#messages?.length ?? 0) / FIELDS
   }
-  get history(): Readonly<QueueHistory> {
-    return this.#history ?? NO_HISTORY
+  get counts(): Readonly<QueueCounts> {
+    return this.#counts ?? NO_COUNTS
   }
   /** The time at which the first message expires, or Infinity. */
   get deadlineMs(): number {
@@ -301,9 +287,8 @@ export class DormantQueue {
     return lengthLimits.exceededLimit(this.record, message.recordBytes)
   }
 
-  /** Dead-lettered and committed messages are not counted, because the broker itself retries them. */
   countRefusal(message: MessageRef): void {
-    if (!message.isDeadLetter && !message.isCommitted) this.#counted().refused += 1
+    countRefusal(this.ownCounts(), message)
   }
 
   /** DORMANT-4. Writes the notes that must precede the next message in the log. */
@@ -329,12 +314,9 @@ export class DormantQueue {
     this.add(this.lastIndex, position, meta, deadlineMs)
     messageLog.countFor(this.uid, message.recordBytes)
 
-    const history = this.#counted()
-    const logged = (flags & MESSAGE_LOGGED) === 0 ? 0 : 1
-    history.published += 1
-    history.logged += logged
+    countPublish(this.ownCounts(), meta)
     counts.pastPublished += 1
-    counts.pastDiskWrites += logged
+    if ((flags & MESSAGE_LOGGED) !== 0) counts.pastDiskWrites += 1
     counts.trends.appended(this.uid)
     if (this.size === 1) counts.dormantBacklogs.count(this.record, 1)
     dormantTotals.messages += 1
@@ -370,34 +352,14 @@ export class DormantQueue {
   }
 
   /** As `statisticsOf`. */
-  statistics(): QueueStatistics {
-    const { history } = this
-    const statistics = {
-      messagesReady: this.size,
-      messagesUnacknowledged: 0,
-      messagesDelayed: 0,
-      messageBytesReady: this.storedBytes,
-      messageBytesUnacknowledged: 0,
-      consumers: 0,
-      published: history.published,
-      delivered: history.delivered,
-      acknowledged: history.acknowledged,
-      redelivered: history.redelivered,
-      got: history.got,
-      deliveredNoAck: history.deliveredNoAck,
-      gotNoAck: history.gotNoAck,
-      getsEmpty: history.getsEmpty,
-      diskReads: history.diskReads,
-    }
+  numbers(): LocalStatistics {
+    const statistics = statisticsAtRest(this.size, this.storedBytes, this.counts)
     return this.record.settings.groupKey === undefined ? statistics : { ...statistics, messageGroups: 0 }
   }
 
-  numbers(): QueueStatistics & { readonly diskWrites: number } {
-    return Object.assign(this.statistics(), { diskWrites: this.history.logged })
-  }
-
-  #counted(): QueueHistory {
-    this.#history ??= { ...NO_HISTORY }
-    return this.#history
+  /** DORMANT-2. The object in which this queue counts, and in which the open queue continues. */
+  ownCounts(): QueueCounts {
+    this.#counts ??= noCounts()
+    return this.#counts
   }
 }

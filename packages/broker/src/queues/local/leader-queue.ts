@@ -6,7 +6,6 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
-import type { QueueStatistics } from '../../queue-operations.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import { forgetLost, type LostMessages, lostMessages } from '../notes/damage-notes.ts'
 import type { DeduplicationFacts } from './admission.ts'
@@ -14,7 +13,7 @@ import type { MessageMover } from './browsing/message-mover.ts'
 import type { MessagePeek } from './browsing/message-peek.ts'
 import type { LocalQueue } from './local-queue.ts'
 import type { MessageWaits } from './pump/message-waits.ts'
-import { contentsOf, type QueueContents } from './pump/queue-statistics.ts'
+import { contentsOf, type LocalStatistics, type QueueContents } from './pump/queue-statistics.ts'
 
 /** The figures of a queue that this node leads, which a dormant queue reports too. They are valid in the current turn. */
 export type ObservedQueue = Omit<LeaderQueue, 'prepareHandOver' | 'mover' | 'peek' | 'forgetLost' | 'endRetryDelays'>
@@ -50,10 +49,6 @@ export class LeaderQueue {
     return this.#queue.handle.mover
   }
 
-  get refusedCount(): number {
-    return this.#queue.admission.refusedCount
-  }
-
   /** Empty if the queue does not deduplicate. */
   get deduplicationFacts(): DeduplicationFacts {
     return this.#queue.admission.deduplicationFacts
@@ -75,7 +70,7 @@ export class LeaderQueue {
     return this.#queue.machine.isRateLimited(nowMs)
   }
 
-  numbers(): QueueStatistics & { readonly diskWrites: number } {
+  numbers(): LocalStatistics {
     return this.#queue.numbers()
   }
 
@@ -143,5 +138,5 @@ export function addToSums(sums: QueueSums, { machine, pump }: LocalQueue): void 
   sums.messageBytesUnacknowledged += machine.unackedBytes
   sums.queueConsumers += machine.consumerCount
   sums.enqueued += machine.counts.published
-  sums.diskWrites += machine.counts.logged
+  sums.diskWrites += machine.counts.diskWrites
 }

@@ -4,6 +4,7 @@
  *
  * A dormant queue reports its figures and accepts plain messages as it is. Every other request wakes it first.
  */
+
 import { fail, type LogIndex, type MessageRef, ok, type QueueUid, type Result, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MachineOutcome } from '@warren/queue'
@@ -25,6 +26,7 @@ import type { GetDone } from './consumer-registry.ts'
 import type { DormantQueue } from './dormant-queue.ts'
 import { AdmittedTargets, type LocalPublisher } from './local-publisher.ts'
 import type { LocalQueue } from './local-queue.ts'
+import type { LocalStatistics } from './pump/queue-statistics.ts'
 
 type Done<Value> = (result: Result<Value, QueueError>) => void
 
@@ -198,7 +200,7 @@ export class LocalHandle implements QueueOperations {
   }
 
   statistics(done: Done<QueueStatistics>): void {
-    if (this.dormant?.isUpToDate === true) done(ok(this.dormant.statistics()))
+    if (this.dormant?.isUpToDate === true) done(ok(this.dormant.numbers()))
     else this.awake().statistics(done)
   }
 
@@ -208,7 +210,7 @@ export class LocalHandle implements QueueOperations {
       return
     }
     this.#dependencies.renew(this.record)
-    done(ok(this.dormant.statistics()))
+    done(ok(this.dormant.numbers()))
   }
 
   consumers(done: Done<readonly ConsumerFacts[]>): void {
@@ -217,7 +219,7 @@ export class LocalHandle implements QueueOperations {
   }
 
   /** The current statistics, without making pending deliveries first. */
-  numbers(): QueueStatistics & { readonly diskWrites: number } {
+  numbers(): LocalStatistics {
     return (this.dormant ?? this.awake()).numbers()
   }
 

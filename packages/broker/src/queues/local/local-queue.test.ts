@@ -229,13 +229,14 @@ test('an auto-delete that finds no majority is tried again while nobody consumes
 test('a look at the contents tells of persistent messages, and how old the first one is', async () => {
   const { cluster, uid, node } = await open()
   const queue = node.directory.localQueue(uid)
-  expect(queue?.operator.contents()).toEqual({ messagesPersistent: 0, messageBytesPersistent: 0, diskWrites: 0 })
+  expect(queue?.operator.contents()).toEqual({ messagesPersistent: 0, messageBytesPersistent: 0 })
   cluster.publish('a', [cluster.handle('a', uid)], 'one', {
     persistent: false,
     properties: { timestamp: 1_700_000_000 },
   })
   cluster.publish('a', [cluster.handle('a', uid)], 'two')
-  const counts = { messagesPersistent: 1, messageBytesPersistent: 32, diskWrites: 1 }
+  const counts = { messagesPersistent: 1, messageBytesPersistent: 32 }
+  expect(queue?.numbers().diskWrites).toBe(1)
   expect(queue?.operator.contents()).toEqual({ ...counts, headTimestamp: 1_700_000_000 })
   cluster.handle('a', uid).get(true, () => undefined)
   expect(queue?.operator.contents()).toEqual(counts)

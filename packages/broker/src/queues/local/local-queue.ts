@@ -72,7 +72,7 @@ import { prepareHandOver } from './pump/hand-over.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
 import type { MessageWaits } from './pump/message-waits.ts'
 import { type PumpDependencies, QueuePump } from './pump/queue-pump.ts'
-import { statisticsOf } from './pump/queue-statistics.ts'
+import { type LocalStatistics, statisticsOf } from './pump/queue-statistics.ts'
 import { type DeletionDependencies, obstacleTo, QueueDeletion } from './queue-deletion.ts'
 import { inheritRate } from './takeover/inherited-rate.ts'
 
@@ -161,7 +161,7 @@ export class LocalQueue {
     this.#dependencies = dependencies
     this.#annotations = new AnnotationNotes(this, dependencies.account.ofVhost(record.vhost))
     this.#deletion = new QueueDeletion(this, dependencies)
-    this.#host = new MachineHost(this, this.#annotations, dependencies)
+    this.#host = new MachineHost(this, this.#annotations, dependencies, dormant?.ownCounts())
     this.machine = this.#host.machine
     this.pump = new QueuePump(this, this.#host, dependencies)
     this.consumerRegistry = new ConsumerRegistry(this, this.#host, this.#deletion, dependencies)
@@ -244,8 +244,8 @@ export class LocalQueue {
   }
   /** Changes whenever a client uses the queue. */
   get activity(): number {
-    const { published, delivered, got, getsEmpty, acknowledged } = this.machine.counts
-    return published + delivered + got + getsEmpty + acknowledged + this.admission.refusedCount
+    const { published, delivered, got, getsEmpty, acknowledged, refused } = this.machine.counts
+    return published + delivered + got + getsEmpty + acknowledged + refused
   }
 
   /** DORMANT-1. The queue only holds ready messages, and no part of it has work or a waiting caller. */
@@ -439,8 +439,8 @@ export class LocalQueue {
   }
 
   /** The current statistics, without making pending deliveries first. */
-  numbers(): QueueStatistics & { readonly diskWrites: number } {
-    return { ...statisticsOf(this.machine, this.pump), diskWrites: this.machine.counts.logged }
+  numbers(): LocalStatistics {
+    return statisticsOf(this.machine, this.pump)
   }
 
   consumers(done: (result: Result<readonly ConsumerFacts[], QueueError>) => void): void {

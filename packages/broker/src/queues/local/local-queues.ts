@@ -250,12 +250,12 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   /** Removes the queue from the open ones. */
   remove(queue: LocalQueue): void {
-    const { published, logged } = queue.machine.counts
+    const { published, diskWrites } = queue.machine.counts
     this.#queues.delete(queue.uid)
     queue.memory.release()
     this.#options.dormancy().visits.end(queue)
     this.counts.pastPublished += published
-    this.counts.pastDiskWrites += logged
+    this.counts.pastDiskWrites += diskWrites
   }
 
   close(queue: LocalQueue, reason: CancelReason): void {

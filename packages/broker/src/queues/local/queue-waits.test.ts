@@ -10,7 +10,11 @@ async function open() {
     cluster.time.advance(ms)
     await cluster.quiet()
   }
-  const waits = (of: QueueUid = uid) => directory.localQueue(of)?.operator.waits.facts()
+  const waits = (of: QueueUid = uid) => {
+    const { operator } = directory.localQueue(of)
+    const { waitedCount, waitedMs } = operator.numbers()
+    return { waitedCount, waitedMs, ...operator.waits.facts() }
+  }
   return { cluster, directory, uid, queue: cluster.handle('a', uid), pass, waits }
 }
 

@@ -46,8 +46,9 @@ export const QUEUE_COLUMNS: readonly string[] = [
   "message_bytes_persistent",
   "head_message_timestamp",
   "messages_dlx",
-  "disk_reads",
   "disk_writes",
+  "disk_reads",
+  "messages_deduplicated",
   "consumers",
   "consumer_utilisation",
   "consumer_capacity",
@@ -56,6 +57,5 @@ export const QUEUE_COLUMNS: readonly string[] = [
   "disk_bytes",
   "first_offset",
   "committed_offset",
-  "messages_deduplicated",
   "deduplication_ids",
 ]

@@ -157,9 +157,9 @@ class Run {
     const { diskReads, ...numbers } = queue.numbers()
     const { headTimestamp, ...contents } = queue.contents()
     const { messagesPagedOut, ...waits } = queue.waits.facts()
-    const { refusedCount, deduplicationFacts, lacksConsumerCredit } = queue
+    const { deduplicationFacts, lacksConsumerCredit } = queue
     const hasExpiringHead = queue.waits.hasExpiringHead()
-    return { numbers, contents, waits, refusedCount, deduplicationFacts, lacksConsumerCredit, hasExpiringHead }
+    return { numbers, contents, waits, deduplicationFacts, lacksConsumerCredit, hasExpiringHead }
   }
 
   snapshot() {

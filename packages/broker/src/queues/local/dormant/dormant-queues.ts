@@ -35,7 +35,6 @@ import {
   dormantAfterRestart,
   fallAsleep,
   mayOweTokens,
-  restoreHistory,
 } from './dormant-state.ts'
 import { OpenQueueMemory, type RefusalLog } from './open-queue-memory.ts'
 import { ReplicaVisits, type VisitOptions } from './replica-visits.ts'
@@ -189,12 +188,11 @@ export class DormantQueues {
   wake(handle: LocalHandle, dormant: DormantQueue): LocalQueue {
     const { counts, turn } = this.#local
     this.#remove(handle, dormant)
-    counts.pastPublished -= dormant.history.published
-    counts.pastDiskWrites -= dormant.history.logged
+    counts.pastPublished -= dormant.counts.published
+    counts.pastDiskWrites -= dormant.counts.diskWrites
     this.counts.wakes += 1
 
     const queue = this.#local.reopen(handle, dormant)
-    restoreHistory(queue, dormant)
     counts.trends.resume(queue)
     this.watch(queue, 'woken')
     turn.scheduler.charge(dormant.size)

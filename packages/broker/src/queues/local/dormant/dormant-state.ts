@@ -14,7 +14,7 @@ import { NOTES, type Note } from '../../notes/note-kinds.ts'
 import { idBytesOf } from '../../notes/queue-notes.ts'
 import { parseProgress } from '../../notes/restore-notes.ts'
 import { returnsNote } from '../../notes/return-notes.ts'
-import { DORMANT_MESSAGES_MAX, type DormantDependencies, DormantQueue, type QueueHistory } from '../dormant-queue.ts'
+import { DORMANT_MESSAGES_MAX, type DormantDependencies, DormantQueue } from '../dormant-queue.ts'
 import { adoptWith, erasOf, mayHavePriorities, recoveredWatermark } from '../inheritance.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import { ofThisOrder } from '../pump/delivery-notes.ts'
@@ -64,7 +64,7 @@ export function fallAsleep(
   const { machine, notes, admission } = queue
   queue.pump.notes.settleWatermark()
 
-  const dormant = new DormantQueue(queue.record, queue.lastIndex, dependencies, historyOf(queue))
+  const dormant = new DormantQueue(queue.record, queue.lastIndex, dependencies, machine.counts)
   dormant.reached = machine.readyCount === 0 ? '' : machine.reach.exactText()
   dormant.hasWatermark = machine.reach.isLimited
   dormant.countsFailures = machine.returns.countsFailures
@@ -84,35 +84,6 @@ export function fallAsleep(
 
   queue.retire()
   return dormant
-}
-
-function historyOf({ machine: { counts }, pump, admission, waits }: LocalQueue): QueueHistory {
-  return {
-    published: counts.published,
-    logged: counts.logged,
-    delivered: counts.delivered,
-    deliveredNoAck: counts.deliveredNoAck,
-    redelivered: counts.redelivered,
-    got: counts.got,
-    gotNoAck: counts.gotNoAck,
-    getsEmpty: counts.getsEmpty,
-    acknowledged: counts.acknowledged,
-    diskReads: pump.contents.diskReads,
-    waitedCount: waits.waitedCount,
-    waitedMs: waits.waitedMs,
-    refused: admission.refusedCount,
-    duplicates: admission.deduplicationFacts.duplicates ?? 0,
-  }
-}
-
-/** DORMANT-2. The open queue continues to count where the dormant one has stopped. */
-export function restoreHistory(queue: LocalQueue, { history }: DormantQueue): void {
-  const { diskReads, waitedCount, waitedMs, refused, duplicates, ...counts } = history
-  Object.assign(queue.machine.counts, counts)
-  queue.pump.contents.diskReads = diskReads
-  queue.waits.waitedCount = waitedCount
-  queue.waits.waitedMs = waitedMs
-  queue.admission.continueCounts(refused, duplicates)
 }
 
 /**

@@ -30,20 +30,13 @@ export class DormantView implements ObservedQueue {
       firstReady: () => queue.positionAt(0),
       positionAhead: (offset: number) => queue.positionAt(offset),
     }
-    const waits = new MessageWaits({ readyCount: queue.size, stored }, this.#dependencies)
-    waits.waitedCount = queue.history.waitedCount
-    waits.waitedMs = queue.history.waitedMs
-    return waits
-  }
-
-  get refusedCount(): number {
-    return this.#queue.history.refused
+    return new MessageWaits({ readyCount: queue.size, stored }, this.#dependencies)
   }
 
   get deduplicationFacts(): DeduplicationFacts {
-    const { idCount, history } = this.#queue
+    const { idCount } = this.#queue
     const deduplicates = this.record.settings.deduplication !== undefined || idCount > 0
-    return deduplicates ? { duplicates: history.duplicates, idsRemembered: idCount } : {}
+    return deduplicates ? { idsRemembered: idCount } : {}
   }
 
   get lacksConsumerCredit(): boolean {
@@ -61,7 +54,7 @@ export class DormantView implements ObservedQueue {
 
   contents(): QueueContents {
     const queue = this.#queue
-    const counts = { messagesPersistent: 0, messageBytesPersistent: 0, diskWrites: queue.history.logged }
+    const counts = { messagesPersistent: 0, messageBytesPersistent: 0 }
     queue.forEachMessage((_index, _position, meta) => {
       if ((meta & MESSAGE_LOGGED) === 0) return
       counts.messagesPersistent += 1

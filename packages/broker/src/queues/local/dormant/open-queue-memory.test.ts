@@ -73,7 +73,7 @@ describe('without memory for an open queue', () => {
 
     handle.admitTo(targets, withId('one'), true)
     expect(targets.isRefused).toBe(true)
-    expect(observe().refusedCount).toBe(1)
+    expect(observe().numbers().refused).toBe(1)
 
     handle.admitTo(targets.emptied(), messageOf(), true)
     expect(targets).toMatchObject({ isRefused: false, reachedLimit: undefined })

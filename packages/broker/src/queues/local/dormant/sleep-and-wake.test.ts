@@ -10,20 +10,11 @@ const GROUPED = { 'x-message-group-key': 'group' }
 const DEDUPLICATING = { 'x-message-deduplication': true }
 
 function figuresOf(queue) {
-  const {
-    uid,
-    refusedCount,
-    deduplicationFacts,
-    lacksConsumerCredit,
-    waits: { waitedCount, waitedMs },
-  } = queue
+  const { uid, deduplicationFacts, lacksConsumerCredit } = queue
   return {
     uid,
-    refusedCount,
     deduplicationFacts,
     lacksConsumerCredit,
-    waitedCount,
-    waitedMs,
     ...queue.numbers(),
     ...queue.contents(),
     ...queue.replication(),
@@ -99,9 +90,10 @@ describe('DORMANT-2', () => {
       await publish('refused')
       const figures = figuresOf(observe())
       expect(figures).toMatchObject({
-        refusedCount: 1,
+        refused: 1,
+        duplicates: 1,
         headTimestamp: 77,
-        deduplicationFacts: { duplicates: 1, idsRemembered: 1 },
+        deduplicationFacts: { idsRemembered: 1 },
       })
 
       await idle()
@@ -210,7 +202,7 @@ describe('a dormant queue', () => {
     await publish('plain')
 
     expect(await cluster.texts(handle, 2)).toEqual(['plain', ''])
-    expect(observe().refusedCount).toBe(0)
+    expect(observe().numbers().refused).toBe(0)
   })
 })
 

@@ -3,7 +3,13 @@ import { ContentFetcher } from './content-fetcher.ts'
 
 /** Each read-ahead takes one disk read, and covers ten messages. */
 function open(state = {}) {
-  const machine = { readyCount: 50, readyBytes: 500, counts: { delivered: 0, got: 0 }, stored: {}, ...state }
+  const machine = {
+    readyCount: 50,
+    readyBytes: 500,
+    counts: { delivered: 0, got: 0, diskReads: 0 },
+    stored: {},
+    ...state,
+  }
   const reads = []
   const paging = {
     readCount: 7,
@@ -36,7 +42,7 @@ test('a queue reads ahead after its first get, and again when consumers have cau
   const readCounts = [0, 1, 10, 11].map((got) => {
     machine.counts.got = got
     fetcher.pumped()
-    return fetcher.diskReads
+    return machine.counts.diskReads
   })
 
   expect(readCounts).toEqual([0, 1, 1, 2])

@@ -16,8 +16,6 @@ export class ContentFetcher {
   #waiting: (() => void)[] = []
   /** The number of callers that wait for the first message, or have yet to be called now that it has been read. */
   waitingCount = 0
-  /** Reads from disk that the queue has started. */
-  diskReads = 0
   /** The next read-ahead starts when this many messages have been delivered. */
   #aheadAt = 1
 
@@ -45,7 +43,7 @@ export class ContentFetcher {
     const { paging } = this.#messageLog
     const readsBefore = paging.readCount
     const step = paging.fetchAhead(this, readyBytes / readyCount, (offset) => stored.positionAhead(offset))
-    this.diskReads += paging.readCount - readsBefore
+    this.#machine.counts.diskReads += paging.readCount - readsBefore
     this.#aheadAt = handedOut + step
   }
 
@@ -72,7 +70,7 @@ export class ContentFetcher {
     const { paging } = this.#messageLog
     const readsBefore = paging.readCount
     this.#messageLog.fetch(this.#machine.stored.nextPosition, this.#arrived)
-    this.diskReads += paging.readCount - readsBefore
+    this.#machine.counts.diskReads += paging.readCount - readsBefore
   }
 
   /** A selector may have reached any message of the queue. */
@@ -86,7 +84,7 @@ export class ContentFetcher {
       this.#isFetchingForSelector = false
       this.#mark()
     })
-    this.diskReads += paging.readCount - readsBefore
+    this.#machine.counts.diskReads += paging.readCount - readsBefore
   }
 
   readonly #arrived = (): void => {

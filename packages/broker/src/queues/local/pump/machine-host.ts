@@ -5,7 +5,14 @@
 import { ByteWriter, contentFrontEnd } from '@warren/codec'
 import { type Clock, copyUnits, type LogIndex, type Position, type Scheduler, WORK } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
-import { type Ending, type MessageFeed, type QueueConsumer, type QueueHost, QueueMachine } from '@warren/queue'
+import {
+  type Ending,
+  type MessageFeed,
+  type QueueConsumer,
+  type QueueCounts,
+  type QueueHost,
+  QueueMachine,
+} from '@warren/queue'
 import { type Content, writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
 import type { StoredTotals } from '../../../limits/stored-totals.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
@@ -82,14 +89,14 @@ export class MachineHost implements QueueHost<LocalRequest> {
   #hasCountedDeadLetters = false
   #awaitingReports: (() => void)[] | undefined = undefined
 
-  constructor(queue: PumpedQueue, annotations: AnnotationNotes, dependencies: HostDependencies) {
+  constructor(queue: PumpedQueue, annotations: AnnotationNotes, dependencies: HostDependencies, counts?: QueueCounts) {
     const { messageLog, turn } = dependencies
     this.#scheduler = turn.scheduler
     this.#queue = queue
     this.#annotations = annotations
     this.#dependencies = dependencies
     this.settled = new SettleJournal(queue, messageLog, turn)
-    this.machine = new QueueMachine({ host: this, contents: messageLog, ...orderOf(queue.record, messageLog) })
+    this.machine = new QueueMachine({ host: this, contents: messageLog, counts, ...orderOf(queue.record, messageLog) })
     this.waits = new MessageWaits(this.machine, dependencies)
   }
 
@@ -156,7 +163,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const { located } = messageLog
     const { returns } = this.machine
     if (redelivered) returns.redeliver(index)
-    else this.waits.ended(located)
+    else this.waits.ended(located, this.machine.counts)
     const count = redelivered && returns.max !== undefined ? returns.of(index) + returns.releasesOf(index) : 0
     const content = redelivered ? this.annotated(index, located) : located
     return count === 0 && !alwaysCounts ? content : withDeliveryCount(content, count, acceptsFront)

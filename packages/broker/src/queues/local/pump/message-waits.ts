@@ -1,5 +1,7 @@
 /** How long the messages of a queue wait, and how many of them are paged out. */
+
 import { headArrival, headTtlMs, NO_TTL, type Position } from '@warren/kernel'
+import type { QueueCounts } from '@warren/queue'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
 import type { NodeCounts } from '../../../statistics/node-counts.ts'
 import type { TurnTime } from '../../../turn.ts'
@@ -7,11 +9,7 @@ import type { TurnTime } from '../../../turn.ts'
 /** Paging works on pages that queues share, so a queue cannot count its paged-out messages. It samples this many. */
 const SAMPLES_MAX = 64
 
-/** Redelivered messages are not included in `waitedCount` and `waitedMs`. */
 export interface QueueWaits {
-  /** The number of first deliveries, and the total time that those messages had waited. */
-  readonly waitedCount: number
-  readonly waitedMs: number
   /** The age of the first ready message. Absent if there is none. */
   readonly oldestWaitMs?: number
   /** An estimate of the ready messages that are paged out. Absent if there are none. */
@@ -31,8 +29,6 @@ interface ReadyMessages {
 }
 
 export class MessageWaits {
-  waitedCount = 0
-  waitedMs = 0
   readonly #machine: ReadyMessages
   readonly #dependencies: WaitDependencies
 
@@ -42,10 +38,10 @@ export class MessageWaits {
   }
 
   /** Hot. Counts the first delivery of a message. */
-  ended({ buffer, recordStart }: LocatedMessage): void {
+  ended({ buffer, recordStart }: LocatedMessage, counts: QueueCounts): void {
     const waitedMs = this.#since(headArrival(buffer, recordStart))
-    this.waitedCount += 1
-    this.waitedMs += waitedMs
+    counts.waitedCount += 1
+    counts.waitedMs += waitedMs
     this.#dependencies.counts.waits.add(waitedMs)
   }
 
@@ -57,10 +53,7 @@ export class MessageWaits {
 
   /** Avoids spreads, which would dominate the cost of listing ten thousand queues. */
   facts(): QueueWaits {
-    const facts: { -readonly [Name in keyof QueueWaits]: QueueWaits[Name] } = {
-      waitedCount: this.waitedCount,
-      waitedMs: this.waitedMs,
-    }
+    const facts: { -readonly [Name in keyof QueueWaits]: QueueWaits[Name] } = {}
     const oldestWaitMs = this.oldestMs()
     if (oldestWaitMs !== undefined) facts.oldestWaitMs = oldestWaitMs
     const messagesPagedOut = this.#pagedOut()
