@@ -45,7 +45,7 @@ test.each([
   ['', /is empty/],
   [' \n', /is empty/],
   ['x'.repeat(256), /is too long: 256 bytes, at most 255/],
-  ['two words', /white space inside/],
+  ['two\nlines', /line break inside/],
 ])('content %j is refused', (content, text) => {
   const read = readOrCreateCookie(written(content, 0o600))
   expect(!read.ok && read.error).toMatch(text)
@@ -68,7 +68,14 @@ test('a cookie that is given is written for ctl where there is none, and counts 
   expect(use('OTHER')).toEqual({ ok: true, value: Buffer.from('OTHER') })
   expect(told).toEqual([`Cookie file ${file} contains a different cookie`])
   expect(use('OTHER', true)).toEqual(use('SHARED'))
-  expect(use('two words')).toEqual({ ok: false, error: 'RABBITMQ_ERLANG_COOKIE has white space inside the cookie' })
+  expect(use('two\nlines')).toEqual({ ok: false, error: 'RABBITMQ_ERLANG_COOKIE has a line break inside the cookie' })
+})
+
+test('a cookie may consist of several words, in the environment and in the file', () => {
+  const [cookie, file] = ['our shared secret', join(folder, '.erlang.cookie')]
+  const accepted = { ok: true, value: Buffer.from(cookie) }
+  expect(useCookie({ cookie, file, isFileNamed: false }, expect.unreachable)).toEqual(accepted)
+  expect(readOrCreateCookie(file)).toEqual(accepted)
 })
 
 test('a cookie that is given needs no file', () => {

@@ -99,7 +99,7 @@ function checkCookie(source: string, cookie: string): Result<Buffer, string> {
   if (bytes.length === 0) return fail(`${source} is empty`)
   if (bytes.length > COOKIE_BYTES_MAX)
     return fail(`${source} is too long: ${bytes.length} bytes, at most ${COOKIE_BYTES_MAX}`)
-  return /\s/.test(cookie) ? fail(`${source} has white space inside the cookie`) : ok(bytes)
+  return /[\r\n]/.test(cookie) ? fail(`${source} has a line break inside the cookie`) : ok(bytes)
 }
 
 /** Twenty random capital letters, like the cookies that Erlang generates. */
