@@ -1,7 +1,13 @@
 export { CONVERT_STRINGS_PREFIX, PUBLISHER_HEADER } from '@warren/amqp10-codec'
 export type { Account, BrowsedPage, CacheHolder, GotMessage, Lease, OffsetSpec, SettleOutcome } from '@warren/broker'
 export { BodyCopies } from '@warren/broker'
-export { JMS_GROUP_HEADER, NO_LOCAL_ARGUMENT, SCHEDULE_QUEUE, SELECTOR_ARGUMENT } from '@warren/model'
+export {
+  JMS_GROUP_HEADER,
+  NO_LOCAL_ARGUMENT,
+  PREFERRED_ARGUMENT,
+  SCHEDULE_QUEUE,
+  SELECTOR_ARGUMENT,
+} from '@warren/model'
 export { Broker, type Protocol, type ProtocolConnection } from './broker.ts'
 export type { BrokerExtension, BrokerOptions } from './broker-assembly.ts'
 export type { ClientConnection } from './client-connection.ts'
@@ -42,6 +48,8 @@ export {
   type PrefixedName,
   splitPrefix,
   subscriptionQueueName,
+  type TopicAmbiguity,
+  topicAmbiguity,
   topicBindingKey,
   unsupportedName,
   virtualTopicBinding,

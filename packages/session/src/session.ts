@@ -15,7 +15,7 @@ import type { Principal } from '@warren/auth'
 import type { Account, ConnectionFacts, FlowGate, Lease, MemoryRefusal, RouteCache } from '@warren/broker'
 import { type BasicProperties, tableLookup } from '@warren/codec'
 import { type ExchangeName, type Result, type UserName, type VhostName, WORK, type WorkSource } from '@warren/kernel'
-import { FORWARDER_PROPERTY } from '@warren/model'
+import { FORWARDER_PROPERTY, type QueueRecord } from '@warren/model'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
@@ -57,6 +57,7 @@ export type Session = Pick<
   | 'takeSubscription'
   | 'checkContent'
   | 'hasQueue'
+  | 'reachesMoreQueues'
   | 'hasExchange'
 >
 
@@ -217,6 +218,18 @@ export class OpenSession implements ChannelHost {
   /** Like `hasQueue`. */
   hasExchange(name: string): boolean {
     return this.#broker.metadata.metadata.exchange(this.vhost, name as ExchangeName) !== undefined
+  }
+
+  /** Whether any of `otherKeys` is routed to a queue to which `routingKey` is not. Like `hasQueue`. */
+  reachesMoreQueues(exchange: string, routingKey: string, otherKeys: readonly string[]): boolean {
+    const { router } = this.#broker.metadata.metadata
+    const route = (extraKeys?: readonly string[]): readonly QueueRecord[] => {
+      const queues: QueueRecord[] = []
+      router.route(this.vhost, exchange as ExchangeName, routingKey, () => undefined, queues, extraKeys)
+      return queues
+    }
+    const reached = new Set(route().map(({ uid }) => uid))
+    return route(otherKeys).some(({ uid }) => !reached.has(uid))
   }
 
   /** The error with which a publish of this content would be refused, so that a batch can be checked beforehand. */

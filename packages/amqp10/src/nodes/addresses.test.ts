@@ -32,3 +32,8 @@ test.each([
 test('the current address of an exchange needs no deprecated feature', () => {
   expect(() => checkAddressFormat('/exchanges/x', { allowsAddressesV1: false })).not.toThrow()
 })
+
+test("a JMS topic that is a list is refused, but RabbitMQ's address keeps its comma (ACTIVEMQ-2)", () => {
+  expect(() => parseAddress('prices,audit', true, NO_QUEUES)).toThrow('composite')
+  expect(parseAddress('/topic/a,b', true, NO_QUEUES).routingKey).toBe('a,b')
+})

@@ -1,6 +1,6 @@
 /** RabbitMQ's two address formats, the bare names of JMS, and ActiveMQ's prefixes. */
 import { DEFAULT_EXCHANGE_RESOURCE } from '@warren/model'
-import { type PrefixedName, type Session, splitPrefix, unsupportedName } from '@warren/session'
+import { type PrefixedName, type Session, splitPrefix, topicAmbiguity, unsupportedName } from '@warren/session'
 import { LinkError } from '../frames/errors.ts'
 
 export const TOPIC_EXCHANGE = 'amq.topic'
@@ -72,7 +72,9 @@ function parseName(text: string, isTopic: boolean, known: KnownNames): Address {
   const prefixed = !isTopic && known.hasQueue(bare.name) ? undefined : splitPrefix(text) // ACTIVEMQ-1
   const named = prefixed ?? bare
 
-  const reason = unsupportedName(named, prefixed !== undefined, known)
+  // RabbitMQ has no bare names for topics, so a list can only be meant as one.
+  const ambiguity = named.kind === 'topic' ? topicAmbiguity(named.name) : undefined
+  const reason = ambiguity?.isList === true ? ambiguity.reason : unsupportedName(named, prefixed !== undefined, known)
   if (reason !== undefined) throw new LinkError('not-implemented', `the address '${text}' is refused: ${reason}`)
 
   const address = named.kind === 'topic' ? legacy(TOPIC_EXCHANGE, named.name) : declared(named.name)

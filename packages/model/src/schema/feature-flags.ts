@@ -213,6 +213,8 @@ export const ONLINE_BACKUP = stableFlag('online_backup', 'Backing up and restori
 export const MESSAGE_SELECTORS = stableFlag('message_selectors', 'JMS message selectors, noLocal and unique client ids')
 /** An argument of a consumer, or of a queue that accepts only matching messages. */
 export const SELECTOR_ARGUMENT = 'x-jms-selector'
+/** An argument of a consumer that precedes all others, like ActiveMQ's exclusive consumer. An older leader ignores it. */
+export const PREFERRED_ARGUMENT = 'x-preferred-consumer'
 /** A queue argument: the container id of the AMQP 1.0 client whose messages the queue does not accept. */
 export const NO_LOCAL_ARGUMENT = 'x-jms-no-local'
 

@@ -5,6 +5,9 @@
 import { assert, type Position, present } from '@warren/kernel'
 import { PriorityHeap } from './priority-heap.ts'
 
+/** Exceeds the range of a 32-bit priority. */
+const PREFERRED_OFFSET = 2 ** 32
+
 /** The flow control that a queue needs from a consumer. */
 export interface CreditSource {
   /** True if the consumer can accept one more message now. */
@@ -27,6 +30,8 @@ export interface ConsumerRequest<Sink extends CreditSource> {
   readonly exclusive: boolean
   /** Higher is served first. */
   readonly priority: number
+  /** Precedes all other consumers, and takes over from a single active one of a lower rank in any type of queue. */
+  readonly isPreferred?: boolean
   /** Not allowed on a queue with message groups. */
   readonly selector?: Selector | undefined
 }
@@ -52,7 +57,7 @@ export class QueueConsumer<Request extends ConsumerRequest<CreditSource>> {
 
   constructor(request: Request, serial: number) {
     this.request = request
-    this.priority = request.priority
+    this.priority = request.priority + (request.isPreferred === true ? PREFERRED_OFFSET : 0)
     this.serial = serial
     this.sink = request.sink
     this.noAck = request.noAck

@@ -63,7 +63,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     if (request.exclusive) this.#exclusive = consumer
     const active = this.#active
     if (active === undefined) this.#activate(consumer)
-    else if (this.#isPreemptive && active.isActive && request.priority > active.request.priority) {
+    else if (active.isActive && this.#displaces(consumer, active)) {
       this.displaced ??= active
       this.#deactivate(active)
       this.#activate(consumer)
@@ -100,7 +100,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     const active = this.#active
     if (active === consumer) return true
     if (active?.isActive !== true) return false
-    if (this.#isPreemptive && active.request.priority > consumer.request.priority) return false
+    if (this.#displaces(active, consumer)) return false
     this.#deactivate(active)
     this.#activate(consumer)
     return true
@@ -125,6 +125,10 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
       if (isWanted && !consumer.isActive) this.#activate(consumer)
       else if (!isWanted && consumer.isActive) this.#deactivate(consumer)
     }
+  }
+
+  #displaces(consumer: QueueConsumer<Request>, other: QueueConsumer<Request>): boolean {
+    return (this.#isPreemptive || consumer.request.isPreferred === true) && consumer.priority > other.priority
   }
 
   #activate(consumer: QueueConsumer<Request>): void {

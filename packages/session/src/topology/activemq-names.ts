@@ -3,6 +3,8 @@
  *
  * ACTIVEMQ-1 A queue that exists under the literal name is used as it is, so that its clients and messages stay together.
  * ACTIVEMQ-2 A name that asks for a feature of ActiveMQ that Warren lacks is refused, and creates nothing.
+ * ACTIVEMQ-4 A STOMP topic that ActiveMQ would split or shorten is one routing key in RabbitMQ. A message to it is refused
+ * if that key misses a queue that ActiveMQ's topics reach. A subscription to a list is always refused.
  */
 import type { BindingSpec } from './exchanges.ts'
 
@@ -15,7 +17,7 @@ const PREFIX = /^(queue|topic):\/\//
 /** ActiveMQ's default pattern for the queue of a virtual topic's consumer. */
 const CONSUMER_QUEUE = /^Consumer\.[^.]+\.(VirtualTopic\..+)$/s
 /** Matches any number of further words, including none, like `#`. */
-const TRAILING_WILDCARD = /(^|\.)>$/
+const TRAILING_WILDCARD = /(^|\.)>(?:\.>)*$/
 
 /** A name of 255 bytes has no more parts. A longer one is refused anyway. */
 const LIST_MAX = 128
@@ -29,12 +31,11 @@ interface Unsupported {
 }
 
 const COMPOSITE = 'composite destinations are not supported: use one destination at a time, or an exchange'
+const OPTIONS = 'destination options (?NAME=VALUE) are not supported: set the option on the consumer or producer'
 const QUEUE_WILDCARD = 'wildcards are not supported in the name of a queue'
 const UNSUPPORTED: readonly Unsupported[] = [
-  {
-    pattern: /[?&]consumer\.\w+=/,
-    reason: 'destination options (?consumer.NAME=VALUE) are not supported: set the option on the consumer',
-  },
+  { pattern: /[?&](?:consumer|producer)\.\w+=/, reason: OPTIONS },
+  { pattern: /\?[\w.]+=/, needsPrefix: true, reason: OPTIONS },
   {
     pattern: /^temp-(?:queue|topic):\/\//,
     reason: 'the prefixes temp-queue:// and temp-topic:// are not supported: use the address that the broker assigns',
@@ -80,10 +81,27 @@ export function unsupportedName(
 
   // The queue of a virtual topic may have the wildcards of its topic.
   const topic = kind === 'queue' ? virtualTopicOf(name) : undefined
+  if (topic !== undefined && name.includes(',')) return COMPOSITE
   if (topic !== undefined) return unsupportedName({ kind: 'topic', name: topic }, isPrefixed, known)
   return UNSUPPORTED.find(
     ({ pattern, only = kind, needsPrefix }) => only === kind && (isPrefixed || !needsPrefix) && pattern.test(name),
   )?.reason
+}
+
+/** The meaning that a topic has in ActiveMQ, where it differs from one routing key. */
+export interface TopicAmbiguity {
+  readonly topics: readonly string[]
+  readonly isList: boolean
+  readonly reason: string
+}
+
+/** ACTIVEMQ-4. ActiveMQ removes the options, splits the rest at commas, and trims each part. */
+export function topicAmbiguity(name: string): TopicAmbiguity | undefined {
+  if (!/[,?]|^ | $/.test(name)) return undefined
+  const [list = ''] = name.split('?', 1)
+  const topics = list.split(',').flatMap((part) => part.trim() || [])
+  if (list.includes(',')) return { topics, isList: true, reason: COMPOSITE }
+  return { topics, isList: false, reason: list === name ? 'white space around a topic is not removed' : OPTIONS }
 }
 
 /** The binding key of a subscription to a topic. */

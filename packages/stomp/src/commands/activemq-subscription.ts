@@ -135,8 +135,8 @@ export function deleteDurable(requests: Requests, queue: string): void {
 }
 
 /**
- * An exclusive consumer makes the queue one with a single active consumer. It could not take precedence over consumers that
- * the queue already has, so it is refused then.
+ * An exclusive consumer makes the queue one with a single active consumer. That change is permanent, so it is refused
+ * while other consumers share the queue.
  */
 export function makeExclusive({ channel, steps }: Requests, queue: string): void {
   let consumers = 0

@@ -35,6 +35,10 @@ describe('destinations', () => {
     ['topic://prices', '/topic/prices'],
     ['/topic/prices.>', '/topic/prices'],
     ['/topic/prices.>', '/topic/prices.eu.gold'],
+    ['/topic/prices.>.>', '/topic/prices.eu'],
+    ['/topic/a%2Cb', '/topic/a,b'],
+    ['/topic/position.*', '/topic/position.52,13'],
+    ['/topic/#', '/topic/search?word=a,b'],
     ['/queue/a,b', '/amq/queue/a,b'],
     ['/queue/a.*', '/amq/queue/a.*'],
   ])('a subscription to %s receives from %s', async (subscribed, sent) => {
@@ -52,6 +56,28 @@ describe('destinations', () => {
     expect(queues()).toEqual(['b'])
   })
 
+  test.each([
+    ['prices,audit', 'composite'],
+    ['prices, audit', 'composite'],
+    ['audit?mode=fast', 'destination options'],
+    ['audit ', 'white space'],
+  ])('ACTIVEMQ-4: a message to the topic %j is refused once a subscriber would miss it', async (topic, reason) => {
+    const { sender, send, subscribe } = await start(['a', 'b'])
+    await subscribe('/topic/#')
+    await send(`/topic/${topic}`, ['m'])
+    await subscribe('/topic/audit')
+    const frames = await sender.send('SEND', { destination: `/topic/${topic}`, receipt: 1 }).frames()
+    expect(frames).toMatchObject([{ command: 'ERROR', body: expect.stringContaining(reason) }])
+  })
+
+  test('an encoded comma is part of the routing key', async () => {
+    const { send, subscribe } = await start()
+    const [whole, part] = [await subscribe('/exchange/amq.topic/a,b'), await subscribe('/topic/a')]
+    await send('/topic/a%2Cb', ['m'])
+    expect(await bodies(whole)).toEqual(['m'])
+    expect(await bodies(part)).toEqual([])
+  })
+
   test('the consumers of a virtual topic share a queue for each name, which keeps messages without a consumer', async () => {
     const { send, subscribe } = await start(['a', 'b', 'c'])
     const [a, b] = ['A', 'B'].map((name) => `/queue/Consumer.${name}.VirtualTopic.Orders`)
@@ -66,6 +92,10 @@ describe('destinations', () => {
 
 test.each<[string, string, HeaderValues]>([
   ['composite', 'SEND', { destination: '/queue/a,/topic/b' }],
+  ['composite', 'SUBSCRIBE', { destination: '/topic/a,b' }],
+  ['composite', 'SUBSCRIBE', { destination: '/queue/Consumer.A.VirtualTopic.T,Consumer.A.VirtualTopic.U' }],
+  ['destination options', 'SEND', { destination: '/queue/a?producer.windowSize=1024' }],
+  ['destination options', 'SEND', { destination: 'topic://a?mode=fast' }],
   ['wildcards', 'SUBSCRIBE', { destination: '/queue/a.>' }],
   ['destination options', 'SUBSCRIBE', { destination: '/queue/a?consumer.exclusive=true' }],
   ['advisory', 'SUBSCRIBE', { destination: '/topic/ActiveMQ.Advisory.Connection' }],
@@ -341,6 +371,34 @@ describe('the distribution of messages', () => {
     expect(await bodies(second)).toEqual(['3'])
     await subscribe('/queue/shared')
     expect(await bodies(await subscribe('/queue/shared', exclusive))).toEqual(['Unsupported header'])
+  })
+
+  test.each(['classic', 'quorum'])('an exclusive consumer takes a %s queue back from its fallback', async (type) => {
+    const { send, subscribe } = await start(['a', 'b', 'c'])
+    const exclusive = { 'activemq.exclusive': true }
+    await send('/queue/q', ['1'], { 'x-queue-type': type })
+    const main = await subscribe('/amq/queue/q', exclusive)
+    const fallback = await subscribe('/amq/queue/q', { ack: 'client', 'activemq.priority': 9 })
+    await send('/amq/queue/q', ['2'])
+    expect(await bodies(main.send('DISCONNECT'))).toEqual(['1', '2'])
+    await send('/amq/queue/q', ['3'])
+    const [held] = await fallback.frames()
+
+    const [restarted, next] = [await subscribe('/amq/queue/q', exclusive), await subscribe('/amq/queue/q', exclusive)]
+    await send('/amq/queue/q', ['4'])
+    expect(await bodies(restarted), 'the fallback still holds a message').toEqual([])
+    expect(await bodies(fallback.send('ACK', { id: held.headers.ack }))).toEqual([])
+    expect(await bodies(restarted.send('DISCONNECT'))).toEqual(['4'])
+    await send('/amq/queue/q', ['5'])
+    expect(await bodies(next), 'an exclusive consumer precedes an older fallback').toEqual(['5'])
+  })
+
+  test('an exclusive consumer with a higher priority takes over from another', async () => {
+    const { send, subscribe } = await start()
+    await subscribe('/queue/q', { 'activemq.exclusive': true })
+    const higher = await subscribe('/queue/q', { 'activemq.exclusive': true, 'activemq.priority': 1 })
+    await send('/queue/q', ['m'])
+    expect(await bodies(higher)).toEqual(['m'])
   })
 
   test('activemq.prefetchSize limits only its own subscription', async () => {

@@ -26,7 +26,13 @@ import {
   type PublishMode,
   withPublisher,
 } from '../messages/activemq-message.ts'
-import { type Destination, NAME_BYTES_MAX, parseDestination, TEMP_QUEUE } from '../messages/destination.ts'
+import {
+  ambiguousTopic,
+  type Destination,
+  NAME_BYTES_MAX,
+  parseDestination,
+  TEMP_QUEUE,
+} from '../messages/destination.ts'
 import { propertiesOf } from '../messages/message-properties.ts'
 import { describesQueue, sharedQueue } from './queue-headers.ts'
 import { type ReceiptHost, Receipts, rejection } from './receipts.ts'
@@ -248,6 +254,9 @@ export class StompSession implements ChannelSink {
     if (this.#last?.text !== text || text.includes('%'))
       this.#last = { text, destination: parseDestination(text, this.#host.config.topicExchange, this.#session) }
     const { destination } = this.#last
+    const { exchange, routingKey, ambiguity } = destination
+    if (ambiguity !== undefined && this.#session.reachesMoreQueues(exchange, routingKey, ambiguity.topics))
+      throw ambiguousTopic(text, ambiguity)
     const options = activeMqOptions(headers)
     const replyTo = headers.get('reply-to')
     const tempQueue = replyTo?.startsWith(TEMP_QUEUE) === true ? replyTo : undefined

@@ -1,9 +1,10 @@
 /** A connection's subscriptions and temporary reply queues, and the acknowledgement of their messages. */
-import type { FieldTable } from '@warren/codec'
+import { bool, type FieldTable } from '@warren/codec'
 import { NumberRing } from '@warren/kernel'
 import {
   type BindingSpec,
   type DeliverySink,
+  PREFERRED_ARGUMENT,
   type SessionChannel,
   type SettleOutcome,
   topicBindingKey,
@@ -21,7 +22,13 @@ import {
   StompError,
 } from '../frames/frame.ts'
 import type { StompFrameWriter } from '../frames/frame-writer.ts'
-import { type Destination, type KnownNames, NAME_BYTES_MAX, parseDestination } from '../messages/destination.ts'
+import {
+  ambiguousTopic,
+  type Destination,
+  type KnownNames,
+  NAME_BYTES_MAX,
+  parseDestination,
+} from '../messages/destination.ts'
 import { ID_SEPARATOR, MessageWriter } from '../messages/message-writer.ts'
 import {
   type ActiveMqSubscription,
@@ -105,6 +112,7 @@ export class StompSubscriptions {
     const { headers } = frame
     const text = requiredHeader(frame, 'destination', 'Missing destination')
     const destination = parseDestination(text, config.topicExchange, known)
+    if (destination.ambiguity?.isList === true) throw ambiguousTopic(text, destination.ambiguity)
     const consumerTag = consumerTagOf(frame)
     const mode = headers.get('ack') ?? 'auto'
     if (!ACK_MODES.includes(mode)) throw invalidHeader('ack', mode, ACK_MODES.join(' or '))
@@ -206,6 +214,7 @@ export class StompSubscriptions {
     const { headers, consumerTag, mode, activeMq } = request
     const channelPrefetch = integerHeader(headers, 'prefetch-count', 0, PREFETCH_MAX)
     const table = [...consumerArguments(headers), ...selector]
+    if (activeMq.isExclusive) table.push({ name: PREFERRED_ARGUMENT, value: bool(true) })
     const { prefetch, durableQueue } = activeMq
     return () => {
       if (channelPrefetch !== undefined) channel.setPrefetch(channelPrefetch, false)

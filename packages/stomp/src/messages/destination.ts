@@ -1,5 +1,12 @@
 /** RabbitMQ's and ActiveMQ's destinations, and the exchanges and routing keys that they stand for. */
-import { type PrefixedName, type Session, splitPrefix, unsupportedName } from '@warren/session'
+import {
+  type PrefixedName,
+  type Session,
+  splitPrefix,
+  type TopicAmbiguity,
+  topicAmbiguity,
+  unsupportedName,
+} from '@warren/session'
 import { quoted, StompError } from '../frames/frame.ts'
 
 export interface Destination {
@@ -8,6 +15,7 @@ export interface Destination {
   readonly exchange: string
   /** For the kinds of queues, the queue's name. */
   readonly routingKey: string
+  readonly ambiguity?: TopicAmbiguity | undefined
 }
 
 export type KnownNames = Pick<Session, 'hasQueue' | 'hasExchange'>
@@ -26,7 +34,9 @@ export function parseDestination(text: string, topicExchange: string, known: Kno
     const name = kind === 'queue' ? queueIn(encoded) : nameIn(text, encoded)
     const reason = unsupportedName({ kind, name }, isPrefixed, known)
     if (reason !== undefined) throw invalid(text, reason)
-    return { kind, exchange: kind === 'queue' ? '' : topicExchange, routingKey: name }
+    if (kind === 'queue') return { kind, exchange: '', routingKey: name }
+    // A percent-encoded character has no special meaning in ActiveMQ.
+    return { kind, exchange: topicExchange, routingKey: name, ambiguity: topicAmbiguity(encoded) }
   }
   if (!text.startsWith('/')) {
     const prefixed = known.hasQueue(text) ? undefined : splitPrefix(text) // ACTIVEMQ-1
@@ -53,6 +63,11 @@ export function parseDestination(text: string, topicExchange: string, known: Kno
     default:
       throw new StompError('Unknown destination', `${quoted(text)} is not a valid destination. Use ${FORMS}`)
   }
+}
+
+/** ACTIVEMQ-4 */
+export function ambiguousTopic(destination: string, { reason }: TopicAmbiguity): StompError {
+  return invalid(destination, `${reason}. If this is one routing key, percent-encode it, with %2C for a comma`)
 }
 
 /** The `destination` header of a delivered message. */

@@ -1,7 +1,7 @@
 /** The consuming side of a local queue: its consumers, `basic.get`, and the settlement of what they have received. */
 import { tableLookup } from '@warren/codec'
 import { type Clock, fail, type LogIndex, ok, type Result } from '@warren/kernel'
-import { QUEUE_TYPES, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
+import { PREFERRED_ARGUMENT, QUEUE_TYPES, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import type { MachineOutcome, QueueConsumer, QueueMachine } from '@warren/queue'
 import type {
   ConsumeOptions,
@@ -84,7 +84,9 @@ export class ConsumerRegistry implements AwaitingQueue {
     const { sink, exclusive, priority } = options
     const selector = this.#acquireSelector(options)
     if (!selector.ok) return fail({ kind: 'selectorRefused', text: selector.error })
-    const request = { sink, noAck, exclusive, priority, selector: selector.value, options }
+    const preferred = tableLookup(options.arguments, PREFERRED_ARGUMENT)
+    const isPreferred = preferred?.type === 'bool' && preferred.value
+    const request = { sink, noAck, exclusive, priority, isPreferred, selector: selector.value, options }
     const added = this.#machine.addConsumer(request)
     if (!added.ok) {
       this.#releaseSelector(request)
