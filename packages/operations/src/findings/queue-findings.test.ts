@@ -258,3 +258,13 @@ test.each([
     { facts: { empty_in_seconds: null, full_in_seconds: null } },
   ])
 })
+
+test.each([
+  ['jms.subscription.Shovel eu%2eorders 17-420.Shovel eu%2eorders receiver 1', true],
+  ['jms.subscription.bridge.Shovel orders receiver 1', undefined],
+  ['jms.subscription.Shovel orders 1-2.Shovel orders 1-2 receiver 1', undefined],
+])('the unused subscription %s was abandoned by a shovel: %s', (name, expected) => {
+  const [{ type, facts }] = findings({ messagesReady: 5 }, {}, { name })
+  expect(type).toBe('no_consumers')
+  expect(facts.abandoned_by_shovel).toBe(expected)
+})

@@ -5,7 +5,7 @@ import { COMMIT_QUEUE, type QueueRecord, roleOf, servedResource } from '@warren/
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
 import { type Finding, type FindingType, findingOf } from './finding.ts'
-import { isDeviceQueue, type QueueTest } from './queue-purpose.ts'
+import { isDeviceQueue, isOneTimeSubscription, type QueueTest } from './queue-purpose.ts'
 
 const STUCK_MS = 60_000
 /** A mean rate is significant only after the queue has been sampled for this long. */
@@ -111,6 +111,7 @@ const CONSUMER_CHECKS: readonly Check[] = [
     const since = last === undefined ? null : Math.round(wallMs - last.forMs)
     const who = last === undefined ? null : { channel: last.channelName, user: last.user }
     const found = finding(record, 'no_consumers', { messages_ready: numbers.messagesReady, last_consumer: who }, since)
+    if (isOneTimeSubscription(record)) return { ...found, facts: { ...found.facts, abandoned_by_shovel: true } }
     if (last !== undefined || isDeviceQueue(record)) return found
     // A work queue in a retry loop also receives dead-lettered messages, but it has a dead letter exchange of its own.
     if (record.settings.deadLetterExchange === undefined)

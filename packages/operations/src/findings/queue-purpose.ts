@@ -1,4 +1,4 @@
-/** Recognises the queues that are meant to hold messages without a consumer, so that they raise no warning. */
+/** Recognises why a queue holds messages without a consumer. A queue that is meant to do so raises no warning. */
 import {
   COMMIT_QUEUE,
   isMqttSubscriberQueue,
@@ -19,6 +19,11 @@ export function isDeviceQueue(record: QueueRecord): boolean {
 /** The queue stores retained, delayed or undecided messages, or an exchange's history. None waits for a consumer. */
 export function isStorageQueue({ name }: Pick<QueueRecord, 'name'>): boolean {
   return name === MQTT_RETAINED_QUEUE || name === COMMIT_QUEUE || roleOf(name).serves === 'exchange'
+}
+
+/** A durable subscription that a shovel made with a random container id. No later connection has that id. */
+export function isOneTimeSubscription({ name }: Pick<QueueRecord, 'name'>): boolean {
+  return /^jms\.subscription\.(Shovel [^.]*) \d+-\d+\.\1 receiver \d+$/.test(name)
 }
 
 /** Returns a test for whether any queue dead-letters to a given one, by any route and whatever the routing key. */

@@ -10,7 +10,7 @@
  * on its own connection that starts at the position's time. A queue refuses that start, or ignores it over AMQP 1.0. Other
  * refusals fail the run, which keeps the position. In a stream that was deleted and declared again, the probe receives an
  * offset that the shovel has passed. The shovel then continues `CLOCK_BEHIND_MS` before that time instead, which can only
- * repeat messages if the cause is a clock that is ahead.
+ * repeat messages if the cause is a clock that is ahead. A probe leaves no subscription behind.
  * SHOVEL-12 A shovel from a stream counts as running only once a position is stored, because after a crash the configured
  * offset would mean a later message. The first run subscribes before the write, so that a queue never waits for the
  * metadata. If the write fails, the probe decides: a stream's run fails, and a queue needs no position.
@@ -124,7 +124,10 @@ export async function probeStream(probe: Probe): Promise<boolean> {
   let isOpen = false
   if (origin.kind === 'address') {
     const connection = await connections.connectAmqp10(addresses, 'probe')
-    const source = new Amqp10Source(connection, { address: queue, isTransient: !connection.isRabbitmq })
+    // RabbitMQ declares the queue of an old address with the durability of the terminus, which must match the run's. On a
+    // topic, a durable terminus would be a subscription that outlives the probe.
+    const isTransient = !connection.isRabbitmq || queue.startsWith('topic://')
+    const source = new Amqp10Source(connection, { address: queue, isTransient })
     watch(source, () => connections.drop(connection))
     isOpen = await source.attachToStream(start ?? {}, probe.wasStream)
     if (isOpen) await source.consume('', 1)

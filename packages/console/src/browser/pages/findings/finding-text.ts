@@ -49,6 +49,12 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         title: `dead-letter queue with ${messages}`,
         advice: 'Inspect or redrive the messages in the “Messages” tab.',
       }
+    if (facts['abandoned_by_shovel'] === true)
+      return {
+        title: `abandoned subscription of a shovel, with ${messages}`,
+        advice:
+          'No shovel will read this queue again. Move any messages that you need, delete the queue, and set container_id in the shovel’s src-uri.',
+      }
     if (facts['wait_queue'] === true)
       return { title: `wait queue with ${messages}`, advice: 'Each message is dead-lettered when its TTL ends.' }
     if (facts['mqtt_session'] === true)
