@@ -78,7 +78,7 @@ test.each(EXAMPLES)('a node starts with the example at $place', async ({ languag
   const folder = newFolder()
   const local = localised(text, folder, await freePort())
   const node = await startNode(folder, language === 'ini' ? { conf: local } : { advanced: local })
-  expect(readFileSync(node.logFile, 'utf8')).not.toContain('without effect')
+  expect(readFileSync(node.logFile, 'utf8')).not.toMatch(/without effect|settings not applied/)
 })
 
 test('static shovels, the event exchange, the credential validator and definitions after a reset', async () => {

@@ -27,6 +27,7 @@ import {
 } from './protocols/protocol-settings.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
+import { type LINK_TLS_SETTINGS, linkTlsOf } from './settings/link-settings.ts'
 import type { LOG_SETTINGS } from './settings/log-settings.ts'
 import { checkPasswordRules } from './settings/password-settings.ts'
 import { type RESOURCE_SETTINGS, type ResourceLimits, resourceLimitsOf } from './settings/resource-settings.ts'
@@ -59,6 +60,7 @@ type Derived =
   | Exclude<keyof typeof TLS_PORT_SETTINGS, 'tlsHandshakeMs' | 'isHttpsOnly'>
   | keyof typeof PLUGIN_LISTENER_SETTINGS
   | keyof typeof CLIENT_PROTOCOL_SETTINGS
+  | keyof typeof LINK_TLS_SETTINGS
   | keyof typeof LOGIN_SETTINGS
   | 'backends'
   | 'cachedBackend'
@@ -120,6 +122,7 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly vhostDefaults: VhostDefaults
   /** The enabled plugins include `rabbitmq_event_exchange`. */
   readonly hasEventExchange: boolean
+  readonly linkTls: ReturnType<typeof linkTlsOf>
   readonly staticShovels: readonly StaticShovel[]
 }
 
@@ -144,6 +147,8 @@ interface Dependencies extends PluginState {
   readonly rabbitmqDirectories: readonly string[]
   readonly configFiles: readonly string[]
   readonly staticShovels: readonly StaticShovel[]
+  /** The given keys that match no setting. */
+  readonly ignoredKeys: readonly string[]
   /** The AMQP TLS port that environment variables ask for. It replaces the default plain listener. */
   readonly tlsPort: number | undefined
   /** The HTTPS port that environment variables ask for. */
@@ -217,6 +222,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     tracing: tracingOf(values, { absolute, problems, warnings }),
     vhostDefaults: vhostDefaultsOf(values, findings),
     hasEventExchange: dependencies.plugins.includes('rabbitmq_event_exchange'),
+    linkTls: linkTlsOf(values, dependencies.ignoredKeys, { absolute, problems, warnings }),
     staticShovels: dependencies.staticShovels,
     warnings,
   })

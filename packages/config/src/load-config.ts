@@ -105,6 +105,7 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
     memoryBytes,
     configFiles,
     staticShovels,
+    ignoredKeys: reader.ignored.map(({ key }) => key),
     ...findPlugins(variables.plugins, located.plugins, dataDirectoryOf(values, ownHost), sources, findings),
     pluginRefusals,
     rabbitmqDirectories: volume?.rabbitmqDirectories ?? [],

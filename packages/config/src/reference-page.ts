@@ -6,6 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { KEY_PATTERNS_FILE, keyPatterns } from './key-patterns.ts'
+import { DIFFERENCES } from './rabbitmq/ignored-keys.ts'
 import { TAKEN_KEYS } from './rabbitmq/taken-keys.ts'
 import { settingsTable } from './schema.ts'
 import { HAZARDS } from './unsupported-keys.ts'
@@ -71,6 +72,10 @@ ${table([['Settings', 'Ignoring them would'], ...HAZARDS.map(({ settings, conseq
 
 The node also refuses the peer discovery backends \`aws\`, \`consul\` and \`etcd\`, and
 authentication backends that it does not have.
+
+Ignoring these settings is noticeable, so each is named in a warning that states the node's behaviour:
+
+${table([['Settings', 'Behaviour'], ...DIFFERENCES.map(({ settings, instead }) => [settings, instead])])}
 
 These settings are accepted without a warning, because the node already behaves in that way:
 `

@@ -15,11 +15,12 @@ import { LDAP_SETTINGS } from './login/ldap-settings.ts'
 import { LOGIN_SETTINGS } from './login/login-settings.ts'
 import { OAUTH2_SETTINGS } from './login/oauth2-settings.ts'
 import { SINGLE_SIGN_ON_SETTINGS } from './login/single-sign-on-settings.ts'
-import { PLUGIN_LISTENER_SETTINGS } from './protocols/plugin-listeners.ts'
+import { PLUGIN_LISTENER_SETTINGS, socketSettings } from './protocols/plugin-listeners.ts'
 import { CLIENT_PROTOCOL_SETTINGS } from './protocols/protocol-settings.ts'
 import { FIRST_BOOT_SETTINGS } from './settings/first-boot-settings.ts'
 import { HTTP_ANSWER_SETTINGS } from './settings/http-answer-settings.ts'
 import { LIMIT_SETTINGS } from './settings/limit-settings.ts'
+import { LINK_SETTINGS } from './settings/link-settings.ts'
 import { LOG_SETTINGS } from './settings/log-settings.ts'
 import { MANAGEMENT_SETTINGS } from './settings/management-settings.ts'
 import { PASSWORD_SETTINGS } from './settings/password-settings.ts'
@@ -29,7 +30,7 @@ import { VHOST_DEFAULT_SETTINGS } from './settings/vhost-default-settings.ts'
 import { TLS_PORT_SETTINGS } from './tls/tls-ports.ts'
 import { HOST, LISTENER } from './values/address.ts'
 import { binaryByteCount, byteCount, duration } from './values/amount.ts'
-import { family, optional, single } from './values/setting.ts'
+import { family, optional, prefixed, single } from './values/setting.ts'
 import { BOOLEAN, nodeName, oneOf, PORT, strict, text, wholeNumber, withWords } from './values/setting-type.ts'
 import { RABBITMQ_VERSION, RELEASE } from './values/version.ts'
 
@@ -69,6 +70,7 @@ export function settingsTable(ownHost: string) {
     ...FORMATION_SETTINGS,
     ...INTER_NODE_TLS_SETTINGS,
     ...RESOURCE_SETTINGS,
+    ...LINK_SETTINGS,
     ...LOG_SETTINGS,
     ...TRACING_SETTINGS,
   }
@@ -134,6 +136,7 @@ function identitySettings(ownHost: string) {
 }
 
 const LISTENER_SETTINGS = {
+  ...prefixed('amqp', socketSettings('tcp_listen_options', 'AMQP')),
   amqpPort: optional({
     type: PORT,
     defaultText: '5672, or the ports in listeners.tcp',

@@ -104,6 +104,7 @@ export class SettingReader {
       return
     }
     const { field, setting, member } = match
+    if (setting.kind === 'family' && member !== '' && setting.ignores?.(member) === true) this.ignored.push(entry)
     if (setting.kind === 'single' || member !== '') this.#take(match, `${place}: ${key} = `, value, key)
     else if (value === 'none') this.#values.set(field, new Map())
     else if (setting.acceptsBareKey) this.#take(match, `${place}: ${key} = `, value, key)
@@ -114,6 +115,7 @@ export class SettingReader {
   }
 
   #isGroup(key: string): boolean {
+    if (key === 'tcp_listen_options') return false // Earlier releases started with raw socket options in it.
     return [...this.#byKey.keys()].some((known) => known.startsWith(`${key}.`))
   }
 

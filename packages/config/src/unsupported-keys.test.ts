@@ -21,8 +21,6 @@ test.each<[string, Given | string]>([
     'http_dispatch.auth_backends.1',
     'http_dispatch.auth_backends.1 = internal\nauth_backends.1 = ldap\nauth_ldap.servers.1 = localhost',
   ],
-  ['amqp_client.ssl_options.cacertfile', 'amqp_client.ssl_options.cacertfile = /ca.pem'],
-  ['amqp_client.ssl_options.versions.1', 'amqp_client.ssl_options.versions.1 = tlsv1.3'],
   ['amqp_client.ssl_options.verify_fun', advanced('{amqp_client, [{ssl_options, [{verify_fun, {fun m:f/3, []}}]}]}')],
   ['amqp_client.ssl_options.partial_chain', advanced('{amqp_client, [{ssl_options, [{partial_chain, fun m:f/1}]}]}')],
   ['ssl_options.peer_verification', `${TLS_LINES}\nssl_options.peer_verification = verify_peer`],

@@ -7,6 +7,7 @@ import type { Config } from './config.ts'
 import type { ConfigEntry } from './file/config-files.ts'
 import { uses } from './login/backend-settings.ts'
 import { withDependencies } from './rabbitmq/built-in-plugins.ts'
+import { DIFFERENCES } from './rabbitmq/ignored-keys.ts'
 import type { Findings } from './values/setting.ts'
 
 interface Hazard {
@@ -45,11 +46,10 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'accept clients without checking their certificates. Set verify instead',
   },
   {
-    key: /^amqp_client\.ssl_options\.(?:cacertfile|cacerts|verify_fun|partial_chain|crl_check|versions|ciphers)(?:\.|$)/,
+    key: /^amqp_client\.ssl_options\.(?:cacerts|verify_fun|partial_chain)(?:\.|$)/,
     harmless: OFF,
-    settings:
-      '`cacertfile`, `verify_fun`, `partial_chain`, `crl_check`, `versions` and `ciphers` in `amqp_client.ssl_options`',
-    consequence: 'let shovels and federation links connect to brokers that it rejects. Give cacertfile in their URIs',
+    settings: '`cacerts`, `verify_fun` and `partial_chain` in `amqp_client.ssl_options`',
+    consequence: 'let shovels and federation links connect to brokers that it rejects. Set cacertfile instead',
   },
   {
     key: /^trust_store\./,
@@ -149,7 +149,8 @@ export function reportUnsupported(
   findings: Findings,
   pluginRefusals: Map<string, string>,
 ): void {
-  const names = new Set<string>()
+  /** By the name of each setting: what the node does instead, if that is noticeable. */
+  const names = new Map<string, string | undefined>()
   for (const { key, value, place, erlangName = key } of ignored) {
     const hazard = HAZARDS.find(
       (one) => one.key.test(key) && one.harmless?.test(value) !== true && one.applies?.(config, key, value) !== false,
@@ -159,12 +160,14 @@ export function reportUnsupported(
     const plugin = `rabbitmq_${key.split('.')[0]}`
     if (problem !== undefined && !isOff(plugin, config)) findings.problems.push(problem)
     else {
-      names.add(name)
+      names.set(name, DIFFERENCES.find((one) => one.key.test(key) && one.harmless?.test(value) !== true)?.instead)
       if (problem !== undefined) pluginRefusals.set(plugin, problem)
     }
   }
-  if (names.size > 0)
-    findings.warnings.push(`RabbitMQ settings without effect on Warren: ${summarised(names).join(', ')}`)
+  for (const [instead, group] of grouped(names.keys(), (name) => names.get(name))) {
+    if (instead !== undefined) findings.warnings.push(`RabbitMQ settings not applied: ${group.join(', ')}. ${instead}`)
+    else findings.warnings.push(`RabbitMQ settings without effect on Warren: ${summarised(group).join(', ')}`)
+  }
 }
 
 /** True for a protocol plugin that opens no listener at the start. */

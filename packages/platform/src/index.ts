@@ -27,6 +27,6 @@ export { accepts, NETWORK_ERRORS, openWhenFree, resolves } from './sockets/ports
 export { contentRange, elementsOf, MalformedBerError } from './tls/ber.ts'
 export { CertificateReloader } from './tls/certificate-reloader.ts'
 export { awaitHello, HandshakeQueue, queueHandshakes } from './tls/handshake-queue.ts'
-export { clientContext, type OutgoingContext, outgoingContext } from './tls/outgoing-context.ts'
+export { type OutgoingContext, outgoingContext } from './tls/outgoing-context.ts'
 export { namedSuiteFacts, tlsFacts } from './tls/tls-facts.ts'
 export { acceptedSocket, guardedOptions, guardTls } from './tls/tls-guard.ts'

@@ -18,11 +18,11 @@ export const NODE_PASSWORD_HASH: PasswordHash = {
 }
 
 /** A new hash of `password` with a random salt. */
-export function hashPassword(password: string): string {
+export function hashPassword(password: string, algorithm: 'sha256' | 'sha512' = 'sha256'): string {
   const salt = randomBytes(SALT_BYTES)
-  return Buffer.concat([salt, digest(salt, password)]).toString('base64')
+  return Buffer.concat([salt, digest(salt, password, algorithm)]).toString('base64')
 }
 
-function digest(salt: Uint8Array, password: string, algorithm = 'sha256'): Buffer {
+function digest(salt: Uint8Array, password: string, algorithm: string): Buffer {
   return createHash(algorithm).update(salt).update(password, 'utf8').digest()
 }

@@ -89,6 +89,17 @@ describe('login', () => {
     expect(node.run()).toEqual(['done', refusal(invalid('guest'))])
   })
 
+  test('a trusted user needs no password, but only under its own name, and is no administrator', () => {
+    const node = new ScriptedNode()
+    const [own, other] = ['guest', 'ann'].map((trustedUser) => node.connect({ transport: { trustedUser } }))
+    for (const { connection, done } of [own, other])
+      connection.authenticate('PLAIN', { user: 'guest', password: 'x' }, done)
+    expect(node.run()).toEqual(['done', 'barrier', refusal(invalid('guest'))])
+    own.connection.openSession('/', () => {})
+    node.run()
+    expect(own.connection.session.principal.tags).toEqual([])
+  })
+
   test('a relayed connection from a loopback address is refused for loopback users only', () => {
     const node = new ScriptedNode()
     node.service.addUser('ann')

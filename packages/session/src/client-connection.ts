@@ -53,7 +53,7 @@ interface InputFacts {
   readonly isConsuming: boolean
 }
 
-/** `password` is undefined if a certificate has established the user's identity. */
+/** `password` is undefined if a certificate or the node itself has established the user's identity. */
 type Claim = { readonly user: string; readonly password: string | undefined }
 type Login = Result<Principal, LoginError>
 
@@ -122,7 +122,8 @@ export class OpenConnection implements SessionHost {
     this.#guard = guard
     guard.add(this)
     const hasTls = transport.facts.tls !== undefined
-    this.mechanisms = broker.config.authMechanisms.filter((mechanism) => mechanism !== 'EXTERNAL' || hasTls)
+    this.mechanisms =
+      transport.mechanisms ?? broker.config.authMechanisms.filter((mechanism) => mechanism !== 'EXTERNAL' || hasTls)
   }
 
   /** Logs in with the response to one of `mechanisms`. */
@@ -154,11 +155,11 @@ export class OpenConnection implements SessionHost {
 
   /** Logs in with a password. `mechanism` appears in lists and logs. */
   authenticate(mechanism: string, { user, password }: Credentials, done: () => void): void {
-    const { insider } = this.#transport
+    const { insider, trustedUser } = this.#transport
     this.#mechanism = mechanism
     this.#claimedUser = user
     if (insider?.name === user) this.#decided({ ok: true, value: insider }, done)
-    else this.#logIn({ user, password }, false, done)
+    else this.#logIn({ user, password: user === trustedUser ? undefined : password }, false, done)
   }
 
   /** Logs in as the user of the client's certificate, which the listener has verified. */
@@ -403,7 +404,7 @@ export class OpenConnection implements SessionHost {
       return
     }
     counters.loggedIn(this.#protocol.metricsLabel, user, clock.wallMs())
-    this.#principal = login.value
+    this.#principal = this.#transport.trustedUser === undefined ? login.value : withoutManagementTags(login.value)
     this.#recordLogin(user, undefined)
     done()
   }
@@ -476,6 +477,11 @@ export class OpenConnection implements SessionHost {
       action,
     )
   }
+}
+
+/** A policymaker can name any user in a shovel, and must not gain an administrator's access to internal queues. */
+function withoutManagementTags(principal: Principal): Principal {
+  return { ...principal, tags: principal.tags.filter((tag) => tag === 'impersonator') }
 }
 
 /** A connection without a socket is named after its node and serial, like RabbitMQ's direct connections. */

@@ -83,6 +83,58 @@ test.each(['publish-properties', 'dest-publish-properties'])(
   },
 )
 
+test.each(['amqp091', 'amqp10'])(
+  'a local %s address needs no password, and has the permissions of its user',
+  async (protocol) => {
+    const [name, uri] = [`as-${protocol}`, `amqp://as-${protocol}@/%2F`]
+    const permit = (read: string) =>
+      brokers.ask('PUT', `/permissions/%2F/${name}`, { configure: '.*', write: '.*', read })
+    await brokers.ask('PUT', `/users/${name}`, { password: 'secret', tags: '' })
+    await permit('^$')
+    await withChannel(brokers.here, async (channel) => {
+      await channel.assertQueue(name)
+      channel.sendToQueue(name, Buffer.from('order'))
+      await channel.waitForConfirms()
+    })
+    const source = protocol === 'amqp10' ? { 'src-address': `/queues/${name}` } : { 'src-queue': name }
+    const destination = { 'dest-uri': uri, 'dest-queue': `${name}-out` }
+    await define(name, { 'src-protocol': protocol, 'src-uri': uri, ...source, ...destination, 'reconnect-delay': 0.2 })
+    expect(await reasonOf(name)).toMatch(/access to queue/)
+
+    await permit('.*')
+    const moved = await withChannel(brokers.here, (channel) => take(channel, `${name}-out`))
+    expect(String(moved.content)).toBe('order')
+  },
+)
+
+test.each([
+  ['wrong-password', 'amqp://guest:wrong@'],
+  ['empty-password', 'amqp://guest:@'],
+  ['unknown-user', 'amqp://unknown@'],
+  ['empty-user', 'amqp://@'],
+])('a local address is refused at the login: %s', async (name, uri) => {
+  await define(name, { 'src-uri': uri, 'src-queue': name, 'dest-uri': 'amqp://', 'dest-queue': 'unused' })
+  expect(await reasonOf(name)).toContain('ACCESS_REFUSED')
+})
+
+test('SHOVEL-10: the restart of a shovel from a topic leaves no second subscription', async () => {
+  const source = { 'src-protocol': 'amqp10', 'src-uri': 'amqp://?container_id=bridge', 'src-address': 'topic://news' }
+  const move = () =>
+    withChannel(brokers.here, async (channel) => {
+      channel.publish('amq.topic', 'news', Buffer.from('item'))
+      await take(channel, 'news')
+    })
+  await define('news', { ...source, 'dest-uri': 'amqp://', 'dest-queue': 'news' })
+  await runs('news')
+  await move()
+  expect((await brokers.ask('DELETE', '/shovels/vhost/%2F/news/restart')).status).toBe(204)
+  await runs('news')
+  await move()
+
+  const names = (await brokers.ask('GET', '/queues')).value.map(({ name }) => name)
+  expect(names.filter((name) => name.startsWith('jms.'))).toEqual(['jms.subscription.bridge.Shovel news receiver 1'])
+})
+
 test('what is published to an exchange is carried, with its key, and tells its way if it is asked to', async () => {
   const { here, there } = brokers
   await define('marked', {

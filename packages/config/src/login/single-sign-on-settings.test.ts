@@ -37,7 +37,7 @@ test('single sign-on is off when every resource server is disabled', () => {
 })
 
 test('a warning says which of several resource servers the console uses', () => {
-  expect(warnings(resources('staging.label = Staging'))).toEqual([expect.stringContaining('only to "staging"')])
+  expect(warnings(resources('staging.oauth_scopes = openid'))).toEqual([expect.stringContaining('only to "staging"')])
 })
 
 test('an invalid option prevents the start', () => {

@@ -8,6 +8,8 @@ import { KeyGroup } from './key-group.ts'
 import { ADDRESS, ANY, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
 
 const RESOURCES = 'management.oauth_resource_servers'
+const RESOURCE_OPTION =
+  /^[^.]+\.(?:id|disabled|oauth_(?:client_id|client_secret|provider_url|metadata_url|scopes|(?:authorization|token)_endpoint_params\..+))$/
 const PARAMETER = text('a text', 'rabbitmq')
 
 export const SINGLE_SIGN_ON_SETTINGS = {
@@ -71,6 +73,7 @@ export const SINGLE_SIGN_ON_SETTINGS = {
   }),
   signOnResources: family({
     key: RESOURCES,
+    ignores: (member) => !RESOURCE_OPTION.test(member),
     memberName: 'name.option',
     type: ANY,
     text: 'Options for one resource server: `id`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',

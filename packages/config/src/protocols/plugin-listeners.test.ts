@@ -82,3 +82,13 @@ test("the plugins are read from the data directory unless RabbitMQ's file exists
   const pluginsFile = '/etc/rabbitmq/enabled_plugins'
   expect(config({ argv, files: { ...files, [pluginsFile]: '[].' } })).toMatchObject({ plugins: [], pluginsFile })
 })
+
+test.each(['tcp', 'ssl'])('web_stomp.%s.listener takes an address and a port', (kind) => {
+  const lines = [`${kind}.listener = 127.0.0.2:1234`, 'ssl.certfile = /a.pem', 'cowboy_opts.max_headers = 20']
+  const { pluginListeners } = config(lines.map((line) => `web_stomp.${line}`).join('\n'))
+  expect(pluginListeners.find(({ setting }) => setting === `web_stomp.${kind}.port`)).toMatchObject({
+    address: { host: '127.0.0.2', port: 1234 },
+    isNamed: true,
+    webSocket: { request: { headersMax: 20 } },
+  })
+})

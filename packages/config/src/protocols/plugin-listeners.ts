@@ -1,7 +1,7 @@
 /** The listeners of STOMP, MQTT, the stream protocol and AMQP 1.0 over WebSocket. All of them are off by default. */
 import { fail, ok } from '@warren/kernel'
 import { type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from '../tls/tls-options.ts'
-import { type Address, HOST, LISTENER } from '../values/address.ts'
+import { type Address, HOST, LISTENER, LISTENER_OR_NONE } from '../values/address.ts'
 import { byteCount, duration } from '../values/amount.ts'
 import { family, optional, prefixed, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, PORT, type SettingType, strict, text, wholeNumber, withWords } from '../values/setting-type.ts'
@@ -95,6 +95,23 @@ function portFlag(key: string) {
   return { flag: `--${key.replace('_', '-')}-port <port>`, environment: [`WARREN_${key.toUpperCase()}_PORT`] }
 }
 
+export function socketSettings(key: string, title: string) {
+  return {
+    KeepsAlive: single({
+      key: `${key}.keepalive`,
+      type: BOOLEAN,
+      default: false,
+      text: `Whether ${title} connections use TCP keepalive, with the intervals of the operating system.`,
+    }),
+    HasNoDelay: single({
+      key: `${key}.nodelay`,
+      type: BOOLEAN,
+      default: true,
+      text: `Whether ${title} connections send small packets at once, without Nagle's algorithm.`,
+    }),
+  }
+}
+
 function tcpSettings<Name extends TcpPlugin>(key: Name) {
   const { title, port, tlsPort } = TCP_PLUGINS[key]
   return prefixed(key, {
@@ -117,18 +134,7 @@ function tcpSettings<Name extends TcpPlugin>(key: Name) {
       type: LISTENER,
       text: `Opens ${title} listeners with TLS: \`${key}.listeners.ssl.default = ${tlsPort}\`. They use \`ssl_options\`.`,
     }),
-    KeepsAlive: single({
-      key: `${key}.tcp_listen_options.keepalive`,
-      type: BOOLEAN,
-      default: false,
-      text: `Whether ${title} connections use TCP keepalive, with the intervals of the operating system.`,
-    }),
-    HasNoDelay: single({
-      key: `${key}.tcp_listen_options.nodelay`,
-      type: BOOLEAN,
-      default: true,
-      text: `Whether ${title} connections send small packets at once, without Nagle's algorithm.`,
-    }),
+    ...socketSettings(`${key}.tcp_listen_options`, title),
     ...commonSettings(key, title),
   })
 }
@@ -136,7 +142,7 @@ function tcpSettings<Name extends TcpPlugin>(key: Name) {
 function webSettings<Name extends WebPlugin>(name: Name) {
   const { key, title, port, tlsPort } = WEB_PLUGINS[name]
   const host = { type: HOST, defaultText: 'all interfaces, or the address in --amqp-host' }
-  const switchType = oneOf({ none: 'none' }, 'none')
+  const listener = { type: LISTENER_OR_NONE, defaultText: 'not set' }
   return prefixed(name, {
     Port: optional({
       ...portFlag(key),
@@ -147,14 +153,18 @@ function webSettings<Name extends WebPlugin>(name: Name) {
       text: `Opens this port for ${title} over WebSocket; 0 picks a free port.`,
     }),
     Host: optional({ ...host, key: `${key}.tcp.ip`, text: 'The address of that listener.' }),
-    Off: optional({ key: `${key}.tcp.listener`, type: switchType, text: '`none` closes the listener without TLS.' }),
+    Listener: optional({
+      ...listener,
+      key: `${key}.tcp.listener`,
+      text: 'The address and port of the listener without TLS, unless they are set separately. `none` closes it.',
+    }),
     SecurePort: optional({
       key: `${key}.ssl.port`,
       type: PORT,
       text: `Opens this port, usually ${tlsPort}, for ${title} over WebSocket with TLS. \`${key}.ssl.certfile\` and the other options work like those of \`ssl_options\`.`,
     }),
     SecureHost: optional({ ...host, key: `${key}.ssl.ip`, text: 'The address of the TLS listener.' }),
-    SecureOff: optional({ key: `${key}.ssl.listener`, type: switchType, text: '`none` closes the TLS listener.' }),
+    SecureListener: optional({ ...listener, key: `${key}.ssl.listener`, text: 'The same for the TLS listener.' }),
     Path: single({ key: `${key}.ws_path`, type: PATH, default: '/ws', text: 'The path of the WebSocket endpoint.' }),
     MessageBytesMax: single({
       key: `${key}.ws_opts.max_frame_size`,
@@ -179,27 +189,30 @@ function webSettings<Name extends WebPlugin>(name: Name) {
   })
 }
 
-function requestLimit(name: string, example: number, subject: string) {
+function requestLimit(key: string, example: number, subject: string) {
   return optional({
-    key: `web_mqtt.cowboy_opts.${name}`,
+    key,
     type: strict(wholeNumber(1, 2 ** 31 - 1, example)),
     defaultText: 'only the limit of 32 KiB for the whole request',
     text: `Maximum ${subject} of a WebSocket upgrade request.`,
   })
 }
 
-const WEB_MQTT_SETTINGS = {
-  webMqttLineBytesMax: requestLimit('max_request_line_length', 8000, 'length of the first line'),
-  webMqttHeadersMax: requestLimit('max_headers', 100, 'number of headers'),
-  webMqttNameBytesMax: requestLimit('max_header_name_length', 64, 'length of a header name'),
-  webMqttValueBytesMax: requestLimit('max_header_value_length', 4096, 'length of a header value'),
-  webMqttRequestTimeoutMs: optional({
-    key: 'web_mqtt.cowboy_opts.idle_timeout',
-    aliases: ['web_mqtt.cowboy_opts.timeout'],
-    type: withWords(strict(duration('ms', 0, Number.MAX_SAFE_INTEGER, 60_000)), { infinity: undefined }),
-    defaultText: 'the value of handshake_timeout, which is also the maximum',
-    text: 'Time that a client has to send its WebSocket upgrade request.',
-  }),
+function requestSettings<Name extends 'webMqtt' | 'webStomp'>(name: Name) {
+  const key = `${WEB_PLUGINS[name].key}.cowboy_opts`
+  return prefixed(name, {
+    LineBytesMax: requestLimit(`${key}.max_request_line_length`, 8000, 'length of the first line'),
+    HeadersMax: requestLimit(`${key}.max_headers`, 100, 'number of headers'),
+    NameBytesMax: requestLimit(`${key}.max_header_name_length`, 64, 'length of a header name'),
+    ValueBytesMax: requestLimit(`${key}.max_header_value_length`, 4096, 'length of a header value'),
+    RequestTimeoutMs: optional({
+      key: `${key}.idle_timeout`,
+      aliases: [`${key}.timeout`],
+      type: withWords(strict(duration('ms', 0, Number.MAX_SAFE_INTEGER, 60_000)), { infinity: undefined }),
+      defaultText: 'the value of handshake_timeout, which is also the maximum',
+      text: 'Time that a client has to send its WebSocket upgrade request.',
+    }),
+  })
 }
 
 export const PLUGIN_LISTENER_SETTINGS = {
@@ -207,6 +220,7 @@ export const PLUGIN_LISTENER_SETTINGS = {
   ...tcpSettings('mqtt'),
   ...tcpSettings('stream'),
   ...webSettings('webStomp'),
+  ...requestSettings('webStomp'),
   ...tlsSettings('webStompTls'),
   webStompFrames: single({
     key: 'web_stomp.ws_frame',
@@ -215,7 +229,7 @@ export const PLUGIN_LISTENER_SETTINGS = {
     text: 'The type of the WebSocket messages that the node sends. Output that is not valid UTF-8 is always sent as binary.',
   }),
   ...webSettings('webMqtt'),
-  ...WEB_MQTT_SETTINGS,
+  ...requestSettings('webMqtt'),
   ...tlsSettings('webMqttTls'),
   ...webSettings('webAmqp'),
   ...tlsSettings('webAmqpTls'),
@@ -253,13 +267,13 @@ function tcpListenersOf(key: TcpPlugin, values: ListenerValues): readonly Plugin
   ]
 }
 
-function requestLimitsOf(values: ListenerValues): RequestLimits {
+function requestLimitsOf(name: 'webMqtt' | 'webStomp', values: ListenerValues): RequestLimits {
   return {
-    lineBytesMax: values.webMqttLineBytesMax,
-    headersMax: values.webMqttHeadersMax,
-    nameBytesMax: values.webMqttNameBytesMax,
-    valueBytesMax: values.webMqttValueBytesMax,
-    timeoutMs: values.webMqttRequestTimeoutMs,
+    lineBytesMax: values[`${name}LineBytesMax`],
+    headersMax: values[`${name}HeadersMax`],
+    nameBytesMax: values[`${name}NameBytesMax`],
+    valueBytesMax: values[`${name}ValueBytesMax`],
+    timeoutMs: values[`${name}RequestTimeoutMs`],
   }
 }
 
@@ -283,14 +297,19 @@ function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: T
       idleMs: values[`${name}IdleMs`] ?? 0,
       origins: origins.length === 0 || origins.includes('*') ? undefined : origins,
       sendsText: name === 'webStomp' && values.webStompFrames === 'text',
-      request: name === 'webMqtt' ? requestLimitsOf(values) : {},
+      request: name === 'webAmqp' ? {} : requestLimitsOf(name, values),
       tls,
     },
   })
-  const securePort = values[`${name}SecureOff`] === undefined ? values[`${name}SecurePort`] : undefined
-  const tls = securePort === undefined ? undefined : tlsOf(`${name}Tls`, values, dependencies)
+  const addressOf = (field: `${WebPlugin}${'' | 'Secure'}`) => {
+    const given = values[`${field}Listener`]
+    if (given === 'none') return undefined
+    return { host: values[`${field}Host`] ?? given?.host, port: values[`${field}Port`] ?? given?.port }
+  }
+  const [plain, secure] = [addressOf(name), addressOf(`${name}Secure`)]
+  const tls = secure?.port === undefined ? undefined : tlsOf(`${name}Tls`, values, dependencies)
   return [
-    ...(values[`${name}Off`] === undefined ? [listener(values[`${name}Host`], values[`${name}Port`])] : []),
-    ...(tls === undefined ? [] : [listener(values[`${name}SecureHost`], securePort, tls)]),
+    ...(plain === undefined ? [] : [listener(plain.host, plain.port)]),
+    ...(tls === undefined ? [] : [listener(secure?.host, secure?.port, tls)]),
   ]
 }

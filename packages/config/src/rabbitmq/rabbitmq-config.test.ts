@@ -37,7 +37,10 @@ describe('keys of rabbitmq.conf', () => {
   test('a known key with a value that asks for something else is named', () => {
     expect(
       warnings('log.file = /var/log/rabbit.log\nsocket_writer.gc_threshold = 1\nreverse_dns_lookups = False'),
-    ).toEqual(['RabbitMQ settings without effect on Warren: log.file, socket_writer.gc_threshold'])
+    ).toEqual([
+      expect.stringContaining('log.file. The node logs only to standard output'),
+      'RabbitMQ settings without effect on Warren: socket_writer.gc_threshold',
+    ])
   })
 
   test('a word that RabbitMQ does not know either refuses the start, with the nearest of all keys', () => {

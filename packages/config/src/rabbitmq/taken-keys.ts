@@ -25,13 +25,10 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
 
   'management.tcp.compress': 'true',
   'management.tcp.inactivity_timeout': '*',
-  'management.tcp.max_keepalive': '*',
-  'management.tcp.request_timeout': '*',
   'management.tcp.shutdown_timeout': '*',
   'mqtt.retained_message_store_dets_sync_interval': '*',
   'num_acceptors.ssl': '*',
   'num_acceptors.tcp': '*',
-  password_hashing_module: 'rabbit_password_hashing_sha256',
   'product.name': 'RabbitMQ',
   'quorum_queue.continuous_membership_reconciliation.auto_remove': 'true',
   'quorum_queue.continuous_membership_reconciliation.interval': '*',
@@ -42,7 +39,6 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'tcp_listen_options.backlog': '*',
   'tcp_listen_options.linger.on': 'true',
   'tcp_listen_options.linger.timeout': '0',
-  'tcp_listen_options.nodelay': 'true',
   vm_memory_calculation_strategy: 'rss',
   ...inGroups('mqtt stomp stream', {
     'num_acceptors.$': '*',

@@ -4,7 +4,7 @@ import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 
 /** As in RabbitMQ, the slashes at either end are optional. `/` alone means no prefix. */
-const PREFIX: SettingType<string> = {
+export const URL_PATH: SettingType<string> = {
   right: 'a URL path',
   example: '/rabbit',
   parse(value) {
@@ -40,7 +40,7 @@ const UNKNOWN_HEADER: SettingType<string> = {
 export const HTTP_ANSWER_SETTINGS = {
   httpPathPrefix: optional({
     key: 'management.path_prefix',
-    type: PREFIX,
+    type: URL_PATH,
     text: 'Prefix for all paths of the HTTP API and the console, for use behind a shared reverse proxy: `/rabbit/api/overview`.',
   }),
   httpSessionMinutes: single({

@@ -105,6 +105,12 @@ export const LIMIT_SETTINGS = {
     default: false,
     text: 'Whether the default prefetch count applies to the whole channel rather than to each consumer.',
   }),
+  relaxesQuorumRedeclaration: single({
+    key: 'quorum_queue.property_equivalence.relaxed_checks_on_redeclaration',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether an AMQP or STOMP client may declare an existing quorum queue as a classic queue. Only its dead-lettering, TTLs, length limits and single active consumer must then match.',
+  }),
   allowsGlobalQos: allowed(
     'deprecated_features.permit.global_qos',
     'Whether a prefetch limit can apply to a whole channel. If not, a global limit applies to each consumer.',

@@ -1,9 +1,10 @@
 /** The listeners of the HTTP API and the Prometheus endpoint, and the definitions to import. */
 
-import { type Address, HOST, LISTENER } from '../values/address.ts'
+import { type Address, HOST, LISTENER_OR_NONE } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../values/setting-type.ts'
+import { URL_PATH } from './http-answer-settings.ts'
 
 /** `none` disables the listener. */
 type HttpPort = number | 'none'
@@ -65,13 +66,15 @@ export const MANAGEMENT_SETTINGS = {
   }),
   metricsListener: optional<Address | 'none'>({
     key: 'prometheus.tcp.listener',
-    type: {
-      ...LISTENER,
-      right: 'an address and a port, or none',
-      parse: (value) => (value === 'none' ? { ok: true, value } : LISTENER.parse(value)),
-    },
+    type: LISTENER_OR_NONE,
     defaultText: 'not set',
     text: 'Another way to write `prometheus.tcp.ip` and `prometheus.tcp.port`, which take precedence. `none` always disables the listener.',
+  }),
+  metricsPath: single({
+    key: 'prometheus.path',
+    type: URL_PATH,
+    default: '/metrics',
+    text: 'Path of the Prometheus endpoint. `/metrics` keeps working.',
   }),
   hasMetricsPerObject: single({
     key: 'prometheus.return_per_object_metrics',

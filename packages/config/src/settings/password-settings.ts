@@ -1,4 +1,4 @@
-/** Rules for the passwords of internal users: RabbitMQ's credential validators. */
+/** Rules for the passwords of internal users: their hash function, and RabbitMQ's credential validators. */
 import { compilePattern } from '@warren/model'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, PATTERN, wholeNumber } from '../values/setting-type.ts'
@@ -6,8 +6,16 @@ import { oneOf, PATTERN, wholeNumber } from '../values/setting-type.ts'
 const ANY = 'rabbit_credential_validator_accept_everything'
 const LENGTH = 'rabbit_credential_validator_min_password_length'
 const REGEXP = 'rabbit_credential_validator_password_regexp'
+const HASHES = { rabbit_password_hashing_sha256: 'sha256', rabbit_password_hashing_sha512: 'sha512' } as const
 
 export const PASSWORD_SETTINGS = {
+  passwordHashing: single({
+    key: 'password_hashing_module',
+    type: { ...oneOf(HASHES, 'sha512'), nearest: () => 'sha256' as const },
+    default: 'sha256' as const,
+    defaultText: '`rabbit_password_hashing_sha256`',
+    text: 'The hash function for new passwords. Another module causes a warning, and SHA-256 is used. Imported hashes may also be MD5.',
+  }),
   passwordValidator: single({
     key: 'credential_validator.validation_backend',
     type: oneOf({ [ANY]: ANY, [LENGTH]: LENGTH, [REGEXP]: REGEXP }, LENGTH),
@@ -28,7 +36,7 @@ export const PASSWORD_SETTINGS = {
   }),
 }
 
-export type PasswordRules = ValuesOf<typeof PASSWORD_SETTINGS>
+export type PasswordRules = Omit<ValuesOf<typeof PASSWORD_SETTINGS>, 'passwordHashing'>
 
 export function checkPasswordRules({ passwordValidator, passwordPattern }: PasswordRules, problems: string[]): void {
   if (passwordValidator === REGEXP && passwordPattern === undefined)

@@ -137,7 +137,7 @@ export function outgoingTlsOf<Name extends string>(
     keyFile: file('KeyFile') ?? certFile,
     password: option('Password'),
     verifies,
-    serverName: option('ServerName'),
+    serverName: option('ServerName') === 'disable' ? 'none' : option('ServerName'), // Erlang's word for it.
     depth: option('Depth'),
     ...versionsOf(key, [...(option('Versions')?.values() ?? [])], dependencies),
     ciphers: ciphersOf(key, [...(option('Ciphers')?.values() ?? [])], dependencies),

@@ -43,3 +43,9 @@ export function showAddress({ host, port }: Address): string {
   const shown = host ?? '::'
   return shown.includes(':') ? `[${shown}]:${port}` : `${shown}:${port}`
 }
+
+export const LISTENER_OR_NONE: SettingType<Address | 'none'> = {
+  ...LISTENER,
+  right: 'an address and a port, or none',
+  parse: (value) => (value === 'none' ? { ok: true, value } : LISTENER.parse(value)),
+}

@@ -33,6 +33,8 @@ export interface Family<Member> {
   readonly type: SettingType<Member>
   /** The type of one member, if the members differ. */
   readonly typeOf?: (member: string) => SettingType<Member>
+  /** True for a member that is accepted without effect, so that the node reports it. */
+  readonly ignores?: (member: string) => boolean
   /** `<key> = value` is allowed too, and sets the member with the empty name. */
   readonly acceptsBareKey?: true
   readonly defaultText?: string

@@ -72,6 +72,8 @@ import { workLines } from './work-metrics.ts'
 export interface MetricsOptions {
   readonly node: NodeControl
   readonly log: Log
+  /** A second path for `/metrics`, without a slash at its end. */
+  readonly path: string
   /** Whether `/metrics` returns the same as `/metrics/per-object`. */
   readonly isPerObject: boolean
   /** Whether a scrape needs the credentials of a user with the `monitoring` tag. */
@@ -79,6 +81,7 @@ export interface MetricsOptions {
 }
 
 const TYPE = 'text/plain; version=0.0.4; charset=utf-8'
+const SUFFIXES = ['', '/per-object', '/detailed']
 const PREFIX = 'rabbitmq_'
 const DETAILED = 'rabbitmq_detailed_'
 const CLUSTER = 'rabbitmq_cluster_'
@@ -114,7 +117,9 @@ export class Metrics {
     if (app === undefined) return { kind: 'empty', status: 503 }
     const refusal = this.#options.requiresLogin ? await loginRefusal(app, request) : undefined
     if (refusal !== undefined) return refusal
-    const path = pathname.replace(/\/$/, '')
+    const asked = pathname.replace(/\/$/, '')
+    const suffix = SUFFIXES.find((each) => asked === this.#options.path + each)
+    const path = suffix === undefined ? asked : `/metrics${suffix}`
     if (path === '/metrics' && !isPerObject) return { kind: 'text', type: TYPE, parts: await aggregated(node, app) }
     if (path === '/metrics' || path === '/metrics/per-object') {
       return { kind: 'text', type: TYPE, parts: await perObject(node, app) }

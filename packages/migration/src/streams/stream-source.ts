@@ -141,8 +141,8 @@ export class StreamSource {
   }
 
   async #logIn(): Promise<void> {
-    const { user = 'guest', password, mechanism, vhost } = this.#address
-    const isExternal = mechanism === 'EXTERNAL'
+    const { user = 'guest', password, mechanisms, vhost } = this.#address
+    const isExternal = mechanisms.at(-1) === 'EXTERNAL'
     const properties = await this.#call(Key.peer, 'the handshake', (writer) => {
       writer.u32(1)
       for (const text of ['connection_name', `Shovel ${MIGRATION_SHOVEL_PREFIX}streams`]) writeText(writer, text)
@@ -153,7 +153,7 @@ export class StreamSource {
     }
     await this.#call(Login.mechanisms, 'the handshake', () => {})
     await this.#call(Login.authenticate, `the login of user "${user}"`, (writer) => {
-      writeText(writer, isExternal ? mechanism : 'PLAIN')
+      writeText(writer, isExternal ? 'EXTERNAL' : 'PLAIN')
       writer.longstr(isExternal ? '' : `\0${user}\0${password}`)
     })
     await this.#expect([Login.tune])

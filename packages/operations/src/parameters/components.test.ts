@@ -44,6 +44,7 @@ test.each(['v', 'unknown'])('a shovel cannot use the vhost %s, to which its auth
 
 test.each([
   { ...SHOVEL, ...AS_BOB },
+  { ...SHOVEL, ...AS_BOB, 'dest-uri': 'amqp://bob@' },
   {
     'src-uri': 'amqp://',
     'src-queue': 'p',
@@ -64,6 +65,15 @@ test.each([
   ['policymaker', { ...AS_BOB, 'dest-uri': 'amqp://bob:secret@' }],
 ])('a user with the tag %s may set %j', async (tag, fields) => {
   expect(await set('shovel', { ...SHOVEL, ...fields }, { tag })).toMatchObject({ ok: true })
+})
+
+test.each([
+  ['?sasl=plain', 'sasl=plain'],
+  ['?idle_time_out=30s', 'idle_time_out'],
+  ['/shop?hostname=vhost:other', 'hostname'],
+])('a new AMQP 1.0 shovel is refused if the option in %s would be ignored', async (options, name) => {
+  const source = { 'src-protocol': 'amqp10', 'src-uri': `amqp://localhost${options}`, 'src-address': '/queues/p' }
+  expect(await set('shovel', { ...source, 'dest-uri': 'amqp://' })).toMatchObject(failure('rejected', name))
 })
 
 test('ctl may set a mute directly', async () => {

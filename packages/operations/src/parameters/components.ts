@@ -77,7 +77,7 @@ export function componentCommand(
   return ok({ kind: 'setParameter', component, vhost, name, value: stringifyJson(value) })
 }
 
-/** Without a host and a user, a shovel publishes as an impersonator. An administrator can give itself that tag. */
+/** Without a host and a password, a shovel can publish as any user. An administrator can give itself the tag for that. */
 function forgesUserId(shovel: Json, { name: user, tags }: Principal): boolean {
   if (!isJsonObject(shovel) || tags.includes('impersonator') || tags.includes('administrator')) return false
   const { addresses, properties } = readShovel(shovel).destination
@@ -86,7 +86,7 @@ function forgesUserId(shovel: Json, { name: user, tags }: Principal): boolean {
   if (userId === undefined || userId === user) return false
   return addresses.some((text) => {
     const address = parseBrokerAddress(text)
-    return address.ok && address.value.host === undefined && address.value.user === undefined
+    return address.ok && !address.value.needsPassword
   })
 }
 
@@ -97,6 +97,19 @@ function bytePropertyFaults(shovel: Json): readonly string[] {
   return Object.entries({ priority, delivery_mode: deliveryMode })
     .filter(([, value]) => !Number.isInteger(value) || value < 0 || value > 255)
     .map(([name, value]) => `${name} should be an integer from 0 to 255, actually was ${value}`)
+}
+
+/** Not checked on import or restore either. */
+function ignoredOptionFaults(shovel: Json): readonly string[] {
+  if (!isJsonObject(shovel)) return []
+  const { source, destination } = readShovel(shovel)
+  const faultsOf = (end: 'src' | 'dest', addresses: readonly string[]): readonly string[] =>
+    addresses.flatMap((text) => {
+      const address = parseBrokerAddress(text)
+      const fault = address.ok && isAmqp10(shovel, end) ? address.value.amqp10.ignoredOption : undefined
+      return fault === undefined ? [] : [`${end}-uri: ${fault}`]
+    })
+  return [...faultsOf('src', source.addresses), ...faultsOf('dest', destination.addresses)]
 }
 
 function invalid(faults: readonly string[]): Result<never, string> {
@@ -112,7 +125,8 @@ export const setParameter = defineAction({
   permission: { tag: 'policymaker' },
   run({ app, user }, parameter) {
     const valid = componentCommand(app.metadata, parameter, user?.principal)
-    const faults = valid.ok && parameter.component === SHOVEL ? bytePropertyFaults(parameter.value) : []
+    const { component, value } = parameter
+    const faults = valid.ok && component === SHOVEL ? [...bytePropertyFaults(value), ...ignoredOptionFaults(value)] : []
     const command = faults.length > 0 ? invalid(faults) : valid
     return command.ok ? app.propose(command.value) : refusal('rejected', command.error)
   },

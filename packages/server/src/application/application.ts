@@ -108,8 +108,7 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
       createListeners: ({ broker }, fence, onStop) => createListeners(options, broker, fence, onStop),
       complete: (core, { resources, spans }, clientListeners, onStop) => {
         const { metadata, broker } = core
-        const { staticShovels, dataDirectory } = config
-        const shovels = startShovels({ metadata, broker, self: self.id, staticShovels, dataDirectory, log })
+        const shovels = startShovels({ metadata, broker, self: self.id, config, log })
         onStop('shovels', () => shovels.stop())
         const serve = async (): Promise<void> => {
           present(definitions).isStarting = false
@@ -222,7 +221,7 @@ export function proposalFiltersOf(
     quorumGroupSizeFilter(config.quorumGroupSize),
     declarationLimitsFilter(config, NODE_TIMERS),
     definitionMemoryFilter(definitions, NODE_TIMERS),
-    vhostDefaultsFilter(config.vhostDefaults, hashPassword),
+    vhostDefaultsFilter(config.vhostDefaults, (password) => hashPassword(password, config.passwordHashing)),
   ]
 }
 

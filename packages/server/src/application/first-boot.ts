@@ -51,10 +51,11 @@ export function firstBootCommands(defaults: FirstBootDefaults, hash: (password: 
 /** Writes the first log of a new cluster. Rejects if the configuration does not allow its default user. */
 export function foundConfiguredCluster(config: Config, self: LocalMember, store: RaftStore): Promise<RaftRecovery> {
   const clusterName = config.clusterName ?? self.name
-  const guestPasswordHash = hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest')
+  const hash = (password: string): string => hashPassword(password, config.passwordHashing)
+  const guestPasswordHash = hash(config.defaultUser === 'guest' ? config.defaultPassword : 'guest')
   return new Promise<RaftRecovery>((resolve, reject) => {
     // The commands are part of the cluster's first log, so an interrupted first start skips none.
-    const commands = firstBootCommands(config, hashPassword)
+    const commands = firstBootCommands(config, hash)
     const founded: { readonly recovery: RaftRecovery } = {
       recovery: foundCluster({ self, store, clusterName, guestPasswordHash, commands }, (error) => {
         if (error === undefined) setImmediate(() => resolve(founded.recovery))

@@ -47,7 +47,8 @@ export class ListenerTable {
   constructor(config: Config, certificates: ClientCertificates) {
     this.#config = config
     this.#certificates = certificates
-    const amqp = { protocol: AMQP_0_9_1, amqp10: this.#protocol('amqp10'), resets: true }
+    const socket = { keepsAlive: config.amqpKeepsAlive, delaysWrites: !config.amqpHasNoDelay, resets: true }
+    const amqp = { protocol: AMQP_0_9_1, amqp10: this.#protocol('amqp10'), ...socket }
     const tls = this.#tls(config.clientTls)
     this.#amqpRows = [
       ...config.amqpListeners.map((address) => ({ ...amqp, address, setting: '--amqp-port' })),

@@ -28,13 +28,15 @@ export function connectInside(
   owner: StreamOwner,
   protocol: Protocol = AMQP_0_9_1,
 ): ByteStream {
-  return new InnerTransport(broker, address.user === undefined ? NOBODY : undefined, owner, protocol).clientEnd()
+  return new InnerTransport(broker, address, owner, protocol).clientEnd()
 }
 
 /** The broker's end of the connection. Bytes cross in a later turn, so neither end is called from inside its own write. */
 class InnerTransport implements Transport {
   readonly facts: TransportFacts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 0 }
   readonly insider: Principal | undefined
+  readonly trustedUser: string | undefined
+  readonly mechanisms = ['PLAIN']
   readonly #toBroker: Buffer[] = []
   readonly #toClient: { readonly buffer: Buffer; readonly done: () => void }[] = []
   readonly #connection: ReturnType<Protocol['accept']>
@@ -45,8 +47,9 @@ class InnerTransport implements Transport {
   #isClientPaused = false
   #isClosed = false
 
-  constructor(broker: Broker, insider: Principal | undefined, owner: StreamOwner, protocol: Protocol) {
-    this.insider = insider
+  constructor(broker: Broker, { user, needsPassword }: BrokerAddress, owner: StreamOwner, protocol: Protocol) {
+    this.insider = user === undefined ? NOBODY : undefined
+    this.trustedUser = needsPassword ? undefined : user
     this.#owner = owner
     this.#connection = protocol.accept(this, broker)
   }

@@ -2,6 +2,7 @@
 
 import type { QueueConsumerFacts, QueueError, QueueStatistics } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
+import type { Config } from '@warren/config'
 import {
   type Clock,
   errorMessage,
@@ -21,7 +22,6 @@ import {
   type Dialer,
   FederationLinks,
   Shovels,
-  type StaticShovel,
   type StreamOwner,
 } from '@warren/shovel'
 import { CLOSED_BY_NODE, connectInside, innerAmqp10 } from './inner-stream.ts'
@@ -37,8 +37,7 @@ interface NodeShovelsOptions {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly self: NodeId
-  readonly staticShovels: readonly StaticShovel[]
-  readonly dataDirectory: string
+  readonly config: Pick<Config, 'staticShovels' | 'dataDirectory' | 'linkTls' | 'areShovelQueuesPredeclared'>
   readonly log: Log
 }
 
@@ -53,13 +52,14 @@ export interface NodeShovels {
 
 /** Call this once the cluster knows the node as running. By then the nodes that ran its shovels have released them. */
 export function startShovels(options: NodeShovelsOptions): NodeShovels {
-  const { metadata, broker, self, staticShovels, dataDirectory, log } = options
+  const { metadata, broker, self, config, log } = options
+  const { staticShovels, dataDirectory, linkTls } = config
   const staticNames = staticShovels.map(({ name }) => name)
   let isReleased = false
   const mayRun = (): boolean => isReleased && !metadata.status().isPaused && broker.connectionRefusal === undefined
   const amqp10 = innerAmqp10()
   const open = (address: BrokerAddress, owner: StreamOwner, protocol?: 'amqp10'): ByteStream => {
-    if (address.host !== undefined) return new SocketStream(address, owner)
+    if (address.host !== undefined) return new SocketStream(address, owner, linkTls[protocol ?? 'amqp091'])
     if (!mayRun()) throw new Error(CLOSED_BY_NODE)
     return connectInside(broker, address, owner, protocol && amqp10)
   }
@@ -78,6 +78,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
   const shovels = new Shovels({
     ...parts,
     log: log.scope('shovel'),
+    areQueuesPredeclared: config.areShovelQueuesPredeclared,
     staticShovels,
     staticProgress: openStaticProgress(dataDirectory, staticNames, log.scope('shovel')),
     watchRelease: () => broker.directory.streams.standby.watchRelease(),

@@ -1,7 +1,8 @@
 /** The TCP or TLS connection from a shovel or federation link to a remote broker. */
 import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
-import { clientContext, NETWORK_ERRORS } from '@warren/platform'
+import type { LinkTls } from '@warren/config'
+import { NETWORK_ERRORS, outgoingContext } from '@warren/platform'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
 
 /** Several times the size of a typical socket read. */
@@ -11,7 +12,7 @@ export class SocketStream implements ByteStream {
   readonly #socket: Socket
 
   /** Throws with a text for the operator if a TLS file named in the address is unusable. */
-  constructor(address: BrokerAddress, owner: StreamOwner) {
+  constructor(address: BrokerAddress, owner: StreamOwner, configured: LinkTls) {
     const buffer = Buffer.allocUnsafeSlow(READ_BYTES)
     const onread = {
       buffer,
@@ -23,7 +24,7 @@ export class SocketStream implements ByteStream {
     const { host = '', port, tls } = address
     const place = { host, port, noDelay: true, keepAlive: true, onread }
     // Node.js documents `onread` for TLS, although its type declarations omit it.
-    this.#socket = tls === undefined ? connect(place) : connectTls({ ...place, ...tlsOptions(host, tls) })
+    this.#socket = tls === undefined ? connect(place) : connectTls({ ...place, ...tlsOptions(host, tls, configured) })
     this.#socket.on('drain', () => owner.drained())
     this.#socket.on('error', (error: NodeJS.ErrnoException) => owner.closed(reasonOf(error, address)))
     this.#socket.on('close', () => owner.closed('connection closed by the broker'))
@@ -53,20 +54,31 @@ export class SocketStream implements ByteStream {
   }
 }
 
-function tlsOptions(host: string, wishes: TlsWishes): ConnectionOptions {
-  const { verifies, serverName } = wishes
-  const name = serverName === undefined && isIP(host) === 0 ? host : serverName
-  return {
-    rejectUnauthorized: verifies,
-    ...(typeof name === 'string' ? { servername: name } : {}),
-    secureContext: clientContext(wishes),
-  }
+/** The options of the address override those of the node. */
+function tlsOptions(host: string, wishes: TlsWishes, configured: LinkTls): ConnectionOptions {
+  if (!configured.ok) throw new Error(configured.error)
+  const defaults = configured.value
+  const serverName = wishes.serverName === null ? 'none' : (wishes.serverName ?? defaults.serverName)
+  const hasDefaultKeyFile = defaults.keyFile !== defaults.certFile
+  const certFile = wishes.certFile ?? defaults.certFile
+  return outgoingContext({
+    ...defaults,
+    caCertFile: wishes.caCertFile ?? defaults.caCertFile,
+    certFile,
+    keyFile: wishes.keyFile ?? (hasDefaultKeyFile ? defaults.keyFile : certFile),
+    password: wishes.password ?? defaults.password,
+    verifies: wishes.verifies ?? defaults.verifies,
+    depth: wishes.depth ?? defaults.depth,
+    minVersion: wishes.versions?.[0] ?? defaults.minVersion,
+    maxVersion: wishes.versions?.at(-1) ?? defaults.maxVersion,
+    serverName: serverName ?? (isIP(host) === 0 ? host : undefined),
+  })
 }
 
 function reasonOf({ code = '', message }: NodeJS.ErrnoException, { shown, tls }: BrokerAddress): string {
   const known = NETWORK_ERRORS[code]
   if (known !== undefined) return `${shown}: ${known}`
-  return tls?.verifies === true && /certificate|altnames/i.test(message)
+  return tls !== undefined && tls.verifies !== false && /certificate|altnames/i.test(message)
     ? `${shown}: ${message} (cacertfile=FILE in the address sets the trusted CA)`
     : `${shown}: ${message}`
 }

@@ -100,6 +100,7 @@ export async function openHttpPorts(
       HttpServer.listenForMetrics({
         ...common,
         ...place,
+        path: config.metricsPath,
         isPerObject: config.hasMetricsPerObject,
         requiresLogin: config.metricsRequireLogin,
       }),

@@ -88,7 +88,7 @@ export class NodeRuntime implements NodeControl {
   readonly name: NodeName
   readonly cookie: CookieControl
   readonly settings: RunningSettings
-  readonly hashPassword = hashPassword
+  readonly hashPassword = (password: string): string => hashPassword(password, this.#options.config.passwordHashing)
   readonly scheduler = new Scheduler(NODE_TIMERS, NODE_CLOCK)
   readonly #options: NodeRuntimeOptions
   readonly #identity: IdentityStore

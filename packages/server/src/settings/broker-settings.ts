@@ -25,6 +25,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     platform: `Node.js ${process.version}`,
     defaultConsumerPrefetch: config.defaultPrefetch,
     isDefaultPrefetchGlobal: config.isDefaultPrefetchGlobal && config.allowsGlobalQos,
+    relaxesQuorumRedeclaration: config.relaxesQuorumRedeclaration,
     allowsGlobalQos: config.allowsGlobalQos,
     allowsAddressesV1: config.allowsAddressesV1,
     allowsUndescribedFilters: config.allowsUndescribedFilters,

@@ -45,6 +45,8 @@ export interface BrokerConfig {
   /** RabbitMQ's deprecated features `global_qos`, `amqp_address_v1` and `amqp_filter_set_bug`. */
   readonly allowsGlobalQos: boolean
   readonly allowsAddressesV1: boolean
+  /** A quorum queue accepts a declaration as a classic queue. */
+  readonly relaxesQuorumRedeclaration: boolean
   readonly allowsUndescribedFilters: boolean
   /** The maximum number of consumers on one channel; undefined is no limit. */
   readonly consumersPerChannelMax: number | undefined
@@ -95,6 +97,7 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   isDefaultPrefetchGlobal: false,
   allowsGlobalQos: true,
   allowsAddressesV1: true,
+  relaxesQuorumRedeclaration: false,
   allowsUndescribedFilters: true,
   consumersPerChannelMax: undefined,
   queueMasterLocator: 'client-local',

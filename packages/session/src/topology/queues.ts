@@ -27,6 +27,7 @@ import {
 } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { placeQueue } from './queue-placement.ts'
+import { relaxDeclaration } from './relaxed-declaration.ts'
 
 export interface QueueSpec {
   /** Empty for a server-named queue. */
@@ -107,7 +108,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
   }
   scope.change(
     () => {
-      const granted = host.grants.authorizeCommand(command)
+      const granted = host.grants.authorizeCommand(relaxDeclaration(scope, command))
       if (exclusive) host.ownsQueue()
       return granted
     },

@@ -7,6 +7,10 @@ export interface ClientTransport {
   readonly facts: TransportFacts
   /** For clients inside the process: a login under this name needs no password and has these permissions. */
   readonly insider?: Principal | undefined
+  /** For clients inside the process: this user needs no password, and has its own permissions. */
+  readonly trustedUser?: string | undefined
+  /** Replaces `auth_mechanisms`, which is meant for the network. */
+  readonly mechanisms?: readonly string[]
   /** A browser or an HTTP proxy connects for someone else, so a loopback address does not prove a local client. */
   readonly isRelayed?: boolean
   /** Input that the transport has read and not passed on yet: an incomplete WebSocket message. */

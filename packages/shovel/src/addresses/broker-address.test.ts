@@ -29,8 +29,8 @@ test('credentials, vhost and options are read, and left out of what is shown', (
   expect(shownAddress('amqp://a:b@host:99999/x?password=c')).toBe('amqp://host:99999/x')
 })
 
-test('with TLS a certificate is looked at unless the address says otherwise', () => {
-  expect(parsed('amqps://h')).toMatchObject({ port: 5671, tls: { verifies: true, serverName: undefined } })
+test('the TLS options that an address omits are left to the node', () => {
+  expect(parsed('amqps://h')).toMatchObject({ port: 5671, tls: { verifies: undefined, serverName: undefined } })
   const wishes = 'verify=verify_none&cacertfile=/ca%20x.pem&server_name_indication=disable&password=s'
   expect(parsed(`amqps://h?${wishes}`).tls).toMatchObject({
     verifies: false,
@@ -75,6 +75,8 @@ test.each([
   ['amqp://h/%4', "{unterminated_entity,['%',52]}"],
   ['amqp://h?port=1', '{parameter_unconfigurable_in_query,port,"1"}'],
   ['amqp://h?auth_mechanism=other', '{unknown_mechanism,"other"}'],
+  ['amqps://h?depth=x', 'not_an_integer'],
+  ['amqps://h?versions=tlsv1.1', 'supported_versions'],
   ['amqps://h?verify=maybe', '{invalid_atom_parameter,"maybe"}'],
   ['amqps://h?fail_if_no_peer_cert=1', '{require_boolean,"1"}'],
 ])('the address %s is invalid because of %s', (text, reason) => {
@@ -83,6 +85,12 @@ test.each([
 
 test.each([
   ['amqp://h', { port: 5672 }],
+  ['amqp://me@/v', { user: 'me', needsPassword: false }],
+  ['amqp://me:@/v', { needsPassword: true }],
+  ['amqp://me@h', { needsPassword: true }],
+  ['amqp://?auth_mechanism=external', { mechanisms: ['PLAIN', 'AMQPLAIN'], amqp10: { mechanism: 'PLAIN' } }],
+  ['amqps://h?depth=0&versions=tlsv1.3,tlsv1.2', { tls: { depth: 0, versions: ['TLSv1.2', 'TLSv1.3'] } }],
+  ['amqp://h/v?hostname=vhost:v', { amqp10: { ignoredOption: undefined } }],
   ['amqp://h:65535', { port: 65_535 }],
   ['amqps://h?fail_if_no_peer_cert=true', { port: 5671 }],
   ['amqp://h?connection_timeout=0', { timeoutMs: 30_000 }],

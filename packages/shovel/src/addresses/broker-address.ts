@@ -19,7 +19,10 @@ export interface BrokerAddress {
   /** Undefined means `guest` on a remote broker, and an internal user with all permissions on the local cluster. */
   readonly user: string | undefined
   readonly password: string
-  readonly mechanism: Mechanism
+  /** False on the local cluster if the address has no password. Setting the parameter was authorised instead. */
+  readonly needsPassword: boolean
+  /** In the order of preference. */
+  readonly mechanisms: readonly Mechanism[]
   readonly heartbeatSeconds: number
   readonly timeoutMs: number
   /** Undefined for a plain connection. */
@@ -34,6 +37,8 @@ interface Amqp10Wishes {
   readonly hostname: string
   readonly containerId: string | undefined
   readonly idleMs: number | undefined
+  /** Names an option that cannot take effect. Earlier releases stored such addresses, so they stay valid. */
+  readonly ignoredOption: string | undefined
 }
 
 const PORT = 5672
@@ -46,6 +51,7 @@ const PARTS =
 /** An unencoded `/`, `?` or `#` in a password ends the host early, so all text before a later `@` may be secret. */
 const AMBIGUOUS_PASSWORD = /^[^:]*:[^/?#]*[/?#].*@/s
 const CREDENTIALS = /@|password/i
+const MILLISECONDS = /^\d{1,9}$/
 const HEX_BYTE = /^[0-9a-fA-F]{2}$/
 
 /** A parse error. Its message is the Erlang term in RabbitMQ's error text. */
@@ -98,17 +104,22 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   if (host === '' && hostname !== undefined) throw new Refusal('hostname_requires_host')
   const named = vhostOf(path)
   const vhost = named ?? vhostWithout
-  const isExternal = given.get('sasl') === 'external' || options.mechanism === 'EXTERNAL'
+  // A local connection has no certificate, and RabbitMQ uses no mechanism for it.
+  const mechanisms = host === '' ? DEFAULT_MECHANISMS : options.mechanisms
+  const isExternal = host !== '' && (given.get('sasl') === 'external' || mechanisms.at(-1) === 'EXTERNAL')
   const isAnonymous = host !== '' && (user === undefined || given.get('sasl') === 'anon')
   const uri = `${scheme}://${host}${port === undefined ? '' : `:${number}`}${path ?? ''}`
   return {
     ...options,
+    mechanisms,
+    needsPassword: host !== '' || userInfo?.includes(':') === true,
     amqp10: {
       mechanism: isExternal ? 'EXTERNAL' : isAnonymous ? 'ANONYMOUS' : 'PLAIN',
       // On the local cluster it must be the virtual host whose permissions were checked.
       hostname: host === '' || named !== undefined ? `vhost:${vhost}` : (hostname ?? decoded(host)),
       containerId: text10('container_id'),
-      idleMs: /^\d{1,9}$/.test(given.get('idle_time_out') ?? '') ? Number(given.get('idle_time_out')) : undefined,
+      idleMs: MILLISECONDS.test(given.get('idle_time_out') ?? '') ? Number(given.get('idle_time_out')) : undefined,
+      ignoredOption: ignoredOption(given, isAnonymous, named),
     },
     shown: AMBIGUOUS_PASSWORD.test(rest) ? maskedAddress(`${scheme}://${rest}`, '...@') : uri,
     uri,
@@ -118,6 +129,19 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
     user,
     password,
   }
+}
+
+function ignoredOption(
+  given: ReadonlyMap<string, string>,
+  isAnonymous: boolean,
+  vhost: string | undefined,
+): string | undefined {
+  if (isAnonymous && given.get('sasl') === 'plain') return 'sasl=plain needs a user and a password'
+  if (!MILLISECONDS.test(given.get('idle_time_out') ?? '0'))
+    return 'idle_time_out should be a number of milliseconds below 10^9'
+  const hostname = given.get('hostname')
+  const isReplaced = vhost !== undefined && hostname !== undefined && decoded(hostname) !== `vhost:${vhost}`
+  return isReplaced ? 'hostname contradicts the virtual host in the path' : undefined
 }
 
 function portOf(text: string | undefined, usual: number): number {
@@ -168,20 +192,26 @@ export function isInnerAddress(text: string): boolean {
   return address.ok && address.value.host === undefined
 }
 
-type Mechanism = 'PLAIN' | 'AMQPLAIN' | 'EXTERNAL'
+export type Mechanism = 'PLAIN' | 'AMQPLAIN' | 'EXTERNAL'
 
-/** The files are read again for each connection. */
+type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
+
+/** The node's configuration supplies the undefined options. The files are read again for each connection. */
 export interface TlsWishes {
   readonly caCertFile: string | undefined
   readonly certFile: string | undefined
   readonly keyFile: string | undefined
   readonly password: string | undefined
-  readonly verifies: boolean
+  readonly verifies: boolean | undefined
+  /** The maximum number of intermediate CAs. */
+  readonly depth: number | undefined
+  /** Ascending, and not empty. */
+  readonly versions: readonly TlsVersion[] | undefined
   /** The SNI name. Undefined uses the host, and null sends none. */
   readonly serverName: string | null | undefined
 }
 
-type AddressOptions = Pick<BrokerAddress, 'mechanism' | 'heartbeatSeconds' | 'timeoutMs' | 'tls'> & {
+type AddressOptions = Pick<BrokerAddress, 'mechanisms' | 'heartbeatSeconds' | 'timeoutMs' | 'tls'> & {
   readonly given: ReadonlyMap<string, string>
 }
 
@@ -195,6 +225,8 @@ const MECHANISMS = new Map<string, Mechanism>([
   ['amqplain', 'AMQPLAIN'],
   ['external', 'EXTERNAL'],
 ])
+const DEFAULT_MECHANISMS: readonly Mechanism[] = ['PLAIN', 'AMQPLAIN']
+const TLS_VERSIONS: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3']
 const VERIFICATIONS = ['verify_peer', 'verify_none']
 
 /** Parses the query of an address (RabbitMQ: URI Query Parameters). */
@@ -215,12 +247,12 @@ function readOptions(query: string, hasTls: boolean): AddressOptions {
     const value = options.get(name)
     if (value !== undefined) throw wrong(name, `{parameter_unconfigurable_in_query,${name},"${value}"}`)
   }
-  const asked = options.get('auth_mechanism')?.split(':').at(-1)
-  const mechanism = asked === undefined ? 'PLAIN' : MECHANISMS.get(asked)
-  if (mechanism === undefined) throw new Refusal(`{unknown_mechanism,"${asked}"}`)
+  const asked = pairs.flatMap(([name, value]) => (name === 'auth_mechanism' ? value.split(':').slice(-1) : []))
+  const mechanisms = asked.length === 0 ? DEFAULT_MECHANISMS : asked.flatMap((name) => MECHANISMS.get(name) ?? [])
+  if (mechanisms.length === 0) throw new Refusal(`{unknown_mechanism,"${asked[0]}"}`)
   return {
     given: options,
-    mechanism,
+    mechanisms,
     heartbeatSeconds: Number(options.get('heartbeat') ?? HEARTBEAT_SECONDS),
     timeoutMs: Number(options.get('connection_timeout') ?? TIMEOUT_MS) || TIMEOUT_MS,
     tls: hasTls ? tlsWishes(options, (name, why) => wrong(name, why, 'invalid_ssl_parameter')) : undefined,
@@ -232,17 +264,25 @@ function tlsWishes(options: ReadonlyMap<string, string>, refuse: (name: string, 
     const value = options.get(name)
     return value === undefined ? undefined : decoded(value)
   }
-  const verify = text('verify') ?? 'verify_peer'
-  if (!VERIFICATIONS.includes(verify)) throw refuse('verify', `{invalid_atom_parameter,"${verify}"}`)
+  const verify = text('verify')
+  if (verify !== undefined && !VERIFICATIONS.includes(verify))
+    throw refuse('verify', `{invalid_atom_parameter,"${verify}"}`)
   const demand = text('fail_if_no_peer_cert') ?? 'false' // Validated, although it has no effect on a client.
   if (demand !== 'true' && demand !== 'false') throw refuse('fail_if_no_peer_cert', `{require_boolean,"${demand}"}`)
+  const depth = text('depth')
+  if (depth !== undefined && !/^\d+$/.test(depth)) throw refuse('depth', `{not_an_integer,"${depth}"}`)
+  const listed = text('versions')?.toLowerCase().split(',')
+  const versions = listed && TLS_VERSIONS.filter((version) => listed.includes(version.toLowerCase()))
+  if (versions?.length === 0) throw refuse('versions', "{supported_versions,['tlsv1.2','tlsv1.3']}")
   const serverName = text('server_name_indication')
   return {
     caCertFile: text('cacertfile'),
     certFile: text('certfile'),
     keyFile: text('keyfile'),
     password: text('password'),
-    verifies: verify === 'verify_peer',
+    verifies: verify === undefined ? undefined : verify === 'verify_peer',
+    depth: depth === undefined ? undefined : Number(depth),
+    versions,
     serverName: serverName === 'disable' ? null : serverName,
   }
 }

@@ -24,7 +24,7 @@ import {
 } from '@warren/codec'
 import type { Timer, Timers } from '@warren/kernel'
 import { FORWARDER_PROPERTY } from '@warren/model'
-import type { BrokerAddress } from '../addresses/broker-address.ts'
+import type { BrokerAddress, Mechanism } from '../addresses/broker-address.ts'
 import type { ByteStream, Dialer } from './byte-stream.ts'
 import { CACHED_BYTES_MAX, ClientFrameReader } from './frame-reader.ts'
 
@@ -168,12 +168,19 @@ export class ClientConnection {
 
   /** Logs in and opens the message channel. */
   async open(): Promise<void> {
-    const { mechanism, vhost, timeoutMs } = this.address
+    const { mechanisms, vhost, timeoutMs } = this.address
     const greet = (): void => this.#stream.write(Buffer.from(PROTOCOL_HEADER))
     const start = await this.#expect(0, 'connection.start', timeoutMs, greet)
     const name = start.kind === 'connection.start' ? tableLookup(start.serverProperties, 'cluster_name') : undefined
     this.clusterName = name?.type === 'longstr' ? name.value : undefined
-    const startOk = { clientProperties: clientProperties(this.#name), mechanism, response: loginResponse(this.address) }
+    const offered = start.kind === 'connection.start' ? start.mechanisms.split(' ') : []
+    // Without a common mechanism, the broker's refusal becomes the reason.
+    const mechanism = mechanisms.find((each) => offered.includes(each)) ?? mechanisms[0] ?? 'PLAIN'
+    const startOk = {
+      clientProperties: clientProperties(this.#name),
+      mechanism,
+      response: loginResponse(mechanism, this.address),
+    }
     const tune = await this.call({ kind: 'connection.start-ok', ...startOk, locale: 'en_US' }, 'connection.tune', 0)
     if (tune.kind !== 'connection.tune') throw new ConnectionLost('unexpected response from the broker')
     const frameMax = tune.frameMax === 0 ? FRAME_BYTES_DEFAULT : Math.min(tune.frameMax, FRAME_BYTES_DEFAULT)
@@ -352,12 +359,10 @@ function clientProperties(name: string): FieldTable {
   ]
 }
 
-function loginResponse({
-  mechanism,
-  host,
-  user = host === undefined ? '' : 'guest',
-  password,
-}: BrokerAddress): Uint8Array {
+function loginResponse(
+  mechanism: Mechanism,
+  { host, user = host === undefined ? '' : 'guest', password }: BrokerAddress,
+): Uint8Array {
   if (mechanism === 'EXTERNAL') return new Uint8Array()
   if (mechanism === 'PLAIN') return Buffer.from(`\0${user}\0${password}`)
   const writer = new ByteWriter()

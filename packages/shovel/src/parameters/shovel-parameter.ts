@@ -237,7 +237,7 @@ function contradictions(value: JsonObject): readonly string[] {
 }
 
 /** `value` must have passed `shovelFaults`. */
-export function readShovel(value: JsonObject): ShovelSettings {
+export function readShovel(value: JsonObject, areQueuesPredeclared = false): ShovelSettings {
   const text = (key: string): string | undefined => {
     const field = value[key]
     return typeof field === 'string' ? field : undefined
@@ -250,7 +250,7 @@ export function readShovel(value: JsonObject): ShovelSettings {
   const queue = text('src-queue')
   const onDemand = value[ON_DEMAND]
   const keepsProtocol = value[KEEP_PROTOCOL]
-  const isPredeclared = value['src-predeclared'] === true
+  const isPredeclared = (value['src-predeclared'] ?? areQueuesPredeclared) === true
   const destinationQueue = text('dest-queue')
   return {
     source: {
@@ -279,7 +279,7 @@ export function readShovel(value: JsonObject): ShovelSettings {
       amqp10: isAmqp10(value, 'dest') ? readAmqp10Target(value) : undefined,
       queue: destinationQueue,
       queueArguments: objectOf(value['dest-queue-args']),
-      isPredeclared: value['dest-predeclared'] === true,
+      isPredeclared: (value['dest-predeclared'] ?? areQueuesPredeclared) === true,
       exchange: destinationQueue === undefined ? text('dest-exchange') : '',
       routingKey: destinationQueue ?? text('dest-exchange-key'),
       properties: propertiesOf(objectOf(first('dest-publish-properties', 'publish-properties'))),

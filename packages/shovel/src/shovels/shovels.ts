@@ -27,6 +27,8 @@ import { sourceHashes } from './stream-start.ts'
 
 interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
+  /** The default of `src-predeclared` and `dest-predeclared`. */
+  readonly areQueuesPredeclared?: boolean
   readonly staticShovels?: readonly StaticShovel[]
   readonly staticProgress?: StaticProgress
   readonly watchRelease?: WatchRelease
@@ -149,7 +151,7 @@ export class Shovels {
     const { vhost, name, value } = parameter
     const given = JSON.parse(value) as Json // Validated when the parameter was set.
     if (!isObject(given)) return
-    const [identity, settings] = [{ vhost, name }, readShovel(given)]
+    const [identity, settings] = [{ vhost, name }, readShovel(given, this.#options.areQueuesPredeclared)]
     const { metadata, saveProgress } = this.#options
     const definition = { text: value, sources: sourceHashes(settings) }
     // The stored position is up to five seconds old. It is gone if the shovel was deleted in between.

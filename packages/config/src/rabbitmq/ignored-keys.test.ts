@@ -1,0 +1,87 @@
+import { ok } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import { advanced, config, warnings } from '../../test-support/config-fixture.ts'
+import { settingsTable } from '../schema.ts'
+import { SettingReader } from '../setting-source.ts'
+import { HAZARDS } from '../unsupported-keys.ts'
+import { DIFFERENCES } from './ignored-keys.ts'
+import { knownKeys } from './known-keys.ts'
+
+/** The ignored keys that make no difference, by the reason. */
+const WITHOUT_DIFFERENCE: Record<string, readonly RegExp[]> = {
+  'tunes the Erlang VM or its processes': [
+    /^(?:background_gc_|sysmon_handler\.|erlang\.|socket_writer\.|credentials_obfuscation\.|channel_interceptor\.)/,
+    /^(?:hipe_compile|default_worker_pool_size|memory_monitor_interval|cluster_keepalive_interval|collect_statistics)$/,
+    /(?:delegate_count|db_cache_multiplier|cache_module|use_file_handle_cache|vhost_restart_strategy)$/,
+    /tcp_listen_options\.(?:buffer|delay_send|exit_on_close|\w+_watermark|send_timeout_close)$/,
+    /\.(?:backlog|inactivity_timeout|shutdown_timeout|bypass_pem_cache|log_alert|log_level)$/,
+  ],
+  "tunes RabbitMQ's storage or flow control": [
+    /^(?:raft|quorum_queue)\.(?:wal_|segment_|snapshot_|compute_|compress_|commands_|max_append_)/,
+    /^(?:metadata_store\.|queue_index_|message_store_|mirroring_sync_batch_size|vm_memory_high_watermark_paging_ratio)/,
+    /^stream\.(?:read_ahead|credits_)|^shovel\.local\.max_credit$/,
+    /^federation\..*(?:shutdown\.|connection_close_timeout)/,
+  ],
+  'belongs to a feature that is refused, or reported as missing': [
+    /^(?:aws|definitions\.tls|tracing)\./,
+    /^(?:shovel\.delete_after_duration_floor|ssl_allow_poodle_attack)$/,
+  ],
+  'has no effect in RabbitMQ 4.2 either': [
+    /^(?:stream\.ssl_cert_login|amqp1_0\.protocol_strict_mode|deprecated_features\.permit\.\$)$/,
+    // The list of known keys has every TLS option in every group.
+    /(?:ssl_options|ssl_opts|https|^web_\w+\.ssl)\.(?:compress|\w+_timeout|ip|port|listener|max_\w+|peer_verification)$/,
+    /\.(?:sni|reuse_session|ssl\.listener)$/,
+  ],
+  'tunes a TLS handshake, or applies only to a TLS server': [
+    /^(?:auth_\w+|amqp\d*_client)\..*\.(?:fail_if_no_peer_cert|honor_\w+|client_renegotiation|reuse_sessions)$/,
+    /\.honor_ecc_order$/,
+  ],
+  'only empties a group': [/(?:ssl_options|ssl_opts|tcp_listen_options)$/],
+  'a WebSocket connection has one request': [/cowboy_opts\.max_keepalive$/],
+  'the console stores no password in the browser': [/^management\.credential_encryption_secret$/],
+}
+
+test('outside peer discovery, every ignored key is refused, reported with its consequence, or makes no difference', () => {
+  const reader = new SettingReader(settingsTable('host'), { problems: [], warnings: [] }, ok)
+  const keys = knownKeys().filter((key) => !key.startsWith('cluster_formation.'))
+  reader.fromFile(keys.map((key) => ({ key, value: '7', place: '' })))
+  const patterns = [...HAZARDS, ...DIFFERENCES].map(({ key }) => key).concat(...Object.values(WITHOUT_DIFFERENCE))
+  const unexplained = reader.ignored.filter(({ key }) => !patterns.some((pattern) => pattern.test(key)))
+  expect(unexplained.map(({ key }) => key)).toEqual([])
+})
+
+test('a key that makes a difference is named in a warning of its own, even among many of its group', () => {
+  const tuning = ['wal_max_entries', 'wal_max_batch_size', 'wal_max_size_bytes', 'segment_max_entries']
+  expect(warnings([...tuning.map((name) => `raft.${name} = 9`), 'raft.data_dir = /fast'].join('\n'))).toEqual([
+    expect.stringMatching(/: raft\.\* \(4\)$/),
+    expect.stringContaining('raft.data_dir. All data is in the data directory'),
+  ])
+})
+
+test.each(['oauth_initiated_logon_type', 'oauth_clientid'])(
+  "the console's option %s is not dropped silently",
+  (option) => {
+    const key = `management.oauth_resource_servers.1.${option}`
+    expect(warnings(`${key} = idp_initiated`)).toEqual([expect.stringContaining(key)])
+  },
+)
+
+test.each([
+  '{rabbit, [{tcp_listen_options, [binary, {raw, 6, 4, <<0, 0, 0, 9>>}, {keepalive, true}]}]}',
+  '{rabbit, [{tcp_listen_options, [binary, {packet, raw}, {linger, {true, 0}}, {nodelay, true}]}]}',
+  '{rabbit, [{password_hashing_module, rabbit_password_hashing_md5}]}',
+  '{amqp_client, [{ssl_options, []}]}, {rabbitmq_shovel, [{topology, []}]}',
+  '{amqp_client, [{ssl_options, [{server_name_indication, disable}, {customize_hostname_check, [{match_fun, fun m:f/2}]}]}]}',
+  '{rabbitmq_web_stomp, [{cowboy_opts, [{max_keepalive, 10}, {idle_timeout, infinity}]}]}',
+])('a node still starts with %s', (terms) => {
+  expect(() => config(advanced(terms))).not.toThrow()
+})
+
+test.each(['{verify_fun, {m, f}}', '{crl_check, true}', "{versions, ['tlsv1.1']}"])(
+  'the unsupported TLS option %s stops AMQP 1.0 shovels with TLS, but not the node',
+  (option) => {
+    const { linkTls } = config(advanced(`{amqp10_client, [{ssl_options, [${option}]}]}`))
+    expect(linkTls.amqp10).toEqual({ ok: false, error: expect.stringContaining('amqp10_client.ssl_options.') })
+    expect(linkTls.amqp091.ok).toBe(true)
+  },
+)
