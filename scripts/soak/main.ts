@@ -140,7 +140,7 @@ const RUNS: Readonly<Record<string, Run>> = {
   docker: program('test/containers/docker/main.ts', 'the image in a Docker Engine; needs Debian and root', ''),
   service: program('test/service/main.ts', "the manual's commands under a real systemd (Debian, root)", ''),
   containers: program('test/containers/main.ts', 'the files for Docker, Compose and Kubernetes', ''),
-  kubernetes: program('test/containers/pods/main.ts', 'the Helm chart on a real kubelet', '[IMAGE_FILE]'),
+  kubernetes: program('test/containers/pods/main.ts', 'the Helm chart on a real kubelet', '[IMAGE_FILE...]'),
 }
 
 const USAGE = [

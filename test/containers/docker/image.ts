@@ -55,12 +55,18 @@ function build({ environment: env }: Engine, args: readonly string[], input = ''
   })
 }
 
-/** Builds the image in an engine below `folder`, and writes it to `file` for `docker load` or `ctr images import`. */
-export async function saveImage(folder: string, file: string): Promise<void> {
+/** Builds this clone's image and a release's in an engine below `folder`, and writes both to `file`. */
+export async function saveImages(
+  folder: string,
+  file: string,
+  release: Record<'sources' | 'version', string>,
+): Promise<void> {
   const engine = new Engine(folder)
   try {
     await engine.start('machine')
     importBaseImage(engine, folder)
+    buildImage(engine, release.sources)
+    await engine.docker('tag', IMAGE, `${IMAGE}:${release.version}`)
     buildImage(engine)
     await engine.docker('save', '--output', file, IMAGE)
   } finally {

@@ -1,4 +1,4 @@
-// main.ts starts this file in namespaces of its own. Its arguments are a folder and the file of the image.
+// main.ts starts this file in namespaces of its own. Its arguments are a folder and the files of the images.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Authority } from '@warren/testkit/certificates'
@@ -8,14 +8,14 @@ import { CONTROLLERS, isolateMachine, startMachine } from './machine.ts'
 import { checkRelease } from './release.ts'
 
 const LOG_LINES = 15
-const [folder = '', image = ''] = process.argv.slice(2)
+const [folder = '', ...images] = process.argv.slice(2)
 
 isolateMachine(folder)
 const authority = new Authority()
 const plane = new ControlPlane(folder, authority)
 try {
   await plane.start(CONTROLLERS)
-  await startMachine(plane, image)
+  await startMachine(plane, images)
   passed('the kubelet, containerd, kube-proxy and CoreDNS are running')
   await checkRelease(plane, authority)
 } catch (error) {

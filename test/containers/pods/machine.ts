@@ -16,7 +16,7 @@ export const CONTROLLERS = ['cronjob', 'job', 'endpointslice', 'pvc-protection']
 const POD_NETWORK = '10.1.0.0/24'
 const SOCKET = '/run/containerd/containerd.sock'
 const PAUSE_IMAGE = 'localhost/pause:1'
-const VOLUMES = 6
+const VOLUMES = 9
 /** The kubelet writes these settings, which no namespace covers. */
 const KERNEL_SETTINGS = [
   'vm/overcommit_memory',
@@ -46,9 +46,9 @@ export function isolateMachine(folder: string): void {
   ip(`route add ${SERVICE_NETWORK} dev lo src ${MACHINE_ADDRESS}`)
 }
 
-export async function startMachine(plane: ControlPlane, image: string): Promise<void> {
+export async function startMachine(plane: ControlPlane, images: readonly string[]): Promise<void> {
   const kubeconfig = join(plane.folder, 'kubeconfig')
-  await startContainerd(plane, image)
+  await startContainerd(plane, images)
   plane.spawn('kubelet', {
     kubeconfig,
     config: written(plane, 'kubelet.json', JSON.stringify(kubeletSettings())),
@@ -72,7 +72,7 @@ export async function startMachine(plane: ControlPlane, image: string): Promise<
   await addVolumes(plane)
 }
 
-async function startContainerd(plane: ControlPlane, image: string): Promise<void> {
+async function startContainerd(plane: ControlPlane, images: readonly string[]): Promise<void> {
   const { folder } = plane
   const ipam = { type: 'host-local', subnet: POD_NETWORK, routes: [{ dst: '0.0.0.0/0' }] }
   const network = { cniVersion: '1.0.0', name: 'pods', plugins: [{ type: 'ptp', ipam }] }
@@ -91,7 +91,7 @@ cni = { bin_dir = "/usr/lib/cni", conf_dir = "${folder}/cni" }
 
   const ctr = (...args: string[]) => run(['ctr', '--namespace', 'k8s.io', ...args], environmentIn(folder))
   await eventually('containerd responds', async () => Boolean(await ctr('version')))
-  for (const file of [writePauseImage(folder), image]) await ctr('images', 'import', file)
+  for (const file of [writePauseImage(folder), ...images]) await ctr('images', 'import', file)
   await ctr('images', 'tag', 'docker.io/library/warren:latest', `docker.io/library/warren:${NEXT_TAG}`)
 }
 

@@ -6,11 +6,13 @@ import { CHART, manualSection } from '../chart.ts'
 import type { ControlPlane } from '../control-plane.ts'
 import type { StatefulSet } from '../objects.ts'
 import { environmentIn, eventually, LONG_WAIT_MS, passed, present, run } from '../programs.ts'
+import { lastReleaseIn } from './last-release.ts'
 import { MACHINE, MACHINE_ADDRESS, NEXT_TAG } from './machine.ts'
 import { PacedLoad } from './paced-load.ts'
 
 const PASSWORD = 'password-of-this-test'
 const NODE_PORT = 30672
+const AMQP_URL = `amqp://admin:${PASSWORD}@${MACHINE_ADDRESS}:${NODE_PORT}`
 const QUEUES = ['quorum', 'mirrored']
 const CORE = '/api/v1/namespaces/default'
 const IMAGE = { tag: 'latest', pullPolicy: 'Never' }
@@ -64,9 +66,10 @@ const VALUES = {
 
 export async function checkRelease(plane: ControlPlane, authority: Authority): Promise<void> {
   await prepareNamespace(plane, authority)
+  await upgradeLastRelease(plane)
   await install(plane)
 
-  const load = new PacedLoad(`amqp://admin:${PASSWORD}@${MACHINE_ADDRESS}:${NODE_PORT}`, QUEUES)
+  const load = new PacedLoad(AMQP_URL, QUEUES)
   await load.during(() => upgrade(plane))
   assert(load.connections > 1, 'the upgrade has closed no connection')
   const count = await load.assertNothingLost()
@@ -95,6 +98,36 @@ async function prepareNamespace(plane: ControlPlane, authority: Authority): Prom
   await plane.call('POST', `${CORE}/secrets`, { metadata: { name: 'certificate' }, stringData })
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
   await plane.call('POST', `${CORE}/persistentvolumeclaims`, { metadata: { name: 'backups' }, spec })
+}
+
+/** Installs the last release with its own chart and image, and upgrades both as the manual describes. */
+async function upgradeLastRelease(plane: ControlPlane): Promise<void> {
+  const { chart, version } = lastReleaseIn(plane.folder)
+  const { auth, definitions, service } = VALUES
+  const values = { image: { ...IMAGE, tag: version }, auth, definitions, service }
+  const command = (...args: string[]) => plane.kubectl(['exec', 'former-warren-0', '--', 'ctl', '--silent', ...args])
+  await plane.helm(['install', 'former', chart, '--values', '-'], JSON.stringify(values))
+  await rolledOut(plane, 'former-warren')
+  const formerFlags = (await command('list_feature_flags')).split('\n')
+  passed(`helm install of ${version}: three pods are ready`)
+
+  const load = new PacedLoad(AMQP_URL, QUEUES)
+  await load.during(async () => {
+    await eventually(`${version} confirms`, async () => [...load.confirmed.values()].every(({ size }) => size > 0))
+    await plane.helm(['upgrade', 'former', CHART, '--reset-then-reuse-values', '--set', `image.tag=${IMAGE.tag}`])
+    await rolledOut(plane, 'former-warren')
+    await command('await_online_nodes', '3')
+    await command('enable_feature_flag', 'all')
+  })
+  assert(load.connections > 1, 'the upgrade has closed no connection')
+  const flags = await command('list_feature_flags')
+  assert.doesNotMatch(flags, /\sdisabled/)
+  const added = flags.split('\n').filter((line) => !formerFlags.includes(line))
+  const count = await load.assertNothingLost()
+  passed(
+    `helm upgrade from ${version} under load: all ${count} confirmed messages are there; new flags: ${added.join()}`,
+  )
+  await uninstall(plane, 'former')
 }
 
 async function install(plane: ControlPlane): Promise<void> {
@@ -143,11 +176,7 @@ async function uninstallDegraded(plane: ControlPlane): Promise<void> {
     ctl(plane, 0, '--timeout', '3', 'await_online_quorum_plus_one', '--unless-all-stop'),
     /time is up/,
   )
-  await plane.helm(['uninstall', 'warren'])
-  await eventually('the pods have stopped', async () => {
-    const path = `${CORE}/pods?labelSelector=app.kubernetes.io/name=warren`
-    return (await plane.call<{ items: object[] }>('GET', path)).items.length === 0
-  })
+  await uninstall(plane, 'warren')
   await plane.kubectl(['uncordon', MACHINE])
   passed('helm uninstall ends a cluster of which one node is down')
 }
@@ -162,6 +191,14 @@ async function checkWithoutVolume(plane: ControlPlane): Promise<void> {
   await plane.kubectl(['exec', 'small-warren-0', '--', 'ctl', 'set_vm_memory_high_watermark', '0'])
   await assert.rejects(shell(plane, 'helm test small --logs'), /alarm/i)
   passed('one node runs without a volume; helm test passes over TLS, and fails during an alarm')
+}
+
+async function uninstall(plane: ControlPlane, release: string): Promise<void> {
+  await plane.helm(['uninstall', release])
+  await eventually('the pods have stopped', async () => {
+    const path = `${CORE}/pods?labelSelector=app.kubernetes.io/name=warren`
+    return (await plane.call<{ items: object[] }>('GET', path)).items.length === 0
+  })
 }
 
 function rolledOut(plane: ControlPlane, name: string): Promise<void> {
