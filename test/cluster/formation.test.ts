@@ -76,3 +76,23 @@ test('the first of the list that has lost its disk founds no second cluster', as
   await first.ready()
   expect((await clusterStatus(first)).running).toEqual([first.name, ...others.map(({ name }) => name)])
 })
+
+test('a first node that lost its disk while all were down stops serving when its cluster returns (SEPARATE-2)', async () => {
+  const [first, second, third] = await listedNodes(3, 'cluster_formation.discovery_retry_limit = 1')
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready()))
+  await first.stop()
+  await Promise.all([second.kill(), third.kill()])
+  rmSync(first.options.folder, { recursive: true })
+  first.start()
+  await first.ready()
+
+  for (const each of [second, third]) each.start()
+  await until('it gives way', () => logOf(first).includes('run stop_app, reset and start_app'))
+  expect(await first.control('check_running', [])).toBeUndefined()
+
+  await until('it is forgotten', async () => (await second.control('forget_cluster_node', [first.name])) !== undefined)
+  for (const command of ['stop_app', 'reset', 'start_app']) await first.mustCtl(command)
+  await third.ready()
+  expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
+})

@@ -5,7 +5,12 @@ import type { PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import type { StaticShovel } from '@warren/shovel'
-import { type FORMATION_SETTINGS, type FormationConfig, formationOf } from './cluster/formation-settings.ts'
+import {
+  type FORMATION_SETTINGS,
+  type FormationConfig,
+  formationOf,
+  formationRefusalOf,
+} from './cluster/formation-settings.ts'
 import { type INTER_NODE_TLS_SETTINGS, interNodeTlsOf } from './cluster/inter-node-tls.ts'
 import { type PARTITION_SETTINGS, partitionHandlingOf } from './cluster/partition-settings.ts'
 import { type BackendConfig, backendsOf, uses } from './login/backend-settings.ts'
@@ -81,6 +86,8 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly dataDirectory: string
   /** The directories of a container in which RabbitMQ may have left data. */
   readonly rabbitmqDirectories: readonly string[]
+  /** The data directory to use instead if another node is running in the same volume. */
+  readonly sharedVolumeDirectory: string | undefined
   readonly configFiles: readonly string[]
   readonly cookieFile: string
   /** The operator named the file. */
@@ -108,6 +115,8 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly defaultUserTags: readonly string[]
   readonly defaultPermissions: { readonly configure: string; readonly write: string; readonly read: string }
   readonly formation: FormationConfig | undefined
+  /** Applies without `formation`: the reason why a blank node must not form a cluster of its own. */
+  readonly formationRefusal: string | undefined
   readonly targetClusterSize: number
   /** Undefined: no inter-node TLS. */
   readonly interNodeTls: TlsFiles | undefined
@@ -144,7 +153,8 @@ interface Dependencies extends PluginState {
   readonly workingDirectory: string
   /** The memory of the machine or container. */
   readonly memoryBytes: number
-  readonly rabbitmqDirectories: readonly string[]
+  readonly volume: Pick<Config, 'rabbitmqDirectories' | 'sharedVolumeDirectory'>
+  readonly bitnamiRefusal: string | undefined
   readonly configFiles: readonly string[]
   readonly staticShovels: readonly StaticShovel[]
   /** The given keys that match no setting. */
@@ -186,7 +196,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     nodeName,
     isNodeNamed: values.nodeName !== undefined,
     dataDirectory,
-    rabbitmqDirectories: dependencies.rabbitmqDirectories,
+    ...dependencies.volume,
     configFiles: Object.freeze(configFiles.map(absolute)),
     isCookieFileNamed: values.cookieFile !== undefined,
     cookieFile: absolute(
@@ -213,6 +223,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     defaultPermissions: Object.freeze({ configure, write, read }),
     targetClusterSize: values.targetSizeHint ?? 1,
     formation: formationOf(values, nodeName, findings),
+    formationRefusal: formationRefusalOf(values, nodeName) ?? dependencies.bitnamiRefusal,
     interNodeTls: interNodeTlsOf(values, absolute, problems),
     ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),

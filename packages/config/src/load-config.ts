@@ -8,6 +8,7 @@ import { staticShovelsOf } from './advanced/static-shovels.ts'
 import { type CheckRequest, parseCommandLine } from './command-line.ts'
 import { assembleConfig, type Config, dataDirectoryOf, nodeNameOf } from './config.ts'
 import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
+import { bitnamiRefusalOf } from './rabbitmq/bitnami.ts'
 import { findConfigFiles, inReadingOrder, readEnabledPlugins } from './rabbitmq/config-locations.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
 import { settingsTable } from './schema.ts'
@@ -108,7 +109,11 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
     ignoredKeys: reader.ignored.map(({ key }) => key),
     ...findPlugins(variables.plugins, located.plugins, dataDirectoryOf(values, ownHost), sources, findings),
     pluginRefusals,
-    rabbitmqDirectories: volume?.rabbitmqDirectories ?? [],
+    volume: {
+      rabbitmqDirectories: volume?.rabbitmqDirectories ?? [],
+      sharedVolumeDirectory: givenValues.dataDirectory === undefined ? volume?.sharedVolumeDirectory : undefined,
+    },
+    bitnamiRefusal: bitnamiRefusalOf(sources),
     tlsPort,
     httpsPort,
   }

@@ -46,7 +46,7 @@ test.each([
 ] as const)('%s is refused while the application is %j', async (command, states) => {
   for (const state of states) {
     node.appState = state
-    expect(await run(command, ['rabbit@b'])).toEqual({ reply: NEEDS_STOPPED, rows: [] })
+    expect(await run(command, ['rabbit@c'])).toEqual({ reply: NEEDS_STOPPED, rows: [] })
   }
   expect(node.calls).toEqual([])
 })
@@ -256,6 +256,11 @@ test.each([
   node.joinOutcome = fail(error as never)
   const answer = await reply('join_cluster', ['rabbit@b'])
   expect(answer).toMatchObject({ exitCode: 69, text: expect.stringContaining(`Error:\n${text}`) })
+})
+
+test('join_cluster succeeds on a member that is waiting for its cluster', async () => {
+  node.appState = 'booting'
+  expect(await reply('join_cluster', ['rabbit@b'])).toEqual({ kind: 'ok', value: { outcome: 'alreadyMember' } })
 })
 
 test('join_cluster tells ctl how the seed could not be reached', async () => {

@@ -1,5 +1,5 @@
 export { CommandRefusal } from './adapter/command.ts'
 export { wrongState } from './adapter/failures.ts'
-export { FORMATION_STATE } from './commands/cluster/lifecycle-commands.ts'
+export { FORMATION_STATE, type FormationState } from './commands/cluster/formation-state.ts'
 export type { CommandFact } from './control-commands.ts'
 export { ControlCommands } from './control-commands.ts'

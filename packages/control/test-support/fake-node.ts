@@ -27,6 +27,8 @@ export class FakeNode implements NodeControl {
   appState: AppState = 'running'
   isBlank = false
   otherMembers: readonly NodeName[] = [NAMES.b]
+  storedMembership = { contacts: [] }
+  noteFormationCaller(): void {}
   awaited: string | undefined
   /** Resolves when the application is to have started. */
   starts: Promise<void> = Promise.resolve()

@@ -20,12 +20,12 @@ export interface BootIntent {
 
 export const NO_INTENT: BootIntent = { isForced: false, forget: [], rename: [] }
 
-const FILE = 'boot-intent.json'
+export const BOOT_INTENT_FILE = 'boot-intent.json'
 const FORMAT_VERSION = 1
 
 /** Throws if the file cannot be read or has another format version. */
 export async function readBootIntent(directory: string): Promise<BootIntent> {
-  const file = join(directory, FILE)
+  const file = join(directory, BOOT_INTENT_FILE)
   const text = await textOf(file)
   if (text === undefined) return NO_INTENT
   const stored = parse(text)
@@ -47,7 +47,7 @@ export async function addBootIntent(directory: string, more: Partial<BootIntent>
 
 /** Stores the intent durably. An empty intent removes the file. */
 export async function writeBootIntent(directory: string, intent: BootIntent): Promise<void> {
-  const file = join(directory, FILE)
+  const file = join(directory, BOOT_INTENT_FILE)
   if (!intent.isForced && intent.forget.length === 0 && intent.rename.length === 0) {
     await rm(file, { force: true })
     syncDirectory(directory)

@@ -9,25 +9,31 @@ import { findRabbitmqData } from './rabbitmq-data.ts'
 interface Layout {
   /** Paths below the test's folder, in which `lib` stands for /var/lib/rabbitmq. */
   readonly files?: readonly string[]
+  /** The contents of the files that are not empty. */
+  readonly json?: Readonly<Record<string, object>>
   readonly mounts?: readonly string[]
   readonly variables?: Readonly<Record<string, string>>
 }
 
-function volumeWith({ files = [], mounts = [], variables = {} }: Layout) {
+function volumeWith(
+  { json = {}, files = Object.keys(json), mounts = [], variables = {} }: Layout,
+  name = 'rabbit@hare',
+) {
   const top = mkdtempSync(join(tmpdir(), 'warren-volume-'))
   onTestFinished(() => rmSync(top, { recursive: true }))
   const mountPoints = ['lib', ...mounts].map((path) => join(top, path))
   for (const folder of [...mountPoints, ...files.map((file) => dirname(join(top, file)))])
     mkdirSync(folder, { recursive: true })
-  for (const file of files) writeFileSync(join(top, file), '')
+  for (const file of files) writeFileSync(join(top, file), JSON.stringify(json[file]) ?? '')
 
   const paths = Object.entries({ WARREN_VOLUME: 'lib', ...variables }).map(([name, path]) => [name, join(top, path)])
-  const volume = findDataVolume(Object.fromEntries(paths), 'rabbit@hare', () => ['/', ...mountPoints])
+  const volume = findDataVolume(Object.fromEntries(paths), name, () => ['/', ...mountPoints])
   const relative = (text: string): string => text.replaceAll(`${top}/`, '')
   const { dataDirectory: chosen, rabbitmqDirectories, pidFile } = volume
   return {
     chosen: relative(chosen.ok ? chosen.value : chosen.error),
     pidFile: relative(pidFile),
+    shared: volume.sharedVolumeDirectory && relative(volume.sharedVolumeDirectory),
     rabbitmqData: chosen.ok ? findRabbitmqData(chosen.value, rabbitmqDirectories).map(relative) : [],
   }
 }
@@ -69,6 +75,44 @@ describe('the data directory', () => {
   test('is not guessed if two nodes have left data', () => {
     const { chosen } = volumeWith({ files: ['lib/warren/node.json', 'lib/mnesia/warren/node.json'] })
     expect(chosen).toContain('more than one node was found: lib/mnesia/warren, lib/warren')
+  })
+})
+
+describe('a shared volume', () => {
+  const FIRST = { 'lib/mnesia/warren/node.json': { name: 'rabbit@a' } }
+  const TWO = { ...FIRST, 'lib/mnesia/rabbit@b/warren/node.json': { name: 'rabbit@b' } }
+
+  test('is not assumed while the only data may be that of this node under an earlier name', () => {
+    expect(volumeWith({ json: FIRST })).toMatchObject({
+      chosen: 'lib/mnesia/warren',
+      shared: 'lib/mnesia/rabbit@hare/warren',
+    })
+  })
+
+  test.each([
+    ['rabbit@a', 'lib/mnesia/warren'],
+    ['rabbit@b', 'lib/mnesia/rabbit@b/warren'],
+    ['rabbit@new', 'lib/mnesia/rabbit@new/warren'],
+  ])('has a folder for %s', (name, expected) => {
+    expect(volumeWith({ json: TWO }, name).chosen).toBe(expected)
+  })
+
+  test('keeps the folder of a node that is being renamed', () => {
+    const json = { ...TWO, 'lib/mnesia/warren/boot-intent.json': { rename: [['rabbit@a', 'rabbit@hare']] } }
+    expect(volumeWith({ json }).chosen).toBe('lib/mnesia/warren')
+  })
+
+  test.each(['0123456789ab', 'mq-7d9f8c6b54-x2k4z', 'mq.1.q8w7e6r5t4y3u2i1o0p9a8s7d', '10.0.0.7'])(
+    'does not let a container with the generated name %s start empty',
+    (host) => {
+      expect(volumeWith({ json: FIRST }, `rabbit@${host}`).shared).toBeUndefined()
+      expect(volumeWith({ json: TWO }, `rabbit@${host}`).chosen).toContain('Set WARREN_DATA_DIR')
+    },
+  )
+
+  test('does not let a node start empty whose data another node has adopted', () => {
+    const json = { 'lib/mnesia/warren/node.json': { name: 'rabbit@a', formerName: 'rabbit@hare' } }
+    expect(volumeWith({ json }).shared).toBeUndefined()
   })
 })
 

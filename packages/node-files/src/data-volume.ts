@@ -2,10 +2,14 @@
  * Chooses the data directory in a container, where a volume may be mounted on any of RabbitMQ's directories:
  * /var/lib/rabbitmq, its `mnesia`, or the directory of one node in there. The data goes into a folder `warren` in the
  * innermost of them, which every such volume contains, and which keeps Warren's files apart from RabbitMQ's.
+ *
+ * Several nodes may share a volume. The first one has the usual folder. A node that finds it locked by a running node
+ * moves to `mnesia/NODE/warren`. From then on, each node finds its folder by the name in the identity file.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
+import { findOtherNodes } from './shared-volume.ts'
 import { IDENTITY_FILE } from './stopped-node.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -13,6 +17,8 @@ type Environment = Readonly<Record<string, string | undefined>>
 export interface DataVolume {
   /** Fails with a message for the operator if the node must not choose by itself. */
   readonly dataDirectory: Result<string, string>
+  /** The directory to create if a running node holds `dataDirectory`. Undefined if that may be this node's data. */
+  readonly sharedVolumeDirectory: string | undefined
   /** Where RabbitMQ writes its process id. */
   readonly pidFile: string
   /** The directories in which RabbitMQ's data would be, directly or one level down. */
@@ -51,32 +57,38 @@ export function findDataVolume(
   const nodeDirectories = named === undefined ? subdirectories(base).filter(mayHaveData) : []
   const others = nodeDirectories.map((folder) => join(folder, OWN_FOLDER))
   const earlier = [join(base, OWN_FOLDER), join(standardBase, OWN_FOLDER), ...others]
+  const former = join(volume, OWN_FOLDER)
+  const candidates = [...new Set([wanted, former, ...earlier])]
+  const own = named === undefined ? join(nodeDirectory, OWN_FOLDER) : undefined
+  const { foreign, mayShare } = findOtherNodes(candidates, nodeName, own)
+  const remaining = candidates.filter((folder) => !foreign.includes(folder))
   return {
-    dataDirectory: choose(wanted, join(volume, OWN_FOLDER), earlier, mounts),
+    dataDirectory: choose(foreign.length > 0 ? (own ?? wanted) : wanted, former, remaining, mounts),
+    sharedVolumeDirectory: mayShare ? own : undefined,
     pidFile: `${nodeDirectory}.pid`,
     rabbitmqDirectories: [...new Set([nodeDirectory, base, standardBase, volume])],
   }
 }
 
-/** `former` is the directory of images up to 0.3.0. `earlier` are those of starts with other variables or names. */
+/** `former` is the directory of images up to 0.3.0. `candidates` are all folders that may have the node's data. */
 function choose(
   wanted: string,
   former: string,
-  earlier: readonly string[],
+  candidates: readonly string[],
   mounts: readonly string[],
 ): Result<string, string> {
-  const hidden = [former, wanted, ...earlier].find(isUnreadable)
+  const hidden = candidates.find(isUnreadable)
   if (hidden !== undefined)
     return fail(
       `${hidden} may contain the node's data, but this user cannot read it. Change the owner of the volume with chown -R`,
     )
 
-  const used = [...new Set([wanted, former, ...earlier])].filter((folder) => existsSync(join(folder, IDENTITY_FILE)))
+  const used = candidates.filter((folder) => existsSync(join(folder, IDENTITY_FILE)))
   if (used.length > 1)
     return fail(`the data of more than one node was found: ${used.join(', ')}. Set WARREN_DATA_DIR to the right one`)
 
   const [found] = used
-  if (mounts.includes(former) && (found ?? former) === former) return ok(former)
+  if (candidates.includes(former) && mounts.includes(former) && (found ?? former) === former) return ok(former)
   if (found === undefined) return ok(wanted)
 
   const volume = mountOf(wanted, mounts)

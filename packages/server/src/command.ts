@@ -27,7 +27,7 @@ const isDetached = argv.length < process.argv.length - 2
 
 /** The files that the configuration came from, including those that hold a password or passphrase. */
 const readFiles = new Set<string>()
-const loaded = loadConfig({
+const sources: Parameters<typeof loadConfig>[0] = {
   argv,
   environment: process.env,
   hostName: hostname(),
@@ -40,7 +40,8 @@ const loaded = loadConfig({
     if (content.ok) readFiles.add(file)
     return content
   },
-})
+}
+const loaded = loadConfig(sources)
 
 if (!loaded.ok) {
   for (const problem of loaded.error.problems) console.error(`warren: ${escapeControls(redact(problem))}`)
@@ -70,5 +71,8 @@ if (!loaded.ok) {
   // Imported late, so that a process that starts again has not loaded the whole node.
   const { runNode } = await import('./process/run-node.ts')
   flushCompileCache()
-  await runNode(config)
+  await runNode(config, () => {
+    const again = loadConfig(sources)
+    return again.ok && again.value.kind === 'config' ? again.value.config : undefined
+  })
 }

@@ -92,12 +92,53 @@ test.each([
   expect(loaded.value.config.warnings).toEqual([])
 })
 
-test('outside of a StatefulSet a node is told that it is alone, and other discovery is refused', () => {
+test('a name without an ordinal may not form a cluster, and other backends are refused', () => {
   const loaded = load('cluster_formation.peer_discovery_backend = k8s')
   if (!loaded.ok || loaded.value.kind !== 'config') throw new Error(JSON.stringify(loaded))
   expect(loaded.value.config.formation).toBeUndefined()
-  expect(loaded.value.config.warnings[0]).toContain('rabbit@hare has no StatefulSet ordinal')
+  expect(loaded.value.config.formationRefusal).toContain('rabbit@hare, because that name has no StatefulSet ordinal')
   expect(load('cluster_formation.peer_discovery_backend = rabbit_peer_discovery_consul')).toMatchObject({
     error: { problems: [expect.stringContaining('a cluster of its own')] },
   })
+})
+
+function configOf(environment, files) {
+  const readFile = (file) => (file in files ? ok(files[file]) : fail('ENOENT'))
+  return loadConfig({ ...SOURCES, environment, argv: ['--config', '/main.conf'], readFile }).value.config
+}
+const K8S = 'cluster_formation.peer_discovery_backend = k8s'
+
+test.each([
+  ['rabbit@green-0', ['rabbit@blue-0', 'rabbit@green-0', 'rabbit@green-1']],
+  ['rabbit@10.0.0.7', ['rabbit@blue-0']],
+  ['rabbit@blue-0', ['rabbit@blue-0']],
+])('only the seed node forms the cluster of %s', (name, nodes) => {
+  const file = `${K8S}\ncluster_formation.k8s.seed_node = rabbit@blue-0`
+  const config = configOf({ RABBITMQ_NODENAME: name }, { '/main.conf': file })
+  expect(config.formation).toMatchObject({ founder: 'rabbit@blue-0', nodes })
+  expect(config.formationRefusal).toBeUndefined()
+})
+
+test('a single pod needs no ordinal', () => {
+  expect(load(K8S, 'cluster_formation.target_cluster_size_hint = 1').value.config.formationRefusal).toBeUndefined()
+})
+
+test.each([
+  ['k8s.seed_node', 'rabbit@a'],
+  ['k8s.address_type', 'ip'],
+  ['dns.hostname', 'mq'],
+  ['node_cleanup.only_log_warning', 'false'],
+])('a warning names %s if it has no effect', (key, value) => {
+  expect(load(`cluster_formation.${key} = ${value}`).value.config.warnings).toEqual([expect.stringContaining(key)])
+})
+
+test("a cluster that only Bitnami's image would form is refused", () => {
+  const refusal = (variables, file) =>
+    configOf(
+      { WARREN_VOLUME: '/absent', ...variables },
+      { '/main.conf': '', '/bitnami/rabbitmq/conf/rabbitmq.conf': file },
+    ).formationRefusal
+  expect(refusal({ RABBITMQ_CLUSTER_NODE_NAME: 'rabbit@stats' }, '')).toContain('RABBITMQ_CLUSTER_NODE_NAME')
+  expect(refusal({}, K8S)).toContain('/bitnami/rabbitmq/conf/rabbitmq.conf')
+  expect(refusal({}, `# ${K8S}`)).toBeUndefined()
 })

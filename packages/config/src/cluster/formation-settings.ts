@@ -1,5 +1,5 @@
 /** Peer discovery: how a new node finds its cluster. The keys are those of RabbitMQ's cluster formation. */
-import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
+import { fail, type NodeName, ok, parseNodeName, withoutPort } from '@warren/kernel'
 import { HOST } from '../values/address.ts'
 import { type Findings, family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, type SettingType, wholeNumber } from '../values/setting-type.ts'
@@ -59,7 +59,7 @@ export const FORMATION_SETTINGS = {
     memberName: 'number',
     type: PEER,
     defaultText: 'none; a new node forms a cluster of its own',
-    text: 'The nodes of the cluster, including this one, with the same list on every node: `cluster_formation.classic_config.nodes.1 = rabbit@node-1`. A node on the same machine and with the same user is found by name. For any other node, the port is 25672 unless the name ends in `:port`.',
+    text: 'The nodes of the cluster: `cluster_formation.classic_config.nodes.1 = rabbit@node-1`. The lists of the nodes may differ, and a node need not list itself. A node on the same machine and with the same user is found by name. For any other node, the port is 25672 unless the name ends in `:port`.',
   }),
   formationHostname: optional({
     key: 'cluster_formation.dns.hostname',
@@ -71,6 +71,12 @@ export const FORMATION_SETTINGS = {
     type: wholeNumber(0, 1_000_000, 0),
     default: 0,
     text: "Ordinal of the StatefulSet's first pod, which forms the cluster.",
+  }),
+  formationSeedNode: optional({
+    key: 'cluster_formation.k8s.seed_node',
+    type: { ...PEER, example: 'rabbit@mq-0.mq-nodes' },
+    defaultText: "the StatefulSet's first pod",
+    text: 'The only node that may form the cluster. Set it if the pods of several StatefulSets belong to one cluster, or if the node names have no ordinal.',
   }),
   formationNodeType: single({
     key: 'cluster_formation.node_type',
@@ -93,7 +99,7 @@ export const FORMATION_SETTINGS = {
     key: 'cluster_formation.discovery_retry_limit',
     type: LIMIT,
     default: 10,
-    text: 'Number of times the first node tries to reach its peers before it forms the cluster without those that do not respond. With `unlimited` it waits for all of them, so a first node that lost its disk never forms a second cluster.',
+    text: 'Number of times the first node tries to reach its peers before it forms the cluster without those that do not respond. It stops serving if they turn out to have a cluster. With `unlimited` it waits for all of them, so a first node that lost its disk never forms a second cluster.',
   }),
   discoveryRetryIntervalMs: single({
     key: 'cluster_formation.discovery_retry_interval',
@@ -133,12 +139,17 @@ export function formationOf(
   if (formationBackend === 'dns' && hostname === '') {
     problems.push('cluster_formation.peer_discovery_backend = dns needs cluster_formation.dns.hostname')
   }
-  const pods = formationBackend === 'k8s' ? statefulSetPeers(self, values) : undefined
-  if (formationBackend === 'k8s' && pods === undefined) {
-    warnings.push(
-      `${self} has no StatefulSet ordinal in its name (as in rabbit@mq-0), so it forms a cluster of its own`,
-    )
+  const keys = [
+    ['classic_config', 'nodes', (formationNodes?.size ?? 0) > 0],
+    ['dns', 'hostname', hostname !== ''],
+    ['k8s', 'seed_node', values.formationSeedNode !== undefined],
+  ] as const
+  for (const [owner, key, isSet] of keys) {
+    if (isSet && owner !== formationBackend)
+      warnings.push(`cluster_formation.${owner}.${key} needs cluster_formation.peer_discovery_backend = ${owner}`)
   }
+
+  const pods = formationBackend === 'k8s' ? kubernetesPeers(self, values) : undefined
   const backend = formationBackend === 'dns' ? 'dns' : 'classic_config'
   const nodes = pods?.nodes ?? (formationBackend === 'k8s' ? [] : [...new Set(formationNodes?.values() ?? [])])
   if (backend === 'classic_config' && nodes.length === 0) return undefined
@@ -153,6 +164,35 @@ export function formationOf(
     retryIntervalMs: discoveryRetryIntervalMs,
     nodes: Object.freeze(nodes),
   })
+}
+
+/**
+ * Explains why a node without a `FormationConfig` must not form a cluster: it is meant to have peers, and cannot find
+ * them. Undefined for a node that is meant to be alone.
+ */
+export function formationRefusalOf(values: FormationValues, self: NodeName): string | undefined {
+  if (values.formationBackend !== 'k8s' || values.targetSizeHint === 1) return undefined
+  if (kubernetesPeers(self, values) !== undefined) return undefined
+  return (
+    `the k8s peer discovery cannot find the peers of ${self}, because that name has no StatefulSet ordinal. ` +
+    'Set RABBITMQ_NODENAME=rabbit@$(POD_NAME).HEADLESS_SERVICE, or cluster_formation.k8s.seed_node. ' +
+    'For a single node, set cluster_formation.target_cluster_size_hint = 1'
+  )
+}
+
+type Pods = Pick<FormationConfig, 'nodes' | 'founder' | 'possibleNodes'>
+
+/** A pod also asks the pods of its own StatefulSet, because the seed node may have been retired. */
+function kubernetesPeers(self: NodeName, values: FormationValues): Pods | undefined {
+  const { formationSeedNode: seed } = values
+  const pods = statefulSetPeers(self, values)
+  if (seed === undefined) return pods
+
+  const founder = withoutPort(seed)
+  const siblings = pods?.nodes.filter((name) => name !== founder) ?? []
+  if (founder !== self) return { founder, nodes: [seed, ...siblings] }
+  // The target size may count the pods of other StatefulSets, so the seed node cannot wait for that many siblings.
+  return { founder, nodes: [seed], possibleNodes: [...siblings, ...(pods?.possibleNodes ?? [])] }
 }
 
 const NUMBERED = /^([^@]+@[^.]*-)(\d+)(.*)$/
@@ -171,7 +211,7 @@ const ASKED_PODS_MAX = 100
 function statefulSetPeers(
   self: NodeName,
   { formationFirstPod: first, targetSizeHint = ASSUMED_PODS }: FormationValues,
-): Pick<FormationConfig, 'nodes' | 'founder' | 'possibleNodes'> | undefined {
+): Pods | undefined {
   const [, head = '', number, tail = ''] = NUMBERED.exec(self) ?? []
   if (number === undefined) return undefined
 

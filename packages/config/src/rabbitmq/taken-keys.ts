@@ -4,7 +4,25 @@
 export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   background_gc_enabled: 'false',
   'classic_queue.default_version': '*',
-  'cluster_formation.k8s.$': '*',
+  // Only one node may form a cluster, so formation needs no lock. No supported backend has a registration.
+  ...inGroups('cluster_formation', {
+    internal_lock_retries: '*',
+    lock_retry_limit: '*',
+    lock_retry_timeout: '*',
+    'registration.enabled': '*',
+  }),
+  // As in RabbitMQ 4.1, a pod derives its peers' names from its own, and does not ask the Kubernetes API.
+  ...inGroups('cluster_formation.k8s', {
+    address_type: 'hostname',
+    cert_path: '*',
+    host: '*',
+    hostname_suffix: '*',
+    namespace_path: '*',
+    port: '*',
+    scheme: '*',
+    service_name: '*',
+    token_path: '*',
+  }),
   'cluster_formation.node_cleanup.interval': '*',
   'cluster_formation.node_cleanup.only_log_warning': 'true',
   'cluster_formation.randomized_startup_delay_range.max': '*',

@@ -278,6 +278,9 @@ export interface NodeControl {
   readonly isBlank: boolean
   /** The other members, as last seen. */
   readonly otherMembers: readonly NodeName[]
+  readonly storedMembership: StoredMembership
+  /** Records that another node, named with its port, has asked for this node's membership. */
+  noteFormationCaller(caller: string): void
   /** Describes what the current start waits for, if anything. A running node that waits accepts no clients yet. */
   readonly awaited: string | undefined
   /** Undefined unless `appState` is `running` or `paused`. */
@@ -372,4 +375,12 @@ export interface NodeSettings {
   logTail(lines: number): readonly string[]
   /** Calls `listener` with each new log line. Returns a function that unsubscribes. */
   onLogLine(listener: (line: string) => void): () => void
+}
+
+/** The part of its cluster's membership that a node knows even while its application is stopped. */
+export type StoredMembership = {
+  /** The other members, as last seen. */
+  readonly contacts: readonly { readonly id: NodeId; readonly name: NodeName }[]
+  /** The wall time at which peer discovery made the node form a cluster. Absent once another node has joined it. */
+  readonly formedAtMs?: number
 }

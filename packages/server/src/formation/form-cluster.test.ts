@@ -25,7 +25,7 @@ beforeEach(() => {
   stop = new AbortController()
 })
 
-function form(self = A, nodeType: 'disc' | 'ram' = 'disc', more = {}) {
+function form(self = A, nodeType: 'disc' | 'ram' = 'disc', more = {}, overrides = {}) {
   const line = (text: string, fields?: LogFields) => void logged.push(`${text} ${JSON.stringify(fields ?? {})}`)
   const log: Log = { debug: line, info: line, warn: line, error: line, scope: () => log }
   const config = { backend: 'classic_config', nodes: [], hostname: '', nodeType, retryLimit: 3 } as const
@@ -34,6 +34,7 @@ function form(self = A, nodeType: 'disc' | 'ram' = 'disc', more = {}) {
     log,
     config: { ...config, retryIntervalMs: 1, ...more },
     onWait: (waitsFor) => waits.push(waitsFor),
+    takeCallers: () => [],
     discover: async () => list,
     probe: async () => probes.shift() ?? { kind: 'silent', reason: 'refused', responds: false },
     join: async (address) => {
@@ -41,7 +42,7 @@ function form(self = A, nodeType: 'disc' | 'ram' = 'disc', more = {}) {
       return joins.shift() ?? fail({ kind: 'unavailable', text: 'no leader' })
     },
   }
-  return formCluster(host, stop.signal)
+  return formCluster({ ...host, ...overrides }, stop.signal)
 }
 
 test('a blank list of two is founded by its first', async () => {
@@ -110,4 +111,30 @@ test('it waits while the list cannot be had or the first is away, and stops when
   ])
   expect(waits).toContain('no name server')
   expect(waits.at(-1)).toBe('rabbit@a, the first configured peer, to form the cluster (rabbit@a refused)')
+})
+
+test.each([
+  ['each other', { a: 'b', b: 'a' }, 'a'],
+  ['the next node of a ring', { a: 'b', b: 'c', c: 'a' }, 'a'],
+  ['a seed that sorts last', { a: 'c', b: 'c', c: 'cb' }, 'b'],
+  ['the nodes that were added before them', { a: 'abc', b: 'bc', c: 'bc' }, 'b'],
+])('nodes that list %s form one cluster (FORMATION-6)', async (_, lists, founder) => {
+  const listOf = (name) => [...lists[name.at(-1)]].map((host) => `rabbit@${host}`)
+  const founders = []
+  for (const host of Object.keys(lists)) {
+    stop = new AbortController()
+    list = ok(listOf(host))
+    const probe = async (name) => ({ kind: 'blank', listed: listOf(name) })
+    const formed = await form(`rabbit@${host}`, 'disc', {}, { probe, onWait: () => stop.abort() })
+    if (formed.ok) founders.push(host)
+  }
+  expect(founders).toEqual([founder])
+})
+
+test('a node that lists only itself asks the cluster of a member that probes it (SEPARATE-3)', async () => {
+  list = ok([A])
+  probes = [MEMBER]
+  joins = [ok({ kind: 'joined', members: [], lineage: 7 })]
+  const callers = [[], [B]]
+  expect(await form(A, 'disc', {}, { takeCallers: () => callers.shift() })).toMatchObject(ok({ kind: 'joined' }))
 })

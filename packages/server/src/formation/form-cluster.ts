@@ -16,6 +16,8 @@ export interface FormationHost {
   discover(): Promise<Result<readonly NodeName[], string>>
   /** `peer` may include a port. */
   probe(peer: NodeName): Promise<PeerState>
+  /** The nodes that have probed this one since the last call. */
+  takeCallers(): readonly NodeName[]
   /** Always uses the same identity, so that a join whose response was lost can be repeated. */
   join(member: PeerAddress): Promise<Result<Joined, JoinError>>
 }
@@ -25,14 +27,20 @@ type Formed = { readonly kind: 'founder' } | (Joined & { readonly kind: 'joined'
 
 /** An unchanged reason for waiting is logged again after this time. */
 const WAITING_LOG_MS = 15_000
+/** Long enough for a member's probe of the previous process to time out, and for its next probe to arrive. */
+const CALLERS_WAIT_MS = 3_500
+/** Beyond this many peers, their own lists are not followed. No cluster is that large. */
+const PEERS_MAX = 1_000
 
 /** Resolves once the node has formed or joined a cluster, was refused, or `signal` is aborted. */
 export async function formCluster(host: FormationHost, signal: AbortSignal): Promise<Result<Formed, StartRefusal>> {
   const stopped = new Promise<undefined>((resolve) => signal.addEventListener('abort', () => resolve(undefined)))
   const waiting = new WaitingLog(host)
+  const startMs = performance.now()
   for (let attempt = 1; !signal.aborted; attempt += 1) {
     // A stop abandons the attempt. If its join still succeeds, the next start uses the same identity.
-    const outcome = await Promise.race([attemptOnce(host, attempt, waiting), stopped])
+    const elapsedMs = performance.now() - startMs
+    const outcome = await Promise.race([attemptOnce(host, { attempt, elapsedMs }, waiting), stopped])
     if (outcome !== undefined && (!outcome.ok || outcome.value !== 'wait'))
       return outcome as Result<Formed, StartRefusal>
     await sleep(host.config.retryIntervalMs, undefined, { signal }).catch(() => undefined) // An abort ends the loop.
@@ -42,14 +50,13 @@ export async function formCluster(host: FormationHost, signal: AbortSignal): Pro
 
 async function attemptOnce(
   host: FormationHost,
-  attempt: number,
+  { attempt, elapsedMs }: { readonly attempt: number; readonly elapsedMs: number },
   waiting: WaitingLog,
 ): Promise<Result<Formed | 'wait', StartRefusal>> {
   const { self, config, log } = host
   const list = await host.discover()
   if (!list.ok) return waiting.say(list.error, [])
-  const others = list.value.filter((name) => withoutPort(name) !== self)
-  const peers = new Map(await probeAll(host, others))
+  const { peers, isListed } = await probeLists(host, list.value)
   const facts = {
     self,
     peers,
@@ -58,7 +65,7 @@ async function attemptOnce(
     site: host.site,
     primarySite: config.primarySite,
     retryLimit: config.retryLimit,
-    isListed: others.length < list.value.length,
+    isListed,
     mayGrow: config.backend === 'dns',
   }
 
@@ -66,6 +73,8 @@ async function attemptOnce(
   if (nextStep(facts).kind === 'found') {
     for (const [name, peer] of await probeAll(host, config.possibleNodes ?? []))
       if (peer.kind !== 'silent' || peer.responds) peers.set(name, peer)
+    for (const [name, peer] of await probeAll(host, host.takeCallers()))
+      if (peer.kind === 'member') peers.set(name, peer)
   }
 
   const step = nextStep(facts)
@@ -73,6 +82,8 @@ async function attemptOnce(
     case 'wait':
       return waiting.say(step.text, describe(peers))
     case 'found':
+      // A node that lists only itself can learn of its former cluster only from the members (SEPARATE-3).
+      if (peers.size === 0 && config.possibleNodes === undefined && elapsedMs < CALLERS_WAIT_MS) return ok('wait')
       log.info('forming a new cluster', { node: self, peers: describe(peers) })
       if (step.without.length > 0)
         log.warn('formed a new cluster: some configured peers did not respond', { nodes: step.without })
@@ -84,7 +95,31 @@ async function attemptOnce(
   }
 }
 
-function probeAll(host: FormationHost, names: readonly NodeName[]): Promise<(readonly [NodeName, PeerState])[]> {
+/** Probes the nodes of `list`, and then those that the blank ones among them list (FORMATION-6). */
+async function probeLists(
+  host: FormationHost,
+  list: readonly NodeName[],
+): Promise<{ readonly peers: Map<NodeName, PeerState>; readonly isListed: boolean }> {
+  const peers = new Map<NodeName, PeerState>()
+  let isListed = false
+  for (let names = list; names.length > 0 && peers.size < PEERS_MAX; ) {
+    const others = names.filter((name) => withoutPort(name) !== host.self)
+    isListed ||= others.length < names.length
+    const probed = await probeAll(
+      host,
+      others.filter((name) => !peers.has(withoutPort(name))),
+    )
+    for (const [name, peer] of probed) peers.set(name, peer)
+    if (host.config.founder !== undefined) break // The configuration names the founder, so other lists do not matter.
+    names = [...new Set(probed.flatMap(([, peer]) => (peer.kind === 'blank' ? (peer.listed ?? []) : [])))]
+  }
+  return { peers, isListed }
+}
+
+export function probeAll(
+  host: Pick<FormationHost, 'probe'>,
+  names: readonly NodeName[],
+): Promise<(readonly [NodeName, PeerState])[]> {
   return Promise.all(names.map(async (name) => [withoutPort(name), await host.probe(name)] as const))
 }
 
@@ -110,7 +145,7 @@ async function joinThrough(
 }
 
 /** Logs the reason for waiting when it changes, and periodically. */
-class WaitingLog {
+export class WaitingLog {
   readonly #host: Pick<FormationHost, 'log' | 'onWait'>
   #said = ''
   #saidAtMs = 0

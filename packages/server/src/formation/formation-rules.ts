@@ -1,8 +1,8 @@
 /**
  * Decides the next step of a blank node from the states of its configured peers. Pure.
  *
- * FORMATION-1 Only the first node forms a cluster, so nodes with the same list form at most one. It is the first pod of
- * a StatefulSet, and otherwise the first name in sorted order.
+ * FORMATION-1 Only the first node forms a cluster, so nodes with the same list form at most one. It is the seed node or
+ * the first pod of a StatefulSet, and otherwise the first name in sorted order.
  * FORMATION-2 That node does not form a cluster while a peer is a member of one, or responds but is incompatible
  * (another cookie or protocol).
  * FORMATION-3 Unreachable peers delay it for the configured number of attempts, which may be unlimited.
@@ -10,10 +10,13 @@
  * FORMATION-5 The site that forms the cluster becomes the primary site, so a node of the other site never forms it. That
  * site is the configured one, or else the one without a name. If neither says which it is, a node with a named site forms
  * a cluster only when all peers are known to be in its site.
+ * FORMATION-6 The lists may differ. The peers of a blank peer count as this node's peers, and a node forms no cluster
+ * while a blank peer's list does not lead back to it, because that peer would not wait for it.
  */
 import type { PeerAddress } from '@warren/cluster'
-import type { NodeName } from '@warren/kernel'
+import { type NodeName, withoutPort } from '@warren/kernel'
 import { DEFAULT_SITE } from '@warren/model'
+import type { StoredMembership } from '@warren/operations'
 
 export type PeerState =
   /** The peer belongs to a cluster, possibly as its only member. */
@@ -22,9 +25,12 @@ export type PeerState =
       readonly address: PeerAddress
       readonly isRunning: boolean
       readonly isStandby?: boolean
+      /** An older version reports neither of these. */
+      readonly membership?: StoredMembership
+      readonly hasDiscovery?: boolean
     }
-  /** An older version reports no site. */
-  | { readonly kind: 'blank'; readonly site?: string }
+  /** An older version reports no site. `listed`: the peer's configured list, possibly with ports, if it reports one. */
+  | { readonly kind: 'blank'; readonly site?: string; readonly listed?: readonly NodeName[] }
   /** `responds`: the peer responds, but its state cannot be read. */
   | { readonly kind: 'silent'; readonly reason: string; readonly responds: boolean }
 
@@ -37,7 +43,7 @@ export interface FormationFacts {
   /** Default: `DEFAULT_SITE`. */
   readonly site?: string | undefined
   readonly primarySite?: string | undefined
-  /** Whether this node is in the list of peers. */
+  /** Whether this node is in its own list, or in that of a blank peer. */
   readonly isListed: boolean
   /** Whether the list may still grow, as DNS records are added one by one. */
   readonly mayGrow: boolean
@@ -67,6 +73,9 @@ export function nextStep(facts: FormationFacts): FormationStep {
   const first = facts.founder ?? [...candidates, ...(isListed ? [self] : [])].sort()[0]
   if (first === undefined) return wait('peer discovery to return a node')
   if (first !== self) return wait(`${first}, the first configured peer, to form the cluster`)
+  const independent = facts.founder === undefined ? candidates.find((name) => !mayLeadBack(name, facts)) : undefined
+  if (independent !== undefined) return wait(`${independent}, which does not list this node, to form or join a cluster`)
+
   const unreachable = [...peers].flatMap(([name, peer]) => (peer.kind === 'silent' ? [{ name, ...peer }] : []))
   const unreadable = unreachable.filter((peer) => peer.responds)
   if (unreadable.length > 0) return wait(`peers with an incompatible cookie or protocol: ${namesOf(unreadable)}`)
@@ -76,6 +85,17 @@ export function nextStep(facts: FormationFacts): FormationStep {
     return { kind: 'found', without: unreachable.map(({ name }) => name) }
   if (unreachable.length === 0) return wait('peer discovery to return more nodes')
   return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
+}
+
+/** FORMATION-6. A list that is unknown is assumed to name this node. */
+function mayLeadBack(from: NodeName, { self, peers }: FormationFacts): boolean {
+  const reached = new Set([from])
+  for (const name of reached) {
+    const peer = peers.get(name)
+    if (name === self || peer?.kind !== 'blank' || peer.listed === undefined) return true
+    for (const listed of peer.listed) reached.add(withoutPort(listed))
+  }
+  return false
 }
 
 function isOfOtherSite(peer: PeerState, { site = DEFAULT_SITE }: FormationFacts): boolean {

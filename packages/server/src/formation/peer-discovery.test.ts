@@ -42,3 +42,8 @@ test('a name service that fails or makes no sense is told, and asked again later
   expect(await discover('hare@one', { ...NAMES, hostNames: async () => ['a b'] })).toMatchObject({ ok: false })
   expect(await discover('hare@one', { ...NAMES, hostNames: async () => [] })).toMatchObject({ ok: false })
 })
+
+test('hosts that differ only after the first dot are not taken for one node', async () => {
+  const tasks = { ...NAMES, hostNames: async (address) => [`mq.${address.at(-1)}.task`] }
+  expect((await discover('hare@mq', tasks)).error).toContain('RABBITMQ_USE_LONGNAME')
+})

@@ -137,6 +137,11 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     })
   }
 
+  /** Stops the application and starts it again, unless an operator stops it meanwhile. */
+  restart(): void {
+    void this.#startAgain().catch((error: unknown) => this.#failed(error))
+  }
+
   /** Promotes this node's site by force. The application may be running, or waiting for other nodes in its start. */
   async promoteSite(request: PromotionRequest): Promise<PromotionResult> {
     if (this.#state.kind === 'stopped') return fail({ kind: 'unavailable', text: 'the application is stopped' })
@@ -226,7 +231,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     }
     if (reason === 'siteChanged') log.warn('the primary site has changed: restarting the application', { node })
     else log.warn('node declared down by the cluster: restarting the application', { node })
-    void this.#startAgain().catch((error: unknown) => this.#failed(error))
+    this.restart()
   }
 
   /** Restarts the application, retrying until it runs, is refused permanently, or an operator stops it. */

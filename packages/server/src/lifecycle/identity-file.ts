@@ -26,6 +26,10 @@ export interface Identity {
   readonly knownPromotions?: number | undefined
   /** The node was a standby member when it last ran. */
   readonly isStandby?: boolean | undefined
+  /** The wall time at which peer discovery made the node form a cluster. Absent once another node has joined it. */
+  readonly formedAtMs?: number | undefined
+  /** The name before the node last followed its host name. */
+  readonly formerName?: NodeName
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
   readonly lacksMetadata?: boolean
   /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */
@@ -48,7 +52,7 @@ export async function readIdentity(disk: Disk, name: NodeName): Promise<Identity
   const stored = await readAnyIdentity(disk)
   if (stored !== undefined && stored.name !== name) {
     throw new IdentityError(
-      `the data directory belongs to node ${stored.name}, not to ${name}; give --name ${stored.name} or another --data-dir`,
+      `the data directory belongs to node ${stored.name}, not to ${name}; give --name ${stored.name} or another --data-dir (WARREN_DATA_DIR)`,
     )
   }
   return stored

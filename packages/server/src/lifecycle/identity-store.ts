@@ -94,7 +94,17 @@ export class IdentityStore {
       const { contacts: known, isOnlyDisc: wasOnlyDisc, lineage: followed, lacksMetadata } = this.#now
       const isSame = isOnlyDisc === wasOnlyDisc && lineage === followed && sameContacts(contacts, known)
       if (isSame && isSameSite && lacksMetadata !== true) return
-      this.#now = { ...this.#now, contacts, isOnlyDisc, lineage, promotions, isStandby, lacksMetadata: false }
+      const formedAtMs = contacts.length === 0 ? this.#now.formedAtMs : undefined
+      this.#now = {
+        ...this.#now,
+        contacts,
+        isOnlyDisc,
+        lineage,
+        promotions,
+        isStandby,
+        formedAtMs,
+        lacksMetadata: false,
+      }
       store()
     })
     service.onPartition((event) => {

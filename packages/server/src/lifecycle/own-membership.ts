@@ -49,7 +49,7 @@ export interface MembershipPorts {
 /** Decides whether a blank node founds a cluster, or uses `join` to join one. */
 type Formation = (
   join: (member: PeerAddress) => Promise<Result<Joined, JoinError>>,
-) => Promise<Result<Joined | { readonly kind: 'founder' }, StartRefusal>>
+) => Promise<Result<Joined | { readonly kind: 'founder'; readonly formedAtMs: number }, StartRefusal>>
 
 /** The identity to adopt after a join, or undefined if the node was already a member. */
 type JoinAttempt = Result<{ readonly identity: Identity; readonly isStandby: boolean } | undefined, JoinRefusal>
@@ -72,7 +72,10 @@ export class OwnMembership {
     const identity: Identity = { ...now, role: this.#permittedRole(role) }
     const formed = await formation((member) => this.#askToJoin(identity, now.id, member))
     if (!formed.ok) return formed
-    if (formed.value.kind === 'founder') return ok(undefined)
+    if (formed.value.kind === 'founder') {
+      await this.#identity.keep({ ...now, formedAtMs: formed.value.formedAtMs })
+      return ok(undefined)
+    }
     const { members, lineage, isStandby = false } = formed.value
     const contacts = members.filter(({ id }) => id !== now.id)
     await this.#identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
@@ -115,11 +118,27 @@ export class OwnMembership {
     return ok('changed')
   }
 
+  /**
+   * Entry scripts repeat this at every start, when the cluster may have no majority without this node. So a node that
+   * knows the seed as a member stays as it is, unless its own cluster reports that it has been removed. In particular,
+   * it does not discard its data to follow a seed that has lost its disk.
+   */
   async join(seed: NodeName, requested: MemberRole): Promise<Result<JoinOutcome, JoinRefusal>> {
+    const known = this.#identity.now.contacts.find(({ name }) => name === withoutPort(seed))
+    const joined = await this.#join(seed, requested, known?.id)
+    if (joined.ok) return joined
+    if (known === undefined || !isTransient(joined.error)) return joined
+
+    this.#ports.log.warn('join skipped: the seed node is a known member, but is unavailable or was reset', { seed })
+    return ok('alreadyMember')
+  }
+
+  /** With `seedId`, no other node may answer at the seed's address. */
+  async #join(seed: NodeName, requested: MemberRole, seedId?: NodeId): Promise<Result<JoinOutcome, JoinRefusal>> {
     const role = this.#permittedRole(requested)
     const location = await this.#ports.locate(seed)
     if (!location.ok) return fail({ kind: 'incompatible', text: location.error.text })
-    const address = location.value
+    const address = { ...location.value, ...(seedId !== undefined && { id: seedId }) }
     if (this.#identity.now.contacts.length > 0 && this.#identity.now.isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
     if (!(await this.#ports.resolves(address.host))) {
       return fail({ kind: 'unreachable', host: address.host, port: address.clusterPort, reason: 'unknownHost' })
@@ -129,10 +148,7 @@ export class OwnMembership {
     const next = isAgain ? before.identity : this.#ports.newIdentity(role)
     this.#joining = { seeds: [withoutPort(seed)], identity: next }
     const joined = await this.#joinThrough(next, address)
-    if (!joined.ok) {
-      this.#ports.log.error('node could not join a cluster', { seed, ...joined.error })
-      return joined
-    }
+    if (!joined.ok) return joined
     if (joined.value === undefined) return ok('alreadyMember')
     const { identity, isStandby } = joined.value
     await this.#become(identity)
@@ -221,6 +237,12 @@ export class OwnMembership {
     const { id, name, incarnation } = identity
     this.#ports.identify({ id, name, incarnation })
   }
+}
+
+/** Whether the join may succeed once the seed and its cluster have started. */
+export function isTransient(refusal: JoinRefusal): boolean {
+  if (refusal.kind === 'unreachable') return refusal.reason !== 'cookieMismatch'
+  return refusal.kind === 'remoteNotRunning' || refusal.kind === 'unavailable'
 }
 
 function joinedText(isStandby: boolean): string {

@@ -1,20 +1,18 @@
-/** Connects `OwnMembership` to the configuration, the inter-node port, the node registry and peer discovery. */
+/** Connects `OwnMembership` to the configuration, the inter-node port, the node registry and the clock. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
 import { type Log, type NodeName, ok, type Result } from '@warren/kernel'
-import type { StartRefusal } from '@warren/operations'
+import type { MemberRole } from '@warren/model'
+import type { JoinOutcome, JoinRefusal } from '@warren/operations'
 import { resolves } from '@warren/platform'
 import { findNode } from '@warren/rpc/client'
-import { formCluster } from '../formation/form-cluster.ts'
-import type { PeerState } from '../formation/formation-rules.ts'
-import { discoverPeers } from '../formation/peer-discovery.ts'
-import type { MembershipPorts, OwnMembership } from '../lifecycle/own-membership.ts'
+import { isTransient, type MembershipPorts, type OwnMembership } from '../lifecycle/own-membership.ts'
 import { type InterNode, localMember, newIdentity } from './identity.ts'
 
 interface MembershipDependencies {
   readonly config: Config
   readonly interNode: InterNode
-  /** Never rejects. */
-  readonly probePeer: (peer: NodeName) => Promise<PeerState>
   readonly log: Log
 }
 
@@ -34,19 +32,20 @@ export function membershipPorts({ config, interNode, log }: MembershipDependenci
   }
 }
 
-/** Forms or joins a cluster if the node is blank and peer discovery is configured. */
-export async function formByDiscovery(
-  membership: OwnMembership,
-  { config: { formation, nodeName: self, site }, probePeer: probe, log }: MembershipDependencies,
-  onWait: (waitsFor: string) => void,
-  stopAsked: AbortSignal,
-): Promise<Result<void, StartRefusal>> {
-  if (formation === undefined) return ok(undefined)
-  const discover = () => discoverPeers(formation, self)
-  return membership.form(formation.nodeType, (join) =>
-    formCluster(
-      { self, site, config: formation, log: log.scope('formation'), onWait, discover, probe, join },
-      stopAsked,
-    ),
-  )
+const JOIN_RETRY_MS = 250
+
+/** Joins the cluster of `seed`, and waits briefly for a seed that may still be starting. */
+export async function joinWithRetries(
+  membership: Pick<OwnMembership, 'join'>,
+  { seed, role }: { readonly seed: NodeName; readonly role: MemberRole },
+  { log, joinPatienceMs }: { readonly log: Log; readonly joinPatienceMs: number },
+): Promise<Result<JoinOutcome, JoinRefusal>> {
+  const deadlineMs = performance.now() + joinPatienceMs
+  let joined = await membership.join(seed, role)
+  while (!joined.ok && isTransient(joined.error) && performance.now() < deadlineMs) {
+    await sleep(JOIN_RETRY_MS)
+    joined = await membership.join(seed, role)
+  }
+  if (!joined.ok) log.error('node could not join a cluster', { seed, ...joined.error })
+  return joined
 }

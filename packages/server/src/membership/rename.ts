@@ -5,7 +5,7 @@
 import type { Peer } from '@warren/cluster'
 import { type Disk, type Log, type NodeName, nodeHost } from '@warren/kernel'
 import { type BootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
-import { type Identity, readAnyIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
+import { type Identity, isBlank, readAnyIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
 
 type Renames = BootIntent['rename']
 
@@ -25,12 +25,14 @@ export async function applyRename(directory: string, disk: Disk, self: NodeName,
 
 /**
  * A standalone node that is named after its host follows a change of the host name, as happens whenever a container is
- * recreated. A member of a larger cluster must be renamed by a command, because its peers know it by name.
+ * recreated. A member of a larger cluster must be renamed by a command, because its peers know it by name. A blank
+ * node takes any name, so that an operator can correct a name with which peer discovery has failed.
  */
-export async function renameWithMachine(disk: Disk, self: NodeName, log: Log): Promise<void> {
+export async function renameWithMachine(disk: Disk, self: NodeName, log: Log, isNamed = false): Promise<void> {
   const identity = await readAnyIdentity(disk)
   if (identity === undefined || identity.name === self || identity.contacts.length > 0) return
-  await writeIdentity(disk, { ...identity, name: self })
+  if (isNamed && !isBlank(identity)) return
+  await writeIdentity(disk, { ...identity, name: self, ...(!isBlank(identity) && { formerName: identity.name }) })
   log.info('node was renamed', { from: identity.name, to: self })
 }
 

@@ -90,6 +90,7 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
       removals.push(runtime.appState)
       await rm(join(directory, 'raft'), { recursive: true, force: true })
     },
+    joinPatienceMs: 0,
     onMembers: () => undefined,
     probePeer: async () => ({ kind: 'silent', reason: '', responds: false }),
     interNode: {

@@ -26,6 +26,7 @@ import type {
   ResetRefusal,
   SavedOnDisk,
   StartRefusal,
+  StoredMembership,
   UpdateContactsRefusal,
 } from '@warren/operations'
 import { logDeletionEvents } from '@warren/operations'
@@ -48,7 +49,8 @@ import { OwnMembership } from '../lifecycle/own-membership.ts'
 import { takeOwnName } from '../lifecycle/own-name.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type InterNode, localMember } from '../membership/identity.ts'
-import { formByDiscovery, membershipPorts } from '../membership/membership-ports.ts'
+import { joinWithRetries, membershipPorts } from '../membership/membership-ports.ts'
+import { NodeDiscovery } from '../membership/node-discovery.ts'
 import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
@@ -68,6 +70,8 @@ interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'ce
   readonly identity: Identity
   /** Never rejects. */
   readonly probePeer: (peer: NodeName) => Promise<PeerState>
+  /** The time for which `join_cluster` retries a seed that may still be starting. */
+  readonly joinPatienceMs: number
   readonly interNode: InterNode
   readonly log: Log
   /** Answers another member's query about this node, using the control commands. */
@@ -94,6 +98,7 @@ export class NodeRuntime implements NodeControl {
   readonly #identity: IdentityStore
   readonly #membership: OwnMembership
   readonly #runner: ApplicationRunner<Application, RunningApp>
+  readonly #discovery: NodeDiscovery
   readonly #events = new EventEmitter().setMaxListeners(0)
   /** The identity under which this process has loaded the definitions. A reset or a join changes the identity. */
   #loadedAs: NodeId | undefined = undefined
@@ -108,6 +113,8 @@ export class NodeRuntime implements NodeControl {
     this.cookie = options.cookie
     this.settings = options.settings
     this.#runner = this.#createRunner()
+    const parts = { identity: this.#identity, membership: this.#membership, runner: this.#runner }
+    this.#discovery = new NodeDiscovery({ ...options, ...parts })
   }
 
   get id(): NodeId {
@@ -126,6 +133,14 @@ export class NodeRuntime implements NodeControl {
 
   get otherMembers(): readonly NodeName[] {
     return this.#identity.now.contacts.map(({ name }) => name)
+  }
+
+  get storedMembership(): StoredMembership {
+    return this.#discovery.storedMembership
+  }
+
+  noteFormationCaller(caller: string): void {
+    this.#discovery.callers.note(caller)
   }
 
   get awaited(): string | undefined {
@@ -181,7 +196,7 @@ export class NodeRuntime implements NodeControl {
   }
 
   joinCluster(seed: NodeName, role: MemberRole): Promise<Result<JoinOutcome, JoinRefusal>> {
-    return this.#whileStopped(() => this.#membership.join(seed, role))
+    return this.#whileStopped(() => joinWithRetries(this.#membership, { seed, role }, this.#options))
   }
 
   updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>> {
@@ -260,12 +275,8 @@ export class NodeRuntime implements NodeControl {
 
   async #prepare(state: Booting): Promise<Result<StartOptions['forced'], StartRefusal>> {
     this.#ramMetadata = undefined
-    const onWait = (waitsFor: string): void => {
-      state.waitsFor = waitsFor
-    }
-    const formed = await formByDiscovery(this.#membership, this.#options, onWait, state.stopAsked.signal)
+    const formed = await this.#discovery.prepare(state)
     if (!formed.ok) return formed
-    state.waitsFor = undefined
     return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))
   }
 

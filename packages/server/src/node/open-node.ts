@@ -23,6 +23,9 @@ import { openHttpPorts } from './http-ports.ts'
 import { NodeRuntime } from './node-runtime.ts'
 import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
 
+/** Nodes that are started together can reach the `join_cluster` of their scripts before the seed has started. */
+const JOIN_PATIENCE_MS = 5_000
+
 interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
   readonly config: Config
   readonly disk: Disk
@@ -73,8 +76,9 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     forgetRaft,
     onEnd,
     settings: new RunningSettings(config, dependencies.logControl),
-    probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName }, peer),
+    probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName, ownPort: endpoint.port }, peer),
     interNode: { ...interNodeOf(endpoint, config.nodeName, names), expiresAtMs: tls?.expiresAtMs },
+    joinPatienceMs: JOIN_PATIENCE_MS,
     onMembers: (members) => names.learn(members),
     answerPeer: (query: Json) => parts.commands?.answerPeer(query) ?? Promise.reject(new Error('the node is starting')),
   })

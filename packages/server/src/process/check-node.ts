@@ -56,6 +56,8 @@ export async function checkNode(config: Config, request: CheckRequest, terminal:
   }
   const log = warningLog(warn)
   for (const warning of config.warnings) warn(warning)
+  if (config.formation === undefined && config.formationRefusal !== undefined)
+    warn(`a node without data will not start: ${config.formationRefusal}`)
   output.log(`Configuration files: ${config.configFiles.join(', ') || '(none)'}`)
   const checkImport = async (): Promise<void> => output.log(await checkDefinitions(config, request, log))
   for (const step of [...fileSteps(config, log), checkImport]) {

@@ -46,8 +46,14 @@ const READY_POLL_MS = 60_000
 const RESERVE_REFILL_MS = 60_000
 const EXPIRES_SOON_MS = 30 * 24 * 3_600_000
 
-/** Runs until a signal or `ctl stop`; a node that cannot start says why in one line and sets the exit code. */
-export async function runNode(config: Config): Promise<void> {
+/** A running node with another name holds the data directory. */
+class VolumeInUseError extends StartError {}
+
+/**
+ * Runs until a signal or `ctl stop`; a node that cannot start says why in one line and sets the exit code.
+ * `reload` reads the configuration again, and returns undefined if it has become invalid.
+ */
+export async function runNode(config: Config, reload: () => Config | undefined): Promise<void> {
   const names = new NodeNames()
   const logControl = new LogControl(config.logLevel)
   const log = openLog({
@@ -60,7 +66,13 @@ export async function runNode(config: Config): Promise<void> {
   // Node would write warnings to standard error, which blocks if its reader stalls.
   process.removeAllListeners('warning').on('warning', ({ message }) => log.warn('Node.js warning', { reason: message }))
   try {
-    await start(config, log, names, logControl)
+    await start(config, log, names, logControl).catch((error: unknown) => {
+      if (!(error instanceof VolumeInUseError) || config.sharedVolumeDirectory === undefined) throw error
+      // Once this directory exists, the node and ctl choose it, together with the files that depend on it.
+      mkdirSync(config.sharedVolumeDirectory, { recursive: true, mode: 0o700 })
+      log.info('another node runs in this volume: using a separate data directory')
+      return start(reload() ?? config, log, names, logControl)
+    })
   } catch (error) {
     if (!(error instanceof Error)) throw error
     for (const line of errorWithAdvice(error).split('\n')) console.error(`warren: ${escapeControls(line)}`)
@@ -86,7 +98,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   await reserve.refill()
   setInterval(() => void reserve.refill(), RESERVE_REFILL_MS).unref()
   await applyRename(config.dataDirectory, disk, config.nodeName, log)
-  if (!config.isNodeNamed) await renameWithMachine(disk, config.nodeName, log)
+  await renameWithMachine(disk, config.nodeName, log, config.isNodeNamed)
   logStart(config, log)
   const node = await openNode({
     config,
@@ -187,7 +199,13 @@ async function takeDirectory(config: Config, reserve: StartReserve): Promise<Dir
     .catch((error: unknown) => {
       throw withPath(config.dataDirectory, error)
     })
-  if (!lock.ok) throw new StartError(directoryLockErrorText(lock.error), EXIT_UNAVAILABLE)
+  if (!lock.ok) {
+    const { error } = lock
+    const text = directoryLockErrorText(error)
+    if (error.kind !== 'held' || error.holder.name === config.nodeName) throw new StartError(text, EXIT_UNAVAILABLE)
+    const Refusal = error.life === 'alive' ? VolumeInUseError : StartError
+    throw new Refusal(`${text}. Each node needs its own --data-dir or WARREN_DATA_DIR`, EXIT_UNAVAILABLE)
+  }
   const other = await findRegisteredNode(config.nodeName)
   if (other === undefined) return lock.value
   await lock.value.release()

@@ -44,9 +44,7 @@ import {
   unsupportedName,
   wrongState,
 } from '../../adapter/failures.ts'
-
-/** A blank node sends this command to its configured peers before it forms a new cluster. */
-export const FORMATION_STATE = 'formation_state'
+import { FORMATION_STATE, formationState } from './formation-state.ts'
 
 export const LIFECYCLE_COMMANDS: ControlCommandTable = {
   [FORMATION_STATE]: { needs: 'anything', arguments: 0, run: formationState },
@@ -129,14 +127,6 @@ async function startApp({ node, log, emitRow }: CommandContext): Promise<Control
   }
 }
 
-/** The value says whether this node belongs to a cluster, even a standalone one, and whether it can be joined now. */
-async function formationState({ node }: CommandContext): Promise<ControlReply> {
-  const { cluster_site: site } = node.environment()
-  const isStandby = node.app()?.metadata.member(node.id)?.isStandby === true
-  const facts = { name: node.name, state: node.isBlank ? 'blank' : 'member', running: node.appState === 'running' }
-  return done({ ...facts, ...(site !== undefined && { site }), ...(isStandby && { standby: true }) })
-}
-
 /** For the commands that may wipe the node's data, which gives the node a new id. */
 function namingDeletedQueues(run: (context: CommandContext) => Promise<ControlReply>): typeof run {
   return async (context) => {
@@ -186,7 +176,10 @@ async function joinCluster(context: CommandContext, text: string): Promise<Contr
   if (!seed.ok) throw new CommandRefusal(unsupportedName(seed.error.kind))
   if (withoutPort(seed.value) === node.name) return clusterWithItself(node.name)
   const app = node.app()
-  if (app === undefined && node.appState !== 'stopped') return wrongState('stopped')
+  if (app === undefined && node.appState !== 'stopped')
+    return node.otherMembers.includes(withoutPort(seed.value))
+      ? done({ outcome: 'alreadyMember' })
+      : wrongState('stopped')
   log.info('join_cluster requested by ctl', { seed: seed.value, role })
   if (app !== undefined) return joinWhileRunning(node, app.metadata, seed.value, role)
   return namingDeletedQueues(() => join(node, seed.value, role))(context)
@@ -250,7 +243,7 @@ function startRefused(refusal: StartRefusal, self: string): Failure {
     case 'stopped':
       return refused('BOOT FAILED\nthe start was cancelled')
     case 'nameTaken':
-      return inconsistent(refusal.thinks, refusal.clusteredWith)
+      return nameTaken(refusal.thinks, refusal.clusteredWith)
     default:
       return assertNever(refusal)
   }
@@ -304,7 +297,7 @@ function joinRefused(refusal: Exclude<JoinRefusal, { kind: 'unreachable' }>, see
         `The application on node ${seed} is not running. Start it with 'start_app' first.`,
       )
     case 'inconsistentCluster':
-      return inconsistent(refusal.thinks, refusal.clusteredWith)
+      return nameTaken(refusal.thinks, refusal.clusteredWith)
     case 'incompatible':
       return refusedTerm('inconsistent_cluster', refusal.text)
     case 'featureFlagsMissing':
@@ -325,6 +318,12 @@ function inconsistent(thinks: string, clusteredWith: string): Failure {
     'inconsistent_cluster',
     `Node ${thinks} thinks it's clustered with node ${clusteredWith}, but ${clusteredWith} disagrees`,
   )
+}
+
+function nameTaken(member: string, self: string): Failure {
+  const failure = inconsistent(member, self)
+  const advice = `The cluster still has a member of this name. Run 'forget_cluster_node ${self}' on ${member}, which deletes the queues that were only on ${self}, and try again.`
+  return { ...failure, text: `${failure.text}\n${advice}` }
 }
 
 async function updateClusterNodes({ node, request }: CommandContext): Promise<ControlReply> {

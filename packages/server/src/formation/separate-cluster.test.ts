@@ -1,0 +1,59 @@
+import { ok, SILENT_LOG } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
+import { givesWay, SeparateClusterGuard } from './separate-cluster.ts'
+
+const OWN = { id: 'new', name: 'rabbit@a', contacts: [], formedAtMs: 20 }
+const [FORMER, THIRD] = [
+  { id: 'old', name: 'rabbit@a' },
+  { id: 'c', name: 'rabbit@c' },
+]
+const SILENT = { kind: 'silent', reason: 'refused', responds: false }
+const member = (contacts, { formedAtMs, ...more } = {}) => ({
+  kind: 'member',
+  isRunning: true,
+  hasDiscovery: true,
+  membership: { contacts, formedAtMs },
+  ...more,
+})
+
+test.each([
+  ['its former cluster, even while that starts', member([FORMER], { isRunning: false }), true],
+  ['a larger cluster', member([THIRD]), true],
+  ['an older single node', member([], { formedAtMs: 10 }), true],
+  ['a younger single node', member([], { formedAtMs: 30 }), false],
+  ['a single node of the same age whose name sorts later', member([], { formedAtMs: 20 }), false],
+  ['a single node without peer discovery', member([], { hasDiscovery: false }), false],
+  ['a stopped node of another cluster', member([THIRD], { isRunning: false }), false],
+  ['a node that has just joined it', member([OWN]), false],
+  ['an older version', { kind: 'member', isRunning: true }, false],
+  ['an unreachable node', SILENT, false],
+])('SEPARATE-1: a provisional cluster meets %s', (_, peer, expected) => {
+  expect(givesWay(OWN, 'rabbit@b', peer)).toBe(expected)
+})
+
+test.each([{ contacts: [THIRD] }, { formedAtMs: undefined }])(
+  'SEPARATE-1: a cluster with %j never gives way',
+  (own) => {
+    expect(givesWay({ ...OWN, ...own }, 'rabbit@b', member([FORMER]))).toBe(false)
+  },
+)
+
+test('SEPARATE-2: a node that gave way to a caller waits until that cluster is gone, not only unreachable', async () => {
+  const answers = [member([FORMER]), SILENT, member([THIRD], { isRunning: false }), { kind: 'blank' }]
+  const callers = ['rabbit@b:25673']
+  const host = {
+    log: SILENT_LOG,
+    own: () => OWN,
+    discover: async () => ok([OWN.name]),
+    probe: async () => answers.shift(),
+    takeCallers: () => callers.splice(0),
+    unreachableMembers: () => [],
+  }
+  const guard = new SeparateClusterGuard(host, 1)
+  const [onSeparate, onWait] = [vi.fn(), vi.fn()]
+  await guard.watch(() => true, onSeparate)
+  expect(onSeparate).toHaveBeenCalledOnce()
+
+  await guard.awaitClearance(onWait, new AbortController().signal)
+  expect(onWait).toHaveBeenCalledTimes(2)
+})

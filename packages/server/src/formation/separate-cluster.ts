@@ -1,0 +1,103 @@
+/**
+ * Keeps a node with peer discovery from serving as a second cluster. A blank first node whose peers are down cannot tell
+ * a new deployment from the loss of its disk, and forms a cluster (FORMATION-3). That cluster is provisional until
+ * another node joins it.
+ *
+ * SEPARATE-1 A provisional cluster gives way to a peer's cluster that has a member of this node's name, or that is
+ * running and is larger or older. No other cluster gives way, so two nodes never stop each other.
+ * SEPARATE-2 A node that has given way serves no client and keeps its data. It resumes only if those peers report that
+ * their cluster is gone, and not when they become unreachable.
+ * SEPARATE-3 A member probes the members that it cannot reach, and a probed node asks its callers. So a node also finds
+ * a former cluster whose members it does not list.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type NodeId, type NodeName, withoutPort } from '@warren/kernel'
+import type { StoredMembership } from '@warren/operations'
+import { type FormationHost, probeAll, WaitingLog } from './form-cluster.ts'
+import type { PeerState } from './formation-rules.ts'
+
+type OwnCluster = StoredMembership & { readonly id: NodeId; readonly name: NodeName }
+
+interface GuardHost extends Pick<FormationHost, 'log' | 'discover' | 'probe' | 'takeCallers'> {
+  own(): OwnCluster
+  /** With their ports. */
+  unreachableMembers(): readonly NodeName[]
+}
+
+const ROUND_MS = 1_000
+/** A single node may list peers that never exist, so the list is probed less often than the callers. */
+const ROUNDS_PER_DISCOVERY = 5
+const ADVICE =
+  "To join that cluster, which deletes this node's data, run stop_app, reset and start_app. " +
+  'To use that data first, start this node without cluster_formation settings'
+
+function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {
+  return own.formedAtMs !== undefined && own.contacts.length === 0
+}
+
+/** SEPARATE-1. */
+export function givesWay(own: OwnCluster, peerName: NodeName, peer: PeerState): boolean {
+  if (!isProvisional(own) || peer.kind !== 'member' || peer.membership === undefined) return false
+  const { contacts, formedAtMs = 0 } = peer.membership
+  if (contacts.some(({ id }) => id === own.id)) return false // The peer has just joined this node.
+  if (contacts.some(({ name }) => name === own.name)) return true
+  if (!peer.isRunning) return false
+  if (contacts.length > 0) return true
+  // A node without peer discovery runs alone until a script tells it to join.
+  if (peer.hasDiscovery !== true) return false
+  return formedAtMs === own.formedAtMs ? peerName < own.name : formedAtMs < own.formedAtMs
+}
+
+export class SeparateClusterGuard {
+  readonly #host: GuardHost
+  readonly #roundMs: number
+  /** The peers to which this node has given way, as they were probed. */
+  readonly #rivals = new Set<NodeName>()
+
+  constructor(host: GuardHost, roundMs = ROUND_MS) {
+    this.#host = host
+    this.#roundMs = roundMs
+  }
+
+  /** Before a start: resolves when this node is not known to be a second cluster, or when `signal` is aborted. */
+  async awaitClearance(onWait: (waitsFor: string) => void, signal: AbortSignal): Promise<void> {
+    const waiting = new WaitingLog({ log: this.#host.log, onWait })
+    while (!signal.aborted && (await this.#isSeparate(true))) {
+      waiting.say(`an operator: this node is not in the cluster of ${[...this.#rivals].join(', ')}. ${ADVICE}`, [])
+      await sleep(this.#roundMs, undefined, { signal }).catch(() => undefined) // An abort ends the loop.
+    }
+  }
+
+  /** Runs beside the application while `isCurrent`, and calls `onSeparate` at most once. */
+  async watch(isCurrent: () => boolean, onSeparate: () => void): Promise<void> {
+    const host = this.#host
+    for (let round = 1; ; round += 1) {
+      await sleep(this.#roundMs, undefined, { ref: false })
+      if (!isCurrent()) return
+      await probeAll(host, host.unreachableMembers()) // SEPARATE-3
+      if (await this.#isSeparate(round % ROUNDS_PER_DISCOVERY === 0)) break
+    }
+    if (!isCurrent()) return
+    host.log.error('configured peers belong to another cluster: this node stops serving', { peers: [...this.#rivals] })
+    onSeparate()
+  }
+
+  async #isSeparate(usesDiscovery: boolean): Promise<boolean> {
+    const host = this.#host
+    if (!isProvisional(host.own())) {
+      this.#rivals.clear()
+      return false
+    }
+    const listed = usesDiscovery ? await host.discover() : undefined
+    const names = [...host.takeCallers(), ...(listed?.ok ? listed.value : []), ...this.#rivals]
+    const byName = new Map(names.map((name) => [withoutPort(name), name]))
+    byName.delete(host.own().name)
+
+    for (const [name, peer] of await probeAll(host, [...byName.values()])) {
+      const probed = byName.get(name) ?? name
+      if (givesWay(host.own(), name, peer)) this.#rivals.add(probed)
+      else if (peer.kind === 'blank' || (peer.kind === 'member' && peer.isRunning)) this.#rivals.delete(probed) // SEPARATE-2
+    }
+    return this.#rivals.size > 0
+  }
+}
