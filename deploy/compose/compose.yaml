@@ -14,6 +14,12 @@ x-node: &node
   restart: unless-stopped
   # A stopping node first transfers its queue leaders.
   stop_grace_period: 2m
+  # For `up --wait`. Remove it in a Swarm stack, where peers cannot find a node until its check has passed.
+  healthcheck:
+    test: [CMD, ctl, --silent, check_running]
+    interval: 15s
+    timeout: 30s
+    start_period: 60s
 
 services:
   node-1:

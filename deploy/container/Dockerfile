@@ -25,6 +25,8 @@ RUN groupadd --system --gid 999 rabbitmq \
   && ln -s /var/lib/rabbitmq/.erlang.cookie /root/.erlang.cookie
 COPY --chown=rabbitmq:rabbitmq deploy/container/rabbitmq/conf.d/10-defaults.conf /etc/rabbitmq/conf.d/
 COPY deploy/container/docker-entrypoint.sh /usr/local/bin/
+# The init container of Bitnami's chart reads this file first.
+COPY deploy/container/bitnami-advice.sh /opt/bitnami/scripts/liblog.sh
 COPY --from=package /opt/warren /opt/warren
 # `su` and login shells reset PATH, and keep only this directory in it.
 RUN ln -s /opt/warren/bin/* /opt/warren/dist/shared/rabbitmqadmin /usr/local/bin/ \
@@ -43,6 +45,6 @@ VOLUME /var/lib/rabbitmq
 EXPOSE 5671 5672 15671 15672 15691 15692 25672
 # MQTT, streams, Web STOMP, Web MQTT, Web AMQP and STOMP, which are closed until their plugins are enabled.
 EXPOSE 1883 5552 15674 15675 15678 61613
-HEALTHCHECK --interval=15s --timeout=30s --start-period=60s --retries=3 CMD ["ctl", "--silent", "check_running"]
+# Like RabbitMQ's, the image has no health check: Swarm hides a container from its peers until such a check has passed.
 ENTRYPOINT ["docker-entrypoint.sh"]
 CMD ["rabbitmq-server"]

@@ -15,6 +15,12 @@ x-node: &node
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 2m
+  # For `up --wait`. Remove it in a Swarm stack, where peers cannot find a node until its check has passed.
+  healthcheck:
+    test: [CMD, ctl, --silent, check_running]
+    interval: 15s
+    timeout: 30s
+    start_period: 60s
 
 services:
   east-1:
