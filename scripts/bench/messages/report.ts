@@ -29,7 +29,7 @@ export function report(
   console.log(`\n${name}: ${text}; ${ours.length} pairs of ${options.seconds} s`)
   for (const each of series) {
     const values = each.samples.map((sample) => sample[figure])
-    const { deliverRateMedian, processorMicros, confirmP50Ms, confirmP99Ms } = summary(each)
+    const { deliverRateMedian, processorMicros, confirmP50Ms, confirmP99Ms, deliverP99Ms } = summary(each)
     const cpuRates = each.samples.map((sample) => 1_000_000 / sample.processorMicros)
     const parts = [
       each.system.padEnd(15),
@@ -38,6 +38,7 @@ export function report(
       options.showsCpuRate === true ? `${withRange(cpuRates, 0)} per CPU second` : '',
       processorMicros > 0 ? `CPU ${processorMicros.toFixed(processorMicros < 2 ? 2 : 1)} us each` : '',
       confirmP50Ms > 0 ? `confirm p50 ${confirmP50Ms.toFixed(2)} ms, p99 ${confirmP99Ms.toFixed(2)} ms` : '',
+      deliverP99Ms > 0 ? `delivery p99 ${deliverP99Ms.toFixed(2)} ms` : '',
       `RSS ${each.residentMib} MiB`,
     ]
     console.log(`  ${parts.filter((part) => part !== '').join('  ')}`)
@@ -62,7 +63,7 @@ function compare(
   }
 }
 
-interface Summary extends Omit<Sample, 'rate'> {
+interface Summary extends Omit<Required<Sample>, 'rate'> {
   readonly system: string
   readonly deliverRateMedian: number
   readonly deliverRateRange: readonly number[]
@@ -70,7 +71,7 @@ interface Summary extends Omit<Sample, 'rate'> {
 }
 
 function summary({ system, samples, residentMib }: Series): Summary {
-  const medianOf = (figure: keyof Sample): number => median(samples.map((sample) => sample[figure]))
+  const medianOf = (figure: keyof Sample): number => median(samples.map((sample) => sample[figure] ?? 0))
   const rates = samples.map(({ rate }) => rate)
   return {
     system,
@@ -79,6 +80,7 @@ function summary({ system, samples, residentMib }: Series): Summary {
     processorMicros: medianOf('processorMicros'),
     confirmP50Ms: medianOf('confirmP50Ms'),
     confirmP99Ms: medianOf('confirmP99Ms'),
+    deliverP99Ms: medianOf('deliverP99Ms'),
     longestGapMs: medianOf('longestGapMs'),
     toolCoreShare: medianOf('toolCoreShare'),
     residentMib,

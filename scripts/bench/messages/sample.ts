@@ -14,6 +14,7 @@ export interface Sample {
   readonly rate: number
   readonly confirmP50Ms: number
   readonly confirmP99Ms: number
+  readonly deliverP99Ms?: number
   readonly longestGapMs: number
   /** CPU time of all nodes per delivery or connection. */
   readonly processorMicros: number
@@ -76,15 +77,17 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
           ...system.uris.flatMap((uri) => ['--uri', uri]),
           '--durable',
           `--queues=${queueCount}`,
-          '--queue-args=x-queue-type=quorum',
+          `--queue-args=x-queue-type=${scenario.replicas === 'quorum' ? 'quorum' : 'classic'}`,
         ]
   const flags = [...targets, '--queue', queue, '--time', String(seconds), ...load]
-  const { deliverRate, confirmLatencyMs, coreShare, totals } = await runPerf(flags, system.authority).done
+  const { deliverRate, confirmLatencyMs, deliverLatencyMs, coreShare, totals } = await runPerf(flags, system.authority)
+    .done
   return {
     count: totals.delivered,
     rate: deliverRate,
     confirmP50Ms: confirmLatencyMs?.p50 ?? 0,
     confirmP99Ms: confirmLatencyMs?.p99 ?? 0,
+    deliverP99Ms: deliverLatencyMs?.p99 ?? 0,
     toolCoreShare: coreShare,
   }
 }

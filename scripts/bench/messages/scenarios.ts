@@ -20,7 +20,7 @@ export interface Scenario {
   readonly isPublishedToLeader?: true
   /** Connects with frames that were encoded in advance, instead of with amqplib. */
   readonly isBareClient?: true
-  /** warren-perf declares this many quorum queues, and its clients use all nodes. */
+  /** warren-perf declares this many durable queues, and its clients use all nodes. */
   readonly queueCount?: number
   /** Replaces the default for a row in which a broker needs longer to reach its steady rate. */
   readonly warmUpSeconds?: number
@@ -34,6 +34,7 @@ export function isMirrored({ replicas }: Scenario): boolean {
 }
 
 const CONFIRMED = ['--persistent', '--confirm', '1000', '--prefetch', '1000']
+const SMALL_CLIENTS = ['--persistent', '--confirm', '1', '--prefetch', '1', '--publishers', '200', '--consumers', '200']
 const STEADY = [...CONFIRMED, '--rate', '2000']
 
 /** The p99 confirm latency of 200 small transient messages a second, beside the load of `neighbour`. */
@@ -76,6 +77,16 @@ export const SCENARIOS: readonly Scenario[] = [
     replicas: 1,
     figure: 'rate',
     load: CONFIRMED,
+  },
+  {
+    name: 'small-clients-classic',
+    text: 'one node, 200 classic queues, each with a publisher that awaits every confirm and a consumer with prefetch 1',
+    nodes: 1,
+    durable: true,
+    replicas: 1,
+    figure: 'rate',
+    load: SMALL_CLIENTS,
+    queueCount: 200,
   },
   {
     name: 'latency',
@@ -156,6 +167,7 @@ export const SCENARIOS: readonly Scenario[] = [
   quietBeside('full-speed', 'a publisher and a consumer at full speed', ['--auto-ack']),
   quietBeside('fanout-200', 'a fanout to 200 queues', fanout(200)),
   quietBeside('fanout-2000', 'a fanout to 2,000 queues', fanout(2000)),
+  quietBeside('small-clients', '200 pairs of small clients', [...SMALL_CLIENTS, '--durable', '--queues=200']),
   quietBeside('8m', 'messages of 8 MiB', ['--size=8388608', '--confirm=4', '--prefetch=4']),
   {
     name: 'forwarded',
@@ -201,7 +213,7 @@ export const SCENARIOS: readonly Scenario[] = [
     durable: true,
     replicas: 'quorum',
     figure: 'rate',
-    load: ['--persistent', '--confirm', '1', '--prefetch', '1', '--publishers', '200', '--consumers', '200'],
+    load: SMALL_CLIENTS,
     queueCount: 200,
     warmUpSeconds: 20,
   },

@@ -8,6 +8,7 @@ interface PerfSummary {
   readonly deliverRate: number
   readonly confirmRate: number
   readonly confirmLatencyMs: Readonly<Record<'p50' | 'p99' | 'p999' | 'max', number>> | null
+  readonly deliverLatencyMs: PerfSummary['confirmLatencyMs']
   readonly coreShare: number
   readonly totals: { readonly delivered: number; readonly confirmed: number }
 }
