@@ -1,4 +1,4 @@
-import { SLICE_UNITS, WorkSource } from '@warren/kernel'
+import { SLICE_UNITS, WORK, WorkSource } from '@warren/kernel'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { MARKED_OUTBOXES_MAX, Turn, type TurnMember } from './turn.ts'
@@ -405,4 +405,46 @@ test('unfinished bulk work is charged a whole slice', () => {
   turn.inSlices(() => true)
 
   expect(turn.scheduler.units).toBe(SLICE_UNITS)
+})
+
+/** One read from a new connection marks `count` queues, whose deliveries take `units` each. */
+function receive({ turn, member }: ReturnType<typeof open>, name: string, count: number, units: number) {
+  const source = connection(name)
+  turn.scheduler.beginInput(source)
+  for (let i = 0; i < count; i += 1) turn.deliveriesDue(member(name, () => turn.scheduler.charge(units)))
+  turn.scheduler.endInput(source)
+}
+
+test('small clients get their deliveries in the turn of their input, even behind a wide fan-out (SCHEDULER-5)', () => {
+  const opened = open()
+  receive(opened, 'wide', 1_000, WORK.socketWrite)
+  for (let i = 0; i < 200; i += 1) receive(opened, 'small', 1, WORK.socketWrite)
+
+  opened.turn.run()
+
+  expect(opened.done.filter((name) => name === 'small')).toHaveLength(200)
+  expect(opened.done.filter((name) => name === 'wide').length).toBeLessThan(50)
+})
+
+test.each([
+  [40, 7],
+  [2_000, 26],
+])('%i inputs that each cause a slice of deliveries get only %i slices in one turn (SCHEDULER-1)', (inputs, slices) => {
+  const opened = open()
+  for (let i = 0; i < inputs; i += 1) receive(opened, 'backlog', 1, SLICE_UNITS)
+
+  opened.turn.run()
+
+  expect(opened.done).toHaveLength(slices)
+})
+
+test('deliveries do not prepay further deliveries', () => {
+  const { turn, member } = open()
+  const results = []
+  turn.deliveriesDue(member('queue', () => results.push(turn.scheduler.prepay())))
+  turn.scheduler.beginStep()
+
+  turn.run()
+
+  expect(results).toEqual([false])
 })

@@ -33,6 +33,12 @@ export const MARKED_OUTBOXES_MAX = 256
 
 /** Deliveries get as much of a turn as heavy input, so that consumers keep up with any number of publishers. */
 const DELIVERY_SLICES = 2
+/** The counted work that a prepaid delivery adds to its run: a few messages, and a write to one or two sockets. */
+const PREPAID_PART = 1 / 8
+/** Acknowledgements never wait, so the deliveries that they prepay need a limit. It allows about 500 writes. */
+const PREPAID_SLICES_MAX = 24
+/** Prepaid deliveries may take this many times their counted budget, as they do on a slow machine. */
+const PREPAID_TIME_FACTOR = 4
 /** Background work begins at once until it has taken this much of a turn. */
 const BACKGROUND_SLICES = 2
 
@@ -45,6 +51,11 @@ export class Turn {
   readonly #deferred: DeferredDeliveries
   /** The value of the scheduler's units at which the current run defers further deliveries. */
   #deliveriesUntilUnits = 0
+  /** The deliveries that were prepaid since the last run. */
+  #prepaid = 0
+  /** The scheduler's counted units and its units at which the current run defers prepaid deliveries too. */
+  #prepaidUntilCounted = 0
+  #prepaidUntilUnits = 0
   /** The member whose deliveries are being made, and the source that they are charged to. */
   #delivering: TurnMember | undefined = undefined
   #deliveringSource: WorkSource | undefined = undefined
@@ -100,7 +111,9 @@ export class Turn {
     const { scheduler } = this
     const { current } = scheduler
     const source = current.kind === 'connection' || vhost === undefined ? current : scheduler.ofVhost(vhost)
-    this.#queues.add(member, source)
+    const isPrepaid = scheduler.prepay()
+    if (isPrepaid) this.#prepaid += 1
+    this.#queues.add(member, source, isPrepaid)
     this.request()
   }
 
@@ -127,7 +140,10 @@ export class Turn {
 
   outboxDirty(outbox: TurnMember): void {
     if (!this.#outboxes.add(outbox)) return
-    this.scheduler.charge(WORK.socketWrite)
+    const { scheduler } = this
+    scheduler.charge(WORK.socketWrite)
+    // A delivery from another node's queue is written while its record is handled.
+    if (scheduler.current.kind === 'peer') scheduler.prepay()
     this.request()
   }
 
@@ -251,19 +267,39 @@ export class Turn {
   /** Half of the budget is for the members that are newly marked, so that a quiet client's queue goes first. */
   #flushQueues(units: number): void {
     const { scheduler } = this
-    const untilUnits = scheduler.units + units
-    this.#deliveriesUntilUnits = scheduler.units + units / 2
+    const half = units / 2
+    const prepaidUnits = Math.min(PREPAID_PART * this.#prepaid, PREPAID_SLICES_MAX) * scheduler.sliceUnits
+    this.#prepaid = 0
+    this.#deliveriesUntilUnits = scheduler.units + half
+    this.#prepaidUntilCounted = scheduler.countedUnits + half + prepaidUnits
+    this.#prepaidUntilUnits = scheduler.units + half + PREPAID_TIME_FACTOR * prepaidUnits
     this.#queues.flush(this.#flushOrDefer)
-    if (!this.#deferred.isEmpty) this.#deferred.flush(Math.max(units / 2, untilUnits - scheduler.units), this.#deliver)
+
+    const unusedUnits = Math.max(0, this.#deliveriesUntilUnits - scheduler.units)
+    if (!this.#deferred.isEmpty) this.#deferred.flush(half + unusedUnits, this.#deliver)
     scheduler.end()
   }
 
-  readonly #flushOrDefer = (member: TurnMember, source: WorkSource | undefined): void => {
+  readonly #flushOrDefer = (member: TurnMember, source: WorkSource | undefined, isPrepaid: boolean): void => {
     if (source === undefined)
       this.#flushQueue(member) // TURN-1
+    else if (isPrepaid && this.#hasPrepaidBudget) this.#deliverPrepaid(member, source)
     else if (source.backlog === undefined && this.scheduler.units < this.#deliveriesUntilUnits)
       this.#deliver(member, source)
     else this.#deferred.add(member, source, false)
+  }
+
+  get #hasPrepaidBudget(): boolean {
+    const { countedUnits, units } = this.scheduler
+    return countedUnits < this.#prepaidUntilCounted && units < this.#prepaidUntilUnits
+  }
+
+  /** SCHEDULER-5. Only the work beyond the prepaid part counts against the budget of the other deliveries. */
+  #deliverPrepaid(member: TurnMember, source: WorkSource): void {
+    const { scheduler } = this
+    const unitsBefore = scheduler.units
+    this.#deliver(member, source)
+    this.#deliveriesUntilUnits += Math.min(scheduler.units - unitsBefore, PREPAID_PART * scheduler.sliceUnits)
   }
 
   readonly #deliver = (member: TurnMember, source: WorkSource): void => {
@@ -303,37 +339,39 @@ function flushMember(member: TurnMember): void {
 
 /**
  * Two alternating arrays, so that a member marked during a flush waits for the next flush. They keep their length,
- * because setting it calls into V8's runtime and frees the array's memory. Each member is followed by its source.
+ * because setting it calls into V8's runtime and frees the array's memory. Each member is followed by its source,
+ * and by whether it is prepaid.
  */
 class MarkedList {
   size = 0
-  #current: (TurnMember | WorkSource | undefined)[] = []
-  #spare: (TurnMember | WorkSource | undefined)[] = []
+  #current: (TurnMember | WorkSource | boolean | undefined)[] = []
+  #spare: (TurnMember | WorkSource | boolean | undefined)[] = []
 
   /** Returns false if the member was already marked. */
-  add(member: TurnMember, source?: WorkSource): boolean {
+  add(member: TurnMember, source?: WorkSource, isPrepaid = false): boolean {
     if (member.marked) return false
     member.marked = true
-    this.#current[2 * this.size] = member
-    this.#current[2 * this.size + 1] = source
+    this.#current[3 * this.size] = member
+    this.#current[3 * this.size + 1] = source
+    this.#current[3 * this.size + 2] = isPrepaid
     this.size += 1
     return true
   }
 
   /** Empties the list. The members are still marked when they are passed to `take`. */
-  flush(take: (member: TurnMember, source: WorkSource | undefined) => void): void {
+  flush(take: (member: TurnMember, source: WorkSource | undefined, isPrepaid: boolean) => void): void {
     const { size } = this
     if (size === 0) return
     const slots = this.#current
     this.#current = this.#spare
     this.#spare = slots
     this.size = 0
-    for (let at = 0; at < 2 * size; at += 2) {
+    for (let at = 0; at < 3 * size; at += 3) {
       const member = slots[at] as TurnMember // As `add` has stored them.
       const source = slots[at + 1] as WorkSource | undefined
       slots[at] = undefined
       slots[at + 1] = undefined
-      take(member, source)
+      take(member, source, slots[at + 2] === true)
     }
   }
 }

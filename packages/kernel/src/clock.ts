@@ -4,6 +4,8 @@ export interface Clock {
   nowMs(): number
   /** Unix time in milliseconds, which may jump either way. For timestamps that users see, never for decisions. */
   wallMs(): number
+  /** The CPU time that this thread has used, in milliseconds. Virtual clocks have none. */
+  cpuMs?(): number
 }
 
 /** A pending callback. `cancel` is idempotent. */

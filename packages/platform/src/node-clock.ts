@@ -5,6 +5,12 @@ import type { Clock, Random, Secrets, Timer, Timers } from '@warren/kernel'
 export const NODE_CLOCK: Clock = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
+  cpuMs() {
+    // Linux updates a running thread's time only at each tick, and when the time of its process is read.
+    const ofProcess = process.cpuUsage()
+    const { user, system } = process.threadCpuUsage?.() ?? ofProcess // Node 20 has no time per thread.
+    return (user + system) / 1000
+  },
 }
 
 /** About 25 days. Node would run a longer timer at once, so a shovel with a huge reconnect delay would spin. */

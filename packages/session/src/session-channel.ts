@@ -263,6 +263,7 @@ export class OpenChannel {
   /** Hot path. `isMultiple` includes all earlier deliveries; with tag 0 it means all. */
   settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
     const { transaction } = this.#publisher
+    this.#scope.scheduler.beginStep()
     this.#scope.scheduler.charge(WORK.settlement)
     try {
       if (transaction === undefined) this.#deliveries.settle(tag, isMultiple, outcome)

@@ -330,3 +330,60 @@ test("a vhost's queues share the group of its connections, and each peer has its
 test('a larger read costs more', () => {
   expect(inputUnits(65_536)).toBeGreaterThan(inputUnits(1))
 })
+
+test('the time for which the thread has waited for a core is not charged (SCHEDULER-6)', () => {
+  const time = new ManualTime()
+  let cpuMs = 0
+  const scheduler = new Scheduler(time, { nowMs: () => time.nowMs(), cpuMs: () => cpuMs })
+  const source = new WorkSource('connection', 'c')
+
+  for (const waitMs of [0, 20]) {
+    time.skip(100) // The node has been idle, and has done other work.
+    cpuMs += 30
+    scheduler.beginInput(source)
+    time.skip(1 + waitMs)
+    cpuMs += 1
+    scheduler.endInput(source)
+  }
+
+  expect(usageOf(scheduler, source)).toBe(2 * UNITS_PER_MS)
+  expect(scheduler.countedUnits).toBe(0)
+})
+
+test('short work does not read the CPU time', () => {
+  const time = new ManualTime()
+  const cpuMs = vi.fn(() => 0)
+  const scheduler = new Scheduler(time, { nowMs: () => time.nowMs(), cpuMs })
+
+  for (let count = 0; count < 100; count += 1) scheduler.runAs(scheduler.broker, () => time.skip(0.01))
+
+  expect(cpuMs).toHaveBeenCalledOnce()
+})
+
+/** Each of `count` clients sends a message that takes a sixteenth of a slice. Returns a counter of those handled. */
+function sendSmallInputs(scheduler: Scheduler, count: number): () => number {
+  let handled = 0
+  const handle = () => {
+    scheduler.charge(SLICE_UNITS / 16)
+    scheduler.prepay()
+    handled += 1
+  }
+  for (let index = 0; index < count; index += 1) {
+    const source = new WorkSource('connection', `c${index}`)
+    scheduler.beginInput(source)
+    if (scheduler.mayRun(source)) handle()
+    else scheduler.defer(source, handle)
+    scheduler.endInput(source)
+  }
+  return () => handled
+}
+
+test('small clients are handled in batches of a few hundred, also after they have waited (SCHEDULER-5)', () => {
+  const { scheduler, runTurns } = start()
+
+  const handled = sendSmallInputs(scheduler, 2_000)
+  expect(handled()).toBe(257)
+
+  runTurns(1)
+  expect(handled()).toBe(257 + 256)
+})

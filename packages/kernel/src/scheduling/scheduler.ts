@@ -5,11 +5,15 @@
  * A turn of the event loop has three budgets: for input that is handled as it arrives, for deferred tasks, and for
  * deliveries (`Turn` in broker). Timers and the control lanes are not scheduled, so they run in every turn.
  *
- * SCHEDULER-1 The work of a turn is bounded by a few slices, plus the steps that had begun when a budget ran out.
+ * SCHEDULER-1 The work of a turn is bounded by a few slices, plus a small part of a slice for each prepaid delivery,
+ * plus the steps that had begun when a budget ran out.
  * SCHEDULER-2 A source that has done little in this turn runs at once, although heavier sources are waiting.
  * SCHEDULER-3 Deferred tasks run in turns by vhost, and within a vhost by source. A source's tasks run in order, and
  * none of its new input overtakes them.
  * SCHEDULER-4 A source waits while it publishes faster than the node can make the resulting deliveries.
+ * SCHEDULER-5 An input prepays the first few deliveries that it causes. They are made in its turn, outside the budget
+ * for deliveries, so that the confirms of many small clients do not overtake their deliveries.
+ * SCHEDULER-6 The time for which the thread waits for a core is not charged.
  *
  * Work is counted in units, so that the simulator is deterministic. Where the start and the end of a piece of work are
  * known, the time beyond its units is charged too, so that work which nobody has counted is limited all the same.
@@ -18,7 +22,8 @@ import type { Clock, Timers } from '../clock.ts'
 import { Fifo } from '../collections/fifo.ts'
 import { FairQueue } from './fair-queue.ts'
 import { WorkSource } from './work-source.ts'
-import { SLICE_UNITS, UNITS_PER_MS } from './work-units.ts'
+import { WorkTimer } from './work-timer.ts'
+import { SLICE_UNITS } from './work-units.ts'
 import { WorkUsage } from './work-usage.ts'
 
 /** Once a turn's input has taken this many slices, a heavy source is not read again until it has had its turn. */
@@ -30,9 +35,12 @@ const LIGHT_INPUT_SLICES = 5
 const LIGHT_PART = 1 / 4
 /** The clock is read once for this part of a slice, because a read costs a tenth of the time that a message takes. */
 const CHECK_PART = 1 / 16
-/** A longer step is more likely a suspended process than the work of its source. */
-const TIMED_UNITS_MAX = 1_000 * UNITS_PER_MS
-const NOT_TIMING = -1
+/** A step prepays this many queues or sockets, which covers a message with a few subscribers. */
+const PREPAID_PER_STEP = 4
+/** The input that has prepaid a delivery may take this part of a slice beyond the budget for input. */
+const PREPAID_INPUT_PART = 1 / 16
+/** With this many prepaid deliveries in a turn, further input waits. A larger batch would save hardly anything. */
+const PREPAID_MAX = 256
 
 /** The budget that the current work is charged to. */
 type Budget = 'input' | 'tasks' | 'deliveries'
@@ -52,7 +60,7 @@ export class Scheduler {
   /** The source that is charged now. */
   current: WorkSource = this.broker
   readonly #timers: Timers
-  readonly #clock: Clock | undefined
+  readonly #timer: WorkTimer
   readonly #waiting = new FairQueue<WorkSource>()
   readonly #byVhost = new Map<string, WorkSource>()
   #budget: Budget = 'input'
@@ -66,13 +74,24 @@ export class Scheduler {
   /** The source whose tasks are running, and the value of `units` at which its slice ends. */
   #served: WorkSource | undefined = undefined
   #servedUntilUnits = 0
-  #timedSinceMs = NOT_TIMING
   #timedSinceUnits = 0
+  /** The part of `units` that was timed, but not counted. */
+  #uncountedUnits = 0
+  /** The deliveries that the current step may still prepay. */
+  #prepayable = 0
+  /** The deliveries that were prepaid in this turn, and the units that they add to the budget for input. */
+  #prepaid = 0
+  #prepaidInputUnits = 0
 
   /** Without a clock, only counted units are charged. */
   constructor(timers: Timers, clock?: Clock) {
     this.#timers = timers
-    this.#clock = clock
+    this.#timer = new WorkTimer(clock)
+  }
+
+  /** The units of the current turn that do not depend on the speed of the machine. */
+  get countedUnits(): number {
+    return this.units - this.#uncountedUnits
   }
 
   /** Hot. Charges an integer number of units to the current source. */
@@ -88,10 +107,31 @@ export class Scheduler {
     if (source.tasks !== undefined) return false // SCHEDULER-3
 
     const unattributed = this.units - this.#attributedUnits
-    const input = this.#inputUnits + unattributed
+    const input = this.#inputUnits + unattributed - this.#prepaidInputUnits
     if (input < HEAVY_INPUT_SLICES * this.sliceUnits) return true
     const isLight = source.turnUnits + unattributed < LIGHT_PART * this.sliceUnits
     return isLight && input < LIGHT_INPUT_SLICES * this.sliceUnits // SCHEDULER-2
+  }
+
+  /**
+   * Hot. Begins a step that may prepay deliveries (SCHEDULER-5). Each read and each task is such a step. Call this where
+   * one read or task can serve many clients that each wait for their result.
+   */
+  beginStep(): void {
+    this.#prepayable = PREPAID_PER_STEP
+  }
+
+  /** Hot. Returns whether the current step pays for one more delivery. */
+  prepay(): boolean {
+    if (this.#prepayable === 0 || this.#budget === 'deliveries') return false
+    this.#prepayable -= 1
+    this.#prepaid += 1
+
+    const units = Math.floor(PREPAID_INPUT_PART * this.sliceUnits)
+    if (this.#prepaid > PREPAID_MAX) this.#prepaidInputUnits = 0
+    else if (this.#budget === 'input') this.#prepaidInputUnits += units
+    else this.#servedUntilUnits += units
+    return true
   }
 
   /** Runs `task` in a later turn. The task may take one step without asking `mayRun`. */
@@ -121,6 +161,7 @@ export class Scheduler {
   /** The source begins to handle what it has read from the network. `endInput` must follow. */
   beginInput(source: WorkSource): void {
     this.#switchTo(source, 'input')
+    if (source.backlog === undefined) this.beginStep()
     this.#startTiming()
   }
 
@@ -135,26 +176,27 @@ export class Scheduler {
   /** Hot. Charges deliveries to the source that has caused them, until `end` or the next call. */
   beginDeliveries(source: WorkSource): void {
     if (source !== this.current || this.#budget !== 'deliveries') this.#switchTo(source, 'deliveries')
-    if (this.#timedSinceMs === NOT_TIMING) this.#startTiming()
+    if (!this.#timer.isRunning) this.#startTiming()
   }
 
   /** Ends the input or the deliveries that have begun. */
   end(): void {
     this.#switchTo(this.broker, 'input')
-    this.#timedSinceMs = NOT_TIMING
+    this.#prepayable = 0
+    this.#timer.stop()
   }
 
   /** Runs the continuation of an asynchronous operation as work of its source. */
   runAs(source: WorkSource, action: () => void): void {
     const [outer, outerBudget] = [this.current, this.#budget]
-    const wasTiming = this.#timedSinceMs !== NOT_TIMING
+    const wasTiming = this.#timer.isRunning
     this.#switchTo(source, this.#budgetOf(source))
     if (!wasTiming) this.#startTiming()
     try {
       action()
     } finally {
       this.#switchTo(outer, outerBudget)
-      if (!wasTiming) this.#timedSinceMs = NOT_TIMING
+      if (!wasTiming) this.#timer.stop()
     }
   }
 
@@ -200,15 +242,16 @@ export class Scheduler {
   }
 
   #startTiming(): void {
-    this.#timedSinceMs = this.#clock?.nowMs() ?? NOT_TIMING
+    this.#timer.start()
     this.#timedSinceUnits = this.units
   }
 
   /** Raises the units of the work that is being timed to the time that it has taken. */
   #chargeTime(): void {
-    if (this.#timedSinceMs === NOT_TIMING || this.#clock === undefined) return
-    const timedUnits = Math.min(Math.floor((this.#clock.nowMs() - this.#timedSinceMs) * UNITS_PER_MS), TIMED_UNITS_MAX)
+    if (!this.#timer.isRunning) return
+    const timedUnits = this.#timer.readUnits()
     if (this.#timedSinceUnits + timedUnits <= this.units) return
+    this.#uncountedUnits += this.#timedSinceUnits + timedUnits - this.units
     this.units = this.#timedSinceUnits + timedUnits
     this.#scheduleTurnEnd()
   }
@@ -231,12 +274,17 @@ export class Scheduler {
   }
 
   readonly #nextTurn = (): void => {
-    this.#timedSinceMs = NOT_TIMING // Work that has thrown before its end must not be charged the idle time since.
+    this.#timer.stop() // Work that has thrown before its end must not be charged the idle time since.
     this.end()
     this.onTurnEnd?.(this.units)
+    // The tasks get as much more as the prepaying input, or new input would keep overtaking the clients that wait.
+    const taskUnits = (1 + PREPAID_INPUT_PART * Math.min(this.#prepaid, PREPAID_MAX)) * this.sliceUnits
     this.#isTurnEndScheduled = false
     this.turn += 1
     this.units = 0
+    this.#uncountedUnits = 0
+    this.#prepaid = 0
+    this.#prepaidInputUnits = 0
     this.#attributedUnits = 0
     this.#inputUnits = 0
     this.#reservedUnits = 0
@@ -244,7 +292,7 @@ export class Scheduler {
 
     // A source that returns to the queue during this loop waits for the next turn.
     for (let left = this.#waiting.size; left > 0; left -= 1) {
-      if (this.units + this.#reservedUnits >= this.sliceUnits) break // SCHEDULER-1
+      if (this.units + this.#reservedUnits >= taskUnits || this.#prepaid >= PREPAID_MAX) break // SCHEDULER-1
       const source = this.#waiting.shift()
       if (source?.backlog?.isOutrun === true)
         source.backlog.afterwards(() => this.#enqueue(source)) // SCHEDULER-4
@@ -260,11 +308,13 @@ export class Scheduler {
     this.#servedUntilUnits = this.units + this.sliceUnits
     this.runAs(source, () => {
       for (let left = tasks.size; left > 0 && this.mayRun(source); left -= 1) {
+        if (source.backlog === undefined) this.beginStep()
         tasks.shift()?.()
         this.#chargeTime()
       }
     })
     this.#served = undefined
+    this.#prepayable = 0
 
     if (tasks.size > 0) this.#enqueue(source)
     else source.tasks = undefined

@@ -387,6 +387,9 @@ export class ChannelPublisher implements Publisher {
     const { lengthLimits } = scope.broker.directory
     if (lengthLimits.isOn) this.#confirms?.explain(seqNo, lengthLimits.predictRefusal(targets, message.recordBytes))
 
+    // Each channel of a connection may be a client that waits for every confirm.
+    if (this.#confirms?.unconfirmedCount === 0) scope.scheduler.beginStep()
+
     const pieceEnds = mayBeWide(targets, sliceUnits) ? pieceEndsOf(targets, message, sliceUnits) : undefined
     if (pieceEnds !== undefined && pieceEnds.length > 1) {
       new WidePublish(scope, { targets, pieceEnds, message, delayMs, confirms, seqNo }).proceed()

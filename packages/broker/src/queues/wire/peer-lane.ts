@@ -374,6 +374,7 @@ export class PeerLane {
         break
       }
 
+      this.#scheduler.beginStep()
       const isTaken = this.#take(buffer[at] as number, buffer, body, bodyEnd) // at < end.
       this.#scheduler.charge(WORK.record)
       if (this.#session !== session || !this.isOpen) break

@@ -319,6 +319,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (reach.ceiling < index) reach.ceiling = index
     this.#mirrorsWatermark = 'current'
     this.#areWaitersDue = true
+    this.#dependencies.turn.scheduler.beginStep() // One sync completes the watermarks of many queues.
     this.#pump.mark()
   }
 
