@@ -64,6 +64,7 @@ export const LONG: readonly string[] = [
   'packages/broker/src/queues/local/changed-queue.test.ts',
   'packages/broker/src/queues/local/dormant/dormancy-differential.test.ts',
   'packages/broker/src/queues/local/dormant/dormant-queues.test.ts',
+  'packages/broker/src/queues/local/expiry/lossless-expiry.test.ts',
   'packages/broker/src/queues/local/message-groups.test.ts',
   'packages/broker/src/queues/local/pump/delivery-notes.test.ts',
   'packages/broker/src/queues/local/pump/hand-over.test.ts',

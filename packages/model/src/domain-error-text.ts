@@ -353,6 +353,8 @@ function detailText(detail: Exclude<ArgumentDetail, { kind: 'segmentTooLarge' | 
       return `"expected ${DELIVERY_RATE_FORMS}"`
     case 'invalidTraceRate':
       return `"expected a number from 0 to 1, got ${detail.type}"`
+    case 'notOneOf':
+      return `"must be one of ${detail.choices.join(', ')}, got '${detail.value}'"`
     case 'unsupportedRetryType':
       return `"unsupported delayed retry type '${detail.value}'"`
     default:

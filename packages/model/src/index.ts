@@ -1,6 +1,7 @@
 export * from './admittance.ts'
 export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'
+export * from './arguments/expiry-strategy.ts'
 export { areOrderedAlike, differenceInPlace } from './arguments/former-queue.ts'
 export { checkQueueArguments, withDefaultType } from './arguments/queue-arguments.ts'
 export { queueSettings, queueTypeOf, settingsIn, valuesOf } from './arguments/queue-settings.ts'

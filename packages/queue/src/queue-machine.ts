@@ -463,7 +463,12 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** Drops up to `max` messages, the delayed ones and those ready up to index `last`, and returns their number. */
   purge(last = this.lastIndex, max = Number.POSITIVE_INFINITY): number {
     this.stored.load(max) // The queue may have been reordered since the previous slice of this purge.
-    return this.#drops.purge(last, max)
+    return this.#drops.purge(last, max, 'purged')
+  }
+
+  /** Ends up to `max` delayed and ready messages as if their TTL had passed. No message may be unloaded. */
+  expireBacklog(max: number): void {
+    this.#drops.purge(this.lastIndex, max, 'expired')
   }
 
   /** Empties a deleted queue (see `StoredMessages.clear`). The removed messages need no settle records. */

@@ -261,7 +261,7 @@ test.each([
   [{ messagesMax: 5 }, 'max-length is 5, but was 10'],
   [{ messageBytesMax: 5 }, 'max-length-bytes is 5, but was not set'],
   [{ messageTtlMs: 5 }, 'message-ttl is 5, but was not set'],
-  [{ expiresMs: 5 }, 'expires is 5, but was not set'],
+  [{ expiresMs: 5, values: {} }, 'expires is 5, but was not set'],
   [{ deliveryLimit: 5 }, 'delivery-limit is 5, but was not set'],
 ])('messages wait while their queue has a stricter limit than on the losing side: %j', async (limit, reason) => {
   const node = new SalvageNode()

@@ -3,6 +3,7 @@ import { BackupRun } from './backup/backup-run.ts'
 import { CarriedRun } from './carried/carried-run.ts'
 import { CombinedRun } from './combined/combined-run.ts'
 import { CommitRun } from './commits/commit-run.ts'
+import { ExpiryRun } from './expiry/expiry-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
@@ -57,6 +58,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     mode: 'rate',
     run: () => new MirrorRun(seed, { traceEvents, isQuorum: seed % 2 === 0, isRateLimited: true }).run(),
   }),
+  expiry: (seed, traceEvents) => new ExpiryRun(seed, traceEvents),
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   combined: (seed, traceEvents) => {
     const run = new CombinedRun(seed, traceEvents)

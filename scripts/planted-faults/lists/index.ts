@@ -16,6 +16,7 @@ import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { DORMANT_FAULTS } from './queues/dormant.ts'
 import { DORMANT_REPLICA_FAULTS } from './queues/dormant-replicas.ts'
+import { EXPIRY_FAULTS } from './queues/expiry.ts'
 import { LIMIT_FAULTS } from './queues/limits.ts'
 import { MEMORY_FAULTS } from './queues/memory.ts'
 import { RATE_FAULTS } from './queues/rate.ts'
@@ -61,6 +62,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...MEMORY_FAULTS,
   ...LIMIT_FAULTS,
   ...DORMANT_FAULTS,
+  ...EXPIRY_FAULTS,
   ...TRANSACTIONAL_FAULTS,
   ...PROTOCOL_PERMISSION_FAULTS,
   ...HTTP_PERMISSION_FAULTS,

@@ -73,7 +73,7 @@ export class CommitCoordinator {
   }
 
   /** The part was admitted just now. Otherwise it was recovered, and `proceed` continues it. */
-  begin({ id, attempt, own, others, acknowledging = [], isPrepared, isRepeated }: CommitRequest): void {
+  begin({ id, attempt, own, others, acknowledging = [], required, isPrepared, isRepeated }: CommitRequest): void {
     const { queue } = this.part
     this.#state = 'preparing'
     for (const [uid] of others) this.#unasked.add(uid)
@@ -86,7 +86,7 @@ export class CommitCoordinator {
     const prepare = { kind: 'prepare', id, attempt, coordinator: queue.uid } as const
     const requests = others.map(([uid, text]) => [uid, { ...prepare, text }] as const)
     askAll(this.#host.ask, requests, (answers) => {
-      const { prepared, refusal } = tallyPrepares(others, answers)
+      const { prepared, refusal } = tallyPrepares(others, answers, required)
       if (refusal === undefined && !queue.isClosed)
         this.#decide(own) // DECIDE-1
       else this.#abort(prepared, refusal ?? { kind: 'refused', uid: queue.uid, obstacle: 'unavailable' }, isRepeated)

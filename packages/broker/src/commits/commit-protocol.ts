@@ -43,6 +43,8 @@ export interface CommitRequest extends Attempt {
   readonly others: readonly QueuePart[]
   /** The queues whose parts only acknowledge messages (DECIDE-5). Older versions name none. */
   readonly acknowledging?: readonly QueueUid[]
+  /** EXPIRY-3. The commit fails if one of these queues has been deleted. */
+  readonly required?: readonly QueueUid[]
   /** The client's node has prepared all other parts, whose texts are empty (SERVE-5). It needs `warren_0.4.0`. */
   readonly isPrepared?: true
 }
@@ -128,6 +130,7 @@ export function isTaken({ kind }: Answer): boolean {
 export function tallyPrepares(
   parts: readonly QueuePart[],
   answers: readonly Answer[],
+  required?: readonly QueueUid[],
 ): { readonly prepared: readonly QueueUid[]; readonly refusal: Refused | undefined } {
   const prepared: QueueUid[] = []
   const refusals: Refused[] = []
@@ -135,7 +138,8 @@ export function tallyPrepares(
     const answer = answers[at] ?? UNKNOWN
     if (answer.kind === 'done') prepared.push(uid)
     else if (answer.kind === 'refused') refusals.push(answer)
-    else if (!isTaken(answer)) refusals.push({ kind: 'refused', uid, obstacle: 'unavailable' })
+    else if (!isTaken(answer) || required?.includes(uid) === true)
+      refusals.push({ kind: 'refused', uid, obstacle: 'unavailable' })
   }
 
   // The client's node repeats a commit whose queue is unavailable, so any other obstacle is reported first.

@@ -51,6 +51,7 @@ const OBSTACLES = {
   refused: 'is full, or refuses a message',
   unsafe: 'has too few replicas in sync',
   unavailable: 'is unavailable',
+  expired: 'has expired or was deleted',
   diskFull: 'is on a node whose disk is full',
   removed: 'no longer has a message that the transaction acknowledges',
   repeated: 'has delivered a message twice, and the transaction settles both deliveries',

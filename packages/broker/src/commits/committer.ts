@@ -16,7 +16,14 @@
  */
 
 import { assertNever, MessageRef, present, type QueueUid, type Timer } from '@warren/kernel'
-import { isBelowMinimum, isTransactionQueue, mayRefuse, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import {
+  isBelowMinimum,
+  isExpiryLossless,
+  isTransactionQueue,
+  mayRefuse,
+  QUEUE_TYPES,
+  type QueueRecord,
+} from '@warren/model'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
@@ -85,7 +92,7 @@ export class Committer {
       ...dependencies,
       ask,
       commitRest: (commit, done) => this.commit(commit, done),
-      mayRefuse: (record) => this.#mayRefuse(record),
+      mayRefuse: (record) => this.#mayRefuse(record) || isExpiryLossless(record),
     }
   }
 

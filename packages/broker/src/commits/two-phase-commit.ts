@@ -7,7 +7,7 @@
  */
 
 import { MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
-import { isDelayQueue, isStream, QUEUE_TYPES, type QueueRecord, WARREN_0_4 } from '@warren/model'
+import { isDelayQueue, isExpiryLossless, isStream, QUEUE_TYPES, type QueueRecord, WARREN_0_4 } from '@warren/model'
 import type { Lease } from '../memory/lease.ts'
 import { type MemoryRefusal, memoryRefusalText } from '../memory/memory-uses.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
@@ -65,6 +65,8 @@ export class TwoPhaseCommit {
   #parts: readonly QueuePart[]
   /** The queues and streams whose parts only acknowledge messages. */
   readonly #acknowledging: readonly QueueUid[]
+  /** EXPIRY-3. The targets without which the commit fails. */
+  readonly #required: readonly QueueRecord[]
   #done: CommitDone | undefined
   #attempt = 0
   /** An attempt may have been decided. */
@@ -82,6 +84,7 @@ export class TwoPhaseCommit {
     this.#hasPublishes = commit.publishes.some(({ targets }) => targets.length > 0)
 
     const parts = partsOf(dependencies.directory, commit, this.#hasPublishes)
+    this.#required = losslessTargetsOf(commit)
     const groups = [...(commit.groups ?? [])]
     this.#acknowledging = [
       ...[...parts].filter(([uid, part]) => onlyAcknowledges(part, metadata.queueByUid(uid))),
@@ -115,6 +118,12 @@ export class TwoPhaseCommit {
     const { metadata } = this.#dependencies.metadata
     const isRepeated = this.#isInDoubt
 
+    const expired = isRepeated ? undefined : this.#required.find(({ uid }) => this.#isGone(uid))
+    if (expired !== undefined) {
+      this.#end(rolledBack(expired, 'expired'))
+      return
+    }
+
     // A coordinator that may have decided is not replaced, even if its queue is gone.
     if (!isRepeated) this.#parts = this.#parts.filter(([uid]) => !this.#isGone(uid))
     const [first, ...others] = this.#parts
@@ -135,7 +144,8 @@ export class TwoPhaseCommit {
     const [id, attempt, epoch] = [this.#id, this.#attempt, record?.epoch ?? 0]
     // DECIDE-5. A part that is not safely applied is aborted if a crash or a disconnection deletes the decision.
     const acknowledging = record !== undefined && isLasting(record) ? this.#acknowledging : []
-    const request = { kind: 'commit', id, attempt, epoch, isRepeated, own, others, acknowledging } as const
+    const required = this.#required.length > 0 && { required: this.#required.map((queue) => queue.uid) }
+    const request = { kind: 'commit', id, attempt, epoch, isRepeated, own, others, acknowledging, ...required } as const
     if (attempt === 1 && this.#mayPrepare(uid, others)) {
       this.#prepareAndSend(uid, request)
       return
@@ -158,7 +168,7 @@ export class TwoPhaseCommit {
       ([uid, text]) => [uid, { kind: 'prepare', id, attempt, coordinator, epoch, text }] as const,
     )
     askAll(this.#ask, prepares, (answers) => {
-      const { prepared, refusal } = tallyPrepares(others, answers)
+      const { prepared, refusal } = tallyPrepares(others, answers, request.required)
       // The outcome waits for the aborts, so that the client's next commit does not meet this one's locks.
       const abort = (answer: Answer): void => {
         const aborts = prepared.map((uid) => [uid, { kind: 'abort', id, attempt }] as const)
@@ -258,6 +268,16 @@ export function isLasting(record: QueueRecord): boolean {
 
 function isTemporary({ autoDelete, exclusiveOwner }: QueueRecord): boolean {
   return autoDelete || exclusiveOwner !== undefined
+}
+
+function losslessTargetsOf({ publishes, staged }: Commit): readonly QueueRecord[] {
+  const records = new Set<QueueRecord>()
+  const add = ({ record }: { readonly record: QueueRecord }): void => {
+    if (isExpiryLossless(record)) records.add(record)
+  }
+  for (const { targets } of publishes) targets.forEach(add)
+  for (const target of staged?.keys() ?? []) add(target)
+  return [...records]
 }
 
 function partsOf(directory: QueueDirectory, commit: Commit, isStrict: boolean): ReadonlyMap<QueueUid, Part> {

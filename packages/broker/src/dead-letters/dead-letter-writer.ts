@@ -9,13 +9,14 @@
  * (`RefusedSources`).
  * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it
  * is dropped, unless the queue `keepsUnroutable`. It then waits, counts towards the length limits, and may be overtaken.
+ * A message under EXPIRY-5 always waits.
  * DEADLETTER-4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
  * DEADLETTER-5 A target that is full or does not respond holds up only its own messages (`BlockedTargets`). They are
  * routed again at each retry, so that a new binding takes effect, but skip the targets that they have been given to.
  */
 import { contentBodyBytes } from '@warren/codec'
 import type { Position, QueueUid, Timer } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { expiryStrategyOf, type QueueRecord } from '@warren/model'
 import type { DeadMessage, Endings } from '@warren/queue'
 import {
   InternalPublisher,
@@ -249,6 +250,14 @@ export class DeadLetterWriter {
     const isRetained = this.#isForDroppedStore(index)
     const bodyCopy = this.#contents.takeBodyCopy(index)
     const keepDropped = isRetained ? this.#keepDropped.settings : undefined
+    const hadExchange = this.#refused.has(index) || dead.wasBlocked || keepDropped === undefined
+    if (isRetained && hadExchange && this.#needsTarget(dead) && endings.table.has(index)) {
+      // The queue has lost its dead-letter exchange since the message died.
+      bodyCopy?.release()
+      this.#unroutable.delete(index)
+      this.#release(dead)
+      return
+    }
     if ((isRetained && keepDropped === undefined) || !endings.table.find(index)) {
       bodyCopy?.release()
       dead.isTaken = true // The queue's settings have changed meanwhile, or the message was damaged.
@@ -372,9 +381,15 @@ export class DeadLetterWriter {
     if (dead.wasBlocked) this.#wereBlockedCount -= 1
     if (dead.wasBlocked && !dead.isTaken) this.#refused.add(dead.index)
     if (dead.isTaken) this.#leave(dead)
+    else if (this.#needsTarget(dead)) this.#postpone(dead)
     else if (this.#keepDropped.settings !== undefined) this.#retain(dead)
     else if (this.#source.record.settings.keepsUnroutable) this.#postpone(dead)
     else this.#leave(dead)
+  }
+
+  /** EXPIRY-5. The retention queue is no such target, because it is deleted with this queue. */
+  #needsTarget({ ending }: DeadMessage): boolean {
+    return ending === 'expired' && expiryStrategyOf(this.#source.record) === 'dead-letter'
   }
 
   #leave({ index, ending, turn }: DeadMessage): void {

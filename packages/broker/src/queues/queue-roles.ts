@@ -6,9 +6,10 @@
  * others this node behaves as if it had not applied the command yet. A waiting queue is opened first by anything that
  * needs it: a client, a peer, or its next event.
  */
+
 import type { MetadataAccess } from '@warren/cluster'
 import { type Log, type NodeId, present, type QueueUid, type Timers } from '@warren/kernel'
-import { isStream, type MetadataEvent, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { isExpiryLossless, isStream, type MetadataEvent, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../turn.ts'
 import type { DormantQueues } from './local/dormant/dormant-queues.ts'
@@ -109,6 +110,7 @@ export class QueueRoles {
         this.#changed(event.queue, event.before)
         break
       case 'queueDeleted':
+        if (isExpiryLossless(event.queue)) local.sealed.add(event.queue.uid)
         this.#remove(event.queue.uid, event.reason === 'memberRemoved' || event.reason === 'nodeDown')
         break
       case 'bound':
@@ -316,6 +318,7 @@ export class QueueRoles {
     this.openIfWaiting(uid)
     dormant.deleted(uid)
     const local = this.#parts.local.find(uid)
+    if (local?.isSealed === true) this.#parts.local.sealed.add(uid) // A snapshot has no event for the deletion.
     if (local !== undefined) this.#closeLocal(local, 'queueDeleted')
     mirrors.deleted(uid)
     remote.forget(uid)

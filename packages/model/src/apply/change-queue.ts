@@ -173,7 +173,7 @@ export function changedQueue(
   const settings = queueSettings(command.arguments, definition, false, quorumDefaults)
   const declared = { name: command.name, arguments: command.arguments, quorumDefaults }
   const named = { ...before, ...declared, policy, operatorPolicy, settings }
-  const queue = { ...named, former: formerOf(before, named, index, command.forgets) }
+  const queue = { ...named, former: formerOf(before, named, index, command.forgets, state.featureFlags) }
   if (needsMajority(queue) && needsMajority(before)) return place(state, queue, index)
   if (needsMajority(queue)) return placeGroup(state, { ...queue, isForming: true }, index) // QUORUM-4
   const free = before.quorum.length === 0 ? queue : { ...queue, quorum: [] }

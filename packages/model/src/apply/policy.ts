@@ -162,7 +162,7 @@ function updateQueue(target: Change, queue: QueueRecord): void {
   // A new delivery order is recorded as for change_queue: delivery progress noted under the old order must not be reused.
   const changed = areOrderedAlike(queue.settings, settings)
     ? configured
-    : { ...configured, former: formerOf(queue, configured, index, false) }
+    : { ...configured, former: formerOf(queue, configured, index, false, state.featureFlags) }
   const isUnmirrored = queue.settings.mirroring !== undefined && settings.mirroring === undefined
   target.replaceQueue(isUnmirrored ? withoutMirrors(state, changed, index) : place(state, changed, index))
 }

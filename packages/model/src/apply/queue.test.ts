@@ -129,6 +129,14 @@ describe('declare', () => {
     })
     expect(queue.settings).toEqual({
       type: 'classic',
+      values: {
+        deadLetterExchange: 'dlx',
+        maxLength: 2 ** 60,
+        messageTtl: 7,
+        overflow: 'reject-publish',
+        singleActiveConsumer: true,
+      },
+      dormancy: 'sleeps',
       messageTtlMs: 7,
       expiresMs: undefined,
       messagesMax: 2 ** 60,

@@ -1,6 +1,8 @@
 /** The metadata's part of queue.declare and queue.delete, with RabbitMQ's order of checks. */
+
 import { bool } from '@warren/codec'
 import type { Epoch, ExchangeName, NodeId, QueueUid } from '@warren/kernel'
+import { isExpiryLossless } from '../arguments/expiry-strategy.ts'
 import { type Difference, differentValue } from '../arguments/field-equality.ts'
 import { differenceInPlace } from '../arguments/former-queue.ts'
 import { checkQueueArguments, queueTypeError } from '../arguments/queue-arguments.ts'
@@ -10,7 +12,7 @@ import { queueUid } from '../history/lineage.ts'
 import { isReplaceable } from '../history/node-life.ts'
 import type { ConnectionClosed, DeclareQueue, DeleteQueue, SetQueuePaused } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
+import { WARREN_0_4, WARREN_0_5 } from '../schema/feature-flags.ts'
 import type { QueueDeletedReason } from '../schema/metadata-event.ts'
 import {
   droppedQueueName,
@@ -127,7 +129,10 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
     return refuse({ kind: 'staleEpoch', queue: name, vhost, recorded: queue.epoch, received: epoch })
   }
   const { expiresMs = Number.POSITIVE_INFINITY } = queue.settings
-  if (unusedMs < expiresMs) return keep({ kind: 'queueDeleted', changed: false, queue })
+  // EXPIRY-4. Older nodes ignore the strategy, and all nodes must decide alike.
+  const mayDropMessages = command.unusedMs !== undefined && command.isEmpty !== true
+  const isProtected = mayDropMessages && isExpiryLossless(queue) && state.featureFlags.has(WARREN_0_5.name)
+  if (unusedMs < expiresMs || isProtected) return keep({ kind: 'queueDeleted', changed: false, queue })
   return changeTo((target) => {
     const retained = topology.queues.get(droppedQueueName(queue.name))?.record
     if (retained !== undefined) removeQueue(target, retained, 'deleted')

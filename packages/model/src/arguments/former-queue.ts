@@ -2,10 +2,13 @@
  * The former names and declarations of a queue that was changed in place. Clients do not know about the change, so they
  * keep declaring the queue as before and publishing to its old name. Both stay valid until an operator removes them.
  */
+
 import type { FieldTable } from '@warren/codec'
+import { MESSAGE_SELECTORS, WARREN_0_4 } from '../schema/feature-flags.ts'
 import type { FormerQueue, QueueRecord, QueueSettings } from '../schema/record.ts'
 import type { Difference } from './field-equality.ts'
 import { differentQueueArgument, withoutQuorumPriorities } from './queue-arguments.ts'
+import { disabledFlagOfArgument } from './setting-table.ts'
 
 /** The limit for names, and for declarations. The oldest are removed first. */
 export const FORMER_MAX = 8
@@ -31,12 +34,20 @@ export function areOrderedAlike(left: QueueSettings, right: QueueSettings): bool
 }
 
 /** Returns the history of `queue`, which replaces `before`. `index` is the Raft index of the command. */
-export function formerOf(before: QueueRecord, queue: QueueRecord, index: number, forgets: boolean): FormerQueue {
+export function formerOf(
+  before: QueueRecord,
+  queue: QueueRecord,
+  index: number,
+  forgets: boolean,
+  enabled: ReadonlySet<string>,
+): FormerQueue {
   const { names = [], declarations = [], original = before.arguments, reorderedAt = 0 } = before.former ?? {}
   const isRenamed = before.name !== queue.name
   // Without defaults, the cluster may have an older node, which does not compare `x-quorum-priorities`.
-  const compared = ({ arguments: declared }: QueueRecord): FieldTable =>
-    queue.quorumDefaults === undefined ? withoutQuorumPriorities(declared) : declared
+  const compared = ({ arguments: declared }: QueueRecord): FieldTable => {
+    const known = declared.filter(({ name }) => isComparedByAllNodes(name, enabled))
+    return queue.quorumDefaults === undefined ? withoutQuorumPriorities(known) : known
+  }
   const isRedeclared = differentQueueArgument(compared(before), compared(queue)) !== undefined
   const knownNames = [...names, ...(isRenamed ? [before.name] : [])].filter((name) => name !== queue.name)
   return {
@@ -45,4 +56,10 @@ export function formerOf(before: QueueRecord, queue: QueueRecord, index: number,
     original,
     reorderedAt: areOrderedAlike(before.settings, queue.settings) ? reorderedAt : index,
   }
+}
+
+/** An older node may have accepted an argument that it does not know. Up to 0.4.0, releases did not wait for the flag. */
+function isComparedByAllNodes(argument: string, enabled: ReadonlySet<string>): boolean {
+  const flag = disabledFlagOfArgument(argument, enabled)
+  return flag === undefined || flag === MESSAGE_SELECTORS || flag === WARREN_0_4
 }

@@ -14,6 +14,7 @@ import {
   NO_LOCAL_ARGUMENT,
   SELECTOR_ARGUMENT,
   WARREN_0_4,
+  WARREN_0_5,
 } from '../schema/feature-flags.ts'
 import { BASIC_SETTINGS } from './basic-settings.ts'
 import { ALL_TYPES, type MissingFeature, mustBe, mustBePositive, QUEUES_ONLY, type Setting } from './setting.ts'
@@ -29,6 +30,7 @@ import {
   POSITIVE_DURATION_MS,
   POSITIVE_OR_DIGITS,
   perSecondOf,
+  policyFirst,
   QUEUE_TEXT,
   SAMPLING_RATE,
   SELECTOR,
@@ -323,6 +325,26 @@ export const SETTINGS = {
     label: 'no local',
     form: undefined,
     rabbitmq: { lacks: 'the exclusion of a publisher (x-jms-no-local)' },
+  },
+  expiresStrategy: {
+    argument: 'x-expires-strategy',
+    // The policy wins, so that a client cannot defeat an operator's `expires`.
+    type: policyFirst(oneOf(['drop', 'dead-letter', 'when-empty'])),
+    policy: { key: 'expires-strategy', invalid: mustBe('"drop", "dead-letter" or "when-empty"'), operator: {} },
+    flag: WARREN_0_5,
+    ...QUEUES_ONLY,
+    admission: 'none',
+    dormancy: 'sleeps',
+    label: undefined,
+    form: {
+      title: 'Auto expire strategy',
+      kind: 'text',
+      help: 'drop deletes an expired queue with its messages; dead-letter first dead-letters them; when-empty waits until none is left.',
+    },
+    rabbitmq: {
+      lacks: 'queue expiry without message loss (x-expires-strategy)',
+      isInEffect: ({ expiresMs, values }) => expiresMs !== undefined && values['expiresStrategy'] !== 'drop',
+    },
   },
   ...STREAM_SETTINGS,
 } satisfies Record<string, Setting<unknown>>

@@ -48,7 +48,7 @@ export const BOOLEAN: ValueType<boolean> = {
 /** One of `words`. The argument wins. */
 export function oneOf<const Word extends string>(
   words: readonly Word[],
-  invalid: (text: string) => ArgumentDetail,
+  invalid: (text: string) => ArgumentDetail = (value) => ({ kind: 'notOneOf', value, choices: words }),
 ): ValueType<Word> {
   return {
     choices: words,
@@ -217,8 +217,8 @@ export const GROUP_KEY: ValueType<string> = {
   isPolicyValue: (value) => typeof value === 'string' && value !== '',
 }
 
-/** A stream's policy wins over its argument, even if it is larger. */
-function policyFirst<Value>(type: ValueType<Value>): ValueType<Value> {
+/** The policy wins over the argument, even if it is larger, as for all settings of a stream. */
+export function policyFirst<Value>(type: ValueType<Value>): ValueType<Value> {
   return { ...type, merge: (argument, policy) => policy ?? argument }
 }
 

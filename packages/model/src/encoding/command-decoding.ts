@@ -329,6 +329,7 @@ function readDeleteQueue(message: Read<'DeleteQueue'>): DeleteQueue {
     force: message.force,
     ...(message.epoch == null ? {} : { epoch: message.epoch as Epoch }),
     ...(message.unusedMs == null ? {} : { unusedMs: wireInteger(message.unusedMs) }),
+    ...(message.isEmpty ? { isEmpty: true } : {}),
   }
 }
 

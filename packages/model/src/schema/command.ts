@@ -105,6 +105,8 @@ export interface DeleteQueue {
   readonly epoch?: Epoch
   /** The queue's idle time. The queue survives if its current expiry is longer. Needs `fenced_deletions`. */
   readonly unusedMs?: number
+  /** The expired queue is empty and refuses publishes. Without this, a queue with a lossless expiry survives. */
+  readonly isEmpty?: true
 }
 
 interface BindingFacts extends BindingRecord {

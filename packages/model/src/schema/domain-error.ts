@@ -33,6 +33,7 @@ export type ArgumentDetail =
   | { readonly kind: 'unsupportedQueueType'; readonly value: string }
   | { readonly kind: 'invalidLocator' }
   | { readonly kind: 'invalidStrategy' }
+  | { readonly kind: 'notOneOf'; readonly value: string; readonly choices: readonly string[] }
   | { readonly kind: 'unsupportedRetryType'; readonly value: string }
   | { readonly kind: 'invalidGroupKey' | 'invalidFilter'; readonly reason: string }
   | { readonly kind: 'invalidTraceRate'; readonly type: string }

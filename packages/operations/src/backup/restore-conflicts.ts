@@ -24,7 +24,15 @@ import { keyOf } from './backup-selection.ts'
 
 const GUEST = 'guest' as UserName
 /** A policy with one of these keys removes messages, or the queue. */
-const REMOVING_KEYS = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'max-age', 'delivery-limit']
+const REMOVING_KEYS = [
+  'max-length',
+  'max-length-bytes',
+  'message-ttl',
+  'expires',
+  'expires-strategy',
+  'max-age',
+  'delivery-limit',
+]
 const EXCHANGE_KEY = /^(?:alternate-exchange|federation-)/
 
 interface ConflictRules extends Pick<BackupOutline, 'hasSessionOwner'> {

@@ -5,7 +5,11 @@ const BACKLOG = { messagesReady: 10, messageBytesReady: 100, consumers: 0 }
 const FULL = 'is full, and refuses messages'
 
 function change(before: object, after: object) {
-  const record = (settings) => ({ leader: 'a', mirrors: [], settings: { overflow: 'drop-head', ...settings } })
+  const record = (settings) => ({
+    leader: 'a',
+    mirrors: [],
+    settings: { overflow: 'drop-head', values: {}, ...settings },
+  })
   return { before: record(before), after: record(after) }
 }
 
@@ -54,6 +58,7 @@ test.each([
 test.each([
   [{ messagesMax: 7 }, undefined, ['may drop messages: the length of the queue is unknown']],
   [{ messagesMax: 7, overflow: 'reject-publish' }, BACKLOG, []],
+  [{ expiresMs: 5, values: { expiresStrategy: 'when-empty' } }, BACKLOG, []],
   [{ expiresMs: 5 }, BACKLOG, ['is deleted with its messages after 5 ms without use']],
   [{ expiresMs: 5 }, undefined, ['is deleted with its messages after 5 ms without use']],
   [{ expiresMs: 5 }, { ...BACKLOG, consumers: 1 }, []],
@@ -71,4 +76,10 @@ test('replicas that only swap roles are neither added nor dropped', () => {
     'adds a mirror on e',
     'drops the mirror on d',
   ])
+})
+
+test('the removal of an expiry strategy is a loss', () => {
+  const removal = change({ expiresMs: 5, values: { expiresStrategy: 'dead-letter' } }, { expiresMs: 5 })
+
+  expect(queueLosses(removal, BACKLOG)).toEqual(['is deleted with its messages after 5 ms without use'])
 })

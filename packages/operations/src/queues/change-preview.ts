@@ -3,6 +3,7 @@
 import { tableToPlain } from '@warren/codec'
 import { type NodeId, ok } from '@warren/kernel'
 import type { ChangeQueue, Json, QueueRecord, QueueSettings } from '@warren/model'
+import { droppingExpiryMs } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import type { Outcome } from '../registry/action.ts'
@@ -58,9 +59,10 @@ export function queueEffects(
 
 /** The effects that discard messages which the queue already contains. */
 export function queueLosses({ before, after }: RecordChange, numbers: StatisticsJson | undefined): string[] {
-  const { overflow, expiresMs = Infinity } = after.settings
+  const { overflow } = after.settings
+  const expiresMs = droppingExpiryMs(after.settings) ?? Infinity
   const isAtRisk = numbers === undefined || (numbers.messagesReady > 0 && numbers.consumers === 0)
-  const expiresSooner = isAtRisk && expiresMs < (before.settings.expiresMs ?? Infinity)
+  const expiresSooner = isAtRisk && expiresMs < (droppingExpiryMs(before.settings) ?? Infinity)
   return [
     ...(overflow === 'drop-head' ? limitEffects(after.settings, numbers) : []),
     ...retentionEffects(before.settings, after.settings),
@@ -109,9 +111,12 @@ function lifetimeEffects(old: QueueSettings, now: QueueSettings): string[] {
   if (ttlMs !== old.messageTtlMs) {
     effects.push(ttlMs === undefined ? 'new messages do not expire' : `new messages expire after ${ttlMs} ms`)
   }
-  if (expiresMs !== old.expiresMs) {
+  if (expiresMs !== old.expiresMs || droppingExpiryMs(now) !== droppingExpiryMs(old)) {
+    const condition = droppingExpiryMs(now) === undefined ? ', once it is empty' : ''
     effects.push(
-      expiresMs === undefined ? 'does not expire when unused' : `is deleted after ${expiresMs} ms without use`,
+      expiresMs === undefined
+        ? 'does not expire when unused'
+        : `is deleted after ${expiresMs} ms without use${condition}`,
     )
   }
   if (exchange !== old.deadLetterExchange) {

@@ -51,14 +51,14 @@ export class Drops {
   }
 
   /** See `QueueMachine.purge`. */
-  purge(last: number, max: number): number {
+  purge(last: number, max: number, ending: 'purged' | 'expired'): number {
     let count = 0
-    while (count < max && this.#delayed.endFirst('purged')) count += 1
-    for (; count < max && this.ready.takeUpTo(last); count += 1) this.#endTaken('purged')
+    while (count < max && this.#delayed.endFirst(ending)) count += 1
+    for (; count < max && this.ready.takeUpTo(last); count += 1) this.#endTaken(ending)
     return count
   }
 
-  #endTaken(ending: 'overflow' | 'purged'): void {
+  #endTaken(ending: 'overflow' | 'purged' | 'expired'): void {
     const ready = this.ready
     this.#endings.end(ready.takenIndex, ready.takenPosition, ready.takenMeta, ending)
   }

@@ -2,7 +2,7 @@
  * The limits by which a queue or stream drops messages. The losing side of a partition confirmed its messages under its
  * own limits, so they are not exposed to stricter ones: they wait in their files instead (decision 0013).
  */
-import type { QueueSettings } from '@warren/model'
+import { droppingExpiryMs, type QueueSettings } from '@warren/model'
 
 /** By the name of the policy key. An absent limit is unlimited. */
 export type DropLimits = { readonly [Key in (typeof KEYS)[number]]?: number | undefined }
@@ -11,10 +11,15 @@ const KEYS = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'deliv
 
 /** A length limit that rejects publishes drops nothing, because salvage retries them. */
 export function dropLimitsOf(settings: QueueSettings): DropLimits {
-  const { stream, overflow, messagesMax, messageBytesMax, messageTtlMs, expiresMs, deliveryLimit } = settings
+  const { stream, overflow, messagesMax, messageBytesMax, messageTtlMs, deliveryLimit } = settings
   if (stream !== undefined) return { 'max-length-bytes': stream.bytesMax, 'max-age': stream.ageMsMax }
   const lengths = overflow === 'drop-head' ? { 'max-length': messagesMax, 'max-length-bytes': messageBytesMax } : {}
-  return { ...lengths, 'message-ttl': messageTtlMs, expires: expiresMs, 'delivery-limit': deliveryLimit }
+  return {
+    ...lengths,
+    'message-ttl': messageTtlMs,
+    expires: droppingExpiryMs(settings),
+    'delivery-limit': deliveryLimit,
+  }
 }
 
 /** The limits of `own` for a queue that must hold the messages of all these queues. */

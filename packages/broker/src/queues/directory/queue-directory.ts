@@ -294,6 +294,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return notes && receivedAtSiteChange(notes, this.#metadata.metadata.sites.lastChange?.begunAt ?? 0)
   }
 
+  /** EXPIRY-3. Whether late publishes to this deleted queue fail. */
+  isSealed(uid: QueueUid): boolean {
+    return this.#parts.local.sealed.has(uid)
+  }
+
   isKnown(uid: QueueUid): boolean {
     return this.#metadata.metadata.queueByUid(uid) !== undefined
   }

@@ -128,6 +128,7 @@ export interface DeduplicationFacts {
 }
 
 interface AdmittingQueue extends DeduplicatingQueue {
+  readonly isSealed: boolean
   readonly mirrors: { readonly cannotForm: boolean } | undefined
   readonly machine: {
     readonly counts: QueueCounts
@@ -194,6 +195,10 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   /** False while a commit has reserved space, or a source of dead letters has yet to retry. */
   get isAtRest(): boolean {
     return this.#reservations === 0 && this.#refusedSources?.hasAny(this.#dependencies.time.nowMs) !== true
+  }
+
+  get hasReservations(): boolean {
+    return this.#reservations > 0
   }
 
   purged(): void {
@@ -269,6 +274,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   /** Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. */
   askAll(demand: Demand, needsReplicas: boolean): AdmittedDemand | 'refused' | 'unsafe' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
+    if (this.#queue.isSealed) return 'refused' // EXPIRY-2
     if (needsReplicas && this.#lacksReplicas) return 'unsafe'
     if (
       entries !== undefined &&
@@ -349,6 +355,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   }
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
+    if (this.#queue.isSealed && !this.#isAdmitted) return 'refused' // EXPIRY-2
     if (isConfirmed && this.#lacksReplicas) return 'unsafe'
     if (message.isCommitted) return this.#askOnce(message)
     if (this.isTransactional) return this.#askTransactions(message)

@@ -5,7 +5,7 @@
  */
 
 import type { Epoch, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isExpiryLossless, type QueueRecord } from '@warren/model'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
 import { NOTES } from '../notes/note-kinds.ts'
 import type { QueueNotes } from '../notes/queue-notes.ts'
@@ -113,6 +113,8 @@ export class CommitQueue {
 
   /** Reserves the space and the decisions of an admitted demand. */
   reserve(demand: Demand): Reservation {
+    // Staged messages arrive only after the reservation has ended, so the queue must not expire meanwhile.
+    if (demand.isStaged === true && isExpiryLossless(this.record)) this.#queue.consumerRegistry.renewLease()
     return this.#queue.admission.reserve(demand)
   }
 

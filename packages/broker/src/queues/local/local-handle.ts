@@ -6,7 +6,7 @@
  */
 
 import { fail, type LogIndex, type MessageRef, ok, type QueueUid, type Result, WORK } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isExpiryLossless, type QueueRecord } from '@warren/model'
 import type { MachineOutcome } from '@warren/queue'
 import { type MemoryRefusal, memoryRefusalText } from '../../memory/memory-uses.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
@@ -110,7 +110,8 @@ export class LocalHandle implements QueueOperations {
   }
 
   #admitWhileDormant(targets: AdmittedTargets, message: MessageRef, isConfirmed: boolean): void {
-    const answer = this.isDemoted ? 'refused' : this.dormant?.admit(message, isConfirmed, targets)
+    const isSealed = this.dormant === undefined && isExpiryLossless(this.record) // EXPIRY-3
+    const answer = isSealed || this.isDemoted ? 'refused' : this.dormant?.admit(message, isConfirmed, targets)
     if (answer === undefined || answer === 'discarded') return
 
     if (answer === 'taken') {

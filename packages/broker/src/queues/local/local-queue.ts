@@ -6,7 +6,8 @@
  * - `QueueMachine` orders the messages and chooses their consumers; `MachineHost` carries its decisions out.
  * - `QueuePump` decides when the machine runs.
  * - `ConsumerRegistry` has the consumers, `basic.get` and settlements.
- * - `Inheritance` loads the messages from the log or a replica; `QueueDeletion` deletes the queue.
+ * - `Inheritance` loads the messages from the log or a replica; `QueueDeletion` deletes the queue, after
+ *   `LosslessExpiry` has emptied it if the queue must lose no message.
  *
  * Only this folder uses those parts, and only `queues/` names this class (check-style.ts). Clients see a
  * `LocalHandle`, commits a `CommitQueue`, operators a `LeaderQueue`, and backups and MQTT the types in `views/`.
@@ -27,7 +28,7 @@ import {
   type QueueUid,
   type Result,
 } from '@warren/kernel'
-import { areOrderedAlike, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { areOrderedAlike, isExpiryLossless, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import {
   type IndexRuns,
   type MachineOutcome,
@@ -57,6 +58,7 @@ import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { AnnotationNotes } from '../notes/annotation-notes.ts'
+import { NOTES } from '../notes/note-kinds.ts'
 import { QueueNotes } from '../notes/queue-notes.ts'
 import type { TtlEras } from '../notes/ttl-eras.ts'
 import { Admission, type AdmissionDependencies, type Admitted, type NotAdmitted } from './admission.ts'
@@ -64,6 +66,7 @@ import { MessagePeek } from './browsing/message-peek.ts'
 import type { CommitQueue } from './commit-queue.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import type { DormantQueue } from './dormant-queue.ts'
+import { LosslessExpiry } from './expiry/lossless-expiry.ts'
 import { Inheritance, notePriority } from './inheritance.ts'
 import { LeaderQueue } from './leader-queue.ts'
 import type { LocalHandle } from './local-handle.ts'
@@ -143,6 +146,7 @@ export class LocalQueue {
   readonly #host: MachineHost
   readonly #inheritance: Inheritance
   readonly #deletion: QueueDeletion
+  #expiry: LosslessExpiry | undefined = undefined
   #operator: LeaderQueue | undefined = undefined
   #closedWith: QueueError | undefined = undefined
   #readyWhenClosed = 0
@@ -255,6 +259,18 @@ export class LocalQueue {
     const hasOnlyReady = machine.unackedCount + machine.delayed.size + machine.endings.table.size === 0
     const isEnding = this.isClosed || this.#deletion.isUnderWay || (this.#record.autoDelete && machine.isAbandoned)
     return !isUsed && hasOnlyReady && !isEnding && this.pump.isAtRest && this.admission.isAtRest
+  }
+
+  /** Hot. EXPIRY-2, EXPIRY-3. The queue refuses every publish. */
+  get isSealed(): boolean {
+    return this.#expiry?.isSealed === true || (this.#closedWith !== undefined && isExpiryLossless(this.#record))
+  }
+
+  /** A commit, a takeover or other bulk work may still add messages, or return some. */
+  get hasPendingChanges(): boolean {
+    const hasCommit = this.admission.hasReservations || this.notes.startingWith(NOTES.commitHead).length > 0
+    const isTakingOver = this.pump.isRestoringDeadLetters || this.mirrors?.awaitsFormerLeader === true
+    return hasCommit || isTakingOver || this.pump.sliced.isUnderWay || this.pins > 0
   }
 
   /** The metadata of the queue changed, and no other node has led it meanwhile. */
@@ -434,8 +450,18 @@ export class LocalQueue {
     this.deliverNow() // Messages that expire at the same time are dead-lettered first.
     const { endings } = this.machine
     if (this.isClosed || this.consumerRegistry.userCount > 0) return
-    if (endings.table.size > 0 || this.pump.isRestoringDeadLetters) this.#dependencies.renew(this.#record)
+    if (isExpiryLossless(this.#record)) this.#expireWithoutLoss()
+    else if (endings.table.size > 0 || this.pump.isRestoringDeadLetters) this.#dependencies.renew(this.#record)
     else this.#deletion.expired(() => this.#dependencies.renew(this.#record))
+  }
+
+  #expireWithoutLoss(): void {
+    this.#expiry ??= new LosslessExpiry(this, this.#deletion, this.#dependencies)
+    this.#expiry.proceed()
+  }
+
+  leaseRenewed(): void {
+    this.#expiry?.interrupt()
   }
 
   /** The current statistics, without making pending deliveries first. */

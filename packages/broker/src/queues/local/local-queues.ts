@@ -1,8 +1,9 @@
 /** The open queues that this node leads, and the services that they share with the dormant ones. */
+
 import { ContentMatcher } from '@warren/amqp10-codec'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers, WORK } from '@warren/kernel'
-import { FENCED_DELETIONS, type QueueRecord } from '@warren/model'
+import { awaitsEmptying, FENCED_DELETIONS, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import type { StoredTotals } from '../../limits/stored-totals.ts'
@@ -22,6 +23,8 @@ import type { Replica } from '../mirror/replica.ts'
 import type { LengthLimiter, TransactionAdmission } from './admission.ts'
 import type { CommitQueue } from './commit-queue.ts'
 import type { DormantDependencies, DormantQueue, DormantTotals } from './dormant-queue.ts'
+import { emptyingCheckMs } from './expiry/lossless-expiry.ts'
+import { SealedUids } from './expiry/sealed-uids.ts'
 import { type HandleDependencies, LocalHandle, type WakePurpose } from './local-handle.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies, type QueueOrigin } from './local-queue.ts'
@@ -109,6 +112,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   /** The queues that withhold the messages of this turn. */
   readonly #withholding = new Set<QueueUid>()
   readonly departureListeners: DepartureListener[] = []
+  readonly sealed = new SealedUids()
   readonly counts = new NodeCounts()
   #isStopped = false
 
@@ -273,11 +277,15 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   leaseEnded(uid: QueueUid): void {
-    this.#options.openQueue(uid)?.leaseEnded()
+    const dormant = this.handle(uid)?.dormant
+    const staysAsleep = dormant !== undefined && dormant.size > 0 && awaitsEmptying(dormant.record)
+    if (staysAsleep) this.times.setLease(uid, emptyingCheckMs(dormant.record))
+    else this.#options.openQueue(uid)?.leaseEnded()
   }
 
   renew({ uid, settings }: QueueRecord): void {
     this.times.setLease(uid, settings.expiresMs)
+    this.#queues.get(uid)?.leaseRenewed()
   }
 
   awaitDurable(sequence: number, tracker: ConfirmParts, seqNo: number): void {

@@ -20,8 +20,9 @@ const DOUBT_RETRY_MS = 1_000
 
 /**
  * `wanted`: an unconditional request. `unused`: the queue was found unused or empty. `expired`: `x-expires` has passed.
+ * `expiredEmpty`: the queue is also empty, and stays so (EXPIRY-1, EXPIRY-2).
  */
-export type DeletionCause = 'wanted' | 'unused' | 'expired'
+export type DeletionCause = 'wanted' | 'unused' | 'expired' | 'expiredEmpty'
 
 type Done = (result: Result<void, QueueError>) => void
 
@@ -93,14 +94,14 @@ export class QueueDeletion {
   }
 
   /** The queue's `x-expires` period has passed. `failed` is called if the queue survives. */
-  expired(failed: () => void): void {
+  expired(failed: () => void, cause: 'expired' | 'expiredEmpty' = 'expired'): void {
     if (this.isUnderWay) return
     const { vhost, name } = this.#queue.record
     const ended: Done = (result) => {
       if (result.ok) this.#dependencies.log.info('queue expired', { vhost, queue: name })
       else if (!this.#queue.isClosed) failed()
     }
-    this.begin('expired', () => {}, ended)
+    this.begin(cause, () => {}, ended)
   }
 
   /**
@@ -156,8 +157,9 @@ export function deletionResult(outcome: ProposeOutcome, isGone: boolean): Result
 export function conditionsOf(
   { epoch, settings }: QueueRecord,
   cause: DeletionCause,
-): Pick<DeleteQueue, 'epoch' | 'unusedMs'> {
+): Pick<DeleteQueue, 'epoch' | 'unusedMs' | 'isEmpty'> {
   if (cause === 'wanted') return {}
   const { expiresMs } = settings
+  if (cause === 'expiredEmpty') return { epoch, unusedMs: expiresMs ?? 0, isEmpty: true }
   return cause === 'expired' && expiresMs !== undefined ? { epoch, unusedMs: expiresMs } : { epoch }
 }

@@ -51,7 +51,7 @@ function connected() {
     buffers: new BufferPool(),
     metadata: { metadata: { featureFlags: { has: () => state.hasFlag } } },
     lineage: () => state.lineage,
-    served: { queueForPeer() {}, epochState: () => 'deleted' },
+    served: { queueForPeer() {}, epochState: () => 'deleted', isSealed: () => false },
     publisher: { forget() {}, publishTo: () => ({ count: 0 }) },
     turn: new Turn(time),
     clock: time,

@@ -46,7 +46,17 @@ function open(declared: object = {}) {
   const log = { warn: vi.fn() }
   const turn = { sliceMessages: 65_536 }
   let local: ReturnType<typeof scriptedQueue> | undefined
-  let record = { uid: 7, vhost: '/', name: 'q', leader: 'b', epoch: 3, state: 'running', mirrors: ['c'], ...declared }
+  let record = {
+    uid: 7,
+    vhost: '/',
+    name: 'q',
+    leader: 'b',
+    epoch: 3,
+    state: 'running',
+    settings: {},
+    mirrors: ['c'],
+    ...declared,
+  }
   const all = new ResendBuffers({
     nodeId: 'a',
     incarnation: 1,
@@ -496,7 +506,7 @@ describe('an idle buffer among many (RESEND-6)', () => {
   /** The new buffer of another queue suspends the idle ones. */
   function suspendIdle({ all, turn }: ReturnType<typeof open>): void {
     turn.sliceMessages = 1
-    all.of({ uid: 8, name: 'other', leader: 'c', epoch: 1, state: 'running', mirrors: ['b'] })
+    all.of({ uid: 8, name: 'other', leader: 'c', epoch: 1, state: 'running', settings: {}, mirrors: ['b'] })
   }
 
   function suspended() {

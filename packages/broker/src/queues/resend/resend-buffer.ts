@@ -5,7 +5,7 @@
  *
  * RESEND-1 A publish is answered once. Normally a leader answers. The publish fails after `LEADERLESS_MS_MAX` without a
  * leader, or at once if the metadata says that no in-sync replica runs (decision 0007). It is confirmed if the queue is
- * deleted.
+ * deleted, except under EXPIRY-3.
  * RESEND-2 Within one epoch and session, sequences are sent in ascending order, starting with the oldest unanswered
  * one. So the leader's only gaps are the publishes that it refused, and the queue keeps the publishing order.
  * RESEND-3 Answers from another epoch than the current target's are ignored, because the current leader may lack those
@@ -29,7 +29,7 @@
  */
 
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
-import { type QueueRecord, servesCleanSessions } from '@warren/model'
+import { isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Lease } from '../../memory/lease.ts'
@@ -38,7 +38,7 @@ import { admitProducer } from '../local/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { type IntakeAnswer, ProducerIntake } from '../peers/server/producer-intake.ts'
-import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
+import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_NEEDS_QUEUE, writeProduce } from '../wire/resend-codec.ts'
 import type { ResendBuffers, VhostPart } from './resend-buffers.ts'
 import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 import type { WakeWindow } from './wake-windows.ts'
@@ -311,10 +311,10 @@ export class ResendBuffer implements GateWaiter {
 
   /**
    * The queue was deleted, so pending publishes are confirmed, as in RabbitMQ. They fail if the queue was lost with its
-   * node (`isLost`).
+   * node (`isLost`), and under EXPIRY-3.
    */
   deleted(isLost: boolean): void {
-    this.#close(isLost && !this.#isOfCleanSessions) // RESEND-5
+    this.#close((isLost || isExpiryLossless(this.#record)) && !this.#isOfCleanSessions) // RESEND-5
   }
 
   /** The application stops. */
@@ -414,7 +414,7 @@ export class ResendBuffer implements GateWaiter {
         incarnation,
         sequence,
         firstEpoch,
-        foundFlags,
+        isExpiryLossless(this.#record) ? foundFlags | PRODUCE_NEEDS_QUEUE : foundFlags,
         foundOrigin,
         found.recordBytes,
         found.contentEnd - found.contentStart,

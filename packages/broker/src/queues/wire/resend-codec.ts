@@ -27,6 +27,8 @@ export const PRODUCE_CONFIRMED = 2
 export const PRODUCE_HAD = 4
 export const PRODUCE_REDELIVERED = 8
 export const PRODUCE_LATE = 16
+/** EXPIRY-3. The publish fails if the queue was deleted, even before the leader's restart. Older nodes ignore this. */
+export const PRODUCE_NEEDS_QUEUE = 32
 export const PRODUCE_ORIGIN_BYTES = 8
 const PRODUCED_HEADER_BYTES = 13
 

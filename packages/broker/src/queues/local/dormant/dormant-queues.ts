@@ -10,7 +10,7 @@
  * and no priority or deduplication id applies to it. Otherwise the queue wakes and decides.
  * DORMANT-4 The log has the same notes for a message that a dormant queue has accepted as for any other, so a restart
  * neither marks it as redelivered nor changes its TTL.
- * DORMANT-5 A dormant queue wakes when a message expires, when its `x-expires` period ends, and before its messages or
+ * DORMANT-5 A dormant queue wakes when a message expires, when it is due to expire itself, and before its messages or
  * ids get other settings.
  * DORMANT-6 A start opens only the queues that have more to do than to hold a small backlog.
  * DORMANT-7 The log's compaction, the limits and the node's totals count the messages of dormant queues.

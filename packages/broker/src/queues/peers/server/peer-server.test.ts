@@ -93,6 +93,7 @@ function serve() {
     },
     localHandle: (uid) =>
       uid === Q ? Object.assign(queue, { queue, awake: () => queue, awakeFor: () => ok(queue) }) : undefined,
+    isSealed: () => false,
     isKnown: (uid) => uid === Q || uid === MOVED,
     isNotAppliedYet: (uid) => uid === FUTURE,
   }

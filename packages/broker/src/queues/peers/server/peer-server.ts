@@ -3,7 +3,7 @@
  * other end. Each session gets a new server.
  *
  * PEERSERVER-1 A publish is confirmed when it is safe (`LocalPublisher`). A publish to a deleted queue is confirmed
- * too, as in RabbitMQ. A publish to a queue that has another leader fails.
+ * too, as in RabbitMQ, except under EXPIRY-3. A publish to a queue that has another leader fails.
  * PEERSERVER-2 A delivered message is held in the peer's name until the peer settles it, and other settlements are
  * ignored. So a late or repeated settlement cannot affect a message that another consumer holds.
  * PEERSERVER-3 When the session ends, its consumers are suspended and its messages are requeued once, unless the peer
@@ -94,6 +94,7 @@ export interface ServedQueues {
   }
   localHandle(uid: QueueUid): LocalHandle | undefined
   isKnown(uid: QueueUid): boolean
+  isSealed(uid: QueueUid): boolean
   /** Whether the running incarnation of the node has published to the queue through a `ResendBuffer`. */
   hasProducer(queue: LocalQueue, node: NodeId): boolean
   /** Whether the queue may have been declared by a command that this node has not applied yet. */
@@ -237,6 +238,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         targets.add(queue, isInOrder ? queue.admit(message, isAnswered) : 'unsafe') // PEERSERVER-6
       } else if (handle !== undefined) handle.admitTo(targets, message, isAnswered)
       else if (this.#served.isNotAppliedYet(uid)) return false
+      else if (this.#served.isSealed(uid))
+        targets.addRefusal() // EXPIRY-3
       else if (this.#served.isKnown(uid)) targets.addRefusal() // The queue has another leader.
     }
     const { isRefused, reachedLimit } = targets

@@ -25,6 +25,7 @@ function open(epochState = 'over', namesLimits = true) {
   const served = {
     queue: scriptedQueue(7, 3),
     queueForPeer: () => served.queue,
+    isSealed: () => false,
     epochState: () => epochState,
     isOver: (_node: string, incarnation: number) => incarnation < 5,
   }

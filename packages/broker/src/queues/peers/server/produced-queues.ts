@@ -17,6 +17,7 @@ import type { PeerLane } from '../../wire/peer-lane.ts'
 import {
   PRODUCE_HAD,
   PRODUCE_HEADER_BYTES,
+  PRODUCE_NEEDS_QUEUE,
   PRODUCE_ORIGIN_BYTES,
   writeDormancy,
   writeProduced,
@@ -30,6 +31,7 @@ export interface LedQueues {
   queueForPeer(uid: QueueUid): LocalQueue | undefined
   /** For a queue that is not open here in that epoch: whether it may still open. */
   epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted'
+  isSealed(uid: QueueUid): boolean
   /** Whether the node has restarted since that incarnation. */
   isOver(node: NodeId, incarnation: number): boolean
 }
@@ -66,16 +68,16 @@ export class ProducedQueues {
     const epoch = readU32(buffer, start + 8)
     const incarnation = readU32(buffer, start + 12)
     const sequence = readU64(buffer, start + 16)
+    const flags = buffer[start + 28] as number // `isWellFormed` has checked the length.
     const { served } = this.#options
     const queue = served.queueForPeer(uid)
-    if (queue?.epoch !== epoch) return this.#stray(uid, epoch, sequence)
+    if (queue?.epoch !== epoch) return this.#stray(uid, epoch, sequence, flags)
     let produced = this.#queues.get(uid)
     if (produced?.intake.queue !== queue || produced.epoch !== epoch || produced.incarnation !== incarnation) {
       if (served.isOver(this.#options.lane.peer, incarnation)) return true
       produced = this.#open(queue, incarnation)
     }
     const firstEpoch = readU32(buffer, start + 24)
-    const flags = buffer[start + 28] as number // `isWellFormed` has checked the length.
     const isHad = (flags & PRODUCE_HAD) !== 0
     const body = start + PRODUCE_HEADER_BYTES
     const origin = isHad ? readU64(buffer, body) : 0
@@ -123,11 +125,13 @@ export class ProducedQueues {
     this.#toWrite = []
   }
 
-  #stray(uid: QueueUid, epoch: number, sequence: number): boolean {
+  #stray(uid: QueueUid, epoch: number, sequence: number, flags: number): boolean {
     const turn = this.#options.served.epochState(uid, epoch)
     if (turn !== 'deleted') return turn === 'over'
     const gone = new ProducedAnswers(uid, epoch) // A publish to a deleted queue is confirmed, as in RabbitMQ.
-    gone.done.add(sequence)
+    const isSealed = (flags & PRODUCE_NEEDS_QUEUE) !== 0 || this.#options.served.isSealed(uid) // EXPIRY-3
+    if (isSealed) gone.failed.add(sequence)
+    else gone.done.add(sequence)
     this.#list(gone)
     return true
   }

@@ -58,5 +58,6 @@ test('a new or shorter expiry is reported as a loss, unless the queue is empty',
   expect(losses({ arguments: { 'x-expires': 9000 } })).toHaveLength(1)
   expect(losses({ arguments: { 'x-expires': 5000 } })).toEqual([])
   expect(losses({ effective_policy_definition: { expires: 1000 } })).toEqual([])
+  expect(losses({ effective_policy_definition: { 'expires-strategy': 'when-empty' } })).toEqual([])
   expect(losses({ messages: 0 })).toEqual([])
 })

@@ -84,19 +84,22 @@ function lossesOf(queue: Queue, rules: Table): readonly string[] {
     'max-length-bytes': rules['x-max-length-bytes'],
   }
   const dropped = excessOf(queue, limits).map((what) => `${what} will be dropped, oldest first`)
-  return [...dropped, ...expiryOf(queue, rules['x-expires'])]
+  return [...dropped, ...expiryOf(queue, rules, queue.effective_policy_definition)]
 }
 
 function lossesBy({ name, definition }: Policy, queue: Queue, rules: Table): readonly string[] {
   const limits = { ...definition, overflow: rules['x-overflow'] ?? definition['overflow'] }
   const dropped = excessOf(queue, limits).map((what) => `${what} will be dropped`)
-  return [...dropped, ...expiryOf(queue, definition['expires'])].map((loss) => `${loss} if the policy ${name} applies`)
+  return [...dropped, ...expiryOf(queue, { ...rules, 'x-expires': undefined }, definition)].map(
+    (loss) => `${loss} if the policy ${name} applies`,
+  )
 }
 
 /** As for a policy, only a queue that may hold messages and that expires sooner than before is reported. */
-function expiryOf(queue: Queue, expiresMs: Table[string] | undefined): readonly string[] {
-  const current = [queue.arguments?.['x-expires'], queue.effective_policy_definition?.['expires']]
-  if (!isKnown(expiresMs) || queue.messages === 0 || current.some((ms) => isKnown(ms) && ms <= expiresMs)) return []
+function expiryOf(queue: Queue, rules: Table, policy: Table | undefined): readonly string[] {
+  const expiresMs = droppingExpiryMs(rules, policy)
+  const currentMs = droppingExpiryMs(queue.arguments, queue.effective_policy_definition)
+  if (queue.messages === 0 || currentMs <= expiresMs) return []
   return [`The queue will be deleted with its messages after ${expiresMs} ms without use`]
 }
 
@@ -124,4 +127,11 @@ function excessOf(
     ...(isKnown(countMax) && ready > countMax ? [counted(ready - countMax, 'message')] : []),
     ...(isKnown(bytesMax) && bytes > bytesMax ? [`${bytesText(bytes - bytesMax)} of messages`] : []),
   ]
+}
+
+/** The period after which an unused queue is deleted with its messages, or Infinity. */
+function droppingExpiryMs(rules: Table = {}, policy: Table = {}): number {
+  const strategy = policy['expires-strategy'] ?? rules['x-expires-strategy'] ?? 'drop'
+  const periods = strategy === 'drop' ? [rules['x-expires'], policy['expires']] : []
+  return Math.min(...periods.filter(isKnown))
 }

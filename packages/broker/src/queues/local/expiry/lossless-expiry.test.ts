@@ -1,0 +1,294 @@
+import { NO_TTL } from '@warren/kernel'
+import { describe, expect, test } from 'vitest'
+import { consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../../../test-support/queue-cluster.ts'
+import { messageOf } from '../../../../test-support/queue-fakes.ts'
+import { Committer } from '../../../commits/committer.ts'
+
+const WAITING = { 'x-expires': 1000, 'x-expires-strategy': 'when-empty' }
+const NO_EXCHANGE = { 'x-expires': 1000, 'x-expires-strategy': 'dead-letter' }
+const TO_DEAD = { ...NO_EXCHANGE, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' }
+
+/** `a` leads the queue `q`, and `c` the queue `dead`. */
+async function open(table, { kind = 'classic', dormantAfterMs = Number.POSITIVE_INFINITY, hasTarget = true } = {}) {
+  const cluster = await QueueCluster.sleeping(dormantAfterMs, ['a', 'b', 'c'])
+  const policy = { kind: 'setPolicy', vhost: VHOST, name: 'p', pattern: '^q$', applyTo: 'queues', priority: 0 }
+  const setPolicy = (definition) => cluster.commit({ ...policy, definition: JSON.stringify(definition) })
+  if (kind === 'mirrored') await setPolicy({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+  if (hasTarget) await cluster.declare('dead', 'c')
+  const uid = await cluster.declare('q', 'a', {
+    arguments: { ...table, ...(kind === 'quorum' && { 'x-queue-type': kind }) },
+  })
+
+  const tracker = new TestTracker()
+  const handle = (node = 'a', name = 'q') =>
+    cluster.handle(node, cluster.node(node).metadata.metadata.queue(VHOST, name).uid)
+  const send = (text, node = 'a') => cluster.publish(node, [handle(node)], text, { tracker })
+  return {
+    cluster,
+    uid,
+    tracker,
+    handle,
+    send,
+    setPolicy,
+    exists: () => cluster.shared.committed.queueByUid(uid) !== undefined,
+    async publish(...texts) {
+      for (const text of texts) send(text)
+      await cluster.quiet()
+    },
+    async pass(ms) {
+      for (let passed = 0; passed < ms; passed += 100) await cluster.pass(100)
+    },
+    async drain(name) {
+      const sink = new TestSink()
+      consume(handle('c', name), sink, { noAck: true })
+      await cluster.quiet()
+      sink.handle.cancel(() => {})
+      await cluster.quiet()
+      return sink.seen.map((text) => text.replace('*', ''))
+    },
+  }
+}
+
+describe.each(['classic', 'mirrored', 'quorum'])('a %s queue', (kind) => {
+  describe.each([
+    ['open', Number.POSITIVE_INFINITY],
+    ['dormant', 100],
+  ])('that is %s', (state, dormantAfterMs) => {
+    test('dead-letters its backlog in order, and then expires', async () => {
+      const { cluster, uid, publish, pass, exists, drain } = await open(TO_DEAD, { kind, dormantAfterMs })
+      await publish('one', 'two')
+      await pass(900)
+      expect(cluster.node('a').directory.dormant.find(uid) !== undefined).toBe(state === 'dormant')
+      expect(await drain('dead')).toEqual([])
+
+      await pass(300)
+
+      expect(exists()).toBe(false)
+      expect(await drain('dead')).toEqual(['one', 'two'])
+    })
+
+    test('EXPIRY-1: waits until it is empty, without waking', async () => {
+      const { cluster, publish, pass, exists, drain } = await open(WAITING, { kind, dormantAfterMs })
+      await publish('one')
+      const { counts } = cluster.node('a').directory.dormant
+      const { wakes } = counts
+
+      await pass(2500)
+      expect(counts.wakes).toBe(wakes)
+      expect(await drain('q')).toEqual(['one'])
+
+      await pass(1200)
+      expect(exists()).toBe(false)
+    })
+  })
+
+  test.each(['a', 'b'])('EXPIRY-2: nacks a publish through %s while its deletion is undecided', async (node) => {
+    const { cluster, send, pass, tracker, exists } = await open(WAITING, { kind })
+    cluster.shared.isUnavailable = true
+    await pass(1100)
+
+    send('late', node)
+    await cluster.quiet()
+    cluster.shared.isUnavailable = false
+    await pass(1100)
+
+    expect(tracker.state).toBe('n')
+    expect(exists()).toBe(false)
+  })
+
+  test.each([
+    ['when-empty', 'n'],
+    ['drop', 'a'],
+  ])('EXPIRY-3: with %s, answers a lagging node with %s', async (strategy, state) => {
+    const { cluster, send, pass, tracker } = await open({ ...WAITING, 'x-expires-strategy': strategy }, { kind })
+    cluster.node('b').metadata.isLagging = true
+    await pass(1100)
+
+    send('late', 'b')
+    await cluster.quiet()
+
+    expect(tracker.state).toBe(state)
+  })
+
+  test('EXPIRY-5: keeps unroutable messages across a restart or a leader change, until they have a target', async () => {
+    const { cluster, uid, publish, pass, exists, drain } = await open(TO_DEAD, { kind, hasTarget: false })
+    await publish('one', 'two')
+    await pass(1500)
+
+    if (kind === 'classic') await restart(cluster)
+    else await cluster.commit({ kind: 'transferLeader', uid, to: 'b' })
+    await pass(2500)
+    expect(exists()).toBe(true)
+
+    await cluster.declare('dead', 'c')
+    await pass(2500)
+    expect(exists()).toBe(false)
+    expect(await drain('dead')).toEqual(['one', 'two'])
+  })
+})
+
+async function restart(cluster) {
+  const { directory, messageLog, disk } = cluster.node('a')
+  directory.close()
+  await messageLog.close()
+  await cluster.boot('a', disk)
+  await cluster.quiet()
+}
+
+test.each([false, true])(
+  'EXPIRY-3: a buffered publish is nacked (resent to the restarted leader: %s)',
+  async (isResent) => {
+    const { cluster, send, pass, tracker } = await open(WAITING, { kind: 'quorum' })
+    cluster.node('b').metadata.isLagging = isResent
+    await pass(900)
+    cluster.network.break('a', 'b')
+    await cluster.quiet()
+
+    send('late', 'b')
+    await pass(200)
+    if (isResent) {
+      await restart(cluster)
+      cluster.network.connect('a', 'b')
+      await pass(200)
+    }
+
+    expect(tracker.state).toBe('n')
+  },
+)
+
+test.each([
+  ['as the coordinator', ['q', 'dead']],
+  ['behind another queue', ['dead', 'q']],
+])('EXPIRY-3: a commit is rolled back if it has the expired queue %s', async (_, names) => {
+  const { cluster, handle, pass, drain } = await open(WAITING)
+  const publishes = [{ buffered: messageOf(), targets: names.map((name) => handle('b', name)), delayMs: NO_TTL }]
+  const outcomes = []
+  cluster.node('b').metadata.isLagging = true
+  await pass(1100)
+
+  const { directory, metadata, broker } = cluster.node('b')
+  const committer = new Committer({ directory, metadata, timers: cluster.time }, { of() {} }, broker.commits.ask, 'b')
+  committer.commit({ publishes, removals: new Map(), client: {} }, (end) => outcomes.push(end))
+  await pass(200)
+  cluster.node('b').metadata.isLagging = false
+  await pass(1000)
+
+  expect(outcomes).toEqual([{ kind: 'rolledBack', reason: "queue 'q' has expired or was deleted" }])
+  expect(await drain('dead')).toEqual([])
+})
+
+test('EXPIRY-1: a prepared commit delays the expiry', async () => {
+  const { handle, pass, exists } = await open(WAITING)
+  const reservation = handle().commits.reserve({ count: 1, bodyBytes: 1 })
+  await pass(2000)
+  expect(exists()).toBe(true)
+
+  reservation.release()
+  await pass(1100)
+  expect(exists()).toBe(false)
+})
+
+test('EXPIRY-1: an unacknowledged message delays the expiry, and is dead-lettered during its retry delay', async () => {
+  const retry = { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 60_000 }
+  const { cluster, handle, publish, pass, exists, drain } = await open({ ...TO_DEAD, ...retry })
+  await publish('one')
+  const { index } = await cluster.take(handle())
+  await pass(2000)
+  expect(exists()).toBe(true)
+
+  handle().settle(index, 'requeue')
+  await pass(1200)
+
+  expect(exists()).toBe(false)
+  expect(await drain('dead')).toEqual(['one'])
+})
+
+test('EXPIRY-2: a steady publisher does not keep the queue alive, and each confirmed message is dead-lettered', async () => {
+  const { cluster, publish, pass, exists, tracker, drain } = await open(TO_DEAD)
+  await pass(900)
+
+  for (let step = 0; step < 30 && exists(); step += 1) {
+    await publish(`m${step}`)
+    await cluster.pass(5)
+  }
+
+  expect(exists()).toBe(false)
+  expect(tracker.state).toMatch(/^a+n+$/)
+  expect(await drain('dead')).toHaveLength(tracker.state.indexOf('n'))
+})
+
+test.each([
+  ['a declaration', (queue) => queue.declared(() => {})],
+  ['a consumer', (queue) => consume(queue, new TestSink())],
+])('EXPIRY-2: %s during the last batch keeps the queue, which accepts publishes again', async (_, use) => {
+  const { handle, publish, pass, exists, tracker } = await open(TO_DEAD)
+  await publish('one')
+  await pass(1000)
+  await publish('sealed')
+
+  use(handle())
+  await publish('two')
+  await pass(500)
+
+  expect(tracker.state).toBe('ana')
+  expect(exists()).toBe(true)
+})
+
+test.each([{}, { 'x-max-priority': 5 }, { 'x-message-group-key': 'g' }])(
+  'a long backlog with %j leaves in batches',
+  async (table) => {
+    const { cluster, handle, publish, pass, exists } = await open({ ...TO_DEAD, ...table }, { hasTarget: false })
+    await publish(...Array.from({ length: 1030 }, (_, at) => `m${at}`))
+    await pass(1500)
+    expect(handle().readyCount, 'the rest stays ready while the batch is blocked').toBe(6)
+
+    await cluster.declare('dead', 'c')
+    await pass(3000)
+
+    expect(exists()).toBe(false)
+    expect(handle('c', 'dead').readyCount).toBe(1030)
+  },
+)
+
+test.each([{}, { 'x-retain-dropped': 60_000 }])(
+  'without a dead-letter exchange, a queue with %j waits until it is empty',
+  async (table) => {
+    const { publish, pass, drain } = await open({ ...NO_EXCHANGE, ...table })
+    await publish('one')
+
+    await pass(2500)
+
+    expect(await drain('q')).toEqual(['one'])
+  },
+)
+
+test.each([{}, { 'x-retain-dropped': 60_000 }])(
+  'EXPIRY-5: with %j, a message outlasts the removal of its exchange',
+  async (table) => {
+    const { setPolicy, publish, pass, exists, drain } = await open({ ...NO_EXCHANGE, ...table })
+    await setPolicy({ 'dead-letter-exchange': 'missing' })
+    await publish('one')
+    await pass(1500)
+    await setPolicy({ 'max-length': 9 })
+    await pass(2500)
+
+    await setPolicy({ 'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead' })
+    await pass(2500)
+
+    expect(exists()).toBe(false)
+    expect(await drain('dead')).toEqual(['one'])
+  },
+)
+
+test('EXPIRY-4: a policy protects the backlog from a leader that does not know it yet', async () => {
+  const { cluster, setPolicy, publish, pass, drain } = await open({ 'x-expires': 1000 })
+  await publish('one')
+  cluster.node('a').metadata.isLagging = true
+  await setPolicy({ 'expires-strategy': 'when-empty' })
+
+  await pass(1100)
+  cluster.node('a').metadata.isLagging = false
+  await pass(1100)
+
+  expect(await drain('q')).toEqual(['one'])
+})

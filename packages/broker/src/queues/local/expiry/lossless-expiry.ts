@@ -1,0 +1,126 @@
+/**
+ * Ends an unused queue whose `x-expires-strategy` is `dead-letter` or `when-empty` (decision 0070).
+ *
+ *   the lease ends -> dead-letter a batch, or wait -> ... -> seal -> the last dead letter is safe -> propose the deletion
+ *
+ * EXPIRY-1 The deletion is proposed only while the queue has no message in any state, and no commit has a part in it.
+ * EXPIRY-2 The queue is sealed from its last batch until it is deleted or used again: it refuses every publish. So no
+ * message arrives after EXPIRY-1 was checked, and steady publishers cannot keep the queue alive.
+ * EXPIRY-3 A publish or commit that was routed to the queue, and arrives after the deletion, fails too.
+ * EXPIRY-4 A deletion that was proposed under the strategy `drop` has no effect once the queue has another strategy.
+ * EXPIRY-5 With `dead-letter`, an expired message that reaches no queue waits, and so does the deletion.
+ *
+ * Each step sets a short lease for the next one, so a use of the queue ends the expiry by renewing the lease. Nothing is
+ * stored: after a restart or a failover, the period starts again, and DELETE-1 voids the earlier leader's proposal.
+ */
+import { assert, assertNever } from '@warren/kernel'
+import { awaitsEmptying, type QueueRecord } from '@warren/model'
+import type { QueueMachine } from '@warren/queue'
+import type { LocalRequest } from '../../../queue-operations.ts'
+import type { QueuePump } from '../pump/queue-pump.ts'
+import type { QueueTimes } from '../pump/queue-times.ts'
+
+/** The most messages that wait for the dead-letter targets. The others stay available to a consumer that returns. */
+const BATCH_MESSAGES = 1_024
+/** About the time in which the targets confirm a batch. */
+const STEP_MS = 10
+/** The interval of the checks while the queue waits for a client or for a blocked target. */
+const WAIT_MS = 1_000
+
+interface ExpiringQueue {
+  readonly record: QueueRecord
+  readonly machine: QueueMachine<LocalRequest>
+  readonly pump: Pick<QueuePump, 'blockedDeadLetterCount' | 'mark'>
+  readonly consumerRegistry: { readonly userCount: number }
+  readonly hasPendingChanges: boolean
+}
+
+/** As in `QueueDeletion`. */
+interface Deletion {
+  readonly isUnderWay: boolean
+  expired(failed: () => void, cause: 'expiredEmpty'): void
+}
+
+type Step = 'awaitEmptying' | 'wait' | 'deadLetter' | 'delete'
+
+/** The time until a queue that `awaitsEmptying` is checked again. */
+export function emptyingCheckMs({ settings }: QueueRecord): number {
+  return Math.max(settings.expiresMs ?? 0, WAIT_MS)
+}
+
+export class LosslessExpiry {
+  #phase: 'open' | 'lastBatch' | 'proposed' = 'open'
+  readonly #queue: ExpiringQueue
+  readonly #deletion: Deletion
+  readonly #times: QueueTimes
+
+  constructor(queue: ExpiringQueue, deletion: Deletion, { times }: { readonly times: QueueTimes }) {
+    this.#queue = queue
+    this.#deletion = deletion
+    this.#times = times
+  }
+
+  /** EXPIRY-2. A new consumer does not renew the lease, but it ends the expiry too. */
+  get isSealed(): boolean {
+    return this.#phase === 'proposed' || (this.#phase === 'lastBatch' && this.#queue.consumerRegistry.userCount === 0)
+  }
+
+  /** The lease has been renewed. A proposed deletion cannot be withdrawn. */
+  interrupt(): void {
+    if (this.#phase === 'lastBatch') this.#phase = 'open'
+  }
+
+  /** The lease has ended, and the queue has no consumer. */
+  proceed(): void {
+    const { record, machine, pump } = this.#queue
+    const step = this.#nextStep()
+    this.interrupt()
+
+    switch (step) {
+      case 'awaitEmptying':
+        this.#times.setLease(record.uid, emptyingCheckMs(record))
+        break
+      case 'wait':
+        this.#times.setLease(record.uid, WAIT_MS)
+        break
+      case 'deadLetter':
+        assert(machine.endings.isDeadLettering, 'EXPIRY-1: the expired messages stay until their targets have them')
+        machine.expireBacklog(BATCH_MESSAGES - machine.endings.table.size)
+        pump.mark()
+        if (this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch' // EXPIRY-2
+        this.#times.setLease(record.uid, STEP_MS)
+        break
+      case 'delete':
+        this.#proposeDeletion()
+        break
+      default:
+        assertNever(step)
+    }
+  }
+
+  #proposeDeletion(): void {
+    this.#phase = 'proposed'
+    const failed = (): void => {
+      const { uid, settings } = this.#queue.record
+      this.#phase = 'open'
+      this.#times.setLease(uid, settings.expiresMs)
+    }
+    this.#deletion.expired(failed, 'expiredEmpty')
+  }
+
+  #nextStep(): Step {
+    const { record, machine, pump, hasPendingChanges } = this.#queue
+    if (this.#phase === 'proposed' || this.#deletion.isUnderWay) return 'wait'
+    if (hasPendingChanges || pump.blockedDeadLetterCount > 0) return 'wait'
+
+    // EXPIRY-1. A message from basic.get may be unacknowledged, although the queue has no consumer.
+    const backlogCount = this.#waitingCount + machine.endings.table.size
+    if (backlogCount === 0) return machine.unackedCount === 0 ? 'delete' : 'wait'
+    return awaitsEmptying(record) ? 'awaitEmptying' : 'deadLetter'
+  }
+
+  get #waitingCount(): number {
+    const { readyCount, delayed } = this.#queue.machine
+    return readyCount + delayed.size
+  }
+}

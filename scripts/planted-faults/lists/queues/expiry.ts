@@ -1,0 +1,20 @@
+/** Faults by which a queue with an `x-expires-strategy` loses a message. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const BROKER = 'packages/broker/src'
+const EXPIRY = `${BROKER}/queues/local/expiry/lossless-expiry.ts`
+const SCRIPTED = `${BROKER}/queues/local/expiry/lossless-expiry.test.ts`
+const SIMULATION = 'test/sim/expiry.test.ts'
+
+export const EXPIRY_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('expiry', EXPIRY, SIMULATION, {
+    'a-queue-expires-with-its-backlog': ['if (backlogCount === 0)', 'if (backlogCount <= 1)', 'EXPIRY-1'],
+    'an-expiring-queue-confirms-publishes': ["return this.#phase === 'proposed' ||", 'return', 'EXPIRY-2'],
+  }),
+  ...faultsIn('expiry', `${BROKER}/queues/peers/server/produced-queues.ts`, SCRIPTED, {
+    'a-restarted-leader-confirms-a-late-publish': ['(flags & PRODUCE_NEEDS_QUEUE) !== 0', 'false', 'EXPIRY-3'],
+  }),
+  ...faultsIn('expiry', `${BROKER}/dead-letters/dead-letter-writer.ts`, SCRIPTED, {
+    'an-unroutable-backlog-is-dropped': ['else if (this.#needsTarget(dead))', 'else if (false)', 'EXPIRY-5'],
+  }),
+]
