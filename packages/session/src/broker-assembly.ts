@@ -231,7 +231,8 @@ function sharedRoutes(
   vhost: VhostName,
   user: Principal,
 ): RouteCache {
-  const key = `${vhost.length}:${vhost}${user.name}`
+  // Only an administrator may publish to the schedule, and two connections of one user can differ in that tag.
+  const key = `${user.tags.includes('administrator')}:${vhost.length}:${vhost}${user.name}`
   let cache = caches.get(key)
   if (cache === undefined) {
     cache = new RouteCache(context, vhost, user, true)

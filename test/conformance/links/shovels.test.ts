@@ -292,3 +292,14 @@ test('one that cannot work says at which end, and why', async () => {
   expect(await reasonOf('stranger')).toMatch(/^destination: ACCESS_REFUSED - Login was refused/)
   expect(await reasonOf('nowhere')).toBe('destination: amqp://127.0.0.1:1: connection refused')
 })
+
+test("a shovel without a password does not share an administrator's routes to the schedule", async () => {
+  await withChannel(brokers.here, async (channel) => {
+    await channel.assertQueue('admin')
+    channel.sendToQueue('admin', Buffer.from('order'))
+    await channel.waitForConfirms()
+  })
+  const destination = { 'dest-uri': 'amqp://guest@', 'dest-exchange': 'warren.scheduled' }
+  await define('admin', { 'src-uri': 'amqp://', 'src-queue': 'admin', ...destination, 'reconnect-delay': 0 })
+  expect(await reasonOf('admin')).toContain('ACCESS_REFUSED')
+})
