@@ -70,6 +70,7 @@ test.each([
   '{rabbit, [{tcp_listen_options, [binary, {raw, 6, 4, <<0, 0, 0, 9>>}, {keepalive, true}]}]}',
   '{rabbit, [{tcp_listen_options, [binary, {packet, raw}, {linger, {true, 0}}, {nodelay, true}]}]}',
   '{rabbit, [{password_hashing_module, rabbit_password_hashing_md5}]}',
+  '{rabbit, [{tcp_listen_options, none}]}, {amqp_client, [{ssl_options, [{certfile, "/missing.pem"}]}]}',
   '{amqp_client, [{ssl_options, []}]}, {rabbitmq_shovel, [{topology, []}]}',
   '{amqp_client, [{ssl_options, [{server_name_indication, disable}, {customize_hostname_check, [{match_fun, fun m:f/2}]}]}]}',
   '{rabbitmq_web_stomp, [{cowboy_opts, [{max_keepalive, 10}, {idle_timeout, infinity}]}]}',

@@ -68,12 +68,36 @@ test.each([
 })
 
 test.each([
+  ['?depth=x', 'depth'],
+  ['?versions=tlsv1.1', 'versions'],
   ['?sasl=plain', 'sasl=plain'],
   ['?idle_time_out=30s', 'idle_time_out'],
   ['/shop?hostname=vhost:other', 'hostname'],
 ])('a new AMQP 1.0 shovel is refused if the option in %s would be ignored', async (options, name) => {
-  const source = { 'src-protocol': 'amqp10', 'src-uri': `amqp://localhost${options}`, 'src-address': '/queues/p' }
+  const source = { 'src-protocol': 'amqp10', 'src-uri': `amqps://localhost${options}`, 'src-address': '/queues/p' }
   expect(await set('shovel', { ...source, 'dest-uri': 'amqp://' })).toMatchObject(failure('rejected', name))
+})
+
+const AS_GUEST = 'amqp://guest@/v'
+const AMQP10 = {
+  'src-protocol': 'amqp10',
+  'src-uri': 'amqp://',
+  'src-address': 'p',
+  'dest-protocol': 'amqp10',
+  'dest-uri': 'amqp://',
+  'dest-address': 'q',
+}
+
+test.each([
+  ['shovel', { ...SHOVEL, 'src-uri': AS_GUEST }, 'may not connect'],
+  ['shovel', { ...SHOVEL, 'dest-uri': ['amqp://', AS_GUEST] }, 'may not connect'],
+  ['shovel', { ...AMQP10, 'src-uri': AS_GUEST }, 'may not connect'],
+  ['shovel', { ...AMQP10, 'dest-uri': AS_GUEST }, 'may not connect'],
+  ['shovel', { ...AMQP10, 'src-uri': 'amqp://guest@?hostname=vhost:v' }, 'hostname_requires_host'],
+  ['federation-upstream', { uri: AS_GUEST }, 'may not connect'],
+  ['federation-upstream-set', [{ upstream: 'u', uri: AS_GUEST }], 'Unrecognised terms'],
+])("another user's name gives the author of a %s no access to a vhost: %j", async (component, value, reason) => {
+  expect(await set(component, value)).toMatchObject(failure('rejected', reason))
 })
 
 test('ctl may set a mute directly', async () => {

@@ -106,7 +106,9 @@ function ignoredOptionFaults(shovel: Json): readonly string[] {
   const faultsOf = (end: 'src' | 'dest', addresses: readonly string[]): readonly string[] =>
     addresses.flatMap((text) => {
       const address = parseBrokerAddress(text)
-      const fault = address.ok && isAmqp10(shovel, end) ? address.value.amqp10.ignoredOption : undefined
+      if (!address.ok) return []
+      const { tls, amqp10 } = address.value
+      const fault = tls?.ignoredOption ?? (isAmqp10(shovel, end) ? amqp10.ignoredOption : undefined)
       return fault === undefined ? [] : [`${end}-uri: ${fault}`]
     })
   return [...faultsOf('src', source.addresses), ...faultsOf('dest', destination.addresses)]

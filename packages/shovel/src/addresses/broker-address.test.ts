@@ -75,8 +75,6 @@ test.each([
   ['amqp://h/%4', "{unterminated_entity,['%',52]}"],
   ['amqp://h?port=1', '{parameter_unconfigurable_in_query,port,"1"}'],
   ['amqp://h?auth_mechanism=other', '{unknown_mechanism,"other"}'],
-  ['amqps://h?depth=x', 'not_an_integer'],
-  ['amqps://h?versions=tlsv1.1', 'supported_versions'],
   ['amqps://h?verify=maybe', '{invalid_atom_parameter,"maybe"}'],
   ['amqps://h?fail_if_no_peer_cert=1', '{require_boolean,"1"}'],
 ])('the address %s is invalid because of %s', (text, reason) => {
@@ -91,6 +89,7 @@ test.each([
   ['amqp://?auth_mechanism=external', { mechanisms: ['PLAIN', 'AMQPLAIN'], amqp10: { mechanism: 'PLAIN' } }],
   ['amqps://h?depth=0&versions=tlsv1.3,tlsv1.2', { tls: { depth: 0, versions: ['TLSv1.2', 'TLSv1.3'] } }],
   ['amqp://h/v?hostname=vhost:v', { amqp10: { ignoredOption: undefined } }],
+  ['amqps://h?depth=x&versions=tlsv1.1', { tls: { depth: undefined, versions: [] } }],
   ['amqp://h:65535', { port: 65_535 }],
   ['amqps://h?fail_if_no_peer_cert=true', { port: 5671 }],
   ['amqp://h?connection_timeout=0', { timeoutMs: 30_000 }],

@@ -205,8 +205,10 @@ export interface TlsWishes {
   readonly verifies: boolean | undefined
   /** The maximum number of intermediate CAs. */
   readonly depth: number | undefined
-  /** Ascending, and not empty. */
+  /** The supported ones among the listed versions, ascending. */
   readonly versions: readonly TlsVersion[] | undefined
+  /** As in `Amqp10Wishes`. */
+  readonly ignoredOption: string | undefined
   /** The SNI name. Undefined uses the host, and null sends none. */
   readonly serverName: string | null | undefined
 }
@@ -270,10 +272,10 @@ function tlsWishes(options: ReadonlyMap<string, string>, refuse: (name: string, 
   const demand = text('fail_if_no_peer_cert') ?? 'false' // Validated, although it has no effect on a client.
   if (demand !== 'true' && demand !== 'false') throw refuse('fail_if_no_peer_cert', `{require_boolean,"${demand}"}`)
   const depth = text('depth')
-  if (depth !== undefined && !/^\d+$/.test(depth)) throw refuse('depth', `{not_an_integer,"${depth}"}`)
+  const depthFault = /^\d+$/.test(depth ?? '0') ? undefined : 'depth should be a number'
   const listed = text('versions')?.toLowerCase().split(',')
   const versions = listed && TLS_VERSIONS.filter((version) => listed.includes(version.toLowerCase()))
-  if (versions?.length === 0) throw refuse('versions', "{supported_versions,['tlsv1.2','tlsv1.3']}")
+  const versionsFault = versions?.length === 0 ? 'versions should include tlsv1.2 or tlsv1.3' : undefined
   const serverName = text('server_name_indication')
   return {
     caCertFile: text('cacertfile'),
@@ -281,8 +283,9 @@ function tlsWishes(options: ReadonlyMap<string, string>, refuse: (name: string, 
     keyFile: text('keyfile'),
     password: text('password'),
     verifies: verify === undefined ? undefined : verify === 'verify_peer',
-    depth: depth === undefined ? undefined : Number(depth),
+    depth: depth === undefined || depthFault !== undefined ? undefined : Number(depth),
     versions,
+    ignoredOption: depthFault ?? versionsFault,
     serverName: serverName === 'disable' ? null : serverName,
   }
 }
