@@ -4,7 +4,8 @@
  * ACTIVEMQ-1 A queue that exists under the literal name is used as it is, so that its clients and messages stay together.
  * ACTIVEMQ-2 A name that asks for a feature of ActiveMQ that Warren lacks is refused, and creates nothing.
  * ACTIVEMQ-4 A STOMP topic that ActiveMQ would split or shorten is one routing key in RabbitMQ. A message to it is refused
- * if that key misses a queue that ActiveMQ's topics reach. A subscription to a list is always refused.
+ * if that key misses a queue that ActiveMQ's topics reach. So is a subscription to a list, also if its client uses
+ * ActiveMQ's headers or wildcard.
  */
 import type { BindingSpec } from './exchanges.ts'
 

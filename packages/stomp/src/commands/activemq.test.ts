@@ -36,6 +36,7 @@ describe('destinations', () => {
     ['/topic/prices.>', '/topic/prices'],
     ['/topic/prices.>', '/topic/prices.eu.gold'],
     ['/topic/prices.>.>', '/topic/prices.eu'],
+    ['/topic/a,b', '/topic/a,b'],
     ['/topic/a%2Cb', '/topic/a,b'],
     ['/topic/position.*', '/topic/position.52,13'],
     ['/topic/#', '/topic/search?word=a,b'],
@@ -70,6 +71,12 @@ describe('destinations', () => {
     expect(frames).toMatchObject([{ command: 'ERROR', body: expect.stringContaining(reason) }])
   })
 
+  test('ACTIVEMQ-4: a subscription to a list that names a topic with a subscriber is refused', async () => {
+    const { subscribe } = await start()
+    await subscribe('/topic/b')
+    expect(await bodies(await subscribe('/topic/a,b'))).toEqual(['Invalid destination'])
+  })
+
   test('an encoded comma is part of the routing key', async () => {
     const { send, subscribe } = await start()
     const [whole, part] = [await subscribe('/exchange/amq.topic/a,b'), await subscribe('/topic/a')]
@@ -92,7 +99,8 @@ describe('destinations', () => {
 
 test.each<[string, string, HeaderValues]>([
   ['composite', 'SEND', { destination: '/queue/a,/topic/b' }],
-  ['composite', 'SUBSCRIBE', { destination: '/topic/a,b' }],
+  ['composite', 'SUBSCRIBE', { destination: '/topic/a,b', 'activemq.prefetchSize': 1 }],
+  ['composite', 'SUBSCRIBE', { destination: '/topic/a.>,b' }],
   ['composite', 'SUBSCRIBE', { destination: '/queue/Consumer.A.VirtualTopic.T,Consumer.A.VirtualTopic.U' }],
   ['destination options', 'SEND', { destination: '/queue/a?producer.windowSize=1024' }],
   ['destination options', 'SEND', { destination: 'topic://a?mode=fast' }],

@@ -112,7 +112,7 @@ export class StompSubscriptions {
     const { headers } = frame
     const text = requiredHeader(frame, 'destination', 'Missing destination')
     const destination = parseDestination(text, config.topicExchange, known)
-    if (destination.ambiguity?.isList === true) throw ambiguousTopic(text, destination.ambiguity)
+    this.#refuseTopicList(text, destination, headers)
     const consumerTag = consumerTagOf(frame)
     const mode = headers.get('ack') ?? 'auto'
     if (!ACK_MODES.includes(mode)) throw invalidHeader('ack', mode, ACK_MODES.join(' or '))
@@ -147,6 +147,18 @@ export class StompSubscriptions {
     const queue = durableHeader(frame.headers) === true ? this.#active.get(consumerTag) : undefined
     steps.add(() => channel.cancel(consumerTag, () => this.#remove(consumerTag)))
     if (queue !== undefined) steps.add(() => channel.deleteQueue({ queue, ifUnused: false, ifEmpty: false }, ignore))
+  }
+
+  /** ACTIVEMQ-4 */
+  #refuseTopicList(text: string, { exchange, routingKey, ambiguity }: Destination, headers: Headers): void {
+    if (ambiguity?.isList !== true) return
+    const { known, identity } = this.#dependencies
+    const { topics } = ambiguity
+    const isFromActiveMq =
+      identity.clientId !== undefined ||
+      [...headers.keys()].some((name) => name.startsWith('activemq.')) ||
+      topics.some((topic) => topicBindingKey(topic) !== topic)
+    if (isFromActiveMq || known.reachesMoreQueues(exchange, routingKey, topics)) throw ambiguousTopic(text, ambiguity)
   }
 
   #subscribeToExchange(request: SubscribeRequest): void {

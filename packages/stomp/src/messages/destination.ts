@@ -18,7 +18,7 @@ export interface Destination {
   readonly ambiguity?: TopicAmbiguity | undefined
 }
 
-export type KnownNames = Pick<Session, 'hasQueue' | 'hasExchange'>
+export type KnownNames = Pick<Session, 'hasQueue' | 'hasExchange' | 'reachesMoreQueues'>
 
 export const TEMP_QUEUE = '/temp-queue/'
 const REPLY_QUEUE = '/reply-queue/'
