@@ -3,11 +3,11 @@
  * heartbeats, the deadlines of login and close, and the end of the transport. The protocol keeps its framing, its states
  * and its error codes. A connection has at most one deadline, and each new one replaces it.
  *
- * DRIVER-1 Input that precedes an orderly close is processed, however long it waits for its turn or a rate limit. The
+ * FINISH-1 Input that precedes an orderly close is processed, however long it waits for its turn or a rate limit. The
  * close timeout runs only while that input neither makes progress nor has such a reason to wait.
- * DRIVER-2 The input of a lost connection is processed likewise. A consumer gets only the close timeout, because others
+ * FINISH-2 The input of a lost connection is processed likewise. A consumer gets only the close timeout, because others
  * wait for its messages.
- * DRIVER-3 Only an orderly close waits for the end of an alarm. After the transport has closed, the connection must not
+ * FINISH-3 Only an orderly close waits for the end of an alarm. After the transport has closed, the connection must not
  * prolong the alarm: it waits only if it has no consumer and the node has memory for input.
  */
 import type { Broker } from './broker.ts'
@@ -142,7 +142,7 @@ export class ConnectionDriver {
     this.client.reading.releaseAll()
   }
 
-  /** No further input follows. Starts the close timeout for the input that is not processed yet (DRIVER-1, DRIVER-2). */
+  /** No further input follows. Starts the close timeout for the input that is not processed yet (FINISH-1, FINISH-2). */
   finishInput(end: InputEnd): void {
     const { clock, config } = this.#services
     this.#refuse = undefined
@@ -152,7 +152,7 @@ export class ConnectionDriver {
     this.client.reading.releaseAll()
   }
 
-  /** DRIVER-3. An alarm blocks the remaining input of a closed transport, and the protocol has to discard it. */
+  /** FINISH-3. An alarm blocks the remaining input of a closed transport, and the protocol has to discard it. */
   get mustDiscardInput(): boolean {
     if (!this.#isTransportClosed || !this.#isBlocked) return false
     const { client } = this
@@ -181,7 +181,7 @@ export class ConnectionDriver {
 
   #extendDeadline(finishing: Finishing, nowMs: number): void {
     const { finishedWaits, isPaced, isConsuming } = this.client.inputFacts()
-    if (finishing.end === 'lost' && isConsuming) return // DRIVER-2
+    if (finishing.end === 'lost' && isConsuming) return // FINISH-2
 
     const hasProgressed = finishedWaits !== finishing.finishedWaits
     const awaitsAlarm = this.#isBlocked && !this.mustDiscardInput

@@ -126,8 +126,8 @@ test('a forced close discards the backlog and reads the socket again', async () 
 })
 
 test.each([
-  ['a rate limit (DRIVER-1)', ({ cluster }) => limitRate(cluster)],
-  ['an alarm (DRIVER-3)', ({ broker }) => broker.setAlarm('disk', true)],
+  ['a rate limit (FINISH-1)', ({ cluster }) => limitRate(cluster)],
+  ['an alarm (FINISH-3)', ({ broker }) => broker.setAlarm('disk', true)],
 ])('frames before DISCONNECT outlast the socket while they wait for %s', async (_, delay) => {
   const node = await singleNode()
   const { cluster, client, broker } = node
@@ -143,7 +143,7 @@ test.each([
   expect(await node.readyBodies()).toHaveLength(SLOW_BATCH)
 })
 
-test('a lost consumer returns its messages at the close timeout, although its frames still wait (DRIVER-2)', async () => {
+test('a lost consumer returns its messages at the close timeout, although its frames still wait (FINISH-2)', async () => {
   const { cluster, client, broker, fill, readyBodies } = await singleNode()
   client.send('SUBSCRIBE', { destination: 'q', ack: 'client' })
   await fill('held')

@@ -4,7 +4,7 @@
  *
  * STOMP-4 Frames are executed one at a time. While one waits, later input is buffered; above a limit the socket is not
  * read. Only a settlement may pass the SEND frames that an alarm blocks (ALARM-2).
- * STOMP-5 Frames that arrived before the transport closed are still executed (DRIVER-1 to DRIVER-3).
+ * STOMP-5 Frames that arrived before the transport closed are still executed (FINISH-1 to FINISH-3).
  */
 import { ByteWriter } from '@warren/codec'
 import { type Clock, InvariantError } from '@warren/kernel'

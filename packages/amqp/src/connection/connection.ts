@@ -5,7 +5,7 @@
  * AMQP-1 A channel error closes that channel, and any other protocol error this connection. Other connections are
  * unaffected.
  * AMQP-2 After connection.close was sent, only close and close-ok are processed, and the wait for them is bounded.
- * AMQP-3 Frames that preceded connection.close or the end of the transport are processed (DRIVER-1 to DRIVER-3).
+ * AMQP-3 Frames that preceded connection.close or the end of the transport are processed (FINISH-1 to FINISH-3).
  * close-ok is sent only after all of them.
  * AMQP-4 While the broker does not read, missed heartbeats do not close the connection.
  * AMQP-5 After close-ok the client closes the socket, so that its data in flight causes no reset. That wait is bounded.
@@ -283,7 +283,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   }
 
   #closeForClient(): void {
-    // A blocked consumer is no longer read, because the end of its socket would discard its publishes (DRIVER-3).
+    // A blocked consumer is no longer read, because the end of its socket would discard its publishes (FINISH-3).
     const session = this.#channels?.host.session
     if (session?.isBlocked === true) {
       session.holdInputUntilAlarmsEnd()

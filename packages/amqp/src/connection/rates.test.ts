@@ -151,7 +151,7 @@ test('a vhost that holds as much as it may refuses publishes, until it has room'
   expect(await one.kinds()).toEqual(['basic.ack'])
 })
 
-test.each(['closes', 'vanishes'])('a publisher that %s loses nothing to the rate (DRIVER-1, DRIVER-2)', async (how) => {
+test.each(['closes', 'vanishes'])('a publisher that %s loses nothing to the rate (FINISH-1, FINISH-2)', async (how) => {
   const cluster = await BrokerCluster.open()
   const client = await publisher(cluster)
   await limitRate(cluster)

@@ -2,7 +2,7 @@
  * One client's connection: handshake, sessions, idle time-outs and close. `receive` never throws because of a client's
  * input.
  *
- * AMQPCONN-1 Frames that preceded a close or the end of the transport are processed (DRIVER-1 to DRIVER-3).
+ * AMQPCONN-1 Frames that preceded a close or the end of the transport are processed (FINISH-1 to FINISH-3).
  * The answer to a close follows the requeue of the client's messages.
  * AMQPCONN-2 During a resource alarm the publishing sessions close their windows or withhold credit, and the connection
  * keeps reading, so that its consumers can settle and commit. Transfers that still arrive wait for the end of the alarm,

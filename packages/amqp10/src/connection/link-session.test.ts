@@ -237,7 +237,7 @@ describe('AMQPCONN-2: during an alarm', () => {
     expect(await readyCount()).toBe(1)
   })
 
-  test('a lost connection is removed despite its withheld messages (DRIVER-3)', async () => {
+  test('a lost connection is removed despite its withheld messages (FINISH-3)', async () => {
     const { client, broker } = await withWithheldMessage()
 
     client.disconnect()
@@ -246,7 +246,7 @@ describe('AMQPCONN-2: during an alarm', () => {
     expect(broker.connectionCount, "only the admin's connection").toBe(1)
   })
 
-  test('withheld messages before a close are stored after the alarm, although the socket has closed (DRIVER-3)', async () => {
+  test('withheld messages before a close are stored after the alarm, although the socket has closed (FINISH-3)', async () => {
     const { cluster, client, broker, readyCount } = await withWithheldMessage()
 
     client.frame('close', [])
@@ -304,7 +304,7 @@ describe('AMQPCONN-2: during an alarm', () => {
   })
 })
 
-test('a close is answered after the messages that wait for a rate limit (DRIVER-1)', async () => {
+test('a close is answered after the messages that wait for a rate limit (FINISH-1)', async () => {
   const { cluster, client, readyCount } = await singleNode()
   const sender = await attached(client, client.sender(Q))
   await limitRate(cluster)

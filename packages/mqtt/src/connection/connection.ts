@@ -4,7 +4,7 @@
  * MQTTCONN-1 Any error closes this connection and no other. An MQTT 5.0 client first gets the reason code, in CONNACK
  * before it is accepted and in DISCONNECT afterwards. An MQTT 3 client gets a CONNACK if a return code fits.
  * MQTTCONN-2 No packet is processed after an error or a DISCONNECT, and none is sent after the server's last.
- * MQTTCONN-3 Packets that preceded the end of the transport are processed (DRIVER-1 to DRIVER-3).
+ * MQTTCONN-3 Packets that preceded the end of the transport are processed (FINISH-1 to FINISH-3).
  * MQTTCONN-4 The will is published unless the client has sent DISCONNECT with the reason code 0.
  * MQTTCONN-5 While the broker does not read, the keep-alive does not close the connection.
  * MQTTCONN-6 A takeover waits for the packets that precede a DISCONNECT. Without a DISCONNECT it waits only for the

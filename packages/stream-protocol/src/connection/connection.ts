@@ -3,7 +3,7 @@
  *
  * Frames are processed in order. While a request waits for the cluster, during a resource alarm, and while the client has
  * too many unconfirmed messages or does not read its responses, the socket is not read and earlier input waits. Frames
- * that preceded the end of the transport are still processed (DRIVER-1 to DRIVER-3).
+ * that preceded the end of the transport are still processed (FINISH-1 to FINISH-3).
  */
 import { readU16 } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'

@@ -161,8 +161,8 @@ test('a frame whose sub-batches unpack to more than one turn allows is stored in
 })
 
 test.each([
-  ['a rate limit (DRIVER-1)', limitRate],
-  ['an alarm (DRIVER-3)', (cluster) => cluster.node().broker.setAlarm('disk', true)],
+  ['a rate limit (FINISH-1)', limitRate],
+  ['an alarm (FINISH-3)', (cluster) => cluster.node().broker.setAlarm('disk', true)],
 ])('frames before Close outlast the socket while they wait for %s', async (_, delay) => {
   const { cluster, client } = await withStream({ name: 'p' })
   const { broker } = cluster.node()
