@@ -1,6 +1,7 @@
 import { FEATURE_FLAG_NAMES, WARREN_0_4 } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
+import { Absences } from './absences.ts'
 import { mayFollow } from './follow-lineage.ts'
 
 const TIMEOUT_MS = 20_000
@@ -45,6 +46,18 @@ test('a stall of the other nodes does not count towards the second timeout (ABSE
   cluster.time.skip(2 * TIMEOUT_MS)
   cluster.run(TIMEOUT_MS / 2)
   expect(record()?.mayReturn).toBe(true)
+})
+
+test('a long gap between two ticks counts as one second of an absence (ABSENCE-7)', () => {
+  const member = { id: 'b', incarnation: 1, returns: 0, mayReturn: true }
+  const absences = new Absences({ metadata: { member: () => member, members: () => [member] }, vitals() {} }, 2_000)
+  absences.tick(0)
+
+  absences.tick(60_000)
+  expect(absences.isOverdue(member), 'after the stall').toBe(false)
+
+  absences.tick(61_000)
+  expect(absences.isOverdue(member), 'one second later').toBe(true)
 })
 
 test('an absence ends as soon as the process is known to have exited', () => {

@@ -1,6 +1,6 @@
 import type { NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { addStandby, clusterAfter, nodeUnreachable, wren } from '../builders.arbitrary.ts'
+import { addStandby, clusterAfter, nodeUnreachable, startLineage, wren } from '../builders.arbitrary.ts'
 import {
   currentCluster,
   currentNodeUp,
@@ -152,4 +152,14 @@ test('removing an unreachable node deletes its transient queue, even with a lagg
   replica.do({ kind: 'removeMember', id: hare })
 
   expect(replica.queue('q')).toBeUndefined()
+})
+
+test('only its leader can revive a waiting transient queue, because a mirror may lose its copy (ABSENCE-1)', () => {
+  const replica = currentCluster([hare, mole, vole])
+  replica.do(declareQueue('q', { durable: false, mirrors: [mole] }))
+  expect(replica.queue('q')?.syncSet).toEqual([hare, mole])
+
+  replica.do(startLineage(vole, { apart: [hare, mole].map((node) => ({ node, incarnation: 1 })) }))
+
+  expect(replica.queue('q')).toMatchObject({ state: 'down', syncSet: [hare] })
 })

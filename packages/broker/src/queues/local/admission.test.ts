@@ -12,6 +12,7 @@ import {
   recordWith,
   withId,
 } from '../../../test-support/queue-fakes.ts'
+import { addDemand } from '../../commits/commit.ts'
 import { NodeMemory } from '../../memory/node-memory.ts'
 import { SEQUENCE_HEADER } from '../../publishing/sequence-header.ts'
 import { FOR_EVER } from '../deduplication/remembered-ids.ts'
@@ -347,4 +348,19 @@ describe('when its vhost is full', () => {
     expect(admission.ask(create(), true)).toBe('refused')
     expect(queue.machine.counts.refused).toBe(0)
   })
+})
+
+test("a setting's rule refuses a publish, and a commit with that message", () => {
+  const messageRules = [{ refuses: (max, { bodyBytes }) => bodyBytes > max, value: 10 }]
+  const { queue, admission, publish } = open({ settings: { messageRules } })
+  const [small, large] = [10, 11].map((bytes) => messageOf(contentOf({}, '', bytes)))
+  const demand = { count: 0, bodyBytes: 0 }
+  expect(publish(small)).toBe('taken')
+  expect(publish(large)).toBe('refused')
+
+  for (const message of [small, small]) addDemand(demand, queue, message)
+  expect(admission.askAll(demand, true), 'the rule does not apply to the total').toEqual({ admittedBy: admission })
+
+  addDemand(demand, queue, large)
+  expect(admission.askAll(demand, true)).toBe('refused')
 })

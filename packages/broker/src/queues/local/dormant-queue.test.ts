@@ -30,6 +30,7 @@ describe('DORMANT-3: a dormant queue', () => {
     ['mustWake', 'it has mirrors', { record: { mirrors: [B] } }],
     ['mustWake', 'it has a selector', { settings: settingsOf({ 'x-jms-selector': 'a = 1' }) }],
     ['mustWake', 'it excludes a publisher', { settings: settingsOf({ 'x-jms-no-local': 'client' }) }],
+    ['mustWake', 'a setting refuses the message', { settings: { messageRules: [{ refuses: () => true }] } }],
     ['mustWake', 'its TTL is 0', { settings: { messageTtlMs: 0 } }],
     ['mustWake', 'the message is committed', { message: { isCommitted: true } }],
     ['mustWake', 'an exchange may know the id', { hasId: true, services: { deduplicating: { isOn: true } } }],

@@ -253,3 +253,17 @@ test('a head whose release has begun is not marked as written (DEFER-5)', () => 
 
   expect(member.replica.notes.get(key)).toBe('{}')
 })
+
+test('the settlements reach the log before the notes of the same batch (REQUEUES-3)', () => {
+  const member = StandbyMember.with(1)
+  const { replica } = member
+  const flushed = []
+  replica.flush = () => flushed.push({ messages: replica.size, note: replica.notes.get('x') })
+  member.note('x', 'text')
+  member.settle(1)
+
+  member.release()
+
+  expect(flushed).toContainEqual({ messages: 0, note: undefined })
+  expect(replica.notes.get('x')).toBe('text')
+})

@@ -247,3 +247,19 @@ test('a queue with thousands of notes stays open', async () => {
 
   expect(isDormant()).toBe(false)
 })
+
+test('BACKLOG-1: a queue that becomes a quorum queue stays awake while it has an unlogged message', async () => {
+  const { handle, publish, idle, isDormant } = await sleepingQueue()
+  const queue = handle.awake()
+  await publish('transient', { persistent: false })
+
+  // Without a metadata event, nothing writes the message to the log.
+  queue.update(recordWith({ settings: { type: 'quorum', hasStrictPriorities: true } }, queue.record))
+  await idle()
+  expect(isDormant()).toBe(false)
+
+  queue.purge(() => {})
+  await publish('logged')
+  await idle()
+  expect(isDormant(), 'with only logged messages').toBe(true)
+})
