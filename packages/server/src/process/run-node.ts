@@ -1,8 +1,9 @@
 /** Runs one node as a process: from the configuration to a running node, and from a signal to the exit. */
 
 import { execFile } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { isIP } from 'node:net'
+import { join } from 'node:path'
 import { type Config, readOrCreateCookie, useCookie, VERSION } from '@warren/config'
 import { escapeControls, type Log, nodeHost, type Result } from '@warren/kernel'
 import {
@@ -33,6 +34,7 @@ import {
 } from '@warren/platform'
 import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
 import { logScarceMemory, memoryLimitBytes } from '../application/resource-monitor.ts'
+import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { removals } from '../node/data-removal.ts'
 import { openNode } from '../node/open-node.ts'
@@ -87,6 +89,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   // heartbeats.
   for (let i = 0; i < 2; i += 1) isIP(nodeHost(config.nodeName))
   checkRabbitmqData(config, log)
+  checkFormation(config)
   const cookie = cookieOf(config, log)
   if (!cookie.ok) throw new StartError(cookie.error, EXIT_CONFIG)
   const tls = readTls(config, log)
@@ -168,6 +171,12 @@ export function checkRabbitmqData(config: Config, log: Log): void {
     "To start empty, set WARREN_IGNORE_RABBITMQ_DATA=true. RabbitMQ's files then stay unchanged.",
   ]
   throw new StartError(lines.join('\n'), EXIT_CONFIG)
+}
+
+/** This precedes the first write, because the volume of a deployment for another image may not be writable either. */
+function checkFormation({ formation, formationRefusal, dataDirectory }: Config): void {
+  if (formation !== undefined || formationRefusal === undefined) return
+  if (!existsSync(join(dataDirectory, IDENTITY_FILE))) throw new StartError(formationRefusal, EXIT_CONFIG)
 }
 
 function cookieOf(
