@@ -2,6 +2,7 @@
 // Its argument is the engine's folder, which also has a copy of the clone.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
+import { checkClusterShapes } from './clusters/shapes.ts'
 import { removeContainers, showLogs } from './containers.ts'
 import { Engine } from './engine.ts'
 import { checkManual } from './manual.ts'
@@ -19,6 +20,7 @@ try {
     await removeContainers(engine)
     await check(engine, folder)
   }
+  await checkClusterShapes(engine, folder)
   await checkManual(engine, join(folder, 'clone'))
 } catch (error) {
   console.error(error)
