@@ -339,3 +339,15 @@ test('a configuration change is refused until the previous one is applied', () =
 
   expect(results).toEqual([false])
 })
+
+test('a follower keeps no view of the buffer in which it has received an entry', () => {
+  const { append, store } = following()
+  const persist = vi.spyOn(store, 'persist')
+  const received = Buffer.alloc(65_536, 7)
+
+  append({ kind: 'command', index: 3, term: 1, data: received.subarray(0, 3) }, 2)
+
+  const [{ data }] = persist.mock.calls.flatMap(([{ entries }]) => entries)
+  expect([...data]).toEqual([7, 7, 7])
+  expect(data.buffer === received.buffer, 'the entry shares the buffer').toBe(false)
+})

@@ -45,6 +45,7 @@ import type { RaftRecovery, RaftStore } from '../interfaces/raft-store.ts'
 import type { Unsubscribe } from '../interfaces/subscription.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
 import { MetadataCopy } from './metadata-copy.ts'
+import { EntrySlabs } from './proposals/entry-slabs.ts'
 import { type PendingProposal, ProposalBook } from './proposals/proposal-book.ts'
 import { ProposalForwarder } from './proposals/proposal-forwarder.ts'
 import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
@@ -94,6 +95,7 @@ export class MetadataReplica {
   readonly #options: MetadataReplicaOptions
   readonly #copy: MetadataCopy
   readonly #driver: RaftDriver
+  readonly #receivedEntries = new EntrySlabs()
   readonly #book: ProposalBook
   readonly #forwarder: ProposalForwarder
   readonly #barrier: ReadBarrier
@@ -298,7 +300,7 @@ export class MetadataReplica {
   }
 
   step(message: Message): void {
-    this.node.step(message)
+    this.node.step(this.#receivedEntries.copyEntries(message))
     this.#driver.hurry()
   }
 
