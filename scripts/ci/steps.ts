@@ -10,6 +10,12 @@ const SEEDS_PER_COMMIT = 20
 const PROCESS_SHARDS = 6
 const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node-24.js']
 const IMAGE_FILES = ['.dockerignore', 'deploy/container/', 'deploy/compose/', 'test/containers/docker/']
+const FORMATION_FILES = [
+  'packages/server/src/formation/',
+  'packages/server/src/membership/',
+  'packages/node-files/',
+  'packages/config/src/cluster/',
+]
 const CHART_FILES = ['deploy/helm/', 'deploy/kubernetes/', 'deploy/compose/', 'test/containers/']
 const SERVICE_FILES = ['deploy/warren', 'deploy/ctl', 'packages/docs/install.md', 'test/service/']
 const ALERT_FILES = ['deploy/prometheus-alerts.yml', 'packages/docs/alerts.md', 'packages/testkit/src/drill/']
@@ -107,7 +113,7 @@ function packageSteps(): JobStep[] {
 
 function deploymentSteps(): JobStep[] {
   return [
-    soak('docker', { ...WITH_CONDA, seconds: 360, when: IMAGE_FILES }),
+    soak('docker', { ...WITH_CONDA, seconds: 500, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
     soak('service', { seconds: 360, when: SERVICE_FILES, needs: ['debian'] }),
     soak('containers', { ...WITH_CONDA, seconds: 240, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
@@ -121,6 +127,7 @@ function soakSteps(): JobStep[] {
   return [
     soak('kill 20', { seconds: 90 }),
     soak('drop 20000', { seconds: 90 }),
+    soak('churn 150', { seconds: 200 }),
     soak('memory 45', { seconds: 90 }),
     soak('tenants 90', { seconds: 120 }),
     soak('moves 12', { seconds: 60 }),

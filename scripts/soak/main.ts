@@ -12,6 +12,7 @@ import { exitOnSignals, stop, wholeNumber } from '../command-line.ts'
 import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
 import { root, runOnNode24 } from '../with-node-24.js'
 import { sendBursts } from './bursts.ts'
+import { churn } from './churn.ts'
 import { greedyMemory } from './greedy-memory.ts'
 import { dropConnections, killNodes } from './runs.ts'
 import { steadyLoad } from './steady-load.ts'
@@ -41,6 +42,15 @@ const RUNS: Readonly<Record<string, Run>> = {
     report(seed, await moveQueues({ moves: count, seed, log })),
   ),
   drop: counted('[CONNECTIONS]', 100_000, 'connections are dropped, and memory must be released', dropConnections),
+  churn: counted(
+    '[ROUNDS] [SEED]',
+    2_000,
+    'objects are created and deleted, and heap and buffers must return',
+    async ({ count, seed }) => {
+      report(seed, await churn({ rounds: count, seed, log }))
+      process.exit() // The clients keep the timers of their dropped connections.
+    },
+  ),
   steady: counted('[MINUTES] [SEED] [RATE]', 30, 'steady load with consumers that pause', ({ count, seed, rate }) =>
     steadyLoad({ minutes: count, seed, rate, log }),
   ),
