@@ -5,10 +5,16 @@ import { join, resolve } from 'node:path'
 import type { LocalNodeOptions } from '../nodes/index.ts'
 
 export const RELEASED_COMMIT = '2bea9aa6'
-/** Release 0.4.0. */
+export const LAST_RELEASE = '0.4.0'
 export const LAST_RELEASE_COMMIT = 'a1699b732'
-/** Every release from which a cluster upgrades node by node: 0.1.0 to 0.4.0. */
-export const UPGRADABLE_COMMITS: readonly string[] = [RELEASED_COMMIT, 'd92283d5', '29d90f95', LAST_RELEASE_COMMIT]
+export const RELEASE_COMMITS: Readonly<Record<string, string>> = {
+  '0.1.0': RELEASED_COMMIT,
+  '0.2.0': 'd92283d5',
+  '0.3.0': '29d90f95',
+  [LAST_RELEASE]: LAST_RELEASE_COMMIT,
+}
+/** A cluster upgrades node by node from every release. */
+export const UPGRADABLE_COMMITS: readonly string[] = Object.values(RELEASE_COMMITS)
 /** From 0.3.0 on, the code for `proto/` is not committed, and this script writes it. */
 const PROTO_GENERATOR = 'scripts/generate/generate-proto.js'
 const ROOT = resolve(import.meta.dirname, '../../../..')
@@ -46,6 +52,12 @@ export function extractRelease(commit: string = RELEASED_COMMIT): NonNullable<Lo
   // These runs fill the compile cache. Node writes it only at a normal exit, and most nodes of a test are killed.
   for (const program of Object.values(programs)) execFileSync(process.execPath, [program, '--version'])
   return programs
+}
+
+/** Returns the root of a release's source tree, which is extracted on first use. */
+export function releaseFolder(commit: string): string {
+  extractRelease(commit)
+  return join(RELEASES, commit)
 }
 
 /** The release uses its own workspace packages, and finds this checkout's other dependencies in a parent folder. */
