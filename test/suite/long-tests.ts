@@ -23,6 +23,7 @@ export const LONG: readonly string[] = [
   'packages/amqp/src/channel/publishing/large-commit.test.ts',
   'packages/amqp/src/channel/publishing/publisher.test.ts',
   'packages/amqp/src/channel/publishing/staged-commit.test.ts',
+  'packages/amqp/src/channel/publishing/stalls.test.ts',
   'packages/amqp/src/channel/publishing/traces.test.ts',
   'packages/amqp/src/channel/publishing/transaction.test.ts',
   'packages/amqp/src/channel/publishing/transactional-limits.test.ts',

@@ -73,6 +73,7 @@ export class Publishes implements ConfirmSink {
     this.#current = link
     publisher.transaction = transaction
     publisher.isScheduling = isScheduled
+    publisher.isOutcomeIgnored = link.isSettled
     publisher.publish(content.buffer, 0, bits, content.length)
     if (!this.#channel.isBusy) this.finish()
   }

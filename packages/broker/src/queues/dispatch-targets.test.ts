@@ -47,14 +47,17 @@ function remote() {
 function node(isStopped = false) {
   const turn = new Turn(new ManualTime())
   const tracker = new TestTracker()
-  const dispatcher = new MessageDispatcher({
-    scheduler: turn.scheduler,
-    shutGate: LOG,
-    publishTo: ({ admittedCount }) => ({
-      count: admittedCount,
-      reportTo: (to, seqNo) => admittedCount > 0 && to.partDone(seqNo),
-    }),
-  })
+  const dispatcher = new MessageDispatcher(
+    {
+      scheduler: turn.scheduler,
+      shutGate: LOG,
+      publishTo: ({ admittedCount }) => ({
+        count: admittedCount,
+        reportTo: (to, seqNo) => admittedCount > 0 && to.partDone(seqNo),
+      }),
+    },
+    { isEmpty: true },
+  )
   const publishing = publishingThrough(dispatcher, {
     turn,
     metadata: { metadata: { router: { takeExaminedCount: () => 50 } } },

@@ -14,6 +14,7 @@ import { AdmittedTargets, type LocalPublisher } from './local/local-publisher.ts
 import type { PeerClient } from './peers/client/peer-client.ts'
 import type { RemoteQueue } from './remote-queue.ts'
 import { ResendBuffer } from './resend/resend-buffer.ts'
+import type { WaitingPublishes } from './resend/waiting-publishes.ts'
 
 /** Every implementation of `QueueOperations`, distinguished by `kind`. */
 export type QueueHandle = LocalHandle | RemoteQueue | Stream
@@ -23,6 +24,7 @@ const TARGETS_MAX = 65_535
 
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
+  readonly #waiting: WaitingPublishes
   /** Undefined while in use: a full queue makes its deliveries when it is asked, and these may cause another publish. */
   #spareTargets: AdmittedTargets | undefined = new AdmittedTargets({ canBlock: true })
   /** The other leaders of the current publish. Reused, because this is the hot path. */
@@ -36,7 +38,8 @@ export class MessageDispatcher {
   refusesConfirms = false
   #refused = 0
 
-  constructor(publisher: LocalPublisher) {
+  constructor(publisher: LocalPublisher, waiting: WaitingPublishes) {
+    this.#waiting = waiting
     this.#publisher = publisher
   }
 
@@ -55,13 +58,22 @@ export class MessageDispatcher {
     return delayMs === 0 ? 0 : delayMs + Math.ceil(passedMs)
   }
 
+  /** Whether the message would wait for one of these targets, none of which takes publishes now. */
+  wouldWait(targets: readonly QueueHandle[], message: MessageRef): boolean {
+    const waiting = this.#waiting
+    return (
+      message.mayWait && targets.some(({ record }) => waiting.mayReturn(record) && waiting.hasCapacity(record, message))
+    )
+  }
+
   /**
    * Enqueues the message in the first `targetCount` of `targets`, which must be distinct. The message is copied once
    * for all local queues, once for each other leader, and once for each stream or remote mirrored queue.
    *
    * Calls `tracker.expect(seqNo, parts)` first, and then settles the parts, possibly during this call. A publish
    * without targets is confirmed. A target that is unavailable or full misses the message and fails the publish, but the
-   * other targets still get the message (decision 0007).
+   * other targets still get the message (decision 0007). A message that `mayWait` reaches an unavailable target later,
+   * although its publish has failed.
    *
    * Returns a shut gate if the publisher must stop reading until it opens (`FlowGate.wait`). The message was still
    * accepted. The gate of an overload takes precedence over that of an outage.
@@ -76,6 +88,9 @@ export class MessageDispatcher {
     if (targetCount > TARGETS_MAX) return this.#publishInPieces(targets.slice(0, targetCount), message, tracker, seqNo)
     if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
     const refusesDurable = this.refusesConfirms && message.isPersistent && tracker !== undefined
+    const isBehindOthers = message.mayWait && !this.#waiting.isEmpty
+    if (!message.mayWait && !this.#waiting.isEmpty) this.#waiting.flush(targets.slice(0, targetCount))
+    let awaited: QueueHandle[] | undefined
     const local = this.#spareTargets?.emptied() ?? new AdmittedTargets({ canBlock: true })
     this.#spareTargets = undefined
     let clientCount = 0
@@ -85,6 +100,11 @@ export class MessageDispatcher {
       if (refusesDurable && target.record.durable) {
         local.addRefusal()
         this.#refused += 1
+        continue
+      }
+      if (isBehindOthers && this.#waiting.has(target.record.uid)) {
+        local.addRefusal()
+        awaited = withTarget(awaited, target) // WAITING-1
         continue
       }
       if (target.kind === 'local') {
@@ -97,7 +117,8 @@ export class MessageDispatcher {
         resendCount += 1
       } else if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
         local.addRefusal()
-        this.#refused += 1
+        if (message.mayWait && this.#waiting.mayReturn(target.record)) awaited = withTarget(awaited, target)
+        else this.#refused += 1
       } else {
         const { client, uid } = target
         if (client.targetCount === 0) {
@@ -108,6 +129,7 @@ export class MessageDispatcher {
       }
     }
     this.#spareTargets = local
+    const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message)
     const { isRefused, reachedLimit, memoryGate, wakeGate } = local
     const publisher = this.#publisher
     const parts = publisher.publishTo(local, message)
@@ -121,7 +143,21 @@ export class MessageDispatcher {
       if (localCount > 0) parts.reportTo(tracker, seqNo)
       if (isRefused) tracker.partFailed(seqNo, reachedLimit)
     }
-    let gate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
+    const localGate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
+    const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate)
+    return memoryGate ?? gate ?? backlogGate
+  }
+
+  /** Hot. Passes the message to the collected peers and buffers. Returns the gate that takes precedence. */
+  #forward(
+    clientCount: number,
+    resendCount: number,
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+    localGate: FlowGate | undefined,
+  ): FlowGate | undefined {
+    let gate = localGate
     for (let i = 0; i < clientCount; i += 1) {
       const client = this.#clients[i] as PeerClient // i < linkCount.
       client.publish(message, tracker, seqNo)
@@ -137,7 +173,7 @@ export class MessageDispatcher {
       if (isOnlyCause && resendBuffer instanceof ResendBuffer) gate = resendBuffer.gateUntilAnswer() ?? shutGate
       else if (gate === undefined || shutGate.cause === 'overload') gate = shutGate
     }
-    return memoryGate ?? gate
+    return gate
   }
 
   #publishInPieces(
@@ -210,6 +246,13 @@ export function publishingThrough(
       }
     },
   }
+}
+
+/** Most publishes need no list. */
+function withTarget(targets: QueueHandle[] | undefined, target: QueueHandle): QueueHandle[] {
+  if (targets === undefined) return [target]
+  targets.push(target)
+  return targets
 }
 
 function refusePublish(_message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): undefined {

@@ -45,6 +45,8 @@ export class MessageRef {
   priority = 0
   /** The expiration property, or `NO_TTL`. */
   ttlMs = NO_TTL
+  /** The client would not notice a nack, so the publish waits for an unreachable node. It is not part of the head. */
+  mayWait = false
   /** The offset of the head in `source`, or `NO_HEAD` if a new head must be written. */
   #headStart = NO_HEAD
   #flags = 0
@@ -68,6 +70,7 @@ export class MessageRef {
     this.bodyBytes = bodyBytes
     this.priority = priority
     this.ttlMs = ttlMs
+    this.mayWait = false
     this.#headStart = NO_HEAD
     this.#flags = isPersistent ? HEAD_PERSISTENT : 0
     this.#arrival = 0
@@ -82,6 +85,7 @@ export class MessageRef {
     this.bodyBytes = headBodyBytes(source, start)
     this.priority = headPriority(source, start)
     this.ttlMs = headTtlMs(source, start)
+    this.mayWait = false
     this.#headStart = start
     this.#flags = headFlags(source, start)
     this.#arrival = headArrival(source, start)
@@ -91,6 +95,7 @@ export class MessageRef {
   copyFrom(other: MessageRef): void {
     const { source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs } = other
     this.begin(source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs)
+    this.mayWait = other.mayWait
     this.#headStart = other.#headStart
     this.#flags = other.#flags
     this.#arrival = other.#arrival

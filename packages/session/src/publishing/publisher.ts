@@ -76,6 +76,8 @@ export interface Publisher {
   publish(source: Buffer, start: number, bits: number, end: number, isMetered?: boolean): void
   /** While set, publishes get neither a sequence number nor a confirm, although confirms are enabled. */
   skipConfirms(isSkipping: boolean): void
+  /** The protocol tracks the confirm of the next publish, but its client has not asked for the outcome. */
+  isOutcomeIgnored: boolean
 }
 
 type RefusedRoute = Pick<Route, 'exchange' | 'outcome'> & { readonly routingKey: string }
@@ -87,6 +89,7 @@ export class ChannelPublisher implements Publisher {
   /** Messages that no available queue accepted, without the client being notified. */
   dropped = 0
   isScheduling = false
+  isOutcomeIgnored = false
   isGrouping = false
   isExpired = false
   isConfirmBlocked = false
@@ -357,14 +360,15 @@ export class ChannelPublisher implements Publisher {
     }
     if (confirms !== undefined) this.#lastSeqNo += 1
     if (host.isForwarder === true && this.#confirms !== undefined) message.persist() // PRESERVE-1
+    message.mayWait = confirms === undefined || this.isOutcomeIgnored
     // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
-    const isReturned = isMandatory && (isNoneUp(targets) || isHistoryOnly(targets))
+    const isReturned = isMandatory && (this.#reachesNone(targets, message) || isHistoryOnly(targets))
     if (isReturned) {
       this.returned += 1
       this.#scope.sink.returned(this.#confirms === undefined ? 0 : this.#lastSeqNo, source, contentStart, contentEnd)
     }
     // With confirms, a message for queues that are down is rejected, which does not count as dropped.
-    const isDropped = targets.length === 0 || (confirms === undefined && isNoneUp(targets))
+    const isDropped = targets.length === 0 || (confirms === undefined && this.#reachesNone(targets, message))
     if (isDropped && !isReturned) this.dropped += 1
     if (targets.length === 0) {
       confirms?.expect(this.#lastSeqNo, 0)
@@ -373,6 +377,10 @@ export class ChannelPublisher implements Publisher {
     }
     this.#dispatch(message, targets, delayMs, confirms)
     message.dropSource()
+  }
+
+  #reachesNone(targets: readonly QueueHandle[], message: CheckedMessage): boolean {
+    return isNoneUp(targets) && !this.#scope.broker.dispatcher.wouldWait(targets, message)
   }
 
   #dispatch(

@@ -11,13 +11,14 @@ export interface StallQueue {
   readonly queue: string
   readonly durable: boolean
   readonly exclusive?: boolean
+  readonly autoDelete?: boolean
   readonly arguments?: FieldTable
 }
 
 export class StallClient {
   /** Why the broker has closed the connection or its channel. */
   closedWith: string | undefined = undefined
-  deliveries = 0
+  readonly received: { readonly body: string; readonly isRedelivered: boolean }[] = []
   readonly #cluster: SimCluster
   readonly #host: SimBroker
   readonly #client: AmqpClient
@@ -31,8 +32,9 @@ export class StallClient {
       opened: () => {
         this.#isOpen = true
       },
-      received: (_channel, method) => {
-        if (method.kind === 'basic.deliver') this.deliveries += 1
+      received: (_channel, method, content) => {
+        if (method.kind === 'basic.deliver')
+          this.received.push({ body: `${content?.body}`, isRedelivered: method.redelivered })
         else this.#answers.push(method)
       },
       closed: (reason) => {
@@ -41,12 +43,16 @@ export class StallClient {
     })
   }
 
-  static async open(cluster: SimCluster, host: SimBroker): Promise<StallClient> {
+  static async open(cluster: SimCluster, host: SimBroker, hasConfirms = true): Promise<StallClient> {
     const client = new StallClient(cluster, host)
     await cluster.until('a client has connected', ANSWER_MS_MAX, () => client.#isOpen)
     await client.#ask({ kind: 'channel.open' })
-    await client.#ask({ kind: 'confirm.select', noWait: false })
+    if (hasConfirms) await client.#ask({ kind: 'confirm.select', noWait: false })
     return client
+  }
+
+  get deliveries(): number {
+    return this.received.length
   }
 
   get isConnected(): boolean {
@@ -62,6 +68,11 @@ export class StallClient {
 
   /** Returns whether the transient message was confirmed. */
   async publish(queue: string): Promise<boolean> {
+    this.send(queue, queue)
+    return (await this.#answer())?.kind === 'basic.ack'
+  }
+
+  send(queue: string, body: string): void {
     const method = {
       kind: 'basic.publish',
       exchange: '',
@@ -69,12 +80,11 @@ export class StallClient {
       mandatory: false,
       immediate: false,
     } as const
-    this.#client.send(CHANNEL, method, { properties: {}, body: Buffer.from(queue) })
-    return (await this.#answer())?.kind === 'basic.ack'
+    this.#client.send(CHANNEL, method, { properties: {}, body: Buffer.from(body) })
   }
 
-  async consume(queue: string): Promise<void> {
-    const flags = { noLocal: false, noAck: false, exclusive: false, noWait: false }
+  async consume(queue: string, noAck = false): Promise<void> {
+    const flags = { noLocal: false, noAck, exclusive: false, noWait: false }
     await this.#ask({ kind: 'basic.consume', queue, consumerTag: '', ...flags, arguments: EMPTY_TABLE })
   }
 

@@ -20,6 +20,7 @@ import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { World } from '../world/world.ts'
 import { StallClient, type StallQueue } from './stall-client.ts'
+import { WorkQueues } from './work-queues.ts'
 
 const VHOST = '/' as VhostName
 const MESSAGES = 3
@@ -34,6 +35,7 @@ interface Round {
   readonly other: SimNode
   readonly owner: StallClient
   readonly consumer: StallClient
+  readonly work: WorkQueues
   /** The unreplicated queues, of which the first is durable. */
   readonly queues: readonly StallQueue[]
   readonly contested: StallQueue
@@ -91,7 +93,11 @@ export class StallRun {
     const consumer = await this.#connect(victim)
     await consumer.consume(replicated.queue)
     await this.#cluster.settle('the consumer has its messages', () => consumer.deliveries === MESSAGES)
-    return { victim, other, owner, consumer, queues, contested, replicated }
+
+    const work = new WorkQueues(this.#world, [await this.#connect(victim), await this.#connect(other, false)], number)
+    await work.start()
+    await this.#cluster.pass(this.#world.between(1, 1000))
+    return { victim, other, owner, consumer, work, queues, contested, replicated }
   }
 
   async #play(stall: Stall, round: Round): Promise<void> {
@@ -116,6 +122,8 @@ export class StallRun {
 
     if (hasMoved && (consumer.isConnected || consumer.deliveries !== MESSAGES))
       world.fail(`SIM-STALL-2: the consumer of ${round.replicated.queue} has continued on its former leader`)
+    if (stall !== 'long') await round.work.check(cluster)
+    round.work.close()
     if (stall === 'long') return
 
     if (hasMoved) this.#returns += 1
@@ -168,8 +176,8 @@ export class StallRun {
     }
   }
 
-  #connect({ application }: SimNode): Promise<StallClient> {
-    return StallClient.open(this.#cluster, present(application, 'the node serves'))
+  #connect({ application }: SimNode, hasConfirms = true): Promise<StallClient> {
+    return StallClient.open(this.#cluster, present(application, 'the node serves'), hasConfirms)
   }
 
   #record({ metadata }: SimNode, { queue }: StallQueue): QueueRecord | undefined {

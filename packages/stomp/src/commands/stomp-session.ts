@@ -333,6 +333,7 @@ export class StompSession implements ChannelSink {
     publisher.isScheduling = mode.isScheduling
     publisher.isGrouping = mode.isGrouping
     publisher.isExpired = mode.isExpired
+    publisher.isOutcomeIgnored = this.receiptId === undefined
     publisher.publish(content, 0, contentBitsOffset(content, 0), length)
   }
 

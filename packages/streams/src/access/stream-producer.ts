@@ -12,6 +12,7 @@
  * the length of a partition, and their publishers may have given the same ids to other messages since. A batch from
  * before an absence stays refused after its node has returned.
  * PRODUCER-5 A publisher learns that it is fenced (`PublisherFence`) before any confirm of a batch that was not stored.
+ * PRODUCER-6 A batch whose messages all `mayWait` stays while the stream `awaitsReturn`, unless it blocks publishers.
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
@@ -29,7 +30,7 @@ import {
   type TrackingEntry,
 } from '@warren/codec'
 import { fail, type MessageRef, ok } from '@warren/kernel'
-import { INTERNAL_STREAM_STATES, isBelowMinimum, WARREN_0_4 } from '@warren/model'
+import { awaitsReturn, INTERNAL_STREAM_STATES, isBelowMinimum, WARREN_0_4 } from '@warren/model'
 import type { Batch } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
 import type { LeaderLink } from './leader-link.ts'
@@ -62,6 +63,7 @@ interface SentBatch {
   /** The pooled buffer that the chunk was built in, if any. */
   readonly pooled: Buffer | undefined
   readonly done: StreamDone<void> | undefined
+  readonly mayWait: boolean
 }
 
 interface Claim {
@@ -105,6 +107,8 @@ export class StreamProducer {
   /** An entry was refused since the last `confirm`, and so are those that follow it. */
   #hasDropped = false
   #isSealDue = false
+  /** The entries of the open batch that `mayWait`. */
+  #waitingEntries = 0
 
   constructor(node: StreamNode, link: LeaderLink, pool: ProducerPool) {
     this.#node = node
@@ -126,6 +130,7 @@ export class StreamProducer {
     const builder = this.#builder
     converter.convert(source, message.contentStart, message.contentEnd, builder.beginMessage())
     builder.endMessage()
+    if (message.mayWait) this.#waitingEntries += 1
     const value = converter.textHeader(source, FILTER_HEADER)
     if (value >= 0 && readU32(source, value) <= FILTER_VALUE_BYTES_MAX) {
       builder.setFilter(source, value + 4, value + 4 + readU32(source, value))
@@ -258,11 +263,15 @@ export class StreamProducer {
     const isHopeless = record.state === 'down' || nowMs - this.#stalledSinceMs >= LEADERLESS_MS_MAX
     this.#state = isHopeless ? 'refusing' : 'accepting'
     if (!isHopeless) return
-    if (this.#unanswered.length > 0) {
+
+    if (this.#waitingEntries > 0) this.seal()
+    const waiting = this.gate.isShut ? [] : this.#unanswered.filter(({ mayWait }) => mayWait)
+    const keepsWaiting = waiting.length > 0 && awaitsReturn(this.#node.metadata.metadata, record) // PRODUCER-6
+    if (this.#unanswered.length > (keepsWaiting ? waiting.length : 0)) {
       const fields = { vhost: record.vhost, stream: record.name }
       this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)
     }
-    this.#answerAll({ kind: 'leaderDown' })
+    this.#answerAll({ kind: 'leaderDown' }, keepsWaiting)
   }
 
   /** If the stream was deleted on request, pending publishes are confirmed, as for a queue. */
@@ -357,8 +366,10 @@ export class StreamProducer {
       ids,
       user,
     }
+    const mayWait = this.#waitingEntries > 0 && this.#waitingEntries === this.#builder.entries
+    this.#waitingEntries = 0
     const chunk = this.#builder.seal(UNASSIGNED, NO_CHECKSUM)
-    const batch = { message, chunk, pooled: this.#pooled, done }
+    const batch = { message, chunk, pooled: this.#pooled, done, mayWait }
     this.#pooled = undefined
     this.#turnBytes += chunk.length
     // One frame can make tens of thousands of small batches, which must not take a pooled buffer each.
@@ -368,12 +379,13 @@ export class StreamProducer {
     this.#link.send(message, chunk)
   }
 
-  #answerAll(error: QueueError): void {
+  #answerAll(error: QueueError, keepsWaiting = false): void {
+    this.#waitingEntries = 0
     this.#builder.reset()
     this.#pooled = undefined
     this.#ids.reset()
-    const batches = this.#unanswered
-    this.#unanswered = []
+    const batches = this.#unanswered.filter(({ mayWait }) => !(keepsWaiting && mayWait))
+    this.#unanswered = this.#unanswered.filter(({ mayWait }) => keepsWaiting && mayWait)
     this.#answered = this.#sequence
     this.#confirms.failAll()
     this.#release(batches, error)

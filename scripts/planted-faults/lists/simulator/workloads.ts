@@ -56,6 +56,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('stalls', 'packages/session/src/consuming/consumers.ts', {
     'keeps-the-consumer-of-a-former-leader': ['return record.mirrors.length > 0', 'return false', 'ABSENCE-6'],
   }),
+  ...onlyIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', {
+    'loses-the-publishes-in-transit': ['if (copies.isEmpty) return', 'return this.drop()', 'REPLAY-1'],
+    'enqueues-a-replayed-publish-again': ['return this.#next < this.#firstNew', 'return false', 'REPLAY-2'],
+  }),
   ...onlyIn('carried', 'packages/broker/src/queues/message-dispatcher.ts', {
     'halves-the-delay': ['delayMs + Math.ceil(passedMs)', 'Math.ceil(delayMs / 2)'],
   }),

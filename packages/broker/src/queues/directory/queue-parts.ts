@@ -32,6 +32,7 @@ import type { LedQueues } from '../peers/server/produced-queues.ts'
 import { QueueRoles } from '../queue-roles.ts'
 import { RemoteQueues } from '../remote-queue.ts'
 import { ResendBuffers } from '../resend/resend-buffers.ts'
+import { WaitingPublishes } from '../resend/waiting-publishes.ts'
 import { QueueStandby } from '../standby/queue-standby.ts'
 import { NO_STREAMS, type StreamPlugin } from '../stream-plugin.ts'
 import { SummaryLog } from '../summary-log.ts'
@@ -72,6 +73,7 @@ export class QueueParts {
   readonly unclaimed: UnclaimedMessages
   readonly roles: QueueRoles
   readonly streams: StreamPlugin
+  readonly #waiting: WaitingPublishes
   readonly #directory: Directory
   readonly #account: Account
   readonly #commits: CommitService | undefined
@@ -101,7 +103,8 @@ export class QueueParts {
 
     this.leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
     this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
-    this.dispatcher = new MessageDispatcher(this.publisher)
+    this.#waiting = this.#createWaiting(settings)
+    this.dispatcher = new MessageDispatcher(this.publisher, this.#waiting)
     const limits = options.limits ?? new LimitTable(metadata)
     this.stored = this.#createTotals()
     this.lengthLimits = new StorageQuotas({ ...settings, limits, stored: this.stored })
@@ -117,8 +120,7 @@ export class QueueParts {
       extensionHook: this.extensionHook,
     }
 
-    const isConnected = (node: NodeId) => shared.openLane(node) !== undefined
-    this.unclaimed = new UnclaimedMessages(recovered, messageLog, turn, metadata, isConnected)
+    this.unclaimed = new UnclaimedMessages(recovered, messageLog, turn, metadata, shared.isConnected)
     this.claims = new DeliveryClaims(shared)
     this.groupHolders = new GroupHolders(this.claims.holders, shared)
     this.publishing = publishingThrough(this.dispatcher, { ...shared, isStopped: () => this.#isStopped })
@@ -126,7 +128,6 @@ export class QueueParts {
 
     this.local = new LocalQueues({
       ...shared,
-      isConnected,
       standby: this.standby.feeds,
       publishing: this.publishing,
       mirroredIdBytes: () => this.mirrors.idBytes,
@@ -148,7 +149,8 @@ export class QueueParts {
     const replication = { ...shared, mirrors: this.mirrors, standby: this.standby, resendBuffers: this.resendBuffers }
     const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
     this.streams = options.createStreams?.(streamHost) ?? NO_STREAMS
-    this.links = new PeerConnections({ ...replication, buffers, served: directory, lineage, streams: this.streams })
+    const served = { served: directory, streams: this.streams }
+    this.links = new PeerConnections({ ...replication, ...served, incarnation, buffers, lineage })
     this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
 
     const queues = { local: this.local, dormant: this.dormant, remote: this.remote, unclaimed: this.unclaimed }
@@ -161,6 +163,7 @@ export class QueueParts {
     return {
       handleOf: (queue: QueueRecord) => this.#directory.get(queue),
       openLane: (node: NodeId) => this.links.openLane(node),
+      isConnected: (node: NodeId) => this.links.openLane(node) !== undefined,
       openQueue: (uid: QueueUid) => this.#directory.localQueue(uid),
       localQueue: (uid: QueueUid) => this.local.find(uid),
       dormantQueue: (uid: QueueUid) => this.dormant.handle(uid),
@@ -239,6 +242,7 @@ export class QueueParts {
     this.dormant.stop()
     this.#maintenance?.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.#waiting.close()
     this.resendBuffers.close()
     this.streams.close()
     this.links.close()
@@ -251,6 +255,15 @@ export class QueueParts {
     const replica = this.mirrors.replica(uid)
     if (replica !== undefined) return !replica.holds(index)
     return this.unclaimed.find(uid) === undefined && !this.#directory.isNotAppliedYet(uid)
+  }
+
+  #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>): WaitingPublishes {
+    return new WaitingPublishes({
+      ...settings,
+      log: settings.log.scope('queue'),
+      handleOf: (queue) => this.#directory.get(queue),
+      publish: (queue, message) => this.dispatcher.publish([this.#directory.get(queue)], 1, message, undefined, 0),
+    })
   }
 
   #createTotals(): StoredTotals {
@@ -273,6 +286,7 @@ export class QueueParts {
       this.standby.tick()
       this.dormant.visits.tick()
       this.resendBuffers.tick()
+      for (const connection of this.links.all()) connection.tick()
       this.local.idBudget.update()
       this.streams.tick()
       this.stored.tick()

@@ -8,9 +8,10 @@
  * SUSPENDED-3 The wait ends when the consumer's node is gone, has been connected for `RETURN_MS`, or has given up.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import type { NodeId, Timers } from '@warren/kernel'
-import { hasEnded, type MemberRecord, MQTT_SESSION_PREFIX, type QueueRecord } from '@warren/model'
+import { type NodeId, type Timers, WORK } from '@warren/kernel'
+import { hasEnded, type MemberRecord, type QueueRecord, servesPersistentSession } from '@warren/model'
 import type { ConsumeOptions, ConsumerIdentity } from '../../queue-operations.ts'
+import type { Turn } from '../../turn.ts'
 
 /** How long a node waits for a running peer that it cannot reach. It is RabbitMQ's default `net_ticktime`. */
 export const SUSPENDED_MS_MAX = 60_000
@@ -32,6 +33,7 @@ interface SuspensionsOptions {
   readonly nodeId: NodeId
   readonly metadata: Pick<MetadataAccess, 'metadata'>
   readonly timers: Timers
+  readonly turn: Turn
   readonly isConnected: (node: NodeId) => boolean
 }
 
@@ -74,7 +76,8 @@ export class SuspendedConsumers {
   /** SUSPENDED-2. A new MQTT connection takes its session over, and the session fences the earlier one. */
   excludes(queue: AwaitingQueue, { connectionId }: ConsumerIdentity): boolean {
     const holder = this.#exclusiveOf(queue)
-    if (holder === undefined || holder.connectionId === connectionId || isMqttSession(queue)) return false
+    if (holder === undefined || holder.connectionId === connectionId || servesPersistentSession(queue.record))
+      return false
     return !this.#hasLeft(holder)
   }
 
@@ -112,17 +115,34 @@ export class SuspendedConsumers {
     if (this.#isCheckDue || this.#byQueue.size === 0) return
     this.#isCheckDue = true
     this.#options.timers.after(CHECK_MS, () => {
-      this.#isCheckDue = false
-      for (const [queue, suspensions] of this.#byQueue) this.#check(queue, suspensions)
-      this.#checkLater()
+      const entries = this.#byQueue.entries()
+      this.#options.turn.inSlices(() => this.#checkSlice(entries))
     })
+  }
+
+  /** A failed node may have had the consumers of 100,000 queues. Returns true if further queues may remain. */
+  #checkSlice(entries: Iterator<[AwaitingQueue, Map<string, Suspension>], undefined>): boolean {
+    for (let units = this.#options.turn.scheduler.sliceUnits; units > 0; ) {
+      const entry = entries.next().value
+      if (entry === undefined) {
+        this.#isCheckDue = false
+        this.#checkLater()
+        return false
+      }
+
+      const [queue, suspensions] = entry
+      this.#check(queue, suspensions)
+      units -= suspensions.size === 0 ? WORK.request : suspensions.size * WORK.record
+    }
+    return true
   }
 
   #check(queue: AwaitingQueue, suspensions: Map<string, Suspension>): void {
     for (const [key, suspension] of suspensions) {
       this.#countInterval(suspension)
       // An MQTT session's expiry interval begins when the cluster ends its connection.
-      if (this.#isOver(suspension) || (isMqttSession(queue) && this.#hasLeft(suspension))) suspensions.delete(key)
+      if (this.#isOver(suspension) || (servesPersistentSession(queue.record) && this.#hasLeft(suspension)))
+        suspensions.delete(key)
     }
     if (suspensions.size > 0) return
 
@@ -150,8 +170,4 @@ export class SuspendedConsumers {
 
 function keyOf({ connectionId, channelName, consumerTag }: ConsumerIdentity): string {
   return `${connectionId}\n${channelName}\n${consumerTag}`
-}
-
-function isMqttSession({ record }: AwaitingQueue): boolean {
-  return record.name.startsWith(MQTT_SESSION_PREFIX)
 }

@@ -1,23 +1,35 @@
 /** Both directions of queue traffic with one peer (`PeerClient` and `PeerServer`), and the lane that they share. */
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
+import { readU64 } from '@warren/codec'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
 import { WARREN_0_4 } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
+import type { SlabPool } from '../resend/unconfirmed-publishes.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
-import { isForLeader, KIND_STREAM } from '../wire/peer-codec.ts'
+import {
+  isForLeader,
+  KIND_NUMBERED_PUBLISH,
+  KIND_NUMBERING,
+  KIND_PUBLISH,
+  KIND_RECEIVED,
+  KIND_STREAM,
+} from '../wire/peer-codec.ts'
 import { PeerLane, type PeerLaneListener } from '../wire/peer-lane.ts'
 import { isWellFormed } from '../wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../wire/resend-codec.ts'
 import { KIND_STANDBY_MARK, KIND_STANDBY_MARKED } from '../wire/standby-codec.ts'
 import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
+import { ReplayReceiver, ReplaySender } from './publish-replay.ts'
 import { PeerServer, type ServedQueues } from './server/peer-server.ts'
 import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
 
 export interface PeerConnectionOptions {
+  readonly nodeId: NodeId
+  readonly incarnation: number
   readonly peer: NodeId
   readonly lanes: DataLanes
   readonly buffers: BufferPool
@@ -50,6 +62,7 @@ export interface StreamRecords {
 
 /** The part of `ResendBuffers` that a connection uses. */
 interface ResendRecords {
+  readonly slabs: SlabPool
   afterPublishes(uid: QueueUid, action: () => void): void
   /** The session with the peer has opened or closed. */
   laneChanged(peer: NodeId): void
@@ -79,6 +92,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   readonly client: PeerClient
   readonly #options: PeerConnectionOptions
   readonly #mark: () => void
+  readonly #replaySender: ReplaySender
+  readonly #replayReceiver: ReplayReceiver
   #server: PeerServer | undefined = undefined
   #produced: ProducedQueues | undefined = undefined
 
@@ -89,7 +104,11 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const { scheduler } = options.turn
     this.lane = new PeerLane({ peer, lanes, buffers, lineage, random, timers, scheduler, log, listener: this })
     const afterPublishes = options.resendBuffers.afterPublishes.bind(options.resendBuffers)
+    const replay = { ...options, lane: this.lane, mark: this.#mark }
+    this.#replaySender = new ReplaySender(replay, options.resendBuffers.slabs, options.publisher.time)
+    this.#replayReceiver = new ReplayReceiver(replay)
     this.client = new PeerClient({
+      replay: this.#replaySender,
       lane: this.lane,
       clock,
       timers,
@@ -128,6 +147,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
     this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
     log.info('peer session for queues opened', { peer: this.lane.peer })
+    this.#replaySender.opened()
     changed()
     this.#options.mirrors.opened(this.lane.peer)
     this.#options.standby.opened(this.lane.peer)
@@ -140,6 +160,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#server = undefined
     this.#produced?.close()
     this.#produced = undefined
+    this.#replayReceiver.closed()
     this.#options.log.info('peer session for queues closed', { peer: this.lane.peer })
     // Handles are replaced before any callback runs, so that a retry gets a new handle.
     this.client.closed(this.#options.changed)
@@ -167,8 +188,11 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       return true
     }
     if (kind === KIND_STREAM) return this.#takeStreamRecord(buffer, start, end, isOwned)
+    if (kind === KIND_NUMBERED_PUBLISH) return this.#takeNumbered(buffer, start, end)
     if (isForLeader(kind)) return this.#server === undefined || this.#server.record(kind, buffer, start, end)
-    this.client.record(kind, buffer, start, end, isOwned)
+    if (kind === KIND_NUMBERING) this.#replayReceiver.numbering(buffer, start)
+    else if (kind === KIND_RECEIVED) this.#replaySender.received(readU64(buffer, start))
+    else this.client.record(kind, buffer, start, end, isOwned)
     return true
   }
 
@@ -191,6 +215,18 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.queueClosed(uid)
   }
 
+  /** Called every second. */
+  tick(): void {
+    this.#replaySender.tick()
+    this.#replayReceiver.report()
+  }
+
+  /** No further session follows. */
+  leave(): void {
+    this.lane.leave()
+    this.#replaySender.drop()
+  }
+
   flush(): void {
     if (!this.lane.isOpen) return
     this.client.flush()
@@ -207,6 +243,15 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const outcome = this.#options.streams.record(this.lane.peer, buffer, start, end, isOwned)
     if (outcome === 'malformed') this.lane.reset('received a malformed record about a stream')
     return outcome !== 'wait'
+  }
+
+  /** Hot. */
+  #takeNumbered(buffer: Buffer, start: number, end: number): boolean {
+    const receiver = this.#replayReceiver
+    if (receiver.mustPark) return false
+    const isTaken = receiver.isRepeated || this.#server?.record(KIND_PUBLISH, buffer, start, end) !== false
+    if (isTaken) receiver.advance(end - start)
+    return isTaken
   }
 
   #takeProduced(buffer: Buffer, start: number, end: number): boolean {

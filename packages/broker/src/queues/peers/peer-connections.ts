@@ -86,14 +86,14 @@ export class PeerConnections implements DataLaneListener {
 
   /** The node has left the cluster. */
   forget(peer: NodeId): void {
-    this.#peers.get(peer)?.lane.leave()
+    this.#peers.get(peer)?.leave()
     this.#peers.delete(peer)
   }
 
   /** Closes the sessions with all peers, and stops listening to the lanes. */
   close(): void {
     if (this.#lanes.listener === this) this.#lanes.listener = undefined
-    for (const peer of this.#peers.values()) peer.lane.leave()
+    for (const peer of this.#peers.values()) peer.leave()
     this.#peers.clear()
   }
 }

@@ -42,7 +42,12 @@ function open(declared: object = {}) {
   const time = new ManualTime()
   const peers = { b: connection('b'), c: connection('c') }
   const publisher = scriptedPublisher(events)
-  const metadata = { servesAlone: false, isExited: false, hasExited: () => metadata.isExited }
+  const metadata = {
+    metadata: { member() {} },
+    servesAlone: false,
+    isExited: false,
+    hasExited: () => metadata.isExited,
+  }
   const log = { warn: vi.fn() }
   const turn = { sliceMessages: 65_536 }
   let local: ReturnType<typeof scriptedQueue> | undefined
@@ -55,6 +60,7 @@ function open(declared: object = {}) {
     state: 'running',
     settings: {},
     mirrors: ['c'],
+    syncSet: ['b'],
     ...declared,
   }
   const all = new ResendBuffers({

@@ -22,6 +22,8 @@
  * buffer may be suspended. Its target is then possibly outdated, and is checked before the next publish.
  * RESEND-7 While all buffers together are full, only the vhosts that hold more than a small reserve wait. So queues that
  * do not answer block no other vhost.
+ * RESEND-8 A publish that `mayWait` stays while its queue `awaitsReturn`, or has lost its mirrors and its lane, unless
+ * the buffers are filling. Its publisher does not wait, and later ones go to `WaitingPublishes`. WAITING-3 ends the wait.
  *
  * Publishers wait at `gate` while a publish is unsent, or while the buffers are full for their vhost. They also wait
  * while too many queues may be waking (`WakeWindows`). The buffer is in memory only: if this node crashes, none of its
@@ -29,11 +31,12 @@
  */
 
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
-import { isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
+import { awaitsReturn, isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Lease } from '../../memory/lease.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import { SUSPENDED_MS_MAX } from '../local/suspended-consumers.ts'
 import { admitProducer } from '../local/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
@@ -44,6 +47,10 @@ import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100
+/** RESEND-8. A flag of a buffered publish, beyond the byte that is sent. */
+const MAY_WAIT = 0x100
+/** The end of an absence changes no record of a durable queue. */
+const RETURN_CHECK_MS = 1_000
 /** The heap memory of an empty buffer, which lasts as long as the queue. */
 const EMPTY_BUFFER_BYTES = 1_300
 
@@ -80,6 +87,8 @@ export class ResendBuffer implements GateWaiter {
   /** Actions that must wait until the publishes before `sequence` have been sent. */
   readonly #waitingActions: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
+  /** RESEND-8. The time without a lane to a running leader. Undefined unless publishes are kept. */
+  #disconnectedMs: number | undefined = undefined
   /** RESEND-6. The constructor activates the buffer. */
   #isSuspended = true
   /** WINDOW-1. Defined while the queue counts in it. */
@@ -166,7 +175,7 @@ export class ResendBuffer implements GateWaiter {
     const mayWakeQueue = !this.#isKnownOpen && this.#unconfirmed.isEmpty && !this.#isOfCleanSessions
     if (mayWakeQueue) this.#window ??= this.#resendBuffers.windows.enter(this.#record)
 
-    const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
+    const flags = (tracker === undefined ? 0 : PRODUCE_CONFIRMED) | (message.mayWait ? MAY_WAIT : 0)
     this.#resendBuffers.reserve(
       this.#vhostPart,
       this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs),
@@ -274,10 +283,12 @@ export class ResendBuffer implements GateWaiter {
     this.#isKnownOpen = false
     if (this.#target !== undefined) {
       this.#stopWaiting()
+      this.#disconnectedMs = undefined
       this.pump()
     } else if (!this.#mayFindLeader || this.#hasGivenUp) {
       this.#stopWaiting()
-      this.#settleAll(!this.#areSessionsGone)
+      if (this.#keepsWaitingPublishes) this.#awaitReturn()
+      else this.#settleAll(!this.#areSessionsGone)
     } else {
       if (this.#isOfCleanSessions && this.#exitCheck === undefined) this.#checkExitLater()
       this.#leaderless ??= this.#resendBuffers.timers.after(LEADERLESS_MS_MAX, () => this.#giveUp())
@@ -331,6 +342,28 @@ export class ResendBuffer implements GateWaiter {
   /** RESEND-7. The answers to other buffers of the vhost may open this buffer's gate. */
   #awaitCapacity(): void {
     if (this.#resendBuffers.isFullFor(this.#vhostPart)) this.#vhostPart.waiting.add(this)
+  }
+
+  /** RESEND-8 */
+  get #keepsWaitingPublishes(): boolean {
+    const { metadata, isFilling } = this.#resendBuffers
+    const hasCapacity = this.#disconnectedMs !== undefined || !isFilling
+    if (this.#unconfirmed.isEmpty || !hasCapacity) return false
+    if (this.#record.state === 'down') return awaitsReturn(metadata.metadata, this.#record)
+    return !isResent(this.#record) && (this.#disconnectedMs ?? 0) < SUSPENDED_MS_MAX
+  }
+
+  #awaitReturn(): void {
+    this.#disconnectedMs = this.#record.state === 'down' ? 0 : (this.#disconnectedMs ?? 0) + RETURN_CHECK_MS
+    const unconfirmed = this.#unconfirmed
+    for (let sequence = unconfirmed.oldest; sequence < unconfirmed.next; sequence += 1) {
+      if ((unconfirmed.flagsOf(sequence) & MAY_WAIT) === 0) this.#settle(sequence, sequence + 1, true)
+      else unconfirmed.failTracker(sequence)
+    }
+    this.#cursor = unconfirmed.next // No publish counts as unsent until `retarget` starts again with the oldest.
+    this.#settle(0, 0, true) // Opens the gates.
+    if (unconfirmed.isEmpty) return
+    this.#exitCheck = this.#resendBuffers.timers.after(RETURN_CHECK_MS, () => this.retarget())
   }
 
   get #mustWait(): boolean {
@@ -414,7 +447,7 @@ export class ResendBuffer implements GateWaiter {
         incarnation,
         sequence,
         firstEpoch,
-        isExpiryLossless(this.#record) ? foundFlags | PRODUCE_NEEDS_QUEUE : foundFlags,
+        (isExpiryLossless(this.#record) ? foundFlags | PRODUCE_NEEDS_QUEUE : foundFlags) & ~MAY_WAIT,
         foundOrigin,
         found.recordBytes,
         found.contentEnd - found.contentStart,

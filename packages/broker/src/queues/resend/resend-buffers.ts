@@ -39,7 +39,7 @@ interface ResendBuffersOptions {
   readonly turn: Pick<Turn, 'sliceMessages'>
   readonly timers: Timers
   readonly log: Log
-  readonly metadata: Pick<MetadataAccess, 'servesAlone' | 'hasExited'>
+  readonly metadata: Pick<MetadataAccess, 'metadata' | 'servesAlone' | 'hasExited'>
   readonly localHandle: (uid: QueueUid) => LocalHandle | undefined
   /** The connection to a peer, if its session is open. */
   readonly openLane: (node: NodeId) => PeerConnection | undefined

@@ -183,6 +183,20 @@ export class UnconfirmedPublishes {
     return true
   }
 
+  /** Fails the tracker of an unsettled publish, which stays in the ring. */
+  failTracker(sequence: number): void {
+    const slot = sequence & (this.#slabs.length - 1)
+    const tracker = this.#trackers[slot]
+    this.#trackers[slot] = undefined
+    tracker?.partFailed(this.#numbers[slot * FIELDS + SEQ_NO] as number) // Within bounds by the mask.
+  }
+
+  /** The flags of an unsettled publish, or 0. */
+  flagsOf(sequence: number): number {
+    const slot = sequence & (this.#slabs.length - 1)
+    return this.#slabs[slot] === undefined ? 0 : this.#integer(slot, FLAGS)
+  }
+
   /** Returns the slots of a past burst, if the ring is empty. */
   trim(): void {
     if (this.isEmpty) this.#resize(SLOTS_INITIAL)

@@ -6,6 +6,9 @@
  *
  * To the leader of a queue, where request = u32 id | u64 uid:
  *   publish     u64 sequence, 0 for no answer | u16 count | count x u64 uid | head and content (message-head.ts)
+ *   numbering   u32 sender's incarnation | u32 receiver's incarnation | u64 number of the next numberedPublish
+ *               | u64 first number that no earlier session has carried (publish-replay.ts). Needs `warren_0.5.0`.
+ *   numberedPublish   as publish
  *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | after a requeue, optionally
  *               u8 1 for a release, 2 for an unprocessed message. Older nodes read both as a release.
  *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken
@@ -23,6 +26,7 @@
  * From the leader:
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences | after a failure,
  *               optionally the text of the limit that caused it, in UTF-8. The text needs `warren_0.4.0`.
+ *   received    u64 number of the last numberedPublish
  *   flow        u8 stopped: the log or a mirror is behind, so publishers must wait
  *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica, bit 2 TTL,
  *               bit 3 failures) | with bit 2 u64 remaining TTL | with bit 3 u32 failed attempts | content, or
@@ -64,6 +68,9 @@ export const KIND_CANCELLED = 8
 export const KIND_REPLY = 9
 export const KIND_GOT_REPLY = 10
 export const KIND_HISTORY = 11
+export const KIND_NUMBERING = 12
+export const KIND_NUMBERED_PUBLISH = 13
+export const KIND_RECEIVED = 14
 export const KIND_CONSUME = 16
 export const KIND_CANCEL = 17
 export const KIND_GET = 18
@@ -81,6 +88,8 @@ export const KIND_BROWSE = 30
 export const KIND_STREAM = 64
 
 export const PUBLISH_HEADER_BYTES = 10
+export const NUMBERING_BYTES = 24
+export const RECEIVED_BYTES = 8
 export const UID_BYTES = 8
 export const HISTORY_BYTES = 8
 export const DELIVER_HEADER_BYTES = 13

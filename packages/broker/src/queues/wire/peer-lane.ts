@@ -47,6 +47,7 @@ import {
   HISTORY_BYTES,
   KIND_FRAGMENT,
   KIND_HISTORY,
+  KIND_NUMBERED_PUBLISH,
   KIND_PUBLISH,
   PEER_PROTOCOL_VERSION,
   RECORD_HEADER_BYTES,
@@ -440,5 +441,7 @@ export class PeerLane {
 
 /** Whether the record's message goes to the log, which adopts its memory. No other listener retains such a record. */
 function isForLog(kind: number): boolean {
-  return kind === KIND_MIRROR_MESSAGE || kind === KIND_PRODUCE || kind === KIND_PUBLISH
+  return (
+    kind === KIND_MIRROR_MESSAGE || kind === KIND_PRODUCE || kind === KIND_PUBLISH || kind === KIND_NUMBERED_PUBLISH
+  )
 }

@@ -32,6 +32,7 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
   const body = start + mirror.MIRROR_HEADER_BYTES
   switch (kind) {
     case peer.KIND_PUBLISH:
+    case peer.KIND_NUMBERED_PUBLISH:
       return isMessage(buffer, start + peer.PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * peer.UID_BYTES, end)
     case peer.KIND_DELIVER: {
       const flags = start + peer.DELIVER_HEADER_BYTES - 1
@@ -77,6 +78,10 @@ function fixedBytes(kind: number): number {
     case peer.KIND_CANCELLED:
     case peer.KIND_REPLY:
       return 5
+    case peer.KIND_NUMBERING:
+      return peer.NUMBERING_BYTES
+    case peer.KIND_RECEIVED:
+      return peer.RECEIVED_BYTES
     case peer.KIND_CREDIT:
       return 12
     case standby.KIND_STANDBY_MARK:

@@ -7,7 +7,7 @@
  *
  * PEERCLIENT-1 A publish that wants an answer is settled exactly once: by the peer, or as failed when the session ends.
  * Failed means unknown, because the leader may have the message. This class never resends; `ResendBuffer` does that for
- * mirrored queues.
+ * mirrored queues, and `ReplaySender` for publishes without confirms.
  * PEERCLIENT-2 Every request is answered exactly once: by the peer, by its deadline, or with `leaderDown` when the
  * session ends.
  * PEERCLIENT-3 A message that the peer counts as held by this node is with a client, in a consumer's stash, or
@@ -27,7 +27,7 @@
  * Publishers wait at `gate` while the lane is congested or the peer has stopped them. Requests and settlements never
  * wait: they are small, and bounded by what clients have outstanding.
  */
-import { ByteWriter, readU32, readU64, writeU16, writeU32, writeU64 } from '@warren/codec'
+import { ByteWriter, readU32, readU64, writeU32 } from '@warren/codec'
 import {
   type Clock,
   fail,
@@ -61,13 +61,12 @@ import {
   KIND_REPLY,
   KIND_SETTLED,
   KIND_WITHDRAW,
-  PUBLISH_HEADER_BYTES,
   RANGE_BYTES,
   RANGES_HEADER_BYTES,
-  UID_BYTES,
   writeConsume,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
+import { writePublish } from '../../wire/write-publish.ts'
 import {
   AnsweredRequest,
   GetRequest,
@@ -87,6 +86,11 @@ const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
 
 interface PeerClientOptions {
   readonly lane: PeerLane
+  /** The peer's `ReplaySender`. */
+  readonly replay: {
+    readonly isEnabled: boolean
+    publish(sequence: number, targets: readonly QueueUid[], count: number, message: MessageRef): void
+  }
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
@@ -103,6 +107,7 @@ export class PeerClient implements ConsumerPeer {
   readonly gate = new FlowGate()
   readonly copies = new BodyCopies()
   readonly #lane: PeerLane
+  readonly #replay: PeerClientOptions['replay']
   readonly #mark: () => void
   readonly replicas: LocatesReplicated
   readonly clock: Clock
@@ -128,6 +133,7 @@ export class PeerClient implements ConsumerPeer {
 
   constructor(options: PeerClientOptions) {
     this.#lane = options.lane
+    this.#replay = options.replay
     this.#mark = options.mark
     this.replicas = options.replicas
     this.clock = options.clock
@@ -173,19 +179,8 @@ export class PeerClient implements ConsumerPeer {
       return
     }
     const sequence = tracker === undefined ? 0 : this.#publishes.add(tracker, seqNo)
-    const writer = this.#lane.writer
-    const bodyBytes = PUBLISH_HEADER_BYTES + count * UID_BYTES + message.recordBytes
-    writer.begin(KIND_PUBLISH, bodyBytes, message.contentEnd - message.contentStart)
-    const buffer = writer.buffer
-    let at = writer.offset
-    writeU64(buffer, at, sequence)
-    writeU16(buffer, at + 8, count)
-    at += PUBLISH_HEADER_BYTES
-    for (let i = 0; i < count; i += 1) {
-      writeU64(buffer, at, this.#targets[i] as QueueUid) // i < #targetCount.
-      at += UID_BYTES
-    }
-    writer.endWithMessage(message, at)
+    if (message.mayWait && this.#replay.isEnabled) this.#replay.publish(sequence, this.#targets, count, message)
+    else writePublish(this.#lane.writer, KIND_PUBLISH, sequence, this.#targets, count, message)
     this.#mark()
     if (this.#lane.isCongested) this.gate.shut()
   }

@@ -1,0 +1,197 @@
+/** Publishes without confirms to the queue of a stalled node. */
+import { plainToTable } from '@warren/codec'
+import { describe, expect, test } from 'vitest'
+import { eventsOf, openStalling, passSlowly } from '../../../test-support/stalling-cluster.ts'
+import { bindOf, consumeOf } from '../../../test-support/test-client.ts'
+
+const CONFIRMS = { kind: 'confirm.select', noWait: false } as const
+const PERSISTENT = { properties: { deliveryMode: 2 } }
+
+/** With a publisher on node a. */
+async function open(facts = {}) {
+  const opened = await openStalling(facts)
+  const { cluster, client } = opened
+  const publisher = await client('a')
+  return {
+    ...opened,
+    publisher,
+    waitingBytes: () => cluster.node('a').broker.memory.shares.stalled.bytes,
+    async send(body: string, options = {}) {
+      publisher.publish(1, 'q', body, options)
+      await cluster.quiet()
+    },
+    async contents(queue = 'q', table = {}) {
+      const reader = await client('b')
+      await reader.call(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 5000, global: false })
+      await reader.call(1, consumeOf(queue, 't', { arguments: plainToTable(table) }))
+      return eventsOf(reader)
+    },
+  }
+}
+
+test.each([
+  ['durable queue', {}, {}],
+  ['transient queue', { durable: false }, {}],
+  [
+    'stream without replicas (PRODUCER-6)',
+    { table: { 'x-queue-type': 'stream', 'x-initial-cluster-size': 1 } },
+    { 'x-stream-offset': 'first' },
+  ],
+])('a %s gets the publishes of every stage once and in order (REPLAY-1, REPLAY-2)', async (_, facts, table) => {
+  const { cluster, send, declare, resume, contents, publisher, waitingBytes } = await open(facts)
+
+  await send('arrived')
+  cluster.node('a').lanes.hold('c')
+  await send('in transit')
+  cluster.network.break('a', 'c')
+  await send('no lane')
+  await declare('nodeUnreachable', 'c')
+  await send('absent', { mandatory: true })
+  await passSlowly(cluster, 70_000)
+  await resume('c')
+  await send('returned')
+
+  expect(await contents('q', table)).toEqual(['arrived', 'in transit', 'no lane', 'absent', 'returned'])
+  expect(await eventsOf(publisher)).toEqual([])
+  expect(waitingBytes()).toBe(0)
+})
+
+test('a mirrored queue without a successor keeps only the publishes without confirms (RESEND-8)', async () => {
+  const { cluster, send, client, declare, contents, publisher } = await open({ mirrors: ['b'] })
+  const confirming = await client('a')
+  await confirming.call(1, CONFIRMS)
+  await declare('nodeUnreachable', 'b')
+
+  cluster.network.break('a', 'c')
+  await send('no lane')
+  confirming.publish(1, 'q', 'nacked')
+  await declare('nodeUnreachable', 'c')
+  expect(await eventsOf(confirming)).toEqual(['basic.nack'])
+  expect(publisher.transport.isPaused).toBe(false)
+  await send('absent')
+  await cluster.pass(3000)
+  cluster.network.connect('a', 'c')
+  for (const node of ['c', 'b']) await declare('nodeReturned', node)
+  await cluster.pass(2000)
+
+  expect(await contents()).toEqual(['no lane', 'absent'])
+})
+
+test('an unused queue gets the publishes that reach its node before it has returned (REPLAY-3)', async () => {
+  const { cluster, send, stall, resume, contents } = await open()
+  const large = 'x'.repeat(100_000)
+
+  cluster.node('a').lanes.hold('c')
+  await send(large)
+  await send('small')
+  await stall('c')
+  await resume('c')
+
+  expect(await contents()).toEqual([large, 'small'])
+})
+
+test('a node that has restarted does not enqueue a publish again (REPLAY-2)', async () => {
+  const { cluster, send, contents } = await open()
+
+  await send('before', PERSISTENT)
+  await cluster.restart('c', true)
+  await send('after', PERSISTENT)
+
+  expect(await contents()).toEqual(['before', 'after'])
+})
+
+test('a publish that the receiver has reported is not sent again', async () => {
+  const { cluster, send } = await open()
+  const { sizes } = cluster.node('a').lanes
+  await send('x'.repeat(5000))
+  await cluster.pass(1000)
+
+  sizes.length = 0
+  cluster.network.connect('a', 'c')
+  await cluster.quiet()
+
+  expect(Math.max(...sizes)).toBeLessThan(5000)
+})
+
+describe('a waiting publish', () => {
+  test.each([true, false])('is not overtaken by a later one (confirms: %s) (WAITING-1)', async (hasConfirms) => {
+    const { cluster, send, publisher, contents } = await open()
+    cluster.network.break('a', 'c')
+    await send('first')
+
+    cluster.network.connect('a', 'c')
+    await cluster.quiet()
+    if (hasConfirms) await publisher.call(1, CONFIRMS)
+    await send('second')
+    await cluster.pass(500)
+
+    expect(await contents()).toEqual(['first', 'second'])
+    expect(publisher.transport.isPaused).toBe(false)
+  })
+
+  test('uses up its TTL', async () => {
+    const { cluster, send, stall, resume, contents } = await open()
+    await stall('c')
+
+    await send('expired', { properties: { expiration: '3000' } })
+    await send('valid', { properties: { expiration: '30000' } })
+    await cluster.pass(4000)
+    await resume('c')
+
+    expect(await contents()).toEqual(['valid'])
+  })
+
+  test('blocks no other queue, and is dropped beyond the limit (WAITING-2)', async () => {
+    const { cluster, send, publisher, stall, resume, contents, waitingBytes } = await open()
+    await publisher.declareQueue(1, 'other')
+    for (const queue of ['q', 'other']) await publisher.call(1, bindOf(queue, 'amq.fanout', ''))
+    cluster.node('a').broker.memory.setLimit('stalled', 1_000_000)
+    await stall('c')
+
+    for (let i = 0; i < 12; i += 1) await send('x'.repeat(100_000), { exchange: 'amq.fanout' })
+    await send('x'.repeat(100_000), { mandatory: true })
+
+    expect(waitingBytes()).toBeLessThan(1_000_000)
+    expect(publisher.transport.isPaused).toBe(false)
+    expect(await eventsOf(publisher)).toEqual(['basic.return'])
+    expect(cluster.node('a').logLines.filter((line) => line.includes('dropping publishes'))).toHaveLength(1)
+    expect((await contents('other')).length).toBe(12)
+    await resume('c')
+    expect((await contents()).length).toBe(9)
+  })
+
+  test.each([true, false])('is dropped when the node is gone (durable: %s) (WAITING-3)', async (durable) => {
+    const { cluster, send, stall, declare, waitingBytes } = await open({ durable })
+    await stall('c')
+    await send('lost')
+    expect(waitingBytes()).toBeGreaterThan(0)
+
+    await declare('nodeDown', 'c')
+    await cluster.pass(500)
+
+    expect(waitingBytes()).toBe(0)
+  })
+
+  test('is dropped after a minute without a lane to a running node (WAITING-3)', async () => {
+    const { cluster, send, waitingBytes } = await open()
+    cluster.network.break('a', 'c')
+    await send('lost')
+
+    await passSlowly(cluster, 59_000)
+    expect(waitingBytes()).toBeGreaterThan(0)
+    await passSlowly(cluster, 2000)
+    expect(waitingBytes()).toBe(0)
+  })
+})
+
+test('a publish with a confirm is nacked instead of waiting', async () => {
+  const { send, publisher, stall, resume, contents } = await open()
+  await publisher.call(1, CONFIRMS)
+  await stall('c')
+
+  await send('nacked')
+  expect(await eventsOf(publisher)).toEqual(['basic.nack'])
+  await resume('c')
+
+  expect(await contents()).toEqual([])
+})

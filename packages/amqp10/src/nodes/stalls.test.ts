@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest'
+import { openStalling } from '../../../amqp/test-support/stalling-cluster.ts'
+import { connect } from '../../test-support/connect.ts'
+
+const SETTLED = { 4: true }
+
+test("a receiver, and settled messages, wait for their queue's stalled node", async () => {
+  const { cluster, stall, resume } = await openStalling()
+  const client = await connect(cluster)
+  const [sender, receiver] = [client.sender('/queues/q'), client.receiver('/queues/q')]
+  await client.events()
+
+  cluster.node('a').lanes.hold('c')
+  client.send(sender, { value: 'in transit' }, SETTLED)
+  await stall('c')
+  client.send(sender, { value: 'absent' }, SETTLED)
+  client.flow(receiver, 10)
+  expect(await client.events()).toEqual([])
+  await resume('c')
+
+  expect(await client.events()).toEqual([expect.stringContaining('in transit'), expect.stringContaining('absent')])
+})

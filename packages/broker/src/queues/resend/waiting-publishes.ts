@@ -1,0 +1,235 @@
+/**
+ * The publishes without confirms that wait on this node for the queues and streams of an unreachable node. Their
+ * clients would not notice a nack (`MessageRef.mayWait`, decision 0071).
+ *
+ * WAITING-1 A publish waits until its queue takes publishes again, and no later publish to that queue overtakes it.
+ * WAITING-2 No publisher waits for an unreachable node. Beyond the memory limit its messages are dropped instead.
+ * WAITING-3 The messages are dropped when their queue is deleted or its node is gone, or after `SUSPENDED_MS_MAX`
+ * without a lane to a node that still counts as running.
+ *
+ * The messages are in memory only: if this node crashes, none of them was confirmed.
+ */
+import type { MetadataAccess } from '@warren/cluster'
+import { type Clock, Fifo, type Log, MessageRef, type QueueUid, type Timers, WORK } from '@warren/kernel'
+import { awaitsReturn, isStream, type QueueRecord } from '@warren/model'
+import { FlowGate } from '../../flow-gate.ts'
+import type { Account } from '../../memory/account.ts'
+import type { Lease } from '../../memory/lease.ts'
+import type { QueueOperations } from '../../queue-operations.ts'
+import type { Turn } from '../../turn.ts'
+import { SUSPENDED_MS_MAX } from '../local/suspended-consumers.ts'
+
+/** For each vhost. `flush` passes a backlog on at once, and a lane or a resend buffer accepts twice as much. */
+const WAITING_BYTES_MAX = 67_108_864
+/** The heap memory of a message besides its record, and for each of its queues. */
+const MESSAGE_BYTES = 384
+const TARGET_BYTES = 16
+const CHECK_MS = 100
+const WARNING_INTERVAL_MS = 10_000
+
+type Target = Pick<QueueOperations, 'record' | 'takesPublishes'>
+
+interface WaitingMessage {
+  readonly record: Buffer
+  readonly sinceMs: number
+  readonly lease: Lease
+  /** The number of backlogs that have the message. */
+  targetCount: number
+}
+
+interface Backlog {
+  readonly queue: QueueRecord
+  readonly messages: Fifo<WaitingMessage>
+  /** Shut while the backlog is being sent, so that its publishers cannot outrun it. */
+  readonly gate: FlowGate
+  /** A sum of check intervals, which unlike the clock does not include a stall of this node. */
+  disconnectedMs: number
+}
+
+interface WaitingPublishesOptions {
+  readonly metadata: Pick<MetadataAccess, 'metadata' | 'hasExited'>
+  readonly account: Account
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+  readonly handleOf: (queue: QueueRecord) => Target
+  readonly publish: (queue: QueueRecord, message: MessageRef) => FlowGate | undefined
+}
+
+export class WaitingPublishes {
+  readonly #options: WaitingPublishesOptions
+  readonly #backlogs = new Map<QueueUid, Backlog>()
+  /** The queue whose oldest message is being passed to the dispatcher. */
+  #sendingUid: QueueUid | undefined = undefined
+  /** A round over all backlogs is scheduled or in progress. */
+  #isChecking = false
+  #warnedAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: WaitingPublishesOptions) {
+    this.#options = options
+  }
+
+  /** Hot. */
+  get isEmpty(): boolean {
+    return this.#backlogs.size === 0
+  }
+
+  /** Whether earlier publishes wait for the queue. */
+  has(uid: QueueUid): boolean {
+    return this.#backlogs.has(uid) && uid !== this.#sendingUid
+  }
+
+  /** For a queue that takes no publishes. A replicated one that is not down has already waited for a leader. */
+  mayReturn(queue: QueueRecord): boolean {
+    const { metadata } = this.#options
+    if (queue.state === 'down') return awaitsReturn(metadata.metadata, queue)
+    return queue.mirrors.length === 0 && !isStream(queue) && !metadata.hasExited(queue.leader)
+  }
+
+  hasCapacity({ vhost }: QueueRecord, message: MessageRef): boolean {
+    const account = this.#options.account.ofVhost(vhost)
+    const freeBytes = Math.min(account.freeBytes('stalled'), WAITING_BYTES_MAX - account.bytesOf('stalled'))
+    return message.recordBytes + MESSAGE_BYTES <= freeBytes
+  }
+
+  /** Stores one copy for all targets, which belong to one vhost. Returns the gate of a backlog that is being sent. */
+  add(targets: readonly Target[], message: MessageRef): FlowGate | undefined {
+    const { account, clock } = this.#options
+    const queue = targets[0]?.record
+    if (queue === undefined) return undefined
+    // The gate limits the messages for a queue that has returned.
+    const admitted = this.hasCapacity(queue, message) ? targets : targets.filter((target) => target.takesPublishes)
+    if (admitted.length < targets.length) this.#warn(queue, 'the memory limit is reached') // WAITING-2
+    if (admitted.length === 0) return undefined
+
+    const record = Buffer.allocUnsafeSlow(message.recordBytes)
+    message.write(record, 0)
+    const lease = account.ofVhost(queue.vhost).lease('stalled')
+    lease.resizeAdmitted(record.length + MESSAGE_BYTES + admitted.length * TARGET_BYTES) // Admitted above.
+    const waiting = { record, sinceMs: clock.nowMs(), lease, targetCount: admitted.length }
+
+    let gate: FlowGate | undefined
+    for (const target of admitted) {
+      const backlog = this.#backlogOf(target.record)
+      backlog.messages.push(waiting)
+      if (target.takesPublishes) gate = backlog.gate
+    }
+    gate?.shut()
+    this.#checkLater()
+    return gate
+  }
+
+  /** WAITING-1. Call it before a publish that cannot wait. */
+  flush(targets: readonly Target[]): void {
+    for (const target of targets) {
+      const { uid } = target.record
+      const backlog = this.has(uid) && target.takesPublishes ? this.#backlogs.get(uid) : undefined
+      while (backlog !== undefined && backlog.messages.size > 0) this.#sendOldest(backlog)
+    }
+  }
+
+  /** The application stops. */
+  close(): void {
+    for (const backlog of this.#backlogs.values()) this.#drop(backlog, 'this node stops')
+  }
+
+  #backlogOf(queue: QueueRecord): Backlog {
+    const known = this.#backlogs.get(queue.uid)
+    const backlog = known ?? { queue, messages: new Fifo<WaitingMessage>(), gate: new FlowGate(), disconnectedMs: 0 }
+    this.#backlogs.set(queue.uid, backlog)
+    return backlog
+  }
+
+  #checkLater(): void {
+    if (this.#isChecking || this.isEmpty) return
+    this.#isChecking = true
+    this.#options.timers.after(CHECK_MS, () => this.#continueRound([...this.#backlogs.values()]))
+  }
+
+  /** Checks or sends the backlogs from the last one on, for one slice or until a gate is shut. */
+  #continueRound(remaining: Backlog[]): void {
+    const { turn, timers } = this.#options
+    const { scheduler } = turn
+    const untilUnits = scheduler.units + scheduler.sliceUnits
+    const continueSoon = (): void => void timers.soon(() => this.#continueRound(remaining))
+
+    for (let backlog = remaining.at(-1); backlog !== undefined; backlog = remaining.at(-1)) {
+      const isReady = backlog.messages.size > 0 && this.#isReady(backlog)
+      const gate = isReady ? this.#sendOldest(backlog) : undefined
+      if (!isReady) {
+        remaining.pop()
+        this.#keepOrDrop(backlog)
+      }
+
+      scheduler.charge(WORK.record)
+      if (gate?.isShut === true) gate.wait({ gateOpened: continueSoon })
+      else if (scheduler.units >= untilUnits) continueSoon()
+      else continue
+      return
+    }
+    this.#isChecking = false
+    this.#checkLater()
+  }
+
+  #isReady({ queue: { uid } }: Backlog): boolean {
+    const { metadata, handleOf } = this.#options
+    const queue = metadata.metadata.queueByUid(uid)
+    return queue?.state === 'running' && handleOf(queue).takesPublishes
+  }
+
+  /** WAITING-3 */
+  #keepOrDrop(backlog: Backlog): void {
+    if (backlog.messages.size === 0) return
+    const { metadata } = this.#options.metadata
+    const queue = metadata.queueByUid(backlog.queue.uid)
+    const isAwaited = awaitsReturn(metadata, queue)
+    backlog.disconnectedMs = isAwaited ? 0 : backlog.disconnectedMs + CHECK_MS
+
+    if (queue === undefined) this.#drop(backlog, 'the queue was deleted')
+    else if (queue.state === 'down' && !isAwaited) this.#drop(backlog, 'the node is gone')
+    else if (backlog.disconnectedMs > SUSPENDED_MS_MAX) this.#drop(backlog, 'the node stays unreachable')
+    else backlog.gate.open() // WAITING-2
+  }
+
+  #sendOldest(backlog: Backlog): FlowGate | undefined {
+    const { clock, publish } = this.#options
+    const oldest = backlog.messages.peek()
+    if (oldest === undefined) return undefined
+    const message = new MessageRef()
+    message.read(oldest.record, 0, oldest.record.length)
+    message.waited(clock.nowMs() - oldest.sinceMs)
+    message.mayWait = true
+
+    // A full local queue makes its deliveries during a publish, and these may flush another backlog.
+    const outerUid = this.#sendingUid
+    this.#sendingUid = backlog.queue.uid
+    const gate = publish(backlog.queue, message)
+    this.#sendingUid = outerUid
+    this.#removeOldest(backlog)
+    return gate
+  }
+
+  #drop(backlog: Backlog, reason: string): void {
+    this.#warn(backlog.queue, reason)
+    for (let left = backlog.messages.size; left > 0; left -= 1) this.#removeOldest(backlog)
+  }
+
+  #removeOldest({ queue, messages, gate }: Backlog): void {
+    const oldest = messages.shift()
+    if (oldest === undefined) return
+    oldest.targetCount -= 1
+    if (oldest.targetCount === 0) oldest.lease.release()
+    if (messages.size > 0) return
+
+    this.#backlogs.delete(queue.uid)
+    gate.open()
+  }
+
+  #warn({ vhost, name: queue }: QueueRecord, reason: string): void {
+    const { clock, log } = this.#options
+    if (clock.nowMs() - this.#warnedAtMs < WARNING_INTERVAL_MS) return
+    this.#warnedAtMs = clock.nowMs()
+    log.warn("queue's node is unreachable: dropping publishes without confirms", { vhost, queue, reason })
+  }
+}

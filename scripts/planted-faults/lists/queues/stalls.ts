@@ -1,0 +1,31 @@
+/** Faults that make a stall cost a client more than the wait. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const CONSUMING = 'packages/amqp/src/channel/delivering/stalls.test.ts'
+const PUBLISHING = 'packages/amqp/src/channel/publishing/stalls.test.ts'
+
+export const STALL_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('stalls', 'packages/session/src/consuming/failover.ts', CONSUMING, {
+    'cancels-a-suspended-consumer': ["servesAlone ? 'retry' : 'awaitReturn'", "'cancel'", 'RESUME-1'],
+    'resumes-on-stale-metadata': ['!isCurrent && !servesAlone', 'false', 'RESUME-2'],
+  }),
+  ...faultsIn('stalls', 'packages/session/src/consuming/consumers.ts', CONSUMING, {
+    'resumes-without-a-grant': ['host.grants.renew(consumer)', '[]', 'RESUME-2'],
+  }),
+  ...faultsIn('stalls', 'packages/session/src/own-absence.ts', CONSUMING, {
+    'keeps-the-owner-of-a-replaced-queue': ['if (this.#isAbsent) this.#lost.add(connection)', '', 'ABSENCE-6'],
+    'returns-with-a-revoked-consumer': ['this.#recheckPermissions()', '', 'ABSENCE-9'],
+  }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/local/suspended-consumers.ts', CONSUMING, {
+    'takes-a-broken-lane-for-a-departure': ["cause === 'lost' && member.running", 'false', 'SUSPENDED-1'],
+    'admits-a-second-exclusive-consumer': ['return !this.#hasLeft(holder)', 'return false', 'SUSPENDED-2'],
+  }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', PUBLISHING, {
+    'enqueues-a-copy-after-a-restart': ['hasRestarted ? firstUnsent : this.#next', 'this.#next', 'REPLAY-2'],
+    'replays-to-a-queue-that-is-down': ['metadata.metadata.member(nodeId)?.mayReturn === true', 'false', 'REPLAY-3'],
+  }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/resend/waiting-publishes.ts', PUBLISHING, {
+    'overtakes-a-waiting-publish': ['this.#backlogs.has(uid) && uid !== this.#sendingUid', 'false', 'WAITING-1'],
+    'waits-without-a-limit': ['message.recordBytes + MESSAGE_BYTES <= freeBytes', 'true', 'WAITING-2'],
+  }),
+]
