@@ -88,7 +88,7 @@ export const LONG: readonly string[] = [
   'packages/broker/src/queues/resend/hand-on.test.ts',
   'packages/broker/src/queues/resend/recovered-leader.test.ts',
   'packages/broker/src/queues/resend/resend.test.ts',
-  'packages/broker/src/queues/resend/unconfirmed-publishes.test.ts',
+  'packages/broker/src/queues/peers/unconfirmed-publishes.test.ts',
   'packages/broker/src/queues/resend/wake-windows.test.ts',
   'packages/broker/src/queues/standby/member-feed.test.ts',
   'packages/broker/src/queues/standby/site-change.test.ts',

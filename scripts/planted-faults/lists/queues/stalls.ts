@@ -16,7 +16,7 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'keeps-the-owner-of-a-replaced-queue': ['if (this.#isAbsent) this.#lost.add(connection)', '', 'ABSENCE-6'],
     'returns-with-a-revoked-consumer': ['this.#recheckPermissions()', '', 'ABSENCE-9'],
   }),
-  ...faultsIn('stalls', 'packages/broker/src/queues/local/suspended-consumers.ts', CONSUMING, {
+  ...faultsIn('stalls', 'packages/broker/src/queues/local/takeover/suspended-consumers.ts', CONSUMING, {
     'takes-a-broken-lane-for-a-departure': ["cause === 'lost' && member.running", 'false', 'SUSPENDED-1'],
     'admits-a-second-exclusive-consumer': ['return !this.#hasLeft(holder)', 'return false', 'SUSPENDED-2'],
   }),

@@ -17,8 +17,8 @@ import type { QueuePump } from './pump/queue-pump.ts'
 import { RETURNED_MAX } from './pump/sliced-work.ts'
 import type { QueueDeletion } from './queue-deletion.ts'
 import { ConsumerSelector, ConsumerSelectors, type SelectorDependencies } from './selectors.ts'
-import type { AwaitingQueue, SuspendedConsumers } from './suspended-consumers.ts'
 import { ClaimedMessages } from './takeover/claimed-messages.ts'
+import type { AwaitingQueue, SuspendedConsumers } from './takeover/suspended-consumers.ts'
 
 export type GetDone = (result: Result<GotMessage | undefined, QueueError>) => void
 

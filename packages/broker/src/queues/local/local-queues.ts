@@ -32,7 +32,7 @@ import type { DepartureListener, WatchEndings } from './pump/machine-host.ts'
 import { QueueTimes, type TimedQueues } from './pump/queue-times.ts'
 import type { DeletionCause } from './queue-deletion.ts'
 import { conditionsOf, deletionResult } from './queue-deletion.ts'
-import { SuspendedConsumers } from './suspended-consumers.ts'
+import { SuspendedConsumers } from './takeover/suspended-consumers.ts'
 
 const TREND_MS = 1_000
 /** The heap memory of an open queue without messages, beyond that of a dormant one. */

@@ -6,7 +6,6 @@ import { WARREN_0_4 } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
-import type { SlabPool } from '../resend/unconfirmed-publishes.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
 import {
@@ -26,6 +25,7 @@ import type { LocatesReplicated } from './client/remote-consumer.ts'
 import { ReplayReceiver, ReplaySender } from './publish-replay.ts'
 import { PeerServer, type ServedQueues } from './server/peer-server.ts'
 import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
+import type { SlabPool } from './unconfirmed-publishes.ts'
 
 export interface PeerConnectionOptions {
   readonly nodeId: NodeId

@@ -15,8 +15,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import { type MessageRef, type NodeId, NumberRing, type QueueUid } from '@warren/kernel'
 import { WARREN_0_5 } from '@warren/model'
-import { SUSPENDED_MS_MAX } from '../local/suspended-consumers.ts'
-import { type SlabPool, UnconfirmedPublishes } from '../resend/unconfirmed-publishes.ts'
+import { SUSPENDED_MS_MAX } from '../local/takeover/suspended-consumers.ts'
 import {
   KIND_NUMBERED_PUBLISH,
   KIND_NUMBERING,
@@ -26,6 +25,7 @@ import {
 } from '../wire/peer-codec.ts'
 import type { PeerLane } from '../wire/peer-lane.ts'
 import { writePublish } from '../wire/write-publish.ts'
+import { type SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
 /** A report costs a write, so it waits for this much or for the next tick. */
 const REPORT_BYTES = 262_144

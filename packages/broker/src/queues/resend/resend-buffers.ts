@@ -9,9 +9,9 @@ import type { Turn, TurnTime } from '../../turn.ts'
 import type { LocalHandle } from '../local/local-handle.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
+import { SlabPool } from '../peers/unconfirmed-publishes.ts'
 import { readProduced, readProducedLimit, reportsDormancy } from '../wire/resend-codec.ts'
 import { ResendBuffer } from './resend-buffer.ts'
-import { SlabPool } from './unconfirmed-publishes.ts'
 import { WakeWindows } from './wake-windows.ts'
 
 /** Publishers wait while all buffers together store more than this. */

@@ -17,7 +17,7 @@ import type { Account } from '../../memory/account.ts'
 import type { Lease } from '../../memory/lease.ts'
 import type { QueueOperations } from '../../queue-operations.ts'
 import type { Turn } from '../../turn.ts'
-import { SUSPENDED_MS_MAX } from '../local/suspended-consumers.ts'
+import { SUSPENDED_MS_MAX } from '../local/takeover/suspended-consumers.ts'
 
 /** For each vhost. `flush` passes a backlog on at once, and a lane or a resend buffer accepts twice as much. */
 const WAITING_BYTES_MAX = 67_108_864

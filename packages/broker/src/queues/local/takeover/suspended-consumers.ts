@@ -10,8 +10,8 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { type NodeId, type Timers, WORK } from '@warren/kernel'
 import { hasEnded, type MemberRecord, type QueueRecord, servesPersistentSession } from '@warren/model'
-import type { ConsumeOptions, ConsumerIdentity } from '../../queue-operations.ts'
-import type { Turn } from '../../turn.ts'
+import type { ConsumeOptions, ConsumerIdentity } from '../../../queue-operations.ts'
+import type { Turn } from '../../../turn.ts'
 
 /** How long a node waits for a running peer that it cannot reach. It is RabbitMQ's default `net_ticktime`. */
 export const SUSPENDED_MS_MAX = 60_000
