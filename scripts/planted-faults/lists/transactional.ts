@@ -4,6 +4,7 @@ import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 const SIMULATION = 'test/sim/transactional.test.ts'
 const COMMIT_SIMULATION = 'test/sim/commits.test.ts'
 const COMMIT_TEST = 'packages/amqp/src/channel/publishing/atomic-commit.test.ts'
+const ACKNOWLEDGEMENT_TEST = 'packages/amqp/src/channel/publishing/committed-acknowledgements.test.ts'
 const STAGED_TEST = 'packages/amqp/src/channel/publishing/staged-commit.test.ts'
 const LARGE_TEST = 'packages/amqp/src/channel/publishing/large-commit.test.ts'
 const GROUP_TEST = 'packages/amqp/src/channel/publishing/group-commit.test.ts'
@@ -124,6 +125,11 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_SIMULATION, {
     'writes-a-part-twice': ['earlier !== undefined && queue.holds(earlier)', 'false', 'PART-2'],
+    'recovers-a-part-without-its-acknowledgements': [
+      'workOf(directory, queue, text, head.isWritten)',
+      'workOf(directory, queue, JSON.stringify({ ...JSON.parse(text), acks: [] }), head.isWritten)',
+      'PART-1',
+    ],
     'acknowledges-a-message-that-is-gone': ['work.part.isStrict &&', 'false &&', 'COMMIT-4'],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_TEST, {
@@ -265,8 +271,21 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     test: STAGED_TEST,
   },
   ...faultsIn('commits', `${COMMITS}/commit-coordinator.ts`, `${COMMITS}/commit-coordinator.test.ts`, {
-    'answers-before-other-messages': ['if (!this.#deferred.includes(uid)) return undefined', ';', 'DECIDE-5'],
-    'answers-early-in-a-partition': ['return this.#mayHaveSplit() ? undefined : outcome', 'return outcome', 'DECIDE-5'],
+    'answers-before-other-parts': [
+      "if (this.#state !== 'applied') return undefined",
+      "if (this.#state !== 'applied' && this.#state !== 'decided') return undefined",
+      'DECIDE-5',
+    ],
+  }),
+  ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, ACKNOWLEDGEMENT_TEST, {
+    'answers-before-acknowledgements-are-stored': [
+      'queue.whenStored((isSafe) => this.#applied(isSafe))',
+      'if (hasMessages) queue.whenStored((isSafe) => this.#applied(isSafe))\n    else this.#applied(true)',
+      'DECIDE-5',
+    ],
+  }),
+  ...faultsIn('commits', 'packages/broker/src/queues/local/commit-queue.ts', ACKNOWLEDGEMENT_TEST, {
+    'acknowledges-a-message-of-an-unfinished-part': [' || this.isConcealed(index)', '', 'PART-5'],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-server.ts`, `${COMMITS}/commit-server.test.ts`, {
     'decides-after-refusing-an-inquiry': [' && this.#refusedTicks.has(key)', ' && false', 'SERVE-5'],

@@ -5,7 +5,7 @@ import { ABSENT, type Answer, DELETED, DONE, INCOMPLETE, UNKNOWN, UNSENT } from 
 import { CommitServer } from './commit-server.ts'
 
 const ATTEMPT = { id: 'c', attempt: 1 }
-const APPLY = { kind: 'apply', ...ATTEMPT, coordinator: 1, isDeferred: false }
+const APPLY = { kind: 'apply', ...ATTEMPT, coordinator: 1 }
 const HEAD = { attempt: 1, coordinator: 1, splits: '0 ' }
 const ABORT = { kind: 'abort', ...ATTEMPT }
 
@@ -296,16 +296,16 @@ test('the end of a replaced coordinator does not remove its successor', () => {
   expect(server.size).toBe(1)
 })
 
-/** The coordinator's part has only a message, and the other parts only acknowledge. */
-function writtenWithMessage(fields = {}) {
+/** The coordinator's part has only a message, and a client's node of 0.4.0 reports that the others only acknowledge. */
+function writtenWithMessage() {
   const node = new CommitNode()
   node.featureFlags.add(WARREN_0_4.name)
-  const commit = begun({ own: partText(['m']), acknowledging: [2, 3], ...fields }, node)
+  const commit = begun({ own: partText(['m']), acknowledging: [2, 3] }, node)
   commit.respond(DONE, DONE)
   return commit
 }
 
-test('the own messages share the sync of the decision, and the answer follows it at once (DECIDE-2, DECIDE-5)', () => {
+test('the own messages share the sync of the decision (DECIDE-2)', () => {
   const { own, two, answers } = writtenWithMessage()
   expect(own.effects).toContain('10 m')
   expect(own.claims, 'before the sync').toEqual({ withheld: [10] })
@@ -313,8 +313,7 @@ test('the own messages share the sync of the decision, and the answer follows it
 
   own.stored()
   expect(own.claims).toEqual({})
-  expect(two.requests).toEqual([{ ...APPLY, isDeferred: true }])
-  expect(answers).toEqual([DONE])
+  expect(two.requests).toEqual([APPLY])
 })
 
 test('without the feature flag, the own messages follow the sync of the decision', () => {
@@ -323,17 +322,8 @@ test('without the feature flag, the own messages follow the sync of the decision
   expect(own.effects).toEqual([])
 })
 
-test('the answer waits for a part with messages (DECIDE-5)', () => {
-  const { own, three, answers } = writtenWithMessage({ acknowledging: [2] })
-  own.stored()
-  expect(answers).toEqual([])
-  expect(three.respond(DONE)).toEqual(APPLY)
-  expect(answers).toEqual([DONE])
-})
-
-test('the answer waits for all parts while another side of a partition may abort them (DECIDE-5)', () => {
-  const { node, own, answers, respond } = writtenWithMessage()
-  node.metadata.apart = ['b']
+test('the answer waits for parts that only acknowledge (DECIDE-5)', () => {
+  const { own, answers, respond } = writtenWithMessage()
   own.stored()
   expect(answers).toEqual([])
   expect(respond(DONE, DONE)).toEqual([APPLY, APPLY])
@@ -353,17 +343,16 @@ test('a forgotten decision is kept until every queue has applied its part (DECID
   expect(server.size).toBe(0)
 })
 
-test("the coordinator's own acknowledgements wait for the next tick to be stored, but the answer does not", () => {
-  const { own, answers, tick, respond } = begun({ own: partText([], { acks: [5] }), acknowledging: [1, 2, 3] })
+test("the answer waits for the coordinator's own acknowledgements (DECIDE-5)", () => {
+  const { own, answers, respond } = begun({ own: partText([], { acks: [5] }) })
   respond(DONE, DONE)
   own.stored()
-  expect(answers).toEqual([DONE])
+  respond(DONE, DONE)
   expect(own.effects).toContain('ack 5')
-  expect(own.storing).toEqual([])
+  expect(answers).toEqual([])
 
-  tick()
   own.stored()
-  expect(own.head()).toMatchObject({ chunks: 0 })
+  expect(answers).toEqual([DONE])
 })
 
 test('a repeated commit of a single queue is not answered before its decision is safe (DECIDE-2)', () => {

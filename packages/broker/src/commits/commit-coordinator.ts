@@ -9,9 +9,8 @@
  * DECIDE-3 The decision is kept until every queue has applied its part, and the client's node cannot repeat the commit.
  * DECIDE-4 A queue without a part counts as having applied it only if an earlier request may have reached that queue, and
  * the cluster has had one side throughout. Otherwise another leader of this queue may have made it abort the part.
- * DECIDE-5 The answer waits until the messages and rejections of all parts are safe, so no later publish overtakes them.
- * It does not wait for parts that only acknowledge, whose messages are locked, unless another side may abort those parts,
- * or this queue is transient, exclusive or auto-delete. The client's node then names no such parts.
+ * DECIDE-5 The answer waits until every queue has safely applied its part, even one that only acknowledges. So no later
+ * publish overtakes the commit, and a successful commit no longer depends on its decision or on its locks.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, assertNever, type QueueUid } from '@warren/kernel'
@@ -61,8 +60,6 @@ export class CommitCoordinator {
   readonly #applying = new Set<QueueUid>()
   /** Those among them that no `apply` can have reached. An earlier leader may have sent one to any queue. */
   readonly #unasked = new Set<QueueUid>()
-  /** The queues for which the answer does not wait (DECIDE-5). A later leader waits for all. */
-  #deferred: readonly QueueUid[] = []
   /** The client's node has the outcome, and does not repeat the commit. */
   #isForgotten = false
 
@@ -73,11 +70,10 @@ export class CommitCoordinator {
   }
 
   /** The part was admitted just now. Otherwise it was recovered, and `proceed` continues it. */
-  begin({ id, attempt, own, others, acknowledging = [], required, isPrepared, isRepeated }: CommitRequest): void {
+  begin({ id, attempt, own, others, required, isPrepared, isRepeated }: CommitRequest): void {
     const { queue } = this.part
     this.#state = 'preparing'
     for (const [uid] of others) this.#unasked.add(uid)
-    this.#deferred = acknowledging
     if (isPrepared === true) {
       this.#decide(own)
       return
@@ -180,20 +176,19 @@ export class CommitCoordinator {
     for (const uid of this.#unapplied) {
       if (this.#applying.has(uid)) continue
       this.#applying.add(uid)
-      const isDeferred = this.#deferred.includes(uid) && !this.#mayHaveSplit()
       const answered: Answered = (answer) => this.#applyAnswered(uid, answer)
-      if (uid === coordinator) this.#applyOwn(isDeferred, answered)
-      else this.#host.ask(uid, { kind: 'apply', id: part.id, attempt, coordinator, isDeferred }, answered)
+      if (uid === coordinator) this.#applyOwn(answered)
+      else this.#host.ask(uid, { kind: 'apply', id: part.id, attempt, coordinator }, answered)
     }
 
     this.#conclude()
   }
 
-  #applyOwn(isDeferred: boolean, done: Answered): void {
+  #applyOwn(done: Answered): void {
     const { part } = this
     const applied = (isApplied: boolean): void =>
       this.#host.later(() => done(isApplied || part.queue.isDeleted ? DONE : UNKNOWN))
-    part.apply(applied, isDeferred)
+    part.apply(applied)
   }
 
   /** A queue that has not applied its part is asked again at the next tick. */
@@ -246,12 +241,8 @@ export class CommitCoordinator {
 
   /** DECIDE-5. Undefined while the answer has to wait. */
   #outcome(): Answer | undefined {
-    const outcome = this.part.head.isIncomplete === true ? INCOMPLETE : DONE
-    if (this.#state === 'applied') return outcome
-    if (this.#state !== 'decided') return undefined
-
-    for (const uid of this.#unapplied) if (!this.#deferred.includes(uid)) return undefined
-    return this.#mayHaveSplit() ? undefined : outcome
+    if (this.#state !== 'applied') return undefined
+    return this.part.head.isIncomplete === true ? INCOMPLETE : DONE
   }
 
   /** The answer waits for the aborts, so that the client's next commit does not meet this one's locks. */

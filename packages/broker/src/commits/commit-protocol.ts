@@ -41,8 +41,6 @@ export interface CommitRequest extends Attempt {
   readonly isRepeated: boolean
   readonly own: string
   readonly others: readonly QueuePart[]
-  /** The queues whose parts only acknowledge messages (DECIDE-5). Older versions name none. */
-  readonly acknowledging?: readonly QueueUid[]
   /** EXPIRY-3. The commit fails if one of these queues has been deleted. */
   readonly required?: readonly QueueUid[]
   /** The client's node has prepared all other parts, whose texts are empty (SERVE-5). It needs `warren_0.4.0`. */
@@ -64,11 +62,8 @@ export type Request =
   | ({ readonly kind: 'awaitRelease' } & Attempt)
   /** From the coordinator to the other queues. With the coordinator's `epoch`, from the client's node (SERVE-5). */
   | ({ readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string } & Attempt & Ahead)
-  /**
-   * `ABSENT` or `refused` means that the queue has no part. It is `refused` if the coordinator's queue was deleted.
-   * `isDeferred`: no client waits for the answer.
-   */
-  | ({ readonly kind: 'apply'; readonly coordinator: QueueUid; readonly isDeferred?: boolean } & Attempt)
+  /** `ABSENT` or `refused` means that the queue has no part. It is `refused` if the coordinator's queue was deleted. */
+  | ({ readonly kind: 'apply'; readonly coordinator: QueueUid } & Attempt)
   | ({ readonly kind: 'abort' } & Attempt)
   /** From a prepared queue to the coordinator. `refused` means that the attempt will never be decided. */
   | ({ readonly kind: 'inquire' } & Attempt & Ahead)

@@ -339,20 +339,6 @@ test('acknowledgements are refused for a locked message, and for a full disk', (
   expect(queue.effects).toEqual([])
 })
 
-test('a deferred part removes its messages at once, and is reported as applied with the sync of the next commit', () => {
-  const { queue, answers, send } = serving()
-  send({ ...PREPARE, text: partText([], { acks: [5] }) })
-  queue.stored()
-  send({ ...APPLY, isDeferred: true })
-  expect(queue.effects).toContain('ack 5')
-  expect(queue.storing, 'no sync of its own').toEqual([])
-
-  send({ ...PREPARE, id: 'next', text: partText(['m']) })
-  queue.stored()
-  expect(answers).toEqual([DONE, DONE, DONE])
-  expect(queue.head()).toBeUndefined()
-})
-
 test("a part that the client's node has prepared names the coordinator's epoch, also from its next leader (SERVE-5)", () => {
   const { node, server, queue, coordinator, send } = serving()
   send({ ...PREPARE, epoch: 4 })
@@ -394,13 +380,12 @@ test.each([
   expect(server.size).toBe(count)
 })
 
-test('a tick stores a deferred acknowledgement', () => {
-  const { queue, answers, send, tick } = serving()
+test('an acknowledgement is stored at once, although a coordinator of 0.4.0 allows a delay', () => {
+  const { queue, answers, send } = serving()
   send({ ...PREPARE, text: partText([], { acks: [5] }) })
   queue.stored()
   send({ ...APPLY, isDeferred: true })
 
-  tick()
   queue.stored()
 
   expect(answers).toEqual([DONE, DONE])

@@ -141,13 +141,11 @@ export class CommitServer implements CommitService, CoordinatorHost {
   tick(): void {
     for (const coordinator of [...this.#coordinators.values()]) {
       coordinator.part.ticks += 1
-      coordinator.part.queue.storeDeferred()
       coordinator.proceed()
     }
 
     for (const part of [...this.#parts.values()]) {
       part.ticks += 1
-      part.queue.storeDeferred()
       const isOverdue = part.ticks > 1 // The first tick can come at once.
       if (isOverdue) this.#resolve(part)
     }
@@ -211,7 +209,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
         this.#prepare(queue, request, known === undefined, done)
         break
       case 'apply':
-        if (part !== undefined) this.#apply(part, done, request.isDeferred)
+        if (part !== undefined) this.#apply(part, done)
         else if (this.isDeleted(request.coordinator)) done(refusal(queue.uid, 'unavailable'))
         else this.#answerSafely(queue, ABSENT, done) // SERVE-4
         break
@@ -301,9 +299,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   #addPart(part: PreparedPart): void {
     const key = keyOf(part.queue, part.id)
-    const replaced = this.#parts.get(key) // Its queue is closed.
-    replaced?.queue.storeDeferred()
-    replaced?.release()
+    this.#parts.get(key)?.release() // Its queue is closed.
     this.#parts.set(key, part)
   }
 
@@ -315,12 +311,12 @@ export class CommitServer implements CommitService, CoordinatorHost {
     return coordinator
   }
 
-  #apply(part: PreparedPart, done: Answered, isDeferred = false): void {
+  #apply(part: PreparedPart, done: Answered): void {
     const applied = (isApplied: boolean): void => {
       if (isApplied) this.#drop(part)
       done(isApplied ? DONE : UNKNOWN)
     }
-    part.apply(applied, isDeferred)
+    part.apply(applied)
   }
 
   #abort(part: PreparedPart): void {

@@ -217,7 +217,7 @@ test('the messages of a part are concealed until they are safe, and their sync i
     return { release: () => concealed.delete(indexes) }
   }
 
-  store(partText(['m'])).apply(() => {}, true)
+  store(partText(['m'])).apply(() => {})
   expect([...concealed]).toEqual([[10]])
 
   queue.stored()

@@ -7,6 +7,8 @@
  * (`DeliveryNotes`, DELIVERY-8). So a message that is missing was never consumed.
  * PART-4 Messages are written before their decision is safe only if that changes nothing else: the part removes no message,
  * and the queue neither expires nor drops one because of them. A leader that lacks the decision lacks the messages too.
+ * PART-5 No commit removes a message of a part that is not deleted yet, because the next leader would write it again. A
+ * client can hold such a message from an earlier leader, whose deletion of the part was lost.
  */
 
 import { assert, type LogIndex, MessageRef, NO_TTL } from '@warren/kernel'
@@ -165,11 +167,8 @@ export class PreparedPart {
     if (!this.queue.isClosed) this.queue.note(NOTES.commitHead + this.id, JSON.stringify(this.#head))
   }
 
-  /**
-   * Call only once the decision is safe. `done` receives false if the caller must try again. `isDeferred`: no client waits,
-   * so the part may share the sync of a later commit.
-   */
-  apply(done: (isApplied: boolean) => void, isDeferred = false): void {
+  /** Call only once the decision is safe. `done` receives false if the caller must try again. */
+  apply(done: (isApplied: boolean) => void): void {
     const { queue } = this
     const work = this.#work
     if (this.#waiting !== undefined) {
@@ -193,9 +192,7 @@ export class PreparedPart {
       if (hasMessages) this.#write(work.part, this.#reservation === undefined ? [] : [this.#reservation])
     }
 
-    const applied = (isSafe: boolean): void => this.#applied(isSafe)
-    if (isDeferred && !hasMessages) queue.whenNextStored(applied)
-    else queue.whenStored(applied)
+    queue.whenStored((isSafe) => this.#applied(isSafe))
   }
 
   /** Deletes the notes. A part that was not applied is aborted. */

@@ -76,7 +76,7 @@ test('the queues are ranked: permanent ones first, then durable ones, then mirro
   expect(parts().map(([uid]) => uid)).toEqual([7, 6, 5, 4, 3, 2, 1])
 })
 
-test('among equal queues, one with messages is the coordinator, and the request names those that only acknowledge', () => {
+test('among equal queues, one with messages is the coordinator', () => {
   const node = new CommitNode()
   const target = [1, 2, 3].map((uid) => node.add(uid))[2]
   const removals = new Map([
@@ -84,16 +84,6 @@ test('among equal queues, one with messages is the coordinator, and the request 
     [2, { acks: [5], discards: [] }],
   ])
   expect(send(node, commitOf([publishOf('m', [target])], {}, { removals })).parts()[0][0]).toBe(3)
-  node.asked.length = 0
-
-  removals.set(2, { acks: [5], discards: [[6, '']] })
-  expect(send(node, commitOf([publishOf('m', [target])], {}, { removals })).request().acknowledging).toEqual([1])
-})
-
-test('the answer waits for the acknowledgements of a deduplicating queue, because they free ids (DECIDE-5)', () => {
-  const node = new CommitNode()
-  node.add(1, 'local', { settings: { type: 'classic', deduplication: {} } })
-  expect(send(node, commitOf([publishOf('m', [node.add(2)])], { 1: [5] })).request().acknowledging).toEqual([])
 })
 
 test('one part has the removals, staged demand and messages of its queue', () => {
@@ -339,19 +329,6 @@ test.each([
   expect(outcomes).toMatchObject([{ kind }])
 })
 
-test.each([
-  [{}, [1]],
-  [{ durable: false }, []],
-  [{ autoDelete: true }, []],
-])('a coordinator with %j need not await the acknowledgements of %j (DECIDE-5)', (fields, uids) => {
-  const node = new CommitNode()
-  node.add(1, 'local', fields)
-
-  const { request } = send(node, commitOf([publishOf('m', [node.add(2, 'local', fields)])], { 1: [5] }))
-
-  expect(request().acknowledging).toEqual(uids)
-})
-
 test('a small commit is charged to its vhost, and is sent although the memory is used up', () => {
   const node = new CommitNode()
   node.memory.setLimit('transaction', 0)
@@ -377,11 +354,4 @@ test('a transient message for classic queues stays transient', () => {
   const expected = partText([message])
 
   expect(send(node, commitOf([publishOf(message, [node.add(1)])])).request().own).toBe(expected)
-})
-
-test('the answer waits for a part with staged messages (DECIDE-5)', () => {
-  const node = new CommitNode()
-  const staged = new Map([[node.add(1), { count: 1, bodyBytes: 1 }]])
-
-  expect(send(node, commitOf([], {}, { staged })).request().acknowledging).toEqual([])
 })

@@ -63,8 +63,6 @@ export class TwoPhaseCommit {
   readonly #splits: string
   /** The first queue is the coordinator. */
   #parts: readonly QueuePart[]
-  /** The queues and streams whose parts only acknowledge messages. */
-  readonly #acknowledging: readonly QueueUid[]
   /** EXPIRY-3. The targets without which the commit fails. */
   readonly #required: readonly QueueRecord[]
   #done: CommitDone | undefined
@@ -86,12 +84,7 @@ export class TwoPhaseCommit {
     const parts = partsOf(dependencies.directory, commit, this.#hasPublishes)
     this.#required = losslessTargetsOf(commit)
     const groups = [...(commit.groups ?? [])]
-    this.#acknowledging = [
-      ...[...parts].filter(([uid, part]) => onlyAcknowledges(part, metadata.queueByUid(uid))),
-      ...groups.filter(([, settlements]) => settlements.every(({ rejected }) => rejected.length === 0)),
-    ].map(([uid]) => uid)
-
-    const rank = ([uid]: QueuePart): number => rankOf(metadata.queueByUid(uid), this.#acknowledging.includes(uid))
+    const rank = ([uid]: QueuePart): number => rankOf(metadata.queueByUid(uid), parts.get(uid))
     const texts = [...parts, ...groups].map(([uid, part]): QueuePart => [uid, JSON.stringify(part)])
     this.#parts = texts.sort((one, other) => rank(other) - rank(one))
 
@@ -142,10 +135,8 @@ export class TwoPhaseCommit {
 
     this.#attempt += 1
     const [id, attempt, epoch] = [this.#id, this.#attempt, record?.epoch ?? 0]
-    // DECIDE-5. A part that is not safely applied is aborted if a crash or a disconnection deletes the decision.
-    const acknowledging = record !== undefined && isLasting(record) ? this.#acknowledging : []
     const required = this.#required.length > 0 && { required: this.#required.map((queue) => queue.uid) }
-    const request = { kind: 'commit', id, attempt, epoch, isRepeated, own, others, acknowledging, ...required } as const
+    const request = { kind: 'commit', id, attempt, epoch, isRepeated, own, others, ...required } as const
     if (attempt === 1 && this.#mayPrepare(uid, others)) {
       this.#prepareAndSend(uid, request)
       return
@@ -246,19 +237,14 @@ export class TwoPhaseCommit {
 
 /**
  * The coordinator should outlive the other queues, and be available when they are. Among equal queues, one with messages
- * saves the wait for a second phase (`CommitCoordinator`, DECIDE-5).
+ * saves a sync, because it writes them with the decision (`PreparedPart`, PART-4).
  */
-function rankOf(record: QueueRecord | undefined, isAcknowledging: boolean): number {
+function rankOf(record: QueueRecord | undefined, part: Part | undefined): number {
   if (record === undefined) return 0
   if (isStream(record)) return -1
   const lifetime = (isTemporary(record) ? 0 : 8) + (record.durable ? 4 : 0)
-  return lifetime + (record.mirrors.length > 0 ? 2 : 0) + (isAcknowledging ? 0 : 1)
-}
-
-/** In a deduplicating queue an acknowledgement also frees the message's id, which the client's next publish may use. */
-function onlyAcknowledges({ records, discards, staged }: Part, record: QueueRecord | undefined): boolean {
-  const hasOtherWork = records.length > 0 || discards.length > 0 || staged !== undefined
-  return !hasOtherWork && record?.settings.deduplication === undefined
+  const hasMessages = part !== undefined && part.records.length > 0
+  return lifetime + (record.mirrors.length > 0 ? 2 : 0) + (hasMessages ? 1 : 0)
 }
 
 /** The queue outlives a crash and its clients. */

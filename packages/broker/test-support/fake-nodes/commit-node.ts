@@ -26,7 +26,6 @@ export class FakeQueue {
   readonly effects: string[] = []
   /** The callbacks that wait for `stored`, and for the release of staged messages. */
   readonly storing: ((isSafe: boolean) => void)[] = []
-  readonly deferred: ((isSafe: boolean) => void)[] = []
   readonly releasing = new Map<string, (isReleased: boolean) => void>()
   /** For a remote queue: the requests that `respond` has not answered. */
   readonly requests: Request[] = []
@@ -121,15 +120,8 @@ export class FakeQueue {
     else this.notes.set(key, text)
   }
   whenStored(done: (isSafe: boolean) => void): void {
-    const callbacks = [...this.deferred.splice(0), done]
-    if (this.isClosed) for (const callback of callbacks) callback(false)
-    else this.storing.push(...callbacks)
-  }
-  whenNextStored(done: (isSafe: boolean) => void): void {
-    this.deferred.push(done)
-  }
-  storeDeferred(): void {
-    if (this.deferred.length > 0) this.whenStored(() => {})
+    if (this.isClosed) done(false)
+    else this.storing.push(done)
   }
   whenReleased(id: string, done: (isReleased: boolean) => void): void {
     this.releasing.set(id, done)

@@ -72,16 +72,16 @@ function deliverInHops(cluster: BrokerCluster): () => Promise<void> {
 test.each([
   ['two publishes, quorum queue', undefined, ['quorum a', 'quorum a'], 3, 1],
   ['one acknowledgement, quorum queue', 'quorum a', [], 3, 1],
-  ['classic queues on two nodes', 'classic a', ['classic b'], 2, 1],
-  ["quorum queues, of which the worker's node leads the source", 'quorum a', ['quorum b'], 6, 3],
-  ["quorum queues, of which the worker's node leads the target", 'quorum b', ['quorum a'], 6, 3],
-  ['quorum queues that other nodes lead', 'quorum b', ['quorum c'], 6, 4],
-  ['consumer group to quorum queue', 'stream a', ['quorum b'], 9, 3],
+  ['classic queues on two nodes', 'classic a', ['classic b'], 3, 2],
+  ["quorum queues, of which the worker's node leads the source", 'quorum a', ['quorum b'], 9, 5],
+  ["quorum queues, of which the worker's node leads the target", 'quorum b', ['quorum a'], 9, 5],
+  ['quorum queues that other nodes lead', 'quorum b', ['quorum c'], 9, 6],
+  ['consumer group to quorum queue', 'stream a', ['quorum b'], 9, 5],
   ['consumer group to stream', 'stream a', ['stream b'], 18, 5],
 ])('the cost of a commit: %s', async (_, source, targets, syncs, roundTrips) => {
   expect(await costOf(source, targets)).toEqual({ syncs, roundTrips })
 })
 
 test('the concurrent commits of eight workers share their syncs', async () => {
-  expect(await costOf('quorum a', ['quorum b'], 8)).toEqual({ syncs: 8, roundTrips: 3 })
+  expect(await costOf('quorum a', ['quorum b'], 8)).toEqual({ syncs: 11, roundTrips: 5 })
 })

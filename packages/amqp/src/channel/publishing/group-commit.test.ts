@@ -155,7 +155,7 @@ describe('while a decided commit has not reached the stream', () => {
     const { client } = await opened.begin([1, 3], ['out'])
     const proceed = opened.delay('apply')
     client.send(1, COMMIT)
-    expect([await client.kinds(), await opened.drain('out')]).toEqual([['tx.commit-ok'], ['out: result']])
+    expect([await client.kinds(), await opened.drain('out')]).toEqual([[], ['out: result']])
     return { ...opened, client, proceed }
   }
 

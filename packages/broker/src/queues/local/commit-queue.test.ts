@@ -17,17 +17,14 @@ test.each([
   expect(queue.commits.isDeleted).toBe(isDeleted)
 })
 
-test('a deferred wait ends once, with the next sync that is asked for', async () => {
+test('a wait ends once, when the notes are stored', async () => {
   const { queue, cluster, uid, node } = await ledQueue()
   const { commits } = queue
   const done = vi.fn()
   commits.note('key', 'text')
-  commits.whenNextStored(done)
-  await cluster.quiet()
+  commits.whenStored(done)
   expect(done).not.toHaveBeenCalled()
 
-  commits.storeDeferred()
-  commits.storeDeferred()
   await cluster.quiet()
   expect(done.mock.calls).toEqual([[true]])
   expect(commits.uid).toBe(uid)

@@ -20,8 +20,6 @@ export class CommitQueue {
   readonly uid: QueueUid
   readonly #handle: LocalHandle
   readonly #publisher: LocalPublisher
-  /** The callbacks of `whenNextStored`. */
-  #deferred: ((isSafe: boolean) => void)[] = []
   /** The indexes of each call of `conceal` that has not been released. */
   readonly #concealed = new Set<ReadonlySet<LogIndex>>()
 
@@ -75,27 +73,12 @@ export class CommitQueue {
   /** Calls `done` once the queue's notes, settlements and messages are safe, which proves that this node still leads it. */
   whenStored(done: (isSafe: boolean) => void): void {
     const queue = this.#queue
-    const callbacks = [...this.#deferred, done]
-    this.#deferred = []
-    const stored = (isSafe: boolean): void => {
-      for (const callback of callbacks) callback(isSafe)
-    }
-
     if (queue.isClosed) {
-      stored(false)
+      done(false)
       return
     }
     if (queue.mirrors !== undefined) queue.note(NOTES.commitBarrier, '1', queue.machine.skipIndex())
-    this.#publisher.whenSafe(queue, stored)
-  }
-
-  /** As `whenStored`, but starts no sync. `done` waits for the next call of `whenStored` or `storeDeferred`. */
-  whenNextStored(done: (isSafe: boolean) => void): void {
-    this.#deferred.push(done)
-  }
-
-  storeDeferred(): void {
-    if (this.#deferred.length > 0) this.whenStored(() => {})
+    this.#publisher.whenSafe(queue, done)
   }
 
   /** See `TransactionAdmission.whenReleased`. */
@@ -133,8 +116,9 @@ export class CommitQueue {
     this.#queue.consumerRegistry.lock(index)
   }
 
+  /** Whether another commit is about to remove the message, or is still writing it (PART-5). */
   isLocked(index: LogIndex): boolean {
-    return this.#queue.consumerRegistry.isLocked(index)
+    return this.#queue.consumerRegistry.isLocked(index) || this.isConcealed(index)
   }
 
   /** Without `committed`, the message continues as if it had never been locked. */
