@@ -14,7 +14,10 @@ async function hold(seed: number): Promise<void> {
 
 const BATCHING = seedsWith(10, ({ hasOneConsumer }) => hasOneConsumer)
 const PAIRS = seedsWith(16, ({ layout }) => layout === 'pair')
-const OTHERS = seedsWith(26, ({ layout, hasOneConsumer }) => layout !== 'pair' && !hasOneConsumer)
+const TRIOS = seedsWith(6, ({ layout }) => layout === 'trio')
+const OTHERS = seedsWith(26, ({ layout, hasOneConsumer }) => layout !== 'pair' && layout !== 'trio' && !hasOneConsumer)
+
+test.each(TRIOS)('a stall and an outage undo no acknowledgement of a successful commit: seed %i', hold)
 
 test.each(BATCHING)('a batch is processed once although its leader changes: seed %i', hold)
 

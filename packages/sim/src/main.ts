@@ -33,7 +33,7 @@ KIND is one of these, or all (the default):
   standby    a standby site: outages, switchovers, promotions and the old site's return
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata) or those
-faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults; for commits also pair).
+faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults; for commits also pair and trio).
 --trace: the last N events of a failure, default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 const options = readOptions()

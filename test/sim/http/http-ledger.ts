@@ -7,10 +7,10 @@
  * leads its queue by then.
  * SIM-HTTP-3 A token is unknown once its time has passed or its node has started anew, and to another user.
  * SIM-HTTP-4 What comes again is marked so.
- * SIM-HTTP-5 Where nothing fails, each answer in time is carried out, and a message comes again only when it was given
- * back or its time has passed.
+ * SIM-HTTP-5 In a run without faults, each timely settlement is applied. A message is delivered again only if it was
+ * requeued, its token has expired, or a failure or a leader change has followed its first delivery.
  */
-import type { World } from '@warren/sim'
+import type { FailureHistory, World } from '@warren/sim'
 import { Ledger } from '@warren/testkit/ledger'
 
 /** One time that a program got a message. */
@@ -36,10 +36,12 @@ export class HttpLedger {
   readonly counts = { published: 0, confirmed: 0, came: 0, cameAgain: 0, answered: 0, lateAnswers: 0, outdated: 0 }
   readonly #world: World
   readonly #isFaultless: boolean
+  readonly #failures: FailureHistory
   /** A message is settled once an acknowledgement or rejection was sent that may have been applied. */
   readonly #messages = new Ledger<Facts>((reason) => this.#world.fail(reason))
 
-  constructor(world: World, isFaultless: boolean) {
+  constructor(world: World, isFaultless: boolean, failures: FailureHistory) {
+    this.#failures = failures
     this.#world = world
     this.#isFaultless = isFaultless
   }
@@ -68,8 +70,10 @@ export class HttpLedger {
     if (isUnroutable) this.#world.fail(`${id} comes, and was unroutable`) // SIM-HTTP-1
     if (!isRedelivered && deliveries.some((earlier) => isBefore(earlier, delivery)))
       this.#world.fail(`${id} comes again, and is not marked`) // SIM-HTTP-4
-    if (this.#isFaultless && isGone) this.#world.fail(`${id} comes again, and was answered for`) // SIM-HTTP-5
-    if (this.#isFaultless && deliveries.some(({ heldUntilMs }) => came.atMs < heldUntilMs))
+    const firstAskedMs = Math.min(...[delivery, ...deliveries].map(({ asked }) => asked.atMs))
+    const isUndisturbed = this.#isFaultless || !this.#failures.mayRepeat(firstAskedMs)
+    if (isUndisturbed && isGone) this.#world.fail(`${id} comes again, and was answered for`) // SIM-HTTP-5
+    if (isUndisturbed && deliveries.some(({ heldUntilMs }) => came.atMs < heldUntilMs))
       this.#world.fail(`${id} comes again, and somebody has it`) // SIM-HTTP-5
     deliveries.push(delivery)
   }

@@ -4,7 +4,7 @@
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName } from '@warren/kernel'
-import { SimCluster, World } from '@warren/sim'
+import { SimCluster, World, watchFailures } from '@warren/sim'
 import { HttpLedger } from './http-ledger.ts'
 import { HttpNode } from './http-node.ts'
 import { HttpPrograms, QUEUES, RETURN_MS_MAX, VHOST } from './http-programs.ts'
@@ -24,7 +24,7 @@ export class HttpRun {
     this.#world = world
     this.#cluster = new SimCluster(world)
     this.#isFaultless = world.chance(0.2)
-    this.#ledger = new HttpLedger(world, this.#isFaultless)
+    this.#ledger = new HttpLedger(world, this.#isFaultless, watchFailures(world, this.#cluster))
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {

@@ -142,6 +142,7 @@ export class CarriedClients implements ConfirmParts {
     const way = { exchange: DEFAULT_EXCHANGE, extraKeys: [], headers: EMPTY_TABLE }
     const targetOf = ({ source, contentStart, contentEnd }: PeekedMessage): MoveTarget | 'nowhere' | undefined => {
       id = idOf(copyBody(source, contentStart, contentEnd))
+      if (to === DUE || to === 'nowhere') ledger.handling(id)
       if (to === DUE) ledger.moving(id)
       return to === undefined || to === 'nowhere' ? (to as 'nowhere' | undefined) : { ...way, routingKey: to }
     }

@@ -5,9 +5,12 @@
  * it.
  * SIM-SHOVEL-2 Every confirmed message arrives unless an operator deleted it, and only published messages arrive.
  * SIM-SHOVEL-3 Without faults a message arrives once, on time and without the `redelivered` flag, however often it was
- * inspected. A deleted message does not arrive.
+ * inspected. A deleted message does not arrive. With faults, a message arrives again, or after its deletion, only if a
+ * failure or a leader change has followed the first attempt to forward or delete it.
  */
+
 import { Ledger } from '@warren/testkit/ledger'
+import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { World } from '../world/world.ts'
 
 /** Replicas treat clocks that differ by less than this as equal. */
@@ -20,6 +23,8 @@ interface Facts {
   readonly dueMs: number | undefined
   /** The number of operators that are moving the message or may have moved it. */
   movers: number
+  /** When an operator first tried to move or delete the message, or Infinity. */
+  handledAtMs: number
   hasArrived: boolean
 }
 
@@ -29,12 +34,18 @@ export class CarriedLedger {
   leaders = 1
   readonly #world: World
   readonly #isFaultless: boolean
+  readonly #failures: FailureHistory
   readonly #jumpedMs: () => number
   /** A message is settled once it has arrived or was deleted. */
   readonly #messages = new Ledger<Facts>((reason) => this.#world.fail(reason))
 
-  constructor(world: World, options: { readonly isFaultless: boolean; readonly jumpedMs: () => number }) {
+  constructor(
+    world: World,
+    failures: FailureHistory,
+    options: { readonly isFaultless: boolean; readonly jumpedMs: () => number },
+  ) {
     this.#world = world
+    this.#failures = failures
     this.#isFaultless = options.isFaultless
     this.#jumpedMs = options.jumpedMs
   }
@@ -42,12 +53,18 @@ export class CarriedLedger {
   published(id: string, delayMs: number | undefined): void {
     this.counts.published += 1
     const dueMs = delayMs === undefined ? undefined : this.#world.nowMs + delayMs
-    this.#messages.add(id, { dueMs, movers: 0, hasArrived: false })
+    this.#messages.add(id, { dueMs, movers: 0, handledAtMs: Number.POSITIVE_INFINITY, hasArrived: false })
   }
 
   confirmed(id: string): void {
     this.counts.confirmed += 1
     this.#messages.get(id).isConfirmed = true
+  }
+
+  /** An operator is about to move or delete the message. */
+  handling(id: string): void {
+    const entry = this.#messages.get(id)
+    entry.handledAtMs = Math.min(entry.handledAtMs, this.#world.nowMs)
   }
 
   /** The message may arrive from now on, even if the operator never gets a result. */
@@ -67,13 +84,15 @@ export class CarriedLedger {
 
   arrived(id: string, isRedelivered: boolean): void {
     const entry = this.#messages.get(id)
-    const { dueMs, movers, isSettled, hasArrived } = entry
-    const lateMs = this.#world.nowMs - (dueMs ?? Number.POSITIVE_INFINITY)
+    const { dueMs = Number.POSITIVE_INFINITY, handledAtMs, movers, isSettled, hasArrived } = entry
+    const lateMs = this.#world.nowMs - dueMs
+    const earlyMsMax = this.#jumpedMs() + HANDOVER_MS * this.leaders
     entry.hasArrived = true
     entry.isSettled = true
     this.counts[hasArrived ? 'repeated' : 'arrived'] += 1
-    if (movers === 0 && lateMs < -(this.#jumpedMs() + HANDOVER_MS * this.leaders))
-      this.#world.fail(`SIM-SHOVEL-1: ${id} arrived ${-lateMs} ms early`)
+    if (movers === 0 && lateMs < -earlyMsMax) this.#world.fail(`SIM-SHOVEL-1: ${id} arrived ${-lateMs} ms early`)
+    if (isSettled && !this.#failures.mayRepeat(Math.min(handledAtMs, dueMs - earlyMsMax)))
+      this.#world.fail(`SIM-SHOVEL-3: ${id} arrived again or after its deletion, and no failure explains that`)
     if (!this.#isFaultless) return
     if (isSettled || isRedelivered)
       this.#world.fail(`SIM-SHOVEL-3: ${id} arrived again or after its deletion, without a fault`)

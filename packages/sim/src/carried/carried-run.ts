@@ -3,10 +3,12 @@
  * and operators release or delete them, or move others out of a parking queue. One run in five has no faults.
  * `CarriedLedger` lists the invariants.
  */
+
 import { EMPTY_TABLE, plainToTable } from '@warren/codec'
 import type { PolicyName, QueueName, RoutingKey } from '@warren/kernel'
 import { delayQueueName } from '@warren/model'
 import { SimCluster } from '../cluster/sim-cluster.ts'
+import { watchFailures } from '../faults/watch-failures.ts'
 import { World } from '../world/world.ts'
 import {
   CarriedClients,
@@ -34,7 +36,7 @@ export class CarriedRun {
     this.#world = world
     this.#cluster = new SimCluster(world)
     this.#isFaultless = world.chance(0.2)
-    const ledger = new CarriedLedger(world, {
+    const ledger = new CarriedLedger(world, watchFailures(world, this.#cluster), {
       isFaultless: this.#isFaultless,
       jumpedMs: () => this.#cluster.faults.jumpedMs,
     })

@@ -36,6 +36,8 @@ export class ClusterFaults {
   cuts = 0
   /** How often a node was declared down while its application ran and its data lanes worked. */
   falseSuspicions = 0
+  /** The faults with a duration that are in effect, such as slow disks and links. */
+  lastingCount = 0
   /** The sum of all clock jumps. */
   jumpedMs = 0
   readonly #areClocksSteady: boolean
@@ -87,6 +89,7 @@ export class ClusterFaults {
     if (!this.#isActive) return
     this.#isActive = false
     this.#round += 1
+    this.lastingCount = 0
     this.healedAtMs = this.#world.nowMs
     this.#world.note('heal')
     this.#network.healAll()
@@ -272,8 +275,12 @@ export class ClusterFaults {
 
   #forAWhile(begin: () => void, end: () => void): void {
     begin()
+    this.lastingCount += 1
     const short = this.#world.chance(0.5)
-    this.#later(this.#world.between(1, short ? 400 : LENGTH_MS_MAX), end)
+    this.#later(this.#world.between(1, short ? 400 : LENGTH_MS_MAX), () => {
+      this.lastingCount -= 1
+      end()
+    })
   }
 
   #later(delayMs: number, act: () => void): void {

@@ -15,6 +15,8 @@ export class LaneNetwork {
   onSend: (end: LaneEnd) => void = () => {}
   /** Called when a lane breaks at that node's end. */
   onBroken: (node: NodeId, peer: NodeId) => void = () => {}
+  /** How often `onBroken` was called. */
+  brokenCount = 0
   readonly #ports = new Map<NodeId, LanePort>()
 
   get ports(): Iterable<LanePort> {
@@ -191,6 +193,7 @@ export class LaneEnd {
     if (!this.isUp) return
     this.isUp = false
     this.discard()
+    port.network.brokenCount += 1
     port.network.onBroken(port.node, this.peer)
     if (this.#life === port.process.life) port.process.run(() => port.listener?.onDown(this.peer))
   }

@@ -3,10 +3,12 @@
  * of features, operator actions and faults. After the faults the queues are drained. The invariants are listed in
  * `message-ledger.ts` (loss, deduplication, timing) and `order-checker.ts`.
  */
+
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { cannotForm } from '@warren/model'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
+import { watchFailures } from '../faults/watch-failures.ts'
 import { World } from '../world/world.ts'
 import type { ClientContext } from './client-context.ts'
 import { Disturbances } from './disturbances.ts'
@@ -43,7 +45,13 @@ export class CombinedRun {
     this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'all-faults']) ?? 'all-faults'
     const memoryLosses = new MemoryLosses(world, this.#cluster.nodes)
-    this.#disturbances = new Disturbances(world, this.faultMode, memoryLosses, () => this.#cluster.faults.jumpedMs)
+    this.#disturbances = new Disturbances(
+      world,
+      this.faultMode,
+      memoryLosses,
+      () => this.#cluster.faults.jumpedMs,
+      watchFailures(world, this.#cluster),
+    )
     this.#context = {
       world,
       plans: drawQueuePlans(world),
@@ -89,7 +97,7 @@ export class CombinedRun {
       this.#noteLeaderChanges()
       memoryLosses.observe(metadata.committed)
     })
-    fabric.lanes.onBroken = (node, peer) => this.#disturbances.laneBroke(node, peer)
+    fabric.lanes.onBroken = (node, peer) => this.#laneBroke(node, peer)
     this.#cluster.check = () => {
       this.#noteUnreachableNodes()
       this.#noteQueuesUnableToForm()
@@ -109,6 +117,14 @@ export class CombinedRun {
         this.#clients.delete(id)
       },
     })
+  }
+
+  /** A node does not become unreachable by losing its lane to a peer that has crashed. */
+  #laneBroke(node: NodeId, peer: NodeId): void {
+    const { nodes, network } = this.#cluster
+    const isReachable = nodes.get(node)?.isHealthy === true && !network.hasFaults
+    if (isReachable && nodes.get(peer)?.process.isAlive === false) this.#disturbances.peerLost(peer)
+    else this.#disturbances.laneBroke(node, peer)
   }
 
   #noteLeaderChanges(): void {

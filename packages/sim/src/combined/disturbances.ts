@@ -1,5 +1,7 @@
 /** When faults and leader changes happened. The checks use this to apply each guarantee exactly where the manual promises it. */
+
 import type { NodeId } from '@warren/kernel'
+import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { World } from '../world/world.ts'
 import type { MemoryLosses } from './memory-losses.ts'
@@ -13,6 +15,7 @@ export class Disturbances {
   /** The queues that the operator has tried to change from or to a quorum queue. */
   readonly converted = new Set<string>()
   readonly #world: World
+  readonly #failures: Pick<FailureHistory, 'mayDelay'>
   readonly #jumpedMs: () => number
   readonly #crashTimes: number[] = []
   readonly #leaderChangeTimes = new Map<string, number[]>()
@@ -25,7 +28,14 @@ export class Disturbances {
   /** The last time at which each queue could not form its group, according to the metadata of some node. */
   readonly #unableToFormAtMs = new Map<string, number>()
 
-  constructor(world: World, faults: FaultMode, memoryLosses: MemoryLosses, jumpedMs: () => number) {
+  constructor(
+    world: World,
+    faults: FaultMode,
+    memoryLosses: MemoryLosses,
+    jumpedMs: () => number,
+    failures: Pick<FailureHistory, 'mayDelay'>,
+  ) {
+    this.#failures = failures
     this.#world = world
     this.faults = faults
     this.memoryLosses = memoryLosses
@@ -55,6 +65,11 @@ export class Disturbances {
   /** The lane has broken at the end of `node`. The peer may notice that seconds later, and loses what it sends. */
   laneBroke(node: NodeId, peer: NodeId): void {
     this.nodeUnreachable(node)
+    this.peerLost(peer)
+  }
+
+  /** Another node has lost its lane to this one. */
+  peerLost(peer: NodeId): void {
     if (this.faults === 'all-faults') this.#failedAtMs.set(peer, this.#world.nowMs)
   }
 
@@ -93,11 +108,12 @@ export class Disturbances {
   }
 
   /**
-   * True if nothing can have lost or delayed a settlement during the interval. In a run with all faults, slow disks and
-   * links can delay it by several seconds at any time.
+   * True if nothing can have lost or delayed a settlement during the interval. A slow or unreachable node can delay it
+   * by several seconds.
    */
   settlesPromptly(queue: string, fromMs: number, toMs: number): boolean {
     const times = [...this.#crashTimes, ...(this.#leaderChangeTimes.get(queue) ?? [])]
-    return this.faults !== 'all-faults' && !times.some((atMs) => atMs >= fromMs && atMs <= toMs)
+    const mayBeDelayed = this.faults === 'all-faults' && this.#failures.mayDelay(fromMs, toMs)
+    return !mayBeDelayed && !times.some((atMs) => atMs >= fromMs && atMs <= toMs)
   }
 }

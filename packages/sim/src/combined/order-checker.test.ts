@@ -6,10 +6,10 @@ import { OrderChecker, Subscription } from './order-checker.ts'
  * A consumer on node a requeues a message at 1,000 ms, and one on node b receives it at 2,000 ms. Returns the violations.
  * `event` is a time, a method of `Disturbances` and its arguments.
  */
-function violationsOf({ settings, faults = 'crashes', hasAllReplicas = true, event }) {
+function violationsOf({ settings, faults = 'crashes', hasAllReplicas = true, isSlow = true, event }) {
   const violations = []
   const world = { nowMs: 0, fail: (text) => violations.push(text.split(':')[0]) }
-  const disturbances = new Disturbances(world, faults, undefined, () => 0)
+  const disturbances = new Disturbances(world, faults, undefined, () => 0, { mayDelay: () => isSlow })
   const checker = new OrderChecker(world, disturbances, () => hasAllReplicas)
   const plan = { name: 'q', type: 'classic', ordering: 'none', ...settings }
   const consumerOn = (node) => new Subscription({ tag: node, node, queue: 'q', plan, prefetch: 0, sinceMs: 0 })
@@ -42,6 +42,11 @@ describe.each([
     ['a broken lane between other nodes', 'all-faults', [1_010, 'laneBroke', 'c', 'd']],
   ])('applies after %s (%s)', (_, faults, event) => {
     expect(violationsOf({ settings, faults, event })).toEqual([rule])
+  })
+
+  test('applies across a leader change in a run with all faults, unless a node is slow', () => {
+    const event = [1_500, 'leaderChanged', 'q']
+    expect(violationsOf({ settings, faults: 'all-faults', isSlow: false, event })).toEqual([rule])
   })
 
   test.each([

@@ -17,9 +17,8 @@
  * unreachable.
  * SIM-ORDER-9 A message is not delivered once its requeues exceed the delivery limit, by any leader. A requeue is
  * exempt from this rule and SIM-ORDER-5 only if a leader change or a failure of a consumer's node may have lost it, or
- * made either delivery stale. In a run with all faults, mirrors can lag by seconds, so a requeue need not count under
- * a later leader. In such a run, a broken lane counts as a failure of both its nodes, even if it broke only because one
- * of them crashed.
+ * made either delivery stale. While a node is slow or unreachable, mirrors can lag by seconds, so a requeue need not
+ * count under a later leader. A broken lane between two running nodes counts as a failure of both.
  * SIM-ORDER-10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'

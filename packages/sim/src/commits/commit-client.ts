@@ -4,6 +4,7 @@
  * - A `mixing` worker commits often. Each commit settles some of its deliveries and publishes to some queues.
  * - A `batching` worker publishes one result for each delivery and acknowledges it at once, but commits much later. A
  *   leader can therefore change, and deliver the same messages again, within one of its transactions.
+ * - A `relaying` worker commits often. Each commit settles up to 30 deliveries, and publishes to other queues than theirs.
  */
 import type { Method } from '@warren/codec'
 import { AmqpClient, type Content } from '../clients/amqp-client.ts'
@@ -17,7 +18,7 @@ export const FROM_FIRST = { 'x-stream-offset': 'first' }
 export const IN_GROUP = { ...FROM_FIRST, 'x-stream-group': 'workers' }
 /** Large enough for a commit to cross the end of a log segment. */
 const BODY_BYTES_MAX = 3_000
-const PREFETCH = { mixing: 2, batching: 8 } as const
+const PREFETCH = { mixing: 2, batching: 8, relaying: 30 } as const
 
 export type WorkerStyle = keyof typeof PREFETCH
 
@@ -27,6 +28,8 @@ export interface WorkerOptions {
   readonly targets: readonly string[]
   /** How likely the worker is to consume each of them. */
   readonly consumeChance: number
+  /** Both nodes of a pair may lead a queue, so ATOMIC-6 does not apply. */
+  readonly isOfPair: boolean
 }
 
 export class CommitClient {
@@ -40,6 +43,7 @@ export class CommitClient {
   #open: SimCommit | undefined = undefined
   #running: SimCommit | undefined = undefined
   #isSelected = false
+  #subscribedAtMs = 0
 
   constructor(host: SimBroker, world: World, ledger: CommitLedger, options: WorkerOptions) {
     this.#world = world
@@ -67,6 +71,7 @@ export class CommitClient {
   commit(): void {
     if (!this.#isReady) return
     if (this.#options.style === 'mixing') this.#mix()
+    if (this.#options.style === 'relaying') this.#relay()
     const commit = this.#open
     if (commit === undefined) return
 
@@ -89,6 +94,7 @@ export class CommitClient {
 
   #subscribe(): void {
     const { style, targets, consumeChance } = this.#options
+    this.#subscribedAtMs = this.#world.nowMs
     this.#client.send(1, { kind: 'channel.open' })
     this.#client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: PREFETCH[style], global: false })
     for (const queue of QUEUES)
@@ -105,6 +111,17 @@ export class CommitClient {
     for (const [deliveryTag, message] of this.#held.splice(0, world.random.below(4)))
       this.#settle(commit, deliveryTag, message)
     for (let left = world.random.below(4); left > 0; left -= 1) this.#publish(commit, this.#options.targets)
+  }
+
+  #relay(): void {
+    const { random } = this.#world
+    const commit = this.#begin()
+    for (const [deliveryTag, message] of this.#held.splice(0, 1 + random.below(PREFETCH.relaying)))
+      this.#settle(commit, deliveryTag, message)
+
+    const isSource = (name: string): boolean => commit.acknowledged.some(({ id }) => id.endsWith(`.${name}`))
+    const targets = this.#options.targets.filter((name) => name !== 'limited' && !isSource(name))
+    for (let left = 1 + random.below(3); left > 0; left -= 1) this.#publish(commit, targets)
   }
 
   #extendBatch(): void {
@@ -136,10 +153,15 @@ export class CommitClient {
     this.#client.send(1, method, { properties: { deliveryMode: 2 }, body })
   }
 
+  #hold(deliveryTag: number, body: string): void {
+    const message = this.#ledger.delivered(body)
+    if (!this.#options.isOfPair) this.#ledger.checkDelivery(message, this.#subscribedAtMs)
+    this.#held.push([deliveryTag, message])
+  }
+
   #received(method: Method, content: Content | undefined): void {
     if (method.kind === 'tx.select-ok') this.#isSelected = true
-    else if (method.kind === 'basic.deliver')
-      this.#held.push([method.deliveryTag, this.#ledger.delivered(String(content?.body))])
+    else if (method.kind === 'basic.deliver') this.#hold(method.deliveryTag, String(content?.body))
     else if (method.kind === 'tx.commit-ok' && this.#running !== undefined) {
       this.#ledger.ended(this.#running, 'committed')
       this.#running = undefined

@@ -1,12 +1,23 @@
 import { expect, test } from 'vitest'
+import { FailureHistory } from '../checkers/failure-history.ts'
 import { CommitLedger } from './commit-ledger.ts'
 
 function setUp() {
-  const disk = { wasFull: false }
   const fail = (text) => {
     throw new Error(text)
   }
-  const ledger = new CommitLedger({ note: () => {}, fail }, () => disk.wasFull)
+  const world = { nowMs: 0, note: () => {}, fail }
+  const conditions = []
+  const failures = new FailureHistory(world, () => conditions.splice(0))
+  const ledger = new CommitLedger(world, failures)
+  /** The condition holds for a moment, and time passes before and after it. */
+  const happen = (condition, afterMs = 1) => {
+    world.nowMs += afterMs
+    conditions.push(condition)
+    failures.observe()
+    failures.observe()
+    world.nowMs += 1
+  }
   const deliver = () => {
     const origin = ledger.begin()
     const { id } = ledger.publish(origin, 'q')
@@ -19,40 +30,64 @@ function setUp() {
     ledger.sent(commit)
     return commit
   }
-  return { ledger, disk, deliver, acknowledge }
+  return { ledger, happen, deliver, acknowledge }
 }
 
-test('a commit that only acknowledges may be partial only after two failures', () => {
-  const { ledger, deliver, acknowledge } = setUp()
+/** Node c fails before a commit that takes effect in part, and node a after it. Returns the check. */
+function partialCommitWith(condition, afterMs) {
+  const { ledger, happen, deliver, acknowledge } = setUp()
   const kept = deliver()
-  ledger.failures = 5
+  happen('down c')
   acknowledge(kept, deliver())
+  happen('down a')
+  happen(condition, afterMs)
   ledger.left(kept.id)
+  return () => ledger.checkAll()
+}
 
-  ledger.failures += 1
-  expect(() => ledger.checkAll()).toThrow('ATOMIC-3')
-  ledger.failures += 1
-  expect(() => ledger.checkAll()).not.toThrow()
+test('a commit that only acknowledges may be partial if two nodes fail in quick succession', () => {
+  expect(partialCommitWith('down b', 100)).not.toThrow()
+})
+
+test.each([
+  ['a broken lane', 'failure', 100],
+  ['another failure of the same node', 'down a', 100],
+  ['a much later failure', 'down b', 60_000],
+])('%s does not count as the second failure', (_, condition, afterMs) => {
+  expect(partialCommitWith(condition, afterMs)).toThrow('ATOMIC-3')
 })
 
 test('a commit that only acknowledges may be undone on a full disk', () => {
-  const { ledger, disk, deliver, acknowledge } = setUp()
+  const { ledger, happen, deliver, acknowledge } = setUp()
   const message = deliver()
-  disk.wasFull = true
-  ledger.ended(acknowledge(message), 'committed')
+  const commit = acknowledge(message)
+  happen('fullDisk')
+  ledger.ended(commit, 'committed')
   ledger.left(message.id)
 
   expect(() => ledger.checkAll()).not.toThrow()
 })
 
-test('a disk that fills up after a commit does not exempt it', () => {
-  const { ledger, disk, deliver, acknowledge } = setUp()
+test('a disk that is full before and after a commit does not exempt it', () => {
+  const { ledger, happen, deliver, acknowledge } = setUp()
   const message = deliver()
+  happen('fullDisk')
   ledger.ended(acknowledge(message), 'committed')
-  disk.wasFull = true
+  happen('fullDisk')
   ledger.left(message.id)
 
   expect(() => ledger.checkAll()).toThrow('ATOMIC-2')
+})
+
+test('after a successful commit, only an earlier subscription or a former leader may deliver its messages', () => {
+  const { ledger, happen, deliver, acknowledge } = setUp()
+  const message = deliver()
+  ledger.ended(acknowledge(message), 'committed')
+  happen('leaderChange', 5)
+
+  expect(() => ledger.checkDelivery(message, 0)).not.toThrow()
+  expect(() => ledger.checkDelivery(message, 5)).not.toThrow()
+  expect(() => ledger.checkDelivery(message, 6)).toThrow('ATOMIC-6')
 })
 
 test('a split may repeat only the messages from before the merge', () => {

@@ -9,14 +9,20 @@
  * ATOMIC-4 Each message exists once: at most one transaction that publishes consumes it, or it is left once at the end.
  * ATOMIC-5 A transaction that publishes takes effect only if it acknowledges no two deliveries of the same message.
  * Otherwise a batching worker has published that message's result twice.
+ * ATOMIC-6 A message that a successful commit has settled is not delivered to a worker that subscribes afterwards. A
+ * subscription during a leader change is exempt, because it may reach the former leader.
  *
  * If both nodes of a pair have continued alone, a message from before the merge may exist twice, and its commit may be
  * partial if the outcome is unknown. A successful commit must still be whole, and a rollback must still leave nothing.
  *
- * A commit that only acknowledges may be partial if its outcome is unknown and two failures have followed it. In a run
- * with network faults, each broken lane counts as a failure. Once a disk has filled up, such a commit may be unstored.
+ * A commit that only acknowledges may be partial if its outcome is unknown and two nodes have failed soon after it.
+ * It may be unstored if a disk was full while it ran.
  */
+import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { World } from '../world/world.ts'
+
+/** Two nodes fail in quick succession if both are down within this time after a commit. */
+const SUCCESSION_MS = 5_000
 
 export interface SimCommit {
   readonly id: number
@@ -24,11 +30,10 @@ export interface SimCommit {
   readonly acknowledged: SimMessage[]
   /** `open` until the commit is sent. */
   outcome: 'open' | 'committed' | 'rolledBack' | 'unknown'
-  /** The number of failures before the transaction began. */
-  readonly failuresBefore: number
   readonly followsMerge: boolean
-  /** The outcome was reported before any disk had filled up. */
-  precedesFullDisk: boolean
+  /** Each is infinite until the commit is sent, or its outcome is reported. */
+  sentAtMs: number
+  endedAtMs: number
 }
 
 export interface SimMessage {
@@ -45,15 +50,13 @@ export class CommitLedger {
   /** Both nodes of a pair may have served at the same time. */
   hasSplit = false
   hasMerged = false
-  /** How often a node has ended or, in a run with network faults, lost a lane. */
-  failures = 0
   readonly #world: World
-  readonly #wasDiskFull: () => boolean
+  readonly #failures: FailureHistory
   readonly #messages = new Map<string, SimMessage>()
 
-  constructor(world: World, wasDiskFull: () => boolean) {
+  constructor(world: World, failures: FailureHistory) {
     this.#world = world
-    this.#wasDiskFull = wasDiskFull
+    this.#failures = failures
   }
 
   begin(): SimCommit {
@@ -63,9 +66,9 @@ export class CommitLedger {
       published: [],
       acknowledged: [],
       outcome: 'open',
-      failuresBefore: this.failures,
       followsMerge: this.hasMerged,
-      precedesFullDisk: false,
+      sentAtMs: Number.POSITIVE_INFINITY,
+      endedAtMs: Number.POSITIVE_INFINITY,
     }
   }
 
@@ -87,12 +90,13 @@ export class CommitLedger {
     const ids = (messages: readonly SimMessage[]): string => messages.map(({ id }) => id).join()
     this.#world.note('commit', commit.id, ids(commit.published), 'acknowledges', ids(commit.acknowledged))
     commit.outcome = 'unknown'
+    commit.sentAtMs = this.#world.nowMs
   }
 
   ended(commit: SimCommit, outcome: 'committed' | 'rolledBack'): void {
     this.#world.note(outcome, commit.id)
     commit.outcome = outcome
-    commit.precedesFullDisk = !this.#wasDiskFull()
+    commit.endedAtMs = this.#world.nowMs
     this.counts[outcome] += 1
   }
 
@@ -101,6 +105,15 @@ export class CommitLedger {
     this.#world.note('delivered', message.id)
     message.isDelivered = true
     return message
+  }
+
+  /** ATOMIC-6 */
+  checkDelivery({ id, consumers }: SimMessage, subscribedAtMs: number): void {
+    const isBinding = (commit: SimCommit): boolean =>
+      commit.outcome === 'committed' && commit.endedAtMs < subscribedAtMs && !this.#mayBeUnstored(commit)
+    const commit = consumers.find(isBinding)
+    if (commit === undefined || this.#failures.had('leaderChange', subscribedAtMs, subscribedAtMs)) return
+    this.#world.fail(`ATOMIC-6: message ${id} is delivered again after commit ${commit.id}`)
   }
 
   /** The message is in its queue at the end. */
@@ -145,16 +158,17 @@ export class CommitLedger {
 
   /** Whether a commit with an unknown outcome, and without messages that show its effect, may have removed a message. */
   #mayHaveApplied(commit: SimCommit): boolean {
-    const { outcome, published, acknowledged, failuresBefore } = commit
+    const { outcome, published, acknowledged, sentAtMs } = commit
     if (outcome !== 'unknown' || published.length > 0) return false
 
-    const mayBePartial = this.failures - failuresBefore >= 2 || this.#mayBeUnstored(commit)
+    const mayBePartial =
+      this.#failures.downCount(sentAtMs, sentAtMs + SUCCESSION_MS) >= 2 || this.#mayBeUnstored(commit)
     return mayBePartial || !acknowledged.some((message) => message.isLeft && this.#isExact(message))
   }
 
   /** On a full disk, a commit that publishes nothing becomes ordinary acknowledgements. */
-  #mayBeUnstored({ published, precedesFullDisk }: SimCommit): boolean {
-    return published.length === 0 && !precedesFullDisk && this.#wasDiskFull()
+  #mayBeUnstored({ published, sentAtMs, endedAtMs }: SimCommit): boolean {
+    return published.length === 0 && this.#failures.had('fullDisk', sentAtMs, endedAtMs)
   }
 }
 

@@ -22,8 +22,9 @@ export interface CommitPlan {
   /**
    * `single`: all queues are classic ones on the first node, where most commits are then one block of the log.
    * `pair`: two nodes with the default partition handling, which are partitioned in addition to the faults.
+   * `trio`: three nodes, whose only faults are those of `StallAndOutage`.
    */
-  readonly layout: 'single' | 'spread' | 'pair'
+  readonly layout: 'single' | 'spread' | 'pair' | 'trio'
   readonly faults: FaultMode
   /** Only one batching worker consumes, so a new leader delivers the messages of its open transaction to it again. */
   readonly hasOneConsumer: boolean
@@ -32,7 +33,9 @@ export interface CommitPlan {
 }
 
 export function drawCommitPlan(world: World): CommitPlan {
-  const layout = world.pick(['single', 'spread', 'spread', 'spread', 'pair', 'pair'] as const) ?? 'spread'
+  const layout = world.pick(['single', 'spread', 'spread', 'spread', 'pair', 'pair', 'trio'] as const) ?? 'spread'
+  if (layout === 'trio') return { layout, faults: 'none', hasOneConsumer: false, awaitsForgetting: false }
+
   const faultModes: readonly FaultMode[] =
     layout === 'pair' ? ['none', 'none', 'crashes'] : ['none', 'crashes', 'crashes', 'all-faults', 'all-faults']
   const hasOneConsumer = layout === 'spread' && world.chance(0.35)
@@ -41,7 +44,8 @@ export function drawCommitPlan(world: World): CommitPlan {
 
 export function declareTargets(world: World, { metadata, nodes }: SimCluster, { layout }: CommitPlan): void {
   const isSingle = layout === 'single'
-  const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
+  const replicas = layout === 'trio' ? 3 : 2
+  const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': replicas, 'ha-sync-mode': 'automatic' })
   const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
   if (!isSingle) metadata.propose({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
 

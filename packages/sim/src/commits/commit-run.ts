@@ -4,12 +4,14 @@
  * a pair are partitioned in the middle of commits. At the end all queues are read, and the group's remaining messages.
  * The rules are in `commit-ledger.ts`.
  */
+
 import type { QueueName } from '@warren/kernel'
 import { COMMIT_QUEUE } from '@warren/model'
 import { AmqpClient } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AUTOHEAL_SETTINGS, DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { watchFailures } from '../faults/watch-failures.ts'
 import { isRepublished } from '../salvage/salvage-stream.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
@@ -25,6 +27,7 @@ import {
   STREAMS,
   TARGETS,
 } from './commit-plan.ts'
+import { StallAndOutage } from './stall-and-outage.ts'
 
 /** The clients connect and commit before the first fault, so that no seed is without commits. */
 const LEAD_IN_MS = 100
@@ -32,9 +35,11 @@ const FAULT_MS = 2_000
 /** Includes the two minutes for which a coordinator remembers a commit whose client's node has crashed. */
 const RECOVERY_MS_MAX = 240_000
 /** A batch stays open for longer than a leader transfer or the failover after a crash takes. */
-const COMMIT_GAP_MS_MAX: Readonly<Record<WorkerStyle, number>> = { mixing: 40, batching: 500 }
+const COMMIT_GAP_MS_MAX: Readonly<Record<WorkerStyle, number>> = { mixing: 40, batching: 500, relaying: 40 }
 const TRANSFER_GAP_MS_MAX = 400
 const WORKERS: readonly WorkerStyle[] = ['mixing', 'mixing', 'batching']
+const TRIO_WORKERS: readonly WorkerStyle[] = ['relaying', 'relaying']
+const NODE_COUNTS: Partial<Record<CommitPlan['layout'], number>> = { pair: 2, trio: 3 }
 const LINGER_MS = 1_000
 /** These workers commit together just before a pair is partitioned. */
 const BURST_WORKERS_PER_NODE = 8
@@ -50,6 +55,7 @@ export class CommitRun {
   readonly #world: World
   readonly #cluster: SimCluster
   readonly #ledger: CommitLedger
+  readonly #trioFaults: StallAndOutage
   #phase: 'founding' | 'running' | 'draining' = 'founding'
   #isPartitioned = false
 
@@ -59,33 +65,29 @@ export class CommitRun {
     this.plan = drawCommitPlan(world)
     const pairSettings = { ...AUTOHEAL_SETTINGS, partitionHandling: { kind: 'auto' } } as const
     this.#cluster = new SimCluster(world, this.plan.layout === 'pair' ? pairSettings : DEFAULT_SETTINGS)
-    this.#ledger = new CommitLedger(world, () => [...this.#cluster.nodes.values()].some((node) => node.wasDiskFull))
+    this.#ledger = new CommitLedger(world, watchFailures(world, this.#cluster))
+    this.#trioFaults = new StallAndOutage(world, this.#cluster, this.#ledger)
   }
 
-  /** `pair`, or the faults of another cluster. */
+  /** `pair`, `trio`, or the faults of another cluster. */
   get mode(): string {
-    return this.plan.layout === 'pair' ? 'pair' : this.plan.faults
+    const { layout, faults } = this.plan
+    return layout === 'pair' || layout === 'trio' ? layout : faults
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { layout, faults }] = [this.#world, this.#cluster, this.plan]
     world.note('plan', this.plan)
-    const countFailure = (): void => {
-      this.#ledger.failures += 1
-    }
-    if (faults === 'all-faults' || layout === 'pair') cluster.fabric.lanes.onBroken = countFailure
-    await cluster.form(
-      { onServing: (host) => this.#onServing(host), onEnded: countFailure },
-      layout === 'pair' ? 2 : undefined,
-    )
+    await cluster.form({ onServing: (host) => this.#onServing(host) }, NODE_COUNTS[layout])
     declareTargets(world, cluster, this.plan)
     await cluster.settle('all nodes know the queues')
 
     this.#phase = 'running'
     for (const host of cluster.hosts) this.#onServing(host)
-    this.#moveLeaders()
+    if (layout !== 'trio') this.#moveLeaders()
     await cluster.pass(LEAD_IN_MS)
     if (layout === 'pair') await this.#partitionPair()
+    else if (layout === 'trio') await this.#trioFaults.run()
     else {
       cluster.faults.begin(faults)
       if (faults === 'all-faults') cluster.faults.crashOnReconnect()
@@ -166,7 +168,8 @@ export class CommitRun {
   }
 
   #onServing(host: SimBroker): void {
-    if (this.#phase === 'running') for (const style of WORKERS) this.#work(host, style)
+    const styles = this.plan.layout === 'trio' ? TRIO_WORKERS : WORKERS
+    if (this.#phase === 'running') for (const style of styles) this.#work(host, style)
   }
 
   /** Runs one worker after another until the faults end. */
@@ -180,7 +183,7 @@ export class CommitRun {
       }
       if (client?.isClosed !== false) client = this.#connect(host, style, this.plan.layout === 'pair' ? 0.5 : 0)
       else if (world.chance(0.03)) client.crash()
-      else client.commit()
+      else if (!this.#trioFaults.isWaiting) client.commit()
       // A side of a partition commits quickly, and more commits there would only make the seed expensive.
       const slowdown = this.#isPartitioned && style === 'mixing' ? 5 : 1
       host.timers.after(world.between(1, COMMIT_GAP_MS_MAX[style] * slowdown), step)
@@ -193,7 +196,8 @@ export class CommitRun {
     const targets = this.#world.chance(classicChance) ? CLASSIC_TARGETS : TARGETS
     const isTheConsumer = style === 'batching' && host === this.#cluster.hosts[0]
     const consumeChance = this.plan.hasOneConsumer ? Number(isTheConsumer) : 0.5
-    return new CommitClient(host, this.#world, this.#ledger, { style, targets, consumeChance })
+    const isOfPair = this.plan.layout === 'pair'
+    return new CommitClient(host, this.#world, this.#ledger, { style, targets, consumeChance, isOfPair })
   }
 
   /** Disconnects the worker once its commit has an outcome, because a reported outcome is checked more strictly. */

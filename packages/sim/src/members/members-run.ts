@@ -16,7 +16,7 @@ import { changingCluster } from '../metadata/changing-cluster.ts'
 import { FinalCheck } from '../metadata/final-check.ts'
 import { MetadataNode } from '../metadata/metadata-node.ts'
 import { Operators } from '../metadata/operators.ts'
-import { SalvageClients } from '../salvage/salvage-clients.ts'
+import { SalvageClients, watchRepublishing } from '../salvage/salvage-clients.ts'
 import { SalvageLedger } from '../salvage/salvage-ledger.ts'
 import { takeAll } from '../salvage/take-all.ts'
 import { World } from '../world/world.ts'
@@ -128,6 +128,7 @@ export class MembersRun {
     })
     this.#givenUp.serves(host.id)
     this.#starts += 1
+    watchRepublishing(host, this.#ledger)
     new SalvageClients(`${member.name}s${this.#starts}`, {
       world: this.#world,
       ledger: this.#ledger,
@@ -144,7 +145,7 @@ export class MembersRun {
     const deletion = `${queue.uid} ${lineage}`
     if (this.#gone.has(deletion)) return
     this.#gone.add(deletion)
-    this.#ledger.deleted(queue.name, '')
+    this.#ledger.deleted(queue)
     this.#ledger.deletedOn(`${lineage}`, queue)
   }
 

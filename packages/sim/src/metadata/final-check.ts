@@ -20,7 +20,7 @@ interface FinalCheckOptions {
   readonly world: World
   readonly operators: Pick<Operators, 'cleanUp' | 'deadVoters' | 'forced' | 'giveUpTheLost'>
   readonly workload: Pick<MetadataWorkload, 'end' | 'expectations'>
-  /** The changes that losing sides confirmed must be present too. */
+  /** All changes that losing sides confirmed must be present too, and not only their revocations. */
   readonly isSteady: boolean
   readonly members: () => readonly MetadataNode[]
   readonly cluster: SimCluster
@@ -97,7 +97,7 @@ export class FinalCheck {
 
   #serve(node: MetadataNode, done: (isDone: boolean) => void): void {
     const { service } = node
-    const check = this.#options.workload.expectations(this.#options.isSteady)
+    const check = this.#options.workload.expectations(this.#options.isSteady ? 'all' : 'revocations')
     service?.propose({ kind: 'setClusterName', name: `by ${node.name}` }, (outcome) => {
       this.#world.note(node.name, 'final outcome', outcome)
       if (!outcome.ok) return done(false)

@@ -21,6 +21,8 @@ const FORMATION_MS = 60_000
 const FAULTS_MS = 40_000
 /** Long enough for a side to continue alone, and for clients to change the same users on both sides. */
 const PARTITION_MS = 7_000
+/** An election, the verdict that follows a refused connection, and the rest of the node's lease fit into this time. */
+const REFUSAL_MS = 10_000
 const FULL_MS_MIN = 2_000
 /** Together these entries exceed the reserve of a simulated Raft log. */
 const FILLERS = 30
@@ -67,11 +69,15 @@ export class MetadataRun {
     this.#safety = new ClusterSafety(world)
     this.#cluster = changingCluster(world, this.plan, this.#safety, this.#nodes)
     this.#network = this.#cluster.network
-    this.#workload = new MetadataWorkload(world, this.#safety, () => this.#nodes.filter((node) => node.takesClients))
+    this.#workload = new MetadataWorkload(
+      world,
+      this.#safety,
+      () => this.#nodes.filter((node) => node.takesClients),
+      () => this.#members(),
+    )
     this.#reads = new VisibilityReads({
       world,
-      // A running node that a majority takes for dead serves stale reads for the rest of its lease (decision 0017).
-      nodes: () => this.#nodes.filter((node) => node.takesClients && !this.#network.everRefused.has(node.process.name)),
+      nodes: () => this.#nodes.filter((node) => node.takesClients && !this.#mayCountAsExited(node)),
       answered: () => this.#workload.expectations(),
     })
     this.#operators = new Operators(world, {
@@ -116,6 +122,11 @@ export class MetadataRun {
       cluster: this.#cluster,
     }).run()
     return this.#report(recoveryMs)
+  }
+
+  /** A running node that a majority takes for dead serves stale reads for the rest of its lease (decision 0017). */
+  #mayCountAsExited({ process }: MetadataNode): boolean {
+    return this.#network.wasRefused(process.name, this.#world.nowMs - REFUSAL_MS)
   }
 
   /** Random faults rarely leave two sides serving for long, so these runs begin with such a partition. */

@@ -4,7 +4,7 @@
  */
 import type { ProposeOutcome } from '@warren/cluster'
 import type { Lineage, QueueName, UserName, VhostName } from '@warren/kernel'
-import type { Command, Metadata } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
@@ -12,6 +12,9 @@ import { RandomCommand } from './random-command.ts'
 
 /** Where a change was committed. */
 type Confirmed = { readonly lineage: Lineage; readonly index: number }
+
+/** `isMerged`: whether every node that has to take part in merging the revocation has stayed a member. */
+type Revocation = Confirmed & { isMerged(): boolean }
 
 /** The prefix of names that are used once. */
 const ONCE = 'once-'
@@ -22,12 +25,13 @@ export class MetadataWorkload {
   readonly #world: World
   readonly #safety: ClusterSafety
   readonly #nodes: () => readonly MetadataNode[]
+  readonly #members: () => readonly MetadataNode[]
   /** Users added once: confirmed, and not deleted by anyone. */
   readonly #liveUsers = new Map<string, Confirmed>()
   /** Users whose addition and deletion were both confirmed. A late retry must not bring them back. */
-  readonly #dead = new Map<string, Confirmed>()
+  readonly #dead = new Map<string, Revocation>()
   /** Users whose first password was replaced by a confirmed change. */
-  readonly #replaced = new Map<string, Confirmed>()
+  readonly #replaced = new Map<string, Revocation>()
   /** Users that were added once, and whose access has not been revoked yet. */
   readonly #toRevoke = new Set<UserName>()
   /** Queues whose one rename was confirmed, by their first name. */
@@ -43,7 +47,13 @@ export class MetadataWorkload {
   barriers = 0
 
   /** `nodes` returns the nodes that accept clients. */
-  constructor(world: World, safety: ClusterSafety, nodes: () => readonly MetadataNode[]) {
+  constructor(
+    world: World,
+    safety: ClusterSafety,
+    nodes: () => readonly MetadataNode[],
+    members: () => readonly MetadataNode[],
+  ) {
+    this.#members = members
     this.#world = world
     this.#safety = safety
     this.#nodes = nodes
@@ -64,8 +74,11 @@ export class MetadataWorkload {
     this.#isOver = true
   }
 
-  /** Returns a check for the changes confirmed so far. It must pass on any replica that has caught up. */
-  expectations(isWhole = false): (node: MetadataNode, metadata: Metadata) => void {
+  /**
+   * Returns a check for the changes confirmed so far. It must pass on any replica that has caught up. `merged` names the
+   * changes of other lineages that the replica must have too.
+   */
+  expectations(merged: 'none' | 'revocations' | 'all' = 'none'): (node: MetadataNode, metadata: Metadata) => void {
     const liveUsers = [...this.#liveUsers]
     const dead = [...this.#dead]
     const replaced = [...this.#replaced]
@@ -73,17 +86,19 @@ export class MetadataWorkload {
     return (node, metadata) => {
       const { name } = node
       const lineage = this.#safety.lineageOf(node)
-      const isOf = (change: Confirmed) => isWhole || this.#safety.tree.includes(lineage, change.lineage, change.index)
+      const isOf = (change: Confirmed) =>
+        merged === 'all' || this.#safety.tree.includes(lineage, change.lineage, change.index)
+      const isRevoked = (change: Revocation): boolean => isOf(change) || (merged === 'revocations' && change.isMerged())
       for (const [user, added] of liveUsers) {
         if (metadata.user(user as UserName) !== undefined || !isOf(added)) continue
         this.#world.fail(`${name} lost the user ${user}, confirmed at ${added.lineage}:${added.index}`)
       }
       for (const [user, deleted] of dead) {
-        if (metadata.user(user as UserName) === undefined || !isOf(deleted)) continue
+        if (metadata.user(user as UserName) === undefined || !isRevoked(deleted)) continue
         this.#world.fail(`the deleted ${user} is back on ${name}`)
       }
       for (const [user, change] of replaced) {
-        if (metadata.user(user as UserName)?.passwordHash !== FIRST_PASSWORD || !isOf(change)) continue
+        if (metadata.user(user as UserName)?.passwordHash !== FIRST_PASSWORD || !isRevoked(change)) continue
         this.#world.fail(`the former password of ${user} is valid on ${name}`)
       }
       for (const [first, change] of renamed) {
@@ -147,7 +162,7 @@ export class MetadataWorkload {
       }
       const other = this.#world.pick(this.#nodes()) ?? node
       this.#propose(other, { kind: 'deleteUser', name }, (deleted) => {
-        if (deleted.ok) this.#dead.set(name, this.#whereConfirmed(other))
+        if (deleted.ok) this.#dead.set(name, this.#whereRevoked(other))
       })
     })
   }
@@ -162,7 +177,7 @@ export class MetadataWorkload {
     const deletes = this.#world.chance(0.5)
     const command: Command = deletes ? { kind: 'deleteUser', name } : { kind: 'changePassword', name, passwordHash: '' }
     this.#propose(node, command, (outcome) => {
-      if (outcome.ok) (deletes ? this.#dead : this.#replaced).set(name, this.#whereConfirmed(node))
+      if (outcome.ok) (deletes ? this.#dead : this.#replaced).set(name, this.#whereRevoked(node))
     })
   }
 
@@ -202,6 +217,18 @@ export class MetadataWorkload {
       this.#safety.metadata.barrierPassed(node.name, floor, service.status().appliedIndex)
       check(node, service.metadata)
     })
+  }
+
+  /** A reset, a removal and an unfinished upgrade give up the guarantee that a merge restores no access. */
+  #whereRevoked(node: MetadataNode): Revocation {
+    const isUpgraded = ({ service }: MetadataNode): boolean =>
+      FEATURE_FLAG_NAMES.every((flag) => service?.metadata.featureFlags.has(flag) !== false)
+    const wereUpgraded = this.#members().every(isUpgraded)
+    const side = this.#members().filter(({ lineage }) => lineage === node.lineage)
+    const identities = [node, ...side].map(({ identity }) => identity)
+    const haveStayed = (): boolean =>
+      identities.every(({ id, role }) => this.#members().some((member) => member.id === id && member.role === role))
+    return { ...this.#whereConfirmed(node), isMerged: () => wereUpgraded && haveStayed() }
   }
 
   /** At the time of the response, the command is the last one applied. */

@@ -3,6 +3,7 @@
  * All properties are checked continuously during the faults. After healing, every operation must succeed,
  * and the queues are drained and compared with the ledger.
  */
+
 import type { QueueDirectory } from '@warren/broker'
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type MetadataEvent } from '@warren/model'
@@ -10,6 +11,7 @@ import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
 import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
+import { watchFailures } from '../faults/watch-failures.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
 import { RateOperator } from '../operators/rate-operator.ts'
 import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
@@ -104,7 +106,7 @@ export class MirrorRun {
     this.#cluster = new SimCluster(world)
     this.#metadata = this.#cluster.metadata
     this.#nodes = this.#cluster.nodes
-    this.#ledger = new Ledger(world, (node) => this.#memoryOf(node))
+    this.#ledger = new Ledger(world, watchFailures(world, this.#cluster), (node) => this.#memoryOf(node))
     const truth = this.#metadata.committed
     this.#checker = new MirrorChecker(world, this.#ledger, this.#nodes, () => truth)
     const handOuts = new HandOuts(world)

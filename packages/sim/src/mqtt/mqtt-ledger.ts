@@ -39,13 +39,16 @@ export class MqttLedger {
    * can read an abandoned one after the next, and no broker can tell that from a new connection.
    */
   readonly #connections: number[] = []
+  /** By the number of the connection. */
+  readonly #connectedAtMs = new Map<number, number>()
   /** By subscriber: the number of the latest connection that it has seen online. */
   readonly #online = new Map<string, number>()
   /** By the delivery that has to be repeated. */
   readonly #lateWills = new Map<string, string>()
   /** By payload. */
   readonly #published = new Map<string, Message>()
-  #mayRepeat = false
+  /** SIM-MQTT-2 applies to the payloads above this one. */
+  #lastRepeatable = 0
 
   constructor(world: World, subscribers: readonly string[]) {
     this.#world = world
@@ -57,9 +60,9 @@ export class MqttLedger {
     return [...this.#owed]
   }
 
-  /** Ends SIM-MQTT-2, because the cluster may split under `autoheal`. */
-  allowDuplicates(): void {
-    this.#mayRepeat = true
+  /** Exempts the payloads up to this one from SIM-MQTT-2, because of a partition under `autoheal`. */
+  allowDuplicatesUpTo(payload: number): void {
+    this.#lastRepeatable = payload
   }
 
   published(message: Message): void {
@@ -84,9 +87,10 @@ export class MqttLedger {
 
   connectRead(number: number): void {
     this.#connections.push(number)
+    this.#connectedAtMs.set(number, this.#world.nowMs)
   }
 
-  statusDelivered(subscriber: string, payload: string, mayLoseLeaders: boolean): void {
+  statusDelivered(subscriber: string, payload: string, hasFailedSince: (sinceMs: number) => boolean): void {
     const [kind, number] = payload.split(' ')
     const online = this.#online.get(subscriber) ?? 0
     const key = `${subscriber} ${payload}`
@@ -101,7 +105,7 @@ export class MqttLedger {
     this.counts.wills += 1
     if (isLatest) return
     const problem = `${subscriber} received ${payload} after online ${online}`
-    if (!mayLoseLeaders) this.#world.fail(`SIM-MQTT-8: ${problem}`)
+    if (!hasFailedSince(this.#connectedAtMs.get(Number(number)) ?? 0)) this.#world.fail(`SIM-MQTT-8: ${problem}`)
     this.#lateWills.set(`${subscriber} online ${online}`, problem)
   }
 
@@ -124,7 +128,7 @@ export class MqttLedger {
     if (topic !== sent?.topic || qos !== (isShared(topic) ? 1 : sent.qos))
       this.#world.fail(`SIM-MQTT-5: ${subscriber} received ${payload} on ${topic} at QoS ${qos}, unlike its publish`)
     if (retain) return
-    const isOnce = qos === 2 && !this.#mayRepeat && this.#subscribers.includes(subscriber)
+    const isOnce = qos === 2 && Number(payload) > this.#lastRepeatable && this.#subscribers.includes(subscriber)
     if (this.#received.has(key) && isOnce) this.#world.fail(`SIM-MQTT-2: ${subscriber} received ${payload} twice`)
     this.counts[this.#received.has(key) ? 'duplicates' : 'delivered'] += 1
     this.#received.add(key)

@@ -3,6 +3,7 @@
  * sides of a partition with open exchanges. One subscriber passes a message on at PUBLISH, and the other at PUBREL.
  *
  * SIM-MQTT-1 holds as in `mqtt-ledger.ts`. SIM-MQTT-2 holds until the first partition, also while a node is stopped and started again.
+ * It holds again for the messages that are published once the sides have merged and all devices have reconnected.
  */
 import type { NodeId, PolicyName, VhostName } from '@warren/kernel'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
@@ -25,6 +26,9 @@ const CUT_MS_MAX = 4_000
 const LONG_CUT_MS = 3_000
 /** A mirrored classic queue serves on both sides, whereas a quorum queue needs a majority of its replicas. */
 const CLASSIC_CHANCE = 0.7
+/** A node can still be declared unreachable for this long after a short partition. */
+const VERDICT_MS = 2_000
+const AFTER_MERGE_MS = 500
 const RECOVERY_MS_MAX = 60_000
 
 export class MqttMergeRun {
@@ -34,6 +38,7 @@ export class MqttMergeRun {
   readonly #sites: MqttSites
   readonly #devices: Device[] = []
   #lastPayload = 0
+  #isPaused = false
   #isOver = false
 
   constructor(seed: number, traceEvents?: number) {
@@ -65,18 +70,33 @@ export class MqttMergeRun {
     const publishers = PUBLISHERS.map((clientId) => this.#addDevice({ clientId, filters: ['unused'] }))
     await this.#settle('the sessions exist')
     for (const device of publishers) this.#repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(device))
-    this.#repeat(MOVE_GAP_MS_MAX, () => world.pick(this.#devices)?.reconnect())
+    this.#repeat(MOVE_GAP_MS_MAX, () => this.#isPaused || world.pick(this.#devices)?.reconnect())
     await cluster.pass(world.between(100, 500))
     if (world.chance(0.3)) await this.#restartNode()
-    ledger.allowDuplicates()
+    ledger.allowDuplicatesUpTo(Number.POSITIVE_INFINITY)
     do await this.#partition()
     while (world.chance(0.25))
+    await this.#publishAfterMerge()
     this.#isOver = true
     await this.#settle('the devices are idle')
     for (const untilMs = world.nowMs + RECOVERY_MS_MAX; ledger.owed.length > 0; await cluster.pass(100))
       if (world.nowMs > untilMs) world.fail(`SIM-MQTT-1: acknowledged messages are lost: ${ledger.owed.join(', ')}`)
     const { acknowledged, delivered, duplicates } = ledger.counts
     return { seed: world.seed, events: world.ran, ...world.dormancy, acknowledged, delivered, duplicates }
+  }
+
+  /** A session's first connection after a partition can repeat an unfinished message, so that connection comes first. */
+  async #publishAfterMerge(): Promise<void> {
+    this.#isPaused = true
+    await this.#cluster.pass(VERDICT_MS)
+    await this.#settle('the exchanges of the partition have ended')
+    for (const device of this.#devices) device.reconnect()
+    await this.#cluster.pass(MOVE_GAP_MS_MAX)
+    await this.#settle('the devices have reconnected')
+
+    this.#ledger.allowDuplicatesUpTo(this.#lastPayload)
+    this.#isPaused = false
+    await this.#cluster.pass(AFTER_MERGE_MS)
   }
 
   async #restartNode(): Promise<void> {
@@ -117,7 +137,7 @@ export class MqttMergeRun {
       delivered: () => {},
       acknowledged: (message) => this.#ledger.acknowledged(message),
       exchanging: () => {
-        if (this.#isOver || state === 'moving') return
+        if (this.#isOver || this.#isPaused || state === 'moving') return
         state = this.#world.chance(state === 'moved' ? REPEATED_INTERRUPT_CHANCE : INTERRUPT_CHANCE)
           ? 'moving'
           : 'staying'
@@ -130,7 +150,7 @@ export class MqttMergeRun {
   }
 
   #publish(device: Device): void {
-    if (!device.mayPublish) return
+    if (this.#isPaused || !device.mayPublish) return
     this.#lastPayload += 1
     const qos = this.#world.chance(0.8) ? 2 : 1
     const message = { topic: 'data/value', payload: String(this.#lastPayload), qos, retain: false }

@@ -4,8 +4,10 @@
  * device has a will, and another protocol publishes in bursts. The rules are in `mqtt-ledger.ts`.
  */
 
+import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
+import { watchFailures } from '../faults/watch-failures.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
 import { publishByKey } from './foreign-publisher.ts'
@@ -34,6 +36,7 @@ export class MqttRun {
   readonly faultMode: FaultMode
   readonly #world: World
   readonly #cluster: SimCluster
+  readonly #failures: FailureHistory
   readonly #ledger: MqttLedger
   readonly #sites: MqttSites
   readonly #devices: Device[] = []
@@ -49,6 +52,7 @@ export class MqttRun {
     this.#world = world
     this.#cluster = new SimCluster(world)
     this.faultMode = world.pick(['none', 'crashes', 'crashes', 'all-faults', 'all-faults'] as const) ?? 'all-faults'
+    this.#failures = watchFailures(world, this.#cluster)
     this.#ledger = new MqttLedger(world, SUBSCRIBERS)
     this.#sites = new MqttSites(world)
   }
@@ -122,10 +126,15 @@ export class MqttRun {
       filters: [...FILTERS, STATUS_TOPIC, '$share/group/shared/#'],
       delivered: (message) => {
         if (message.topic === STATUS_TOPIC)
-          this.#ledger.statusDelivered(clientId, message.payload, this.faultMode !== 'none')
+          this.#ledger.statusDelivered(clientId, message.payload, (sinceMs) => this.#hasFailedSince(sinceMs))
         else this.#ledger.delivered(clientId, message)
       },
     })
+  }
+
+  /** A node whose disk or links are slow counts as stalled. */
+  #hasFailedSince(sinceMs: number): boolean {
+    return this.faultMode !== 'none' && this.#failures.mayDelay(sinceMs)
   }
 
   #addListener(clientId: string): void {

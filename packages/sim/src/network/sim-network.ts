@@ -27,15 +27,20 @@ export class SimNetwork {
   readonly #world: World
   /** `from>to` for each direction that is cut. */
   readonly #cut = new Set<string>()
-  /** `from>to` for each direction in which a firewall resets connections and refuses new ones. */
-  readonly #refusing = new Set<string>()
+  /** `from>to` for each direction in which a firewall resets connections and refuses new ones, with its `to`. */
+  readonly #refusing = new Map<string, string>()
   /** By `from>to`. */
   readonly #congestionMs = new Map<string, number>()
-  /** The processes whose connections a firewall has ever refused. */
-  readonly everRefused = new Set<string>()
+  /** By process: the last time at which a firewall stopped refusing connections to it. */
+  readonly #refusedUntilMs = new Map<string, number>()
 
   constructor(world: World) {
     this.#world = world
+  }
+
+  /** Whether any link is cut or refuses connections. */
+  get hasFaults(): boolean {
+    return this.#cut.size + this.#refusing.size > 0
   }
 
   cut(from: string, to: string): void {
@@ -48,14 +53,21 @@ export class SimNetwork {
 
   healAll(): void {
     this.#cut.clear()
+    for (const to of this.#refusing.values()) this.#refusedUntilMs.set(to, this.#world.nowMs)
     this.#refusing.clear()
   }
 
   setRefusing(from: string, to: string, isRefusing: boolean): void {
-    if (isRefusing) {
-      this.#refusing.add(`${from}>${to}`)
-      this.everRefused.add(to)
-    } else this.#refusing.delete(`${from}>${to}`)
+    if (this.isRefusing(from, to)) this.#refusedUntilMs.set(to, this.#world.nowMs)
+    if (isRefusing) this.#refusing.set(`${from}>${to}`, to)
+    else this.#refusing.delete(`${from}>${to}`)
+  }
+
+  /** Whether a firewall has refused connections to the process at any time since `sinceMs`. */
+  wasRefused(to: string, sinceMs: number): boolean {
+    return (
+      [...this.#refusing.values()].includes(to) || (this.#refusedUntilMs.get(to) ?? Number.NEGATIVE_INFINITY) >= sinceMs
+    )
   }
 
   isRefusing(from: string, to: string): boolean {

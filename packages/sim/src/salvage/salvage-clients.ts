@@ -126,14 +126,15 @@ export class SalvageClients implements ConfirmParts {
   }
 }
 
-/** Reports to the ledger which republished messages a queue refuses, because they are resent out of order. */
-export function watchRefusals({ directory: { dispatcher } }: SimBroker, ledger: SalvageLedger): void {
+/** Reports to the ledger which messages are republished, and which of them a queue refuses. */
+export function watchRepublishing({ directory: { dispatcher } }: SimBroker, ledger: SalvageLedger): void {
   const publish = dispatcher.publish.bind(dispatcher)
   dispatcher.publish = (targets, count, message, tracker, seqNo) => {
     const queue = targets[0]?.record.name
     if (tracker === undefined || tracker instanceof SalvageClients || queue === undefined)
       return publish(targets, count, message, tracker, seqNo)
     const id = idOf(copyBody(message.source, message.contentStart, message.contentEnd))
+    ledger.republished(queue, id)
     const watched: ConfirmParts = {
       expect: (offset, parts) => tracker.expect(offset, parts),
       partDone: (offset) => tracker.partDone(offset),

@@ -7,8 +7,8 @@
  * 2. A queue delivers only messages that were published to it.
  * 3. The confirmed messages of one publisher on one side stay in order within one leader's epoch. Later publishes, and
  *    messages on a mirror that was synchronising, may precede those that only the losing side had.
- *    A republished message that the queue refused may arrive at any later time. The order is not checked if faults
- *    have delayed the republishing until the next partition.
+ *    A republished message that the queue refused may arrive at any later time. If faults have delayed the
+ *    republishing until the next partition, only the order of that partition's messages is checked.
  */
 import type { QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -23,6 +23,8 @@ interface Facts {
   readonly id: string
   readonly side: SideName
   readonly uid: QueueUid
+  /** A node has tried to republish the message, so it may be in a later queue of the same name. */
+  isRepublished: boolean
   /** The queue refused the message at least once when it was republished. */
   isRefused: boolean
 }
@@ -53,7 +55,7 @@ export class SalvageLedger {
   }
 
   publish({ name, uid }: QueueRecord, id: string, side: SideName): void {
-    this.#messages.add(keyOf(name, id), { queue: name, id, side, uid, isRefused: false })
+    this.#messages.add(keyOf(name, id), { queue: name, id, side, uid, isRepublished: false, isRefused: false })
     this.published += 1
   }
 
@@ -62,6 +64,10 @@ export class SalvageLedger {
     message.isConfirmed = true
     this.confirmingSides.add(message.side)
     this.confirmed += 1
+  }
+
+  republished(queue: string, id: string): void {
+    this.#messages.get(keyOf(queue, id)).isRepublished = true
   }
 
   refused(queue: string, id: string): void {
@@ -76,9 +82,10 @@ export class SalvageLedger {
   }
 
   /** The queue was deleted on one side. Only the messages published on the `other` side are still owed. */
-  deleted(queue: string, other: SideName): void {
+  deleted({ name, uid }: QueueRecord, other?: SideName): void {
     for (const message of this.#messages.values()) {
-      if (message.queue === queue && message.side !== other) message.isSettled = true
+      const mayBeInQueue = message.queue === name && (message.uid === uid || message.isRepublished)
+      if (mayBeInQueue && message.side !== other) message.isSettled = true
     }
   }
 
@@ -100,12 +107,12 @@ export class SalvageLedger {
   }
 
   /** Checks rule 3 for the first occurrence of each message that has not been delivered before. */
-  checkOrder(queue: string, messages: Iterable<Given>): void {
+  checkOrder(queue: string, messages: Iterable<Given>, isOrdered: (side: SideName) => boolean): void {
     const last = new Map<string, number>()
     const delivered = new Set<string>()
     for (const { id, epoch } of messages) {
       const { isConfirmed, isSettled, isRefused, side } = this.#messages.get(keyOf(queue, id))
-      if (delivered.has(id) || isSettled || isRefused || !isConfirmed) continue
+      if (delivered.has(id) || isSettled || isRefused || !isConfirmed || !isOrdered(side)) continue
       delivered.add(id)
       const [publisher = '', number] = id.split(':')
       const key = `${publisher} ${side} ${epoch}`

@@ -10,7 +10,7 @@ import { FEATURE_FLAG_NAMES, isStream } from '@warren/model'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
-import { SalvageClients, watchRefusals } from './salvage-clients.ts'
+import { SalvageClients, watchRepublishing } from './salvage-clients.ts'
 import { SalvageLedger, type SideName } from './salvage-ledger.ts'
 import { SalvageStream } from './salvage-stream.ts'
 import { takeAll } from './take-all.ts'
@@ -95,7 +95,7 @@ export class SalvageRun {
   #serve(host: SimBroker): void {
     if (!this.#isCut) this.#sides.set(host.id, `all ${this.#round}`)
     for (const { messages } of host.salvager?.facts() ?? []) this.#counts.kept += messages
-    watchRefusals(host, this.#ledger)
+    watchRepublishing(host, this.#ledger)
     new SalvageClients(host.nextName('p'), {
       world: this.#world,
       ledger: this.#ledger,
@@ -192,7 +192,7 @@ export class SalvageRun {
     const side = this.#sideOf(host)
     this.#counts.deletions += 1
     this.#world.note('delete', queue.name, side)
-    for (const other of new Set(this.#sides.values())) if (other !== side) this.#ledger.deleted(queue.name, other)
+    for (const other of new Set(this.#sides.values())) if (other !== side) this.#ledger.deleted(queue, other)
     this.#ledger.deletedOn(side, queue)
     host.service.propose({ kind: 'deleteQueue', vhost: VHOST, name: queue.name, force: true }, () => {})
   }
@@ -233,12 +233,14 @@ export class SalvageRun {
   }
 
   async #drain(): Promise<void> {
+    const isOrdered = (side: SideName): boolean =>
+      this.#isOrderly || !this.#haveRoundsOverlapped || side.endsWith(` ${this.#round}`)
     for (const record of this.#cluster.newestMetadata.queues()) {
       if (isStream(record)) continue
       const local = this.#cluster.nodes.get(record.leader)?.application?.directory.localQueue(record.uid)
       if (local === undefined) throw this.#world.fail(`${record.leader} does not lead queue ${record.name}`)
       const given = await takeAll(local, this.#world)
-      if (this.#isOrderly || !this.#haveRoundsOverlapped) this.#ledger.checkOrder(record.name, given)
+      this.#ledger.checkOrder(record.name, given, isOrdered)
       for (const { id } of given) this.#ledger.give(record.name, id)
     }
     this.#ledger.checkNothingLost()

@@ -28,6 +28,8 @@ export class World {
   readonly random: SeededRandom
   /** The dormancy counters of each start of each node. */
   readonly dormancyCounts: Readonly<DormancyCounts>[] = []
+  /** Called after each event of `runSettled`, before its check. */
+  onEvent: () => void = () => {}
   readonly #events = new EventHeap()
   readonly #trace: Trace
   #nowMs = 0
@@ -103,6 +105,7 @@ export class World {
         await settled(events % EVENT_LOOP_EVENTS === 0)
         events += 1
         this.throwIfAborted()
+        this.onEvent()
         check?.()
       }
       if (isDone()) return true

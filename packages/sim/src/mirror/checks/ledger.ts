@@ -5,14 +5,18 @@
  * transient copy is excused if all in-sync replicas that had it in memory were down at once. A dead-lettered message
  * counts as confirmed once its original is removed.
  */
+
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { completeReplicas, type QueueRecord } from '@warren/model'
+import type { FailureHistory } from '../../checkers/failure-history.ts'
 import type { World } from '../../world/world.ts'
 import { deathOf, isDeadLetter } from './message-copy.ts'
 import { type Entry, type MessageFacts, QueueLedger } from './queue-ledger.ts'
 
 /** A leader that fails within this time may lose its record of removing a message. */
-const ENDED_MS = 7_000
+const ENDED_MS = 500
+/** The same while a node is slow or unreachable. */
+const DELAYED_ENDED_MS = 7_000
 
 interface CommittedBy {
   /** A member was removed, so the sync set may have no member left. */
@@ -30,12 +34,14 @@ export class Ledger {
   /** Messages are published repeatedly, so an unconfirmed one may be delivered as new again. */
   isRepeating = false
   readonly #world: World
+  readonly #failures: FailureHistory
   readonly #leaders = new Map<string, NodeId>()
   /** The incarnation of a node that runs as the recorded incarnation. Undefined for other nodes. */
   readonly #memoryOf: (node: NodeId) => number | undefined
 
-  constructor(world: World, memoryOf: (node: NodeId) => number | undefined) {
+  constructor(world: World, failures: FailureHistory, memoryOf: (node: NodeId) => number | undefined) {
     this.#world = world
+    this.#failures = failures
     this.#memoryOf = memoryOf
   }
 
@@ -60,7 +66,7 @@ export class Ledger {
       if (!isForced) this.#world.fail(`${record.leader} leads queue ${record.name}, and was not in sync`)
       this.#forfeit(queue)
     }
-    if (queue.record.epoch !== record.epoch) this.#forgetEnded(queue)
+    if (queue.record.epoch !== record.epoch) this.#forgetEnded(queue, isForced)
     queue.update(record, this.#world.nowMs)
     this.queues.set(record.uid, queue)
     if (!before.includes(record.leader) && record.leader !== joined) this.#promotedFromDisk(queue)
@@ -252,8 +258,12 @@ export class Ledger {
     queue.intact.clear()
   }
 
-  #forgetEnded(queue: QueueLedger): void {
-    for (const [index, { atMs }] of queue.ends) if (atMs > this.#world.nowMs - ENDED_MS) queue.ends.delete(index)
+  /** `isForced`: the next leader may have been out of sync. */
+  #forgetEnded(queue: QueueLedger, isForced = false): void {
+    for (const [index, { atMs }] of queue.ends) {
+      const mayBeDelayed = isForced || this.#failures.mayDelay(atMs, atMs + ENDED_MS)
+      if (atMs > this.#world.nowMs - (mayBeDelayed ? DELAYED_ENDED_MS : ENDED_MS)) queue.ends.delete(index)
+    }
   }
 
   #join(queue: QueueLedger, node: NodeId): void {

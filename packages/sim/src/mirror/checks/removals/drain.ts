@@ -152,7 +152,7 @@ export class Drain {
         if (end !== undefined) world.fail(`${copy} is in queue ${queue.name} again, ${end.ending} at ${end.atMs} ms`)
         const level = levelOf(local.handle, entry)
         // A client had waited for the message behind a corrupt one, and has requeued it.
-        const isBack = this.#options.isRotting && index <= last
+        const isBack = this.#options.isRotting && result.value.redelivered && index <= last
         // The message arrived while others were being read from disk, and may precede them.
         const isAhead = hasPriorities && goesFirst(local.handle, result.value.redelivered)
         const isLate = isBack || isAhead || index > newest
