@@ -87,7 +87,8 @@ These variables come from RabbitMQ, its Docker image and OpenTelemetry. \`RABBIT
 percentage or a size. With \`RABBITMQ_USE_LONGNAME=true\`, the default node name has the fully qualified host name.
 RabbitMQ variables that have no effect are listed in a warning.
 
-In \`rabbitmq-env.conf\` the prefix \`RABBITMQ_\` is optional, and \`$NAME\` is expanded. No shell runs, so a value that
+In \`rabbitmq-env.conf\` the prefix \`RABBITMQ_\` is optional, and \`$NAME\`, \`$(hostname)\` and \`$(hostname -s)\` are expanded.
+No shell runs, so a value that
 depends on a command or a condition prevents the start, and so does a line that reads another file.
 `
 

@@ -38,7 +38,7 @@ export function withNodeVariables(environment: Environment, hostName: string): E
   const text = file === undefined ? undefined : textOf(file)
   if (text === undefined) return environment
 
-  const { values } = readShellVariables(text, { HOSTNAME: hostName, ...environment })
+  const { values } = readShellVariables(text, { HOSTNAME: hostName, ...environment }, hostName)
   const all = { ...environment }
   for (const name of CTL_VARIABLES) all[`RABBITMQ_${name}`] ||= values.get(`RABBITMQ_${name}`) ?? values.get(name)
   return all

@@ -31,3 +31,8 @@ test('`.` and `source` read a file only as the name of a command', () => {
   const reading = ['[ -f x ] && . x', 'if true; then source x; fi', 'A=1 . x', 'case a in a) . x;; esac', '{ . x; }']
   expect(reading.filter(isReported)).toEqual(reading)
 })
+
+test('the output of hostname is known, unless it needs a lookup', () => {
+  const { values } = readShellVariables('A="r@$(hostname -s)"\nB=r@`hostname`\nC=$(hostname -f)', {}, 'mq.example.org')
+  expect([...values.values()]).toEqual(['r@mq', 'r@mq.example.org', undefined])
+})

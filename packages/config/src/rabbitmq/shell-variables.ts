@@ -10,7 +10,7 @@ interface ShellVariables {
 /** A variable that doubles on every line would exhaust the memory. */
 const VALUE_LENGTH_MAX = 65_536
 const TOKEN = /\\[\s\S]|'[^']*'|"(?:\\[\s\S]|[^"\\])*"|\$\([^()\n]*\)|`[^`]*`|[\s\S]/y
-const EXPANSION = /\\([\s\S])|\$\{(\w+)(?::?-([^{}$`]*))?\}|\$(\w+)|\$[({]|`/g
+const EXPANSION = /\\([\s\S])|\$\{(\w+)(?::?-([^{}$`]*))?\}|\$(\w+)|\$\(hostname(?: -s)?\)|`hostname(?: -s)?`|\$[({]|`/g
 const OPENS_BLOCK = ['if', 'case', 'for', 'while', 'until']
 const CLOSES_BLOCK = ['fi', 'esac', 'done']
 /** Keywords, wrappers with their options, assignments and redirections: the command name is still to come. */
@@ -19,6 +19,7 @@ const PRECEDES_COMMAND = /^(?:(?:if|then|elif|else|while|until|do|!|time|command
 export function readShellVariables(
   text: string,
   environment: Readonly<Record<string, string | undefined>>,
+  hostName?: string,
 ): ShellVariables {
   const values = new Map<string, string | undefined>()
   const unreadableLines: number[] = []
@@ -38,7 +39,7 @@ export function readShellVariables(
     for (const tokens of isSpaced ? [words.flat()] : words) {
       const name = /^(\w+)=/.exec(tokens.join(''))?.[1]
       if (name !== undefined)
-        values.set(name, isConditional ? undefined : expand(tokens.slice(name.length + 1), lookUp))
+        values.set(name, isConditional ? undefined : expand(tokens.slice(name.length + 1), lookUp, hostName))
     }
   }
   return { values, unreadableLines }
@@ -72,7 +73,11 @@ function* commandsOf(text: string): Generator<{ readonly words: readonly string[
   }
 }
 
-function expand(tokens: readonly string[], lookUp: (name: string) => string | undefined): string | undefined {
+function expand(
+  tokens: readonly string[],
+  lookUp: (name: string) => string | undefined,
+  hostName?: string,
+): string | undefined {
   let isKnown = true
   let expandedLength = 0
   const substitute = (text: string, isQuoted: boolean): string =>
@@ -80,7 +85,7 @@ function expand(tokens: readonly string[], lookUp: (name: string) => string | un
       if (escaped === '\n') return ''
       if (escaped !== undefined) return isQuoted && !'$`"\\'.includes(escaped) ? found : escaped
       const name = braced ?? plain
-      const value = name === undefined ? undefined : lookUp(name)
+      const value = name === undefined ? outputOf(found, hostName) : lookUp(name)
       expandedLength += value?.length ?? 0
       isKnown &&= value !== undefined && expandedLength <= VALUE_LENGTH_MAX
       return isKnown ? value || (fallback ?? '') : ''
@@ -95,4 +100,10 @@ function expand(tokens: readonly string[], lookUp: (name: string) => string | un
     } else unquoted += token
   }
   return isKnown ? value : undefined
+}
+
+/** The nodes of a cluster often share one file that names each after its host. Other commands have no known output. */
+function outputOf(substitution: string, hostName: string | undefined): string | undefined {
+  if (!substitution.includes('hostname')) return undefined
+  return substitution.includes(' -s') ? hostName?.split('.')[0] : hostName
 }

@@ -92,7 +92,11 @@ function withConfEnvFile(sources: Sources, path: string | undefined, { problems,
   const file = readOptionalFile(path, sources, problems)
   if (file === undefined) return environment
   // A shell sets HOSTNAME without exporting it. An empty NODE_IP_ADDRESS would mean all interfaces.
-  const { values, unreadableLines } = readShellVariables(file.text, { HOSTNAME: sources.hostName, ...environment })
+  const { values, unreadableLines } = readShellVariables(
+    file.text,
+    { HOSTNAME: sources.hostName, ...environment },
+    sources.hostName,
+  )
   for (const line of unreadableLines)
     problems.push(`${path} line ${line}: the line has an unclosed quote or reads another file, which needs a shell`)
   const all: Record<string, string | undefined> = { ...environment }
