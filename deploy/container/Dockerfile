@@ -45,6 +45,8 @@ VOLUME /var/lib/rabbitmq
 EXPOSE 5671 5672 15671 15672 15691 15692 25672
 # MQTT, streams, Web STOMP, Web MQTT, Web AMQP and STOMP, which are closed until their plugins are enabled.
 EXPOSE 1883 5552 15674 15675 15678 61613
-# Like RabbitMQ's, the image has no health check: Swarm hides a container from its peers until such a check has passed.
+# Swarm hides a container from its peers until the check has passed, and replaces it if the check fails after the start
+# period. So the check needs no other node, and the start period allows for a long recovery.
+HEALTHCHECK --interval=15s --timeout=30s --start-period=1h --retries=3 CMD ["ctl", "--silent", "check_running", "--or-waiting"]
 ENTRYPOINT ["docker-entrypoint.sh"]
 CMD ["rabbitmq-server"]

@@ -13,6 +13,7 @@ import { installPrograms } from './programs.ts'
 interface Image {
   readonly environment: Readonly<Record<string, string>>
   readonly command: readonly [string, ...string[]]
+  readonly health: readonly [string, ...string[]]
 }
 
 const root = resolve(import.meta.dirname, '../..')
@@ -65,7 +66,7 @@ function readFiles(): Image {
 }
 
 /** With the image's variables and commands; its folders are below the one of this run. */
-async function runImage({ environment, command }: Image): Promise<void> {
+async function runImage({ environment, command, health }: Image): Promise<void> {
   const home = join(folder, 'home')
   mkdirSync(home)
   const path = [join(folder, 'warren/bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter)
@@ -84,7 +85,7 @@ async function runImage({ environment, command }: Image): Promise<void> {
     execFileSync(program, args, { env, encoding: 'utf8' }).trim()
   const node = await startedNode(command[0], { args: command.slice(1), cwd: folder, env })
   try {
-    console.log(run(['ctl', '--silent', 'check_running']))
+    console.log(run(health))
     const programs = readdirSync(join(folder, 'warren/bin')).filter((name) => !WITHOUT_VERSION.includes(name))
     for (const name of programs) console.log(`${name}: ${run([name, '--version']).split('\n').at(-1)}`)
   } finally {

@@ -38,7 +38,7 @@ async function inObject(document) {
   }
 }
 
-/** Of the last stage: its variables, and the command that starts it. */
+/** Of the last stage: its variables, and the commands that start it and ask for its health. */
 function image() {
   const parsed = DockerfileParser.parse(readFileSync(dockerfile, 'utf8'))
   const words = (instruction) => JSON.parse(instruction.getRawArgumentsContent().replace(/^.*?(?=\[)/s, ''))
@@ -46,5 +46,6 @@ function image() {
   return {
     environment: Object.fromEntries(properties.map((property) => [property.getName(), property.getValue()])),
     command: words(parsed.getCMDs()[0]),
+    health: words(parsed.getHEALTHCHECKs()[0]),
   }
 }

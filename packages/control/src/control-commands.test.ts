@@ -258,6 +258,16 @@ test.each([
   expect(answer).toMatchObject({ exitCode: 69, text: expect.stringContaining(`Error:\n${text}`) })
 })
 
+test.each([
+  ['booting', [], 'error'],
+  ['booting', ['rabbit@b'], 'ok'],
+  ['paused', ['rabbit@b'], 'ok'],
+  ['stopped', [], 'ok'],
+])('check_running --or-waiting on a node that is %s, with the peers %j', async (appState, otherMembers, kind) => {
+  Object.assign(node, { appState, otherMembers })
+  expect((await run('check_running', [], { options: { 'or-waiting': true } })).reply.kind).toBe(kind)
+})
+
 test('join_cluster succeeds on a member that is waiting for its cluster', async () => {
   node.appState = 'booting'
   expect(await reply('join_cluster', ['rabbit@b'])).toEqual({ kind: 'ok', value: { outcome: 'alreadyMember' } })

@@ -86,7 +86,7 @@ async function checkDerivedImage(engine: Engine, folder: string): Promise<void> 
   writeFileSync(join(context, 'Dockerfile'), lines.join('\n'))
   await engine.docker('build', '--quiet', '--tag', 'derived', context)
 
-  await startContainer(engine, 'derived', '--health-cmd', 'ctl check_running', '--health-interval', '2s', 'derived')
+  await startContainer(engine, 'derived', '--health-interval', '2s', 'derived')
   await engine.docker('exec', 'derived', 'nc', '-z', 'localhost', '1883')
   await engine.docker('exec', 'derived', 'rabbitmq-plugins', 'enable', 'rabbitmq_stomp')
   await waitFor('it is healthy', async () => (await stateOf(engine, 'derived', 'Health.Status')) === 'healthy')

@@ -48,6 +48,9 @@ export const HEALTH_SPECS = inSection(MONITORING, [
     name: 'check_running',
     summary: 'Exits with a non-zero code if the application is not running on the target node',
     needs: 'node',
+    options: [
+      { flags: '--or-waiting', text: 'also passes after stop_app, and while a cluster node starts or is paused' },
+    ],
     banner: ({ node }) => `Checking if RabbitMQ is running on node ${node} ...`,
   }),
   check({

@@ -25,6 +25,8 @@ import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
 
 /** Nodes that are started together can reach the `join_cluster` of their scripts before the seed has started. */
 const JOIN_PATIENCE_MS = 5_000
+/** Swarm publishes the seed's name only after a health check, and the image's second one runs after 30 seconds. */
+const IMAGE_JOIN_PATIENCE_MS = 40_000
 
 interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
   readonly config: Config
@@ -61,6 +63,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const { auditDirectory } = config
   const audit = auditDirectory === undefined ? undefined : new AuditLog(auditDirectory, config.nodeName, log)
   const certificates = loadCertificates(config, log.scope('connection'))
+  const isInImage = config.rabbitmqDirectories.length > 0
   const runtime = new NodeRuntime({
     config,
     certificates,
@@ -78,7 +81,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     settings: new RunningSettings(config, dependencies.logControl),
     probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName, ownPort: endpoint.port }, peer),
     interNode: { ...interNodeOf(endpoint, config.nodeName, names), expiresAtMs: tls?.expiresAtMs },
-    joinPatienceMs: JOIN_PATIENCE_MS,
+    joinPatienceMs: isInImage ? IMAGE_JOIN_PATIENCE_MS : JOIN_PATIENCE_MS,
     onMembers: (members) => names.learn(members),
     answerPeer: (query: Json) => parts.commands?.answerPeer(query) ?? Promise.reject(new Error('the node is starting')),
   })

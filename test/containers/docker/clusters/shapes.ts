@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { passed } from '../../programs.ts'
-import { refusalOf, removeContainers } from '../containers.ts'
-import type { Engine } from '../engine.ts'
+import { refusalOf, removeContainers, stateOf } from '../containers.ts'
+import { type Engine, waitFor } from '../engine.ts'
 import { IMAGE } from '../image.ts'
 import { Project } from './project.ts'
 import { Situations } from './situations.ts'
@@ -69,9 +69,7 @@ const SHAPES: readonly Shape[] = [
 ]
 
 export async function checkClusterShapes(engine: Engine, folder: string): Promise<void> {
-  const healthCheck = await engine.docker('image', 'inspect', '--format', '{{json .Config.Healthcheck}}', IMAGE)
-  assert.equal(healthCheck, 'null', 'Swarm hides a container from its peers until its health check has passed')
-
+  await checkHealthWithoutPeers(engine, folder)
   await checkRefusals(engine, folder)
 
   for (const shape of SHAPES) {
@@ -85,6 +83,18 @@ export async function checkClusterShapes(engine: Engine, folder: string): Promis
     await project.compose('down', '--volumes', '--timeout=0')
     passed(`${shape.title}: the cluster forms, restarts, replaces a node and grows`)
   }
+}
+
+/** Swarm hides a container from its peers until its health check has passed. */
+async function checkHealthWithoutPeers(engine: Engine, folder: string): Promise<void> {
+  const file = join(folder, 'waiting.conf')
+  writeFileSync(file, 'cluster_formation.classic_config.nodes.1 = absent@localhost:1\n')
+  const options = ['--health-interval', '2s', '--volume', `${file}:/etc/rabbitmq/rabbitmq.conf`]
+  const name = await engine.docker('run', '--detach', '--pull=never', ...options, IMAGE)
+  await waitFor('it is healthy', async () => (await stateOf(engine, name, 'Health.Status')) === 'healthy')
+  await assert.rejects(engine.docker('exec', name, 'ctl', 'check_running'))
+  await removeContainers(engine)
+  passed('a node that waits for its peers passes the health check')
 }
 
 async function checkRefusals(engine: Engine, folder: string): Promise<void> {

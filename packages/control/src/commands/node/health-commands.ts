@@ -67,9 +67,19 @@ const ALARM_NAMES: Readonly<Record<string, string>> = {
   file_descriptor_limit: 'File descriptor limit alarm',
 }
 
-async function checkRunning({ node }: CommandContext): Promise<ControlReply> {
+async function checkRunning({ node, request }: CommandContext): Promise<ControlReply> {
   const message = runningText(node)
-  return node.appState === 'running' ? done({ message }) : refused(message)
+  if (node.appState === 'running') return done({ message })
+  const passes = flagOption(request, 'or-waiting') && mayNeedOthers(node)
+  return passes
+    ? done({ message: `Node ${node.name} is ${node.appState}, and may be waiting for other nodes` })
+    : refused(message)
+}
+
+/** Only the start of a standalone node is certain to end without another node or a join script. */
+function mayNeedOthers(node: CommandContext['node']): boolean {
+  const hasDiscovery = node.environment()['cluster_formation.peer_discovery_backend'] !== undefined
+  return node.appState !== 'booting' || node.otherMembers.length > 0 || hasDiscovery
 }
 
 async function isRunning({ node }: CommandContext): Promise<ControlReply> {
