@@ -81,6 +81,9 @@ export class PartitionHandler {
 const RECONNECT_MS = 3_000
 /** The other nodes declare a node down after four missed heartbeats. */
 const STALE_HEARTBEATS = 2
+/** The links for messages reopen just after those for metadata, unless the network is partly broken. */
+const LINK_WAIT_MS = 1_000
+const LINK_POLL_MS = 20
 
 interface FenceOptions {
   readonly self: LocalMember
@@ -92,13 +95,19 @@ interface FenceOptions {
 
 /**
  * Creates the fence that checks with the cluster after the process was frozen. It triggers at half the time after which
- * the other nodes declare an unreachable node down.
+ * the other nodes declare an unreachable node down. It then waits briefly for `isLinked`, because the publishes that it
+ * has held would otherwise be nacked.
  */
 export function openFence(
   metadata: MetadataService,
   scheduler: Scheduler,
   { self, heartbeatMs, clock, timers, log }: FenceOptions,
+  isLinked: () => boolean,
 ): Fence {
+  const whenLinked = (done: () => void, waitedMs = 0): void => {
+    if (isLinked() || waitedMs >= LINK_WAIT_MS) done()
+    else timers.after(LINK_POLL_MS, () => whenLinked(done, waitedMs + LINK_POLL_MS))
+  }
   return new Fence({
     clocks: [() => clock.nowMs(), () => clock.wallMs()],
     staleMs: heartbeatMs * STALE_HEARTBEATS,
@@ -111,7 +120,8 @@ export function openFence(
         metadata.barrier((error) => {
           const record = metadata.metadata.member(self.id)
           const isSameIncarnation = record?.running === true && record.incarnation === self.incarnation
-          if (error === undefined) resolve(isSameIncarnation)
+          if (error === undefined && isSameIncarnation) whenLinked(() => resolve(true))
+          else if (error === undefined) resolve(false)
           else timers.after(RECONNECT_MS, () => resolve(isSameIncarnation && metadata.status().servesAlone)) // There is no majority to ask.
         })
       }),

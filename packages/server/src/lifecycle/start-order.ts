@@ -226,7 +226,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
     await announce(metadata)
     await settled(metadata, broker, options)
   }
-  const fence = openFence(metadata, broker.turn.scheduler, options)
+  const fence = openFence(metadata, broker.turn.scheduler, options, () => isLinked(metadata, broker))
   onStop('fence', () => fence.stop())
   const clientListeners = host.createListeners(opened, fence, onStop)
   if (metadata.isStandby) clientListeners.close('standby')
@@ -418,13 +418,18 @@ async function settled(service: MetadataService, broker: Broker, options: CoreOp
   const { clock, timers } = options
   const { id: self, role } = options.self
   const deadlineMs = clock.nowMs() + SETTLE_WAIT_MS
-  const isUnlinked = ({ id, running }: MemberRecord): boolean =>
-    id !== self && running && service.reachable(id) && !broker.directory.links.get(id).client.isOpen
   const isPending = (): boolean =>
-    (role === 'disc' && !service.status().voters.includes(self)) || [...service.metadata.members()].some(isUnlinked)
+    (role === 'disc' && !service.status().voters.includes(self)) || !isLinked(service, broker)
   while (isPending() && clock.nowMs() < deadlineMs) {
     await sleep(timers, SETTLE_POLL_MS)
   }
+}
+
+/** Whether the links to all running and reachable nodes are open. */
+function isLinked(service: MetadataService, { directory }: Broker): boolean {
+  const isUnlinked = ({ id, running }: MemberRecord): boolean =>
+    id !== directory.nodeId && running && service.reachable(id) && !directory.links.get(id).client.isOpen
+  return ![...service.metadata.members()].some(isUnlinked)
 }
 
 async function unwind(steps: Parameters<OnStop>[], log: Log): Promise<void> {

@@ -1,0 +1,27 @@
+import { Turn } from '@warren/broker'
+import { SILENT_LOG } from '@warren/kernel'
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test } from 'vitest'
+import { openFence } from './partition-handler.ts'
+
+test.each([
+  ['have reopened', 200, 200],
+  ['have stayed closed for a second', Number.POSITIVE_INFINITY, 1000],
+])('after a stall, clients wait until the links to other nodes %s', async (_, linkedAtMs, expectedMs) => {
+  const time = new ManualTime()
+  const self = { id: 'a', incarnation: 1, running: true }
+  const service = { mayServe: () => true, barrier: (done) => done(), metadata: { member: () => self } }
+  const clock = { nowMs: () => time.nowMs(), wallMs: () => 0 }
+  const options = { self, heartbeatMs: 500, clock, timers: time, log: SILENT_LOG }
+  let waitedMs = 0
+  const fence = openFence(service, new Turn(time).scheduler, options, () => waitedMs >= linkedAtMs)
+
+  clock.wallMs = () => 10_000
+  while (fence.isShut && waitedMs < 2000) {
+    waitedMs += 20
+    time.advance(20)
+    await new Promise(setImmediate)
+  }
+
+  expect(waitedMs).toBe(expectedMs)
+})
