@@ -6,6 +6,7 @@
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { FlowGate } from '../flow-gate.ts'
 import type { Account } from '../memory/account.ts'
 import type { Lease } from '../memory/lease.ts'
 import type {
@@ -83,6 +84,10 @@ export class RemoteQueue implements QueueOperations {
   get takesPublishes(): boolean {
     const { resendBuffer } = this
     return resendBuffer === undefined ? !this.isDown : resendBuffer.takesPublishes
+  }
+  /** The gate at which a publisher must wait now, if any. */
+  get shutGate(): FlowGate | undefined {
+    return this.resendBuffer?.shutGate ?? (this.client.gate.isShut ? this.client.gate : undefined)
   }
   /** Hot. Defined if publishes to this queue are buffered until they are answered. */
   get resendBuffer(): ResendBuffer | undefined {

@@ -1,6 +1,6 @@
 /** Publishes without confirms to the queue of a stalled node. */
 import { plainToTable } from '@warren/codec'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { eventsOf, openStalling, passSlowly } from '../../../test-support/stalling-cluster.ts'
 import { bindOf, consumeOf } from '../../../test-support/test-client.ts'
 
@@ -90,6 +90,19 @@ test('an unused queue gets the publishes that reach its node before it has retur
   expect(await contents()).toEqual([large, 'small'])
 })
 
+test('a large message for a local and two remote queues survives broken lanes', async () => {
+  const { cluster, send, publisher, client, contents } = await open()
+  const queues = ['q', await publisher.declareQueue(1, 'on-a'), await (await client('b')).declareQueue(1, 'on-b')]
+  for (const queue of queues) await publisher.call(1, bindOf(queue, 'amq.fanout', ''))
+  const bodies = ['x', 'y', 'z'].map((letter) => letter.repeat(200_000))
+
+  for (const peer of ['b', 'c']) cluster.node('a').lanes.hold(peer)
+  for (const body of bodies) await send(body, { exchange: 'amq.fanout' })
+  for (const peer of ['b', 'c']) cluster.network.connect('a', peer)
+
+  for (const queue of queues) expect(await contents(queue), queue).toEqual(bodies)
+})
+
 test('a node that has restarted does not enqueue a publish again (REPLAY-2)', async () => {
   const { cluster, send, contents } = await open()
 
@@ -127,6 +140,44 @@ describe('a waiting publish', () => {
 
     expect(await contents()).toEqual(['first', 'second'])
     expect(publisher.transport.isPaused).toBe(false)
+  })
+
+  test("does not wait for another queue's congested lane", async () => {
+    const { cluster, send, publisher, client, contents } = await open()
+    await (await client('b')).declareQueue(1, 'other')
+    for (const peer of ['b', 'c']) cluster.network.break('a', peer)
+    publisher.publish(1, 'other', 'free')
+    for (const body of ['first', 'second']) await send(body)
+
+    for (const peer of ['b', 'c']) cluster.network.connect('a', peer)
+    await cluster.quiet()
+    const { gate } = cluster.node('a').directory.links.get('c').client
+    gate.shut()
+    await cluster.pass(500)
+    expect(await contents('other')).toEqual(['free'])
+    gate.open()
+    await cluster.pass(500)
+
+    expect(await contents()).toEqual(['first', 'second'])
+  })
+
+  test('keeps its place if the lane breaks while earlier ones are sent', async () => {
+    const { cluster, send, publisher, contents } = await open()
+    cluster.network.break('a', 'c')
+    for (const body of ['1', '2', '3']) await send(body)
+    cluster.network.connect('a', 'c')
+    await publisher.call(1, CONFIRMS)
+    const { client } = cluster.node('a').directory.links.get('c')
+    vi.spyOn(client, 'publish').mockImplementationOnce((...publish) => {
+      client.publish(...publish)
+      cluster.network.break('a', 'c')
+    })
+
+    await send('nacked')
+    cluster.network.connect('a', 'c')
+    await cluster.pass(1000)
+
+    expect(await contents()).toEqual(['1', '2', '3'])
   })
 
   test('uses up its TTL', async () => {

@@ -27,7 +27,7 @@ const TARGET_BYTES = 16
 const CHECK_MS = 100
 const WARNING_INTERVAL_MS = 10_000
 
-type Target = Pick<QueueOperations, 'record' | 'takesPublishes'>
+type Target = Pick<QueueOperations, 'record' | 'takesPublishes'> & { readonly shutGate?: FlowGate | undefined }
 
 interface WaitingMessage {
   readonly record: Buffer
@@ -42,6 +42,8 @@ interface Backlog {
   readonly messages: Fifo<WaitingMessage>
   /** Shut while the backlog is being sent, so that its publishers cannot outrun it. */
   readonly gate: FlowGate
+  /** The gate that the last message has found shut. Only this backlog waits for it. */
+  blockedBy?: FlowGate | undefined
   /** A sum of check intervals, which unlike the clock does not include a stall of this node. */
   disconnectedMs: number
 }
@@ -124,8 +126,8 @@ export class WaitingPublishes {
   flush(targets: readonly Target[]): void {
     for (const target of targets) {
       const { uid } = target.record
-      const backlog = this.has(uid) && target.takesPublishes ? this.#backlogs.get(uid) : undefined
-      while (backlog !== undefined && backlog.messages.size > 0) this.#sendOldest(backlog)
+      const backlog = this.has(uid) ? this.#backlogs.get(uid) : undefined
+      while (backlog !== undefined && this.#readyTarget(backlog) !== undefined) this.#sendOldest(backlog)
     }
   }
 
@@ -147,35 +149,34 @@ export class WaitingPublishes {
     this.#options.timers.after(CHECK_MS, () => this.#continueRound([...this.#backlogs.values()]))
   }
 
-  /** Checks or sends the backlogs from the last one on, for one slice or until a gate is shut. */
+  /** Checks or sends the backlogs from the last one on, one slice at a time. */
   #continueRound(remaining: Backlog[]): void {
     const { turn, timers } = this.#options
     const { scheduler } = turn
     const untilUnits = scheduler.units + scheduler.sliceUnits
-    const continueSoon = (): void => void timers.soon(() => this.#continueRound(remaining))
 
     for (let backlog = remaining.at(-1); backlog !== undefined; backlog = remaining.at(-1)) {
-      const isReady = backlog.messages.size > 0 && this.#isReady(backlog)
-      const gate = isReady ? this.#sendOldest(backlog) : undefined
-      if (!isReady) {
-        remaining.pop()
-        this.#keepOrDrop(backlog)
-      }
+      const target = this.#readyTarget(backlog)
+      const isBlocked = target?.shutGate !== undefined || backlog.blockedBy?.isShut === true
+      if (target === undefined) this.#keepOrDrop(backlog)
+      if (target === undefined || isBlocked) remaining.pop()
+      else backlog.blockedBy = this.#sendOldest(backlog)
 
       scheduler.charge(WORK.record)
-      if (gate?.isShut === true) gate.wait({ gateOpened: continueSoon })
-      else if (scheduler.units >= untilUnits) continueSoon()
-      else continue
+      if (scheduler.units < untilUnits) continue
+      timers.soon(() => this.#continueRound(remaining))
       return
     }
     this.#isChecking = false
     this.#checkLater()
   }
 
-  #isReady({ queue: { uid } }: Backlog): boolean {
+  /** Undefined unless the backlog has a message, and its queue takes publishes. */
+  #readyTarget({ queue: { uid }, messages }: Backlog): Target | undefined {
     const { metadata, handleOf } = this.#options
     const queue = metadata.metadata.queueByUid(uid)
-    return queue?.state === 'running' && handleOf(queue).takesPublishes
+    const target = queue?.state === 'running' && messages.size > 0 ? handleOf(queue) : undefined
+    return target?.takesPublishes === true ? target : undefined
   }
 
   /** WAITING-3 */
