@@ -2,7 +2,7 @@
 
 import { type ErrorScope, erlangBinary, type FieldValue, ReplyCode, replyScope } from '@warren/codec'
 import { assertNever } from '@warren/kernel'
-import { DELIVERY_RATE_FORMS } from './arguments/value-types.ts'
+import { DELIVERY_RATE_FORMS } from './arguments/settings/value-types.ts'
 import { policyProblemsText } from './policies/policy-problem.ts'
 import type { ArgumentDetail, DomainError, EntityFacts } from './schema/domain-error.ts'
 

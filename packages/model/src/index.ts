@@ -1,4 +1,4 @@
-export * from './admittance.ts'
+export * from './arguments/admittance.ts'
 export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'
 export * from './arguments/expiry-strategy.ts'
@@ -11,18 +11,17 @@ export {
   quorumPrioritiesOf,
   withCopiedPriorities,
 } from './arguments/quorum-defaults.ts'
-export { isApplied, type MissingFeature, type Setting } from './arguments/setting.ts'
 export { ALL_SETTINGS, QUEUE_ARGUMENTS } from './arguments/setting-table.ts'
-export * from './arguments/transaction-arguments.ts'
+export { isApplied, type MissingFeature, type Setting } from './arguments/settings/setting.ts'
 export {
   EXPIRY_MS_MAX,
   GROUPS_BY_ROUTING_KEY,
   JMS_GROUP_HEADER,
   parseAgeMs,
   positiveInteger,
-} from './arguments/value-types.ts'
+} from './arguments/settings/value-types.ts'
+export * from './arguments/transaction-arguments.ts'
 export type { DefinitionGrowth } from './definition-growth.ts'
-export { disabledFlagOf } from './disabled-flag.ts'
 export { needsDiskSpace } from './disk-space.ts'
 export * from './domain-error-text.ts'
 export * from './encoding/proposal-encoding.ts'
@@ -110,5 +109,6 @@ export { nodeFor as standbyNodeFor } from './state/sites/standby-placement.ts'
 export { gain as spreadGain, hasLabels } from './state/spread.ts'
 export type { Access } from './users/access-control.ts'
 export * from './users/password-hash.ts'
+export { disabledFlagOf } from './validation/disabled-flag.ts'
 export { validateCommand } from './validation/validate-command.ts'
 export { tableProblem } from './validation/value-problems.ts'

@@ -1,3 +1,4 @@
+export { countersListedAs } from '@warren/broker'
 export { NO_VHOST, SHOVEL } from '@warren/shovel'
 export * from './actions.ts'
 export { definitionParts, definitionsTarget } from './backup/backup-definitions.ts'

@@ -3,7 +3,6 @@
  * Those columns are blank for a queue that is down or whose leader does not respond.
  */
 
-import { countersListedAs } from '@warren/broker'
 import type { NodeId, VhostName } from '@warren/kernel'
 import { policyDefinitionText, type QueueRecord, quorumPrioritiesOf } from '@warren/model'
 import {
@@ -11,6 +10,7 @@ import {
   type Columns,
   consumerCapacity,
   contentPlaces,
+  countersListedAs,
   gatherRows,
   isMirrored,
   isQueueDown,

@@ -7,8 +7,8 @@ import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { QueueType } from '../schema/record.ts'
 import { type Difference, differentArgument, differentValue } from './field-equality.ts'
 import { queueTypeOf } from './queue-settings.ts'
-import { isRefused } from './setting.ts'
 import { ALL_SETTINGS, disabledFlagOfArgument, SETTINGS, settingOf } from './setting-table.ts'
+import { isRefused } from './settings/setting.ts'
 
 type QueueArgumentProblem =
   | { readonly kind: 'invalidArgument'; readonly argument: string; readonly detail: ArgumentDetail }

@@ -16,9 +16,9 @@ import type {
   StreamSettings,
 } from '../schema/record.ts'
 import { keepDroppedPolicy } from './dropped-queue.ts'
-import { isApplied, type Setting } from './setting.ts'
 import { NAMED_SETTINGS, SETTINGS, type SettingValues } from './setting-table.ts'
-import { COUNT, EXPIRY_MS_MAX, parseAgeMs, perSecondOf, STREAM_COUNT } from './value-types.ts'
+import { isApplied, type Setting } from './settings/setting.ts'
+import { COUNT, EXPIRY_MS_MAX, parseAgeMs, perSecondOf, STREAM_COUNT } from './settings/value-types.ts'
 
 type ValueSource<Value> = Pick<Setting<Value>, 'argument' | 'type' | 'policy'>
 

@@ -1,9 +1,9 @@
 import { plainToTable, tableToPlain } from '@warren/codec'
 import { expect, test } from 'vitest'
-import { disabledFlagOf } from '../disabled-flag.ts'
 import { allFlagsExcept, currentCluster, declareQueue } from '../metadata.arbitrary.ts'
 import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import { replicasWanted } from '../schema/replica-count.ts'
+import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import { declareDroppedQueue } from './dropped-queue.ts'
 import { quorumPrioritiesOf } from './quorum-defaults.ts'
 

@@ -1,10 +1,10 @@
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
-import { disabledFlagOf } from '../disabled-flag.ts'
 import { allFlagsExcept, currentCluster, declareQueue, hare, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { policyProblemsText } from '../policies/policy-problem.ts'
 import { WARREN_0_4 } from '../schema/feature-flags.ts'
+import { disabledFlagOf } from '../validation/disabled-flag.ts'
 
 const declared = (table) => ({ arguments: plainToTable(table) })
 const policy = (definition, facts = {}) => ({

@@ -16,9 +16,16 @@ import {
   WARREN_0_4,
   WARREN_0_5,
 } from '../schema/feature-flags.ts'
-import { BASIC_SETTINGS } from './basic-settings.ts'
-import { ALL_TYPES, type MissingFeature, mustBe, mustBePositive, QUEUES_ONLY, type Setting } from './setting.ts'
-import { STREAM_SETTINGS } from './stream-settings.ts'
+import { BASIC_SETTINGS } from './settings/basic-settings.ts'
+import {
+  ALL_TYPES,
+  type MissingFeature,
+  mustBe,
+  mustBePositive,
+  QUEUES_ONLY,
+  type Setting,
+} from './settings/setting.ts'
+import { STREAM_SETTINGS } from './settings/stream-settings.ts'
 import {
   BOOLEAN,
   CAPPED_POSITIVE,
@@ -34,7 +41,7 @@ import {
   QUEUE_TEXT,
   SAMPLING_RATE,
   SELECTOR,
-} from './value-types.ts'
+} from './settings/value-types.ts'
 
 const RATE_LIMIT: MissingFeature = {
   lacks: 'a limit on the delivery rate (x-max-delivery-rate)',

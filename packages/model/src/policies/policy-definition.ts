@@ -4,9 +4,9 @@
 
 import { fail, ok, present, type Result } from '@warren/kernel'
 import { isPersistence } from '../arguments/exchange-arguments.ts'
-import { mustBe, mustBePositive, type PolicyKey } from '../arguments/setting.ts'
 import { ALL_SETTINGS } from '../arguments/setting-table.ts'
-import { POSITIVE } from '../arguments/value-types.ts'
+import { mustBe, mustBePositive, type PolicyKey } from '../arguments/settings/setting.ts'
+import { POSITIVE } from '../arguments/settings/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyProblem } from '../schema/domain-error.ts'
 import { type FeatureFlag, NEWER_POLICIES, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'

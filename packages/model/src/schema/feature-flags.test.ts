@@ -1,7 +1,6 @@
 import type { UserName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import { changeQueue, clusterAfter, guest, merged } from '../builders.arbitrary.ts'
-import { disabledFlagOf } from '../disabled-flag.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import {
   addMember,
@@ -17,6 +16,7 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
+import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import type { Command } from './command.ts'
 import {
   declarer,

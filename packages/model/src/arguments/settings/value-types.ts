@@ -4,8 +4,8 @@
  */
 import { parseJmsSelector } from '@warren/amqp10-codec'
 import { type FieldTable, type FieldValue, fieldInteger, fieldToPlain, tableLookup } from '@warren/codec'
-import type { ArgumentDetail } from '../schema/domain-error.ts'
-import type { JsonValue } from '../schema/json-value.ts'
+import type { ArgumentDetail } from '../../schema/domain-error.ts'
+import type { JsonValue } from '../../schema/json-value.ts'
 
 export interface ValueType<Value> {
   /** The valid values, if they are a list of words. */

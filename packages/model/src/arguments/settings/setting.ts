@@ -1,6 +1,6 @@
 /** A row of `SETTINGS`. Whatever a part of Warren must know about every queue setting is a mandatory field here. */
-import type { FeatureFlag } from '../schema/feature-flags.ts'
-import type { OfferedMessage, QueueSettings, QueueType, SettingDormancy } from '../schema/record.ts'
+import type { FeatureFlag } from '../../schema/feature-flags.ts'
+import type { OfferedMessage, QueueSettings, QueueType, SettingDormancy } from '../../schema/record.ts'
 import type { ValueType } from './value-types.ts'
 
 export interface Setting<Value> extends Readonly<Record<QueueType, TypeSupport>> {

@@ -1,7 +1,7 @@
 /** The rows of `SETTINGS` for the lifetime, limits, type and placement of a queue. */
 
-import { QUORUM_PRIORITIES_ARGUMENT, RABBITMQ_4_DEFINITIONS, WARREN_0_4 } from '../schema/feature-flags.ts'
-import { QUEUE_TYPE_NAMES } from '../schema/queue-types.ts'
+import { QUORUM_PRIORITIES_ARGUMENT, RABBITMQ_4_DEFINITIONS, WARREN_0_4 } from '../../schema/feature-flags.ts'
+import { QUEUE_TYPE_NAMES } from '../../schema/queue-types.ts'
 import { ALL_TYPES, QUEUES_ONLY, type Setting } from './setting.ts'
 import {
   BOOLEAN,

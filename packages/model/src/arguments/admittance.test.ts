@@ -1,8 +1,8 @@
 import { plainToTable } from '@warren/codec'
 import { expect, onTestFinished, test } from 'vitest'
 import { admittanceOf, mayRefuse } from './admittance.ts'
-import { queueSettings, valuesOf } from './arguments/queue-settings.ts'
-import { NAMED_SETTINGS, SETTINGS } from './arguments/setting-table.ts'
+import { queueSettings, valuesOf } from './queue-settings.ts'
+import { NAMED_SETTINGS, SETTINGS } from './setting-table.ts'
 
 const REJECTING = { overflow: 'reject-publish' }
 

@@ -2,7 +2,7 @@
  * Decides whether a queue's settings let it accept a message. Open queues, dormant queues, commits, dead-lettering and the
  * explanation of a route all ask here, so that they cannot disagree. The functions are pure and allocate nothing.
  */
-import type { MessageRule, OfferedMessage, QueueSettings } from './schema/record.ts'
+import type { MessageRule, OfferedMessage, QueueSettings } from '../schema/record.ts'
 
 /**
  * `dropsHead`: the queue takes the message, and then drops its oldest ones. `refusedAndDeadLettered`: the message is still

@@ -1,6 +1,6 @@
 /** The rows of `SETTINGS` that apply only to streams. */
 
-import { RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import { RABBITMQ_4_DEFINITIONS } from '../../schema/feature-flags.ts'
 import type { Setting } from './setting.ts'
 import { AGE, CLUSTER_SIZE, FILTER_BYTES, HEADER_NAME, SEGMENT_BYTES } from './value-types.ts'
 

@@ -1,6 +1,6 @@
 import { type FieldValue, longstr, type PlainTable, plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
-import { mergedDefinition } from '../policies/policy-definition.ts'
+import { mergedDefinition } from '../../policies/policy-definition.ts'
 import {
   AGE,
   BOOLEAN,
