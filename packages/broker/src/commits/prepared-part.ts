@@ -12,6 +12,7 @@
  */
 
 import { assert, type LogIndex, MessageRef, NO_TTL } from '@warren/kernel'
+import { expiryStrategyOf } from '@warren/model'
 import type { Lease } from '../memory/lease.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { Demand, Reservation } from '../queues/local/admission.ts'
@@ -137,7 +138,8 @@ export class PreparedPart {
 
     const { messageTtlMs, messagesMax, messageBytesMax, overflow } = this.queue.record.settings
     const removes = work.part.acks.length + work.part.discards.length > 0
-    const mayExpire = work.hasTimedMessage || messageTtlMs !== undefined
+    const expiresBacklog = expiryStrategyOf(this.queue.record) === 'dead-letter'
+    const mayExpire = work.hasTimedMessage || messageTtlMs !== undefined || expiresBacklog
     const mayOverflow = overflow === 'drop-head' && (messagesMax !== undefined || messageBytesMax !== undefined)
     return !removes && !mayExpire && !mayOverflow
   }

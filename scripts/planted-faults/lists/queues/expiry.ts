@@ -8,7 +8,7 @@ const SIMULATION = 'test/sim/expiry.test.ts'
 
 export const EXPIRY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('expiry', EXPIRY, SIMULATION, {
-    'a-queue-expires-with-its-backlog': ['if (backlogCount === 0)', 'if (backlogCount <= 1)', 'EXPIRY-1'],
+    'a-queue-expires-with-its-backlog': ['if (backlogCount > 0)', 'if (backlogCount > 1)', 'EXPIRY-1'],
     'an-expiring-queue-confirms-publishes': ["return this.#phase === 'proposed' ||", 'return', 'EXPIRY-2'],
   }),
   ...faultsIn('expiry', `${BROKER}/queues/peers/server/produced-queues.ts`, SCRIPTED, {

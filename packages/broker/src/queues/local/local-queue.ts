@@ -266,11 +266,14 @@ export class LocalQueue {
     return this.#expiry?.isSealed === true || (this.#closedWith !== undefined && isExpiryLossless(this.#record))
   }
 
-  /** A commit, a takeover or other bulk work may still add messages, or return some. */
+  /** A commit may still add messages, or keeps its decision here. */
+  get hasCommits(): boolean {
+    return this.admission.hasReservations || this.notes.startingWith(NOTES.commitHead).length > 0
+  }
+
+  /** A takeover or other bulk work may still add messages, or return some. */
   get hasPendingChanges(): boolean {
-    const hasCommit = this.admission.hasReservations || this.notes.startingWith(NOTES.commitHead).length > 0
-    const isTakingOver = this.pump.isRestoringDeadLetters || this.mirrors?.awaitsFormerLeader === true
-    return hasCommit || isTakingOver || this.pump.sliced.isUnderWay || this.pins > 0
+    return this.pump.sliced.isUnderWay || this.pump.isRestoringDeadLetters || this.mirrors?.awaitsFormerLeader === true
   }
 
   /** The metadata of the queue changed, and no other node has led it meanwhile. */

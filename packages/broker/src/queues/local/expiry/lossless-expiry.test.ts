@@ -292,3 +292,45 @@ test('EXPIRY-4: a policy protects the backlog from a leader that does not know i
 
   expect(await drain('q')).toEqual(['one'])
 })
+
+test('EXPIRY-2: publishes that wait for their confirms do not keep a replicated queue alive', async () => {
+  const { cluster, send, pass, exists, drain, tracker } = await open(TO_DEAD, { kind: 'quorum' })
+  await pass(900)
+  cluster.node('b').disk.hold()
+  send('one', 'b')
+  await cluster.quiet()
+  expect(tracker.state).toBe('w')
+
+  await pass(400)
+
+  expect(exists()).toBe(false)
+  expect(await drain('dead')).toEqual(['one'])
+})
+
+test('EXPIRY-2: overlapping commits do not keep the queue alive', async () => {
+  const { cluster, handle, pass, exists } = await open(TO_DEAD)
+  const { commits } = handle()
+  const demand = { count: 1, bodyBytes: 1 }
+  await pass(900)
+
+  let earlier = commits.reserve(demand)
+  for (let step = 0; step < 30 && exists(); step += 1) {
+    const later = commits.admitAll(demand) === 'refused' ? undefined : commits.reserve(demand)
+    earlier?.release()
+    earlier = later
+    await cluster.pass(10)
+  }
+
+  expect(exists()).toBe(false)
+})
+
+test('EXPIRY-2: an undecided commit seals the queue only briefly', async () => {
+  const { cluster, handle, pass, publish, tracker } = await open(TO_DEAD)
+  handle().commits.reserve({ count: 1, bodyBytes: 1 })
+  await pass(1000)
+  for (let step = 0; step < 110; step += 1) await cluster.pass(10)
+
+  await publish('one')
+
+  expect(tracker.state).toBe('a')
+})

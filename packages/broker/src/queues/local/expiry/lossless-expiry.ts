@@ -26,12 +26,15 @@ const BATCH_MESSAGES = 1_024
 const STEP_MS = 10
 /** The interval of the checks while the queue waits for a client or for a blocked target. */
 const WAIT_MS = 1_000
+/** A commit that takes more steps waits for a failed node, so the queue accepts publishes again meanwhile. */
+const COMMIT_STEPS_MAX = 100
 
 interface ExpiringQueue {
   readonly record: QueueRecord
   readonly machine: QueueMachine<LocalRequest>
   readonly pump: Pick<QueuePump, 'blockedDeadLetterCount' | 'mark'>
   readonly consumerRegistry: { readonly userCount: number }
+  readonly hasCommits: boolean
   readonly hasPendingChanges: boolean
 }
 
@@ -41,7 +44,7 @@ interface Deletion {
   expired(failed: () => void, cause: 'expiredEmpty'): void
 }
 
-type Step = 'awaitEmptying' | 'wait' | 'deadLetter' | 'delete'
+type Step = 'awaitEmptying' | 'wait' | 'deadLetter' | 'awaitCommits' | 'delete'
 
 /** The time until a queue that `awaitsEmptying` is checked again. */
 export function emptyingCheckMs({ settings }: QueueRecord): number {
@@ -50,6 +53,7 @@ export function emptyingCheckMs({ settings }: QueueRecord): number {
 
 export class LosslessExpiry {
   #phase: 'open' | 'lastBatch' | 'proposed' = 'open'
+  #commitSteps = 0
   readonly #queue: ExpiringQueue
   readonly #deletion: Deletion
   readonly #times: QueueTimes
@@ -75,6 +79,7 @@ export class LosslessExpiry {
     const { record, machine, pump } = this.#queue
     const step = this.#nextStep()
     this.interrupt()
+    if (!this.#queue.hasCommits) this.#commitSteps = 0
 
     switch (step) {
       case 'awaitEmptying':
@@ -88,6 +93,11 @@ export class LosslessExpiry {
         machine.expireBacklog(BATCH_MESSAGES - machine.endings.table.size)
         pump.mark()
         if (this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch' // EXPIRY-2
+        this.#times.setLease(record.uid, STEP_MS)
+        break
+      case 'awaitCommits':
+        this.#commitSteps += 1
+        this.#phase = 'lastBatch' // EXPIRY-2
         this.#times.setLease(record.uid, STEP_MS)
         break
       case 'delete':
@@ -115,8 +125,10 @@ export class LosslessExpiry {
 
     // EXPIRY-1. A message from basic.get may be unacknowledged, although the queue has no consumer.
     const backlogCount = this.#waitingCount + machine.endings.table.size
-    if (backlogCount === 0) return machine.unackedCount === 0 ? 'delete' : 'wait'
-    return awaitsEmptying(record) ? 'awaitEmptying' : 'deadLetter'
+    if (backlogCount > 0) return awaitsEmptying(record) ? 'awaitEmptying' : 'deadLetter'
+    if (machine.unackedCount > 0) return 'wait'
+    if (!this.#queue.hasCommits) return 'delete'
+    return awaitsEmptying(record) || this.#commitSteps >= COMMIT_STEPS_MAX ? 'wait' : 'awaitCommits'
   }
 
   get #waitingCount(): number {
