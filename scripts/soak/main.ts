@@ -93,6 +93,7 @@ const RUNS: Readonly<Record<string, Run>> = {
     purpose: 'the simulator over many seeds',
     start: (args) => runOnNode24([...heapFlags(), join(root, 'packages/sim/src/main.ts'), ...args]),
   },
+  differential: program('scripts/differential/main.ts', 'seeded client scripts compared with the last release'),
   partitions: program('scripts/partitions/main.ts', 'network partitions of real processes (Linux, root)'),
   zones: {
     syntax: '',

@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { INTENDED_IN_0_4_0 } from './intended/0.4.0.ts'
+import { INTENDED_IN_0_5_0 } from './intended/0.5.0.ts'
+import { intendedBetween, missingNotes, VERSION_NOTES } from './intended.ts'
+
+const page = readFileSync(VERSION_NOTES, 'utf8')
+
+test('the version notes have every intended difference', () => {
+  expect(missingNotes(page)).toEqual([])
+})
+
+test("a line in another version's notes does not count", () => {
+  const moved = page.replace('### From 0.3.0 to 0.4.0', '### From 0.3.0 to 0.3.1')
+  expect(missingNotes(moved)).toHaveLength(INTENDED_IN_0_4_0.length)
+})
+
+test('only the differences of the versions between the two apply', () => {
+  expect(intendedBetween('0.3.0', '0.4.0')).toEqual(INTENDED_IN_0_4_0)
+  expect(intendedBetween('0.4.0', '0.5.0')).toEqual(INTENDED_IN_0_5_0)
+  expect(intendedBetween('0.4.0', '0.4.0')).toEqual([])
+})

@@ -1,0 +1,157 @@
+// One version's simulated cluster with that version's default configuration and client listeners, and its operator.
+import type { Config } from '@warren/config'
+import { assertNever, fail, ok, present, SILENT_LOG } from '@warren/kernel'
+import type { Command } from '@warren/model'
+import type { SimCluster, SimNode, World } from '@warren/sim'
+import type { Fault, Protocol } from '../script.ts'
+import type { VersionModules } from './version-modules.ts'
+import { VirtualNetwork } from './virtual-network.ts'
+import { sleep } from './virtual-time.ts'
+
+const FIRST_PORTS: Readonly<Record<Protocol, number>> = {
+  amqp: 5000,
+  amqp10: 5000,
+  mqtt: 5100,
+  stomp: 5200,
+  stream: 5300,
+}
+const CONFIG_FILE = '/differential.conf'
+const MEMORY_BYTES = 4 * 2 ** 30
+/** The simulator's own window is so small that every burst fills it. */
+const LANE_WINDOW_BYTES = 2 ** 20
+const LANE_RECONNECT_MS = 100
+const POLL_MS = 100
+
+/** Nodes are numbered from 1. */
+export function portOf(protocol: Protocol, node: number): number {
+  return FIRST_PORTS[protocol] + node
+}
+
+export class VirtualCluster {
+  readonly network: VirtualNetwork
+  readonly #version: VersionModules
+  readonly #cluster: SimCluster
+  readonly #nodes: SimNode[] = []
+  #hasAlarm = false
+
+  constructor(version: VersionModules, world: World) {
+    const { partitionHandling, netTicktimeSeconds, unreachableNodeTimeoutSeconds } = defaultConfig(version, 1)
+    this.#version = version
+    this.network = new VirtualNetwork(world)
+    this.#cluster = new version.SimCluster(world, {
+      partitionHandling,
+      heartbeatMs: (netTicktimeSeconds * 1000) / 4,
+      hasOneHistory: true,
+      cluster: { unreachableTimeoutMs: unreachableNodeTimeoutSeconds * 1000 }, // 0.3.0 ignores this setting.
+    })
+    this.#cluster.fabric.lanes.windowBytes = LANE_WINDOW_BYTES
+    this.#cluster.fabric.reconnectMs = LANE_RECONNECT_MS
+  }
+
+  async form(size: number): Promise<void> {
+    this.network.install()
+    for (let number = 1; number <= size; number += 1) {
+      this.#addNode(number).start()
+      await this.serving()
+    }
+  }
+
+  /** Resolves when all nodes serve clients. */
+  async serving(): Promise<void> {
+    while (!this.#cluster.areServing()) await sleep(POLL_MS)
+  }
+
+  /** The fields are those of the metadata command, with plain strings for its names. */
+  propose(kind: Command['kind'], fields: object): Promise<void> {
+    return new Promise((resolve, reject) =>
+      this.#cluster.metadata.propose({ kind, ...fields } as Command, (outcome) =>
+        outcome.ok ? resolve() : reject(new Error(`${kind} failed: ${JSON.stringify(outcome.error)}`)),
+      ),
+    )
+  }
+
+  setAlarm(isRaised: boolean): void {
+    this.#hasAlarm = isRaised
+    for (const { process, broker } of this.#cluster.hosts) process.run(() => broker.setAlarm('disk', isRaised))
+  }
+
+  /** Returns the function that ends the fault. */
+  inject({ kind, node: number }: Fault): () => void {
+    const node = present(this.#nodes[number - 1])
+    switch (kind) {
+      case 'stall':
+        node.process.stop()
+        return () => node.process.resume()
+      case 'partition':
+        this.#cluster.isolate([node.id])
+        return () => this.#cluster.network.healAll()
+      case 'restart':
+        node.stopApp(async () => {})
+        return () => node.startApp()
+      case 'crash':
+        node.crash()
+        return () => node.start()
+      default:
+        return assertNever(kind)
+    }
+  }
+
+  #addNode(number: number): SimNode {
+    const { ClientListeners, ListenerTable, PreLoginLimiter, ...version } = this.#version
+    const config = defaultConfig(this.#version, number)
+    const [first] = this.#nodes
+    let closeListeners = (): void => {}
+    const node: SimNode = this.#cluster.add(`node${number}`, {
+      role: 'disc',
+      seed: first && (() => first.peer),
+      hooks: {
+        featureFlags: version.FEATURE_FLAG_NAMES,
+        configure: (options) => ({
+          ...options,
+          cluster: { ...options.cluster, proposalFilters: version.proposalFiltersOf(config, () => undefined) },
+          messageLog: { ...options.messageLog, memoryBytes: config.messageMemoryBytes },
+          streams: {},
+        }),
+        brokerOptions: () => ({ config: version.brokerConfig(config) }) as BrokerOptions,
+        onServing: ({ broker, fence }) => {
+          const rows = new ListenerTable(config, new Map()).rows(config.pluginListeners.filter(isPlain))
+          const preLoginLimiter = new PreLoginLimiter(config.preLoginLimits)
+          const shared = { broker, fence: present(fence), log: SILENT_LOG, preLoginLimiter, proxyTimeoutMs: undefined }
+          const listeners = new ClientListeners(rows, shared)
+          closeListeners = () => listeners.close('stopped')
+          if (this.#hasAlarm) broker.setAlarm('disk', true)
+          void listeners.open()
+        },
+        onEnded: () => closeListeners(),
+        onCrashed: () => this.network.processEnded(node),
+      },
+    })
+    node.process.jumpClock(Date.now() - node.process.wallMs()) // The clocks are synchronised.
+    for (const firstPort of Object.values(FIRST_PORTS)) this.network.owners.set(firstPort + number, node)
+    this.#nodes.push(node)
+    return node
+  }
+}
+
+/** The simulator supplies the options that a hook omits. */
+type BrokerOptions = ReturnType<NonNullable<Parameters<SimCluster['form']>[0]['brokerOptions']>>
+
+function isPlain({ webSocket, usesClientTls }: Config['pluginListeners'][number]): boolean {
+  return webSocket === undefined && !usesClientTls
+}
+
+function defaultConfig({ loadConfig }: VersionModules, node: number): Config {
+  const protocols = ['amqp', 'mqtt', 'stomp', 'stream'] as const
+  const ports = protocols.flatMap((protocol) => [`--${protocol}-port`, String(portOf(protocol, node))])
+  const loaded = loadConfig({
+    argv: ['--config', CONFIG_FILE, '--data-dir', '/data', '--cookie-file', '/cookie', ...ports],
+    environment: {},
+    hostName: `node${node}`,
+    homeDirectory: undefined,
+    workingDirectory: '/',
+    memoryBytes: MEMORY_BYTES,
+    readFile: (file) => (file === CONFIG_FILE ? ok('') : fail('ENOENT: there is no such file')),
+  })
+  if (!loaded.ok || loaded.value.kind !== 'config') throw new Error(`invalid configuration: ${JSON.stringify(loaded)}`)
+  return loaded.value.config
+}
