@@ -180,7 +180,12 @@ class ScriptDraw {
     const isNative = queue?.type === 'stream' && this.#chance(0.6)
     const client = this.#client(role, isNative ? ['stream'] : ['amqp', 'amqp10', 'mqtt', 'stomp'])
     const hasTransactions = client.protocol !== 'amqp10' && !isNative
-    const mode = this.#pick<Publisher['mode']>(['unconfirmed', 'unconfirmed', 'confirmed', hasTransactions ? 'transaction' : 'confirmed'])
+    const mode = this.#pick<Publisher['mode']>([
+      'unconfirmed',
+      'unconfirmed',
+      'confirmed',
+      hasTransactions ? 'transaction' : 'confirmed',
+    ])
     return {
       ...client,
       key: queue?.name ?? SHARED_KEY,
