@@ -1,0 +1,1 @@
+export { areCollected, findRetained } from './retained-objects.ts'
