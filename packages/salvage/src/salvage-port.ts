@@ -1,6 +1,6 @@
 /** The services of the node that salvage uses. */
 
-import type { FlowGate, QueueDirectory, QueueHandle } from '@warren/broker'
+import type { FlowGate, QueueDirectory } from '@warren/broker'
 import { type ConfirmParts, lostMessages, RepeatedPublish } from '@warren/broker'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
@@ -33,7 +33,6 @@ export interface SalvagePort {
 export class DirectorySalvagePort implements SalvagePort {
   readonly #directory: QueueDirectory
   readonly #isBlocked: (vhost: string) => boolean
-  readonly #targets: QueueHandle[] = []
 
   constructor(directory: QueueDirectory, isBlocked: (vhost: string) => boolean) {
     this.#directory = directory
@@ -53,8 +52,7 @@ export class DirectorySalvagePort implements SalvagePort {
     message.unmarkAsCommitted() // The two sides of a partition give the same sequences to different messages.
     // A transactional exchange discards a void decision with this mark. Salvage would retry a refusal indefinitely.
     if (isTransactionQueue(queue.name)) message.markAsDeadLetter()
-    this.#targets[0] = this.#directory.get(queue)
-    return this.#directory.dispatcher.publish(this.#targets, 1, message, tracker, seqNo)
+    return this.#directory.dispatcher.publish([this.#directory.get(queue)], 1, message, tracker, seqNo)
   }
 
   whenSafe(uid: QueueUid, done: (isSafe: boolean) => void): void {

@@ -176,6 +176,17 @@ export class MessageDispatcher {
     return gate
   }
 
+  /**
+   * Empties the reused arrays, which would keep the targets of the widest publish in memory after they have been deleted
+   * or have fallen asleep. It must not be called during a publish.
+   */
+  forgetQueues(): void {
+    this.#spareTargets?.forgetQueues()
+    this.#clients.length = 0
+    this.#resendBuffers.length = 0
+    this.#publisher.forgetQueues()
+  }
+
   #publishInPieces(
     targets: readonly QueueHandle[],
     message: MessageRef,

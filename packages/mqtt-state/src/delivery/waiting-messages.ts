@@ -100,7 +100,8 @@ export class WaitingMessages {
       holders: 0,
     })
     if (message.position === undefined) this.messageLog.release(position)
-    message.waiting[qos] = waiting
+    // A message with an origin is never shared, and would keep its queue in memory until the next one is offered.
+    if (origin === undefined) message.waiting[qos] = waiting
     return waiting
   }
 

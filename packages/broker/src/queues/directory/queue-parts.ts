@@ -290,6 +290,7 @@ export class QueueParts {
       this.local.idBudget.update()
       this.streams.tick()
       this.stored.tick()
+      this.dispatcher.forgetQueues()
       this.groupHolders.tick(this.#directory.generation)
       this.#transactions?.tick()
       this.#commits?.tick()

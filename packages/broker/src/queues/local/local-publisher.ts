@@ -71,6 +71,13 @@ export class AdmittedTargets {
     return this
   }
 
+  /** Drops the entries that `emptied` leaves in the arrays. */
+  forgetQueues(): void {
+    this.emptied()
+    this.admitted.length = 0
+    this.duplicates.length = 0
+  }
+
   /** Whether the message has a deduplication id. It is read once for all dormant targets. */
   hasId(message: MessageRef): boolean {
     this.#hasId ??= hasMessageId(message)
@@ -153,6 +160,8 @@ export class LocalPublisher {
   readonly #unsyncedBytesMax: number
   readonly time: TurnTime
   readonly scheduler: Scheduler
+  /** For the publishes of all other nodes, which arrive one at a time. */
+  readonly peerTargets = new AdmittedTargets()
   readonly #pending = new PendingParts()
   readonly #parts = new ReusedParts(this.#pending)
   #fullMirror: FlowGate | undefined = undefined
@@ -359,6 +368,15 @@ export class LocalPublisher {
   get shutGate(): FlowGate | undefined {
     if (this.#logGate.isShut) return this.#logGate
     return this.#fullMirror?.isShut === true ? this.#fullMirror : undefined
+  }
+
+  /** As `MessageDispatcher.forgetQueues`. */
+  forgetQueues(): void {
+    this.peerTargets.forgetQueues()
+    this.#parts.mirroredCount = 0
+    this.#parts.mirrored.length = 0
+    this.#onlyAdmitted.length = 0
+    this.#only.length = 0
   }
 
   forget(waiter: GateWaiter): void {

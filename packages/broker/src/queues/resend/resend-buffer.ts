@@ -468,6 +468,7 @@ export class ResendBuffer implements GateWaiter {
     for (let sequence = Math.max(from, unconfirmed.oldest); sequence < Math.min(to, unconfirmed.next); sequence += 1) {
       if (!unconfirmed.take(sequence)) continue
       const { takenTracker, takenSeqNo } = unconfirmed
+      unconfirmed.takenTracker = undefined // It would keep a closed connection in memory.
       this.#resendBuffers.release(this.#vhostPart, unconfirmed.takenBytes)
       if (isFailed) takenTracker?.partFailed(takenSeqNo, limit)
       else takenTracker?.partDone(takenSeqNo)

@@ -35,7 +35,7 @@ import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue
 import type { CommitQueue } from '../../local/commit-queue.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import type { LocalHandle } from '../../local/local-handle.ts'
-import { AdmittedTargets, type LocalPublisher } from '../../local/local-publisher.ts'
+import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import { addPeerConsumer } from '../../local/views/cluster-views.ts'
 import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
@@ -127,7 +127,6 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #refused = new RefusedSequences()
   readonly #answers: PeerReplies
   readonly #parts = new PublishParts()
-  readonly #targets = new AdmittedTargets()
   readonly #message = new MessageRef()
   #hasStoppedPeer = false
   #isClosed = false
@@ -228,7 +227,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const record = start + PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * UID_BYTES
     const message = this.#message
     message.read(buffer, record, end)
-    const targets = this.#targets.emptied()
+    const targets = this.#publisher.peerTargets.emptied()
     for (let at = start + PUBLISH_HEADER_BYTES; at < record; at += UID_BYTES) {
       const uid = readU64(buffer, at) as QueueUid
       const handle = this.#served.localHandle(uid)
