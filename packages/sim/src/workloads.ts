@@ -11,6 +11,7 @@ import { MqttMergeRun } from './mqtt/mqtt-merge-run.ts'
 import { MqttRun } from './mqtt/mqtt-run.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
+import { ServiceRun } from './service/service-run.ts'
 import { StallRun } from './stalls/stall-run.ts'
 import { StandbyRun } from './standby/standby-run.ts'
 import { StreamRun } from './streams/stream-run.ts'
@@ -85,6 +86,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     const run = new CommitRun(seed, traceEvents)
     return { mode: run.mode, run: () => run.run() }
   },
+  service: (seed, traceEvents) => new ServiceRun(seed, traceEvents),
   stalls: (seed, traceEvents) => ({ mode: 'stalls', run: () => new StallRun(seed, traceEvents).run() }),
   standby: (seed, traceEvents) => ({ mode: 'standby', run: () => new StandbyRun(seed, traceEvents).run() }),
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),

@@ -1,1 +1,2 @@
+export { DEFAULT_STOMP_CONFIG } from './commands/stomp-config.ts'
 export { stompProtocol } from './stomp-connection.ts'

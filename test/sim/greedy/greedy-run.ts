@@ -9,10 +9,9 @@
  * As in every workload, the nodes also check the budget of each turn (SCHEDULER-1).
  */
 import { plainToTable } from '@warren/codec'
-import { type SimBroker, SimCluster, World } from '@warren/sim'
+import { RawClient, type SimBroker, SimCluster, World, withServiceRules } from '@warren/sim'
 import { publishFrames } from '../../../packages/amqp/test-support/test-client.ts'
 import { AMQP, consumeFrame, DIALECTS, type Dialect, STREAM, TOPIC } from './dialects.ts'
-import { RawClient } from './raw-client.ts'
 
 const STEP_MS = 150
 const DRAIN_MS_MAX = 20_000
@@ -40,7 +39,11 @@ export class GreedyRun {
   }
 
   /** Returns the number of deliveries. */
-  async run(): Promise<number> {
+  run(): Promise<number> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<number> {
     const [world, cluster] = [this.#world, this.#cluster]
     await cluster.form({ onServing: () => {} }, world.pick([1, 2, 3]))
     const quietHost = this.#pickHost()

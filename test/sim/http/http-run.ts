@@ -4,7 +4,7 @@
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName } from '@warren/kernel'
-import { SimCluster, World, watchFailures } from '@warren/sim'
+import { SimCluster, World, watchFailures, withServiceRules } from '@warren/sim'
 import { HttpLedger } from './http-ledger.ts'
 import { HttpNode } from './http-node.ts'
 import { HttpPrograms, QUEUES, RETURN_MS_MAX, VHOST } from './http-programs.ts'
@@ -27,7 +27,11 @@ export class HttpRun {
     this.#ledger = new HttpLedger(world, this.#isFaultless, watchFailures(world, this.#cluster))
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger, isFaultless] = [this.#world, this.#cluster, this.#ledger, this.#isFaultless]
     await cluster.form({
       onServing: (host) => this.#https.set(host.id, new HttpNode(host)),

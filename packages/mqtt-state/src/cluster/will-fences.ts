@@ -50,6 +50,10 @@ export class WillFences implements ExtensionListener {
     this.#offsetMs = clock.wallMs() - clock.nowMs()
   }
 
+  get chargedBytes(): number {
+    return this.#lease.bytes
+  }
+
   /** The cluster time at the given monotonic time of this node. */
   clusterMs(atMs: number = this.#clock.nowMs()): number {
     return Math.floor(atMs + this.#offsetMs)

@@ -13,6 +13,7 @@ import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { BackupPublisher, readContents } from './backup-clients.ts'
 import {
@@ -55,7 +56,11 @@ export class BackupRun {
     this.faultMode = this.#world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults']) ?? 'none'
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster] = [this.#world, this.#cluster]
     await this.#form()
     declareTopology(cluster, world)

@@ -9,6 +9,7 @@ import type { PolicyName, QueueName, RoutingKey } from '@warren/kernel'
 import { delayQueueName } from '@warren/model'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import {
   CarriedClients,
@@ -43,7 +44,11 @@ export class CarriedRun {
     this.#dependencies = { world, ledger, isEnding: false }
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#dependencies]
     await cluster.form({ onServing: (host) => new CarriedClients(host, this.#dependencies).begin() })
     this.#define()

@@ -22,7 +22,10 @@ import { assert, type Timers } from '@warren/kernel'
 import type { ProtocolConnection, Transport } from '@warren/session'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimReader } from '../network/sim-reader.ts'
+import { SubscriptionWatch } from './subscription-watch.ts'
 
+/** A simulated node accepts this password for every user. */
+export const PASSWORD = 'guest'
 const FRAME_BYTES_MAX = 131_072
 /** A content header starts with the class (2 bytes), the weight (2) and the body size (8); the properties follow. */
 const BODY_SIZE_OFFSET = 4
@@ -39,6 +42,11 @@ export interface ClientListener {
   received(channel: number, method: Method, content: Content | undefined): void
   /** The broker closed the connection or one of its channels. The client then drops the whole connection. */
   closed(reason: string): void
+  /**
+   * A consumer was cancelled because its queue was deleted or its node is gone. No other cancel reaches the listener,
+   * because client libraries do not recover from one.
+   */
+  queueLost?(): void
 }
 
 interface PartialContent {
@@ -49,13 +57,25 @@ interface PartialContent {
   missingBytes: number
 }
 
+export function framesOf(channel: number, method: Method, content?: Content): Buffer {
+  const writer = new ByteWriter()
+  encodeMethodFrame(method, channel, writer)
+  if (content !== undefined) {
+    encodeContentHeader(content.properties, content.body.length, channel, writer)
+    encodeBodyFrames(content.body, channel, FRAME_BYTES_MAX - 8, writer)
+  }
+  return writer.toBuffer()
+}
+
 export class AmqpClient implements Transport {
   readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 5672 }
   readonly #host: SimBroker
   readonly #vhost: string
   readonly #timers: Timers
   readonly #listener: ClientListener
-  readonly #connection: ProtocolConnection | undefined
+  readonly #user: string
+  readonly #watch: SubscriptionWatch
+  #connection: ProtocolConnection | undefined
   readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
   readonly #reader: SimReader
   #content: PartialContent | undefined = undefined
@@ -63,9 +83,11 @@ export class AmqpClient implements Transport {
   #isFlushScheduled = false
   #isDestroyed = false
 
-  constructor(host: SimBroker, listener: ClientListener, vhost = '/') {
+  constructor(host: SimBroker, listener: ClientListener, vhost = '/', user = 'guest') {
     this.#host = host
     this.#vhost = vhost
+    this.#user = user
+    this.#watch = new SubscriptionWatch(host, vhost)
     this.#timers = host.timers
     this.#listener = listener
     this.#reader = new SimReader(host, () => this.#scheduleFlush())
@@ -80,13 +102,8 @@ export class AmqpClient implements Transport {
   }
 
   send(channel: number, method: Method, content?: Content): void {
-    const writer = new ByteWriter()
-    encodeMethodFrame(method, channel, writer)
-    if (content !== undefined) {
-      encodeContentHeader(content.properties, content.body.length, channel, writer)
-      encodeBodyFrames(content.body, channel, FRAME_BYTES_MAX - 8, writer)
-    }
-    this.#enqueue(writer.toBuffer())
+    this.#enqueue(framesOf(channel, method, content))
+    if (method.kind === 'basic.consume' && !this.#isDestroyed) this.#watch.subscribed(method.consumerTag, method.queue)
   }
 
   write(buffer: Buffer, done: () => void): void {
@@ -125,8 +142,12 @@ export class AmqpClient implements Transport {
   #close(reason: string): void {
     if (this.#isDestroyed) return
     this.#isDestroyed = true
+    this.#watch.closed()
     this.#listener.closed(reason)
-    this.#timers.soon(() => this.#connection?.transportClosed(undefined))
+    this.#timers.soon(() => {
+      this.#connection?.transportClosed(undefined)
+      this.#connection = undefined
+    })
   }
 
   #enqueue(bytes: Buffer): void {
@@ -177,7 +198,7 @@ export class AmqpClient implements Transport {
         kind: 'connection.start-ok',
         clientProperties: [{ name: 'capabilities', value: { type: 'table', value: capabilities } }],
         mechanism: 'PLAIN',
-        response: Buffer.from('\0guest\0guest'),
+        response: Buffer.from(`\0${this.#user}\0${PASSWORD}`),
         locale: 'en_US',
       })
     } else if (method.kind === 'connection.tune') {
@@ -187,6 +208,8 @@ export class AmqpClient implements Transport {
       this.#listener.opened()
     } else if (method.kind === 'connection.close' || method.kind === 'channel.close') {
       this.#close(`${method.kind} ${method.replyCode} ${method.replyText}`)
+    } else if (method.kind === 'basic.cancel') {
+      this.#watch.cancelled(method.consumerTag, () => this.#listener.queueLost?.())
     } else {
       this.#listener.received(channel, method, undefined)
     }

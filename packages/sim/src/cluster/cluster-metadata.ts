@@ -35,7 +35,7 @@ export class ClusterMetadata {
     return this.#pending.size === 0
   }
 
-  /** The listener is called before any node has applied the command. */
+  /** The listener is called before any node has applied the command, until the workload ends. */
   onCommitted(listener: CommitListener): void {
     this.#listeners.push(listener)
   }
@@ -100,6 +100,7 @@ export class ClusterMetadata {
   #commit(index: number, proposal: Proposal): void {
     const { outcome, events } = this.committed.apply(index, proposal)
     this.#world.note('committed', index, proposal.command, outcome.ok ? 'ok' : outcome.error.kind)
+    if (this.#world.hasWorkloadEnded) return
     try {
       for (const listener of this.#listeners) listener(proposal.command, events, outcome)
     } catch (error) {

@@ -75,4 +75,6 @@ export interface SimNodeOptions {
   readonly onMetadata: (service: MetadataService) => void
   /** Called before the broker opens a stream. */
   readonly onStreamStore: (store: StreamStore) => void
+  /** Called before the broker has a client. */
+  readonly onBroker: (host: SimBroker) => void
 }

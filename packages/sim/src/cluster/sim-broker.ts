@@ -1,7 +1,7 @@
 /** One start of a node's application as its clients see it: the broker behind the listeners and the fence. */
 import type { QueueDirectory } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
-import type { Incarnation, NodeId, Random, Timers } from '@warren/kernel'
+import type { Incarnation, NodeId, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Salvager, SavedMessages } from '@warren/salvage'
 import type { Fence, FencedConnection, StoredParts } from '@warren/server/lifecycle'
@@ -10,6 +10,7 @@ import type { Standby } from '@warren/standby'
 import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
 import type { SimProcess } from '../process/sim-process.ts'
+import type { World } from '../world/world.ts'
 
 type Closure = 'starting' | 'paused' | 'switchover' | 'standby' | 'stopped'
 
@@ -34,7 +35,7 @@ interface SimBrokerOptions extends Pick<StoredParts, 'metadata' | 'messageLog' |
   readonly id: NodeId
   readonly incarnation: Incarnation
   readonly process: SimProcess
-  readonly random: Random
+  readonly world: World
   readonly broker: Broker
 }
 
@@ -48,6 +49,8 @@ export class SimBroker {
   readonly messageLog: MessageLog
   readonly streams: StreamOptions
   readonly listeners = new SimListeners()
+  /** Each is called after every change of the metadata. */
+  readonly metadataWatchers = new Set<() => void>()
   /** For clients. These timers stop firing when the broker has stopped. */
   readonly timers: Timers
   /** Set before the listeners open. */
@@ -57,11 +60,11 @@ export class SimBroker {
   standby: Standby | undefined = undefined
   /** Until this true time it may serve although it was declared down, because a firewall made it look as if it had exited. */
   falselyDownUntilMs = Number.NEGATIVE_INFINITY
-  readonly #random: Random
+  readonly #world: World
   #clientCount = 0
   #isEnded = false
 
-  constructor({ id, incarnation, process, random, broker, metadata, messageLog, streams }: SimBrokerOptions) {
+  constructor({ id, incarnation, process, world, broker, metadata, messageLog, streams }: SimBrokerOptions) {
     this.id = id
     this.incarnation = incarnation
     this.process = process
@@ -70,7 +73,12 @@ export class SimBroker {
     this.service = metadata
     this.messageLog = messageLog
     this.streams = streams
-    this.#random = random
+    this.#world = world
+    const notify = (): void => {
+      for (const watcher of this.metadataWatchers) watcher()
+    }
+    metadata.onEvents(notify)
+    metadata.onRestored(notify)
     this.timers = {
       after: (delayMs, callback) => process.after(delayMs, () => this.#isEnded || callback()),
       soon: (callback) => process.soon(() => this.#isEnded || callback()),
@@ -107,9 +115,10 @@ export class SimBroker {
     return `${this.id}${this.incarnation}${kind}${this.#clientCount}`
   }
 
-  /** Calls `act` at random intervals, whenever the node takes requests, until the application ends. */
+  /** Calls `act` at random intervals, whenever the node takes requests, until the application or the workload ends. */
   repeat(gapMsMax: number, act: () => void): void {
-    this.timers.after(1 + this.#random.next() * (gapMsMax - 1), () => {
+    this.timers.after(this.#world.between(1, gapMsMax), () => {
+      if (this.#world.hasWorkloadEnded) return
       if (this.takesRequests) act()
       this.repeat(gapMsMax, act)
     })

@@ -4,7 +4,7 @@
  */
 import type { Peer } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
 import { storedTotalsDifference } from '../checkers/stored-totals-check.ts'
 import { ControlFabric } from '../network/control-fabric.ts'
 import { SimNetwork } from '../network/sim-network.ts'
@@ -47,6 +47,8 @@ export class SimCluster {
   readonly nodes = new Map<NodeId, SimNode>()
   /** Runs after each event. */
   check: () => void = () => {}
+  /** Called for each start of each node, before its broker has a client. */
+  onBroker: (host: SimBroker) => void = () => {}
   readonly #world: World
   readonly #settings: NodeSettings
   #hooks: NodeHooks = { featureFlags: FEATURE_FLAG_NAMES, onServing: () => {} }
@@ -114,6 +116,7 @@ export class SimCluster {
       onMetadata: (service) =>
         settings.hasOneHistory ? this.metadata.observe(service) : this.streams.follow(node.id, service),
       onStreamStore: (store) => this.streams.observe(node.id, store),
+      onBroker: (host) => this.onBroker(host),
     })
     this.nodes.set(node.id, node)
     if (options.site !== undefined) this.network.sites.set(name, options.site)
@@ -164,6 +167,34 @@ export class SimCluster {
     const recoveryMs = this.#world.nowMs - healedMs
     await this.checkStoredTotals()
     return recoveryMs
+  }
+
+  /** Stops the workload's periodic actions and its checks, which know only the workload's own queues. */
+  endWorkload(): void {
+    this.#world.note('the workload has ended')
+    this.#world.hasWorkloadEnded = true
+    this.#world.onEvent = () => {}
+    this.check = () => {}
+    this.streams.onLog = () => {}
+  }
+
+  /** Proposes the commands, in any order, and waits until all nodes that take requests have applied them. */
+  async commit(commands: readonly Command[]): Promise<void> {
+    for (const command of commands) this.metadata.propose(command)
+    await this.until('the commands are answered', SETTLE_MS_MAX, () => this.metadata.isIdle)
+    const { appliedIndex } = this.newestMetadata
+    const lags = (host: SimBroker): boolean =>
+      !host.process.isStopped && host.takesRequests && host.metadata().appliedIndex < appliedIndex
+    await this.poll('the commands are applied', SETTLE_MS_MAX, () => !this.hosts.some(lags))
+  }
+
+  /** Runs until `findProblems` returns none, and fails the seed with those that remain after `ms`. */
+  async eventually(ms: number, findProblems: () => readonly string[]): Promise<void> {
+    const untilMs = this.#world.nowMs + ms
+    for (let problems = findProblems(); problems.length > 0; problems = findProblems()) {
+      if (this.#world.nowMs > untilMs) this.#world.fail(`${problems.join('\n')}\n${this.#describe()}`)
+      await this.pass(POLL_MS)
+    }
   }
 
   /** Fails the run unless each node's totals of stored bytes come to equal a recount. */

@@ -427,7 +427,7 @@ export class SimNode {
   }
 
   #openBroker({ metadata, messageLog, streams, openBroker }: StoredParts, onStop: OnStop): SimBroker {
-    const { hooks, onStreamStore } = this.#options
+    const { world, hooks, onStreamStore, onBroker } = this.#options
     const { random } = this.#world
     const { id, incarnation, process } = this
     onStreamStore(streams.store)
@@ -438,7 +438,7 @@ export class SimNode {
       config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: UNSYNCED_BYTES_MAX, dormantAfterMs: idleMs },
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: (_hash, password) => password === 'guest' },
-      watchEndings: hooks.onGone && ((...gone) => hooks.onGone?.(this, messageLog, ...gone)),
+      watchEndings: hooks.onGone && ((...gone) => world.hasWorkloadEnded || hooks.onGone?.(this, messageLog, ...gone)),
       ...hooks.brokerOptions?.(),
     })
     this.#world.dormancyCounts.push(broker.directory.dormant.counts)
@@ -447,8 +447,9 @@ export class SimNode {
       lowerSlices(broker.turn, random)
       checkTurnBudget(id, broker.turn.scheduler)
     }
-    this.#host = new SimBroker({ id, incarnation, process, random, broker, metadata, messageLog, streams })
+    this.#host = new SimBroker({ id, incarnation, process, world, broker, metadata, messageLog, streams })
     this.application = this.#host
+    onBroker(this.#host)
     return this.#host
   }
 

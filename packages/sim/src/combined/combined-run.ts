@@ -9,6 +9,7 @@ import { cannotForm } from '@warren/model'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import type { ClientContext } from './client-context.ts'
 import { Disturbances } from './disturbances.ts'
@@ -62,7 +63,11 @@ export class CombinedRun {
     }
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger, order }] = [this.#world, this.#cluster, this.#context]
     const operator = new Operator(cluster, this.#context)
     await this.#form()

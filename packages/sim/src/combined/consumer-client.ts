@@ -105,7 +105,6 @@ export class ConsumerClient implements ClientListener {
   received(channel: number, method: Method, content: Content | undefined): void {
     const { world, ledger, order, isDraining } = this.#context
     if (this.#isClosed) return
-    if (method.kind === 'basic.cancel') this.#client.destroy()
     if (method.kind !== 'basic.deliver' || content === undefined) return
     const { consumerTag, deliveryTag, redelivered } = method
     const { subscription } = this.#subscriptions.get(consumerTag) ?? world.fail(`unknown consumer ${consumerTag}`)
@@ -117,6 +116,10 @@ export class ConsumerClient implements ClientListener {
     order.delivered(delivery)
     const holdMs = world.between(0, isDraining ? 2 : this.#holdMsMax)
     this.#options.host.timers.after(holdMs, () => this.#settle(channel, deliveryTag, delivery))
+  }
+
+  queueLost(): void {
+    this.#client.destroy()
   }
 
   closed(reason: string): void {

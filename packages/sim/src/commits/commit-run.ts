@@ -12,6 +12,7 @@ import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AUTOHEAL_SETTINGS, DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { isRepublished } from '../salvage/salvage-stream.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
@@ -75,7 +76,11 @@ export class CommitRun {
     return layout === 'pair' || layout === 'trio' ? layout : faults
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { layout, faults }] = [this.#world, this.#cluster, this.plan]
     world.note('plan', this.plan)
     await cluster.form({ onServing: (host) => this.#onServing(host) }, NODE_COUNTS[layout])
@@ -231,6 +236,7 @@ export class CommitRun {
 
   async #readQueues(): Promise<void> {
     const host = this.#world.pick(this.#cluster.hosts) as SimBroker // All nodes serve.
+    let isRead = false
     const client: AmqpClient = new AmqpClient(host, {
       opened: () => {
         client.send(1, { kind: 'channel.open' })
@@ -242,12 +248,14 @@ export class CommitRun {
       received: (_channel, method, content) => {
         if (method.kind === 'basic.deliver') this.#ledger.left(String(content?.body))
       },
-      closed: (reason) => this.#world.fail(`the queues cannot be read: ${reason}`),
+      closed: (reason) => isRead || this.#world.fail(`the queues cannot be read: ${reason}`),
     })
     const { counts } = this.#ledger
     for (let before = -1; before < counts.left; ) {
       before = counts.left
       await this.#cluster.pass(3 * LINGER_MS)
     }
+    isRead = true
+    client.destroy()
   }
 }

@@ -14,6 +14,7 @@ import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { ExpiryLedger, fetchAll, MandatoryPublisher } from './expiry-clients.ts'
 
@@ -44,7 +45,11 @@ export class ExpiryRun {
     this.mode = present(this.#world.pick<FaultMode>(['none', 'crashes', 'all-faults']))
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
     await cluster.form({ onServing: (host) => this.#serve(host) })
     const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })

@@ -17,6 +17,7 @@ import { FinalCheck } from '../metadata/final-check.ts'
 import { MetadataNode } from '../metadata/metadata-node.ts'
 import { Operators } from '../metadata/operators.ts'
 import { SalvageClients, watchRepublishing } from '../salvage/salvage-clients.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { SalvageLedger } from '../salvage/salvage-ledger.ts'
 import { takeAll } from '../salvage/take-all.ts'
 import { World } from '../world/world.ts'
@@ -68,7 +69,11 @@ export class MembersRun {
     })
   }
 
-  async run(): Promise<{ readonly [name: string]: number }> {
+  run(): Promise<{ readonly [name: string]: number }> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<{ readonly [name: string]: number }> {
     const world = this.#world
     await this.#form()
     const names = ['q0', 'q1', 'q2'].slice(0, 1 + world.random.below(3)) as QueueName[]

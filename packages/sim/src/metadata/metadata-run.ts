@@ -8,6 +8,7 @@ import { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
 import type { SimNetwork } from '../network/sim-network.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { changingCluster } from './changing-cluster.ts'
 import { FinalCheck } from './final-check.ts'
@@ -89,7 +90,11 @@ export class MetadataRun {
   }
 
   /** Throws a SimulationError on a violation. */
-  async run(): Promise<MetadataRunReport> {
+  run(): Promise<MetadataRunReport> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<MetadataRunReport> {
     this.#world.note('plan', this.plan)
     await this.#form()
     const startMs = this.#world.nowMs

@@ -15,6 +15,7 @@ import { watchFailures } from '../faults/watch-failures.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
 import { RateOperator } from '../operators/rate-operator.ts'
 import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { Groups } from './checks/groups.ts'
 import { HandOuts } from './checks/hand-outs.ts'
@@ -151,7 +152,11 @@ export class MirrorRun {
     this.#isMaintained = isMaintained
   }
 
-  async run(): Promise<MirrorRunReport> {
+  run(): Promise<MirrorRunReport> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<MirrorRunReport> {
     const world = this.#world
     this.#metadata.onCommitted((command, events) => this.#committed(command, events))
     this.#cluster.check = () => this.#check()

@@ -143,7 +143,7 @@ export class MirrorWorkload {
   /** Stops publishing, and requeues the unacked messages. */
   end(): void {
     this.#isOver = true
-    for (const { consumers } of this.#clients.values()) for (const consumer of consumers) consumer.leave()
+    for (const { consumers } of this.#clients.values()) for (const consumer of consumers.splice(0)) consumer.leave()
   }
 
   /** Publishes from each node to each queue. The returned function counts the unanswered publishes. */

@@ -18,7 +18,7 @@ const PACKET_IDS = 4
 /** By the QoS of the publish. */
 const FIRST_RESPONSES = [undefined, PUBACK, PUBREC]
 const RECONNECT_MS_MAX = 150
-/** The device gives up a connection that does not answer, as its keep-alive would. */
+/** The device gives up a node that reads no input, as its keep-alive would. It waits for any other node. */
 const PATIENCE_MS = 2_500
 
 export interface DeviceOptions {
@@ -93,6 +93,7 @@ export class Device {
   }
 
   #connect(): void {
+    if (this.#world.hasWorkloadEnded) return
     const { clientId, isClean } = this.#options
     const site = this.#options.site()
     if (site === undefined) {
@@ -107,16 +108,17 @@ export class Device {
       lost: () => this.reconnect(),
     })
     this.#link.connect(clientId, isClean, will)
-    this.#watch(this.#link)
+    this.#watch(this.#link, site)
   }
 
-  #watch(link: MqttLink): void {
+  #watch(link: MqttLink, site: BrokerSite): void {
     const before = this.#receivedCount
     this.#world.schedule(PATIENCE_MS, () => {
       if (this.#link !== link) return
       const isWaiting = !this.#isConnected || !this.isSubscribed || this.#outgoing.size > 0
-      if (isWaiting && this.#receivedCount === before) this.reconnect()
-      else this.#watch(link)
+      const answersPings = !site.host.process.isStopped && site.host.takesRequests
+      if (isWaiting && !answersPings && this.#receivedCount === before) this.reconnect()
+      else this.#watch(link, site)
     })
   }
 

@@ -167,7 +167,10 @@ export class MqttLink implements Transport {
     this.#isClosed = true
     this.#site.links.delete(this)
     this.break()
-    this.#toBroker(() => this.#connection?.transportClosed(undefined))
+    this.#toBroker(() => {
+      this.#connection?.transportClosed(undefined)
+      this.#connection = undefined
+    })
   }
 
   /** All packets of the workload are shorter than 128 bytes, so their length takes one byte. */

@@ -7,6 +7,7 @@
  */
 import type { NodeId, PolicyName, VhostName } from '@warren/kernel'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
 import { MqttLedger } from './mqtt-ledger.ts'
@@ -49,7 +50,11 @@ export class MqttMergeRun {
     this.#sites = new MqttSites(world, world.chance(CLASSIC_CHANCE) ? 'classic' : 'quorum')
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
     await cluster.form(this.#sites.hooks, world.pick([2, 2, 3, 3, 5]))
     const policy = {

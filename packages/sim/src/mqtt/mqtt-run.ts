@@ -8,6 +8,7 @@ import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
 import { publishByKey } from './foreign-publisher.ts'
@@ -57,7 +58,11 @@ export class MqttRun {
     this.#sites = new MqttSites(world)
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
     await cluster.form(this.#sites.hooks)
     const publishers = PUBLISHERS.map((clientId) => ({ clientId, device: this.#addDevice({ clientId }) }))

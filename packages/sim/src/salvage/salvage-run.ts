@@ -9,6 +9,7 @@ import type { NodeId, PolicyName, QueueName, VhostName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, isStream } from '@warren/model'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { SalvageClients, watchRepublishing } from './salvage-clients.ts'
 import { SalvageLedger, type SideName } from './salvage-ledger.ts'
@@ -64,7 +65,11 @@ export class SalvageRun {
     this.#isOrderly = world.chance(0.3)
   }
 
-  async run(): Promise<SalvageRunReport> {
+  run(): Promise<SalvageRunReport> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<SalvageRunReport> {
     const [world, cluster] = [this.#world, this.#cluster]
     const size = world.pick([2, 2, 3, 3, 4, 5])
     await cluster.form({ featureFlags: this.#flags, onServing: (host) => this.#serve(host) }, size)

@@ -18,6 +18,7 @@ import type { QueueRecord } from '@warren/model'
 import { type NodeSettings, unreachableTimeoutMs } from '../cluster/node-options.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { StallClient, type StallQueue } from './stall-client.ts'
 import { WorkQueues } from './work-queues.ts'
@@ -59,7 +60,11 @@ export class StallRun {
     this.#cluster = new SimCluster(world, this.#settings)
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const world = this.#world
     await this.#cluster.form({ onServing: () => {} }, this.#size)
     const extra = world.pick<Stall>(['brief', 'timed', 'absence']) ?? 'timed'

@@ -10,6 +10,7 @@ import type { SimBroker } from '../cluster/sim-broker.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { AnswerCheck } from './checks/answer-check.ts'
 import { DeliveryCheck } from './checks/delivery-check.ts'
@@ -94,7 +95,11 @@ export class StandbyRun {
     history.onTenure = (tenure) => this.#primaryChanged(tenure)
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger, deliveries, answers, offsets }] = [this.#world, this.#cluster, this.#context]
     world.note('plan', this.plan)
     await this.#setUp()
@@ -105,6 +110,7 @@ export class StandbyRun {
     await this.#operator.awaitShortLag()
     const recoveryMs = world.nowMs - healedMs
     await cluster.checkStoredTotals()
+    this.#applications.end()
 
     return {
       seed: world.seed,

@@ -55,7 +55,6 @@ export class GroupMember implements ClientListener, Member {
 
   received(_channel: number, method: Method, content: Content | undefined): void {
     const { world, ledger, group } = this.#context
-    if (method.kind === 'basic.cancel') this.#client.destroy()
     if (method.kind !== 'basic.deliver' || content === undefined || this.isClosed) return
     const id = idIn(content.body.toString('latin1'))
     const header = tableLookup(content.properties.headers ?? [], 'x-stream-offset')
@@ -73,6 +72,10 @@ export class GroupMember implements ClientListener, Member {
       if (outcome === 'ack') this.#client.send(CHANNEL, { kind: 'basic.ack', deliveryTag, multiple: false })
       else this.#client.send(CHANNEL, { kind: 'basic.reject', deliveryTag, requeue: true })
     })
+  }
+
+  queueLost(): void {
+    this.#client.destroy()
   }
 
   closed(reason: string): void {

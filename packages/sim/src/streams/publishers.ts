@@ -94,6 +94,10 @@ export class NamedPublisher {
     return this.#created - this.#confirmed
   }
 
+  leave(): void {
+    this.#session = undefined
+  }
+
   create(count: number): void {
     for (let left = count; left > 0; left -= 1) {
       this.#created += 1
@@ -158,6 +162,10 @@ export class RestartingPublisher {
       if (this.#run === run) ledger.confirmed(id)
     }
     run.handle.confirm({ expect() {}, partDone, partFailed: () => this.#end(run) }, 0)
+  }
+
+  leave(): void {
+    if (this.#run !== undefined) this.#end(this.#run)
   }
 
   #start(handle: Stream): void {

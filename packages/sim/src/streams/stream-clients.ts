@@ -41,6 +41,12 @@ export class StreamClients {
     for (const client of [this.#publisher, this.#member]) client?.closed('node down')
   }
 
+  /** Ends the clients that use a stream without a connection. */
+  releaseStreams(): void {
+    this.#restarting?.leave()
+    for (const reader of this.#readers.splice(0)) reader.close()
+  }
+
   stream(name: string): Stream | undefined {
     const record = this.host.metadata().queue(VHOST, name as QueueName)
     return record && this.host.broker.directory.streams.get(record)

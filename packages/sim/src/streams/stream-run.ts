@@ -8,6 +8,7 @@ import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
 import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { GroupChecker } from './group-checker.ts'
 import { NamedPublisher } from './publishers.ts'
@@ -55,7 +56,11 @@ export class StreamRun {
     this.#named = new NamedPublisher('named', partitionName(0), this.#context)
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger, group }] = [this.#world, this.#cluster, this.#context]
     const streamOn = (node: NodeId, name: string) =>
       cluster.nodes.get(node)?.isHealthy === true && cluster.nodes.get(node)?.isServing
@@ -78,6 +83,8 @@ export class StreamRun {
     this.#named.create(1) // The healed cluster must confirm it.
     for (const clients of this.#clients.values()) clients.readEverything()
     await this.#drain()
+    for (const clients of this.#clients.values()) clients.releaseStreams()
+    this.#named.leave()
     const { crashes, stops, cuts } = this.#cluster.faults
     const leaderChanges = [...cluster.metadata.committed.queues()].reduce((sum, { epoch }) => sum + epoch - 1, 0)
     const counts = { ...ledger.counts, ...group.counts, ...operator.counts, leaderChanges, crashes, stops, cuts }

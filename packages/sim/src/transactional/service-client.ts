@@ -35,6 +35,7 @@ export class ServiceClient {
         this.#client.send(2, consumeMethod(CHECK_QUEUE))
       },
       received: (_channel, method, content) => this.#received(method, content),
+      queueLost: () => this.crash(),
       closed: () => this.ended(),
     })
   }
@@ -108,7 +109,6 @@ export class ServiceClient {
 
   #received(method: Method, content: Content | undefined): void {
     if (method.kind === 'confirm.select-ok') this.#isOpen = true
-    else if (method.kind === 'basic.cancel') this.crash()
     else if (method.kind === 'basic.deliver') {
       this.#answer(String(tableToPlain(content?.properties.headers ?? [])['x-transaction-id']))
       this.#client.send(2, { kind: 'basic.ack', deliveryTag: method.deliveryTag, multiple: false })

@@ -11,6 +11,7 @@ import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { CHECK_QUEUE, consumeMethod, EXCHANGE, ServiceClient } from './service-client.ts'
 import { DEAD_QUEUE, TARGETS, TransactionLedger } from './transaction-ledger.ts'
@@ -43,7 +44,11 @@ export class TransactionalRun {
     this.#ledger = new TransactionLedger(world, this.#routing === 'fanout' ? TARGETS.length : 1, world.chance(0.25))
   }
 
-  async run(): Promise<Readonly<Record<string, number>>> {
+  run(): Promise<Readonly<Record<string, number>>> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster] = [this.#world, this.#cluster]
     await cluster.form({
       onServing: (host) => this.#phase !== 'founding' && this.#serve(host),
@@ -153,6 +158,7 @@ export class TransactionalRun {
 
   async #readTargets(): Promise<void> {
     const host = this.#world.pick(this.#cluster.hosts) as SimBroker // All nodes serve.
+    let isRead = false
     const client: AmqpClient = new AmqpClient(host, {
       opened: () => {
         client.send(1, { kind: 'channel.open' })
@@ -163,12 +169,14 @@ export class TransactionalRun {
       received: (_channel, method, content) => {
         if (method.kind === 'basic.deliver') this.#ledger.found(method.consumerTag, String(content?.body))
       },
-      closed: (reason) => this.#world.fail(`the targets cannot be read: ${reason}`),
+      closed: (reason) => isRead || this.#world.fail(`the targets cannot be read: ${reason}`),
     })
     const { counts } = this.#ledger
     for (let before = -1; before < counts.delivered + counts.deadLettered; ) {
       before = counts.delivered + counts.deadLettered
       await this.#cluster.pass(2 * LINGER_MS)
     }
+    isRead = true
+    client.destroy()
   }
 }

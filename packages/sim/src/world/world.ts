@@ -30,6 +30,8 @@ export class World {
   readonly dormancyCounts: Readonly<DormancyCounts>[] = []
   /** Called after each event of `runSettled`, before its check. */
   onEvent: () => void = () => {}
+  /** Set when only the shared rules remain to be checked. A workload's clients, operators and checks then stop. */
+  hasWorkloadEnded = false
   readonly #events = new EventHeap()
   readonly #trace: Trace
   #nowMs = 0
@@ -75,10 +77,10 @@ export class World {
     return event
   }
 
-  /** Calls `act` at random intervals of 1 to `gapMsMax` ms, until `isOver`. */
+  /** Calls `act` at random intervals of 1 to `gapMsMax` ms, until `isOver` or the end of the workload. */
   repeat(gapMsMax: number, isOver: () => boolean, act: () => void): void {
     this.schedule(this.between(1, gapMsMax), () => {
-      if (isOver()) return
+      if (isOver() || this.hasWorkloadEnded) return
       act()
       this.repeat(gapMsMax, isOver, act)
     })

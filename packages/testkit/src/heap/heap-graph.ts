@@ -25,7 +25,9 @@ export class HeapGraph {
   readonly #heap: HeapSnapshot
   /** The offset of each object's first reference in `edges`, and then the end of `edges`. */
   readonly #firstEdges = [0]
-  /** The source file of each function, and of the class of each instance. */
+  /** The script of each function, and of the class of each instance. */
+  readonly #scriptIds = new Map<number, number>()
+  /** By script id. */
   readonly #files = new Map<number, string>()
 
   constructor(heap: HeapSnapshot) {
@@ -37,17 +39,22 @@ export class HeapGraph {
       this.#firstEdges.push(edge)
     }
 
-    const script = locationFields.indexOf('script_object_index')
-    for (let at = 0; at < locations.length; at += locationFields.length)
-      this.#files.set(locations[at] ?? 0, this.#nameOf(locations[at + script] ?? 0))
+    // A location has only the id of its script. A function of that script leads to the file name.
+    for (let at = 0; at < locations.length; at += locationFields.length) {
+      const [node = 0, scriptId = 0] = locations.slice(at, at + locationFields.length)
+      this.#scriptIds.set(node, scriptId)
+      if (this.#files.has(scriptId)) continue
+      const [script] = this.#follow(node, 'shared').flatMap((shared) => this.#follow(shared, 'script'))
+      if (script !== undefined) this.#files.set(scriptId, this.#nameOf(script))
+    }
   }
 
   /** The elements of the array in `field`, for all instances of the class. */
   elementsOf(className: string, field: string): readonly number[] {
-    return [...this.#files.keys()]
+    return [...this.#scriptIds.keys()]
       .filter((node) => this.#nameOf(node) === className)
-      .flatMap((node) => this.#referencesOf(node).filter(({ name }) => name === field))
-      .flatMap(({ to }) => this.#referencesOf(to).filter(({ type }) => type === 'element'))
+      .flatMap((node) => this.#follow(node, field))
+      .flatMap((array) => this.#referencesOf(array).filter(({ type }) => type === 'element'))
       .map(({ to }) => to)
   }
 
@@ -57,7 +64,7 @@ export class HeapGraph {
     const reachedBy = new Map<number, Reference | undefined>(roots.map((root) => [root, undefined]))
     // The loop also visits the entries that it adds, so the search is breadth-first.
     for (const node of reachedBy.keys()) {
-      const file = this.#files.get(node)
+      const file = this.#files.get(this.#scriptIds.get(node) ?? -1)
       if (ends.has(node) || this.#belongsToEngine(node) || (file !== undefined && isIgnored(file))) continue
       for (const reference of this.#referencesOf(node)) {
         const isWeak = reference.type === 'weak' || reference.name.includes('pair in WeakMap')
@@ -78,6 +85,10 @@ export class HeapGraph {
   #belongsToEngine(node: number): boolean {
     const type = this.#heap.snapshot.meta.node_types[0][this.#field(node, 'type')] ?? ''
     return ENGINE_TYPES.includes(type) || this.#nameOf(node).startsWith('system / NativeContext')
+  }
+
+  #follow(node: number, field: string): readonly number[] {
+    return this.#referencesOf(node).flatMap(({ name, to }) => (name === field ? to : []))
   }
 
   #referencesOf(from: number): readonly Reference[] {

@@ -24,6 +24,11 @@ export class Applications {
     return this.#mqtt.isAudited
   }
 
+  /** Drops the clients, whose stream handles would otherwise outlive the streams. */
+  end(): void {
+    this.#clients.clear()
+  }
+
   /** Lets each client take one step. */
   act(): void {
     const hosts = new Map<Tenure, readonly SimBroker[]>()

@@ -50,6 +50,7 @@ export class WorkConnection {
     const listener = {
       opened: () => this.#opened(),
       received: (_channel: number, method: Method, content: Content | undefined) => this.#received(method, content),
+      queueLost: (): void => this.#client.destroy(),
       closed: (reason: string) => this.#closed(reason),
     }
     this.#client = new AmqpClient(host, listener, vhost)
@@ -172,7 +173,7 @@ export class WorkConnection {
     if (method.kind === 'basic.deliver' && content !== undefined) this.#deliver(method, content)
     else if (method.kind === 'basic.ack') this.#answer(method.deliveryTag, method.multiple, 'confirmed')
     else if (method.kind === 'tx.commit-ok') this.#answer(Math.min(...this.#unanswered.keys()), false, 'confirmed')
-    else if (method.kind === 'basic.nack' || method.kind === 'basic.cancel') this.#client.destroy()
+    else if (method.kind === 'basic.nack') this.#client.destroy()
   }
 
   #deliver(method: Extract<Method, { readonly kind: 'basic.deliver' }>, { properties, body }: Content): void {

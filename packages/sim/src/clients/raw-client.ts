@@ -1,6 +1,6 @@
 /** A client that writes prepared bytes as fast as a simulated node reads them, and collects what the node sends. */
 import type { Protocol, ProtocolConnection, Transport } from '@warren/session'
-import type { SimBroker } from '@warren/sim'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 
 const READ_BYTES = 262_144
 
@@ -10,7 +10,7 @@ export class RawClient implements Transport {
   received = ''
   isClosed = false
   readonly #host: SimBroker
-  readonly #connection: ProtocolConnection
+  #connection: ProtocolConnection | undefined
   #unsent = Buffer.alloc(0)
   #isPaused = false
   #closesWhenSent = false
@@ -51,7 +51,10 @@ export class RawClient implements Transport {
   destroy(): void {
     if (this.isClosed) return
     this.isClosed = true
-    this.#host.timers.soon(() => this.#connection.transportClosed())
+    this.#host.timers.soon(() => {
+      this.#connection?.transportClosed()
+      this.#connection = undefined
+    })
   }
 
   #readSoon(): void {
@@ -59,7 +62,7 @@ export class RawClient implements Transport {
       if (this.#isPaused || this.isClosed || this.#unsent.length === 0) return
       const chunk = Buffer.from(this.#unsent.subarray(0, READ_BYTES))
       this.#unsent = this.#unsent.subarray(chunk.length)
-      this.#connection.receive(chunk, chunk.length)
+      this.#connection?.receive(chunk, chunk.length)
       chunk.fill(0xee) // A socket's buffer is overwritten too.
 
       if (this.#unsent.length > 0) this.#readSoon()

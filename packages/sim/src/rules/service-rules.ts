@@ -1,0 +1,52 @@
+/**
+ * The four rules with which every workload on a cluster ends. A workload's own checks show that nothing is lost or
+ * repeated, which a node that serves nobody also achieves.
+ *
+ * SIM-SERVED-1 The broker cancels a consumer of an open connection only if its queue is deleted or its node is gone.
+ * SIM-SERVED-2 After the faults, every consumer of an open connection is subscribed at its queue's leader.
+ * SIM-SERVED-3 An auto-delete queue is not deleted while its consumer stays connected.
+ * SIM-FENCED-1 Once another client has declared an exclusive queue, its former owner gets no further response.
+ * SIM-FENCED-2 After the faults, no two connections have the same MQTT client id.
+ * SIM-FENCED-3 A user receives no message that is published five seconds after its permission was revoked.
+ * SIM-CLOSE-1 Every message that precedes an orderly close reaches its queue, and the node responds or closes.
+ * SIM-RETURN-1 A vhost's alarm ends when its backlog is gone, however much memory its idle consumers use.
+ * SIM-RETURN-2 When all clients and queues are gone, the memory that was charged for them is released.
+ * SIM-RETURN-3 A running node keeps no reference to a closed connection or a deleted queue.
+ *
+ * The rules apply to the workload's clients and queues. Many workloads call the broker without a connection, so probes
+ * then use the cluster that the workload has left behind. The `service` workload runs the same probes during faults.
+ */
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { World } from '../world/world.ts'
+import { checkAlarmEnds } from './alarm-probe.ts'
+import { checkOrderlyClose } from './batch-probe.ts'
+import { checkOpenConnections } from './connection-audit.ts'
+import { ElectionProbe } from './election-probe.ts'
+import { MemoryAudit } from './memory-audit.ts'
+import { ProbeVhost } from './probe-vhost.ts'
+import { WorkerProbe } from './worker-probe.ts'
+
+/** Runs a workload from before its cluster forms, and then checks the rules. The workload must heal its faults. */
+export async function withServiceRules<Report>(
+  world: World,
+  cluster: SimCluster,
+  workload: () => Promise<Report>,
+): Promise<Report> {
+  const memory = new MemoryAudit(world, cluster)
+  const report = await workload()
+  cluster.endWorkload()
+  await checkOpenConnections(cluster)
+  await runProbes(await ProbeVhost.create(world, cluster, 'probes'))
+  await memory.check()
+  return report
+}
+
+async function runProbes(vhost: ProbeVhost): Promise<void> {
+  const workers = await WorkerProbe.start(vhost, 2)
+  const election = new ElectionProbe(vhost)
+  await checkOrderlyClose(vhost, 'unlimited')
+  await checkAlarmEnds(vhost)
+  await election.finish()
+  workers.breakLanes()
+  await workers.finish()
+}
