@@ -18,8 +18,8 @@ export const SERVICE_RULE_FAULTS: readonly PlantedFault[] = [
   }),
   ...inSession('vhost-pressure.ts', {
     'blocks-for-idle-consumers': [
-      '({ messageBytes }) => messageBytes',
-      '({ memoryBytes }) => memoryBytes',
+      '{ vhost, bytes: memoryBytes, messageBytes }',
+      '{ vhost, bytes: memoryBytes, messageBytes: memoryBytes }',
       'SIM-RETURN-1',
     ],
   }),
