@@ -14,7 +14,7 @@ class RetentionQuery {
 
   constructor(roots: readonly object[], targets: readonly WeakRef<object>[]) {
     this.roots = [...roots]
-    this.targets = targets.flatMap((target) => target.deref() ?? [])
+    this.targets = targets.map((target) => target.deref()).filter((target) => target !== undefined)
   }
 }
 
