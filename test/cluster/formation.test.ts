@@ -96,3 +96,18 @@ test('a first node that lost its disk while all were down stops serving when its
   await third.ready()
   expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
 })
+
+test('a forgotten seed that lists only itself does not stay a separate cluster (SEPARATE-3)', async () => {
+  const [seed, other] = await listedNodes(2)
+  const list = `cluster_formation.classic_config.nodes.1 = ${seed.name}:${seed.options.clusterPort}`
+  writeFileSync(join(folder, 'warren.conf'), list)
+  for (const each of nodes) {
+    each.start()
+    await each.ready()
+  }
+  for (const command of ['stop_app', 'reset']) await seed.mustCtl(command)
+  await seed.ctl('start_app', '--timeout', '20')
+  // On a busy machine the probe can arrive after the seed has formed a cluster, which then gives way.
+  const outcome = new RegExp(`node joined a cluster|not in the cluster of ${other.name}`)
+  await until('it has joined or given way', () => outcome.test(logOf(seed)))
+})

@@ -88,8 +88,8 @@ percentage or a size. With \`RABBITMQ_USE_LONGNAME=true\`, the default node name
 RabbitMQ variables that have no effect are listed in a warning.
 
 In \`rabbitmq-env.conf\` the prefix \`RABBITMQ_\` is optional, and \`$NAME\`, \`$(hostname)\` and \`$(hostname -s)\` are expanded.
-No shell runs, so a value that
-depends on a command or a condition prevents the start, and so does a line that reads another file.
+No shell runs, so a value that depends on another command or on a condition prevents the start, and so does a line that
+reads another file.
 `
 
 export function referencePage(): string {

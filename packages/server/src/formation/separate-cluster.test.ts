@@ -47,7 +47,7 @@ test('SEPARATE-2: a node that gave way to a caller waits until that cluster is g
     discover: async () => ok([OWN.name]),
     probe: async () => answers.shift(),
     takeCallers: () => callers.splice(0),
-    unreachableMembers: () => [],
+    missingPeers: () => [],
   }
   const guard = new SeparateClusterGuard(host, 1)
   const [onSeparate, onWait] = [vi.fn(), vi.fn()]

@@ -7,8 +7,8 @@
  * running and is larger or older. No other cluster gives way, so two nodes never stop each other.
  * SEPARATE-2 A node that has given way serves no client and keeps its data. It resumes only if those peers report that
  * their cluster is gone, and not when they become unreachable.
- * SEPARATE-3 A member probes the members that it cannot reach, and a probed node asks its callers. So a node also finds
- * a former cluster whose members it does not list.
+ * SEPARATE-3 A member probes the members that it cannot reach, and the listed nodes that are not members. A probed node
+ * asks its callers, so it also finds a former cluster whose members it does not list.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type NodeId, type NodeName, withoutPort } from '@warren/kernel'
@@ -20,8 +20,8 @@ type OwnCluster = StoredMembership & { readonly id: NodeId; readonly name: NodeN
 
 interface GuardHost extends Pick<FormationHost, 'log' | 'discover' | 'probe' | 'takeCallers'> {
   own(): OwnCluster
-  /** With their ports. */
-  unreachableMembers(): readonly NodeName[]
+  /** The nodes that a member probes (SEPARATE-3), possibly with ports. */
+  missingPeers(): readonly NodeName[]
 }
 
 const ROUND_MS = 1_000
@@ -74,7 +74,7 @@ export class SeparateClusterGuard {
     for (let round = 1; ; round += 1) {
       await sleep(this.#roundMs, undefined, { ref: false })
       if (!isCurrent()) return
-      await probeAll(host, host.unreachableMembers()) // SEPARATE-3
+      await probeAll(host, host.missingPeers()) // SEPARATE-3
       if (await this.#isSeparate(round % ROUNDS_PER_DISCOVERY === 0)) break
     }
     if (!isCurrent()) return

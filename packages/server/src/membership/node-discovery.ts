@@ -1,6 +1,6 @@
 /** Peer discovery in the life of a node: it forms or joins a cluster, and keeps the node from being a second one. */
-import type { Config } from '@warren/config'
-import { fail, type Log, type NodeName, ok, type Result } from '@warren/kernel'
+import type { Config, FormationConfig } from '@warren/config'
+import { fail, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
 import type { StartRefusal, StoredMembership } from '@warren/operations'
 import { type FormationHost, formCluster } from '../formation/form-cluster.ts'
 import { FormationCallers } from '../formation/formation-callers.ts'
@@ -41,7 +41,7 @@ export class NodeDiscovery {
     const guard = new SeparateClusterGuard({
       ...host,
       own: () => ({ ...this.storedMembership, id: identity.now.id, name: self }),
-      unreachableMembers: () => this.#unreachableMembers(),
+      missingPeers: () => this.#missingPeers(formation),
     })
     this.#configured = { host, guard }
   }
@@ -86,9 +86,18 @@ export class NodeDiscovery {
     return ok(undefined)
   }
 
-  #unreachableMembers(): readonly NodeName[] {
+  /** A seed node that lists only itself must find its cluster even after it has been forgotten. */
+  #missingPeers({ nodes, founder }: FormationConfig): readonly NodeName[] {
     const { identity, runner } = this.#dependencies
-    const unreachable = identity.now.contacts.filter(({ id }) => runner.service?.reachable(id) === false)
-    return unreachable.map(({ name, clusterPort }) => `${name}:${clusterPort}` as NodeName) // As valid as `name`.
+    const { contacts, name: self, formedAtMs } = identity.now
+    if (formedAtMs !== undefined) return [] // A provisional cluster probes its whole list anyway.
+
+    const members = [self, ...contacts.map(({ name }) => name)]
+    const founders = nodes.filter((name) => founder === undefined || withoutPort(name) === founder)
+    const unreachable = contacts.filter(({ id }) => runner.service?.reachable(id) === false)
+    return [
+      ...unreachable.map(({ name, clusterPort }) => `${name}:${clusterPort}` as NodeName), // As valid as `name`.
+      ...founders.filter((name) => !members.includes(withoutPort(name))),
+    ]
   }
 }
