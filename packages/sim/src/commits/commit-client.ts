@@ -120,8 +120,8 @@ export class CommitClient {
       this.#settle(commit, deliveryTag, message)
 
     const isSource = (name: string): boolean => commit.acknowledged.some(({ id }) => id.endsWith(`.${name}`))
-    const targets = this.#options.targets.filter((name) => name !== 'limited' && !isSource(name))
-    for (let left = 1 + random.below(3); left > 0; left -= 1) this.#publish(commit, targets)
+    const targets = this.#options.targets.filter((name) => !isSource(name))
+    for (let left = 1 + random.below(5); left > 0; left -= 1) this.#publish(commit, targets)
   }
 
   #extendBatch(): void {

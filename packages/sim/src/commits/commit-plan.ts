@@ -15,6 +15,8 @@ export const STREAMS = ['stream', ...PARTITIONS]
 export const TARGETS = [...QUEUES, ...STREAMS]
 /** The other targets need a majority, so a commit that uses one of them waits while a pair is partitioned. */
 export const CLASSIC_TARGETS = ['classic', 'limited', 'mirrored']
+/** With few targets, most commits acknowledge in a queue whose leader fails. */
+export const TRIO_TARGETS = ['classic', 'mirrored', 'quorum', 'stream']
 /** Most commits of the burst before a partition must find space in the limited queue. */
 const PAIR_LENGTH_MAX = 25
 
@@ -81,5 +83,7 @@ export function declareTargets(world: World, { metadata, nodes }: SimCluster, { 
 function leadersOf(queue: string, nodes: readonly NodeId[], layout: CommitPlan['layout']): readonly NodeId[] {
   if (layout === 'single' || (layout === 'pair' && queue === 'classic')) return nodes.slice(0, 1)
   if (layout === 'pair' && queue === 'limited') return nodes.slice(1)
+  if (layout === 'trio' && queue === 'classic') return nodes.slice(0, 1)
+  if (layout === 'trio' && queue === 'mirrored') return nodes.slice(1)
   return nodes
 }

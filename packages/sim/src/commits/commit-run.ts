@@ -27,6 +27,7 @@ import {
   QUEUES,
   STREAMS,
   TARGETS,
+  TRIO_TARGETS,
 } from './commit-plan.ts'
 import { StallAndOutage } from './stall-and-outage.ts'
 
@@ -36,7 +37,7 @@ const FAULT_MS = 2_000
 /** Includes the two minutes for which a coordinator remembers a commit whose client's node has crashed. */
 const RECOVERY_MS_MAX = 240_000
 /** A batch stays open for longer than a leader transfer or the failover after a crash takes. */
-const COMMIT_GAP_MS_MAX: Readonly<Record<WorkerStyle, number>> = { mixing: 40, batching: 500, relaying: 40 }
+const COMMIT_GAP_MS_MAX: Readonly<Record<WorkerStyle, number>> = { mixing: 40, batching: 500, relaying: 10 }
 const TRANSFER_GAP_MS_MAX = 400
 const WORKERS: readonly WorkerStyle[] = ['mixing', 'mixing', 'batching']
 const TRIO_WORKERS: readonly WorkerStyle[] = ['relaying', 'relaying']
@@ -190,7 +191,7 @@ export class CommitRun {
       else if (world.chance(0.03)) client.crash()
       else if (!this.#trioFaults.isWaiting) client.commit()
       // A side of a partition commits quickly, and more commits there would only make the seed expensive.
-      const slowdown = this.#isPartitioned && style === 'mixing' ? 5 : 1
+      const slowdown = (this.#isPartitioned && style === 'mixing') || this.#trioFaults.isWaiting ? 5 : 1
       host.timers.after(world.between(1, COMMIT_GAP_MS_MAX[style] * slowdown), step)
     }
     step()
@@ -198,7 +199,8 @@ export class CommitRun {
 
   /** `classicChance`: how likely the worker is to use only the queues that each node of a pair can serve alone. */
   #connect(host: SimBroker, style: WorkerStyle, classicChance: number): CommitClient {
-    const targets = this.#world.chance(classicChance) ? CLASSIC_TARGETS : TARGETS
+    const allTargets = this.plan.layout === 'trio' ? TRIO_TARGETS : TARGETS
+    const targets = this.#world.chance(classicChance) ? CLASSIC_TARGETS : allTargets
     const isTheConsumer = style === 'batching' && host === this.#cluster.hosts[0]
     const consumeChance = this.plan.hasOneConsumer ? Number(isTheConsumer) : 0.5
     const isOfPair = this.plan.layout === 'pair'

@@ -1,9 +1,11 @@
 /**
- * The faults of a trio: one node freezes for about as long as the failure detection takes, and another one crashes or
- * loses power later. Each fault comes just after a successful commit.
+ * The faults of a trio: the mirrored queue's leader freezes for about as long as the failure detection takes, and the
+ * classic queue's node crashes or loses power later. Each fault comes just after a successful commit.
  */
-import { present } from '@warren/kernel'
+import { present, type QueueName } from '@warren/kernel'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import { VHOST } from '../combined/queue-plan.ts'
 import type { World } from '../world/world.ts'
 import type { CommitLedger } from './commit-ledger.ts'
 
@@ -31,9 +33,7 @@ export class StallAndOutage {
 
   async run(): Promise<void> {
     const [world, cluster] = [this.#world, this.#cluster]
-    const nodes = [...cluster.nodes.values()]
-    const stalled = present(world.pick(nodes))
-    const failed = present(world.pick(nodes.filter((node) => node !== stalled)))
+    const [stalled, failed] = [this.#leaderOf('mirrored'), this.#leaderOf('classic')]
 
     await this.#awaitCommit()
     world.note('stop', stalled.id)
@@ -49,6 +49,11 @@ export class StallAndOutage {
     failed.start()
     await cluster.settle('the node has restarted')
     await cluster.pass(BUSY_MS)
+  }
+
+  #leaderOf(queue: string): SimNode {
+    const { leader } = present(this.#cluster.newestMetadata.queue(VHOST, queue as QueueName))
+    return present(this.#cluster.nodes.get(leader))
   }
 
   async #awaitCommit(): Promise<void> {
