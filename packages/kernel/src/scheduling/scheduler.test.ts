@@ -149,16 +149,54 @@ test.each([
   expect(scheduler.mayRun(source), 'it runs').toBe(expected)
 })
 
-test('in each turn, a source is read until the input has taken one slice', () => {
+test('while other work waits, a source is read in each turn until the input has taken one slice', () => {
   const { scheduler, client, runTurns, turns } = start()
   const { source } = client('c')
 
   for (let turn = 0; turn < 2; turn += 1) {
+    scheduler.defer(client('other').source, () => {})
     expect(handleInput(scheduler, source, SLICE_UNITS - 1)).toBe(true)
     expect(handleInput(scheduler, source, 1)).toBe(false)
     runTurns(1)
   }
   expect(turns).toEqual([SLICE_UNITS, SLICE_UNITS])
+})
+
+test('while no other work waits, a source is read as long as its input is handled at once', () => {
+  const { scheduler, client } = start()
+  const { source } = client('c')
+
+  expect(handleInput(scheduler, source, SLICE_UNITS), 'the first read').toBe(true)
+  expect(handleInput(scheduler, source, SLICE_UNITS), 'the second read').toBe(false)
+})
+
+test.each([
+  [0, 3],
+  [1, 1],
+])('beside %i waiting sources, the tasks of a peer get %i slices in a turn', (others, slices) => {
+  const { scheduler, client, runTurns } = start()
+  const peer = new WorkSource('peer', 'b')
+  for (let task = 0; task < 10; task += 1) scheduler.defer(peer, () => scheduler.charge(SLICE_UNITS))
+  if (others > 0) scheduler.defer(client('c').source, () => {})
+
+  runTurns(1)
+
+  expect(scheduler.units).toBe(slices * SLICE_UNITS)
+})
+
+test.each([
+  [3, 3, true],
+  [4, 3, false],
+  [3, 4, false],
+])('after %i counted slices in %i ms, the input of a peer continues: %s', (slices, ms, expected) => {
+  const { time, scheduler } = start()
+  const peer = new WorkSource('peer', 'b')
+  scheduler.beginInput(peer)
+
+  time.skip(ms)
+  scheduler.charge(slices * SLICE_UNITS)
+
+  expect(scheduler.mayRun(peer)).toBe(expected)
 })
 
 test('a heavy source with deferred tasks is not read', () => {

@@ -26,11 +26,16 @@ import { WorkTimer } from './work-timer.ts'
 import { SLICE_UNITS } from './work-units.ts'
 import { WorkUsage } from './work-usage.ts'
 
-/** Once a turn's input has taken this many slices, a heavy source is not read again until it has had its turn. */
+/** Once a turn's input has taken this many slices, a heavy source is read again only if no other work waits. */
 const READING_SLICES = 1
 /** Input that has been read is still handled up to this many, because deferring it costs a copy. */
 const HEAVY_INPUT_SLICES = 3
 const LIGHT_INPUT_SLICES = 5
+/** A peer's records are the work of a whole turn of its node. These limits usually keep them in one sync and batch. */
+const PEER_COUNTED_SLICES = 4
+const PEER_TIMED_SLICES = 8
+/** A margin, because the next read may take longer than the last. */
+const NEXT_READ_FACTOR = 1.25
 /** A source is light until it has used this part of a slice in a turn. */
 const LIGHT_PART = 1 / 4
 /** The clock is read once for this part of a slice, because a read costs a tenth of the time that a message takes. */
@@ -109,6 +114,7 @@ export class Scheduler {
     const unattributed = this.units - this.#attributedUnits
     const input = this.#inputUnits + unattributed - this.#prepaidInputUnits
     if (input < HEAVY_INPUT_SLICES * this.sliceUnits) return true
+    if (source.kind === 'peer' && this.#mayPeerContinue(input)) return true
     const isLight = source.turnUnits + unattributed < LIGHT_PART * this.sliceUnits
     return isLight && input < LIGHT_INPUT_SLICES * this.sliceUnits // SCHEDULER-2
   }
@@ -170,7 +176,14 @@ export class Scheduler {
     this.end()
     if (source.backlog?.isOutrun === true) return false // SCHEDULER-4
     if (source.turnUnits < LIGHT_PART * this.sliceUnits) return true
-    return source.tasks === undefined && this.#inputUnits < READING_SLICES * this.sliceUnits
+    if (source.tasks !== undefined) return false
+    if (this.#inputUnits < READING_SLICES * this.sliceUnits) return true
+
+    // Each pause costs system calls, and splits the batches for the disk and the lanes. So while no other work waits,
+    // the source is read again if a similar read would still be handled at once.
+    const nextReadUnits = NEXT_READ_FACTOR * (this.units - this.#timedSinceUnits)
+    const isAlone = this.#waiting.size === 0 && source.backlog === undefined
+    return isAlone && this.#inputUnits + nextReadUnits < HEAVY_INPUT_SLICES * this.sliceUnits
   }
 
   /** Hot. Charges deliveries to the source that has caused them, until `end` or the next call. */
@@ -216,6 +229,11 @@ export class Scheduler {
     this.usage.forgetVhost(vhost)
   }
 
+  #mayPeerContinue(inputUnits: number): boolean {
+    const { sliceUnits } = this
+    return this.countedUnits < PEER_COUNTED_SLICES * sliceUnits && inputUnits < PEER_TIMED_SLICES * sliceUnits
+  }
+
   #budgetOf(source: WorkSource): Budget {
     return source === this.#served ? 'tasks' : 'input'
   }
@@ -249,7 +267,7 @@ export class Scheduler {
   /** Raises the units of the work that is being timed to the time that it has taken. */
   #chargeTime(): void {
     if (!this.#timer.isRunning) return
-    const timedUnits = this.#timer.readUnits()
+    const timedUnits = this.#timer.readUnits(this.units - this.#timedSinceUnits)
     if (this.#timedSinceUnits + timedUnits <= this.units) return
     this.#uncountedUnits += this.#timedSinceUnits + timedUnits - this.units
     this.units = this.#timedSinceUnits + timedUnits
@@ -301,11 +319,13 @@ export class Scheduler {
     if (this.#waiting.size > 0) this.#scheduleTurnEnd()
   }
 
-  /** Runs the source's present tasks for at most one slice. */
+  /** Runs the source's present tasks until it has had its share of the turn. */
   #serve(source: WorkSource): void {
     const tasks = source.tasks ?? new Fifo()
     this.#served = source
-    this.#servedUntilUnits = this.units + this.sliceUnits
+    // A busy peer's records are always parked. With a single slice, it would cause three times the syncs and batches.
+    const slices = source.kind === 'peer' && this.#waiting.size === 0 ? HEAVY_INPUT_SLICES : 1
+    this.#servedUntilUnits = this.units + slices * this.sliceUnits
     this.runAs(source, () => {
       for (let left = tasks.size; left > 0 && this.mayRun(source); left -= 1) {
         if (source.backlog === undefined) this.beginStep()

@@ -37,13 +37,15 @@ export class WorkTimer {
     this.isRunning = false
   }
 
-  /** Ends a lap, and returns the time since `start` in units of work. */
-  readUnits(): number {
+  /** Ends a lap, and returns the time since `start` in units of work. A result up to `chargedUnits` is not checked. */
+  readUnits(chargedUnits: number): number {
     if (this.#clock === undefined) return 0
     const nowMs = this.#clock.nowMs()
     const lapMs = nowMs - this.#lapStartMs
     this.#lapStartMs = nowMs
-    this.#elapsedMs += lapMs < CHECKED_LAP_MS ? lapMs : Math.max(0, lapMs - this.#takeWaitedMs(nowMs))
+    this.#elapsedMs += lapMs
+    if (lapMs >= CHECKED_LAP_MS && this.#elapsedMs * UNITS_PER_MS > chargedUnits)
+      this.#elapsedMs -= Math.min(lapMs, this.#takeWaitedMs(nowMs))
     return Math.floor(Math.min(this.#elapsedMs, ELAPSED_MS_MAX) * UNITS_PER_MS)
   }
 
