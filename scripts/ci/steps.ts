@@ -71,6 +71,7 @@ function simulatorSteps(firstSeed: number): JobStep[] {
 
 function regressionSteps(): JobStep[] {
   return [
+    soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
     slowTests('upgrade', 'test/cluster/rolling-upgrade.test.ts', {
       ...WITH_NODES,
       seconds: 90,

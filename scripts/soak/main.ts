@@ -26,6 +26,9 @@ interface Run {
 
 type Numbers = { readonly count: number; readonly seed: number; readonly rate: number }
 
+/** With these V8 flags, allocations do not depend on when code is compiled or garbage collected. */
+const REPEATABLE_HEAP = ['--no-turbofan', '--no-maglev', '--no-flush-bytecode', '--no-allocation-site-pretenuring']
+
 const { log } = console
 const RUNS: Readonly<Record<string, Run>> = {
   kill: counted('[ROUNDS] [SEED]', 200, 'kill -9 of a node under confirmed load', killNodes),
@@ -94,6 +97,11 @@ const RUNS: Readonly<Record<string, Run>> = {
     start: (args) => runOnNode24([...heapFlags(), join(root, 'packages/sim/src/main.ts'), ...args]),
   },
   differential: program('scripts/differential/main.ts', 'seeded client scripts compared with the last release'),
+  costs: {
+    syntax: '[--record] [SHAPE...]',
+    purpose: 'the counted cost of a message must not rise by more than 10 %',
+    start: (args) => runOnNode24([...heapFlags(), ...REPEATABLE_HEAP, join(root, 'test/costs/main.ts'), ...args]),
+  },
   partitions: program('scripts/partitions/main.ts', 'network partitions of real processes (Linux, root)'),
   zones: {
     syntax: '',
