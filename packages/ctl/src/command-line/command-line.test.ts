@@ -132,3 +132,9 @@ test('a value that looks like an option is accepted after an equals sign', () =>
     value: { invocation: { options: { contains: '--force' } } },
   })
 })
+
+test("a command's switch may precede the command", () => {
+  const argv = ['--offline', '-q', 'enable', 'rabbitmq_mqtt']
+  const parsed = parseCommandLine(argv, { environment: {}, hostName: 'hare', program: 'rabbitmq-plugins' })
+  expect(parsed.value.invocation).toMatchObject({ arguments: ['rabbitmq_mqtt'], options: { offline: true } })
+})

@@ -75,7 +75,7 @@ export function parseCommandLine(argv: readonly string[], dependencies: Dependen
     })
   }
   try {
-    program.parse([...argv], { from: 'user' })
+    program.parse(withSwitchesAfterCommand(argv, name), { from: 'user' })
   } catch (error) {
     if (error instanceof OptionConflict) {
       return fail({ kind: 'invalid', exitCode: EXIT_USAGE, text: error.message, spec: namedCommand(argv, name) })
@@ -89,6 +89,17 @@ export function parseCommandLine(argv: readonly string[], dependencies: Dependen
     return ok({ kind: 'script', text: completing(found.arguments[0] ?? '', name) })
   if (found.spec.name === 'help') return helpOn(found.arguments[0], name)
   return toInvocation(found.spec, { argv, dependencies, globals: program.opts<GlobalOptions>(), ...found })
+}
+
+/** Dockerfiles often have `rabbitmq-plugins --offline enable`, but commander knows a command's switches only after it. */
+function withSwitchesAfterCommand(argv: readonly string[], program?: Program): string[] {
+  const at = argv.findIndex((word) => findCommand(word, program) !== undefined)
+  const command = argv[at]
+  if (command === undefined) return [...argv]
+
+  const isSwitch = (word: string) => findCommand(command, program)?.options.some(({ flags }) => flags === word)
+  const before = argv.slice(0, at)
+  return [...before.filter((word) => !isSwitch(word)), command, ...before.filter(isSwitch), ...argv.slice(at + 1)]
 }
 
 /** `--help` is honoured in any position, even if arguments are missing. */
