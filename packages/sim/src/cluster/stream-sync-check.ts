@@ -65,7 +65,7 @@ export class StreamSyncCheck {
     const openLog = store.openLog.bind(store)
     store.openLog = async (name, settings) => {
       const log = await openLog(name, settings)
-      const metadata = this.#onlyHistory?.committed ?? this.#nodes.get(node)?.service?.metadata
+      const metadata = this.#onlyHistory?.committed ?? this.#nodeOf(node)?.service?.metadata
       const record = metadata?.queueByUid(Number(name) as QueueUid)
       if (record !== undefined) this.#opened(node, record, log)
       return log
@@ -97,11 +97,16 @@ export class StreamSyncCheck {
    */
   #recordAtCommit(node: NodeId, uid: QueueUid): QueueRecord | undefined {
     if (this.#onlyHistory !== undefined) return this.#onlyHistory.committed.queueByUid(uid)
-    let newest = this.#nodes.get(node)?.metadata
+    let newest = this.#nodeOf(node)?.metadata
     if (newest?.queueByUid(uid)?.leader !== node) return undefined
     for (const { metadata } of this.#nodes.values())
       if (metadata?.lineage === newest.lineage && metadata.appliedIndex > newest.appliedIndex) newest = metadata
     return newest.queueByUid(uid)
+  }
+
+  /** A node that was reset has a new id, which is not its key. */
+  #nodeOf(id: NodeId): SimNode | undefined {
+    return [...this.#nodes.values()].find((node) => node.id === id)
   }
 
   #lineageOf(node: NodeId): Lineage {
