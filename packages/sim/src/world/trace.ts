@@ -34,6 +34,7 @@ export class Trace {
 function inWords(value: unknown): string {
   if (typeof value === 'string') return value
   return JSON.stringify(value, (_key, part: unknown) => {
+    if (part instanceof Error) return part.stack
     if (part instanceof Uint8Array) return `<${part.length} bytes>`
     if (Array.isArray(part) && part.length > 12) return [...part.slice(0, 2), `... ${part.length}`, ...part.slice(-2)]
     return part
