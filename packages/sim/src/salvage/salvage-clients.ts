@@ -130,7 +130,8 @@ export class SalvageClients implements ConfirmParts {
 export function watchRepublishing({ directory: { dispatcher } }: SimBroker, ledger: SalvageLedger): void {
   const publish = dispatcher.publish.bind(dispatcher)
   dispatcher.publish = (targets, count, message, tracker, seqNo) => {
-    const queue = targets[0]?.record.name
+    // The probes that follow the workload have vhosts of their own.
+    const queue = targets[0]?.record.vhost === '/' ? targets[0].record.name : undefined
     if (tracker === undefined || tracker instanceof SalvageClients || queue === undefined)
       return publish(targets, count, message, tracker, seqNo)
     const id = idOf(copyBody(message.source, message.contentStart, message.contentEnd))
