@@ -32,7 +32,8 @@ export async function discoverPeers(
   /** The host name from which each node name was derived. */
   const found = new Map<NodeName, string>()
   try {
-    for (const address of await names.addresses(config.hostname)) {
+    // DNS rotates the addresses, and a reason for waiting is logged whenever its text changes.
+    for (const address of (await names.addresses(config.hostname)).toSorted()) {
       const [hostName = ''] = await names.hostNames(address)
       // Node names of one cluster are all short or all long (RabbitMQ, Clustering Guide: node names).
       const name = parseNodeName(`${prefix}@${isShort ? hostName.split('.')[0] : hostName}`)
