@@ -188,6 +188,7 @@ export class AmqpClient implements Transport {
     if (content.missingBytes > 0) return
     this.#content = undefined
     const { method, properties, parts } = content
+    if (method.kind === 'basic.deliver') this.#watch.delivered(method.consumerTag)
     this.#listener.received(content.channel, method, { properties, body: Buffer.concat(parts) })
   }
 

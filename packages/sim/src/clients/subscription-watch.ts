@@ -14,6 +14,8 @@ interface Subscription {
   /** As of the last change of the metadata. */
   known: { readonly uid: QueueUid; readonly leader: NodeId; readonly incarnation: number | undefined } | undefined
   isQueueLost: boolean
+  /** The last leader that was gone. */
+  lostLeader?: NodeId
 }
 
 export class SubscriptionWatch {
@@ -36,11 +38,19 @@ export class SubscriptionWatch {
     this.#follow()
   }
 
+  /** A consumer that is served after a promotion needs a new reason to be cancelled. */
+  delivered(tag: string): void {
+    const subscription = this.#subscriptions.get(tag)
+    if (subscription?.isQueueLost === true)
+      subscription.isQueueLost = subscription.lostLeader === subscription.known?.leader
+  }
+
   /** Calls `queueLost` if the cancel is justified. Otherwise the run fails, unless the connection closes. */
   cancelled(tag: string, queueLost: () => void): void {
     // The broker chooses the tag if the client leaves it empty.
     const subscription = this.#subscriptions.get(tag) ?? this.#subscriptions.get('')
     if (subscription === undefined) return
+    this.#update(subscription, this.#host.metadata())
     if (subscription.isQueueLost) {
       queueLost()
       return
@@ -73,9 +83,15 @@ export class SubscriptionWatch {
 
     const { uid, leader } = record
     const member = metadata.member(leader)
-    const isGone = member === undefined || !(member.running || member.mayReturn)
+    // Without a metadata quorum, the end of a process is not recorded.
+    const { service } = this.#host
+    const hasExited = service.servesAlone && record.mirrors.length === 0 && service.hasExited(leader)
+    const isGone = hasExited || member === undefined || !(member.running || member.mayReturn)
     const hasRestarted = known?.leader === leader && known.incarnation !== member?.incarnation
-    subscription.isQueueLost ||= isGone || hasRestarted
+    if (isGone || hasRestarted) {
+      subscription.isQueueLost = true
+      subscription.lostLeader = leader
+    }
     subscription.known = { uid, leader, incarnation: member?.incarnation }
   }
 }

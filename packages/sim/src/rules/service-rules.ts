@@ -47,6 +47,5 @@ async function runProbes(vhost: ProbeVhost): Promise<void> {
   await checkOrderlyClose(vhost, 'unlimited')
   await checkAlarmEnds(vhost)
   await election.finish()
-  workers.breakLanes()
-  await workers.finish()
+  await workers.finishAfterLaneBreak()
 }

@@ -73,12 +73,19 @@ export class WorkerProbe {
     world.repeat(JOB_GAP_MS_MAX, () => this.#isFinishing, publish)
   }
 
-  /** Breaks the data lanes between the workers and their queues. */
-  breakLanes(): void {
+  /** As `finish`, after the data lanes between the workers and their queues have broken. */
+  async finishAfterLaneBreak(): Promise<void> {
+    const before = this.#workers.map(({ queue }) => present(this.#vhost.queue(queue)))
     for (const { queue, client } of this.#workers) {
       const leader = this.#vhost.queue(queue)?.leader ?? client.node.id
       if (leader !== client.node.id) this.#vhost.cluster.fabric.break(leader, client.node.id)
     }
+    await this.finish()
+
+    // Older software does not wait for suspended consumers.
+    for (const { name, uid } of this.#vhost.hasAllFeatures ? before : [])
+      if (this.#vhost.queue(name)?.uid !== uid)
+        this.#vhost.world.fail(`SIM-SERVED-3: a broken lane has deleted ${name}`)
   }
 
   /** Checks that every worker receives a new job, and stops the workers. */
