@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { INTENDED_IN_0_4_0 } from './intended/0.4.0.ts'
-import { INTENDED_IN_0_5_0 } from './intended/0.5.0.ts'
+import { INTENDED_IN_0_4_0 } from './intended/version-0-4.ts'
+import { INTENDED_IN_0_5_0 } from './intended/version-0-5.ts'
 import { intendedBetween, missingNotes, VERSION_NOTES } from './intended.ts'
 
 const page = readFileSync(VERSION_NOTES, 'utf8')

@@ -1,6 +1,6 @@
 // The intended differences of each version, and their tie to the version notes.
-import { INTENDED_IN_0_4_0 } from './intended/0.4.0.ts'
-import { INTENDED_IN_0_5_0 } from './intended/0.5.0.ts'
+import { INTENDED_IN_0_4_0 } from './intended/version-0-4.ts'
+import { INTENDED_IN_0_5_0 } from './intended/version-0-5.ts'
 import type { IntendedDifference } from './intended-difference.ts'
 
 const INTENDED: Readonly<Record<string, readonly IntendedDifference[]>> = {
