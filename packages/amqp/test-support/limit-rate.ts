@@ -5,8 +5,8 @@ import type { BrokerCluster } from './broker-cluster.ts'
 export const SLOW_BATCH = 40
 export const SLOW_BATCH_MS = 45_000
 
-/** Limits the default vhost to one message per second. */
-export async function limitRate(cluster: BrokerCluster): Promise<void> {
-  const value = JSON.stringify({ 'max-messages-per-second': 1 })
+/** Limits the default vhost to a number of messages per second. */
+export async function limitRate(cluster: BrokerCluster, rate = 1): Promise<void> {
+  const value = JSON.stringify({ 'max-messages-per-second': rate })
   await cluster.commit({ kind: 'setParameter', component: VHOST_LIMITS, vhost: '/', name: LIMITS_NAME, value })
 }

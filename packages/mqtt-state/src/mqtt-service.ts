@@ -55,6 +55,8 @@ interface Takeover {
   readonly connectedMs?: number
   /** The asking node understands the answer `finishing`. Absent for a deletion, and from older versions. */
   readonly mayWait?: true
+  /** The question is repeated. A connection that has arrived since the first one is the later connection, and stays. */
+  readonly isRepeated?: true
 }
 
 /** Older versions answer with a boolean. */
@@ -115,7 +117,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       (key) => this.#clients.get(key)?.isConnected === true,
     )
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
-      this.#answerTakeover(takeover, this.#clients.get(takeover.key), done),
+      this.#answerTakeover(takeover, takeover.isRepeated ? undefined : this.#clients.get(takeover.key), done),
     )
     this.#fences = new BatchedRequest(broker, { name: 'mqtt.fence', batchMax: 256 }, ({ key, connectedMs }, done) => {
       this.willFences.raise(key, connectedMs)
@@ -242,7 +244,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
         ended()
       }
       if (node === nodeId) this.#answerTakeover(takeover, earlier, evicted)
-      else this.#takeovers.ask(node, takeover, evicted)
+      else this.#takeovers.ask(node, retryMs > RETRY_MS_MIN ? { ...takeover, isRepeated: true } : takeover, evicted)
     }
     whenAll([nodeId, ...nodes.map(({ id }) => id)], evict, () => done(answered, confirmed >= members.length))
   }

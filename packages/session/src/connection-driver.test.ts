@@ -129,3 +129,13 @@ test('the end of the output replaces the heartbeats and a delayed refusal with a
   expect(checkAt(5_000)).toBe('deadlinePassed')
   expect(refuse).not.toHaveBeenCalled()
 })
+
+test('a client whose close has to wait gets no further deliveries (FINISH-1)', async () => {
+  const { driver, checkAt } = await start()
+  driver.finishInput('orderly')
+  expect(driver.output.hasCapacity()).toBe(true)
+
+  checkAt(500)
+
+  expect(driver.output.hasCapacity()).toBe(false)
+})

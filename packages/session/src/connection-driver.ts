@@ -4,9 +4,10 @@
  * and its error codes. A connection has at most one deadline, and each new one replaces it.
  *
  * FINISH-1 Input that precedes an orderly close is processed, however long it waits for its turn or a rate limit. The
- * close timeout runs only while that input neither makes progress nor has such a reason to wait.
- * FINISH-2 The input of a lost connection is processed likewise. A consumer gets only the close timeout, because others
- * wait for its messages.
+ * close timeout runs only while that input neither makes progress nor has such a reason to wait. The client gets
+ * no further deliveries once its close takes longer than a tick.
+ * FINISH-2 The input of a lost connection is processed for as long as it makes progress. A consumer gets only the close
+ * timeout, because others wait for its messages.
  * FINISH-3 Only an orderly close waits for the end of an alarm. After the transport has closed, the connection must not
  * prolong the alarm: it waits only if it has no consumer and the node has memory for input.
  */
@@ -109,7 +110,10 @@ export class ConnectionDriver {
    * heartbeats are not the client's fault.
    */
   check(nowMs: number, stallMs: number, isReadingPaused = this.client.reading.isPaused): LivenessOutcome | 'refused' {
-    if (this.#finishing !== undefined) this.#extendDeadline(this.#finishing, nowMs)
+    if (this.#finishing !== undefined) {
+      this.output.stopDeliveries()
+      this.#extendDeadline(this.#finishing, nowMs)
+    }
 
     const { hasSent } = this.output
     const outcome = this.#liveness.check({ nowMs, stallMs, hasReceived: this.#hasReceived, hasSent, isReadingPaused })
@@ -184,9 +188,8 @@ export class ConnectionDriver {
     if (finishing.end === 'lost' && isConsuming) return // FINISH-2
 
     const hasProgressed = finishedWaits !== finishing.finishedWaits
-    const awaitsAlarm = this.#isBlocked && !this.mustDiscardInput
+    const mayWait = finishing.end === 'orderly' && (isPaced || (this.#isBlocked && !this.mustDiscardInput))
     finishing.finishedWaits = finishedWaits
-    if (hasProgressed || isPaced || awaitsAlarm)
-      this.#liveness.setDeadline(nowMs + this.#services.config.closeTimeoutMs)
+    if (hasProgressed || mayWait) this.#liveness.setDeadline(nowMs + this.#services.config.closeTimeoutMs)
   }
 }

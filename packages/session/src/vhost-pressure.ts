@@ -150,7 +150,15 @@ export class VhostPressure {
       causes.add(vhost)
 
       const raised = before.get(vhost)
-      if (messageBytes * (raised === undefined ? 1 : CLEAR_FACTOR) < USE_BYTES_MIN) continue // PRESSURE-5
+      const canDrain = messageBytes * (raised === undefined ? 1 : CLEAR_FACTOR) >= USE_BYTES_MIN // PRESSURE-5
+      if (!canDrain && !this.#causes[resource].has(vhost))
+        log.warn('vhost is low on memory: reducing its limits for channels and consumers', {
+          vhost,
+          bytes,
+          headroomBytes,
+        })
+      if (!canDrain) continue
+
       after.set(vhost, raised ?? { vhost, resource, sinceMs: clock.wallMs() })
       if (raised === undefined)
         log.warn('vhost resource alarm set: blocking its publishers', { vhost, resource, bytes, headroomBytes })

@@ -384,6 +384,7 @@ function failover(driver: ScenarioDriver): void {
     await cluster.quiet()
     for (const node of [b, c]) cluster.network.break(a, node)
     await cluster.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
+    await cluster.pass(100) // The broken lane has suspended the consumer, which checks its queue periodically.
     expect(await consumer.events()).toEqual(['cancelled'])
   })
 }

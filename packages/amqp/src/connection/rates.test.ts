@@ -164,5 +164,17 @@ test.each(['closes', 'vanishes'])('a publisher that %s loses nothing to the rate
 
   expect(await client.kinds()).toEqual(how === 'closes' ? ['connection.close-ok'] : [])
   const { method } = await (await publisher(cluster)).call(1, queueDeclare('q'))
-    expect(method).toMatchObject({ messageCount: SLOW_BATCH })
+  expect(method).toMatchObject({ messageCount: SLOW_BATCH })
+})
+
+test('a lost publisher is removed at the close timeout if the rate lets nothing pass (FINISH-2)', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await publisher(cluster)
+  await limitRate(cluster, 0)
+
+  for (let i = 0; i < 3; i += 1) client.publish(1, 'q', Buffer.from('m'))
+  client.vanish()
+  await cluster.pass(SLOW_BATCH_MS)
+
+  expect(cluster.node().broker.connectionCount).toBe(0)
 })

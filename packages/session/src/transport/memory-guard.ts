@@ -213,7 +213,9 @@ export class MemoryGuard {
 
       const { turn } = line
       if (turn?.connection === connection && !isContended) turn.sinceMs = nowMs
-      if (connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
+      // The input of a closing connection waits for this node, not for its client (FINISH-1).
+      const isComplete = connection.reading.isReleased
+      if (isComplete || connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
       else if (turn?.connection === connection && nowMs - turn.sinceMs >= TURN_MS)
         this.#refuseInput(connection, `it has not completed a message in ${TURN_MS / 1000} s`)
       else if (connection.reading.isPaused) this.#holders.set(connection, nowMs)

@@ -84,6 +84,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #lease: Lease
   #wasCongested = false
   #isClosed = false
+  #takesDeliveries = true
   #lastBytes = 0
   #viewBytes = 0
   #heldBytes = 0
@@ -130,11 +131,16 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   }
 
   hasCapacity(next?: SizeEstimate): boolean {
-    if (this.#isClosed) return false
+    if (!this.#takesDeliveries) return false
     if (this.#pool.pressure !== 'none' && !this.#fitsVhostReserve(next)) return this.#hasCapacityUnderPressure(next)
     if (this.inFlightBytes + this.offset <= OUTBOX_BYTES_MAX) return true
     this.#wasCongested = true
     return false
+  }
+
+  /** The client is closing, and would discard further deliveries. Responses are still sent. */
+  stopDeliveries(): void {
+    this.#takesDeliveries = false
   }
 
   isFull(): boolean {
@@ -237,6 +243,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   close(): void {
     if (this.#gathered !== undefined) this.#sendGathered(this.#gathered)
     this.#isClosed = true
+    this.#takesDeliveries = false
     this.#pool.waiters.delete(this)
     if (this.#pool.probed === this) this.#pool.probed = undefined
     this.flush()

@@ -20,6 +20,11 @@ export class Reading {
     return this.#holds > 0
   }
 
+  /** The connection is closing, so it expects no further message. */
+  get isReleased(): boolean {
+    return this.#isFree
+  }
+
   /** A queue, a lane or the log is applying backpressure. */
   get isInFlow(): boolean {
     return this.#gates !== undefined && this.#gates.size > 0
