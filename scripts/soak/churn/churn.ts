@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorMessage, SeededRandom } from '@warren/kernel'
 import { type LocalNode, startCluster, until } from '@warren/testkit/nodes'
+import { MIB } from '../greedy-clients.ts'
 import { CHURN_CLIENTS } from './churn-clients.ts'
-import { MIB } from './greedy-clients.ts'
 
 const PARTS = ['heap', 'buffers'] as const
 type Sizes = Readonly<Record<(typeof PARTS)[number], number>>

@@ -13,7 +13,7 @@ import {
   stomp,
   streamFrame,
   subscribe,
-} from './greedy-clients.ts'
+} from '../greedy-clients.ts'
 
 export interface ChurnContext extends Context {
   /** The other node of the cluster. */
