@@ -30,7 +30,7 @@ test('a last chunk that arrives late is not taken for an empty stream', async ()
   const chunk = builder.seal({ epoch: 1, firstIndex: 0, firstOffset: 41, timeMs: 0 }, crc32)
   const delivery = streamFrame('deliver', [u8(0), chunk.subarray(0, chunkDeliveredBytes(chunk))])
   const endAfter = async (late: Buffer) => {
-    const end = (await StreamSource.open(slowServer(late), { vhost: '/' })).end('s')
+    const end = (await StreamSource.open(slowServer(late), { vhost: '/', mechanisms: ['PLAIN'] })).end('s')
     await vi.advanceTimersByTimeAsync(4_000)
     return end
   }
@@ -52,5 +52,8 @@ test('a release that lacks StreamStats is not sent that command', async () => {
     }
     return { write, pause() {}, resume() {}, destroy() {} }
   }
-  expect(await (await StreamSource.open({ dial }, { vhost: '/' })).bounds('s')).toEqual({ first: 41, lastChunk: 41 })
+  expect(await (await StreamSource.open({ dial }, { vhost: '/', mechanisms: ['PLAIN'] })).bounds('s')).toEqual({
+    first: 41,
+    lastChunk: 41,
+  })
 })

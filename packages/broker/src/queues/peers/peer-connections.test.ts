@@ -17,6 +17,7 @@ import {
 } from '../../../test-support/wire-records.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import { Turn } from '../../turn.ts'
+import { AdmittedTargets } from '../local/local-publisher.ts'
 import { KIND_MIRROR_WAKE, writeMirrorNumbers } from '../wire/mirror-codec.ts'
 import {
   KIND_CANCEL,
@@ -52,7 +53,7 @@ function connected() {
     metadata: { metadata: { featureFlags: { has: () => state.hasFlag } } },
     lineage: () => state.lineage,
     served: { queueForPeer() {}, epochState: () => 'deleted', isSealed: () => false },
-    publisher: { forget() {}, publishTo: () => ({ count: 0 }) },
+    publisher: { peerTargets: new AdmittedTargets(), forget() {}, publishTo: () => ({ count: 0 }) },
     turn: new Turn(time),
     clock: time,
     timers: time,

@@ -64,7 +64,7 @@ class WatermarkedQueue {
     }
     this.notes = new DeliveryNotes(this.queue as unknown as PumpedQueue, pump, {
       messageLog: this.log,
-      turn: { logDirty() {} },
+      turn: { logDirty() {}, scheduler: { beginStep() {} } },
       clock: this.time,
       timers: this.time,
       awaitDurable: awaiting(this.awaited.log),

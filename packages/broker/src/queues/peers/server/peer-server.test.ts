@@ -18,6 +18,7 @@ import {
   type WireRecord,
 } from '../../../../test-support/wire-records.ts'
 import { FlowGate } from '../../../flow-gate.ts'
+import { AdmittedTargets } from '../../local/local-publisher.ts'
 import * as wire from '../../wire/peer-codec.ts'
 import type { PeerConsumer } from './peer-consumer.ts'
 import { PeerServer } from './peer-server.ts'
@@ -60,7 +61,10 @@ function serve() {
   const events: string[] = []
   const lane = new RecordedLane()
   const gate = new FlowGate()
-  const publisher = Object.assign(scriptedPublisher(events), { forget: (waiter) => gate.forget(waiter) })
+  const publisher = Object.assign(scriptedPublisher(events), {
+    peerTargets: new AdmittedTargets(),
+    forget: (waiter) => gate.forget(waiter),
+  })
   /** The queue's pending callbacks, oldest first. */
   const pending: ((result?: unknown) => void)[] = []
   const sinks: PeerConsumer[] = []
