@@ -68,8 +68,8 @@ export function workersOf({ steps }: Script): Worker[] {
   return steps.flatMap((step) => (step.kind === 'work' ? [step.client] : []))
 }
 
-/** The unreplicated queues and subscriptions to which a key is routed, and whose node is unreachable. */
-export function unreachableTargets({ key }: Batch['publisher'], script: Script): { readonly isTemporary: boolean }[] {
+/** The unreplicated queues and subscriptions to which a key is routed, and whose node fails. */
+export function failingTargets({ key }: Batch['publisher'], script: Script): { readonly isTemporary: boolean }[] {
   const queues = script.queues.filter((queue) => isUnreplicated(queue) && queue.keys.includes(key))
   const subscribers = workersOf(script).filter(
     (worker) => !worker.queue && worker.key === key && worker.protocol !== 'mqtt',
@@ -77,5 +77,5 @@ export function unreachableTargets({ key }: Batch['publisher'], script: Script):
   return [
     ...queues.map(({ node, type }) => ({ node, isTemporary: type === 'transient' })),
     ...subscribers.map(({ node, isDurable }) => ({ node, isTemporary: !isDurable })),
-  ].filter((target) => isUnreachable(target, script))
+  ].filter(({ node }) => node === script.fault?.node)
 }

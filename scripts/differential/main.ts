@@ -65,7 +65,7 @@ function runsOf(thread: VersionThread, script: Script, seed: number): Runs {
   return (timing) => {
     outcomes[timing] ??= thread.run({
       script,
-      timing: seed * TIMINGS_PER_SEED + timing,
+      timing: (seed * TIMINGS_PER_SEED + timing) % 2 ** 32,
       isTraced: traced !== undefined,
     })
     return outcomes[timing]

@@ -24,10 +24,14 @@ export type Subject =
   | { readonly kind: 'revocation'; readonly client: Worker }
   /** The distinct answers, joined by commas: `confirmed`, `nacked CODE`, `failed` or `unanswered`. */
   | { readonly kind: 'answers'; readonly batch: Batch }
+  /** A publisher before and after the disturbance: `connected` or `disconnected`. */
+  | { readonly kind: 'publisher'; readonly batch: Batch }
   /** For a job: `completed`, `refused`, `failed` or `waiting`. */
   | { readonly kind: 'job'; readonly batch: Batch }
-  /** For the messages that were confirmed or needed no confirm: `missing` if any is, or else where they arrived. */
+  /** For the messages that were confirmed or needed no confirm: `missing` if any is, or else `arrived`. */
   | { readonly kind: 'arrival'; readonly batch: Batch; readonly destination: Destination }
+  /** The number of a batch's messages that were dead-lettered, if none is missing. */
+  | { readonly kind: 'deadLettered' }
   /** For deliveries without `redelivered`: `in order`, `reordered` or `repeated`. */
   | { readonly kind: 'order'; readonly destination: Destination }
   | { readonly kind: 'properties'; readonly publisher: Publisher; readonly client: Worker }

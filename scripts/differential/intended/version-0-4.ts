@@ -1,14 +1,15 @@
 // What 0.4.0 changed on purpose.
 import {
   changes,
+  failingTargets,
   type IntendedDifference,
   intended,
+  isUnreachable,
   isUnreplicated,
   returns,
   returnsFromStall,
-  unreachableTargets,
 } from '../intended-difference.ts'
-import { isDisturbed, type Publisher, type Queue, type Script } from '../script.ts'
+import { isDisturbed, LOCK_QUEUE, type Publisher, type Queue, type Script } from '../script.ts'
 
 export const INTENDED_IN_0_4_0: readonly IntendedDifference[] = [
   intended(
@@ -83,7 +84,20 @@ export const INTENDED_IN_0_4_0: readonly IntendedDifference[] = [
     changes(
       'arrival',
       ['missing', 'arrived'],
-      ({ batch }, script) => isDisturbed(batch.phase) && unreachableTargets(batch.publisher, script).length > 0,
+      ({ batch }, script) => isDisturbed(batch.phase) && failingTargets(batch.publisher, script).length > 0,
+    ),
+  ),
+  intended(
+    'A transient message that a quorum queue dead-letters to a durable queue survives a restart',
+    changes(
+      'arrival',
+      ['missing', 'arrived'],
+      ({ batch, destination: { queue } }, { fault }) =>
+        !batch.publisher.isPersistent &&
+        batch.phase !== 'after' &&
+        queue?.type === 'quorum' &&
+        queue.deadLetterQueue !== undefined &&
+        fault?.node === LOCK_QUEUE.node, // The dead-letter queues are on that node too.
     ),
   ),
   intended(
@@ -112,7 +126,9 @@ function survives(queue: Queue | undefined, script: Script): boolean {
 
 function isNacked(publisher: Publisher, script: Script): boolean {
   return (
-    publisher.mode !== 'unconfirmed' && unreachableTargets(publisher, script).some(({ isTemporary }) => isTemporary)
+    publisher.mode !== 'unconfirmed' &&
+    isUnreachable(script.fault, script) &&
+    failingTargets(publisher, script).some(({ isTemporary }) => isTemporary)
   )
 }
 

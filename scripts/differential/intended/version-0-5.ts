@@ -42,12 +42,14 @@ export const INTENDED_IN_0_5_0: readonly IntendedDifference[] = [
       ({ batch }, script) =>
         takesOver(batch, script) &&
         isDisturbed(batch.phase) &&
+        script.seconds > 30 &&
         (script.limit?.kind === 'alarm' || script.limit?.kind === 'max-messages-per-second'),
     ),
   ),
   intended(
     'consumers wait instead of being cancelled',
-    changes('connection', [CANCELLED, /^(kept|closed)$/], ({ client }, script) => isSeparated(client, script)),
+    changes('connection', [CANCELLED, 'kept'], ({ client }, script) => isSeparated(client, script)),
+    changes('connection', [CANCELLED, 'closed'], ({ client }, script) => mayBeReplaced(client, script)),
     changes('service', ['cancelled', 'served'], ({ client }, script) => isSeparated(client, script)),
     changes('owners', ['0', '1'], ({ contenders }, script) => contenders.some((client) => isSeparated(client, script))),
   ),
@@ -56,7 +58,12 @@ export const INTENDED_IN_0_5_0: readonly IntendedDifference[] = [
     changes('queue', ['missing', 'exists'], ({ queue }, script) => waitsForWorker(queue, script)),
     changes('arrival', ['missing', 'arrived'], ({ destination }, script) => waitsForWorker(destination.queue, script)),
     changes('service', ['refused', 'served'], ({ client }, script) => waitsForWorker(client.queue, script)),
-    changes('response', ['404', /^(ok|406)$/], ({ queue }, script) => waitsForWorker(queue, script)),
+    changes('response', ['404', 'ok'], ({ queue }, script) => waitsForWorker(queue, script)),
+    changes(
+      'response',
+      ['404', '406'],
+      ({ queue, request }, script) => request === 'declareDifferently' && waitsForWorker(queue, script),
+    ),
     changes('answers', [/nacked (released|16)$/, 'confirmed'], ({ batch }, script) =>
       script.queues.some((queue) => queue.keys.includes(batch.publisher.key) && waitsForWorker(queue, script)),
     ),
@@ -97,6 +104,16 @@ function isInterrupted(one: { readonly node: number }, other: { readonly node: n
 function isSeparated(client: Worker | Publisher | Contender, script: Script): boolean {
   if ('lock' in client) return client.lock === 'exclusiveConsumer' && isInterrupted(client, LOCK_QUEUE, script)
   return 'queue' in client && isUnreplicated(client.queue) && isInterrupted(client, client.queue, script)
+}
+
+/** Whether other clients may have taken over a separated consumer's turn or deliveries, or replaced its queue. */
+function mayBeReplaced(client: Worker | Publisher | Contender, script: Script): boolean {
+  if (!isSeparated(client, script)) return false
+  if (!('queue' in client)) return true
+  const { queue, acknowledges } = client
+  if (queue?.type === 'transient' && returns(queue, script)) return true
+  const isSingleActive = queue?.arguments['x-single-active-consumer'] === true
+  return returnsFromStall(client, script) && (isSingleActive || acknowledges !== 'auto')
 }
 
 function waitsForWorker(queue: Queue | undefined, script: Script): boolean {

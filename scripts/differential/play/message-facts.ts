@@ -29,6 +29,10 @@ export function recordMessages(script: Script, clients: ScriptClients, readers: 
         .filter((message) => message.arrivals.has(name) || !mayBeMissed(message, destination, own, script))
         .map(({ arrivals }) => arrivals.get(name) ?? 'missing')
       if (fates.length === 0) continue
+      if (destination.queue?.deadLetterQueue !== undefined && messages.every(({ arrivals }) => arrivals.has(name))) {
+        const value = String(messages.filter(({ arrivals }) => arrivals.get(name) === 'dead-lettered').length)
+        facts.set(`dead-lettered of ${messages.length} in ${batch.name}, ${name}`, { kind: 'deadLettered', value })
+      }
       facts.set(`${batch.name} in ${name}`, { kind: 'arrival', batch, destination, value: summary(fates, destination) })
     }
   }

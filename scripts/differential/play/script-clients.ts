@@ -4,7 +4,7 @@ import { connectAmqp } from '../clients/amqp.ts'
 import type { Send } from '../clients/connection.ts'
 import type { VirtualCluster } from '../machine/virtual-cluster.ts'
 import type { Batch, Fact } from '../outcome.ts'
-import type { Contender, Publisher, Step, Worker } from '../script.ts'
+import { type Contender, isDisturbed, type Publisher, type Step, type Worker } from '../script.ts'
 import { Ledger } from './ledger.ts'
 import { RecoveringClient } from './recovering-client.ts'
 import { REQUESTS, takeLock } from './requests.ts'
@@ -84,6 +84,8 @@ export class ScriptClients {
 
   async #publish(batch: Batch, count: number): Promise<void> {
     const session = this.recovering.get(batch.publisher)?.current
+    const value = session === undefined ? 'disconnected' : 'connected'
+    if (!isDisturbed(batch.phase)) this.facts.set(`publisher of ${batch.name}`, { kind: 'publisher', batch, value })
     if (session?.isIntact === true && !session.isAbandoned) await this.#send(batch, session, count)
   }
 
