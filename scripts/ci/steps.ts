@@ -30,7 +30,7 @@ export function stepsFor(commit: string): readonly Step[] {
   const jobs: Record<string, readonly JobStep[]> = {
     unit: unitSteps(),
     simulator: simulatorSteps(firstSeed),
-    regressions: regressionSteps(),
+    regressions: regressionSteps(firstSeed),
     processes: processSteps(),
     packages: packageSteps(),
     deployments: deploymentSteps(),
@@ -69,8 +69,13 @@ function simulatorSteps(firstSeed: number): JobStep[] {
   ]
 }
 
-function regressionSteps(): JobStep[] {
+function regressionSteps(firstSeed: number): JobStep[] {
   return [
+    soak(`differential --from ${firstSeed} --seeds ${SEEDS_PER_COMMIT}`, {
+      seconds: 90,
+      when: 'always',
+      usesPackageBundle: false,
+    }),
     soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
     slowTests('upgrade', 'test/cluster/rolling-upgrade.test.ts', {
       ...WITH_NODES,
