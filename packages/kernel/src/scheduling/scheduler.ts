@@ -127,6 +127,11 @@ export class Scheduler {
     this.#prepayable = PREPAID_PER_STEP
   }
 
+  /** The rest of the current step prepays no delivery. */
+  endStep(): void {
+    this.#prepayable = 0
+  }
+
   /** Hot. Returns whether the current step pays for one more delivery. */
   prepay(): boolean {
     if (this.#prepayable === 0 || this.#budget === 'deliveries') return false

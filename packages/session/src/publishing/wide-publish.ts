@@ -77,6 +77,8 @@ export class WidePublish {
 
   /** Publishes pieces while the connection may run, and the others in its later turns. */
   proceed(): void {
+    // Prepaid budget would admit a second piece in the turn, before the queues of the first can sleep (OPENING-1).
+    this.#scope.scheduler.endStep()
     let gate: FlowGate | undefined
     do {
       gate = this.#publishPiece()
