@@ -209,16 +209,17 @@ export class MemoryGuard {
     const isContended = this.#hasWaiting && this.#dependencies.alarms.reason === undefined
     for (const [connection, readAtMs] of this.#holders) {
       const line = this.#lineOf(connection)
-      if (line.turn?.connection === connection && this.#isBlockedByVhost(connection)) line.turn = undefined
+      // The input of a closing connection waits for this node, not for its client (FINISH-1).
+      const isClosing = connection.reading.isReleased
+      if (line.turn?.connection === connection && (isClosing || this.#isBlockedByVhost(connection)))
+        line.turn = undefined
 
       const { turn } = line
       if (turn?.connection === connection && !isContended) turn.sinceMs = nowMs
-      // The input of a closing connection waits for this node, not for its client (FINISH-1).
-      const isComplete = connection.reading.isReleased
-      if (isComplete || connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
+      if (connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
       else if (turn?.connection === connection && nowMs - turn.sinceMs >= TURN_MS)
         this.#refuseInput(connection, `it has not completed a message in ${TURN_MS / 1000} s`)
-      else if (connection.reading.isPaused) this.#holders.set(connection, nowMs)
+      else if (isClosing || connection.reading.isPaused) this.#holders.set(connection, nowMs)
       else if (isContended && nowMs - readAtMs >= STALL_MS)
         this.#refuseInput(connection, `it has sent no more of its message for ${STALL_MS / 1000} s`)
     }
