@@ -185,11 +185,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
   const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems, warnings })
   checkPasswordRules(values, problems)
   const authMechanisms = mechanismsOf(values, findings)
-  if (authMechanisms.includes('EXTERNAL') && ports.clientTls?.asksCertificate !== true) {
-    warnings.push(
-      'auth_mechanisms: EXTERNAL cannot authenticate any client without listeners.ssl and ssl_options.verify = verify_peer',
-    )
-  }
+  checkExternal(authMechanisms, ports.clientTls?.asksCertificate === true, warnings)
   return Object.freeze({
     ...values,
     ...resourceLimitsOf(values, dependencies.memoryBytes),
@@ -237,6 +233,14 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     staticShovels: dependencies.staticShovels,
     warnings,
   })
+}
+
+function checkExternal(authMechanisms: readonly string[], asksCertificate: boolean, warnings: string[]): void {
+  if (authMechanisms.includes('EXTERNAL') && !asksCertificate) {
+    warnings.push(
+      'auth_mechanisms: EXTERNAL cannot authenticate any client without listeners.ssl and ssl_options.verify = verify_peer',
+    )
+  }
 }
 
 export function nodeNameOf({ nodeName }: SettingValues, ownHost: string): NodeName {
