@@ -53,7 +53,9 @@ export function queueChange(
   const rules = { ...queue.arguments, ...table }
   const isOther = body.name !== undefined || body.type !== undefined
   const coming = isOther ? policies.filter((policy) => mayTake(policy, draft)) : []
-  const losses = [...lossesOf(queue, rules), ...coming.flatMap((policy) => lossesBy(policy, queue, rules))]
+  // Another name or type can take the queue out of the policy that makes its expiry lossless.
+  const keepsPolicy = !isOther || coming.some(({ name }) => name === queue.policy)
+  const losses = [...lossesOf(queue, rules, keepsPolicy), ...coming.flatMap((policy) => lossesBy(policy, queue, rules))]
   return { body, ctl, problem, losses }
 }
 
@@ -77,14 +79,14 @@ export function conflictOf(
   return auto_delete === true ? 'An auto-delete queue cannot become a quorum queue.' : undefined
 }
 
-function lossesOf(queue: Queue, rules: Table): readonly string[] {
+function lossesOf(queue: Queue, rules: Table, keepsPolicy: boolean): readonly string[] {
   const limits = {
     overflow: rules['x-overflow'] ?? queue.effective_policy_definition?.['overflow'],
     'max-length': rules['x-max-length'],
     'max-length-bytes': rules['x-max-length-bytes'],
   }
   const dropped = excessOf(queue, limits).map((what) => `${what} will be dropped, oldest first`)
-  return [...dropped, ...expiryOf(queue, rules, queue.effective_policy_definition)]
+  return [...dropped, ...expiryOf(queue, rules, keepsPolicy ? queue.effective_policy_definition : undefined)]
 }
 
 function lossesBy({ name, definition }: Policy, queue: Queue, rules: Table): readonly string[] {
