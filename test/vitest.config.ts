@@ -20,6 +20,7 @@ const MOCKING = globSync(UNIT, { cwd: root }).filter((file) =>
 const MEASURING = [
   'packages/broker/src/queues/freed-queues.test.ts',
   'packages/testkit/src/heap/retained-objects.test.ts',
+  'packages/session/src/route-sweeper.test.ts',
   'packages/mqtt/src/heap-charges.test.ts',
   'packages/server/src/{application/{alarm-release,memory-by-use,resource-monitor},embedded/start-broker}.test.ts',
 ]

@@ -189,7 +189,6 @@ export const LONG: readonly string[] = [
   'packages/server/src/node/load-definitions.test.ts',
   'packages/server/src/node/node-runtime.test.ts',
   'packages/server/src/settings/configured-limits.test.ts',
-  'packages/session/src/route-sweeper.test.ts',
   'packages/session/src/consuming/link-credit.test.ts',
   'packages/session/src/consuming/unacked.test.ts',
   'packages/session/src/events/event-exchange.test.ts',

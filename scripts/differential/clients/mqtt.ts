@@ -53,6 +53,7 @@ export const connectMqtt: Connect = async (client, port, events) => {
       for (const delivery of early) delivered(delivery)
       // The previous connection may have ended between CONNACK and SUBACK.
       if (sessionPresent && subscribed.has(client)) return
+      subscribed.delete(client)
       await mqtt.subscribeAsync(key, { qos: acknowledges === 'auto' ? 0 : 1 })
       subscribed.add(client)
     },
