@@ -72,5 +72,6 @@ test('a backend allows more subscriptions than it is asked about at once, also w
   const subscriptions = Array.from({ length: 1_100 }, (_, i) => ({ topic: `t/${i}`, qos: 1 }))
   client.send({ cmd: 'subscribe', messageId: 1, subscriptions })
   expect(new Set((await client.next()).granted)).toEqual(new Set([1]))
+  await world.cluster.pass(1_500) // Just after a burst of input, a takeover would first read ahead (MQTTCONN-6).
   expect((await world.connect({ ...DEVICE, ...LIMITED })).connack.sessionPresent).toBe(true)
 })

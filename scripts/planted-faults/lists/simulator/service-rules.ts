@@ -14,7 +14,7 @@ export const SERVICE_RULE_FAULTS: readonly PlantedFault[] = [
     'keeps-the-owner-of-a-replaced-queue': ['if (this.#isAbsent) this.#lost.add(connection)', '', 'SIM-FENCED-1'],
   }),
   ...inSession('connection-driver.ts', {
-    'close-timeout-includes-the-rate-limit': ['hasProgressed || isPaced || awaitsAlarm', 'awaitsAlarm', 'SIM-CLOSE-1'],
+    'close-timeout-includes-the-rate-limit': ['hasProgressed || mayWait', 'false', 'SIM-CLOSE-1'],
   }),
   ...inSession('vhost-pressure.ts', {
     'blocks-for-idle-consumers': [
