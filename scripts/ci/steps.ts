@@ -6,6 +6,8 @@ type Details = Partial<Step> & Pick<Step, 'seconds'>
 type JobStep = Omit<Step, 'job'>
 
 const SEEDS_PER_COMMIT = 20
+/** One seed of every workload. */
+const SEED_SECONDS = 60
 /** Shards of a few minutes let the rotation fill the remaining time. */
 const PROCESS_SHARDS = 6
 const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node-24.js']
@@ -44,26 +46,26 @@ function unitSteps(): JobStep[] {
     { name: 'npm-test', command: ['npm', 'test'], seconds: 180, cores: 2, when: 'always', needs: ['debian'] },
     slowTests('long-unit-tests', '--project exhaustive --project isolated', {
       ...WITH_NODES,
-      seconds: 300,
+      seconds: 400,
       when: 'always',
     }),
   ]
 }
 
 function simulatorSteps(firstSeed: number): JobStep[] {
-  // One process for each core runs all workloads, because they share most of their compiled code.
-  const count = SEEDS_PER_COMMIT / 2
-  const newSeeds = [0, 1].map((half) =>
-    soak(`sim --from ${firstSeed + half * count} --seeds ${count}`, {
-      name: `new-seeds-${half + 1}`,
-      seconds: 300,
-      when: 'always',
+  // One process runs all workloads, because they share most of their compiled code.
+  const newSeeds = (name: string, offset: number, count: number): JobStep =>
+    soak(`sim --from ${firstSeed + offset} --seeds ${count}`, {
+      name,
+      seconds: count * SEED_SECONDS,
       usesPackageBundle: false,
-    }),
-  )
+    })
   return [
-    slowTests('fixed-seeds', '--project simulator', { seconds: 240, when: 'always' }),
-    ...newSeeds,
+    slowTests('fixed-seeds', '--project simulator', { seconds: 600, when: 'always' }),
+    { ...newSeeds('new-seeds-1', 0, 3), when: 'always' },
+    { ...newSeeds('new-seeds-2', 3, 3), when: 'always' },
+    newSeeds('new-seeds-3', 6, 7),
+    newSeeds('new-seeds-4', 13, 7),
     // The faults are planted in the sources.
     soak('faults --sample 6', { seconds: 180, usesPackageBundle: false }),
   ]
@@ -79,7 +81,7 @@ function regressionSteps(firstSeed: number): JobStep[] {
     soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
     slowTests('upgrade', 'test/cluster/rolling-upgrade.test.ts', {
       ...WITH_NODES,
-      seconds: 90,
+      seconds: 120,
       cores: 1,
       when: 'always',
       env: { WARREN_UPGRADE_FROM: LAST_RELEASE_COMMIT },
@@ -119,9 +121,9 @@ function packageSteps(): JobStep[] {
 
 function deploymentSteps(): JobStep[] {
   return [
-    soak('docker', { ...WITH_CONDA, seconds: 500, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
-    soak('service', { seconds: 360, when: SERVICE_FILES, needs: ['debian'] }),
-    soak('containers', { ...WITH_CONDA, seconds: 240, when: CHART_FILES }),
+    soak('docker', { ...WITH_CONDA, seconds: 900, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
+    soak('service', { seconds: 750, when: SERVICE_FILES, needs: ['debian'] }),
+    soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
     soak('zones', { seconds: 120, needs: ['debian'] }),
     soak('drill', { seconds: 180, when: ALERT_FILES, needs: ['debian'] }),
