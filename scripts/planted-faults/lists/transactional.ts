@@ -271,6 +271,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     test: STAGED_TEST,
   },
   ...faultsIn('commits', `${COMMITS}/commit-coordinator.ts`, `${COMMITS}/commit-coordinator.test.ts`, {
+    'keeps-a-restored-part-waiting': ["return this.#state === 'applied'", 'return false', 'SERVE-6'],
     'answers-before-other-parts': [
       "if (this.#state !== 'applied') return undefined",
       "if (this.#state !== 'applied' && this.#state !== 'decided') return undefined",

@@ -373,3 +373,38 @@ test('a part that is absent after an unanswered apply counts as applied (DECIDE-
 
   expect(answers).toEqual([DONE])
 })
+
+test('a part that the promotion of a standby site has restored is aborted once its commit is applied (SERVE-6)', () => {
+  const { node, server, own, answers, send } = applied()
+  const promoted = own.reopen()
+  server.opened(promoted.handle)
+  node.run()
+  promoted.stored()
+  answers.length = 0
+
+  send({ kind: 'inquire' })
+  expect(answers).toEqual([])
+
+  promoted.stored()
+  expect(answers).toEqual([refused(1, 'unavailable')])
+})
+
+test('an applied commit is still reported as successful after a late inquiry (SERVE-6)', () => {
+  const { own, answers, send } = applied()
+
+  send({ kind: 'inquire', epoch: 1 })
+  own.stored()
+  send({ kind: 'commit', epoch: 1, isPrepared: true })
+
+  expect(answers).toEqual([DONE, refused(1, 'unavailable'), DONE])
+})
+
+test('an inquiry is not refused while a queue has yet to apply its part (SERVE-6)', () => {
+  const { own, answers, send, respond } = decided()
+  respond(DONE, UNKNOWN)
+  own.stored()
+
+  send({ kind: 'inquire' })
+
+  expect(answers).toEqual([UNKNOWN])
+})

@@ -69,6 +69,11 @@ export class CommitCoordinator {
     this.#unapplied = new Set(part.head.others)
   }
 
+  /** Every queue has applied its part, so no further `apply` is sent. */
+  get isApplied(): boolean {
+    return this.#state === 'applied'
+  }
+
   /** The part was admitted just now. Otherwise it was recovered, and `proceed` continues it. */
   begin({ id, attempt, own, others, required, isPrepared, isRepeated }: CommitRequest): void {
     const { queue } = this.part

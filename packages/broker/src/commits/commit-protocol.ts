@@ -65,7 +65,7 @@ export type Request =
   /** `ABSENT` or `refused` means that the queue has no part. It is `refused` if the coordinator's queue was deleted. */
   | ({ readonly kind: 'apply'; readonly coordinator: QueueUid } & Attempt)
   | ({ readonly kind: 'abort' } & Attempt)
-  /** From a prepared queue to the coordinator. `refused` means that the attempt will never be decided. */
+  /** From a prepared queue to the coordinator. `refused` means that no `apply` of the attempt will follow. */
   | ({ readonly kind: 'inquire' } & Attempt & Ahead)
 
 export interface Refused {

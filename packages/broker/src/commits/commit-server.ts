@@ -10,6 +10,8 @@
  * an abort, so it reports the absence, and the coordinator draws the conclusion (DECIDE-4).
  * SERVE-5 A part that the client's node has prepared can inquire before the coordinator has the commit. So only a leader
  * of the commit's epoch or a later one refuses that inquiry, and it then refuses the commit too.
+ * SERVE-6 Once every queue has applied its part, an inquiry is refused, as it is after the decision is deleted. A promoted
+ * standby site can have an older state of one queue, whose part would otherwise keep its locks and block the marks.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assertNever, type LogIndex, type QueueUid } from '@warren/kernel'
@@ -101,7 +103,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
     }
   }
 
-  /** Asks the coordinator of a prepared part. `done` receives true if the attempt will never be decided (SERVE-1). */
+  /** Asks the coordinator of a prepared part. `done` receives true if the part must be aborted (SERVE-1, SERVE-6). */
   inquire(
     { id, attempt, coordinator, epoch }: Omit<StreamPart, 'settlements'>,
     done: (isAborted: boolean) => void,
@@ -218,8 +220,9 @@ export class CommitServer implements CommitService, CoordinatorHost {
         done(DONE)
         break
       case 'inquire':
-        if (coordinator?.part.head.attempt === request.attempt) done(UNKNOWN)
-        else this.#refuseInquiry(queue, request, done)
+        if (coordinator?.part.head.attempt !== request.attempt) this.#refuseInquiry(queue, request, done)
+        else if (!coordinator.isApplied) done(UNKNOWN)
+        else this.#answerSafely(queue, refusal(queue.uid, 'unavailable'), done) // SERVE-6
         break
       default:
         assertNever(request)
