@@ -93,7 +93,7 @@ export class CarriedLedger {
     if (movers === 0 && lateMs < -earlyMsMax) this.#world.fail(`SIM-SHOVEL-1: ${id} arrived ${-lateMs} ms early`)
     if (isSettled && !this.#failures.mayRepeat(Math.min(handledAtMs, dueMs - earlyMsMax)))
       this.#world.fail(`SIM-SHOVEL-3: ${id} arrived again or after its deletion, and no failure explains that`)
-    if (!this.#isFaultless) return
+    if (!this.#isFaultless || this.#world.hasWorkloadEnded) return // The probes break lanes in every mode.
     if (isSettled || isRedelivered)
       this.#world.fail(`SIM-SHOVEL-3: ${id} arrived again or after its deletion, without a fault`)
     if (movers === 0 && lateMs > LATE_MS_MAX) this.#world.fail(`SIM-SHOVEL-3: ${id} arrived ${lateMs} ms late`)

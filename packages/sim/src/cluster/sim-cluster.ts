@@ -173,7 +173,6 @@ export class SimCluster {
   endWorkload(): void {
     this.#world.note('the workload has ended')
     this.#world.hasWorkloadEnded = true
-    this.#world.onEvent = () => {}
     this.check = () => {}
     this.streams.onLog = () => {}
   }

@@ -47,6 +47,11 @@ export class Disturbances {
     return this.#jumpedMs() + CLOCK_TOLERANCE_MS
   }
 
+  /** The probes that follow the workload break lanes in every mode. */
+  get #hasNetworkFaults(): boolean {
+    return this.faults === 'all-faults' || this.#world.hasWorkloadEnded
+  }
+
   nodeEnded(node: NodeId): void {
     this.#failedAtMs.set(node, this.#world.nowMs)
     this.#crashTimes.push(this.#world.nowMs)
@@ -70,13 +75,13 @@ export class Disturbances {
 
   /** Another node has lost its lane to this one. */
   peerLost(peer: NodeId): void {
-    if (this.faults === 'all-faults') this.#failedAtMs.set(peer, this.#world.nowMs)
+    if (this.#hasNetworkFaults) this.#failedAtMs.set(peer, this.#world.nowMs)
   }
 
   /** The node has lost a data lane, or still runs although the cluster no longer counts it as running. */
   nodeUnreachable(node: NodeId): void {
-    // In the other modes a lane breaks only because its other end has crashed.
-    if (this.faults === 'all-faults') this.#unreachableAtMs.set(node, this.#world.nowMs)
+    // Without network faults a lane breaks only because its other end has crashed.
+    if (this.#hasNetworkFaults) this.#unreachableAtMs.set(node, this.#world.nowMs)
   }
 
   /** The queue is being converted to a quorum queue, and too few of its replicas are running (QUORUM-4). */
@@ -113,7 +118,7 @@ export class Disturbances {
    */
   settlesPromptly(queue: string, fromMs: number, toMs: number): boolean {
     const times = [...this.#crashTimes, ...(this.#leaderChangeTimes.get(queue) ?? [])]
-    const mayBeDelayed = this.faults === 'all-faults' && this.#failures.mayDelay(fromMs, toMs)
+    const mayBeDelayed = this.#hasNetworkFaults && this.#failures.mayDelay(fromMs, toMs)
     return !mayBeDelayed && !times.some((atMs) => atMs >= fromMs && atMs <= toMs)
   }
 }

@@ -139,7 +139,8 @@ export class MqttRun {
 
   /** A node whose disk or links are slow counts as stalled. */
   #hasFailedSince(sinceMs: number): boolean {
-    return this.faultMode !== 'none' && this.#failures.mayDelay(sinceMs)
+    const mayFail = this.faultMode !== 'none' || this.#world.hasWorkloadEnded // The probes break lanes in every mode.
+    return mayFail && this.#failures.mayDelay(sinceMs)
   }
 
   #addListener(clientId: string): void {

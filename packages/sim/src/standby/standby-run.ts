@@ -111,6 +111,7 @@ export class StandbyRun {
     const recoveryMs = world.nowMs - healedMs
     await cluster.checkStoredTotals()
     this.#applications.end()
+    this.#history.failures.open(world.nowMs) // The probes break lanes, while delayed messages can still reach the workers.
 
     return {
       seed: world.seed,
