@@ -19,10 +19,10 @@ test.each(readdirSync(SAMPLES))('a node starts with %s', async (name) => {
   const definitions = join(folder, 'definitions.json')
   writeFileSync(definitions, JSON.stringify({ rabbit_version: '3.10.8', parameters: [], policies: [] }))
   const file = join(folder, name)
-  writeFileSync(
-    file,
-    readFileSync(join(SAMPLES, name), 'utf8').replaceAll('/etc/rabbitmq/definitions.json', definitions),
-  )
+  const sample = readFileSync(join(SAMPLES, name), 'utf8').replaceAll('/etc/rabbitmq/definitions.json', definitions)
+  // With Kubernetes discovery, a node whose name has no ordinal starts only if it is meant to be alone.
+  const alone = sample.includes('peer_discovery_k8s') ? 'cluster_formation.target_cluster_size_hint = 1' : ''
+  writeFileSync(file, `${sample}\n${alone}\n`)
   const local = ['--amqp-host', '127.0.0.1', '--cluster-host', '127.0.0.1']
   const node = new LocalNode({
     name: 'rabbit@localhost',

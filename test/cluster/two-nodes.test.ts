@@ -68,7 +68,8 @@ test('a node that was frozen keeps its transient queues and its clients, and ans
   const connection = await connect(two)
   const channel = await connection.createChannel()
   for (const queue of ['kept', 'replaced']) {
-    await channel.assertQueue(queue, { exclusive: true })
+    // The owner of an exclusive queue that is replaced would be closed (ABSENCE-6).
+    await channel.assertQueue(queue, { durable: false, exclusive: queue === 'kept' })
     channel.sendToQueue(queue, Buffer.from('transient'))
     await channel.checkQueue(queue)
   }
