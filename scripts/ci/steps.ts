@@ -96,7 +96,8 @@ function processSteps(): JobStep[] {
       seconds: 270,
     }),
   )
-  return [...shards, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 240, cores: 1 })]
+  // The manual's examples import `dist/`, so they must not run while `installed` rebuilds it.
+  return [...shards, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 240 })]
 }
 
 function packageSteps(): JobStep[] {
