@@ -226,3 +226,18 @@ describe('a user whose permission is revoked receives nothing', () => {
     expect(await eventsOf(worker)).toEqual(['channel.close'])
   })
 })
+
+test('a mirrored auto-delete queue lets the client of a failed node recover elsewhere (SUSPENDED-3)', async () => {
+  const { cluster, consumer, stall, declare, hasQueue } = await openStalling({ autoDelete: true })
+  const policy = { vhost: '/', name: 'ha', pattern: '^q$', applyTo: 'queues', priority: 0 }
+  await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all"}' })
+  await consumer('a')
+
+  await stall('a')
+  await declare('nodeDown', 'a')
+  await passSlowly(cluster, 3000)
+  expect(hasQueue()).toBe(true)
+
+  await passSlowly(cluster, 10_000)
+  expect(hasQueue()).toBe(false)
+})

@@ -6,6 +6,7 @@
  * SUSPENDED-2 An exclusive consumer keeps other connections out until its node is declared unreachable, which closes its
  * connection (ABSENCE-6).
  * SUSPENDED-3 The wait ends when the consumer's node is gone, has been connected for `RETURN_MS`, or has given up.
+ * A mirrored auto-delete queue waits for at least `RETURN_MS`, in which the client can recover through another node.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { type NodeId, type Timers, WORK } from '@warren/kernel'
@@ -27,6 +28,8 @@ interface Suspension {
   /** Sums of check intervals, which unlike the clock do not include a stall of this node. */
   connectedMs: number
   disconnectedMs: number
+  /** The remaining time for which the suspension lasts even if the node is gone. */
+  graceMs: number
 }
 
 interface SuspensionsOptions {
@@ -64,11 +67,13 @@ export class SuspendedConsumers {
     const { metadata, nodeId } = this.#options
     const member = metadata.metadata.member(consumer.sink.node ?? nodeId)
     if (this.#isStopped || member === undefined) return
-    if (!(member.mayReturn || (cause === 'lost' && member.running))) return
+    const { autoDelete, mirrors } = queue.record
+    const graceMs = cause === 'lost' && autoDelete && mirrors.length > 0 ? RETURN_MS : 0
+    if (graceMs === 0 && !(member.mayReturn || (cause === 'lost' && member.running))) return
 
     const { connectionId, exclusive: isExclusive } = consumer
     const suspensions = this.#byQueue.get(queue) ?? new Map<string, Suspension>()
-    suspensions.set(keyOf(consumer), { member, connectionId, isExclusive, connectedMs: 0, disconnectedMs: 0 })
+    suspensions.set(keyOf(consumer), { member, connectionId, isExclusive, connectedMs: 0, disconnectedMs: 0, graceMs })
     this.#byQueue.set(queue, suspensions)
     this.#checkLater()
   }
@@ -153,6 +158,7 @@ export class SuspendedConsumers {
   #countInterval(suspension: Suspension): void {
     const { metadata, nodeId, isConnected } = this.#options
     const { id } = suspension.member
+    suspension.graceMs -= CHECK_MS
     if (metadata.metadata.member(id)?.mayReturn === true || metadata.metadata.member(nodeId)?.mayReturn === true) {
       suspension.connectedMs = 0
       suspension.disconnectedMs = 0
@@ -161,7 +167,8 @@ export class SuspendedConsumers {
   }
 
   /** SUSPENDED-3 */
-  #isOver({ member: { id, incarnation }, connectedMs, disconnectedMs }: Suspension): boolean {
+  #isOver({ member: { id, incarnation }, connectedMs, disconnectedMs, graceMs }: Suspension): boolean {
+    if (graceMs > 0) return false
     const member = this.#options.metadata.metadata.member(id)
     const isGone = member?.incarnation !== incarnation || !(member.running || member.mayReturn)
     return isGone || connectedMs >= RETURN_MS || disconnectedMs >= SUSPENDED_MS_MAX + RETURN_MS
