@@ -20,6 +20,7 @@
  * QUEUE-12 While messages are unloaded (`UnloadedMessages`), the host calls neither `pump` nor `get`.
  * QUEUE-13 A queue delivers nothing while it is paused or out of tokens (`DeliveryRate`). Its messages expire and
  * overflow as if no consumer had credit.
+ * QUEUE-14 Exempt messages cause no drop. They are dropped from the head only if the others alone exceed a length limit.
  *
  * While a consumer has a selector, QUEUE-2 and QUEUE-10 hold for each consumer by itself (`SelectiveDispatch`).
  * Otherwise no object, closure or promise is allocated per message.

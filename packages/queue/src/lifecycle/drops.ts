@@ -26,7 +26,12 @@ export class Drops {
 
   /** Hot path. */
   get isOverfull(): boolean {
-    return this.limits.areExceededBy(this.ready.size + this.#delayed.size, this.ready.bytes + this.#delayed.bytes)
+    const count = this.ready.size + this.#delayed.size
+    const bytes = this.ready.bytes + this.#delayed.bytes
+    if (!this.limits.areExceededBy(count, bytes)) return false
+
+    const { exempt } = this.#endings // QUEUE-14
+    return exempt === undefined || this.limits.areExceededBy(count - exempt.count, bytes - exempt.bytes)
   }
 
   /** Ends the expired messages up to index `last`. Returns true if more may remain than one call handles. */

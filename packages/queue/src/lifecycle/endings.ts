@@ -7,6 +7,7 @@ import { type LogIndex, NumberRing, type Position } from '@warren/kernel'
 import { MESSAGE_LOGGED } from '../messages/message-meta.ts'
 import { MessageTable } from '../messages/message-table.ts'
 import type { GroupOrder } from '../order/group-order.ts'
+import type { ExemptMessages } from './exempt-messages.ts'
 import type { Returns } from './returns.ts'
 
 /** The reason why a message left its queue. `damaged` means that its contents can no longer be read. */
@@ -50,6 +51,8 @@ export class Endings {
   isDeadLettering = false
   /** A dead-lettered message has no target. That can last indefinitely, so `table` counts towards the length limits. */
   lacksTarget = false
+  /** QUEUE-14. The host sets it, and adds each message that it adopts. */
+  exempt: ExemptMessages | undefined = undefined
   readonly #host: EndingHost
   readonly #returns: Returns
   /** Undefined if the queue has no message groups. */
@@ -80,6 +83,7 @@ export class Endings {
 
   end(index: number, position: number, meta: number, ending: Ending): void {
     this.groups?.ended(index)
+    this.exempt?.remove(index, meta)
     const endingCode = this.isDeadLettering ? DEAD_ENDINGS.indexOf(ending) : -1
     if (endingCode < 0) {
       this.#gone(index, position, meta, ending)
@@ -100,6 +104,7 @@ export class Endings {
       return
     }
     this.groups?.ended(index)
+    this.exempt?.remove(index, meta)
     this.table.set(index, position, meta)
   }
 

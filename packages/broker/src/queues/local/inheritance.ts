@@ -7,7 +7,7 @@ import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
 import { isTransactionQueue, QUEUE_TYPES, type QueueRecord, queueSettings } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
-import { MESSAGE_REDELIVERED, MESSAGE_TIMED, NORMAL_PRIORITY_MAX, priorityLevel } from '@warren/queue'
+import { ExemptMessages, MESSAGE_REDELIVERED, MESSAGE_TIMED, NORMAL_PRIORITY_MAX, priorityLevel } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { LocalRequest } from '../../queue-operations.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
@@ -59,7 +59,8 @@ export class Inheritance {
     if (watermark !== undefined) machine.reach.read(watermark)
     const delivered = watermark === undefined ? undefined : deliveredTest(machine, notes)
     const expires = !isTransactionQueue(record.name)
-    const take = adoptWith({ machine, eras: this.eras, ...priorities, expires, messageLog, time, delivered })
+    const exempt = this.#restoreExemption(machine)
+    const take = adoptWith({ machine, eras: this.eras, ...priorities, expires, messageLog, time, delivered, exempt })
     const from = recovered === undefined ? replica?.handOver() : fromLog(recovered)
     if (from !== undefined) machine.inherit(from.messages, from.lastIndex, take)
     if (notes.returnsCount > 0) machine.returns.unrecalled = new ReturnsRecall(this.#queue, time)
@@ -77,7 +78,9 @@ export class Inheritance {
     dormant: DormantQueue,
   ): string | undefined {
     const priorityOf = priorityIn(dormant.record, messageLog)
+    const exempt = this.#restoreExemption(machine)
     dormant.forEachMessage((index, position, meta, deadlineMs) => {
+      exempt?.add(index, meta)
       machine.adopt(index, position, meta, priorityOf(position), deadlineMs)
     })
     machine.skipTo(dormant.lastIndex)
@@ -87,6 +90,13 @@ export class Inheritance {
     if (this.#queue.notes.returnsCount > 0)
       new ReturnsRecall(this.#queue, time, true).recallSlice(Number.POSITIVE_INFINITY)
     return dormant.hasWatermark ? dormant.reached : undefined
+  }
+
+  /** RECEIVED-3 */
+  #restoreExemption({ endings }: QueueMachine<LocalRequest>): ExemptMessages | undefined {
+    const lastIndex = this.#queue.notes.get(NOTES.exempt)
+    if (lastIndex !== undefined) endings.exempt = new ExemptMessages(Number(lastIndex))
+    return endings.exempt
   }
 
   /** Records the queue's current TTL for the messages that follow, if it has changed. */
@@ -167,6 +177,7 @@ interface AdoptionOptions {
   readonly time: TurnTime
   /** Whether a message above the watermark counts as delivered. Undefined if all messages do. */
   readonly delivered: ((index: LogIndex) => boolean) | undefined
+  readonly exempt?: ExemptMessages | undefined
 }
 
 /**
@@ -175,7 +186,7 @@ interface AdoptionOptions {
  * whose clock is behind.
  */
 export function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
-  const { machine, eras, hasPriorities, isStrict, expires, messageLog, time, delivered } = options
+  const { machine, eras, hasPriorities, isStrict, expires, messageLog, time, delivered, exempt } = options
   const { nowMs, wallMs } = time
   const covers = machine.reach.presentCover()
   const marked = (index: LogIndex, meta: number, priority: number): number => {
@@ -195,6 +206,7 @@ export function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => v
     for (let i = 0; i < indexes.length; i += 1) {
       const index = indexes[i] as LogIndex // i < length, as below.
       const meta = metas[i] as number
+      exempt?.add(index, meta)
       if (needsHeads || (expires && (meta & MESSAGE_TIMED) !== 0)) adoptByHead(index, positions[i] as Position, meta)
       else machine.adopt(index, positions[i] as Position, marked(index, meta, 0))
     }

@@ -69,6 +69,8 @@ const UNSYNCED_NOTES = {
   standbyReceived: 'standby',
   /** The last site change, that index at the time, and the epoch in which the new site began to lead (standby-notes.ts). */
   siteChange: 'site-change',
+  /** The index up to which messages are exempt from the length limits, after a promotion (standby-notes.ts). */
+  exempt: 'exempt',
 } as const
 
 export const NOTES = { ...SYNCED_NOTES, ...UNSYNCED_NOTES } as const

@@ -5,6 +5,8 @@
  * RECEIVED-1 A standby replica has had every persistent message up to its received index that the leader still has. The
  * note that lowers or limits the index precedes the first message beyond a hole in the log.
  * RECEIVED-2 The leader that a site change has made keeps that index in an ordinary note, which its mirrors replicate.
+ * RECEIVED-3 The messages of a promoted replica are exempt from `drop-head` (QUEUE-14). The replica cannot tell which of
+ * them were settled within the lag, and those would push the unsettled ones out.
  */
 import { EPOCH_INDEXES, type Epoch, type LogIndex, type QueueUid } from '@warren/kernel'
 import type { QueueRecord, SiteChange } from '@warren/model'
@@ -52,7 +54,7 @@ export function withoutReceivedFrom(
 
 /** RECEIVED-2. Returns the recovered queue as its leader takes it over. Only a former standby replica changes. */
 export function takeOverStandby(
-  { uid, epoch }: QueueRecord,
+  { uid, epoch, settings }: QueueRecord,
   recovered: RecoveredQueue,
   change: SiteChange | undefined,
   messageLog: Pick<MessageLog, 'appendNote'>,
@@ -60,12 +62,18 @@ export function takeOverStandby(
   if (change === undefined || !recovered.notes.has(NOTES.standbyReceived)) return recovered
 
   const { index } = readReceived(recovered.notes, Math.max(recovered.lastIndex, recovered.indexes.at(-1) ?? 0))
+  const lastStored = recovered.indexes.at(-1)
+  const isLimited = settings.messagesMax !== undefined || settings.messageBytesMax !== undefined
+  const isExempt = !change.isPlanned && isLimited && lastStored !== undefined // RECEIVED-3
+  if (isExempt) messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.exempt, String(lastStored))
+
   const text = `${change.begunAt} ${index} ${epoch}`
   messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.siteChange, text)
   messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.standbyReceived, '')
 
   const notes = new Map(recovered.notes).set(NOTES.siteChange, text)
   notes.delete(NOTES.standbyReceived)
+  if (isExempt) notes.set(NOTES.exempt, String(lastStored))
   return { ...recovered, notes }
 }
 
