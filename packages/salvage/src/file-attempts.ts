@@ -8,13 +8,17 @@ import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { findStored, uncomparedRuns } from './compare-file.ts'
 import type { CopyRegistry } from './copies/copy-registry.ts'
-import type { LocalCopy } from './copies/saved-copy.ts'
+import type { PlannedLoad, RepublishPreview } from './copies/republish-preview.ts'
+import type { Contents, LocalCopy } from './copies/saved-copy.ts'
 import { limitedTo, unpublishedCount } from './files/file-copy.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
+import { isTargetDeleted, TARGET_DELETED } from './history/deleted-target.ts'
 import { stricterLimit } from './history/drop-limits.ts'
 import { declareAgain } from './history/lost-declaration.ts'
 import { salvageTarget } from './history/lost-history.ts'
+import { previewFile } from './preview-file.ts'
+import { QUEUE_FULL } from './queue-room.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { askPublished, type SalvagePeers, salvagePeers } from './salvage-question.ts'
@@ -57,6 +61,8 @@ export const WAIT_MS_MIN = 1_000
 
 interface AttemptHost {
   isStopped(): boolean
+  /** Whether an earlier file of the queue waits for space, and would be overtaken. */
+  isBehindFullFile(tracked: TrackedFile): boolean
   copyOf(tracked: TrackedFile): LocalCopy
 }
 
@@ -71,9 +77,34 @@ export class FileAttempts {
     this.#peers = salvagePeers(options.metadata)
   }
 
-  keptReason({ entry: { facts } }: TrackedFile): string {
-    const isMissing = facts.declaration !== undefined && this.#target(facts) === NO_QUEUE
-    if (isMissing) return `${NO_QUEUE}: republishing declares it again`
+  /** The dry run of `attempt`, for a decision to republish. */
+  async preview(
+    { entry: { title, facts } }: TrackedFile,
+    share: Contents,
+    planned: PlannedLoad,
+  ): Promise<RepublishPreview> {
+    const declares = this.#isDeclarable(facts)
+    const target = this.#target(facts)
+    const queue = typeof target === 'string' ? undefined : target
+    const obstacle = typeof target === 'string' && !declares ? target : ''
+    const entry = { title, facts: limitedTo(facts, share) }
+    return { ...(await previewFile({ ...this.#options, entry, queue, obstacle, planned })), declares }
+  }
+
+  #isDeclarable(facts: SalvageFileFacts): boolean {
+    return facts.declaration !== undefined && this.#target(facts) === NO_QUEUE
+  }
+
+  isTargetDeleted({ entry: { facts } }: TrackedFile): boolean {
+    const { vhost, queue: name } = facts
+    if (vhost === '' || name === '' || facts.declaration === undefined) return false
+    return isTargetDeleted(this.#options.metadata.metadata, { ...facts, vhost, name })
+  }
+
+  keptReason(tracked: TrackedFile): string {
+    const { facts } = tracked.entry
+    if (this.isTargetDeleted(tracked)) return TARGET_DELETED
+    if (this.#isDeclarable(facts)) return `${NO_QUEUE}: republishing declares it again`
     return facts.promotion === 'oldSite' ? 'saved after a promotion' : 'as configured'
   }
 
@@ -121,7 +152,9 @@ export class FileAttempts {
     if (duty.kind === 'waiting') return duty
     if (isKept) return duty.isCertain ? { kind: 'kept' } : { kind: 'waiting', reason: '' } // SALVAGE-5
 
-    const { facts } = tracked.entry
+    const { title, facts } = tracked.entry
+    const staysDeleted = registry.decisionOn(title)?.skipsDeleted === true && this.isTargetDeleted(tracked)
+    if (staysDeleted) return { kind: 'waiting', reason: TARGET_DELETED } // DECISION-4
     const isMissing = this.#target(facts) === NO_QUEUE
     const refusal = isMissing ? await declareAgain(metadata, facts.declaration ?? []) : undefined
     const queue = refusal ?? this.#target(facts)
@@ -142,15 +175,16 @@ export class FileAttempts {
   async #republish(tracked: TrackedFile): Promise<Outcome> {
     const { log } = this.#options
     assert(!this.isKept(tracked), 'SALVAGE-5: a kept file is not republished')
+    if (this.#host.isBehindFullFile(tracked)) return { kind: 'waiting', reason: QUEUE_FULL }
+    if (tracked.reason !== QUEUE_FULL) log.info('salvage: republishing started', shown(tracked))
     tracked.state = 'publishing'
-    tracked.reason = ''
-    log.info('salvage: republishing started', shown(tracked))
     tracked.isDamaged = false
 
     const before = tracked.published
     const isDiscarded = (): boolean => this.decisionOn(tracked) === 'discard'
     const publishing = republishFile({
       ...this.#options,
+      locks: this.#options.registry.locks,
       entry: tracked.entry,
       window: tracked.window,
       target: () => this.#target(tracked.entry.facts),

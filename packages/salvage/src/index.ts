@@ -1,5 +1,6 @@
 export { CopyRegistry, type CopySource } from './copies/copy-registry.ts'
-export { type Runs, toIndexRuns, unionOf } from './copies/runs.ts'
+export { NO_EFFECTS, type PlannedLoad, type RepublishPreview } from './copies/republish-preview.ts'
+export { type Runs, runsWithout, toIndexRuns, unionOf } from './copies/runs.ts'
 export { type Contents, isContents, type LocalCopy } from './copies/saved-copy.ts'
 export {
   type SavedEntry,
@@ -10,6 +11,7 @@ export {
 } from './copies/saved-messages.ts'
 export { parseSalvageFileFacts } from './files/salvage-file-facts.ts'
 export { SalvageStore } from './files/salvage-store.ts'
+export { isTargetDeleted, TARGET_DELETED } from './history/deleted-target.ts'
 export { type DropLimits, stricterLimit } from './history/drop-limits.ts'
 export { type Declaration, declareAgain } from './history/lost-declaration.ts'
 export {

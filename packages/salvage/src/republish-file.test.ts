@@ -16,7 +16,7 @@ const bodies = (count: number, bytes = 1): string[] => new Array(count).fill('m'
 class Attempt extends SalvageNode {
   isConfirming = false
   isStopped = false
-  target: QueueRecord | string = {} as QueueRecord
+  target: QueueRecord | string = { settings: {} } as QueueRecord
   outcome: PublishOutcome | undefined = undefined
   sent = 0
   /** The number of messages that each report of progress has added. */
@@ -207,7 +207,7 @@ test.each([
 ])(
   'only retained messages from before a promotion are marked (RETAINED-4): %s, %s',
   async (name, promotion, isMarked) => {
-    const attempt = Object.assign(confirming(), { target: { name } })
+    const attempt = Object.assign(confirming(), { target: { name, settings: {} } })
     const publish = vi.spyOn(attempt.port, 'publish')
 
     await attempt.begin(bodies(1), { promotion })

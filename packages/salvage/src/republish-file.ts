@@ -7,9 +7,11 @@ import { PublishWindow } from '@warren/broker'
 import type { Clock, Timers } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
+import { NOT_LOCKED, type RepublishLocks } from './copies/republish-locks.ts'
 import { toIndexRuns } from './copies/runs.ts'
 import { type SalvagedMessage, SalvageFileReader } from './files/salvage-file.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
+import { NO_ANSWER, needsRoom, QUEUE_FULL, QueueRoom } from './queue-room.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
@@ -20,6 +22,7 @@ interface RepublishOptions {
   readonly store: SalvageStore
   readonly crc32: Crc32
   readonly port: SalvagePort
+  readonly locks: RepublishLocks
   readonly clock: Clock
   readonly timers: Timers
   /** Returns the current target queue, or the reason why there is none. */
@@ -46,6 +49,8 @@ const PROGRESS_MS = 1_000
 /** Longer than any leader change takes. */
 const ANSWER_TIMEOUT_MS = 60_000
 const BLOCKED_POLL_MS = 500
+/** Clients fill a queue too, so its length is measured again after this time. */
+const ROOM_VALID_MS = 100
 
 export async function republishFile(options: RepublishOptions): Promise<PublishOutcome> {
   const { store, entry, crc32 } = options
@@ -75,6 +80,9 @@ class Attempt {
   #wake: () => void = () => {}
   #savedAtMs: number
   #savedPassed = 0
+  /** The queue whose lock this attempt has taken (ROOM-2). */
+  #locked: QueueRecord | undefined = undefined
+  #measured: { readonly room: QueueRoom; readonly untilMs: number } | undefined = undefined
 
   constructor(options: RepublishOptions, reader: SalvageFileReader) {
     this.#options = options
@@ -100,12 +108,13 @@ class Attempt {
 
     // SALVAGE-1. An unanswered or refused message keeps the file.
     if (obstacle !== undefined) return { kind: 'waiting', reason: obstacle }
-    if (!isAnswered) return { kind: 'waiting', reason: 'the queue does not answer' }
+    if (!isAnswered) return { kind: 'waiting', reason: NO_ANSWER }
     return this.#window.failed > 0 ? { kind: 'waiting', reason: 'the queue refuses them' } : { kind: 'done' }
   }
 
-  end(): void {
+  async end(): Promise<void> {
     this.#unconfirmed.end()
+    if (this.#locked !== undefined) await this.#options.locks.release(this.#locked)
   }
 
   /** Returns undefined at the end of the file, or the reason for stopping earlier. */
@@ -138,7 +147,7 @@ class Attempt {
   async #skip({ offset, nextOffset }: SalvagedMessage): Promise<string | undefined> {
     const hasCapacity = await this.#until(() => this.#window.size < WINDOW_MAX, ANSWER_TIMEOUT_MS)
     if (this.#options.isStopped()) return 'the node is stopping'
-    if (!hasCapacity) return 'the queue does not answer'
+    if (!hasCapacity) return NO_ANSWER
     this.#window.skip(offset, nextOffset)
     return undefined
   }
@@ -151,10 +160,12 @@ class Attempt {
     while (port.isBlocked(this.#entry.facts.vhost) && !isStopped()) await this.#pause(BLOCKED_POLL_MS)
 
     if (isStopped()) return 'the node is stopping'
-    if (!isInTime) return 'the queue does not answer'
+    if (!isInTime) return NO_ANSWER
     if (this.#window.failed > 0) return 'the queue refuses them'
     const queue = target()
     if (typeof queue === 'string') return queue
+    const obstacle = needsRoom(queue) ? await this.#takeRoom(queue, message.message.bodyBytes) : undefined
+    if (obstacle !== undefined) return obstacle
 
     if (this.#entry.facts.promotion !== undefined) this.#prepareForPromotedSite(message, queue)
     this.#window.send(message.offset, message.nextOffset)
@@ -162,6 +173,33 @@ class Attempt {
       port.publish(queue, stored, tracker, seqNo),
     )
     return undefined
+  }
+
+  /** ROOM-1. Returns the reason if the message must wait. */
+  async #takeRoom(queue: QueueRecord, bodyBytes: number): Promise<string | undefined> {
+    const measured = this.#locked === queue ? this.#measured : undefined
+    const isUsable =
+      measured !== undefined && measured.untilMs > this.#options.clock.nowMs() && measured.room.fits(queue, bodyBytes)
+    const room = isUsable ? measured.room : await this.#measure(queue)
+    if (typeof room === 'string') return room
+    if (!room.fits(queue, bodyBytes)) return QUEUE_FULL
+    room.add(bodyBytes)
+    return undefined
+  }
+
+  /** The earlier messages are confirmed first, so that the length includes them. */
+  async #measure(queue: QueueRecord): Promise<QueueRoom | string> {
+    const { port, locks, clock, target, isStopped } = this.#options
+    if (!(await this.#until(() => this.#unconfirmed.size === 0, ANSWER_TIMEOUT_MS))) return NO_ANSWER
+    if (this.#window.failed > 0) return 'the queue refuses them'
+    if (!(await locks.take(queue))) return NOT_LOCKED
+    this.#locked = queue
+
+    const backlog = isStopped() ? undefined : await port.backlogOf(queue)
+    if (backlog === undefined || isStopped()) return NO_ANSWER
+    if (target() !== queue) return 'the queue has just been changed'
+    this.#measured = { room: new QueueRoom(backlog), untilMs: clock.nowMs() + ROOM_VALID_MS }
+    return this.#measured.room
   }
 
   #prepareForPromotedSite({ message }: SalvagedMessage, queue: QueueRecord): void {

@@ -5,6 +5,7 @@ import { type ConfirmParts, lostMessages, RepeatedPublish } from '@warren/broker
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
+import type { PlannedLoad } from './copies/republish-preview.ts'
 import { type Runs, toRuns } from './copies/runs.ts'
 
 export interface SalvagePort {
@@ -17,6 +18,8 @@ export interface SalvagePort {
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): FlowGate | undefined
+  /** The messages that count against the queue's length limits. Undefined if its leader does not answer. */
+  backlogOf(queue: QueueRecord): Promise<PlannedLoad | undefined>
   /**
    * Calls `done`, possibly at once, when the sync set has all of the queue's current messages. False if this node does
    * not lead it.
@@ -53,6 +56,16 @@ export class DirectorySalvagePort implements SalvagePort {
     // A transactional exchange discards a void decision with this mark. Salvage would retry a refusal indefinitely.
     if (isTransactionQueue(queue.name)) message.markAsDeadLetter()
     return this.#directory.dispatcher.publish([this.#directory.get(queue)], 1, message, tracker, seqNo)
+  }
+
+  backlogOf(queue: QueueRecord): Promise<PlannedLoad | undefined> {
+    return new Promise((resolve) => {
+      this.#directory.get(queue).statistics((result) => {
+        if (!result.ok) return resolve(undefined)
+        const { messagesReady, messagesDelayed = 0, messageBytesReady } = result.value
+        resolve({ messages: messagesReady + messagesDelayed, bytes: messageBytesReady })
+      })
+    })
   }
 
   whenSafe(uid: QueueUid, done: (isSafe: boolean) => void): void {

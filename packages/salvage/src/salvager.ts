@@ -19,7 +19,8 @@ import { answerPeers } from '@warren/cluster'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import type { CopySource } from './copies/copy-registry.ts'
-import type { LocalCopy } from './copies/saved-copy.ts'
+import type { PlannedLoad, RepublishPreview } from './copies/republish-preview.ts'
+import type { Contents, LocalCopy } from './copies/saved-copy.ts'
 import {
   FileAttempts,
   type Outcome,
@@ -32,6 +33,7 @@ import { copyOf } from './files/file-copy.ts'
 import { DamagedSalvageFileError } from './files/salvage-file.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
+import { QUEUE_FULL } from './queue-room.ts'
 import {
   answerPromoted,
   answerStored,
@@ -56,12 +58,15 @@ type Found = Awaited<ReturnType<SalvageStore['entries']>> & { readonly led: Awai
 
 const TICK_MS = 500
 const WAIT_MS_MAX = 300_000
+/** No event reports that consumers have made space in a queue. */
+const FULL_WAIT_MS_MAX = 16_000
 /** The most files that are compared or deleted at once. Each takes a few round trips, perhaps between two sites. */
 const CHECKS_MAX = 32
 
 export class Salvager implements CopySource {
   readonly #options: SalvagerOptions
   readonly #tracked = new Set<TrackedFile>()
+  readonly #byTitle = new Map<string, TrackedFile>()
   /** The files by vhost and queue name. */
   readonly #byQueue = new Map<string, TrackedFile[]>()
   /** The queues that this node led, by the lineage of the lost history. */
@@ -78,7 +83,12 @@ export class Salvager implements CopySource {
   private constructor(options: SalvagerOptions, found: Found) {
     this.#options = options
     this.#led = new Map(found.led.map((history) => [history.lineage, history]))
-    this.#files = new FileAttempts(options, { isStopped: () => this.#isStopped, copyOf: (file) => this.#copyOf(file) })
+    this.#files = new FileAttempts(options, {
+      isStopped: () => this.#isStopped,
+      copyOf: (file) => this.#copyOf(file),
+      isBehindFullFile: (file) =>
+        this.#filesOfQueue(file).some(({ entry, reason }) => reason === QUEUE_FULL && entry.title < file.entry.title),
+    })
     this.hasUnreadable = found.unreadable.length > 0
     for (const entry of found.entries) this.#add(entry)
     const { metadata } = options
@@ -123,7 +133,7 @@ export class Salvager implements CopySource {
       const { state, reason, published } = tracked
       const status = this.#files.isKept(tracked)
         ? { state: 'kept' as const, reason: this.#files.keptReason(tracked) }
-        : { state, reason }
+        : { state, reason: state === 'publishing' ? '' : reason }
       return { vhost, queue, messages, file, ...status, published }
     })
   }
@@ -131,6 +141,11 @@ export class Salvager implements CopySource {
   *copies(uid: QueueUid | undefined): Iterable<LocalCopy> {
     for (const tracked of this.#tracked)
       if (uid === undefined || tracked.entry.facts.uid === uid) yield this.#copyOf(tracked)
+  }
+
+  async preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined> {
+    const tracked = this.#byTitle.get(id)
+    return tracked && this.#files.preview(tracked, share, planned)
   }
 
   wake(): void {
@@ -151,6 +166,7 @@ export class Salvager implements CopySource {
       ...copyOf(entry),
       mayHaveMore: isLed ? (led.mayHaveMore?.[uid] ?? []) : undefined,
       isDamaged,
+      isTargetDeleted: this.#files.isTargetDeleted(tracked),
       published,
     }
     if (tracked.state === 'publishing') return { ...copy, isStarted: true, state: 'publishing', reason: '' }
@@ -213,14 +229,21 @@ export class Salvager implements CopySource {
       dueAtMs: Number.NEGATIVE_INFINITY,
     }
     this.#tracked.add(tracked)
+    this.#byTitle.set(entry.title, tracked)
     const key = keyOf(entry.facts.vhost, entry.facts.queue)
     this.#byQueue.set(key, [...(this.#byQueue.get(key) ?? []), tracked])
+  }
+
+  #filesOfQueue({ entry: { facts } }: TrackedFile): readonly TrackedFile[] {
+    return this.#byQueue.get(keyOf(facts.vhost, facts.queue)) ?? []
   }
 
   #remove(tracked: TrackedFile): void {
     const { vhost, queue } = tracked.entry.facts
     this.#tracked.delete(tracked)
-    const left = (this.#byQueue.get(keyOf(vhost, queue)) ?? []).filter((other) => other !== tracked)
+    this.#byTitle.delete(tracked.entry.title)
+    const left = this.#filesOfQueue(tracked).filter((other) => other !== tracked)
+    this.#tryEarlier(left.filter(({ reason }) => reason === QUEUE_FULL))
     if (left.length > 0) this.#byQueue.set(keyOf(vhost, queue), left)
     else this.#byQueue.delete(keyOf(vhost, queue))
   }
@@ -294,7 +317,7 @@ export class Salvager implements CopySource {
     }
     if (!isKept) tracked.reason = reason
     tracked.dueAtMs = this.#nowMs() + tracked.waitMs
-    tracked.waitMs = Math.min(WAIT_MS_MAX, tracked.waitMs * 2)
+    tracked.waitMs = Math.min(reason === QUEUE_FULL ? FULL_WAIT_MS_MAX : WAIT_MS_MAX, tracked.waitMs * 2)
   }
 
   #nowMs(): number {

@@ -43,6 +43,7 @@ import {
   promotionRole,
   protectingLimits,
   readLostHistory,
+  salvageTarget,
   writeHistory,
 } from './history/lost-history.ts'
 import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
@@ -212,6 +213,7 @@ function factsOf(
     limits: protectingLimits(history, lost, metadata),
     lost: end,
     declaration: lost?.declaration,
+    hadTarget: lost?.declaration && salvageTarget(metadata, lost) !== undefined,
     promotion,
     promotions: history.promotions,
     enqueuedParts: promotion === 'oldSite' ? enqueuedPartsOf(queue) : undefined,

@@ -64,6 +64,7 @@ export class SalvageNode {
       uid: 9 as QueueUid,
       leader: TWO,
       durable: true,
+      settings: {},
       ...fields,
     }
     const record = { state: 'running', exclusiveOwner: undefined, ...queue } as QueueRecord // Salvage reads no other field.
@@ -136,6 +137,7 @@ export class SalvageNode {
       port: {
         isBlocked: () => false,
         whenSafe: (_uid, done) => done(true),
+        backlogOf: async () => ({ messages: this.taken.length, bytes: 0 }),
         holds: () => true,
         promotedIndex: () => 0,
         damagedRuns: () => [],

@@ -181,7 +181,7 @@ describe('a log that the node no longer needs', () => {
 
 test.each([
   ['are republished', {}, true, ALONE, 0],
-  ['stay without a permit', { salvage: { permitFor: () => undefined } }, true, ALONE, 1],
+  ['stay without a permit', { salvage: { attach() {}, permitFor: () => undefined } }, true, ALONE, 1],
   ['stay until the node is announced', {}, false, ALONE, 1],
   ['stay while a queue has the name', {}, true, { ...ALONE, settings: { type: 'classic' } }, 1],
 ])('saved messages %s', async (_, options, isAnnounced, placement, files) => {

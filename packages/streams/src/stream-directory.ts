@@ -22,6 +22,7 @@ import {
   type StreamAddress,
 } from './protocol/stream-messages.ts'
 import { type Reply, StreamNetwork } from './protocol/stream-network.ts'
+import { type Discardable, needsNoSaving } from './replica/save-tail.ts'
 import type { StreamNode, StreamStorage } from './replica/stream-node.ts'
 import { type RepublishGate, StreamRepublisher } from './salvage/stream-republisher.ts'
 import { ReplicaVerification } from './standby/replica-verification.ts'
@@ -81,7 +82,12 @@ export class StreamDirectory implements StreamPlugin {
       timers: host.timers,
       metadata: () => host.metadata.metadata,
     }
-    this.#republisher = new StreamRepublisher({ ...republishing, gate: salvage })
+    this.#republisher = new StreamRepublisher({
+      ...republishing,
+      gate: salvage,
+      askLeader: ({ record }, question, done) => this.get(record).link.ask(question, done),
+    })
+    salvage?.attach(this.#republisher)
   }
 
   get(record: QueueRecord): StreamHandle {
@@ -252,34 +258,39 @@ export class StreamDirectory implements StreamPlugin {
     if (this.#hasReplica(record) || this.#leaving.has(uid) || !leadership.isAnnounced) return
     if (record === undefined) {
       const name = diverged.nameOf(uid)
-      if (name !== undefined) this.#release(hosted, () => replica.save(name, 0))
+      if (name !== undefined) this.#release(hosted, (isUnneeded) => replica.save(name, 0, isUnneeded))
       else if (!metadata.metadata.mayBeDeclaredLater(uid)) this.#release(hosted)
     } else if (network.isOpen(record.leader)) {
-      this.#release(hosted, diverged.isMarked(uid) ? () => this.#saveDiverged(hosted, record) : undefined)
+      this.#release(
+        hosted,
+        diverged.isMarked(uid) ? (isUnneeded) => this.#saveDiverged(hosted, record, isUnneeded) : undefined,
+      )
     }
   }
 
-  #release({ replica }: HostedStream, save?: () => Promise<void>): void {
+  #release({ replica }: HostedStream, save?: (isUnneeded: () => boolean) => Promise<Discardable>): void {
     const { uid } = replica
     const isUnneeded = (): boolean => !this.#hasReplica(replica.record)
     this.#leaving.add(uid)
     const release = async (): Promise<void> => {
-      if (isUnneeded()) await save?.()
-      if (isUnneeded()) await replica.remove()
+      if (isUnneeded()) {
+        const saved = save === undefined ? needsNoSaving(0) : await save(isUnneeded)
+        if (isUnneeded()) await replica.remove(saved)
+      }
       if (isUnneeded()) this.#hosted.delete(uid)
       this.#leaving.delete(uid)
     }
     replica.run(release, () => this.#node.timers.after(RELEASE_RETRY_MS, () => this.#leaving.delete(uid)))
   }
 
-  async #saveDiverged({ replica }: HostedStream, record: QueueRecord): Promise<void> {
+  async #saveDiverged({ replica }: HostedStream, record: QueueRecord, isUnneeded: () => boolean): Promise<Discardable> {
     const leader = await new Promise<LogShape>((resolve, reject) => {
       this.get(record).link.ask<LogShape>({ kind: 'logShape' }, (shape) => {
         if (shape.ok) resolve(shape.value)
         else reject(new Error(`cannot compare the log with the leader's: ${shape.error.kind}`))
       })
     })
-    await replica.save(record, (await replica.open()).commonIndex(leader.epochs, leader.endIndex))
+    return replica.save(record, (await replica.open()).commonIndex(leader.epochs, leader.endIndex), isUnneeded)
   }
 
   /** Whether the sender has applied metadata that this node needs for the message. */

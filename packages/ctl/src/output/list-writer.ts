@@ -12,6 +12,8 @@ interface ListShape {
   readonly columns: readonly string[]
   readonly kinds: Readonly<Record<string, CellKind>>
   readonly hasHeader: boolean
+  /** Only for the format `table`. */
+  readonly hasHeaderIfEmpty?: boolean
 }
 export type Row = { readonly [column: string]: Json }
 
@@ -28,6 +30,7 @@ export function listWriter(formatter: Formatter, shape: ListShape, write: (text:
         shape.hasHeader ? shape.columns.join('\t') : undefined,
         (row) => cells(row, shape).join('\t'),
         write,
+        shape.hasHeaderIfEmpty,
       )
     case 'pretty_table':
       return prettyTableWriter(shape, write)
@@ -55,7 +58,12 @@ export function prettyTable(rows: readonly Row[], columns: readonly string[] = O
   return text
 }
 
-function lineWriter(header: string | undefined, line: (row: Row) => string, write: (text: string) => void): ListWriter {
+function lineWriter(
+  header: string | undefined,
+  line: (row: Row) => string,
+  write: (text: string) => void,
+  hasHeaderIfEmpty = false,
+): ListWriter {
   let isFirst = true
   return {
     row(row) {
@@ -63,7 +71,9 @@ function lineWriter(header: string | undefined, line: (row: Row) => string, writ
       isFirst = false
       write(`${line(row)}\n`)
     },
-    end: () => undefined,
+    end() {
+      if (isFirst && hasHeaderIfEmpty && header !== undefined) write(`${header}\n`)
+    },
   }
 }
 

@@ -72,6 +72,7 @@ export class ResultWriter {
       columns: columns.length > 0 ? columns : defaults,
       kinds: result.kinds ?? {},
       hasHeader: hasHeader && result.isHeaderless !== true,
+      hasHeaderIfEmpty: result.hasHeaderIfEmpty === true && !this.#invocation.isQuiet,
     }
     const writer = listWriter(formatter, shape, (text) => this.#output.write(text))
     if (result.formerNames === undefined) return writer

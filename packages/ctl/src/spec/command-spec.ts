@@ -67,6 +67,8 @@ export type Result =
       readonly formerNames?: Readonly<Record<string, string>>
       /** As in RabbitMQ, its table has no header row. */
       readonly isHeaderless?: true
+      /** Its table has a header row even without rows, unless the output is quiet. */
+      readonly hasHeaderIfEmpty?: true
     }
   /** No output, or one text made from the value. `--quiet` suppresses the text if `isAdvice` is set. */
   | {

@@ -21,11 +21,12 @@ interface ListEntry extends SectionEntry {
   readonly kinds?: Readonly<Record<string, CellKind>>
   readonly formerNames?: Readonly<Record<string, string>>
   readonly isHeaderless?: true
+  readonly hasHeaderIfEmpty?: true
 }
 
 /** Declares a command whose result is a list. Column names are separated by spaces. */
 export function listCommand(list: ListEntry): SectionEntry {
-  const { preset, columns: columnNames, kinds, formerNames, isHeaderless, ...entry } = list
+  const { preset, columns: columnNames, kinds, formerNames, isHeaderless, hasHeaderIfEmpty, ...entry } = list
   const columns = columnNames?.split(' ')
   const columnArgument: ArgumentSpec | undefined = columns && {
     name: 'column',
@@ -44,6 +45,7 @@ export function listCommand(list: ListEntry): SectionEntry {
       ...(kinds === undefined ? {} : { kinds }),
       ...(formerNames === undefined ? {} : { formerNames }),
       ...(isHeaderless === true ? { isHeaderless: true } : {}),
+      ...(hasHeaderIfEmpty === true ? { hasHeaderIfEmpty } : {}),
     },
   }
 }
@@ -80,5 +82,8 @@ export interface ActionCommand
   readonly output?:
     | { readonly kind: 'text'; readonly text: string; readonly isAdvice?: true }
     | { readonly kind: 'json'; readonly text?: string }
-    | ({ readonly kind: 'list' } & Pick<ListEntry, 'preset' | 'columns' | 'kinds' | 'formerNames' | 'isHeaderless'>)
+    | ({ readonly kind: 'list' } & Pick<
+        ListEntry,
+        'preset' | 'columns' | 'kinds' | 'formerNames' | 'isHeaderless' | 'hasHeaderIfEmpty'
+      >)
 }

@@ -90,6 +90,8 @@ export const INTERNAL_PUBLISHERS = {
   salvage: `${RESERVED_PREFIX}salvage.`,
   /** Followed by a publisher's name: republishes messages under the ids that this publisher gave them. */
   salvageAs: `${RESERVED_PREFIX}salvage.as.`,
+  /** Followed by one of the two names above: the leader skips the messages whose compaction key has a newer value. */
+  salvageWatched: `${RESERVED_PREFIX}salvage.watched.`,
   /** Copies a stream from RabbitMQ. */
   migration: 'warren-migration',
 } as const

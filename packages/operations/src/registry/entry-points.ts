@@ -100,6 +100,8 @@ export type CommandOutput<ResultField = string, Input = unknown, Output = unknow
       readonly kinds?: Readonly<Record<string, 'time' | 'atom' | 'words'>>
       /** As in RabbitMQ, the table has no header row. */
       readonly isHeaderless?: true
+      /** The table has a header row even without rows, unless the output is quiet. */
+      readonly hasHeaderIfEmpty?: true
       /**
        * The released name of each renamed column, or field within a cell. Older nodes send only that name, and
        * programs still get it.

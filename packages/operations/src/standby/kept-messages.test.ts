@@ -1,4 +1,5 @@
 import { fail, ok } from '@warren/kernel'
+import { NO_EFFECTS } from '@warren/salvage'
 import { expect, test, vi } from 'vitest'
 import { failure, NO_QUORUM, OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { discardKeptMessages, listKeptMessages, republishKeptMessages } from './kept-messages.ts'
@@ -126,4 +127,31 @@ test('kept messages can be republished through a standby node', async () => {
   cluster.app.isStandby = true
 
   expect(await cluster.result(republishKeptMessages, { all: true })).toMatchObject({ outcome: 'republished' })
+})
+
+test.each([
+  [undefined, 'not checked'],
+  [{ waiting: 2, reason: 'the queue is full' }, '2 would wait, because the queue is full'],
+  [{ superseded: 1 }, '1 would be skipped'],
+  [{ expired: 1 }, '1 would expire'],
+  [{ removesOlder: true }, 'lose its oldest messages'],
+  [{ declares: true }, 'would be declared again'],
+])('a dry run names the effect %j, however long the list is', async (effect, text) => {
+  const harmless = Array(30).fill({ ...ENTRY, preview: NO_EFFECTS })
+  const cluster = clusterWith(
+    saved({ entries: [...harmless, { ...ENTRY, preview: effect && { ...NO_EFFECTS, ...effect } }] }),
+  )
+
+  const { message } = await cluster.result(republishKeptMessages, { all: true, dry_run: true })
+
+  expect(message).toContain(text)
+  expect(message).not.toContain('Nothing would be lost')
+})
+
+test('republishing names the deleted queues that it skips', async () => {
+  const cluster = clusterWith(saved({ entries: [], skipped: [ENTRY] }))
+
+  const { message } = await cluster.result(republishKeptMessages, { all: true })
+
+  expect(message).toMatch(/^Not included: 2 kept messages of deleted queues.*\n {2}queue 'q'/)
 })

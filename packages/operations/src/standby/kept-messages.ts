@@ -5,6 +5,7 @@ import type { SavedEntry, SavedList, SavedOutcome, SavedSelection } from '@warre
 import { z } from 'zod'
 import { type ActionContext, defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { parseName } from '../registry/entry-points.ts'
+import { effectsOf, verdictOn } from './republish-effects.ts'
 import { CHANGE_COMMAND, counted, DRY_RUN, DRY_RUN_OPTION, pollUntilDone, type WaitStep } from './standby-parts.ts'
 import { STANDBY_SECTION } from './standby-status.ts'
 
@@ -33,10 +34,27 @@ export type KeptEntry = {
   readonly bytes: number
   /** The messages republished since the node started. */
   readonly published: number
-  /** `comparing`: the number is not final yet. `kept`: an operator must decide. `waiting`: republishing is about to start. */
+  /** `comparing`: the number is not final yet. `kept`: an operator must decide. `waiting`: they are republished as soon as possible. */
   readonly state: 'comparing' | 'kept' | 'waiting' | 'publishing'
   /** Why the messages are not being republished, or empty. */
   readonly reason: string
+  /** Only in a dry run of republishing, and only if the node could check the messages. */
+  readonly effects?: KeptEffects
+}
+
+/** What republishing would do now, other than append each message. */
+export type KeptEffects = {
+  /** The messages that would stay kept until `reason` no longer holds. */
+  readonly waiting: number
+  readonly reason: string
+  /** The messages that would be skipped, because their compaction key has a newer value. */
+  readonly superseded: number
+  /** The messages whose TTL has passed. */
+  readonly expired: number
+  /** The stream would exceed its size limit, and lose its oldest messages. */
+  readonly removes_older: boolean
+  /** The queue or stream would be declared again. */
+  readonly declares: boolean
 }
 
 export type KeptDecision = {
@@ -44,6 +62,8 @@ export type KeptDecision = {
   /** The selected messages, before the decision. */
   readonly messages: number
   readonly entries: readonly KeptEntry[]
+  /** The messages of deleted queues, which are republished only if their queue is named. */
+  readonly skipped: readonly KeptEntry[]
   /** The nodes that did not respond. The decision does not cover the messages that only they have. */
   readonly unanswered_nodes: readonly string[]
   readonly message: string
@@ -74,6 +94,7 @@ export const listKeptMessages = defineAction({
         field: 'entries',
         preset: 'vhost queue node messages bytes state reason',
         columns: 'vhost queue kind node messages bytes published state reason',
+        hasHeaderIfEmpty: true,
       },
     },
   ],
@@ -92,10 +113,7 @@ export const republishKeptMessages = defineAction({
     if (!decided.ok) return decided
 
     const list = decided.value
-    if (isDryRun)
-      return ok(
-        decision('dry_run', list, 'would be republished. Nothing would be lost, but consumers may get duplicates'),
-      )
+    if (isDryRun) return ok(decision('dry_run', list, `would be republished. ${verdictOn(list.entries)}`, effectsOf))
     if (!list.isRepublishing) return ok(decision('republished', list, 'republished'))
     if (!wait || context.waiter === undefined)
       return ok(decision('republishing', list, 'will be republished in the background'))
@@ -178,24 +196,56 @@ async function observe({ node }: ActionContext, input: SavedSelection, decided: 
   if (missing.length > 0) return { progress: `Waiting for ${missing.join(', ')} to respond ...` }
   if (!isRepublishing) return { value: true }
 
-  const reason = entries.find((entry) => entry.reason !== '')?.reason
-  return { progress: `Messages left: ${messageCount(entries)}${reason === undefined ? '' : ` (${reason})`} ...` }
+  const left = entries.filter(({ state }) => state !== 'kept')
+  const reason = left.find((entry) => entry.reason !== '')?.reason
+  return { progress: `Messages left: ${messageCount(left)}${reason === undefined ? '' : ` (${reason})`} ...` }
 }
 
-function decision(outcome: KeptDecision['outcome'], list: SavedList, consequence: string): KeptDecision {
-  const { entries, unanswered } = list
+function decision(
+  outcome: KeptDecision['outcome'],
+  list: SavedList,
+  consequence: string,
+  notesOn: Notes = () => [],
+): KeptDecision {
+  const { entries, unanswered, skipped = [] } = list
   const messages = messageCount(entries)
-  const entryLine = ({ kind, queue, vhost, node, messages: count }: SavedEntry): string =>
-    `  ${kind} '${queue}' in vhost '${vhost}', on node ${node}: ${count}`
+  const skippedText = `Not included: ${counted(messageCount(skipped), 'kept message')} of deleted queues. Discard them, or republish with --queue to declare a queue again:`
 
   const lines = [
-    entries.length === 0 ? 'No kept messages were found.' : `${counted(messages, 'kept message')} ${consequence}:`,
-    ...entries.slice(0, LINES_MAX).map(entryLine),
-    ...(entries.length > LINES_MAX ? [`  and ${entries.length - LINES_MAX} more`] : []),
+    ...(entries.length + skipped.length === 0 ? ['No kept messages were found.'] : []),
+    ...(entries.length === 0
+      ? []
+      : [`${counted(messages, 'kept message')} ${consequence}:`, ...linesOf(entries, notesOn)]),
+    ...(skipped.length === 0 ? [] : [skippedText, ...linesOf(skipped, () => [])]),
     ...unanswered.map((name) => `Not included: ${unansweredText(name)}.`),
     ...(outcome === 'dry_run' ? ['This was a dry run: nothing was changed.'] : []),
   ]
-  return { outcome, messages, entries, unanswered_nodes: unanswered, message: lines.join('\n') }
+  return {
+    outcome,
+    messages,
+    entries: entries.map(keptEntryOf),
+    skipped,
+    unanswered_nodes: unanswered,
+    message: lines.join('\n'),
+  }
+}
+
+type Notes = (entry: SavedEntry) => readonly string[]
+
+/** An entry with a note is never omitted. */
+function linesOf(entries: readonly SavedEntry[], notesOn: Notes): readonly string[] {
+  const shown = entries.filter((entry, at) => at < LINES_MAX || notesOn(entry).length > 0)
+  const lines = shown.flatMap((entry) => [
+    `  ${entry.kind} '${entry.queue}' in vhost '${entry.vhost}', on node ${entry.node}: ${entry.messages}`,
+    ...notesOn(entry).map((note) => `    ${note}`),
+  ])
+  return shown.length < entries.length ? [...lines, `  and ${entries.length - shown.length} more`] : lines
+}
+
+function keptEntryOf({ preview, ...entry }: SavedEntry): KeptEntry {
+  if (preview === undefined) return entry
+  const { removesOlder, ...effects } = preview
+  return { ...entry, effects: { ...effects, removes_older: removesOlder } }
 }
 
 function messageCount(entries: readonly SavedEntry[]): number {

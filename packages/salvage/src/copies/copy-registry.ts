@@ -6,6 +6,7 @@
  * DECISION-2 The record of a resolved copy stays until every member has answered, and none has an unresolved copy of the
  * same queue.
  * DECISION-3 A node deletes a copy only if it was discarded, or if resolved copies have all its messages.
+ * DECISION-4 A deleted queue is declared again only by a decision that named it after its deletion.
  */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import {
@@ -24,6 +25,14 @@ import {
 } from '@warren/kernel'
 import { WARREN_0_4 } from '@warren/model'
 import { DecisionFile } from './decision-file.ts'
+import { RepublishLocks } from './republish-locks.ts'
+import {
+  type PlannedLoad,
+  PREVIEW_REQUEST,
+  type PreviewAnswer,
+  type PreviewQuestion,
+  type RepublishPreview,
+} from './republish-preview.ts'
 import { isCount } from './runs.ts'
 import {
   type Contents,
@@ -44,6 +53,8 @@ const TAKEOVER_WAIT_MS = 60_000
 export interface CopySource {
   /** With a uid, only the copies of that queue. */
   copies(uid: QueueUid | undefined): Iterable<LocalCopy>
+  /** The dry run of republishing `share`. Undefined if the source has no such copy. */
+  preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined>
   /** Called when the source should act on the decisions. */
   wake(): void
   /** Some files cannot be attributed to a copy, so the absence of a copy does not prove that it was republished. */
@@ -108,6 +119,7 @@ export interface CopyRegistryOptions {
 }
 
 export class CopyRegistry {
+  readonly locks: RepublishLocks
   readonly #options: CopyRegistryOptions
   readonly #decisions: DecisionFile
   readonly #sources: CopySource[] = []
@@ -119,6 +131,7 @@ export class CopyRegistry {
   private constructor(options: CopyRegistryOptions, decisions: DecisionFile) {
     this.#options = options
     this.#decisions = decisions
+    this.locks = new RepublishLocks(options)
   }
 
   static async open(options: CopyRegistryOptions): Promise<CopyRegistry> {
@@ -135,6 +148,10 @@ export class CopyRegistry {
 
   /** Call it once all sources are added: a decided copy that no source has counts as republished. */
   serve(): void {
+    this.locks.serve()
+    answerPeers(this.#options.metadata, PREVIEW_REQUEST, (question, respond) => {
+      this.#preview(question).then(respond, (error: unknown) => respond(fail(errorMessage(error))))
+    })
     answerPeers(this.#options.metadata, COPIES_REQUEST, (question, respond) => this.#answer(question, respond))
     this.#pruneLater()
   }
@@ -207,11 +224,25 @@ export class CopyRegistry {
     await this.#ask(node, { kind: 'start' })
   }
 
+  /** Undefined if the node does not answer, or cannot read the copy. */
+  previewOn(node: NodeId, question: PreviewQuestion): Promise<PreviewAnswer | undefined> {
+    return this.#request(node, PREVIEW_REQUEST, question)
+  }
+
+  async #preview({ id, share, planned }: PreviewQuestion): Promise<Result<PreviewAnswer, string>> {
+    for (const source of this.#isStopped ? [] : this.#sources) {
+      const preview = await source.preview(id, share, planned)
+      if (preview !== undefined) return ok({ preview, planned })
+    }
+    return fail('the node no longer has the copy')
+  }
+
   /** Decides for copies that need no operator. The record keeps other nodes from listing the same messages. */
   async republishWithoutOperator(ids: readonly string[]): Promise<void> {
     const undecided = ids.filter((id) => this.decisionOn(id) === undefined)
     const atMs = Math.floor(this.#options.clock.wallMs())
-    if (undecided.length > 0) await this.#decide(undecided, { action: 'republish', atMs, nodes: [] })
+    if (undecided.length > 0)
+      await this.#decide(undecided, { action: 'republish', atMs, nodes: [], skipsDeleted: true })
   }
 
   /** DECISION-1. Discarding replaces an earlier decision to republish, but not the reverse. */
@@ -219,9 +250,13 @@ export class CopyRegistry {
     const wanted = new Set(ids)
     return this.#decisions.change((records) => {
       for (const copy of this.#local(undefined)) {
-        const earlier = records.get(copy.id)?.decision?.action
-        if (!wanted.has(copy.id) || earlier === 'discard' || earlier === decision.action) continue
-        records.set(copy.id, { ...this.describe(copy), decision, isResolved: decision.action === 'discard' })
+        const earlier = records.get(copy.id)
+        if (!wanted.has(copy.id) || earlier?.decision?.action === 'discard') continue
+
+        const isRepeated = earlier?.decision?.action === decision.action
+        const isResolved = decision.action === 'discard'
+        if (!isRepeated) records.set(copy.id, { ...this.describe(copy), decision, isResolved })
+        else if (decision.skipsDeleted === false) records.set(copy.id, { ...earlier, decision }) // DECISION-4
       }
     })
   }
@@ -282,10 +317,14 @@ export class CopyRegistry {
   }
 
   #ask(node: NodeId, question: Question): Promise<Answer | undefined> {
+    return this.#request(node, COPIES_REQUEST, question)
+  }
+
+  #request<Asked, Value>(node: NodeId, type: RequestType<Asked, Value>, question: Asked): Promise<Value | undefined> {
     const { metadata } = this.#options
     if (this.#isStopped || !metadata.reachable(node)) return Promise.resolve(undefined)
     return new Promise((resolve) => {
-      askPeer(metadata, node, COPIES_REQUEST, question, (answer) => resolve(answer.ok ? answer.value : undefined))
+      askPeer(metadata, node, type, question, (answer) => resolve(answer.ok ? answer.value : undefined))
     })
   }
 

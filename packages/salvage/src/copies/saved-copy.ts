@@ -26,6 +26,8 @@ export interface Decision {
   readonly atMs: number
   /** The nodes that the decision was sent to. */
   readonly nodes: readonly NodeId[]
+  /** DECISION-4. Older versions omit it. */
+  readonly skipsDeleted?: boolean
 }
 
 /**
@@ -68,6 +70,8 @@ export interface LocalCopy {
   readonly isStarted: boolean
   /** The node cannot read the messages, so other copies must not rely on this one. */
   readonly isDamaged: boolean
+  /** The surviving history has deleted the queue. Older versions omit it. */
+  readonly isTargetDeleted?: boolean
   readonly state: SavedState
   /** Why the messages are not being republished, or empty. */
   readonly reason: string

@@ -7,10 +7,13 @@ import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, grouped, type NodeId, ok, type Result } from '@warren/kernel'
 import { WARREN_0_4 } from '@warren/model'
 import type { CopyRegistry, GatheredCopies } from './copy-registry.ts'
+import { type RepublishPreview, sumOfPreviews } from './republish-preview.ts'
 import { type Decision, type SavedCopy, type SavedState, shareOf } from './saved-copy.ts'
 
 /** The most copies that one request decides on. */
 const DECIDED_MAX = 2_000
+/** The most queues that a dry run checks at once. Each check reads files, and takes a round trip. */
+const PREVIEWS_MAX = 16
 
 /** An absent field selects all. `queue` is the name that a queue or stream had in the lost history. */
 export interface SavedSelection {
@@ -34,6 +37,8 @@ export interface SavedEntry {
   readonly state: SavedState
   /** Why the messages are not being republished, or empty. */
   readonly reason: string
+  /** Only in a dry run of republishing. Undefined if the node could not check the messages. */
+  readonly preview?: RepublishPreview | undefined
 }
 
 export interface SavedList {
@@ -43,6 +48,8 @@ export interface SavedList {
   readonly unanswered: readonly string[]
   /** False once republishing has finished for all selected messages on the nodes that answered. */
   readonly isRepublishing: boolean
+  /** DECISION-4. The entries of deleted queues that a decision to republish does not cover, if there are any. */
+  readonly skipped?: readonly SavedEntry[]
 }
 
 export type SavedRefusal = { readonly kind: 'featureFlagDisabled'; readonly flag: string }
@@ -96,12 +103,26 @@ export class SavedMessages {
     const { copies, unanswered } = await registry.gather({ vhost, queue })
 
     // A stream's log that has not been compared yet has no files to decide on.
-    const decidable = copies.filter(({ isResolved, messages }) => isResolved || messages > 0)
-    if (isDryRun) return ok(this.#listOf({ copies: decidable, unanswered }))
+    const saved = copies.filter(({ isResolved, messages }) => isResolved || messages > 0)
+
+    // DECISION-4
+    const deleted = new Set(
+      saved.flatMap(({ uid, isTargetDeleted, isResolved }) => (isTargetDeleted && !isResolved ? uid : [])),
+    )
+    const skipsDeleted = action === 'republish' && (queue === undefined || deleted.size === 0)
+    const isSkipped = ({ uid }: SavedCopy): boolean => skipsDeleted && deleted.has(uid)
+    const decidable = saved.filter((copy) => !isSkipped(copy))
+    const { entries } = this.#listOf({ copies: saved.filter(isSkipped), unanswered })
+    const skipped = entries.length === 0 ? {} : { skipped: entries }
+
+    if (isDryRun) {
+      const previews = action === 'republish' ? await this.#previews(decidable) : undefined
+      return ok({ ...this.#listOf({ copies: decidable, unanswered }, previews), ...skipped })
+    }
 
     const open = decidable.filter(({ isResolved }) => !isResolved)
     const byNode = [...grouped(open, ({ node }) => node)]
-    const decision = { action, atMs: Math.floor(clock.wallMs()), nodes: byNode.map(([node]) => node) }
+    const decision = { action, atMs: Math.floor(clock.wallMs()), nodes: byNode.map(([node]) => node), skipsDeleted }
     const areStored = await Promise.all(byNode.map(([node, own]) => this.#decideOn(node, own, decision)))
     const failed = byNode.filter((_, at) => areStored[at] !== true).map(([node]) => node)
 
@@ -109,7 +130,29 @@ export class SavedMessages {
     await Promise.all(byNode.map(([node]) => registry.startOn(node)))
     const decided = decidable.filter(({ node }) => !failed.includes(node))
     const list = this.#listOf({ copies: decided, unanswered: [...unanswered, ...failed] })
-    return ok({ ...list, isRepublishing: action === 'republish' && list.entries.length > 0 })
+    return ok({ ...list, ...skipped, isRepublishing: action === 'republish' && list.entries.length > 0 })
+  }
+
+  async #previews(copies: readonly SavedCopy[]): Promise<ReadonlyMap<SavedCopy, RepublishPreview>> {
+    const previews = new Map<SavedCopy, RepublishPreview>()
+    const byUid = grouped(copies, ({ uid }) => uid)
+
+    // The copies of one queue are checked in turn, because they need the same free space.
+    const check = async (ofQueue: readonly SavedCopy[]): Promise<void> => {
+      let planned = { messages: 0, bytes: 0 }
+      for (const copy of ofQueue) {
+        const { contents: share, messages } = shareOf(copy, byUid.get(copy.uid) ?? [])
+        if (copy.isResolved || messages === 0) continue
+        const answer = await this.#options.registry.previewOn(copy.node, { id: copy.id, share, planned })
+        if (answer === undefined) continue
+        previews.set(copy, { ...answer.preview, waiting: Math.min(answer.preview.waiting, messages) })
+        planned = answer.planned
+      }
+    }
+    const queues = [...grouped(copies, ({ vhost, queue }) => `${vhost}\0${queue}`).values()]
+    for (let at = 0; at < queues.length; at += PREVIEWS_MAX)
+      await Promise.all(queues.slice(at, at + PREVIEWS_MAX).map(check))
+    return previews
   }
 
   async #decideOn(node: NodeId, copies: readonly SavedCopy[], decision: Decision): Promise<boolean> {
@@ -120,7 +163,7 @@ export class SavedMessages {
     return true
   }
 
-  #listOf({ copies, unanswered }: GatheredCopies): SavedList {
+  #listOf({ copies, unanswered }: GatheredCopies, previews?: ReadonlyMap<SavedCopy, RepublishPreview>): SavedList {
     const byUid = grouped(copies, ({ uid }) => uid)
     const entries = new Map<string, SavedEntry>()
     for (const copy of copies) {
@@ -132,7 +175,18 @@ export class SavedMessages {
       const { vhost, queue, kind, published, state, reason } = copy
       const node = this.#nameOf(copy.node)
       const bytes = isUncounted ? 0 : Math.round(copy.bytes * (messages / copy.messages))
-      const entry = { vhost, queue, kind, node, messages, bytes, published, state, reason }
+      const entry = {
+        vhost,
+        queue,
+        kind,
+        node,
+        messages,
+        bytes,
+        published,
+        state,
+        reason,
+        ...(previews && { preview: previews.get(copy) }),
+      }
       const key = [vhost, queue, node, kind, state].join('\0')
       entries.set(key, sumOf(entry, entries.get(key)))
     }
@@ -152,11 +206,12 @@ export class SavedMessages {
 
 function sumOf(entry: SavedEntry, other: SavedEntry | undefined): SavedEntry {
   if (other === undefined) return entry
-  const { messages, bytes, published } = entry
+  const { messages, bytes, published, preview } = entry
   return {
     ...other,
     messages: other.messages + messages,
     bytes: other.bytes + bytes,
     published: other.published + published,
+    ...(other.preview && { preview: preview && sumOfPreviews(other.preview, preview) }),
   }
 }

@@ -46,6 +46,8 @@ export interface SalvageFileFacts {
   readonly bytes?: number | undefined
   readonly lost?: LostEnd | undefined
   readonly declaration?: Declaration | undefined
+  /** As in `isTargetDeleted`. */
+  readonly hadTarget?: boolean | undefined
   /** Set if the history was lost to a forced promotion. */
   readonly promotion?: PromotionRole | undefined
   /** The promotions of the lost history. */

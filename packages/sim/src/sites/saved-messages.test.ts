@@ -49,7 +49,7 @@ test.each(['republish', 'discard'])(
   },
 )
 
-test('a queue and a stream that only the old site had are declared again, and a decision survives a crash', async () => {
+test('a deleted queue or stream is declared again only by name, and a decision survives a crash (DECISION-4)', async () => {
   const scenario = await Scenario.withSites(1, 3)
   const { east, west, cluster } = scenario
   await scenario.loseEast(async () => {
@@ -59,13 +59,16 @@ test('a queue and a stream that only the old site had are declared again, and a 
     }
   })
   await scenario.bringBack(east)
-  const flags = { vhost: '/', force: true }
-  for (const name of ['new quorum', 'new stream', 'classic'])
-    await scenario.await(
-      new Promise((resolve) => west[0].service.propose({ kind: 'deleteQueue', name, ...flags }, resolve)),
-    )
+  const deleted = ['classic', 'new quorum', 'new stream'].filter((name) => west[0].metadata.queue('/', name))
+  for (const name of deleted) await scenario.propose(west[0], { kind: 'deleteQueue', vhost: '/', name, force: true })
+  await cluster.pass(1_000)
 
-  await scenario.command(west[0], 'republish', {})
+  const { skipped } = await scenario.command(west[0], 'republish', {})
+  await cluster.pass(3_000)
+  expect(skipped.map(({ queue }) => queue)).toEqual(deleted)
+  expect(deleted.filter((name) => west[0].metadata.queue('/', name))).toEqual([])
+
+  for (const queue of deleted) await scenario.command(west[0], 'republish', { vhost: '/', queue })
   east[0].crash()
   await scenario.bringBack(east)
   await cluster.poll('all messages are republished', WAIT_MS, () => scenario.savedCount() === 0)
@@ -144,7 +147,7 @@ test('the messages that the old site confirms after the promotion are kept, also
   await scenario.awaitReturn(east)
   expect(await scenario.listed(west[0])).toEqual(['amq.delayed.later 2 kept', ...ALL_KEPT])
 
-  await scenario.republish(east[0])
+  await scenario.republish(east[0], { vhost: '/', queue: 'amq.delayed.later' })
   const { uid } = west[0].metadata.queue('/', 'amq.delayed.later')
   expect(west[0].application.directory.localQueue(uid).storedRuns().total).toBe(2)
 })

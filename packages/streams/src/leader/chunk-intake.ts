@@ -27,6 +27,7 @@ import type { StreamTracking } from '@warren/storage'
 import type { Batch, BatchId } from '../protocol/stream-messages.ts'
 import type { StreamNetwork } from '../protocol/stream-network.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
+import { KeyWatches } from '../salvage/key-watches.ts'
 import { ID_BYTES, type IdRun, idRun, idRunsEntry, lastId } from '../salvage/publisher-ids.ts'
 import { SalvagedIds } from '../salvage/salvaged-ids.ts'
 import { PublisherFence } from './publisher-fence.ts'
@@ -51,6 +52,7 @@ const PRODUCER_PREFIX = INTERNAL_STREAM_STATES.producer
 export class ChunkIntake {
   /** The messages that were appended in this epoch. */
   published = 0
+  readonly keyWatches = new KeyWatches()
   readonly #leader: StreamLeader
   readonly #network: StreamNetwork
   readonly #account: Account
@@ -120,7 +122,7 @@ export class ChunkIntake {
     if (this.#fence.admits(from, batch) && this.#isNew(from, batch)) {
       const isFull = this.#entries + chunkEntries(chunk) > CHUNK_ENTRIES_MAX || this.#bytes + chunk.length > CHUNK_BYTES
       if (isFull || isAlone) this.seal()
-      this.#addPart(batch, chunk)
+      this.#addBatch(from, batch, chunk)
       this.#entries += chunkEntries(chunk)
       this.#bytes += chunk.length
       this.#addTracking(tracked)
@@ -218,6 +220,16 @@ export class ChunkIntake {
   #isNew(from: NodeId, { incarnation, sequence }: Batch): boolean {
     const last = this.#batches.get(from) ?? storedBatch(this.#leader.log.tracking.states.get(PRODUCER_PREFIX + from))
     return incarnation !== last.incarnation || sequence > last.sequence
+  }
+
+  #addBatch(from: NodeId, batch: Batch, chunk: Buffer): void {
+    if (batch.publisher.startsWith(INTERNAL_PUBLISHERS.salvageWatched)) {
+      const permitted = this.keyWatches.filter(from, batch, chunk) // WATCH-1
+      if (permitted !== undefined) this.#addPart(permitted.batch, permitted.chunk)
+      return
+    }
+    this.keyWatches.record(chunk)
+    this.#addPart(batch, chunk)
   }
 
   /** Adds a batch to the open chunk, without the entries that its publisher has sent before. */

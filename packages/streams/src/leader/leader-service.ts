@@ -73,6 +73,7 @@ export class LeaderService {
     if (isOpen) return
     this.#deferred = this.#deferred.filter(({ from }) => from !== node) // The node resends them when it reconnects.
     this.#usage.delete(node)
+    this.intake.keyWatches.end(node)
     this.#coordinator.disconnected(node)
   }
 
@@ -123,11 +124,13 @@ export class LeaderService {
       if (UNCOMMITTED_ANSWERS.has(question.kind)) reply(ok(value))
       else this.intake.whenCommitted(() => reply(ok(value)))
     }
-    this.#evaluate(question).then(answered, (error) => reply(fail({ kind: 'unavailable', text: errorMessage(error) })))
+    this.#evaluate(from, question).then(answered, (error) =>
+      reply(fail({ kind: 'unavailable', text: errorMessage(error) })),
+    )
   }
 
   /** Sees all batches that came before the question, and starts synchronously, so that it sees no later one. */
-  async #evaluate(question: LeaderQuestion): Promise<unknown> {
+  async #evaluate(from: NodeId, question: LeaderQuestion): Promise<unknown> {
     const { log } = this.leader
     const { sequences, offsets, states } = this.intake.tracking
     switch (question.kind) {
@@ -147,6 +150,11 @@ export class LeaderService {
         return log.timeAt(question.offset)
       case 'truncate':
         return this.#truncate(question.offset)
+      case 'beginKeyWatch':
+        this.intake.keyWatches.begin(from, question.header)
+        return true
+      case 'endKeyWatch':
+        return this.intake.keyWatches.end(from)
       case 'compact':
         return log.compact()
       default:

@@ -48,6 +48,7 @@ function setUp(facts = {}) {
     save: async (_stream, fork, chunks) => saved.push(`${fork.offset}:${textsOf(chunks)}`),
   }
   const node = { ...fakeNode(), store, diverged, released: { forget() {} }, turn: { hurry: vi.fn() } }
+  node.metadata = { ...node.metadata, metadata: { queue() {}, queueByUid() {} } }
   const replica = new LocalReplica(node, 7)
   replica.update(streamRecord())
   const wake = vi.fn()
@@ -211,6 +212,25 @@ describe("matching the leader's log (STREAM-1)", () => {
     await replica.match(leaderTo(8), () => false)
     await replica.save(replica.record, 10)
     expect([calls, saved, node.log.warn.mock.calls.length]).toEqual([[], ['8:8', '8:9'], 1])
+  })
+
+  test('a marked log saves what its retention has left of its tail', async () => {
+    const { node, replica, calls, saved } = setUp({ firstIndex: 8 })
+    node.diverged.marked = true
+
+    await replica.match(leaderTo(3), () => true)
+
+    expect(saved).toEqual(['0:8', '0:9'])
+    expect(calls).toEqual(['reset'])
+  })
+
+  test('a marked log stays if its tail could not be read to the end (TAIL-1)', async () => {
+    const { node, replica, calls } = setUp({ reader: ({ index }) => ({ nextIndex: index, read() {}, close() {} }) })
+    node.diverged.marked = true
+
+    await expect(replica.match(leaderTo(8), () => true)).rejects.toThrow('while it was being saved')
+
+    expect(calls).toEqual([])
   })
 
   test('readers see no log and no commit point during a change, and are woken after it', async () => {

@@ -9,14 +9,14 @@
 import type { CommitPoint, ReplicaLogFacts } from '@warren/broker'
 import { errorMessage, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { isSameQueue } from '@warren/salvage'
+import { isSameQueue, salvageTarget } from '@warren/salvage'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { LogSummary, Open } from '../protocol/stream-messages.ts'
-import { forkOf, type StreamName } from '../salvage/diverged-streams.ts'
-import type { SavedStream } from '../salvage/saved-sets.ts'
+import type { StreamName } from '../salvage/diverged-streams.ts'
 import { DamageRepair, type IntactChunks } from './damage-repair.ts'
 import { logSettings } from './log-settings.ts'
 import { readRange } from './read-range.ts'
+import { type Discardable, needsNoSaving, saveTail } from './save-tail.ts'
 import type { StreamNode } from './stream-node.ts'
 
 export const NOTHING_COMMITTED: CommitPoint = { index: 0, endOffset: 0, chunkOffset: -1 }
@@ -103,8 +103,7 @@ export class LocalReplica {
     const former = this.#node.diverged.nameOf(this.uid)
     if (former === undefined || this.record === undefined || isSameQueue(former, this.record)) return log
     this.#isReplacing = true // DIVERGED-4. The log stays hidden if saving it fails.
-    await this.#saveFrom(log, former, 0)
-    await this.replace(() => log.reset())
+    await this.#discard(log, await this.#saveFrom(log, former, 0, () => true), true)
     await this.#node.diverged.unmark(this.uid)
     return log
   }
@@ -170,15 +169,23 @@ export class LocalReplica {
     if (common >= log.endIndex && !isOutdated) return
     // A leader lacks committed chunks only if it has lost data. Below its first index, it may just not know their epochs.
     const isLost = common < log.commitIndex && common >= leader.firstIndex
-    const shouldSalvage = isLost || this.#node.diverged.isMarked(this.uid)
-    if (shouldSalvage && this.record !== undefined) await this.save(this.record, common)
-    // Damage may hide an epoch that the leader has too, and then the removed chunks may be confirmed.
-    if (log.isStateIncomplete) await log.markUnverified()
+    const salvaged = isLost || this.#node.diverged.isMarked(this.uid) ? this.record : undefined
+    const saved = salvaged === undefined ? needsNoSaving(common) : await this.save(salvaged, common, isWanted)
+    await this.#distrustIfDamaged(log)
     const isWhole = isOutdated || common < log.commitIndex || common < log.firstIndex
     if (isWhole) await this.prepareToDiscard(isWanted)
-    if (!isWanted()) return
+    if (isWanted()) await this.#discard(log, saved, isWhole)
+  }
+
+  /** Damage may hide an epoch that the leader has too, and then the chunks that are removed next may be confirmed. */
+  async #distrustIfDamaged(log: StreamLog): Promise<void> {
+    if (log.isStateIncomplete) await log.markUnverified()
+  }
+
+  /** TAIL-1. With `isWhole`, the chunks that the leader has had are removed too. */
+  async #discard(log: StreamLog, { index }: Discardable, isWhole: boolean): Promise<void> {
     if (isWhole) await this.replace(() => log.reset())
-    else await this.replace(() => log.truncate(common))
+    else await this.replace(() => log.truncate(index))
   }
 
   /** Only for a task. STANDBY-STREAM-9. Returns false if `isWanted` has turned false before the lag was invalid. */
@@ -200,22 +207,21 @@ export class LocalReplica {
     return false
   }
 
-  /** Only for a task. Saves the chunks from `index` on for republishing. */
-  async save(stream: StreamName, index: number): Promise<void> {
-    await this.#saveFrom(await this.open(), stream, index)
+  /** Only for a task. Saves the chunks from `index` on for republishing, and may cut some off while `isWanted`. */
+  async save(stream: StreamName, index: number, isWanted: () => boolean): Promise<Discardable> {
+    return this.#saveFrom(await this.open(), stream, index, isWanted)
   }
 
-  async #saveFrom(log: StreamLog, stream: StreamName, index: number): Promise<void> {
-    if (index >= log.endIndex) return
-    let fork: SavedStream['fork']
-    const { diverged, crc32 } = this.#node
-    const saveBatch = (chunks: Buffer): Promise<void> => {
-      fork ??= forkOf(chunks, crc32)
-      return diverged.save(stream, fork, chunks)
+  #saveFrom(log: StreamLog, name: StreamName, index: number, isWanted: () => boolean): Promise<Discardable> {
+    const isHidden = this.#isReplacing // DIVERGED-4
+    const cutOff = async (saved: Discardable): Promise<void> => {
+      await this.#distrustIfDamaged(log)
+      if (!isWanted()) throw new Error('the stream has changed while its log was being saved')
+      await this.#discard(log, saved, false)
+      this.#isReplacing = isHidden
     }
-    const isIntact = await diverged.whileSaving(this.uid, () => readRange(log, index, log.endIndex, saveBatch))
-    const fields = { vhost: stream.vhost, stream: stream.name, isIntact }
-    this.#node.log.warn('salvage: saved stream messages that the surviving history lacks, for republishing', fields)
+    const hadTarget = name === this.record || salvageTarget(this.#node.metadata.metadata, name) !== undefined
+    return saveTail(this.#node, { log, stream: { ...name, hadTarget }, index, cutOff })
   }
 
   /** Only for a task. No reader uses the log while `change` runs. */
@@ -231,8 +237,8 @@ export class LocalReplica {
     }
   }
 
-  /** Only for a task. */
-  async remove(): Promise<void> {
+  /** Only for a task. TAIL-1: the argument proves that the log has no last copy of a message. */
+  async remove(_saved: Discardable): Promise<void> {
     this.#log = undefined
     this.#repair = undefined
     await this.replace(() => this.#node.store.remove(this.#name))

@@ -1,7 +1,7 @@
 /** Translates a stream's settings for its log. */
-import { entryHeader, hasEmptyBody, Sections } from '@warren/amqp10-codec'
 import type { QueueRecord } from '@warren/model'
-import type { StreamCompaction, StreamSettings } from '@warren/storage'
+import type { StreamSettings } from '@warren/storage'
+import { compactionBy } from '../protocol/compaction-key.ts'
 
 /** The log of a stream that the metadata does not have is only read, and must lose nothing. */
 const WITHOUT_RETENTION: StreamSettings = { segmentBytes: Number.MAX_SAFE_INTEGER }
@@ -16,17 +16,5 @@ export function logSettings(record: QueueRecord | undefined): StreamSettings {
     maxBytes: stream.bytesMax,
     maxAgeMs: stream.ageMsMax,
     compaction: stream.compactionKey === undefined ? undefined : compactionBy(stream.compactionKey),
-  }
-}
-
-/** A message without the header is kept. A message with an empty body deletes its key. */
-function compactionBy(header: string): StreamCompaction {
-  const name = Buffer.from(header)
-  const sections = new Sections()
-  return {
-    keyOf({ buffer, start, end }) {
-      const key = entryHeader(buffer, start, end, name, sections)
-      return key && { key: key.toString('latin1'), isDeletion: hasEmptyBody(sections) }
-    },
   }
 }

@@ -1,16 +1,21 @@
 import type { StreamLog } from '@warren/storage'
 
+/** Whether `scanRange` has read the whole range. */
+export async function readRange(...range: Parameters<typeof scanRange>): Promise<boolean> {
+  return (await scanRange(...range)) === 'intact'
+}
+
 /**
  * Passes the stored chunks from `firstIndex` to `endIndex` to `take`, batch by batch. A batch is valid until `take` has
  * resolved. The last batch may reach beyond `endIndex`, because another replica may have compacted a chunk into pieces.
- * Damaged chunks are skipped, and the result says whether the whole range was read. Not for the hot path.
+ * Damaged chunks are skipped. Not for the hot path.
  */
-export async function readRange(
+export async function scanRange(
   log: StreamLog,
   firstIndex: number,
   endIndex: number,
   take: (chunks: Buffer) => Promise<void> | void,
-): Promise<boolean> {
+): Promise<'intact' | 'damaged' | 'interrupted'> {
   let wake = (): void => {}
   const reader = log.reader({ index: firstIndex }, () => wake())
   let isIntact = true
@@ -27,10 +32,10 @@ export async function readRange(
         isIntact &&= reader.damage.firstIndex >= endIndex
         reader.skipDamage()
       } else if (reader.isLoading) await readable
-      else return false // Retention or a truncation has overtaken the reader, or the log is closed.
+      else return 'interrupted' // Retention or a truncation has overtaken the reader, or the log is closed.
     }
   } finally {
     reader.close()
   }
-  return isIntact
+  return isIntact ? 'intact' : 'damaged'
 }

@@ -10,15 +10,7 @@
  * marked as the other stream is saved, emptied and unmarked before any use.
  */
 
-import {
-  type ChunkCrc32,
-  checkChunk,
-  chunkBytes,
-  chunkEpoch,
-  chunkFirstIndex,
-  chunkFirstOffset,
-  envelopeChecksum,
-} from '@warren/codec'
+import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, chunkFirstIndex } from '@warren/codec'
 import type { Disk, QueueUid } from '@warren/kernel'
 import type { QueueIdentity } from '@warren/salvage'
 import { isContents, parseObject, readLostHistory } from '@warren/salvage'
@@ -32,14 +24,10 @@ const LINE_FEED = 0x0a
 /** A start reads only this much of a file, unless its header is longer or has no summary. */
 const HEADER_BYTES = 8_192
 
-export type StreamName = QueueIdentity
+export type StreamName = QueueIdentity & Pick<SavedStream, 'hadTarget'>
 
-/** The name is absent if the lost history did not have the stream. */
-type Mark = Pick<StreamName, 'uid'> & Partial<Omit<SavedStream, 'fork' | 'summary'>>
-
-export function forkOf(chunks: Buffer, crc32: ChunkCrc32): NonNullable<SavedStream['fork']> {
-  return { offset: chunkFirstOffset(chunks), checksum: envelopeChecksum(chunks, 0, crc32) }
-}
+/** The name is absent if the lost history did not have the stream. `isMoving`: see `beginMove`. */
+type Mark = Pick<StreamName, 'uid'> & Partial<Omit<SavedStream, 'fork' | 'summary'>> & { isMoving?: boolean }
 
 export class DivergedStreams {
   readonly sets = new SavedSets()
@@ -72,6 +60,7 @@ export class DivergedStreams {
     for (const uid of uids) {
       // A log that is still marked has the chunks of the earlier history, which may need an operator (DIVERGED-5).
       const earlier = diverged.#marks.get(uid)
+      if (earlier?.isMoving === true) continue // The rest of the log belongs to the files of that history.
       const sites = earlier?.sites ?? { promotions, wasStandby }
       diverged.#marks.set(uid, { ...(lost.get(uid) ?? earlier ?? { uid }), sites })
     }
@@ -100,16 +89,31 @@ export class DivergedStreams {
   /** Called when a marked log has become a prefix of its leader's. */
   compared(uid: QueueUid): void {
     this.#compared.add(uid)
+    this.#endMove(uid)
   }
 
   isSaving(uid: QueueUid): boolean {
-    return this.#saving.has(uid)
+    return this.#saving.has(uid) || this.#marks.get(uid)?.isMoving === true
   }
 
-  /** No file of the stream is discarded while `save` runs, because its files are only complete together. */
+  /** TAIL-2. The log counts as being saved, also after a restart, until it has been saved or compared. */
+  async beginMove(uid: QueueUid): Promise<void> {
+    const mark = this.#marks.get(uid)
+    if (mark !== undefined) mark.isMoving = true
+    await this.#writeMarks()
+  }
+
+  #endMove(uid: QueueUid): void {
+    const mark = this.#marks.get(uid)
+    if (mark?.isMoving === true) mark.isMoving = false
+  }
+
+  /** No file of the stream is discarded or republished while `save` runs, because its files are only complete together. */
   async whileSaving<Value>(uid: QueueUid, save: () => Promise<Value>): Promise<Value> {
     this.#saving.add(uid)
-    return save().finally(() => this.#saving.delete(uid))
+    const value = await save().finally(() => this.#saving.delete(uid))
+    this.#endMove(uid)
+    return value
   }
 
   /** The mark stays if the write fails. Otherwise the log could get new chunks that DIVERGED-4 removes after a restart. */
@@ -128,8 +132,12 @@ export class DivergedStreams {
     return [...this.#files].sort()
   }
 
-  /** DIVERGED-2. A file is one line of JSON that names the stream, followed by chunks. */
-  async save({ uid, vhost, name, isUnchanged }: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
+  /** DIVERGED-2. A file is one line of JSON that names the stream, followed by chunks. Returns its name. */
+  async save(
+    { uid, vhost, name, isUnchanged, hadTarget }: StreamName,
+    fork: SavedStream['fork'],
+    chunks: Buffer,
+  ): Promise<string> {
     const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
     const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`
     const { lost, sites, declaration } = this.#marks.get(uid) ?? {}
@@ -139,6 +147,7 @@ export class DivergedStreams {
       vhost,
       name,
       isUnchanged,
+      hadTarget,
       ...(fork && { fork }),
       lost,
       sites,
@@ -149,6 +158,13 @@ export class DivergedStreams {
     await this.#disk.replaceFile(file, header, chunks)
     this.#files.add(file)
     this.sets.add(file, saved, summary)
+    return file
+  }
+
+  /** Removes a file of a save that has failed. Its chunks are still in the log. */
+  async withdraw(file: string): Promise<void> {
+    this.sets.setOf(file)?.withdraw(file)
+    await this.remove(file)
   }
 
   async read(file: string): Promise<{ readonly stream: SavedStream; readonly chunks: Buffer }> {

@@ -7,13 +7,19 @@ import {
   type DropLimits,
   type LostSites,
   type QueueIdentity,
+  runsWithout,
   unionOf,
 } from '@warren/salvage'
 
 /** The header of a saved file. Older versions write only the name. */
 export interface SavedStream extends QueueIdentity {
-  /** The first chunk that the surviving log lacks. It is the same for all replicas of the lost history. */
-  readonly fork?: { readonly offset: number; readonly checksum: number }
+  /**
+   * The logs differ from `index` on, which older versions omit. `offset` is not after that place. `checksum` is that of the
+   * first saved chunk, and is the same for all replicas of the lost history that still had that chunk.
+   */
+  readonly fork?: { readonly offset: number; readonly index?: number; readonly checksum: number }
+  /** As in `isTargetDeleted`. */
+  readonly hadTarget?: boolean | undefined
   /** The last entry of the lost history's metadata, and the stream's retention there. */
   readonly lost?: { readonly end: HistoryPoint; readonly limits: DropLimits | undefined } | undefined
   readonly sites?: LostSites | undefined
@@ -57,8 +63,9 @@ export class SavedSet {
     this.stream = stream
   }
 
+  /** In the order of the log. */
   files(): readonly string[] {
-    return [...this.#files.keys()]
+    return [...this.#files.keys()].sort()
   }
 
   get isEmpty(): boolean {
@@ -75,7 +82,17 @@ export class SavedSet {
     }
   }
 
+  /** Unlike `remove`, this leaves no record that the messages were republished. */
+  withdraw(file: string): void {
+    for (const [epoch, runs] of Object.entries(this.#files.get(file)?.contents ?? {})) {
+      this.contents[epoch] = runsWithout(this.contents[epoch] ?? [], runs)
+    }
+    this.#subtract(file)
+    this.#files.delete(file)
+  }
+
   remove(file: string): void {
+    if (!this.#files.has(file)) return
     this.#subtract(file)
     this.#files.delete(file)
     this.isStarted = true

@@ -27,7 +27,9 @@ async function setUp({ mode = 'keep', header = {}, disk = new MemoryDisk(), ...i
     decisionOn: () => state.decision && { action: state.decision },
     dutyFor: vi.fn(async () => state.duty),
   }
-  const metadata = { metadata: { sites: { promotions: 1 }, queueByUid() {}, queue: () => state.queue } }
+  const metadata = {
+    metadata: { sites: { promotions: 1 }, includes: () => false, queueByUid() {}, queue: () => state.queue },
+  }
   const saved = new SavedStreams({ ...node, diverged, registry, mode, metadata, isBlocked: () => state.isBlocked })
   return {
     ...node,

@@ -7,18 +7,25 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { errorMessage, type Log, type QueueUid, type Timer, type Timers } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import {
   type Contents,
   type CopyRegistry,
   type CopySource,
   declareAgain,
+  isTargetDeleted,
   type LocalCopy,
+  NO_EFFECTS,
+  type PlannedLoad,
   promotionRole,
+  type RepublishPreview,
   salvageTarget,
+  TARGET_DELETED,
 } from '@warren/salvage'
 import type { DivergedStreams } from './diverged-streams.ts'
+import { NO_SPACE } from './file-plan.ts'
 import type { SavedSet } from './saved-sets.ts'
-import type { Permit, RepublishGate } from './stream-republisher.ts'
+import type { Permit, RepublishGate, StreamRepublisher } from './stream-republisher.ts'
 
 const TICK_MS = 1_000
 /** The most ticks between two attempts to settle a copy with the other nodes. */
@@ -54,6 +61,7 @@ export class SavedStreams implements CopySource, RepublishGate {
   #timer: Timer | undefined = undefined
   #settling: Promise<unknown> | undefined = undefined
   #isStopped = false
+  #republisher: Pick<StreamRepublisher, 'preview'> | undefined = undefined
 
   constructor(options: SavedStreamsOptions) {
     this.#options = options
@@ -95,6 +103,20 @@ export class SavedStreams implements CopySource, RepublishGate {
     this.#settleDue()
   }
 
+  attach(republisher: Pick<StreamRepublisher, 'preview'>): void {
+    this.#republisher = republisher
+  }
+
+  async preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined> {
+    const set = this.#options.diverged.sets.all().find((each) => each.id === id)
+    if (set === undefined) return undefined
+    return this.#isMissing(set) ? { ...NO_EFFECTS, declares: true } : this.#republisher?.preview(set, share, planned)
+  }
+
+  whileLocked<Value>(stream: QueueRecord, act: () => Promise<Value>): Promise<Value | string> {
+    return this.#options.registry.locks.whileHeld(stream, act)
+  }
+
   /** DIVERGED-5 */
   permitFor(file: string): Permit | undefined {
     const set = this.#options.diverged.sets.setOf(file)
@@ -113,6 +135,10 @@ export class SavedStreams implements CopySource, RepublishGate {
     const set = this.#options.diverged.sets.setOf(file)
     if (set === undefined) return
     const progress = this.#progressOf(set)
+    if (reason === NO_SPACE && progress.reason !== reason) {
+      const { vhost, name: stream } = set.stream
+      this.#options.log.warn('salvage: messages cannot be republished yet: retrying later', { vhost, stream, reason })
+    }
     progress.reason = reason
     if (outcome === 'damaged') set.isDamaged = true
     else progress.published += outcome
@@ -136,11 +162,18 @@ export class SavedStreams implements CopySource, RepublishGate {
     return stream.declaration !== undefined && salvageTarget(this.#options.metadata.metadata, stream) === undefined
   }
 
+  #isDeleted({ stream }: SavedSet): boolean {
+    return isTargetDeleted(this.#options.metadata.metadata, stream)
+  }
+
   #copyOf(set: SavedSet): LocalCopy {
     const { reason, published } = this.#progressOf(set)
-    const copy = { ...describe(set), published, isDamaged: set.isDamaged }
+    const copy = { ...describe(set), published, isDamaged: set.isDamaged, isTargetDeleted: this.#isDeleted(set) }
+    if (this.#options.diverged.isSaving(copy.uid))
+      return { ...copy, state: 'comparing', reason: 'the log is being saved' }
     if (!this.#isKept(set)) return { ...copy, state: reason === '' ? 'publishing' : 'waiting', reason: reason ?? '' }
 
+    if (copy.isTargetDeleted) return { ...copy, state: 'kept', reason: TARGET_DELETED }
     const cause = this.#isOfOldSite(set) ? 'saved after a promotion' : 'as configured'
     return { ...copy, state: 'kept', reason: this.#isMissing(set) ? NO_STREAM : cause }
   }
@@ -195,7 +228,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     const decision = this.#decisionOn(set)
 
     // The share stays as it is, because the stream stores the entries of one history only in order (REPUBLISH-3).
-    if (decision === 'republish' && progress.share !== undefined) return
+    if (decision === 'republish' && progress.share !== undefined && !this.#isMissing(set)) return
 
     const duty = decision === 'discard' ? undefined : await registry.dutyFor(this.#copyOf(set))
     if (this.#isStopped || diverged.isSaving(set.stream.uid)) return
@@ -207,9 +240,13 @@ export class SavedStreams implements CopySource, RepublishGate {
     }
     if (decision === undefined) return
 
+    if (this.#isDeleted(set) && registry.decisionOn(set.id)?.skipsDeleted === true) {
+      progress.reason = TARGET_DELETED // DECISION-4
+      return
+    }
     const isDeclarable = duty.kind === 'own' && this.#isMissing(set)
     const refusal = isDeclarable ? await declareAgain(metadata, set.stream.declaration ?? []) : undefined
-    if (duty.kind === 'own' && refusal === undefined) progress.share = duty.contents
+    if (duty.kind === 'own' && refusal === undefined) progress.share ??= duty.contents
     else progress.reason = duty.kind === 'waiting' ? duty.reason : refusal
   }
 }

@@ -1,12 +1,10 @@
 /** Searches a stream for the saved entries of named publishers that it already has, file by file. */
 
-import type { Stream, StreamDone } from '@warren/broker'
-import { type ChunkCrc32, chunkBytes, chunkFirstOffset, EntryCursor } from '@warren/codec'
+import type { Stream } from '@warren/broker'
+import { type ChunkCrc32, chunkFirstOffset, EntryCursor } from '@warren/codec'
 import type { Timers } from '@warren/kernel'
 import { entryChecksum, type PublisherId, publisherIdsOf } from './publisher-ids.ts'
-
-/** Longer than any leader change takes. */
-const READ_TIMEOUT_MS = 30_000
+import { ask, readStream } from './read-stream.ts'
 
 export interface NamedEntry extends PublisherId {
   readonly checksum: number
@@ -63,32 +61,11 @@ export class StoredCopies {
   }
 
   async #read(offset: number, wanted: Map<string, Wanted>): Promise<boolean> {
-    const stream = this.#stream
-    const start = await ask<number>((done) => stream.resolve({ kind: 'offset', offset }, done))
-    const end = await ask<number>((done) => stream.resolve({ kind: 'next' }, done))
-    if (start === undefined || end === undefined) return false
-    let wake = (_isReadable: boolean): void => {}
-    const reader = stream.openReader(start, { readable: () => wake(true), deleted: () => wake(false) })
-    try {
-      while (wanted.size > 0 && reader.nextOffset < end) {
-        const batch = reader.read()
-        if (batch !== undefined) {
-          for (let at = 0; at < batch.bytes.length; at += chunkBytes(batch.bytes, at))
-            this.#match(batch.bytes, at, wanted)
-          batch.release()
-          continue
-        }
-        if (reader.nextOffset >= end) break
-        const timer = this.#timers.after(READ_TIMEOUT_MS, () => wake(false))
-        const isReadable = await new Promise<boolean>((resolve) => {
-          wake = resolve
-        })
-        timer.cancel()
-        if (!isReadable) return false
-      }
-    } finally {
-      reader.close()
-    }
+    const end = await readStream(this.#stream, offset, this.#timers, {
+      take: (chunks, at) => this.#match(chunks, at, wanted),
+      isDone: () => wanted.size === 0,
+    })
+    if (end === undefined) return false
     for (const publisher of wanted.keys()) this.#searchedUpTo.set(publisher, end)
     return true
   }
@@ -122,8 +99,4 @@ function byPublisher(entries: readonly NamedEntry[]): Map<string, Wanted> {
     wanted.set(publisher, known)
   }
   return wanted
-}
-
-function ask<Value>(request: (done: StreamDone<Value>) => void): Promise<Value | undefined> {
-  return new Promise((resolve) => request((result) => resolve(result.ok ? result.value : undefined)))
 }

@@ -3,6 +3,7 @@ import { SALVAGE_DEDUPLICATION } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { chunkOf, FakeStream, fakeNode, idsOf, promisesSettled, subBatch } from '../../test-support/stream-fakes.ts'
 import { idRun, idRunsEntry } from './publisher-ids.ts'
+import { SavedSets } from './saved-sets.ts'
 import { StreamRepublisher } from './stream-republisher.ts'
 
 const FORK = { offset: 4, checksum: 99 }
@@ -14,6 +15,7 @@ function setUp(gate = undefined) {
   const node = fakeNode()
   const files = new Map()
   const diverged = {
+    sets: new SavedSets(),
     files: () => [...files.keys()],
     read: vi.fn(async (file) => files.get(file)),
     remove: async (file) => files.delete(file),
@@ -23,6 +25,7 @@ function setUp(gate = undefined) {
   const stream = Object.assign(new FakeStream(), {
     takesPublishes: true,
     resolve: (spec, done) => done(ok(spec.offset ?? stream.endOffset)),
+    statistics: (done) => done(ok({ messageBytesReady: 0 })),
     tracking: (done) => done(ok({ sequences })),
     append: (publisher, source, _start, _end, idAt) =>
       appended.push(`${publisher.slice(12)} ${source.readBigUInt64BE(idAt)}`),

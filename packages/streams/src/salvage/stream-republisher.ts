@@ -10,15 +10,39 @@
  * history, so the leader stores it once. The entries of one such name are never sent out of order.
  */
 
-import type { Stream } from '@warren/broker'
+import type { Stream, StreamDone } from '@warren/broker'
 import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, EntryCursor } from '@warren/codec'
 import { errorMessage, type Log, type Timers } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS, type Metadata, SALVAGE_DEDUPLICATION } from '@warren/model'
-import { type Contents, stricterLimit, toIndexRuns } from '@warren/salvage'
+import { INTERNAL_PUBLISHERS, type Metadata, type QueueRecord, SALVAGE_DEDUPLICATION, WARREN_0_5 } from '@warren/model'
+import {
+  type Contents,
+  NO_EFFECTS,
+  type PlannedLoad,
+  type RepublishPreview,
+  stricterLimit,
+  toIndexRuns,
+} from '@warren/salvage'
+import type { LeaderQuestion } from '../protocol/stream-messages.ts'
 import type { DivergedStreams, StreamName } from './diverged-streams.ts'
+import {
+  type FilePlan,
+  messageCountOf,
+  NO_SPACE,
+  planFile,
+  REFUSED,
+  type SavedEntry,
+  type SavedFile,
+  type Searches,
+  storedBytesOf,
+} from './file-plan.ts'
+import { NewerMessages } from './newer-messages.ts'
 import { entryChecksum, ID_BYTES, publisherIdsOf } from './publisher-ids.ts'
-import type { SavedStream } from './saved-sets.ts'
+import { ask } from './read-stream.ts'
+import { SavedSet, type SavedStream } from './saved-sets.ts'
 import { type NamedEntry, StoredCopies } from './stored-copies.ts'
+
+/** A file without space is tried again after this many ticks, or when the stream's settings change. */
+const NO_SPACE_TICKS = 30
 
 /** The offsets of a file that this node republishes, by epoch. */
 export type Permit = 'all' | Contents
@@ -28,6 +52,9 @@ export interface RepublishGate {
   permitFor(file: string): Permit | undefined
   /** Reports why the file waits, or an empty reason and the number of messages that have been republished. */
   report(file: string, reason: string, outcome?: number | 'damaged'): void
+  /** As `RepublishLocks.whileHeld`. */
+  whileLocked<Value>(stream: QueueRecord, act: () => Promise<Value>): Promise<Value | string>
+  attach(republisher: Pick<StreamRepublisher, 'preview'>): void
 }
 
 interface RepublisherOptions {
@@ -40,22 +67,18 @@ interface RepublisherOptions {
   metadata(): Metadata
   /** The stream with this uid, or else with this name. */
   find(stream: StreamName): Stream | undefined
-}
-
-interface SavedEntry
-  extends Pick<EntryCursor, 'entryStart' | 'end' | 'filterStart' | 'filterEnd' | 'offset' | 'records'> {
-  /** REPUBLISH-3 */
-  readonly salvageName: string
-  readonly named: NamedEntry | undefined
+  askLeader<Value>(stream: Stream, question: LeaderQuestion, done: StreamDone<Value>): void
 }
 
 export class StreamRepublisher {
   readonly #options: RepublisherOptions
   /** The streams whose files wait for their stream, by the uid that starts the file names. */
   readonly #waiting = new Map<string, { readonly saved: SavedStream; readonly reason: string }>()
+  /** Likewise, the streams whose files wait for space (NEWER-1). */
+  readonly #full = new Map<string, { readonly record: QueueRecord; ticksLeft: number }>()
   readonly #unreadable = new Set<string>()
   /** The search that served the previous file, and the lost history and stream that it is valid for. */
-  #search: { readonly key: string; readonly copies: StoredCopies } | undefined = undefined
+  #search: { readonly key: string; readonly searches: Searches } | undefined = undefined
   #isBusy = false
 
   constructor(options: RepublisherOptions) {
@@ -63,6 +86,12 @@ export class StreamRepublisher {
   }
 
   tick(): void {
+    for (const [uid, full] of this.#full) {
+      full.ticksLeft -= 1
+      const isChanged = this.#options.find(full.record)?.record.settings !== full.record.settings
+      if (isChanged || full.ticksLeft <= 0) this.#full.delete(uid)
+    }
+
     if (this.#isBusy || this.#options.diverged.files().length === 0) return
     this.#isBusy = true
     void this.#republishAll().finally(() => {
@@ -71,14 +100,43 @@ export class StreamRepublisher {
     })
   }
 
+  /** The dry run: plans each file as `#republish` does, and adds to `planned` instead of sending. */
+  async preview(set: SavedSet, permit: Permit, planned: PlannedLoad): Promise<RepublishPreview> {
+    const stream = this.#target(set.stream)
+    if (typeof stream === 'string') return { ...NO_EFFECTS, waiting: set.messages, reason: stream }
+    if (!isLimited(stream)) return NO_EFFECTS
+
+    const preview = { ...NO_EFFECTS }
+    const searches = this.#newSearches(stream, set.stream, set)
+    for (const file of set.files()) {
+      const chunks = await this.#chunksOf(file)
+      const entries = this.#entriesOf(set.stream, chunks, permit)
+      const plan = preview.reason || (await planFile(searches, { file, chunks, entries }, planned.bytes))
+      if (typeof plan === 'string') {
+        preview.waiting += messageCountOf(entries)
+        preview.reason = plan
+        continue
+      }
+      preview.superseded += messageCountOf(entries) - messageCountOf(plan.entries)
+      preview.removesOlder ||= plan.removesOlder
+      planned.bytes += storedBytesOf(plan.entries)
+    }
+    return preview
+  }
+
   async #republishAll(): Promise<void> {
     const { diverged, gate, log } = this.#options
     const skipped = new Set<string>() // A later file must not overtake an earlier one, whose ids are lower.
+    // A set that is being saved gets more files, and a permit can arrive after the first files of its set were passed.
+    const withheld = new Set(diverged.sets.all().filter(({ stream }) => diverged.isSaving(stream.uid)))
     for (const file of diverged.files()) {
       const uid = file.slice(0, file.indexOf('-'))
       const waiting = this.#waiting.get(uid)
-      if (skipped.has(uid) || this.#unreadable.has(file)) continue
+      if (skipped.has(uid) || this.#full.has(uid) || this.#unreadable.has(file)) continue
+      const set = diverged.sets.setOf(file)
+      if (set !== undefined && withheld.has(set)) continue
       const permit = gate === undefined ? 'all' : gate.permitFor(file)
+      if (permit === undefined && set !== undefined) withheld.add(set)
       if (permit === undefined) continue
       try {
         const isUnchanged = waiting !== undefined && this.#target(waiting.saved) === waiting.reason
@@ -114,27 +172,74 @@ export class StreamRepublisher {
     }
     this.#waiting.delete(uid)
     const entries = this.#entriesOf(saved, chunks, permit)
-    const source = Buffer.concat([chunks, Buffer.alloc(ID_BYTES)]) // `append` reads the id from the buffer of the entry.
-    const copies = this.#copiesIn(stream, saved)
-    const undecided = await send(stream, source, entries, copies, true)
-    const isDone = undecided !== undefined && (await send(stream, source, undecided, copies, false)) !== undefined
-    if (!isDone || stream.isDeleted) {
+    const searches = this.#searchesFor(stream, saved, file)
+    const sendFile = (): Promise<FilePlan | string> => this.#send(searches, { file, chunks, entries })
+    const sent = await (gate !== undefined && isLimited(stream)
+      ? gate.whileLocked(stream.record, sendFile)
+      : sendFile())
+    if (typeof sent === 'string') {
       this.#search = undefined
-      gate?.report(file, 'the stream refuses them')
+      if (sent === NO_SPACE) this.#full.set(uid, { record: stream.record, ticksLeft: NO_SPACE_TICKS })
+      gate?.report(file, sent)
       return false
     }
-    const messages = entries.reduce((sum, { records }) => sum + records, 0)
+
+    const messages = messageCountOf(sent.entries)
+    const superseded = messageCountOf(entries) - messages
     gate?.report(file, '', messages)
     await diverged.remove(file)
-    log.warn('salvage: republished stream messages from the losing side of a partition', { ...fields, messages })
+    log.warn('salvage: republished stream messages from the losing side of a partition', {
+      ...fields,
+      messages,
+      ...(superseded > 0 && { superseded }),
+    })
     return true
   }
 
-  #copiesIn(stream: Stream, { uid, fork }: SavedStream): StoredCopies {
-    const key = `${uid} ${fork?.checksum} ${stream.record.uid}`
+  /** Returns the plan that the stream has confirmed, or the reason why the file stays. */
+  async #send(searches: Searches, saved: SavedFile): Promise<FilePlan | string> {
+    const { askLeader, metadata } = this.#options
+    const { stream } = searches
+    const plan = await planFile(searches, saved)
+    const header = stream.record.settings.stream?.compactionKey
+    const needsWatch = header !== undefined && metadata().featureFlags.has(WARREN_0_5.name)
+    if (typeof plan === 'string' || !needsWatch) return carryOut(plan, searches, saved, '')
+
+    // WATCH-1. The first plan has done the long search, so the watch is short.
+    const isWatching = await ask<boolean>((done) => askLeader(stream, { kind: 'beginKeyWatch', header }, done))
+    const watchedPlan = isWatching === true ? await planFile(searches, saved) : REFUSED
+    const sent = await carryOut(watchedPlan, searches, saved, INTERNAL_PUBLISHERS.salvageWatched)
+    const hasLasted = await ask<boolean>((done) => askLeader(stream, { kind: 'endKeyWatch' }, done))
+    return hasLasted === true ? sent : REFUSED
+  }
+
+  #searchesFor(stream: Stream, saved: SavedStream, file: string): Searches {
+    const key = `${saved.uid} ${saved.fork?.checksum} ${stream.record.uid}`
+    if (this.#search?.key === key) return this.#search.searches
+
+    const searches = this.#newSearches(
+      stream,
+      saved,
+      this.#options.diverged.sets.setOf(file) ?? new SavedSet('', saved),
+    )
+    this.#search = { key, searches }
+    return searches
+  }
+
+  #newSearches(stream: Stream, { uid, fork }: SavedStream, set: SavedSet): Searches {
     const forkOffset = stream.record.uid === uid ? (fork?.offset ?? 0) : 0
-    if (this.#search?.key !== key) this.#search = { key, copies: new StoredCopies(stream, forkOffset, this.#options) }
-    return this.#search.copies
+    const newer = new NewerMessages(stream, set, { ...this.#options, chunksOf: (file) => this.#chunksOf(file) })
+    return { stream, copies: new StoredCopies(stream, forkOffset, this.#options), newer }
+  }
+
+  /** Empty if the file is damaged or gone. The attempt to republish it reports that. */
+  async #chunksOf(file: string): Promise<Buffer> {
+    const { diverged, crc32 } = this.#options
+    const { chunks } = await diverged.read(file).catch(() => ({ chunks: Buffer.alloc(0) }))
+    for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
+      if (checkChunk(chunks, at, chunks.length, crc32) !== 'valid') return Buffer.alloc(0)
+    }
+    return chunks
   }
 
   /** Until all members have the feature flag, every entry is sent as the older versions send it. */
@@ -162,12 +267,30 @@ export class StreamRepublisher {
   }
 }
 
+function isLimited({ record }: Stream): boolean {
+  return record.settings.stream?.bytesMax !== undefined || record.settings.stream?.compactionKey !== undefined
+}
+
+/** `prefix` precedes the name of each publisher. */
+async function carryOut(
+  plan: FilePlan | string,
+  searches: Searches,
+  { chunks }: SavedFile,
+  prefix: string,
+): Promise<FilePlan | string> {
+  if (typeof plan === 'string') return plan
+  const source = Buffer.concat([chunks, Buffer.alloc(ID_BYTES)]) // `append` reads the id from the buffer of the entry.
+  const undecided = await send(searches, source, plan.entries, prefix, true)
+  const isDone = undecided !== undefined && (await send(searches, source, undecided, prefix, false)) !== undefined
+  return isDone && !searches.stream.isDeleted ? plan : REFUSED
+}
+
 /** Returns the entries that need a second search (REPUBLISH-2), or undefined if the stream is unavailable. */
 async function send(
-  stream: Stream,
+  { stream, copies }: Searches,
   source: Buffer,
   entries: readonly SavedEntry[],
-  copies: StoredCopies,
+  prefix: string,
   mayRaiseSequences: boolean,
 ): Promise<readonly SavedEntry[] | undefined> {
   if (entries.length === 0) return entries
@@ -176,7 +299,7 @@ async function send(
   const idAt = source.length - ID_BYTES
   const append = ({ entryStart, end, filterStart, filterEnd }: SavedEntry, publisher: string, id: bigint): void => {
     source.writeBigUInt64BE(id, idAt)
-    stream.append(publisher, source, entryStart, end, idAt, filterStart, filterEnd)
+    stream.append(prefix + publisher, source, entryStart, end, idAt, filterStart, filterEnd)
   }
   const undecided: SavedEntry[] = []
   const raised = new Set<string>()

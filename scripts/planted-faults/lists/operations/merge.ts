@@ -43,8 +43,8 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('merge', REPUBLISHER, STREAM_TEST, {
     'stream-message-is-lost-to-a-faster-publisher': [
-      'await send(stream, source, undecided,',
-      'await send(stream, source, [],',
+      'await send(searches, source, undecided,',
+      'await send(searches, source, [],',
     ],
     'republishes-under-stricter-retention': ['hasDiverged ? lost.limits : undefined', 'undefined'],
   }),

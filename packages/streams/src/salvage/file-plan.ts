@@ -1,0 +1,91 @@
+/** Decides which entries of a saved file may be sent now (newer-messages.ts). Republishing and its dry run both ask here. */
+import type { QueueStatistics, Stream } from '@warren/broker'
+import type { EntryCursor } from '@warren/codec'
+import type { StreamTracking } from '@warren/storage'
+import type { NewerMessages } from './newer-messages.ts'
+import { ask } from './read-stream.ts'
+import type { NamedEntry, StoredCopies } from './stored-copies.ts'
+
+/** Upper estimates: an entry's id and the length of its filter value; a chunk's header and tracking entries. */
+const ENTRY_OVERHEAD_BYTES = 16
+const BATCH_OVERHEAD_BYTES = 512
+
+export const NO_SPACE = 'they would push newer messages out of the stream: raise or remove its max-length-bytes'
+export const REFUSED = 'the stream refuses them'
+
+export interface SavedEntry
+  extends Pick<EntryCursor, 'entryStart' | 'end' | 'filterStart' | 'filterEnd' | 'offset' | 'records'> {
+  /** REPUBLISH-3 */
+  readonly salvageName: string
+  readonly named: NamedEntry | undefined
+}
+
+export interface SavedFile {
+  readonly file: string
+  readonly chunks: Buffer
+  readonly entries: readonly SavedEntry[]
+}
+
+/** The searches of one stream for one set of files, which continue from file to file. */
+export interface Searches {
+  readonly stream: Stream
+  readonly copies: StoredCopies
+  readonly newer: NewerMessages
+}
+
+export interface FilePlan {
+  readonly entries: readonly SavedEntry[]
+  /** The stream exceeds its size limit with them, so retention removes messages, but no newer one. */
+  readonly removesOlder: boolean
+}
+
+/** Returns the reason if the file must wait. `plannedBytes` are those that a dry run would have appended so far. */
+export async function planFile(searches: Searches, saved: SavedFile, plannedBytes = 0): Promise<FilePlan | string> {
+  const { bytesMax, compactionKey } = searches.stream.record.settings.stream ?? {}
+
+  // NEWER-1
+  const isExceeded = bytesMax !== undefined && (await exceeds(searches, saved.entries, bytesMax - plannedBytes))
+  const displacesNewer = isExceeded && (await searches.newer.hasAny())
+  if (displacesNewer === undefined) return REFUSED
+  if (displacesNewer) return NO_SPACE
+  const removesOlder = isExceeded === true
+  if (compactionKey === undefined) return { entries: saved.entries, removesOlder }
+
+  // NEWER-2
+  const superseded = await searches.newer.supersededIn(saved.file, saved.chunks, compactionKey)
+  if (superseded === undefined) return REFUSED
+  return { entries: saved.entries.filter(({ offset }) => !superseded.has(offset)), removesOlder }
+}
+
+/** Undefined if the stream is unavailable. */
+async function exceeds(
+  { stream, copies }: Searches,
+  entries: readonly SavedEntry[],
+  bytesMax: number,
+): Promise<boolean | undefined> {
+  const statistics = await ask<QueueStatistics>((done) => stream.statistics(done))
+  if (statistics === undefined) return undefined
+  const freeBytes = Math.max(0, bytesMax - statistics.messageBytesReady)
+  if (storedBytesOf(entries) <= freeBytes) return false
+
+  // The entries that another replica or an earlier attempt has sent need no space (REPUBLISH-1, REPUBLISH-3).
+  const tracking = await ask<StreamTracking>((done) => stream.tracking(done))
+  const searched = await copies.search(entries.flatMap(({ named }) => named ?? []))
+  if (tracking === undefined || searched === undefined) return undefined
+  const isMissing = ({ named, salvageName, offset }: SavedEntry): boolean =>
+    named?.isStored !== true && offset > (tracking.sequences.get(salvageName) ?? -1n)
+  return storedBytesOf(entries.filter(isMissing)) > freeBytes
+}
+
+export function storedBytesOf(entries: readonly SavedEntry[]): number {
+  let bytes = 0
+  for (const [at, { entryStart, end, filterStart, filterEnd, records, salvageName }] of entries.entries()) {
+    bytes += end - entryStart + (filterStart < 0 ? 0 : filterEnd - filterStart) + ENTRY_OVERHEAD_BYTES
+    if (records > 1 || salvageName !== entries[at - 1]?.salvageName) bytes += BATCH_OVERHEAD_BYTES // PRODUCER-3
+  }
+  return bytes
+}
+
+export function messageCountOf(entries: readonly SavedEntry[]): number {
+  return entries.reduce((sum, { records }) => sum + records, 0)
+}
