@@ -50,6 +50,8 @@ const MANUAL = ['test/cluster/docs.test.ts']
 /** Node loads the files itself, with its compile cache. That is several times faster than Vite's transform. */
 const NATIVE: TestOptions = { experimental: { viteModuleRunner: false }, execArgv: heapFlags() }
 const SHARED: TestOptions = { ...NATIVE, isolate: false }
+/** The simulator runs the code of a real node (decision 0025). Unit tests keep the private members. */
+const AS_COMPILED: TestOptions = { execArgv: [...heapFlags(), '--import', join(root, 'test/suite/plain-members.ts')] }
 const WITH_NODES: TestOptions = {
   ...SHARED,
   globalSetup: ['test/suite/build-bundle.ts'],
@@ -76,7 +78,7 @@ const FAST_PROJECTS = [
 ]
 const SLOW_PROJECTS = [
   // The timeout only ends a run that hangs. CI runs this project beside other work.
-  project('simulator', { ...SHARED, include: SIMULATOR, testTimeout: 600_000 }),
+  project('simulator', { ...SHARED, ...AS_COMPILED, include: SIMULATOR, testTimeout: 600_000 }),
   project('exhaustive', { ...SHARED, include: [...EXHAUSTIVE, ...LONG], exclude: MOCKING, testTimeout: 120_000 }),
   project('isolated', { ...NATIVE, include: [...MEASURING, ...MOCKING.filter(isLong)], testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),

@@ -5,6 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSyn
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildConsole } from '../../packages/console/build-console.js'
+import { MESSAGE_PATH_FILE, withPlainMembers } from '../../packages/server/src/process/plain-members.js'
 import { generateProto } from '../generate/generate-proto.js'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
@@ -20,6 +21,11 @@ const REQUIRE_HTTP = {
   name: 'require-http',
   resolveId: { filter: { id: /^node:http$/ }, handler: () => '\0http.cjs' },
   load: { filter: { id: /^\0http\.cjs$/ }, handler: () => "module.exports = require('http')" },
+}
+const PLAIN_MEMBERS = {
+  name: 'plain-members',
+  // No position changes, so the source map needs no entry for this step.
+  transform: { filter: { id: MESSAGE_PATH_FILE }, handler: (code) => ({ code: withPlainMembers(code), map: null }) },
 }
 
 // A clone needs this code even if it is installed without the bundler.
@@ -58,7 +64,7 @@ async function build({ rolldown }) {
     platform: 'node',
     external: withDependencies ? [] : isDependency,
     transform: { target: TARGET },
-    plugins: [REQUIRE_HTTP],
+    plugins: [REQUIRE_HTTP, PLAIN_MEMBERS],
   })
   rmSync(dist, { recursive: true, force: true })
   // V8 stores a source with two bytes per character if any character, even in a comment, is outside Latin-1.

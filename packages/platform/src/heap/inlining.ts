@@ -13,4 +13,9 @@ export function inlineMore(): void {
   // V8 reads these flags whenever it optimises a function.
   setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${CUMULATIVE_BYTES}`)
   setFlagsFromString(`--max-inlined-bytecode-size=${FUNCTION_BYTES}`)
+
+  // Node defines these globals as getters, which V8 calls at every use.
+  for (const name of ['Buffer', 'performance', 'process'] as const) {
+    Object.defineProperty(globalThis, name, { value: globalThis[name], writable: true })
+  }
 }

@@ -1,12 +1,19 @@
 /**
  * Speeds up the start of a clone, which runs about a thousand source files instead of the bundle. For each of their
  * imports, Node's resolver examines the file, its real path and its package. That takes a quarter of the start.
+ * The sources are also compiled as for the bundle, so that a clone runs the same code.
  */
-import { type ResolveHookSync, registerHooks } from 'node:module'
+import { type LoadHookSync, type ResolveHookSync, registerHooks } from 'node:module'
+import { MESSAGE_PATH_FILE, withPlainMembers } from './plain-members.js'
 
 type Resolved = ReturnType<ResolveHookSync>
 
-/** Runs `load`, which imports modules. The hook is removed afterwards, and the bundle needs none. */
+export const loadWithPlainMembers: LoadHookSync = (url, context, nextLoad) => {
+  const loaded = nextLoad(url, context)
+  return MESSAGE_PATH_FILE.test(url) ? { ...loaded, source: withPlainMembers(String(loaded.source)) } : loaded
+}
+
+/** Runs `load`, which imports modules. The hooks are removed afterwards, and the bundle needs none. */
 export async function withFastImports<Loaded>(load: () => Promise<Loaded>): Promise<Loaded> {
   if (!import.meta.url.endsWith('.ts')) return load()
 
@@ -24,7 +31,7 @@ export async function withFastImports<Loaded>(load: () => Promise<Loaded>): Prom
     return resolved
   }
 
-  const hooks = registerHooks({ resolve })
+  const hooks = registerHooks({ resolve, load: loadWithPlainMembers })
   try {
     return await load()
   } finally {
