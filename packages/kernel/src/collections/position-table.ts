@@ -59,6 +59,8 @@ export class PositionTable {
   /** The page found last. `#latestNumber` is its number, or 0. */
   #latest: Page | undefined = undefined
   #latestNumber = 0
+  /** `#latest` is the only page, and is not in `#pages`. A short queue adds and drops that page for each message. */
+  #hasUnlistedPage = false
   /** The result of the last successful `take` or `find`. */
   takenPosition = 0
   takenMeta = 0
@@ -123,9 +125,9 @@ export class PositionTable {
   /** Visits the messages in ascending order, without copying. The callback must not modify the table. */
   forEach(take: (index: number, position: number, meta: number) => void): void {
     if (this.#size === 0) return
-    for (const number of this.#pageIndexes.sortedKeys()) {
+    for (const number of this.#sortedPageNumbers()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, metas } = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
+      const { positions, metas } = this.#page(first) as Page // The table has a page with that number.
       for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
         const position = positions[slot] as number // `slot` is in bounds.
         if (position !== EMPTY) take(first + slot, position, metas[slot] as number)
@@ -141,7 +143,7 @@ export class PositionTable {
       positions: new Float64Array(slots),
       metas: new Uint32Array(slots),
     }
-    const numbers = this.#pageIndexes.sortedKeys()
+    const numbers = this.#sortedPageNumbers()
     for (let from = 0; from < numbers.length; from += BATCH_PAGES) {
       let size = 0
       for (const number of numbers.subarray(from, from + BATCH_PAGES)) size = this.#takePage(number, batch, size)
@@ -156,6 +158,7 @@ export class PositionTable {
 
   /** Exchanges the contents of two tables in O(1). */
   swapWith(other: this): void {
+    for (const table of [this, other]) table.#listOnlyPage()
     ;[this.#pageIndexes, other.#pageIndexes] = [other.#pageIndexes, this.#pageIndexes]
     ;[this.#pages, other.#pages] = [other.#pages, this.#pages]
     ;[this.#freePageIndexes, other.#freePageIndexes] = [other.#freePageIndexes, this.#freePageIndexes]
@@ -169,9 +172,9 @@ export class PositionTable {
   /** Visits runs of consecutive indexes in ascending order. Runs may be adjacent. O(pages) if the pages are full. */
   forEachRun(take: (first: number, count: number) => void): void {
     if (this.#size === 0) return
-    for (const number of this.#pageIndexes.sortedKeys()) {
+    for (const number of this.#sortedPageNumbers()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, size } = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
+      const { positions, size } = this.#page(first) as Page // The table has a page with that number.
       if (size === PAGE_SLOTS) take(first, size)
       else for (let slot = 0; slot < PAGE_SLOTS; slot += 1) if (positions[slot] !== EMPTY) take(first + slot, 1)
     }
@@ -180,12 +183,12 @@ export class PositionTable {
   /** Returns up to `max` indexes from `from` inclusive, in the given direction. O(max + pages log pages). */
   near(from: number, isBackwards: boolean, max: number): number[] {
     const found: number[] = []
-    const numbers = this.#pageIndexes.sortedKeys()
+    const numbers = this.#sortedPageNumbers()
     if (isBackwards) numbers.reverse()
     for (const number of numbers) {
       const first = (number - 1) * PAGE_SLOTS
       if (isBackwards ? first > from : first + PAGE_SLOTS <= from) continue
-      const { positions } = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
+      const { positions } = this.#page(first) as Page // The table has a page with that number.
       for (let at = 0; at < PAGE_SLOTS; at += 1) {
         if (found.length === max) return found
         const slot = isBackwards ? PAGE_SLOTS - 1 - at : at
@@ -209,7 +212,7 @@ export class PositionTable {
   /** Moves a page's messages into the batch at offset `filled`, and returns the new offset. */
   #takePage(number: number, { indexes, positions, metas }: PositionBatch, filled: number): number {
     const first = (number - 1) * PAGE_SLOTS
-    const page = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
+    const page = this.#page(first) as Page // The table has a page with that number.
     let at = filled
     for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
       const position = page.positions[slot] as number // `slot` is in bounds.
@@ -238,6 +241,7 @@ export class PositionTable {
   #page(index: number): Page | undefined {
     const number = pageNumber(index)
     if (number === this.#latestNumber) return this.#latest
+    if (this.#size === 0 || this.#hasUnlistedPage) return undefined
     const pageIndex = this.#pageIndexes.get(number)
     if (pageIndex === undefined) return undefined
     this.#latestNumber = number
@@ -245,23 +249,46 @@ export class PositionTable {
     return this.#latest
   }
 
+  #sortedPageNumbers(): Float64Array {
+    this.#listOnlyPage()
+    return this.#pageIndexes.sortedKeys()
+  }
+
   #addPage(index: number): Page {
     const page = sparePages.pop() ?? newPage()
-    const pageIndex = this.#freePageIndexes.pop() ?? this.#pages.length
-    this.#pages[pageIndex] = page
-    this.#pageIndexes.set(pageNumber(index), pageIndex)
+    this.#listOnlyPage()
+    this.#latest = page
+    this.#latestNumber = pageNumber(index)
+    if (this.#size === 0) this.#hasUnlistedPage = true
+    else this.#listLatestPage()
     return page
   }
 
+  #listOnlyPage(): void {
+    if (!this.#hasUnlistedPage) return
+    this.#hasUnlistedPage = false
+    this.#listLatestPage()
+  }
+
+  #listLatestPage(): void {
+    const pageIndex = this.#freePageIndexes.pop() ?? this.#pages.length
+    this.#pages[pageIndex] = this.#latest
+    this.#pageIndexes.set(this.#latestNumber, pageIndex)
+  }
+
   #dropPage(index: number, page: Page): void {
-    const number = pageNumber(index)
-    const pageIndex = this.#pageIndexes.get(number) as number // The page is in the table.
-    this.#pageIndexes.delete(number)
+    if (!this.#hasUnlistedPage) this.#unlistPage(pageNumber(index))
+    this.#hasUnlistedPage = false
     this.#latestNumber = 0
     this.#latest = undefined
+    if (sparePages.length < SPARE_PAGES_MAX) sparePages.push(page)
+  }
+
+  #unlistPage(number: number): void {
+    const pageIndex = this.#pageIndexes.get(number) as number // The page is in the table.
+    this.#pageIndexes.delete(number)
     this.#pages[pageIndex] = undefined
     this.#freePageIndexes.push(pageIndex)
-    if (sparePages.length < SPARE_PAGES_MAX) sparePages.push(page)
   }
 }
 
