@@ -9,11 +9,10 @@ import type { Log, WorkUsage } from '@warren/kernel'
 import { NODE_CLOCK } from '../node-clock.ts'
 import { type Stall, StallRecorder } from './stall-recorder.ts'
 
-/**
- * The sampling period, which is also the most by which a stall is overestimated. Each sample wakes the process, so an
- * idle node samples less often.
- */
-const PERIOD_MS = { busy: 10, idle: 20 }
+/** The sampling period of a busy node, which is also the most by which a stall is overestimated. */
+const PERIOD_MS = 10
+/** With less work since the last sample, the node is idle. A timer would then cause most of its CPU time. */
+const IDLE_MS_MAX = 2
 const SECOND_MS = 1000
 const WINDOW_SECONDS = 60
 /** Stalls of this length are logged: no turn of a healthy node takes this long. */
@@ -40,7 +39,8 @@ const NOTHING: Longest = { delayMs: 0, cpuMs: 0 }
 export class LoopMonitor {
   readonly #log: Log
   readonly #secondTimer: NodeJS.Timeout
-  #timer: NodeJS.Timeout
+  readonly #timer: NodeJS.Timeout
+  #wakeUp: NodeJS.Immediate | undefined = undefined
   #seconds: Longest[] = []
   /** The maxima of the current second. */
   #longest = NOTHING
@@ -53,7 +53,7 @@ export class LoopMonitor {
   constructor(log: Log) {
     this.#log = log
     this.#secondTimer = setInterval(() => this.#endSecond(), SECOND_MS).unref()
-    this.#timer = this.#sampleLater(PERIOD_MS.idle)
+    this.#timer = setTimeout(this.#poll, PERIOD_MS).unref()
   }
 
   /** From now on, records long stalls with their heaviest vhost and connection. Forgets the stalls so far. */
@@ -77,6 +77,7 @@ export class LoopMonitor {
   stop(): void {
     clearInterval(this.#secondTimer)
     clearTimeout(this.#timer)
+    clearImmediate(this.#wakeUp)
   }
 
   #endSecond(): void {
@@ -98,14 +99,16 @@ export class LoopMonitor {
     })
   }
 
-  #sampleLater(periodMs: number): NodeJS.Timeout {
-    return setTimeout(() => {
-      this.#timer = this.#sampleLater(this.#sample() > periodMs / 2 ? PERIOD_MS.busy : PERIOD_MS.idle)
-    }, periodMs).unref()
+  readonly #poll = (): void => {
+    if (activeMs() - this.#activeMs < IDLE_MS_MAX) {
+      this.#wakeUp = setImmediate(this.#poll).unref() // It does not wake the loop, but runs after the next event.
+      return
+    }
+    this.#sample()
+    this.#timer.refresh()
   }
 
-  /** Returns the milliseconds for which the loop was busy since the previous sample. */
-  #sample(): number {
+  #sample(): void {
     const [active, cpu] = [activeMs(), threadCpuMs()]
     const delayMs = active - this.#activeMs
     const cpuMs = Math.min(delayMs, cpu - this.#cpuMs)
@@ -114,7 +117,6 @@ export class LoopMonitor {
     const before = this.#longest
     this.#longest = { delayMs: Math.max(before.delayMs, delayMs), cpuMs: Math.max(before.cpuMs, cpuMs) }
     this.#unlogged = this.#stalls?.sampled(delayMs, cpuMs) ?? this.#unlogged
-    return delayMs
   }
 }
 
