@@ -210,7 +210,7 @@ export class Turn {
     // During a run, work marked for a later phase is done in that run, and `run` schedules another for the remainder.
     if (this.#request !== 'none' || this.#isRunning) return
     this.#request = 'scheduled'
-    this.#timers.soon(() => {
+    this.scheduler.turnEnd.schedule(() => {
       this.#request = 'none'
       this.#averageInputs += (this.#inputs - this.#averageInputs) / 8
       this.#inputs = 0

@@ -425,3 +425,20 @@ test('small clients are handled in batches of a few hundred, also after they hav
   runTurns(1)
   expect(handled()).toBe(257 + 256)
 })
+
+test("the node's own tasks get more of a turn that many small clients have made longer", () => {
+  const { scheduler, client, runTurns } = start()
+  const handshakes = new WorkSource('broker', 'TLS handshakes')
+  for (let index = 0; index < 100; index += 1) scheduler.defer(handshakes, () => scheduler.charge(SLICE_UNITS))
+  for (let index = 0; index < 160; index += 1) {
+    const { source } = client(`c${index}`)
+    scheduler.beginInput(source)
+    scheduler.prepay()
+    scheduler.endInput(source)
+  }
+
+  runTurns(1)
+  expect(handshakes.tasks.size, 'eleven slices beside the clients').toBe(89)
+  runTurns(1)
+  expect(handshakes.tasks.size, 'one slice on a quiet node').toBe(88)
+})

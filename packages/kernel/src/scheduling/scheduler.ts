@@ -21,6 +21,7 @@
 import type { Clock, Timers } from '../clock.ts'
 import { Fifo } from '../collections/fifo.ts'
 import { FairQueue } from './fair-queue.ts'
+import { TurnEnd } from './turn-end.ts'
 import { WorkSource } from './work-source.ts'
 import { WorkTimer } from './work-timer.ts'
 import { SLICE_UNITS } from './work-units.ts'
@@ -64,7 +65,7 @@ export class Scheduler {
   readonly broker = new WorkSource('broker', 'broker')
   /** The source that is charged now. */
   current: WorkSource = this.broker
-  readonly #timers: Timers
+  readonly turnEnd: TurnEnd
   readonly #timer: WorkTimer
   readonly #waiting = new FairQueue<WorkSource>()
   readonly #byVhost = new Map<string, WorkSource>()
@@ -90,7 +91,7 @@ export class Scheduler {
 
   /** Without a clock, only counted units are charged. */
   constructor(timers: Timers, clock?: Clock) {
-    this.#timers = timers
+    this.turnEnd = new TurnEnd(timers)
     this.#timer = new WorkTimer(clock)
   }
 
@@ -258,6 +259,8 @@ export class Scheduler {
 
     this.current = next
     this.#budget = budget
+    // The time has just been charged, so a short step needs no further read of the clock.
+    if (this.#isTurnEndScheduled) this.#postponeCheck()
     if (next.turn !== this.turn) {
       next.turn = this.turn
       next.turnUnits = 0
@@ -281,8 +284,12 @@ export class Scheduler {
 
   #check(): void {
     this.#chargeTime()
-    this.#checkAtUnits = this.units + Math.ceil(CHECK_PART * this.sliceUnits)
+    this.#postponeCheck()
     this.#scheduleTurnEnd()
+  }
+
+  #postponeCheck(): void {
+    this.#checkAtUnits = this.units + Math.ceil(CHECK_PART * this.sliceUnits)
   }
 
   #enqueue(source: WorkSource): void {
@@ -293,7 +300,7 @@ export class Scheduler {
   #scheduleTurnEnd(): void {
     if (this.#isTurnEndScheduled) return
     this.#isTurnEndScheduled = true
-    this.#timers.soon(this.#nextTurn)
+    this.turnEnd.schedule(this.#nextTurn)
   }
 
   readonly #nextTurn = (): void => {
@@ -311,26 +318,34 @@ export class Scheduler {
     this.#attributedUnits = 0
     this.#inputUnits = 0
     this.#reservedUnits = 0
-    this.#checkAtUnits = Math.ceil(CHECK_PART * this.sliceUnits)
+    this.#postponeCheck()
 
+    const shareUnits = Math.max(this.sliceUnits, Math.floor(taskUnits / Math.max(1, this.#waiting.size)))
     // A source that returns to the queue during this loop waits for the next turn.
     for (let left = this.#waiting.size; left > 0; left -= 1) {
       if (this.units + this.#reservedUnits >= taskUnits || this.#prepaid >= PREPAID_MAX) break // SCHEDULER-1
       const source = this.#waiting.shift()
       if (source?.backlog?.isOutrun === true)
         source.backlog.afterwards(() => this.#enqueue(source)) // SCHEDULER-4
-      else if (source !== undefined) this.#serve(source)
+      else if (source !== undefined) this.#serve(source, this.#unitsFor(source, shareUnits))
     }
     if (this.#waiting.size > 0) this.#scheduleTurnEnd()
   }
 
-  /** Runs the source's present tasks until it has had its share of the turn. */
-  #serve(source: WorkSource): void {
+  /** `shareUnits` is an equal part of the turn's budget for tasks. */
+  #unitsFor(source: WorkSource, shareUnits: number): number {
+    // The node's own tasks, such as TLS handshakes, prepay nothing, and must not slow down as turns get longer.
+    if (source.kind === 'broker') return shareUnits
+    // A busy peer's records are always parked. With a single slice, it would cause three times the syncs and batches.
+    if (source.kind === 'peer' && this.#waiting.size === 0) return HEAVY_INPUT_SLICES * this.sliceUnits
+    return this.sliceUnits
+  }
+
+  /** Runs the source's present tasks until they have taken `units`. */
+  #serve(source: WorkSource, units: number): void {
     const tasks = source.tasks ?? new Fifo()
     this.#served = source
-    // A busy peer's records are always parked. With a single slice, it would cause three times the syncs and batches.
-    const slices = source.kind === 'peer' && this.#waiting.size === 0 ? HEAVY_INPUT_SLICES : 1
-    this.#servedUntilUnits = this.units + slices * this.sliceUnits
+    this.#servedUntilUnits = this.units + units
     this.runAs(source, () => {
       for (let left = tasks.size; left > 0 && this.mayRun(source); left -= 1) {
         if (source.backlog === undefined) this.beginStep()

@@ -156,7 +156,9 @@ export class TcpListener {
   }
 
   #arrive(accepted: Socket): void {
-    const { proxyTimeoutMs, preLoginLimiter } = this.#dependencies
+    const { broker, proxyTimeoutMs, preLoginLimiter } = this.#dependencies
+    broker.turn.scheduler.turnEnd.extend()
+
     const own = endpointsOf(accepted)
     if (own === undefined) {
       accepted.destroy() // The client has already disconnected.

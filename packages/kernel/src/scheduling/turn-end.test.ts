@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest'
+import { ITERATIONS_PER_TURN_MAX, TurnEnd } from './turn-end.ts'
+
+/** Runs a busy node's loop while `clients` connect, and returns the iterations in which its first turns end. */
+function turnEndsWith(clients) {
+  const immediates = []
+  const turnEnd = new TurnEnd({ soon: (callback) => immediates.push(callback) })
+  const ends = []
+  let iteration = 1
+  const endTurn = () => {
+    ends.push(iteration)
+    turnEnd.schedule(endTurn)
+  }
+
+  turnEnd.schedule(endTurn)
+  for (; ends.length < 3; iteration += 1) {
+    if (iteration <= clients) turnEnd.extend()
+    for (const callback of immediates.splice(0)) callback()
+  }
+  return ends
+}
+
+test('without new connections, each iteration is a turn', () => {
+  expect(turnEndsWith(0)).toEqual([1, 2, 3])
+})
+
+test('waiting connections are accepted in one turn', () => {
+  expect(turnEndsWith(5)).toEqual([6, 7, 8])
+})
+
+test('turns still end during a flood of connections', () => {
+  expect(turnEndsWith(1000)).toEqual([1, 2, 3].map((turn) => turn * ITERATIONS_PER_TURN_MAX))
+})
