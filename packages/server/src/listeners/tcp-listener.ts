@@ -1,12 +1,5 @@
-/**
- * Accepts TCP connections and passes them to a protocol.
- *
- * All sockets read into one shared buffer: libuv fills it and calls back in one step, and a connection keeps no
- * reference to a chunk. This avoids a 64 KiB allocation per read (1.5-1.8x less CPU with 1 KiB messages). net.Server
- * has no `onread` option, so the accepted handle is wrapped in a new socket. TLS connections, and runtimes that hide
- * the handle, use ordinary 'data' events.
- */
-import { createServer, type Server, Socket } from 'node:net'
+/** Accepts TCP connections and passes them to a protocol. */
+import { createServer, type Server, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { TlsFacts, TransportFacts } from '@warren/broker'
 import type { Address } from '@warren/config'
@@ -20,6 +13,7 @@ import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
 import { resetSocket } from './reset-socket.ts'
+import { decryptInto, readingInto } from './shared-read-buffer.ts'
 import { encryptInSlices } from './sliced-encryption.ts'
 import { SocketTransport } from './socket-transport.ts'
 import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
@@ -220,8 +214,7 @@ export class TcpListener {
 
   #accept(accepted: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
     const client: Client = { connection: undefined, transport: undefined }
-    const socket = this.#withSharedBuffer(accepted, client)
-    if (socket !== accepted) replaceSocket(accepted, socket)
+    const socket = readingInto(accepted, this.#readBuffer, this.#onRead(client), this.#dependencies.log)
     this.#connect(socket, socket, client, acceptedClient, undefined)
     if (client.transport !== undefined) client.transport.descriptor = descriptorOf(socket)
     if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
@@ -238,7 +231,7 @@ export class TcpListener {
     }
     const client: Client = { connection: undefined, transport: undefined }
     this.#connect(socket, acceptedSocket(socket), client, acceptedClient, tls)
-    this.#listenTo(socket, client)
+    if (!decryptInto(socket, this.#readBuffer, this.#onRead(client))) this.#listenTo(socket, client)
     socket.resume()
   }
 
@@ -313,6 +306,10 @@ export class TcpListener {
     })
   }
 
+  #onRead(client: Client): (bytes: number) => void {
+    return (bytes) => this.#received(client, this.#readBuffer, bytes)
+  }
+
   #listenTo(socket: Socket, client: Client): void {
     socket.on('data', (chunk: Buffer) => this.#received(client, chunk, chunk.length))
   }
@@ -332,40 +329,6 @@ export class TcpListener {
       goOn()
     }, goOn)
   }
-
-  /**
-   * Returns a socket for the same connection that reads into the shared buffer, or `accepted` if that is impossible.
-   */
-  #withSharedBuffer(accepted: Socket, client: Client): Socket {
-    const handle: unknown = Reflect.get(accepted, '_handle')
-    if (typeof handle !== 'object' || handle === null) return accepted
-    try {
-      const options = {
-        handle,
-        pauseOnCreate: true,
-        onread: {
-          buffer: this.#readBuffer,
-          callback: (bytes: number) => {
-            this.#received(client, this.#readBuffer, bytes)
-            return true
-          },
-        },
-      }
-      // The type declarations describe `handle` as a class that does not exist at run time.
-      const socket = new Socket(options as unknown as ConstructorParameters<typeof Socket>[0])
-      Reflect.set(accepted, '_handle', null) // The new socket owns the handle now.
-      return socket
-    } catch (error) {
-      this.#dependencies.log.debug('shared read buffer unavailable: using data events', { reason: String(error) })
-      return accepted
-    }
-  }
-}
-
-/** Moves the listeners for the end of the connection, so that the old socket need not stay in memory until then. */
-function replaceSocket(old: Socket, socket: Socket): void {
-  for (const listener of old.listeners('close')) socket.on('close', listener as () => void)
-  old.removeAllListeners('close').destroy()
 }
 
 /** Negative on Windows, and in runtimes that hide the handle. */
