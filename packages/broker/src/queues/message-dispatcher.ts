@@ -88,8 +88,12 @@ export class MessageDispatcher {
     if (targetCount > TARGETS_MAX) return this.#publishInPieces(targets.slice(0, targetCount), message, tracker, seqNo)
     if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
     const refusesDurable = this.refusesConfirms && message.isPersistent && tracker !== undefined
+
+    // WAITING-1: no message overtakes the earlier ones that wait for an unreachable node.
     const isBehindOthers = message.mayWait && !this.#waiting.isEmpty
     if (!message.mayWait && !this.#waiting.isEmpty) this.#waiting.flush(targets.slice(0, targetCount))
+
+    // Sort the targets. Nothing is written until every local queue has answered.
     let awaited: QueueHandle[] | undefined
     const local = this.#spareTargets?.emptied() ?? new AdmittedTargets({ canBlock: true })
     this.#spareTargets = undefined
@@ -129,6 +133,8 @@ export class MessageDispatcher {
       }
     }
     this.#spareTargets = local
+
+    // Write the local copy.
     const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message)
     const { isRefused, reachedLimit, memoryGate, wakeGate } = local
     const publisher = this.#publisher
@@ -137,12 +143,15 @@ export class MessageDispatcher {
       const copies = (clientCount + resendCount) * (WORK.record + copyUnits(message.bodyBytes))
       publisher.scheduler.charge((targetCount - local.admittedCount) * WORK.target + copies)
     }
+
+    // The tracker must know the number of parts before any of them is settled, which forwarding can do at once.
     const localCount = parts.count
     if (tracker !== undefined) {
       tracker.expect(seqNo, localCount + clientCount + resendCount + (isRefused ? 1 : 0))
       if (localCount > 0) parts.reportTo(tracker, seqNo)
       if (isRefused) tracker.partFailed(seqNo, reachedLimit)
     }
+
     const localGate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
     const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate)
     return memoryGate ?? gate ?? backlogGate
@@ -159,7 +168,7 @@ export class MessageDispatcher {
   ): FlowGate | undefined {
     let gate = localGate
     for (let i = 0; i < clientCount; i += 1) {
-      const client = this.#clients[i] as PeerClient // i < linkCount.
+      const client = this.#clients[i] as PeerClient // i < clientCount.
       client.publish(message, tracker, seqNo)
       if (client.gate.isShut) gate = client.gate
     }

@@ -203,6 +203,8 @@ export class LocalPublisher {
     parts.mirroredCount = 0
     const references = count + dormant.length
     if (references === 0) return parts
+
+    // The deduplication ids precede the message in the log.
     const { recordBytes, isPersistent: persistent, source, contentEnd } = message
     this.scheduler.charge(count * WORK.target + copyUnits(recordBytes))
     let durableCount = dormant.length === 0 ? 0 : this.#prepareDormant(dormant, persistent)
@@ -212,6 +214,8 @@ export class LocalPublisher {
       queue.admission.noteId(target) // DEDUP-1
       if (persistent && queue.isDurable) durableCount += 1
     }
+
+    // One log entry names every durable queue, with the index that the message is about to get there.
     const messageLog = this.#messageLog
     const isNumbered = producer !== undefined
     const position = messageLog.beginMessage(
@@ -235,6 +239,8 @@ export class LocalPublisher {
       if (target < durableCount) this.#setDormantTargets(dormant, target)
     }
     const logSequence = messageLog.endMessage()
+
+    // A queue may release its reference at once, so all references are taken before the first enqueue.
     if (references > 1) messageLog.retain(position, references - 1)
     if (dormant.length > 0) enqueueInDormant(dormant, position, message, recordBuffer, recordOffset)
     parts.joinedFrom = Number.POSITIVE_INFINITY
@@ -253,6 +259,7 @@ export class LocalPublisher {
       this.scheduler.charge(WORK.replication + copyUnits(recordBytes))
       if (full !== undefined) this.#shut(full)
     }
+
     if (durableCount === 0) return parts
     parts.logSequence = logSequence
     this.#turn.logDirty()
