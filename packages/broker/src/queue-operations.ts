@@ -3,6 +3,7 @@ import type { FieldTable } from '@warren/codec'
 import type { LogIndex, NodeId, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MachineOutcome, QueueCounts, Selector } from '@warren/queue'
+import type { MemoryRefusal } from './memory/memory-uses.ts'
 
 /** Charges the memory behind a view once, however many hold it. */
 export interface BodyHolder {
@@ -179,7 +180,8 @@ export type QueueError =
   /** The leader did not answer in time, so the outcome is unknown. */
   | { readonly kind: 'timeout' }
   /** The metadata could not be changed (no majority). */
-  | { readonly kind: 'unavailable'; readonly text: string }
+  /** `memory` is set if the leader's node has no memory to open the queue. */
+  | { readonly kind: 'unavailable'; readonly text: string; readonly memory?: MemoryRefusal }
 
 export interface DeleteOptions {
   readonly ifUnused: boolean

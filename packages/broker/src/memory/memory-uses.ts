@@ -120,12 +120,3 @@ export function memoryRefusalText({ use, max, vhost }: MemoryRefusal): string {
   const ofVhost = vhost === undefined ? '' : ` for vhost '${vhost}'`
   return `the node's memory for ${MEMORY_USES[use].text} (${max} bytes) is used up${ofVhost}; raise vm_memory_high_watermark or retry later`
 }
-
-/** The refusal that a `memoryRefusalText` describes, because the error of a queue on another node has only the text. */
-export function memoryRefusalOf(text: string): MemoryRefusal | undefined {
-  const [, useText, max, vhost] =
-    /^the node's memory for (.+?) \((\d+) bytes\) is used up(?: for vhost '(.*)')?;/s.exec(text) ?? []
-  const use = MEMORY_USE_NAMES.find((name) => MEMORY_USES[name].text === useText)
-  if (use === undefined) return undefined
-  return { kind: 'memoryLimit', use, max: Number(max), ...(vhost === undefined ? {} : { vhost }) }
-}

@@ -1,5 +1,5 @@
 /** Opens the queue that a grant names. Each function throws a `Refusal`. */
-import { memoryRefusalOf, type QueueError, type QueueHandle } from '@warren/broker'
+import type { QueueError, QueueHandle } from '@warren/broker'
 import { assertNever, type QueueName, type VhostName } from '@warren/kernel'
 import { entityText, isReplaceable, type Metadata, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
@@ -80,7 +80,7 @@ export function queueRefusal(scope: ChannelScope, queue: QueueRecord, error: Que
     case 'timeout':
       return new Refusal({ kind: 'timedOut', subject: entityText(entity) })
     case 'unavailable':
-      return new Refusal(memoryRefusalOf(error.text) ?? { kind: 'timedOut', subject: entityText(entity) })
+      return new Refusal(error.memory ?? { kind: 'timedOut', subject: entityText(entity) })
     default:
       return assertNever(kind)
   }

@@ -87,7 +87,8 @@ export class LocalHandle implements QueueOperations {
   /** OPENING-2. As `awake`, for a client's request, which is refused if the vhost has no memory for the open queue. */
   awakeFor(purpose: WakePurpose): Result<LocalQueue, QueueError> {
     const refusal = this.dormant === undefined ? undefined : this.#dependencies.wakeRefusal(this.record, purpose)
-    return refusal === undefined ? ok(this.awake()) : fail({ kind: 'unavailable', text: memoryRefusalText(refusal) })
+    if (refusal === undefined) return ok(this.awake())
+    return fail({ kind: 'unavailable', text: memoryRefusalText(refusal), memory: refusal })
   }
 
   /**

@@ -79,6 +79,8 @@ test.each<QueueError>([
   { kind: 'notEmpty' },
   { kind: 'timeout' },
   { kind: 'unavailable', text: 'no majority' },
+  { kind: 'unavailable', text: 'no memory', memory: { kind: 'memoryLimit', use: 'queue', max: 100 } },
+  { kind: 'unavailable', text: 'no memory', memory: { kind: 'memoryLimit', use: 'queue', max: 100, vhost: "anna's" } },
 ])('the error $kind reads as it was written', (error) => {
   expect(readStatus(written((writer) => writeStatus(error, writer)))).toEqual(error)
 })

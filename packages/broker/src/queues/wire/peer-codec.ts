@@ -45,6 +45,7 @@
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
 import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
+import { MEMORY_USE_NAMES } from '../../memory/memory-uses.ts'
 import type { BrowsedPage, Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../queue-operations.ts'
 
 /** Version 2 sends messages with their heads. Batches of another version are ignored. */
@@ -141,6 +142,12 @@ export const STATUS_OK = 0
 export function writeStatus(error: QueueError | undefined, writer: ByteWriter): void {
   writer.u8(error === undefined ? STATUS_OK : errorCode(error))
   if (error !== undefined && 'text' in error) writer.longstr(error.text)
+  if (error?.kind !== 'unavailable' || error.memory === undefined) return
+
+  // An older node reads only the text.
+  writer.shortstr(error.memory.use)
+  writer.double(error.memory.max)
+  writer.longstr(error.memory.vhost ?? '')
 }
 
 /** Undefined for a success. */
@@ -163,9 +170,18 @@ export function readStatus(reader: ByteReader): QueueError | undefined {
       return { kind: 'timeout' }
     case 8:
       return { kind: 'selectorRefused', text: reader.longstr() }
+    case 9:
+      return readMemoryRefusal(reader)
     default:
       return { kind: 'unavailable', text: reader.longstr() }
   }
+}
+
+function readMemoryRefusal(reader: ByteReader): QueueError {
+  const [text, useName, max, vhost] = [reader.longstr(), reader.shortstr(), reader.double(), reader.longstr()]
+  const use = MEMORY_USE_NAMES.find((name) => name === useName)
+  if (use === undefined) return { kind: 'unavailable', text } // A later version may have more uses.
+  return { kind: 'unavailable', text, memory: { kind: 'memoryLimit', use, max, ...(vhost === '' ? {} : { vhost }) } }
 }
 
 function errorCode(error: QueueError): number {
@@ -183,7 +199,7 @@ function errorCode(error: QueueError): number {
     case 'timeout':
       return 6
     case 'unavailable':
-      return 7
+      return error.memory === undefined ? 7 : 9
     case 'selectorRefused':
       return 8
     default:
