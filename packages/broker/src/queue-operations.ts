@@ -179,8 +179,7 @@ export type QueueError =
   | { readonly kind: 'notEmpty' }
   /** The leader did not answer in time, so the outcome is unknown. */
   | { readonly kind: 'timeout' }
-  /** The metadata could not be changed (no majority). */
-  /** `memory` is set if the leader's node has no memory to open the queue. */
+  /** The metadata could not be changed (no majority), or the leader's node has no `memory` to open the queue. */
   | { readonly kind: 'unavailable'; readonly text: string; readonly memory?: MemoryRefusal }
 
 export interface DeleteOptions {

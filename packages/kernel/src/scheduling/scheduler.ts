@@ -91,7 +91,7 @@ export class Scheduler {
 
   /** Without a clock, only counted units are charged. */
   constructor(timers: Timers, clock?: Clock) {
-    this.turnEnd = new TurnEnd(timers)
+    this.turnEnd = new TurnEnd(timers, clock)
     this.#timer = new WorkTimer(clock)
   }
 

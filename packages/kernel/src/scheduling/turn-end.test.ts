@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { ITERATIONS_PER_TURN_MAX, TurnEnd } from './turn-end.ts'
 
 /** Runs a busy node's loop while `clients` connect, and returns the iterations in which its first turns end. */
-function turnEndsWith(clients) {
+function turnEndsWith(clients, iterationMs = 0) {
   const immediates = []
-  const turnEnd = new TurnEnd({ soon: (callback) => immediates.push(callback) })
-  const ends = []
   let iteration = 1
+  const turnEnd = new TurnEnd({ soon: (callback) => immediates.push(callback) }, { nowMs: () => iteration * iterationMs })
+  const ends = []
   const endTurn = () => {
     ends.push(iteration)
     turnEnd.schedule(endTurn)
@@ -30,4 +30,8 @@ test('waiting connections are accepted in one turn', () => {
 
 test('turns still end during a flood of connections', () => {
   expect(turnEndsWith(1000)).toEqual([1, 2, 3].map((turn) => turn * ITERATIONS_PER_TURN_MAX))
+})
+
+test('slow iterations end an extended turn earlier', () => {
+  expect(turnEndsWith(1000, 2)).toEqual([3, 6, 9])
 })

@@ -5,18 +5,22 @@
  * of all others. A turn is therefore extended while connections arrive. The further iterations are short, because no
  * budget is renewed and no output is sent.
  */
-import type { Timers } from '../clock.ts'
+import type { Clock, Timers } from '../clock.ts'
 
 /** Accepting this many connections takes about as long as a turn of many busy clients. */
 export const ITERATIONS_PER_TURN_MAX = 32
+/** Other work in the further iterations must not delay the output of established clients for longer than this. */
+const EXTENSION_MS_MAX = 4
 
 export class TurnEnd {
   readonly #timers: Timers
+  readonly #clock: Clock | undefined
   /** The callbacks that wait for the end of an extended turn. Undefined while the turn is not extended. */
   #postponed: (() => void)[] | undefined = undefined
   #isExtensionRequested = false
 
-  constructor(timers: Timers) {
+  constructor(timers: Timers, clock?: Clock) {
+    this.#clock = clock
     this.#timers = timers
   }
 
@@ -28,19 +32,23 @@ export class TurnEnd {
     })
   }
 
-  /** Adds the next iteration to the current turn, up to `ITERATIONS_PER_TURN_MAX`. */
+  /** Adds the next iteration to the current turn, within the limits above. */
   extend(): void {
     this.#isExtensionRequested = true
     if (this.#postponed !== undefined) return
     this.#postponed = []
-    this.#timers.soon(() => this.#iterationEnded(1))
+    this.#timers.soon(() => this.#iterationEnded(1, this.#nowMs + EXTENSION_MS_MAX))
   }
 
-  #iterationEnded(count: number): void {
-    const continues = this.#isExtensionRequested && count < ITERATIONS_PER_TURN_MAX
+  get #nowMs(): number {
+    return this.#clock?.nowMs() ?? 0
+  }
+
+  #iterationEnded(count: number, untilMs: number): void {
+    const continues = this.#isExtensionRequested && count < ITERATIONS_PER_TURN_MAX && this.#nowMs < untilMs
     this.#isExtensionRequested = false
     if (continues) {
-      this.#timers.soon(() => this.#iterationEnded(count + 1))
+      this.#timers.soon(() => this.#iterationEnded(count + 1, untilMs))
       return
     }
 

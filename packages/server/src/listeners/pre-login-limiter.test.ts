@@ -17,3 +17,12 @@ test('an address that is full keeps out nobody else, and who has logged in makes
   expect(preLoginLimiter.admit('c')).toBeUndefined()
   expect(preLoginLimiter.count).toBe(5)
 })
+
+test('clients are accepted in crowds only up to a quarter of the lower limit', () => {
+  const limiter = new PreLoginLimiter({ inAll: 100, perAddress: 8 })
+  const loggedIn = limiter.admit('a')
+  limiter.admit('b')
+  expect(limiter.isFarBelowLimits).toBe(false)
+  loggedIn()
+  expect(limiter.isFarBelowLimits).toBe(true)
+})

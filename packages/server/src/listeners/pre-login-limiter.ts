@@ -21,6 +21,11 @@ export class PreLoginLimiter {
     return this.#count
   }
 
+  /** If false, further clients are better left in the system's backlog, where they count against no limit. */
+  get isFarBelowLimits(): boolean {
+    return this.#count < Math.min(this.#limits.inAll, this.#limits.perAddress) / 4
+  }
+
   /**
    * Returns undefined at a limit. Otherwise returns an idempotent function to call once the client has logged in or
    * disconnected. `address` is undefined until the PROXY header has been read.
