@@ -13,7 +13,7 @@ const PROCESS_SHARDS = 6
 const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node-24.js']
 const IMAGE_FILES = ['.dockerignore', 'deploy/container/', 'deploy/compose/', 'test/containers/docker/']
 const FORMATION_FILES = [
-  'packages/server/src/formation/',
+  'packages/server/src/lifecycle/formation/',
   'packages/server/src/membership/',
   'packages/node-files/',
   'packages/config/src/cluster/',

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type NodeId, type NodeName, SILENT_LOG } from '@warren/kernel'
 import { NO_INTENT, readBootIntent } from '@warren/node-files'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { PeerState } from '../formation/formation-rules.ts'
+import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from './forced-start.ts'
 import { newIdentity } from './identity.ts'
 

@@ -6,7 +6,7 @@
 import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { addBootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
 import type { ForceRefusal } from '@warren/operations'
-import type { PeerState } from '../formation/formation-rules.ts'
+import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
 import type { Identity } from '../lifecycle/identity-file.ts'
 
 type Probe = (peer: NodeName) => Promise<PeerState>

@@ -13,7 +13,7 @@ import { CertificateReloader, type LogControl, type LoopMonitor, type NodeNames,
 import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
 import type { ClientCertificates } from '../application/listener-table.ts'
 import { AuditLog } from '../auditing/audit-log.ts'
-import { probePeer } from '../formation/peer-discovery.ts'
+import { probePeer } from '../membership/peer-discovery.ts'
 import { type Identity, readIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
 import type { IdentityFiles } from '../lifecycle/identity-store.ts'
 import { type InterNode, newIdentity } from '../membership/identity.ts'

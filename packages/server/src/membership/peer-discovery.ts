@@ -4,7 +4,7 @@ import type { FormationConfig } from '@warren/config'
 import { FORMATION_STATE, type FormationState } from '@warren/control'
 import { errorMessage, fail, type NodeName, ok, parseNodeName, type Result } from '@warren/kernel'
 import { type ControlFailure, executeControl, findNode, type TlsIdentity } from '@warren/rpc/client'
-import type { PeerState } from './formation-rules.ts'
+import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
 
 const PROBE_MS = 2_000
 
