@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clusterStatus, type LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
+import { connect } from 'amqplib'
 import { afterEach, expect, test } from 'vitest'
 
 let folder = ''
@@ -57,43 +58,68 @@ test('a node waits for the first of the list, answers meanwhile, stops when told
   expect(await clusterStatus(first)).toMatchObject({ disc: [first.name], ram: [second.name] })
 })
 
-test('the first of the list that has lost its disk founds no second cluster', async () => {
-  const [first, ...others] = await listedNodes(3)
-  if (first === undefined) throw new Error('three nodes')
+async function declareQueue({ options }: LocalNode): Promise<void> {
+  const connection = await connect(`amqp://127.0.0.1:${options.amqpPort}`)
+  await (await connection.createChannel()).assertQueue('local')
+  await connection.close()
+}
+
+async function restartWiped(wiped: LocalNode): Promise<void> {
+  await wiped.kill()
+  rmSync(wiped.options.folder, { recursive: true })
+  wiped.start()
+}
+
+test('a first node that has lost its disk rejoins, unless it had the only replica of a queue', async () => {
+  const [first, second] = await listedNodes(3)
   for (const each of nodes) each.start()
   await Promise.all(nodes.map((each) => each.ready()))
-  await first.kill()
-  rmSync(first.options.folder, { recursive: true })
-  first.start()
+  await first.stop()
+  await restartWiped(first)
+  await first.ready()
+  expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
+
+  await declareQueue(first)
+  await restartWiped(first)
   expect(await first.exited()).toBe(69)
-  expect(logOf(first)).toMatch(
-    /BOOT FAILED \{error,\{inconsistent_cluster,"Node (rabbit[23]@localhost) thinks it's clustered with node rabbit1@localhost, but rabbit1@localhost disagrees"\}\}: .* Run forget_cluster_node rabbit1@localhost on \1/,
-  )
-  await until('it may be forgotten', async () => {
-    return (await node(2).control('forget_cluster_node', [first.name])) !== undefined
-  })
+  expect(logOf(first)).toMatch(/BOOT FAILED .*inconsistent_cluster.* queue 'local' .*forget_cluster_node rabbit1@localhost/)
+  await second.mustCtl('forget_cluster_node', first.name)
   first.start()
   await first.ready()
-  expect((await clusterStatus(first)).running).toEqual([first.name, ...others.map(({ name }) => name)])
+  expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
 })
 
-test('a first node that lost its disk while all were down stops serving when its cluster returns (SEPARATE-2)', async () => {
+test('a first node that lost its disk while all were down refuses clients, and then rejoins (SEPARATE-4)', async () => {
   const [first, second, third] = await listedNodes(3, 'cluster_formation.discovery_retry_limit = 1')
   for (const each of nodes) each.start()
   await Promise.all(nodes.map((each) => each.ready()))
   await first.stop()
   await Promise.all([second.kill(), third.kill()])
-  rmSync(first.options.folder, { recursive: true })
-  first.start()
+  await restartWiped(first)
   await first.ready()
+  await first.mustCtl('check_port_connectivity')
+  await expect(declareQueue(first)).rejects.toThrow()
 
   for (const each of [second, third]) each.start()
+  await until('it has joined', () => logOf(first).includes('node joined a cluster'))
+  await Promise.all(nodes.map((each) => each.ready()))
+  await declareQueue(first)
+  expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
+})
+
+test('a second cluster with data of its own stops serving, and waits for an operator (SEPARATE-2, SEPARATE-5)', async () => {
+  const [first, second] = await listedNodes(2, 'cluster_formation.discovery_retry_limit = 1')
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready()))
+  for (const each of nodes) await each.stop()
+  await restartWiped(first)
+  await first.ready()
+  await first.mustCtl('add_vhost', 'own')
+
+  second.start()
   await until('it gives way', () => logOf(first).includes('run stop_app, reset and start_app'))
   expect(await first.control('check_running', [])).toBeUndefined()
-
-  await until('it is forgotten', async () => (await second.control('forget_cluster_node', [first.name])) !== undefined)
   for (const command of ['stop_app', 'reset', 'start_app']) await first.mustCtl(command)
-  await third.ready()
   expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
 })
 
@@ -108,6 +134,5 @@ test('a forgotten seed that lists only itself does not stay a separate cluster (
   for (const command of ['stop_app', 'reset']) await seed.mustCtl(command)
   await seed.ctl('start_app', '--timeout', '20')
   // On a busy machine the probe can arrive after the seed has formed a cluster, which then gives way.
-  const outcome = new RegExp(`node joined a cluster|not in the cluster of ${other.name}`)
-  await until('it has joined or given way', () => outcome.test(logOf(seed)))
+  await until('it has joined', () => logOf(seed).includes('node joined a cluster'))
 })

@@ -107,17 +107,13 @@ test('a node that was forgotten while it was frozen stops its application, and i
   )
 })
 
-test('a node that was reset by force has to be forgotten before it can join again', async () => {
+test('a node that was reset by force replaces its former member when it joins again', async () => {
   const [first, second] = nodes()
   await second.mustCtl('stop_app')
   expect(await second.mustCtl('force_reset')).toBe(`Forcefully resetting node ${TWO} ...\n`)
   expect(await clusterStatus(first)).toEqual({ disc: [ONE, TWO], ram: [], running: [ONE] })
   const seed = `${ONE}:${first.options.clusterPort}`
-  const refused = await second.ctl('join_cluster', seed)
-  expect(refused.exitCode).toBe(69)
-  expect(refused.stderr).toContain(disagrees(ONE, TWO))
   expect((await second.ctl('forget_cluster_node', ONE)).stderr).toContain('{:not_a_cluster_node')
-  await first.mustCtl('forget_cluster_node', TWO)
   await second.mustCtl('join_cluster', seed)
   await second.mustCtl('reset') // Also before its first start.
   await second.mustCtl('join_cluster', seed, '--ram')

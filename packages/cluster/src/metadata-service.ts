@@ -77,7 +77,7 @@ export class MetadataService implements MetadataAccess {
   readonly #absences: Absences
   readonly #duties: LeaderDuties
   readonly #labels: OwnLabels
-  readonly #rebuilder: ReplicaRebuilder | undefined
+  readonly #rebuilder: ReplicaRebuilder
   readonly #membershipCheck: MembershipCheck
   readonly #standing: OwnStanding
   readonly #standby: StandbyMember
@@ -132,7 +132,7 @@ export class MetadataService implements MetadataAccess {
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
     this.#labels = new OwnLabels(this.#host)
-    this.#rebuilder = options.rebuild && new ReplicaRebuilder(this, options.rebuild, log)
+    this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
     this.#standby = new StandbyMember(this.#host, () => this.#replica.failPending(CUT_OFF_TEXT))
     this.#partitionNotifier = new PartitionNotifier({
@@ -500,7 +500,7 @@ export class MetadataService implements MetadataAccess {
     if (!this.#standing.isAnnounced) return
     this.#absences.proposeOwnReturn()
     this.#labels.publish()
-    this.#rebuilder?.tick(nowMs, this.isLeader)
+    this.#rebuilder.tick(nowMs, this.isLeader)
   }
 
   #halt(): void {

@@ -30,7 +30,7 @@ import type {
   Unbind,
 } from './schema/command.ts'
 import { roleOf } from './schema/names.ts'
-import { LIMITS_NAME, SHOVEL_PROGRESS, UNREACHABLE_MEMBER, USER_LIMITS, VHOST_LIMITS } from './schema/parameters.ts'
+import { LIMITS_NAME, REPLACED_MEMBER, SHOVEL_PROGRESS, UNREACHABLE_MEMBER, USER_LIMITS, VHOST_LIMITS } from './schema/parameters.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
 
 export interface DefinitionGrowth {
@@ -189,7 +189,7 @@ function setPolicy(state: MetadataState, command: SetPolicy | SetOperatorPolicy)
 function setParameter(state: MetadataState, command: SetParameter): Growth {
   const { component, vhost, name } = command
   // Nodes record the first two themselves, and an operator needs the limits to restrain a tenant.
-  const isRecordedByNode = component === SHOVEL_PROGRESS || component === UNREACHABLE_MEMBER
+  const isRecordedByNode = [SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER].includes(component)
   const isLimit = component === USER_LIMITS || (component === VHOST_LIMITS && name === LIMITS_NAME)
   if (isRecordedByNode || isLimit) return undefined
 

@@ -4,6 +4,7 @@ import { CarriedRun } from './carried/carried-run.ts'
 import { CombinedRun } from './combined/combined-run.ts'
 import { CommitRun } from './commits/commit-run.ts'
 import { ExpiryRun } from './expiry/expiry-run.ts'
+import { FormationRun } from './formation/formation-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
@@ -86,6 +87,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     const run = new CommitRun(seed, traceEvents)
     return { mode: run.mode, run: () => run.run() }
   },
+  formation: (seed, traceEvents) => new FormationRun(seed, traceEvents),
   service: (seed, traceEvents) => new ServiceRun(seed, traceEvents),
   stalls: (seed, traceEvents) => ({ mode: 'stalls', run: () => new StallRun(seed, traceEvents).run() }),
   standby: (seed, traceEvents) => ({ mode: 'standby', run: () => new StandbyRun(seed, traceEvents).run() }),

@@ -7,7 +7,7 @@
  */
 
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
-import { type Command, DEFAULT_SITE, FOUNDING_LINEAGE, missingFeatureFlags, possibleSplitRecord } from '@warren/model'
+import { type Command, DEFAULT_SITE, FOUNDING_LINEAGE, type MemberRecord, missingFeatureFlags, possibleSplitRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { RequestDone } from '../interfaces/metadata-access.ts'
@@ -28,11 +28,14 @@ import {
 import { REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
 import { answerPeers, encodeJson, type RequestType } from '../protocol/request-type.ts'
 import { mayFollow } from './follow-lineage.ts'
+import { MemberReplacement, replacementAdvice, replacementRecord } from './member-replacement.ts'
 import { checkJoin, checkLeave, checkSite, demotionsBeforeStop, hasQuorumWithout } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
 /** A job whose attempt returns 'again' is retried at the next tick. */
 type Job = { readonly deadlineMs: number; readonly attempt: () => 'again' | 'done'; readonly expire: () => void }
+/** A join under the name of a member. `isPending`: a step of the replacement has been proposed, and is not decided. */
+type Replacing = { readonly question: JoinQuestion; readonly patienceEndsMs: number; isPending: boolean }
 
 const JOB_TIMEOUT_MS = 8000 // Shorter than the requester's timeout.
 /** A node that has just stopped may count as reachable for the default failure detection time and one more heartbeat. */
@@ -46,6 +49,7 @@ export class MembershipCoordinator {
   readonly #host: ClusterHost
   /** Whether a disc node without a majority continues in a new lineage. */
   readonly #startsLineages: () => boolean
+  readonly #replacement: MemberReplacement
   #jobs: Job[] = []
   /** The incarnation in which each member last announced a planned stop. */
   readonly #leavers = new Map<NodeId, number>()
@@ -53,6 +57,7 @@ export class MembershipCoordinator {
   constructor(host: ClusterHost, startsLineages: () => boolean) {
     this.#host = host
     this.#startsLineages = startsLineages
+    this.#replacement = new MemberReplacement(host)
     this.#handleAtLeader(JOIN, (question, answer) => this.#join(question, answer))
     this.#handleAtLeader(JOIN_SITE, (question, answer) => this.#join(question, answer))
     this.#handleAtLeader(LEAVE, (question, answer) => this.#leave(question, answer))
@@ -66,6 +71,7 @@ export class MembershipCoordinator {
   }
 
   tick(nowMs: number): void {
+    this.#replacement.tick()
     const jobs = this.#jobs
     if (jobs.length === 0) return
     this.#jobs = []
@@ -100,13 +106,15 @@ export class MembershipCoordinator {
 
   #join(question: JoinQuestion, answer: Answer): void {
     const { id, name, role, host, clusterPort, featureFlags = [], joined, site = DEFAULT_SITE } = question
+    const replacing = { question, patienceEndsMs: this.#host.clock.nowMs() + STALE_REPORT_MS, isPending: false }
     this.#enqueue(answer, () => {
       const { self, metadata } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
       const refusal = checkJoin(metadata.allMembers(), question, self.name)
       if (refusal === 'member')
         return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#joinDetails(id) })
-      if (refusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
+      // A node from the other side of a partition has not lost its data, so it replaces no member.
+      if (refusal !== undefined && joined !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
       if (joined !== undefined && metadata.includes(joined)) {
         const forgotten = { kind: 'inconsistentCluster', thinks: name, clusteredWith: self.name } as const
         return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: forgotten })
@@ -115,6 +123,9 @@ export class MembershipCoordinator {
       if (missing.length > 0) {
         return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: { kind: 'featureFlagsMissing', missing } })
       }
+      const namesake = [...metadata.allMembers()].find((member) => member.name === name)
+      if (namesake !== undefined) return this.#removeNamesake(namesake, replacing, answer)
+
       const named = site === DEFAULT_SITE ? {} : { site }
       const command = { kind: 'addMember', id, name, role, host, clusterPort, featureFlags, ...named } as const
       const siteRefusal = checkSite(metadata, command)
@@ -130,6 +141,43 @@ export class MembershipCoordinator {
       })
       return isAppended ? 'done' : 'again'
     })
+  }
+
+  /** Takes the next step of a replacement (WIPED-1). The join continues once the member has been removed. */
+  #removeNamesake(member: MemberRecord, replacing: Replacing, answer: Answer): 'again' | 'done' {
+    const { self, node, metadata, clock, log, canReach } = this.#host
+    const { id, name } = member
+    const { question } = replacing
+    const refuse = (advice: string): 'done' => {
+      const refusal = { kind: 'inconsistentCluster', thinks: self.name, clusteredWith: name, advice } as const
+      return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
+    }
+    if (replacing.isPending || this.#host.isReplaying()) return 'again'
+
+    if (member.running || canReach(id) || this.#isSeenRunning(id)) {
+      if (clock.nowMs() < replacing.patienceEndsMs) return 'again'
+      const reason = `A member named ${name} still counts as running. If that is another node, give this one another name.`
+      const isOtherNode = (id === self.id || canReach(id)) && member.clusterPort !== question.clusterPort
+      return isOtherNode ? refuse(reason) : unavailable(answer, reason)
+    }
+    const obstacle = this.#replacement.obstacle(member, question)
+    if (obstacle?.kind === 'refuse') return refuse(replacementAdvice(name, obstacle.reason))
+    if (obstacle?.kind === 'wait') return unavailable(answer, replacementAdvice(name, obstacle.reason))
+    if (!hasQuorumWithout(node.configuration, id, this.#host.staysWithout(id))) return 'again'
+
+    const record = replacementRecord(name)
+    if (metadata.parameter(record) === undefined) {
+      replacing.isPending = true
+      this.#host.propose({ kind: 'setParameter', ...record, value: 'true' }, () => {
+        replacing.isPending = false
+      })
+      return 'again' // WIPED-4
+    }
+    replacing.isPending = this.#host.proposeConfiguration({ kind: 'remove', peer: id }, { kind: 'removeMember', id }, (outcome) => {
+      replacing.isPending = false
+      if (outcome.ok) log.warn('member removed: a node of its name has started without data', { node: name, id })
+    })
+    return 'again'
   }
 
   #leave({ id, isForget }: LeaveQuestion, answer: Answer): void {

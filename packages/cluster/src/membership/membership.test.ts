@@ -41,16 +41,11 @@ test('any member can be named as the seed; the leader decides', () => {
   cluster.until(() => voters(d).length === 4, 'four voters')
 })
 
-test('joining twice is no error; joining under a taken name is', () => {
+test('joining twice is no error', () => {
   const cluster = new TestCluster()
   const [a, b] = cluster.running('a', 'b') as Pair
   b.stop()
   expect(b.join(a)).toMatchObject({ ok: true, value: { kind: 'alreadyMember' } })
-  b.id = 'id-after-a-forced-reset' as NodeId
-  expect(b.join(a)).toMatchObject({
-    ok: false,
-    error: { kind: 'joinRefused', refusal: { kind: 'inconsistentCluster', clusteredWith: 'rabbit@b' } },
-  })
 })
 
 test('joining by way of a node that does not run fails with its reason', () => {

@@ -1,14 +1,15 @@
 /**
  * Rebuilds the replicas of quorum queues and streams whose node has been down for too long, and grows quorum queues to a
- * configured size. Both are off by default.
+ * configured size. Both are off by default. It always restores the replicas of a replaced member (WIPED-4).
  *
  * Every node measures how long each member has been down, so that a new Raft leader need not start again. Only the
  * leader proposes. The state machine checks each proposal again when it applies it (apply/mirroring.ts in the
  * model), and a side of a partition that continues without a majority refuses them.
  */
-import type { Log, NodeId } from '@warren/kernel'
-import { type Command, FAILURE_DOMAINS, type Metadata, needsMajority, type QueueRecord } from '@warren/model'
+import type { Log, NodeId, NodeName } from '@warren/kernel'
+import { type Command, FAILURE_DOMAINS, type Metadata, needsMajority, type QueueRecord, replicaCount, replicasWanted } from '@warren/model'
 import type { MetadataAccess } from '../interfaces/metadata-access.ts'
+import { replacementRecord } from './member-replacement.ts'
 
 const SCAN_MS = 1000
 /** A scan continues at the next tick after this many queues, which take a few milliseconds. */
@@ -18,9 +19,9 @@ const SYNCING_MAX = 64
 
 export interface RebuildSettings {
   /** The time for which a node must have been down. Undefined: never rebuild. */
-  readonly afterMs: number | undefined
+  readonly afterMs?: number | undefined
   /** The number of replicas to which quorum queues grow. Undefined: only their own target counts. */
-  readonly targetGroupSize: number | undefined
+  readonly targetGroupSize?: number | undefined
 }
 
 type Access = Pick<MetadataAccess, 'metadata' | 'propose'>
@@ -54,8 +55,9 @@ export class ReplicaRebuilder {
     this.#scannedMs = nowMs
     const { metadata } = this.#access
     const gone = this.#goneNodes(metadata, nowMs)
-    if (!this.#isEnabled(metadata) || !isLeader || this.#pending > 0 || this.#scan !== undefined) return
-    if (gone.length === 0 && this.#settings.targetGroupSize === undefined) return
+    const replaced = replacedNodes(metadata)
+    if (!this.#isEnabled(metadata, replaced) || !isLeader || this.#pending > 0 || this.#scan !== undefined) return
+    if (gone.length + replaced.length === 0 && this.#settings.targetGroupSize === undefined) return
 
     const inputs = `${metadata.lineage} ${metadata.appliedIndex} ${gone.join()}`
     if (inputs !== this.#completeAt) this.#scan = this.#scanQueues(metadata, gone, inputs)
@@ -64,6 +66,9 @@ export class ReplicaRebuilder {
   *#scanQueues(metadata: Metadata, gone: readonly NodeId[], inputs: string): Iterator<undefined> {
     const open = [...metadata.members()].filter(({ running, isDraining }) => running && !isDraining)
     const repairs: (readonly [Command, QueueRecord])[] = []
+    const replaced = replacedNodes(metadata)
+    const memberCount = [...metadata.members()].length
+    let isRestored = true
     let syncing = 0
     let visited = 0
     for (const queue of metadata.queues()) {
@@ -74,17 +79,28 @@ export class ReplicaRebuilder {
 
       // A queue may lack a free node for days, and evaluating its repair every second would stall the Raft leader.
       const hasFreeNode = open.some(({ id }) => id !== queue.leader && !queue.mirrors.includes(id))
-      const command = hasFreeNode && repairs.length < SYNCING_MAX ? this.#repairOf(queue, gone) : undefined
+      const hasLostReplica = replaced.length > 0 && queue.formerGroupSize !== undefined
+      const restoredSize = hasLostReplica ? replicasWanted(queue, memberCount) : 0
+      if (replicaCount(queue) < restoredSize) isRestored = false
+      const command = hasFreeNode && repairs.length < SYNCING_MAX ? this.#repairOf(queue, gone, restoredSize) : undefined
       if (command !== undefined && metadata.evaluate(command) === undefined) repairs.push([command, queue])
     }
 
     this.#completeAt = repairs.length === 0 ? inputs : undefined
     for (const [command, queue] of repairs.slice(0, Math.max(0, SYNCING_MAX - syncing))) this.#propose(command, queue)
+    if (isRestored) for (const name of replaced) this.#endReplacement(name)
   }
 
-  #isEnabled({ featureFlags }: Metadata): boolean {
+  #endReplacement(name: NodeName): void {
+    this.#pending += 1
+    this.#access.propose({ kind: 'clearParameter', ...replacementRecord(name) }, () => {
+      this.#pending -= 1
+    })
+  }
+
+  #isEnabled({ featureFlags }: Metadata, replaced: readonly NodeName[]): boolean {
     const { afterMs, targetGroupSize } = this.#settings
-    if (afterMs === undefined && targetGroupSize === undefined) return false
+    if (afterMs === undefined && targetGroupSize === undefined && replaced.length === 0) return false
     const flag = FAILURE_DOMAINS.name
     if (featureFlags.has(flag)) return true
     if (!this.#hasWarned) this.#log.warn('replicas are not rebuilt or added until a feature flag is enabled', { flag })
@@ -103,11 +119,12 @@ export class ReplicaRebuilder {
     return [...this.#down].filter(([, { sinceMs }]) => nowMs - sinceMs >= afterMs).map(([id]) => id)
   }
 
-  #repairOf({ uid, mirrors, settings }: QueueRecord, gone: readonly NodeId[]): Command | undefined {
+  #repairOf({ uid, mirrors, settings }: QueueRecord, gone: readonly NodeId[], restoredSize: number): Command | undefined {
     const node = mirrors.find((mirror) => gone.includes(mirror))
     if (node !== undefined) return { kind: 'rebuildReplica', uid, node }
-    const { targetGroupSize: size = 0 } = this.#settings
-    return settings.type === 'quorum' && mirrors.length + 1 < size ? { kind: 'growReplicas', uid, size } : undefined
+    const { targetGroupSize = 0 } = this.#settings
+    const size = Math.max(restoredSize, settings.type === 'quorum' ? targetGroupSize : 0)
+    return mirrors.length + 1 < size ? { kind: 'growReplicas', uid, size } : undefined
   }
 
   #propose(command: Command, { vhost, name: queue }: QueueRecord): void {
@@ -118,9 +135,15 @@ export class ReplicaRebuilder {
       if (command.kind === 'rebuildReplica') {
         const node = this.#access.metadata.member(command.node)?.name
         this.#log.info('node has been down too long: rebuilding its replica elsewhere', { vhost, queue, node })
-      } else this.#log.info('quorum queue is below the target group size: adding replicas', { vhost, queue })
+      } else this.#log.info('quorum queue or stream is below its target group size: adding replicas', { vhost, queue })
     })
   }
+}
+
+/** The running nodes that have replaced a member, and may still lack its replicas. */
+function replacedNodes(metadata: Metadata): readonly NodeName[] {
+  const names = [...metadata.members()].filter(({ running }) => running).map(({ name }) => name)
+  return names.filter((name) => metadata.parameter(replacementRecord(name)) !== undefined)
 }
 
 function isSyncing(metadata: Metadata, { state, mirrors, syncSet }: QueueRecord): boolean {

@@ -93,13 +93,13 @@ export const FORMATION_SETTINGS = {
   targetSizeHint: optional({
     key: 'cluster_formation.target_cluster_size_hint',
     type: wholeNumber(1, 1_000_000, 3),
-    text: 'The number of nodes that the cluster is expected to have, for the health check `reached-target-cluster-size`. With the `k8s` backend, the first pod waits for that many pods to respond before it forms a cluster, or for two without this key. Until that many nodes have joined a new cluster, `load_definitions` postpones queues and bindings, so that quorum queues and streams get all their replicas, and the node accepts no clients.',
+    text: 'The number of nodes that the cluster is expected to have, for the health check `reached-target-cluster-size`. With the `k8s` backend, the first pod waits for that many pods to respond before it forms a cluster, or for two without this key. With the value 1, a first node serves clients although none of its peers has responded. Until that many nodes have joined a new cluster, `load_definitions` postpones queues and bindings, so that quorum queues and streams get all their replicas, and the node accepts no clients.',
   }),
   discoveryRetryLimit: single({
     key: 'cluster_formation.discovery_retry_limit',
     type: LIMIT,
     default: 10,
-    text: 'Number of times the first node tries to reach its peers before it forms the cluster without those that do not respond. It stops serving if they turn out to have a cluster. With `unlimited` it waits for all of them, so a first node that lost its disk never forms a second cluster.',
+    text: 'Number of times the first node tries to reach its peers before it forms the cluster without those that do not respond. If none responds, it refuses clients until one has joined. With `unlimited` it waits for all of them, so a first node that lost its disk never forms a second cluster.',
   }),
   discoveryRetryIntervalMs: single({
     key: 'cluster_formation.discovery_retry_interval',
@@ -121,6 +121,8 @@ export interface FormationConfig {
   readonly primarySite?: string
   /** Nodes that may not exist. The founder asks them for a cluster, but does not wait for them. */
   readonly possibleNodes?: readonly NodeName[]
+  /** The configured `target_cluster_size_hint`. */
+  readonly targetSize?: number
   /** For the `dns` backend. */
   readonly hostname: string
   readonly nodeType: 'disc' | 'ram'
@@ -157,6 +159,7 @@ export function formationOf(
   return Object.freeze({
     ...pods,
     ...(values.formationSite === undefined ? {} : { primarySite: values.formationSite }),
+    ...(values.targetSizeHint === undefined ? {} : { targetSize: values.targetSizeHint }),
     backend,
     hostname,
     nodeType,

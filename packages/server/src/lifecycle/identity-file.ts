@@ -28,6 +28,8 @@ export interface Identity {
   readonly isStandby?: boolean | undefined
   /** The wall time at which peer discovery made the node form a cluster. Absent once another node has joined it. */
   readonly formedAtMs?: number | undefined
+  /** No configured peer responded at that time (FORMATION-7). It has no meaning without `formedAtMs`. */
+  readonly awaitsPeer?: true | undefined
   /** The name before the node last followed its host name. */
   readonly formerName?: NodeName
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */

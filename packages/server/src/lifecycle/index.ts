@@ -19,3 +19,5 @@ export {
   type StoredParts,
   startInOrder,
 } from './start-order.ts'
+export type { PeerState } from './formation/formation-rules.ts'
+export { type DiscoveryDependencies, NodeDiscovery } from './node-discovery.ts'

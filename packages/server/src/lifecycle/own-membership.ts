@@ -49,7 +49,7 @@ export interface MembershipPorts {
 /** Decides whether a blank node founds a cluster, or uses `join` to join one. */
 type Formation = (
   join: (member: PeerAddress) => Promise<Result<Joined, JoinError>>,
-) => Promise<Result<Joined | { readonly kind: 'founder'; readonly formedAtMs: number }, StartRefusal>>
+) => Promise<Result<Joined | ({ readonly kind: 'founder' } & Pick<Identity, 'formedAtMs' | 'awaitsPeer'>), StartRefusal>>
 
 /** The identity to adopt after a join, or undefined if the node was already a member. */
 type JoinAttempt = Result<{ readonly identity: Identity; readonly isStandby: boolean } | undefined, JoinRefusal>
@@ -73,7 +73,8 @@ export class OwnMembership {
     const formed = await formation((member) => this.#askToJoin(identity, now.id, member))
     if (!formed.ok) return formed
     if (formed.value.kind === 'founder') {
-      await this.#identity.keep({ ...now, formedAtMs: formed.value.formedAtMs })
+      const { formedAtMs, awaitsPeer } = formed.value
+      await this.#identity.keep({ ...now, formedAtMs, awaitsPeer })
       return ok(undefined)
     }
     const { members, lineage, isStandby = false } = formed.value

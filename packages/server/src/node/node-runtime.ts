@@ -9,7 +9,7 @@ import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
 import type { Config } from '@warren/config'
-import { CommandRefusal, wrongState } from '@warren/control'
+import { CommandRefusal, describeLocalData, wrongState } from '@warren/control'
 import { type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
 import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type {
@@ -51,6 +51,7 @@ import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membe
 import { type InterNode, localMember } from '../membership/identity.ts'
 import { joinWithRetries, membershipPorts } from '../membership/membership-ports.ts'
 import { NodeDiscovery } from '../lifecycle/node-discovery.ts'
+import { discoverPeers } from '../membership/peer-discovery.ts'
 import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
@@ -114,7 +115,8 @@ export class NodeRuntime implements NodeControl {
     this.settings = options.settings
     this.#runner = this.#createRunner()
     const parts = { identity: this.#identity, membership: this.#membership, runner: this.#runner }
-    this.#discovery = new NodeDiscovery({ ...options, ...parts })
+    const ports = { clock: NODE_CLOCK, timers: NODE_TIMERS, discoverPeers, isEmpty: () => this.#isEmpty() }
+    this.#discovery = new NodeDiscovery({ ...options, ...parts, ...ports })
   }
 
   get id(): NodeId {
@@ -260,8 +262,10 @@ export class NodeRuntime implements NodeControl {
       describeError: errorWithAdvice,
       prepare: (state) => this.#prepare(state),
       start: (identity, options) => this.#start(identity, options),
-      control: (application, { incarnation }) =>
-        new RunningApp({ application, incarnation, self: this.id, answerPeer }),
+      control: (application, { incarnation }) => {
+        this.#discovery.refuseClientsWhileAlone(application)
+        return new RunningApp({ application, incarnation, self: this.id, answerPeer })
+      },
       serve: (control, state) => this.#serve(control, state),
       onStopped: (control) => {
         if (this.#identity.now.role === 'ram') this.#ramMetadata = control.metadata
@@ -278,6 +282,11 @@ export class NodeRuntime implements NodeControl {
     const formed = await this.#discovery.prepare(state)
     if (!formed.ok) return formed
     return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))
+  }
+
+  async #isEmpty(): Promise<boolean> {
+    const metadata = await readStoredMetadata(this.#options.disk, this.id, this.#options.log)
+    return metadata !== undefined && describeLocalData(metadata, this).length === 0
   }
 
   #start(identity: Identity, options: StartOptions): ReturnType<typeof startApplication> {

@@ -264,6 +264,7 @@ export class RunningApp implements AppControl {
 
   get servingBroker(): AppControl['servingBroker'] {
     const { broker, standby } = this.#application
+    if (broker.connectionRefusal !== undefined) return undefined
     return this.isPaused || this.isStandby || standby.isPaused || !this.#isServing ? undefined : broker
   }
 

@@ -6,6 +6,7 @@ import {
   type ParameterRecord,
   type PolicyRecord,
   type QueueRecord,
+  REPLACED_MEMBER,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
   type UserRecord,
@@ -62,7 +63,7 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
       return [['policy.cleared', { vhost: event.policy.vhost, name: event.policy.name }]]
     case 'parameterSet':
     case 'parameterCleared':
-      if ([SHOVEL_PROGRESS, UNREACHABLE_MEMBER].includes(event.parameter.component)) return []
+      if ([SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER].includes(event.parameter.component)) return []
       return [parameterEvent(event.parameter, event.kind === 'parameterSet' ? 'set' : 'cleared')]
     default:
       return []

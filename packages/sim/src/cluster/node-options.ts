@@ -2,7 +2,7 @@
 import type { WatchEndings } from '@warren/broker'
 import type { MetadataService, PartitionHandling } from '@warren/cluster'
 import type { MemberRole } from '@warren/model'
-import type { CoreOptions, IdentityStore, RaftSource, StoredParts } from '@warren/server/lifecycle'
+import type { CoreOptions, DiscoveryDependencies, IdentityStore, RaftSource, StoredParts } from '@warren/server/lifecycle'
 import type { MessageLog, StreamStore } from '@warren/storage'
 import type { ControlFabric } from '../network/control-fabric.ts'
 import type { World } from '../world/world.ts'
@@ -33,6 +33,8 @@ export function unreachableTimeoutMs({ heartbeatMs }: NodeSettings): number {
 export interface NodeHooks {
   /** The feature flags that the node's software supports at first. */
   readonly featureFlags: readonly string[]
+  /** The node's peer discovery, which replaces its seed. */
+  readonly discovery?: Pick<DiscoveryDependencies, 'config' | 'probePeer' | 'discoverPeers' | 'isEmpty'>
   /** Runs before each start of the application, and says whether the start is forced. */
   readonly prepare?: (identity: IdentityStore) => Promise<CoreOptions['forced']>
   /** Replaces options of a start. */

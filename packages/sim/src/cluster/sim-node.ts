@@ -23,6 +23,7 @@ import {
   type CoreOptions,
   type Identity,
   IdentityStore,
+  NodeDiscovery,
   type OnStop,
   OwnMembership,
   readAnyIdentity,
@@ -58,6 +59,7 @@ interface Runtime {
   readonly runner: ApplicationRunner<Started, Started>
   readonly life: number
   readonly membership: OwnMembership
+  readonly discovery: NodeDiscovery | undefined
 }
 
 /** An operator's command that needs the application to be stopped, such as reset. */
@@ -87,6 +89,8 @@ export class SimNode {
   #identity: Pick<IdentityStore, 'now'>
   /** The number of ids that the node has had. */
   #ids = 1
+  /** The id of a start on an empty disk. */
+  #blankId: NodeId
   #labels: Pick<LocalMember, 'zone' | 'machine'> = {}
   /** The description of the latest start. */
   #self: LocalMember | undefined = undefined
@@ -99,6 +103,7 @@ export class SimNode {
   constructor(name: string, options: SimNodeOptions) {
     const { world, data, hooks, role } = options
     this.#identity = { now: blankIdentity(name as NodeId, name, role) }
+    this.#blankId = this.id
     this.featureFlags = hooks.featureFlags
     this.site = options.site
     this.#options = options
@@ -158,6 +163,17 @@ export class SimNode {
   /** The data directory. A crash replaces the object. */
   get disk(): SimDisk {
     return this.#disk
+  }
+
+  get discovery(): NodeDiscovery | undefined {
+    return this.#runtime?.discovery
+  }
+
+  /** Gives the crashed node another disk, by default an empty one. */
+  mount(disk = this.#newDisk()): void {
+    this.#ids += 1
+    this.#blankId = `${this.process.name}-${this.#ids}` as NodeId
+    this.#disk = disk
   }
 
   /** The directory of the message log. */
@@ -285,7 +301,7 @@ export class SimNode {
     const { hooks } = this.#options
     const stored = await readAnyIdentity(disk)
     const files = identityFiles(disk, () => hooks.onRaftRemoved?.())
-    const blank = blankIdentity(process.name as NodeId, process.name, this.#options.role)
+    const blank = blankIdentity(this.#blankId, process.name, this.#options.role)
     const identity = new IdentityStore(files, stored ?? blank)
     this.#identity = identity
     const membership = this.#openMembership(identity)
@@ -296,9 +312,9 @@ export class SimNode {
       timers: process,
       log: this.#log,
       describeError: (error) => this.#describe(error),
-      prepare: async ({ stopAsked }) => {
+      prepare: async (state) => {
         this.service = undefined
-        const formed = await this.#form(membership, stopAsked.signal)
+        const formed = await (discovery?.prepare(state) ?? this.#form(membership, state.stopAsked.signal))
         return formed.ok ? ok(await hooks.prepare?.(identity)) : formed
       },
       start: async (booted, options) => {
@@ -308,6 +324,7 @@ export class SimNode {
       },
       control: (application) => application,
       serve: async ({ host }) => {
+        discovery?.refuseClientsWhileAlone({ broker: host.broker, metadata: host.service })
         await host.listeners.open('starting')
         return () => {
           takeOwnName(host.service, identity.now.name, this.#log)
@@ -318,7 +335,9 @@ export class SimNode {
       onStopped: () => {},
       onFailure: (error) => this.#failed(error, life),
     })
-    this.#runtime = { runner, membership, life }
+    const parts = { identity, membership, runner, clock: process, timers: process, log: this.#log }
+    const discovery: NodeDiscovery | undefined = hooks.discovery && new NodeDiscovery({ ...hooks.discovery, ...parts })
+    this.#runtime = { runner, membership, discovery, life }
     onStarted()
   }
 

@@ -42,6 +42,19 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'machine.skipTo(from.lastIndex)',
     ],
   }),
+  ...onlyIn('formation', 'packages/cluster/src/membership/member-replacement.ts', {
+    'replaces-the-last-copy': ['return this.#queueObstacle(member.id)', 'return undefined', 'WIPED-2'],
+  }),
+  ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
+    'does-not-restore-the-replicas': ['metadata.parameter(record) === undefined', 'false', 'WIPED-4'],
+  }),
+  ...onlyIn('formation', 'packages/server/src/lifecycle/node-discovery.ts', {
+    'serves-without-its-peers': ['broker.refuseConnections(AWAITS_PEER)', '', 'FORMATION-7'],
+    'stays-a-second-cluster': ['() => runner.restart()', '() => {}', 'SEPARATE-1'],
+  }),
+  ...onlyIn('formation', 'packages/server/src/lifecycle/formation/formation-rules.ts', {
+    'every-node-forms-a-cluster': ['if (first !== self) return', 'if (false) return', 'FORMATION-1'],
+  }),
   ...onlyIn('once', 'packages/broker/src/queues/deduplication/deduplication.ts', {
     'stores-a-known-id-again': ['!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))', 'false'],
   }),

@@ -10,7 +10,6 @@ const [USER, PASSWORD, VHOST] = ['checker', 'checker', 'checked']
 /** Long enough for a node to look for the nodes that start after it. */
 const START_GAP_MS = 1_000
 const RETRY_MS = 1_000
-const FORGET_ADVICE = /forget_cluster_node ([^\s']+)/
 
 export class Situations {
   readonly #project: Project
@@ -49,22 +48,16 @@ export class Situations {
     await this.awaitOneCluster()
   }
 
-  /** The empty node must be refused with advice, and must join once the advice has been followed. */
+  /** The empty node must rejoin, and get its replica back, without an operator. */
   async wipe(node: string): Promise<void> {
     const project = this.#project
     await project.wipe(node)
     await project.create(node)
-    await waitFor(`${node} is refused with advice`, async () => FORGET_ADVICE.test(await project.log(node)))
-
-    const name = present(FORGET_ADVICE.exec(await project.log(node))?.[1], 'the name to forget')
-    const member = present(
-      this.#nodes.find((other) => other !== node),
-      'another node',
-    )
-    const forget = () => project.ctl(member, 'forget_cluster_node', name).then(Boolean, () => false)
-    await waitFor(`${name} is forgotten`, forget)
-    await project.create(node)
     await this.awaitOneCluster()
+    await this.#retry('the replica is restored', async () => {
+      const [queue] = JSON.parse(await project.ctl(node, 'list_queues', '-p', VHOST, '--formatter', 'json', 'sync_set'))
+      assert.equal(queue.sync_set.length, this.#nodes.length)
+    })
   }
 
   async add(node: string): Promise<void> {

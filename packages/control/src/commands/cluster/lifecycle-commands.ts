@@ -9,6 +9,7 @@ import {
   LAST_BACKUP,
   type MemberRole,
   type Metadata,
+  REPLACED_MEMBER,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
 } from '@warren/model'
@@ -75,6 +76,7 @@ const NOT_DATA: ReadonlySet<string> = new Set([
   EVENT_EXCHANGE_PARAMETER,
   IMPORTED_DEFINITIONS,
   LAST_BACKUP,
+  REPLACED_MEMBER,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
 ])
@@ -243,7 +245,7 @@ function startRefused(refusal: StartRefusal, self: string): Failure {
     case 'stopped':
       return refused('BOOT FAILED\nthe start was cancelled')
     case 'nameTaken':
-      return nameTaken(refusal.thinks, refusal.clusteredWith)
+      return nameTaken(refusal.thinks, refusal.clusteredWith, refusal.advice)
     default:
       return assertNever(refusal)
   }
@@ -297,7 +299,7 @@ function joinRefused(refusal: Exclude<JoinRefusal, { kind: 'unreachable' }>, see
         `The application on node ${seed} is not running. Start it with 'start_app' first.`,
       )
     case 'inconsistentCluster':
-      return nameTaken(refusal.thinks, refusal.clusteredWith)
+      return nameTaken(refusal.thinks, refusal.clusteredWith, refusal.advice)
     case 'incompatible':
       return refusedTerm('inconsistent_cluster', refusal.text)
     case 'featureFlagsMissing':
@@ -320,10 +322,10 @@ function inconsistent(thinks: string, clusteredWith: string): Failure {
   )
 }
 
-function nameTaken(member: string, self: string): Failure {
+function nameTaken(member: string, self: string, leaderAdvice: string | undefined): Failure {
   const failure = inconsistent(member, self)
   const advice = `The cluster still has a member of this name. Run 'forget_cluster_node ${self}' on ${member}, which deletes the queues that were only on ${self}, and try again.`
-  return { ...failure, text: `${failure.text}\n${advice}` }
+  return { ...failure, text: `${failure.text}\n${leaderAdvice ?? advice}` }
 }
 
 async function updateClusterNodes({ node, request }: CommandContext): Promise<ControlReply> {
@@ -409,7 +411,7 @@ function forceRefused(refusal: ForceRefusal): Failure {
  * The data that a standalone node would lose by joining a cluster, as counts such as "2 queues". Empty for a node that
  * has only what its first start created.
  */
-function describeLocalData(metadata: Metadata, node: NodeControl): readonly string[] {
+export function describeLocalData(metadata: Metadata, node: NodeControl): readonly string[] {
   const settings = node.environment()
   const { default_user: defaultUser = 'guest', default_vhost: defaultVhost = '/' } = settings
   const vhosts = [...metadata.vhosts()].map(({ name }) => name)

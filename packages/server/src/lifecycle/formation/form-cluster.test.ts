@@ -1,5 +1,6 @@
 import type { JoinError, Joined, PeerAddress } from '@warren/cluster'
 import { fail, type Lineage, type Log, type LogFields, type NodeName, ok, type Result } from '@warren/kernel'
+import { NODE_CLOCK, NODE_TIMERS } from '@warren/platform'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { type FormationHost, formCluster } from './form-cluster.ts'
 import type { PeerState } from './formation-rules.ts'
@@ -32,6 +33,8 @@ function form(self = A, nodeType: 'disc' | 'ram' = 'disc', more = {}, overrides 
   const host: FormationHost = {
     self,
     log,
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
     config: { ...config, retryIntervalMs: 1, ...more },
     onWait: (waitsFor) => waits.push(waitsFor),
     takeCallers: () => [],
@@ -52,7 +55,7 @@ test('a blank list of two is founded by its first', async () => {
 })
 
 test('a founder without word of the others says so, and that it is no ram node', async () => {
-  expect(await form(A, 'ram')).toEqual(ok({ kind: 'founder' }))
+  expect(await form(A, 'ram')).toEqual(ok({ kind: 'founder', awaitsPeer: true }))
   expect(logged).toEqual([
     'cluster formation is waiting {"waitsFor":"unreachable peers, which may already have a cluster: rabbit@b","peers":["rabbit@b refused"]}',
     'forming a new cluster {"node":"rabbit@a","peers":["rabbit@b refused"]}',
@@ -137,4 +140,12 @@ test('a node that lists only itself asks the cluster of a member that probes it 
   joins = [ok({ kind: 'joined', members: [], lineage: 7 })]
   const callers = [[], [B]]
   expect(await form(A, 'disc', {}, { takeCallers: () => callers.shift() })).toMatchObject(ok({ kind: 'joined' }))
+})
+
+test.each([
+  ['a target size of 1', { targetSize: 1 }, undefined],
+  ['a StatefulSet of unknown size', { founder: A }, undefined],
+  ['a StatefulSet of three', { founder: A, targetSize: 3 }, true],
+])('FORMATION-7: no peer responds, with %s', async (_, config, expected) => {
+  expect((await form(A, 'disc', config)).value.awaitsPeer).toBe(expected)
 })

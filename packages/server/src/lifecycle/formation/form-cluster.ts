@@ -1,16 +1,18 @@
 /** The first start of a blank node: probes the configured peers until it can form a cluster or join one. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { JoinError, Joined, PeerAddress } from '@warren/cluster'
 import type { FormationConfig } from '@warren/config'
-import { fail, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
+import { type Clock, type Timers, fail, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
-import { nextStep, type PeerState } from './formation-rules.ts'
+import { awaitsPeer, nextStep, type PeerState } from './formation-rules.ts'
+import { retryDelay } from './retry-delay.ts'
 
 export interface FormationHost {
   readonly self: NodeName
   readonly site?: string | undefined
   readonly config: FormationConfig
   readonly log: Log
+  readonly clock: Clock
+  readonly timers: Timers
   /** Called with the reason after each attempt that ends in waiting. */
   readonly onWait?: (waitsFor: string) => void
   discover(): Promise<Result<readonly NodeName[], string>>
@@ -23,7 +25,7 @@ export interface FormationHost {
 }
 
 /** `members` includes this node. */
-type Formed = { readonly kind: 'founder' } | (Joined & { readonly kind: 'joined' })
+type Formed = { readonly kind: 'founder'; readonly awaitsPeer?: true } | (Joined & { readonly kind: 'joined' })
 
 /** An unchanged reason for waiting is logged again after this time. */
 const WAITING_LOG_MS = 15_000
@@ -36,14 +38,14 @@ const PEERS_MAX = 1_000
 export async function formCluster(host: FormationHost, signal: AbortSignal): Promise<Result<Formed, StartRefusal>> {
   const stopped = new Promise<undefined>((resolve) => signal.addEventListener('abort', () => resolve(undefined)))
   const waiting = new WaitingLog(host)
-  const startMs = performance.now()
+  const startMs = host.clock.nowMs()
   for (let attempt = 1; !signal.aborted; attempt += 1) {
     // A stop abandons the attempt. If its join still succeeds, the next start uses the same identity.
-    const elapsedMs = performance.now() - startMs
+    const elapsedMs = host.clock.nowMs() - startMs
     const outcome = await Promise.race([attemptOnce(host, { attempt, elapsedMs }, waiting), stopped])
     if (outcome !== undefined && (!outcome.ok || outcome.value !== 'wait'))
       return outcome as Result<Formed, StartRefusal>
-    await sleep(host.config.retryIntervalMs, undefined, { signal }).catch(() => undefined) // An abort ends the loop.
+    await retryDelay(host.timers, host.config.retryIntervalMs, signal)
   }
   return fail({ kind: 'bootFailed', text: 'the start was stopped' })
 }
@@ -89,7 +91,7 @@ async function attemptOnce(
         log.warn('formed a new cluster: some configured peers did not respond', { nodes: step.without })
       if (config.nodeType === 'ram')
         log.warn('node type ram ignored: the node that forms a cluster is a disc node', { node: self })
-      return ok({ kind: 'founder' })
+      return ok({ kind: 'founder', ...(awaitsPeer(facts, config.targetSize) && { awaitsPeer: true }) })
     case 'join':
       return joinThrough(host, step.through, waiting)
   }
@@ -146,18 +148,18 @@ async function joinThrough(
 
 /** Logs the reason for waiting when it changes, and periodically. */
 export class WaitingLog {
-  readonly #host: Pick<FormationHost, 'log' | 'onWait'>
+  readonly #host: Pick<FormationHost, 'log' | 'clock' | 'onWait'>
   #said = ''
   #saidAtMs = 0
 
-  constructor(host: Pick<FormationHost, 'log' | 'onWait'>) {
+  constructor(host: Pick<FormationHost, 'log' | 'clock' | 'onWait'>) {
     this.#host = host
   }
 
   say(waitsFor: string, peers: readonly string[]): Result<'wait', never> {
     const line = `${waitsFor} ${peers.join()}`
     this.#host.onWait?.(peers.length === 0 ? waitsFor : `${waitsFor} (${peers.join(', ')})`)
-    const nowMs = performance.now()
+    const nowMs = this.#host.clock.nowMs()
     if (line !== this.#said || nowMs - this.#saidAtMs >= WAITING_LOG_MS) {
       this.#said = line
       this.#saidAtMs = nowMs

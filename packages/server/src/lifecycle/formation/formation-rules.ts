@@ -12,6 +12,8 @@
  * a cluster only when all peers are known to be in its site.
  * FORMATION-6 The lists may differ. The peers of a blank peer count as this node's peers, and a node forms no cluster
  * while a blank peer's list does not lead back to it, because that peer would not wait for it.
+ * FORMATION-7 A node that is configured to have peers, and forms a cluster although none responds, refuses clients until
+ * one has joined. It passes health checks meanwhile, because the peers may be started only after those.
  */
 import type { PeerAddress } from '@warren/cluster'
 import { type NodeName, withoutPort } from '@warren/kernel'
@@ -85,6 +87,12 @@ export function nextStep(facts: FormationFacts): FormationStep {
     return { kind: 'found', without: unreachable.map(({ name }) => name) }
   if (unreachable.length === 0) return wait('peer discovery to return more nodes')
   return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
+}
+
+/** FORMATION-7. Without a target size, the first pod of a StatefulSet may be its only one. */
+export function awaitsPeer({ peers, founder }: FormationFacts, targetSize: number | undefined): boolean {
+  if ([...peers.values()].some(({ kind }) => kind !== 'silent')) return false
+  return targetSize === undefined ? founder === undefined && peers.size > 0 : targetSize > 1
 }
 
 /** FORMATION-6. A list that is unknown is assumed to name this node. */

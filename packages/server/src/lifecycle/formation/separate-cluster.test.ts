@@ -1,4 +1,5 @@
 import { ok, SILENT_LOG } from '@warren/kernel'
+import { NODE_CLOCK, NODE_TIMERS } from '@warren/platform'
 import { expect, test, vi } from 'vitest'
 import { givesWay, SeparateClusterGuard } from './separate-cluster.ts'
 
@@ -43,6 +44,9 @@ test('SEPARATE-2: a node that gave way to a caller waits until that cluster is g
   const callers = ['rabbit@b:25673']
   const host = {
     log: SILENT_LOG,
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
+    resetIfEmpty: async () => false,
     own: () => OWN,
     discover: async () => ok([OWN.name]),
     probe: async () => answers.shift(),
@@ -51,7 +55,7 @@ test('SEPARATE-2: a node that gave way to a caller waits until that cluster is g
   }
   const guard = new SeparateClusterGuard(host, 1)
   const [onSeparate, onWait] = [vi.fn(), vi.fn()]
-  await guard.watch(() => true, onSeparate)
+  await guard.watch(() => true, onSeparate, new AbortController().signal)
   expect(onSeparate).toHaveBeenCalledOnce()
 
   await guard.awaitClearance(onWait, new AbortController().signal)

@@ -9,19 +9,24 @@
  * their cluster is gone, and not when they become unreachable.
  * SEPARATE-3 A member probes the members that it cannot reach, and the listed nodes that are not members. A probed node
  * asks its callers, so it also finds a former cluster whose members it does not list.
+ * SEPARATE-4 A node that has given way, and has no data of its own, resets itself and joins the other cluster.
+ * SEPARATE-5 One node of a pair does not start before its peer's provisional cluster has given way. That cluster would deny
+ * its membership, and no third node could confirm it.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { type NodeId, type NodeName, withoutPort } from '@warren/kernel'
 import type { StoredMembership } from '@warren/operations'
 import { type FormationHost, probeAll, WaitingLog } from './form-cluster.ts'
 import type { PeerState } from './formation-rules.ts'
+import { retryDelay } from './retry-delay.ts'
 
 type OwnCluster = StoredMembership & { readonly id: NodeId; readonly name: NodeName }
 
-interface GuardHost extends Pick<FormationHost, 'log' | 'discover' | 'probe' | 'takeCallers'> {
+interface GuardHost extends Pick<FormationHost, 'log' | 'clock' | 'timers' | 'discover' | 'probe' | 'takeCallers'> {
   own(): OwnCluster
   /** The nodes that a member probes (SEPARATE-3), possibly with ports. */
   missingPeers(): readonly NodeName[]
+  /** SEPARATE-4. Resolves with false if the node has data, or if that is unknown. */
+  resetIfEmpty(): Promise<boolean>
 }
 
 const ROUND_MS = 1_000
@@ -33,6 +38,10 @@ const ADVICE =
 
 function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {
   return own.formedAtMs !== undefined && own.contacts.length === 0
+}
+
+function runsProvisionalCluster(peer: PeerState): boolean {
+  return peer.kind === 'member' && peer.isRunning && peer.hasDiscovery === true && peer.membership?.formedAtMs !== undefined
 }
 
 /** SEPARATE-1. */
@@ -61,18 +70,28 @@ export class SeparateClusterGuard {
 
   /** Before a start: resolves when this node is not known to be a second cluster, or when `signal` is aborted. */
   async awaitClearance(onWait: (waitsFor: string) => void, signal: AbortSignal): Promise<void> {
-    const waiting = new WaitingLog({ log: this.#host.log, onWait })
-    while (!signal.aborted && (await this.#isSeparate(true))) {
+    const waiting = new WaitingLog({ ...this.#host, onWait })
+    for (let round = 1; !signal.aborted && (await this.#isSeparate(true)); round += 1) {
+      if (round === 1 && (await this.#host.resetIfEmpty())) continue
       waiting.say(`an operator: this node is not in the cluster of ${[...this.#rivals].join(', ')}. ${ADVICE}`, [])
-      await sleep(this.#roundMs, undefined, { signal }).catch(() => undefined) // An abort ends the loop.
+      await retryDelay(this.#host.timers, this.#roundMs, signal)
+    }
+  }
+
+  /** SEPARATE-5. The probes make `peer` give way. */
+  async awaitOnlyPeer(peer: NodeName, onWait: (waitsFor: string) => void, signal: AbortSignal): Promise<void> {
+    const waiting = new WaitingLog({ ...this.#host, onWait })
+    while (!signal.aborted && runsProvisionalCluster(await this.#host.probe(peer))) {
+      waiting.say(`${peer}, which has lost its data, to stop its own cluster`, [])
+      await retryDelay(this.#host.timers, this.#roundMs, signal)
     }
   }
 
   /** Runs beside the application while `isCurrent`, and calls `onSeparate` at most once. */
-  async watch(isCurrent: () => boolean, onSeparate: () => void): Promise<void> {
+  async watch(isCurrent: () => boolean, onSeparate: () => void, signal: AbortSignal): Promise<void> {
     const host = this.#host
     for (let round = 1; ; round += 1) {
-      await sleep(this.#roundMs, undefined, { ref: false })
+      await retryDelay(host.timers, this.#roundMs, signal)
       if (!isCurrent()) return
       await probeAll(host, host.missingPeers()) // SEPARATE-3
       if (await this.#isSeparate(round % ROUNDS_PER_DISCOVERY === 0)) break

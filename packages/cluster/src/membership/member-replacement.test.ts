@@ -1,0 +1,85 @@
+import { FEATURE_FLAG_NAMES, possibleSplitRecord, WARREN_0_5 } from '@warren/model'
+import { expect, test } from 'vitest'
+import { ScriptedNode } from '../../test-support/scripted-node.ts'
+import { TestCluster } from '../../test-support/test-cluster.ts'
+import { MemberReplacement } from './member-replacement.ts'
+
+function three(options) {
+  const cluster = new TestCluster(options)
+  const [a, b, c] = cluster.running('a', 'b', 'c')
+  const declare = (type, size = 3) => {
+    const table = [
+      { name: 'x-queue-type', value: { type: 'longstr', value: type } },
+      ...(type === 'quorum' ? [{ name: 'x-quorum-initial-group-size', value: { type: 'long', value: size } }] : []),
+    ]
+    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+    a.commit({ kind: 'declareQueue', vhost: '/', name: 'q', ...flags, arguments: table, leader: c.id, mirrors: [] })
+  }
+  /** A machine with the name of `c` and an empty disk. */
+  const wiped = Object.assign(cluster.add('c'), { id: 'blank' })
+  return { cluster, a, b, c, wiped, declare, queue: () => a.service.metadata.queue('/', 'q') }
+}
+
+test.each(['quorum', 'stream'])('WIPED-1: a wiped node gets a new id, and a %s replica that is not in sync', (type) => {
+  const { cluster, a, b, c, wiped, declare, queue } = three()
+  declare(type)
+  c.crash()
+  expect(wiped.join(b).ok).toBe(true)
+  expect(a.service.status().voters.toSorted()).toEqual([a.id, b.id])
+
+  wiped.start()
+  cluster.until(() => queue().mirrors.includes(wiped.id), 'the replica is restored')
+  expect(queue().syncSet).not.toContain(wiped.id)
+  cluster.until(() => [...a.service.metadata.parameters()].length === 0, 'the replacement has ended')
+
+  c.startOver()
+  cluster.until(() => c.partition.includes('inconsistentCluster'), 'the old disk is refused')
+})
+
+test.each([
+  ['classic', 'joinRefused', "the only replica of queue 'q'"],
+  ['quorum', 'unavailable', 'too few running replicas'],
+])('WIPED-2: a member that a %s queue needs is kept, and can return', (type, kind, text) => {
+  const { a, c, wiped, declare, queue } = three()
+  declare(type, 2)
+  c.stop()
+  const { error } = wiped.join(a)
+  expect(error.kind).toBe(kind)
+  expect(error.text ?? error.refusal.advice).toContain(text)
+  c.start()
+  expect(queue().state).toBe('running')
+})
+
+test('a running member is not replaced', () => {
+  const { a, wiped } = three()
+  expect(wiped.join(a).error.refusal.advice).toContain('another name')
+})
+
+test('no member is replaced before the feature flag is enabled', () => {
+  const { a, c, wiped } = three({ featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== WARREN_0_5.name) })
+  c.stop()
+  expect(wiped.join(a).error.refusal.advice).toContain(WARREN_0_5.name)
+})
+
+test('WIPED-3: a member that has been down since a forced start is kept', () => {
+  const { cluster, a, b, c, wiped } = three()
+  for (const node of [a, b, c]) node.stop()
+  a.startOver({ forget: [] })
+  cluster.run(5000)
+  expect(wiped.join(a).error.refusal.advice).toContain('forced start')
+})
+
+const MEMBER = { id: 'c', site: 'default', incarnation: 1, returns: 0 }
+
+test.each([
+  ['is only down', {}, {}, undefined],
+  ['is a standby member', { isStandby: true }, {}, 'refuse'],
+  ['is in another site', { site: 'east' }, {}, 'refuse'],
+  ['is down during a switchover', {}, { sites: { switchover: {} } }, 'wait'],
+  ['was cut off when this lineage began', {}, { apart: ['c'] }, 'refuse'],
+  ['may have started a lineage', {}, { parameter: () => possibleSplitRecord(MEMBER) }, 'refuse'],
+])('WIPED-3: the member %s', (_, member, changes, kind) => {
+  const metadata = { sites: {}, apart: [], lineages: [], queues: () => [], ...changes }
+  const replacement = new MemberReplacement(new ScriptedNode({ metadata }).host)
+  expect(replacement.obstacle({ ...MEMBER, ...member }, {})?.kind).toBe(kind)
+})

@@ -1,0 +1,201 @@
+/**
+ * One seed of a deployment's life under confirmed publishes, without any operator command: the first start, a restart of
+ * all nodes in each order, starts on empty disks, and an added node.
+ *
+ * SIM-FORM-1 After each of these, all nodes serve in one cluster, and every replicated queue has all its replicas in sync.
+ * SIM-FORM-2 A node whose configuration says that it has peers never accepts clients in a second cluster.
+ * SIM-FORM-3 No confirmed message is lost, if each node that the cluster has not replaced gets its disk back.
+ */
+import { longstr } from '@warren/codec'
+import { type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
+import { REPLACED_MEMBER } from '@warren/model'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
+import { SalvageClients } from '../salvage/salvage-clients.ts'
+import { SalvageLedger } from '../salvage/salvage-ledger.ts'
+import { takeAll } from '../salvage/take-all.ts'
+import { World } from '../world/world.ts'
+import { Deployment, FIRST_HOSTS, SHAPES, type Shape } from './deployment.ts'
+
+const VHOST = '/' as VhostName
+const ORDERS = ['abc', 'acb', 'bac', 'bca', 'cab', 'cba']
+/** The configuration of these shapes' first node is also that of a single node. */
+const MAY_BE_ALONE: readonly Shape[] = ['seed-only', 'pods']
+/** Longer than a first node waits for its peers. */
+const ALONE_MS = 5_000
+/** A replacement that is possible takes much less. */
+const REPLACEMENT_MS = 12_000
+const STEP_MS_MAX = 120_000
+const PUBLISH_MS_MAX = 600
+
+export class FormationRun {
+  readonly mode: Shape
+  readonly #world: World
+  readonly #cluster: SimCluster
+  readonly #deployment: Deployment
+  readonly #ledger: SalvageLedger
+  readonly #counts = { replaced: 0, remounted: 0 }
+  #isOver = false
+
+  constructor(seed: number, traceEvents?: number) {
+    this.mode = present(SHAPES[seed % SHAPES.length])
+    this.#world = new World(seed, traceEvents)
+    this.#cluster = new SimCluster(this.#world, { ...DEFAULT_SETTINGS, hasOneHistory: false })
+    this.#deployment = new Deployment(this.#world, this.#cluster, this.mode)
+    this.#ledger = new SalvageLedger(this.#world)
+  }
+
+  run(): Promise<{ readonly [name: string]: number }> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<{ readonly [name: string]: number }> {
+    const world = this.#world
+    for (const host of FIRST_HOSTS) this.#add(host)
+    await this.#start(this.#inOrder())
+    await this.#declareReplicatedQueues()
+    if (!MAY_BE_ALONE.includes(this.mode)) this.#cluster.check = () => this.#checkOneCluster()
+
+    for (const order of ORDERS) {
+      await this.#stop(this.#inOrder())
+      await this.#start(this.#inOrder(order))
+    }
+    await this.#wipeOneNode()
+    if (this.mode !== 'join-script') await this.#wipeFirstNodeWhileAllAreDown()
+    await this.#unmountDisksInTurn()
+    await this.#start([this.#add('d')])
+
+    await this.#checkMessages()
+    return { seed: world.seed, events: world.ran, confirmed: this.#ledger.confirmed, ...this.#counts }
+  }
+
+  #add(name: string): SimNode {
+    const options = { world: this.#world, ledger: this.#ledger, takeChance: 0, publishMsMax: PUBLISH_MS_MAX }
+    return this.#deployment.add(name, (host) => {
+      new SalvageClients(`${host.id}s${host.incarnation}`, { ...options, host, side: () => '', isOver: () => this.#isOver })
+    })
+  }
+
+  #inOrder(order = present(this.#world.pick(ORDERS))): readonly SimNode[] {
+    return [...order].map((host) => present(this.#deployment.nodes[FIRST_HOSTS.indexOf(host)]))
+  }
+
+  /** In a random order. The node that a script joins has no configuration with which it could find its cluster. */
+  #replaceableNodes(): readonly SimNode[] {
+    return this.#inOrder().filter((node) => this.mode !== 'join-script' || node !== this.#deployment.nodes[0])
+  }
+
+  async #start(nodes: readonly SimNode[]): Promise<void> {
+    for (const node of nodes) {
+      this.#deployment.start(node)
+      await this.#cluster.pass(this.#world.between(0, this.#world.chance(0.5) ? 50 : 2_000))
+    }
+    await this.#settle()
+  }
+
+  /** Either all nodes fail at once, or they stop one after another. */
+  async #stop(nodes: readonly SimNode[]): Promise<void> {
+    const isPlanned = this.#world.chance(0.5)
+    for (const node of nodes) {
+      if (isPlanned && node.stopApp(async () => {}))
+        await this.#cluster.poll('the node has stopped', STEP_MS_MAX, () => node.service === undefined)
+      node.crash()
+    }
+  }
+
+  /** Another node may fail during the replacement. */
+  async #wipeOneNode(): Promise<void> {
+    const wiped = present(this.#replaceableNodes()[0])
+    await this.#stop([wiped])
+    wiped.mount()
+    this.#deployment.start(wiped)
+    await this.#cluster.pass(this.#world.between(0, 2_000))
+
+    const failing = present(this.#inOrder()[0])
+    failing.crash()
+    await this.#start([failing])
+  }
+
+  async #wipeFirstNodeWhileAllAreDown(): Promise<void> {
+    const first = present(this.#deployment.nodes[0])
+    for (const node of this.#deployment.nodes) node.crash()
+    first.mount()
+    this.#deployment.start(first)
+    await this.#cluster.pass(ALONE_MS)
+    await this.#start(this.#inOrder())
+  }
+
+  /** A rolling restart without volumes, which does not wait for the replicas. One node has a queue without replicas. */
+  async #unmountDisksInTurn(): Promise<void> {
+    await this.#declare('single', 'classic')
+    await this.#cluster.pass(3 * PUBLISH_MS_MAX)
+    for (const node of this.#replaceableNodes()) {
+      await this.#stop([node])
+      const { disk } = node
+      node.mount()
+      this.#deployment.start(node)
+      const deadlineMs = this.#world.nowMs + REPLACEMENT_MS
+      const hasJoined = (): boolean => node.isServing && node.identity.contacts.length > 0
+      await this.#cluster.poll('the start has ended', STEP_MS_MAX, () => hasJoined() || this.#world.nowMs > deadlineMs)
+
+      this.#counts[hasJoined() ? 'replaced' : 'remounted'] += 1
+      if (hasJoined()) continue
+      node.crash()
+      node.mount(disk)
+      await this.#start([node])
+    }
+    await this.#settle()
+  }
+
+  async #declareReplicatedQueues(): Promise<void> {
+    const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+    const policy = { name: 'ha' as PolicyName, vhost: VHOST, pattern: 'mirrored', applyTo: 'queues', priority: 0 } as const
+    await this.#cluster.commit([{ kind: 'setPolicy', ...policy, definition }])
+    await this.#declare('mirrored', 'classic')
+    await this.#declare('quorum', 'quorum')
+  }
+
+  #declare(name: string, type: string): Promise<void> {
+    const queue = { vhost: VHOST, name: name as QueueName, arguments: [{ name: 'x-queue-type', value: longstr(type) }] }
+    this.#cluster.metadata.declareQueue({ ...queue, durable: true, leader: present(this.#replaceableNodes()[0]).id })
+    return this.#settle()
+  }
+
+  #settle(): Promise<void> {
+    const cluster = this.#cluster
+    const { nodes } = this.#deployment
+    return cluster.poll('SIM-FORM-1: one cluster with all replicas', STEP_MS_MAX, () => {
+      // A node gets a new id with each empty disk.
+      cluster.nodes.clear()
+      for (const node of nodes) cluster.nodes.set(node.id, node)
+
+      const metadata = cluster.newestMetadata
+      const replicated = [...metadata.queues()].filter(({ name }) => name !== 'single')
+      if (replicated.some(({ syncSet }) => syncSet.length < FIRST_HOSTS.length)) return false
+      if ([...metadata.parameters()].some(({ component }) => component === REPLACED_MEMBER)) return false
+      return cluster.isSettled() && nodes.every((node) => acceptsClients(node) && node.service?.status().voters.length === nodes.length)
+    })
+  }
+
+  #checkOneCluster(): void {
+    for (const node of this.#deployment.nodes) {
+      if (acceptsClients(node) && node.metadata?.queueCount === 0)
+        this.#world.fail(`SIM-FORM-2: ${node.id} accepts clients in a second cluster`)
+    }
+  }
+
+  async #checkMessages(): Promise<void> {
+    this.#isOver = true
+    await this.#cluster.pass(2 * PUBLISH_MS_MAX)
+    for (const { name, uid, leader } of this.#cluster.newestMetadata.queues()) {
+      const queue = present(this.#cluster.nodes.get(leader)?.application?.directory.localQueue(uid))
+      for (const { id } of await takeAll(queue, this.#world)) this.#ledger.give(name, id)
+    }
+    for (const { queue, id } of this.#ledger.lost()) this.#world.fail(`SIM-FORM-3: queue ${queue} has lost ${id}`)
+  }
+}
+
+function acceptsClients({ isServing, application }: SimNode): boolean {
+  return isServing && application?.broker.connectionRefusal === undefined
+}
