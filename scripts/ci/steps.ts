@@ -14,6 +14,7 @@ const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 
 const IMAGE_FILES = ['.dockerignore', 'deploy/container/', 'deploy/compose/', 'test/containers/docker/']
 const FORMATION_FILES = [
   'packages/server/src/lifecycle/formation/',
+  'packages/server/src/lifecycle/node-discovery.ts',
   'packages/server/src/membership/',
   'packages/node-files/',
   'packages/config/src/cluster/',
@@ -122,7 +123,7 @@ function packageSteps(): JobStep[] {
 
 function deploymentSteps(): JobStep[] {
   return [
-    soak('docker', { ...WITH_CONDA, seconds: 900, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
+    soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 900, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
     soak('service', { seconds: 750, when: SERVICE_FILES, needs: ['debian'] }),
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),

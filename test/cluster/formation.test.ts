@@ -82,7 +82,9 @@ test('a first node that has lost its disk rejoins, unless it had the only replic
   await declareQueue(first)
   await restartWiped(first)
   expect(await first.exited()).toBe(69)
-  expect(logOf(first)).toMatch(/BOOT FAILED .*inconsistent_cluster.* queue 'local' .*forget_cluster_node rabbit1@localhost/)
+  expect(logOf(first)).toMatch(
+    /BOOT FAILED .*inconsistent_cluster.* queue 'local' .*forget_cluster_node rabbit1@localhost/,
+  )
   await second.mustCtl('forget_cluster_node', first.name)
   first.start()
   await first.ready()

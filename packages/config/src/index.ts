@@ -13,6 +13,7 @@ export { INLINE_KEY, type Oauth2Config, type ResourceServer, type TokenProvider 
 export type { SingleSignOnConfig } from './login/single-sign-on-settings.ts'
 export type { PluginListener, WebSocketConfig } from './protocols/plugin-listeners.ts'
 export type { ProtocolConfigs } from './protocols/protocol-settings.ts'
+export { httpConnectionsOf } from './settings/http-connection-settings.ts'
 export type { DeclarationLimits } from './settings/limit-settings.ts'
 export type { LinkTls } from './settings/link-settings.ts'
 export { type PasswordRules, passwordProblem } from './settings/password-settings.ts'

@@ -19,6 +19,7 @@ import { PLUGIN_LISTENER_SETTINGS, socketSettings } from './protocols/plugin-lis
 import { CLIENT_PROTOCOL_SETTINGS } from './protocols/protocol-settings.ts'
 import { FIRST_BOOT_SETTINGS } from './settings/first-boot-settings.ts'
 import { HTTP_ANSWER_SETTINGS } from './settings/http-answer-settings.ts'
+import { HTTP_CONNECTION_SETTINGS } from './settings/http-connection-settings.ts'
 import { LIMIT_SETTINGS } from './settings/limit-settings.ts'
 import { LINK_SETTINGS } from './settings/link-settings.ts'
 import { LOG_SETTINGS } from './settings/log-settings.ts'
@@ -49,6 +50,7 @@ export function settingsTable(ownHost: string) {
     ...LISTENER_SETTINGS,
     ...MANAGEMENT_SETTINGS,
     ...HTTP_ANSWER_SETTINGS,
+    ...HTTP_CONNECTION_SETTINGS,
     ...TLS_PORT_SETTINGS,
     ...PROTOCOL_SETTINGS,
     ...PLUGIN_LISTENER_SETTINGS,

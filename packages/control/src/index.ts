@@ -1,6 +1,6 @@
 export { CommandRefusal } from './adapter/command.ts'
 export { wrongState } from './adapter/failures.ts'
 export { FORMATION_STATE, type FormationState } from './commands/cluster/formation-state.ts'
+export { describeLocalData } from './commands/cluster/lifecycle-commands.ts'
 export type { CommandFact } from './control-commands.ts'
 export { ControlCommands } from './control-commands.ts'
-export { describeLocalData } from './commands/cluster/lifecycle-commands.ts'

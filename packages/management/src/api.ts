@@ -111,7 +111,8 @@ export class Api {
       response.setHeader(name, value)
     const cookie = this.#sessions.renewedCookie(request)
     if (cookie !== undefined) response.setHeader('set-cookie', cookie)
-    return send(withSecurityHeaders(reply, this.#options.securityHeaders), request, response)
+    const shown = this.#options.restrictions.hidesAllowHeader ? withoutAllowHeader(reply) : reply
+    return send(withSecurityHeaders(shown, this.#options.securityHeaders), request, response)
   }
 
   #failure(error: unknown, { method, url, headers: asked }: IncomingMessage): Reply {
@@ -276,4 +277,11 @@ function unescapeDots(
   if (query.get('escaped_dots') !== 'true') return parameters
   query.delete('escaped_dots')
   return Object.fromEntries(Object.entries(parameters).map(([key, name]) => [key, name.replace(/^\.\.(?=\.+$)/, '')]))
+}
+
+/** Status 405 must have the header (RFC 9110, section 15.5.6). */
+function withoutAllowHeader(reply: Reply): Reply {
+  if (reply.kind !== 'empty' || reply.status === 405) return reply
+  const { allow: _allow, ...headers } = reply.headers ?? {}
+  return { ...reply, headers }
 }

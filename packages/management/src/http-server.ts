@@ -25,6 +25,11 @@ interface PortOptions {
   readonly connectionsMax: number
   /** A connection is closed when its client neither sends nor reads for this long. */
   readonly idleMs: number
+  /** The same between two requests. Default: `idleMs`. */
+  readonly keepAliveMs?: number
+  /** The limit on the requests of one connection. Default: 0, which is no limit. */
+  readonly requestsMax?: number
+  readonly compresses?: boolean
   /** Receives a line for the access log after each response. */
   readonly logAccess?: (line: string) => void
   readonly tls?: HttpsOptions
@@ -48,15 +53,16 @@ export class HttpServer {
   readonly #server: Server
 
   private constructor(name: string, load: () => Promise<RequestHandler>, options: PortOptions) {
-    const { log, idleMs, tls, logAccess } = options
+    const { log, idleMs, keepAliveMs = idleMs, requestsMax = 0, compresses = true, tls, logAccess } = options
     const activity = new Activity(options.node.scheduler, tls === undefined ? name : `${name} over TLS`)
     const cap = new ConnectionCap(options.connectionsMax)
     let handler: Promise<RequestHandler> | undefined
     // Node's default keep-alive of five seconds would close a connection just when a monitor polls again.
-    const limits = { headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: idleMs }
+    const limits = { headersTimeout: HEADERS_MS, requestTimeout: REQUEST_MS, keepAliveTimeout: keepAliveMs }
     /** The pending responses of each socket, in order: a client may pipeline requests. */
     const pending = new WeakMap<Socket, Set<ServerResponse>>()
     const reply = (request: IncomingMessage, response: ServerResponse): void => {
+      if (!compresses) request.headers['accept-encoding'] = 'identity'
       cap.requested(request, response)
       const responses = pending.get(request.socket) ?? new Set()
       const previous = [...responses].at(-1)
@@ -93,6 +99,7 @@ export class HttpServer {
     this.#server =
       tls === undefined ? createServer(limits, reply) : createTlsServer({ ...limits, ...tls.options }, reply)
     if (this.#server instanceof TlsServer) tls?.guard(this.#server)
+    this.#server.maxRequestsPerSocket = requestsMax
     this.#server.on('connection', (socket: Socket) => cap.accepted(socket))
     this.#server.setTimeout(idleMs, (socket: Socket) => {
       const [first] = pending.get(socket) ?? []

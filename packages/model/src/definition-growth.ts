@@ -30,7 +30,14 @@ import type {
   Unbind,
 } from './schema/command.ts'
 import { roleOf } from './schema/names.ts'
-import { LIMITS_NAME, REPLACED_MEMBER, SHOVEL_PROGRESS, UNREACHABLE_MEMBER, USER_LIMITS, VHOST_LIMITS } from './schema/parameters.ts'
+import {
+  LIMITS_NAME,
+  REPLACED_MEMBER,
+  SHOVEL_PROGRESS,
+  UNREACHABLE_MEMBER,
+  USER_LIMITS,
+  VHOST_LIMITS,
+} from './schema/parameters.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
 
 export interface DefinitionGrowth {

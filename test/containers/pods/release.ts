@@ -81,6 +81,7 @@ export async function checkRelease(plane: ControlPlane, authority: Authority): P
 
   await runManual(plane, 'Replacing a lost volume')
   await load.assertNothingLost()
+  await ctl(plane, 1, 'await_online_quorum_plus_one')
   const status = JSON.parse(await ctl(plane, 0, 'list_queues', 'name', 'type', 'online', '--formatter', 'json'))
   assert.equal(status.find(({ name }: { name: string }) => name === 'quorum').online.length, 3)
   passed("the manual's commands replace the volume of pod 0, which joins the existing cluster")

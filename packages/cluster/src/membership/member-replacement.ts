@@ -10,7 +10,16 @@
  * WIPED-4 The replacement is recorded before the removal, so that any later leader restores the member's replicas.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
-import { DEFAULT_SITE, isBelowMinimum, type MemberRecord, needsMajority, possibleSplitRecord, type QueueRecord, REPLACED_MEMBER, WARREN_0_5 } from '@warren/model'
+import {
+  DEFAULT_SITE,
+  isBelowMinimum,
+  type MemberRecord,
+  needsMajority,
+  possibleSplitRecord,
+  type QueueRecord,
+  REPLACED_MEMBER,
+  WARREN_0_5,
+} from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { JoinQuestion } from '../protocol/membership-messages.ts'
 
@@ -21,7 +30,11 @@ export interface ReplacementObstacle {
 }
 
 /** The parameter of WIPED-4. */
-export function replacementRecord(name: NodeName): { readonly component: string; readonly vhost: ''; readonly name: string } {
+export function replacementRecord(name: NodeName): {
+  readonly component: string
+  readonly vhost: ''
+  readonly name: string
+} {
   return { component: REPLACED_MEMBER, vhost: '', name }
 }
 

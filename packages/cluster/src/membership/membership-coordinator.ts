@@ -7,7 +7,14 @@
  */
 
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
-import { type Command, DEFAULT_SITE, FOUNDING_LINEAGE, type MemberRecord, missingFeatureFlags, possibleSplitRecord } from '@warren/model'
+import {
+  type Command,
+  DEFAULT_SITE,
+  FOUNDING_LINEAGE,
+  type MemberRecord,
+  missingFeatureFlags,
+  possibleSplitRecord,
+} from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { RequestDone } from '../interfaces/metadata-access.ts'
@@ -114,7 +121,8 @@ export class MembershipCoordinator {
       if (refusal === 'member')
         return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#joinDetails(id) })
       // A node from the other side of a partition has not lost its data, so it replaces no member.
-      if (refusal !== undefined && joined !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
+      if (refusal !== undefined && joined !== undefined)
+        return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
       if (joined !== undefined && metadata.includes(joined)) {
         const forgotten = { kind: 'inconsistentCluster', thinks: name, clusteredWith: self.name } as const
         return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: forgotten })
@@ -173,10 +181,14 @@ export class MembershipCoordinator {
       })
       return 'again' // WIPED-4
     }
-    replacing.isPending = this.#host.proposeConfiguration({ kind: 'remove', peer: id }, { kind: 'removeMember', id }, (outcome) => {
-      replacing.isPending = false
-      if (outcome.ok) log.warn('member removed: a node of its name has started without data', { node: name, id })
-    })
+    replacing.isPending = this.#host.proposeConfiguration(
+      { kind: 'remove', peer: id },
+      { kind: 'removeMember', id },
+      (outcome) => {
+        replacing.isPending = false
+        if (outcome.ok) log.warn('member removed: a node of its name has started without data', { node: name, id })
+      },
+    )
     return 'again'
   }
 

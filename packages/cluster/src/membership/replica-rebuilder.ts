@@ -7,7 +7,15 @@
  * model), and a side of a partition that continues without a majority refuses them.
  */
 import type { Log, NodeId, NodeName } from '@warren/kernel'
-import { type Command, FAILURE_DOMAINS, type Metadata, needsMajority, type QueueRecord, replicaCount, replicasWanted } from '@warren/model'
+import {
+  type Command,
+  FAILURE_DOMAINS,
+  type Metadata,
+  needsMajority,
+  type QueueRecord,
+  replicaCount,
+  replicasWanted,
+} from '@warren/model'
 import type { MetadataAccess } from '../interfaces/metadata-access.ts'
 import { replacementRecord } from './member-replacement.ts'
 
@@ -82,7 +90,8 @@ export class ReplicaRebuilder {
       const hasLostReplica = replaced.length > 0 && queue.formerGroupSize !== undefined
       const restoredSize = hasLostReplica ? replicasWanted(queue, memberCount) : 0
       if (replicaCount(queue) < restoredSize) isRestored = false
-      const command = hasFreeNode && repairs.length < SYNCING_MAX ? this.#repairOf(queue, gone, restoredSize) : undefined
+      const command =
+        hasFreeNode && repairs.length < SYNCING_MAX ? this.#repairOf(queue, gone, restoredSize) : undefined
       if (command !== undefined && metadata.evaluate(command) === undefined) repairs.push([command, queue])
     }
 
@@ -119,7 +128,11 @@ export class ReplicaRebuilder {
     return [...this.#down].filter(([, { sinceMs }]) => nowMs - sinceMs >= afterMs).map(([id]) => id)
   }
 
-  #repairOf({ uid, mirrors, settings }: QueueRecord, gone: readonly NodeId[], restoredSize: number): Command | undefined {
+  #repairOf(
+    { uid, mirrors, settings }: QueueRecord,
+    gone: readonly NodeId[],
+    restoredSize: number,
+  ): Command | undefined {
     const node = mirrors.find((mirror) => gone.includes(mirror))
     if (node !== undefined) return { kind: 'rebuildReplica', uid, node }
     const { targetGroupSize = 0 } = this.#settings

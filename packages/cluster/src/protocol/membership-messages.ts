@@ -175,7 +175,12 @@ function isOneOf(answer: { readonly kind?: unknown }, kinds: readonly string[]):
 
 export type JoinRefusal =
   /** A member has the same name but another id: the node has lost its data, or the name is used twice. */
-  | { readonly kind: 'inconsistentCluster'; readonly thinks: NodeName; readonly clusteredWith: NodeName; readonly advice?: string }
+  | {
+      readonly kind: 'inconsistentCluster'
+      readonly thinks: NodeName
+      readonly clusteredWith: NodeName
+      readonly advice?: string
+    }
   /** The cluster has enabled feature flags that the joining node does not support. */
   | { readonly kind: 'featureFlagsMissing'; readonly missing: readonly string[] }
   /** The cluster cannot accept a node of this site. `text` is for the operator. */

@@ -1,5 +1,6 @@
 /** The listeners of STOMP, MQTT, the stream protocol and AMQP 1.0 over WebSocket. All of them are off by default. */
 import { fail, ok } from '@warren/kernel'
+import { HEADER_VALUE } from '../settings/http-answer-settings.ts'
 import { type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from '../tls/tls-options.ts'
 import { type Address, HOST, LISTENER, LISTENER_OR_NONE } from '../values/address.ts'
 import { byteCount, duration } from '../values/amount.ts'
@@ -44,6 +45,8 @@ export interface WebSocketConfig {
   /** A connection without traffic for this long is closed. 0: never. */
   readonly idleMs: number
   readonly request: RequestLimits
+  /** The `Strict-Transport-Security` header of the upgrade response. */
+  readonly transportPolicy?: string | undefined
   /** The TLS options of a `wss` listener. */
   readonly tls: TlsConfig | undefined
 }
@@ -178,6 +181,11 @@ function webSettings<Name extends WebPlugin>(name: Name) {
       defaultText: 'no limit',
       text: 'Time without traffic in either direction after which a WebSocket connection is closed.',
     }),
+    TransportPolicy: optional({
+      key: `${key}.hsts.policy`,
+      type: { ...HEADER_VALUE, example: 'max-age=31536000' },
+      text: 'The `Strict-Transport-Security` header of the response to a WebSocket upgrade.',
+    }),
     Origins: family({
       key: `${key}.allow_origins`,
       memberName: 'number',
@@ -192,13 +200,13 @@ function webSettings<Name extends WebPlugin>(name: Name) {
 function requestLimit(key: string, example: number, subject: string) {
   return optional({
     key,
-    type: strict(wholeNumber(1, 2 ** 31 - 1, example)),
+    type: withWords(wholeNumber(1, 2 ** 31 - 1, example), { 0: undefined, infinity: undefined }),
     defaultText: 'only the limit of 32 KiB for the whole request',
     text: `Maximum ${subject} of a WebSocket upgrade request.`,
   })
 }
 
-function requestSettings<Name extends 'webMqtt' | 'webStomp'>(name: Name) {
+function requestSettings<Name extends WebPlugin>(name: Name) {
   const key = `${WEB_PLUGINS[name].key}.cowboy_opts`
   return prefixed(name, {
     LineBytesMax: requestLimit(`${key}.max_request_line_length`, 8000, 'length of the first line'),
@@ -232,6 +240,7 @@ export const PLUGIN_LISTENER_SETTINGS = {
   ...requestSettings('webMqtt'),
   ...tlsSettings('webMqttTls'),
   ...webSettings('webAmqp'),
+  ...requestSettings('webAmqp'),
   ...tlsSettings('webAmqpTls'),
 }
 
@@ -267,7 +276,7 @@ function tcpListenersOf(key: TcpPlugin, values: ListenerValues): readonly Plugin
   ]
 }
 
-function requestLimitsOf(name: 'webMqtt' | 'webStomp', values: ListenerValues): RequestLimits {
+function requestLimitsOf(name: WebPlugin, values: ListenerValues): RequestLimits {
   return {
     lineBytesMax: values[`${name}LineBytesMax`],
     headersMax: values[`${name}HeadersMax`],
@@ -297,7 +306,8 @@ function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: T
       idleMs: values[`${name}IdleMs`] ?? 0,
       origins: origins.length === 0 || origins.includes('*') ? undefined : origins,
       sendsText: name === 'webStomp' && values.webStompFrames === 'text',
-      request: name === 'webAmqp' ? {} : requestLimitsOf(name, values),
+      request: requestLimitsOf(name, values),
+      transportPolicy: values[`${name}TransportPolicy`],
       tls,
     },
   })

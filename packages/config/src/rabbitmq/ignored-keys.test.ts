@@ -74,6 +74,8 @@ test.each([
   '{amqp_client, [{ssl_options, []}]}, {rabbitmq_shovel, [{topology, []}]}',
   '{amqp_client, [{ssl_options, [{server_name_indication, disable}, {customize_hostname_check, [{match_fun, fun m:f/2}]}]}]}',
   '{rabbitmq_web_stomp, [{cowboy_opts, [{max_keepalive, 10}, {idle_timeout, infinity}]}]}',
+  '{rabbitmq_web_stomp, [{cowboy_opts, [{max_headers, 0}, {max_request_line_length, 9999999999}]}]}',
+  '{rabbitmq_prometheus, [{tcp_config, [{cowboy_opts, [{idle_timeout, 0}, {max_keepalive, 0}]}]}]}',
 ])('a node still starts with %s', (terms) => {
   expect(() => config(advanced(terms))).not.toThrow()
 })

@@ -80,12 +80,6 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'Memory use is the resident set size',
   },
   {
-    key: /^shovel\.operating_mode$/,
-    harmless: /^standard$/,
-    settings: '`shovel.operating_mode`',
-    instead: 'All shovels run',
-  },
-  {
     key: /^event_exchange\.protocol$/,
     settings: '`event_exchange.protocol`',
     instead: 'Events are AMQP 0-9-1 messages, with their fields in the headers',
@@ -103,12 +97,6 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'The console starts each sign-in itself, with the authorization code flow',
   },
   {
-    key: /^management\.(?:definitions\.require_json_extension|http\.hide_allow_header)$/,
-    harmless: OFF,
-    settings: '`require_json_extension`, `hide_allow_header`',
-    instead: 'The HTTP API behaves as if the value were false',
-  },
-  {
     key: /^auth_http\.authorization_failure_disclosure$/,
     harmless: OFF,
     settings: '`auth_http.authorization_failure_disclosure`',
@@ -120,25 +108,13 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'Statistics cover all queues, at fixed intervals. management.disable_stats turns their history off',
   },
   {
-    key: /^(?:management|prometheus)\..*\.(?:idle_timeout|request_timeout|max_keepalive)$/,
-    settings: 'other timeouts and `max_keepalive` of HTTP listeners',
-    instead:
-      'HTTP clients have 10 s for the headers of a request, and connections last until management.tcp.idle_timeout',
-  },
-  {
-    key: /^(?:management|prometheus)\..*\.compress$/,
-    harmless: ON,
-    settings: '`compress = false` of HTTP listeners',
-    instead: 'Responses are compressed if the client accepts that',
-  },
-  {
-    key: /^web_\w+\.(?:ws_opts\.compress|hsts\.policy)$/,
-    settings: '`ws_opts.compress`, `hsts.policy` of WebSocket listeners',
-    instead: 'WebSocket listeners neither compress messages nor send Strict-Transport-Security',
+    key: /^web_\w+\.ws_opts\.compress$/,
+    settings: '`ws_opts.compress` of WebSocket listeners',
+    instead: 'WebSocket listeners do not compress messages',
   },
   {
     key: /^web_amqp\.cowboy_opts\.|\.max_empty_lines$/,
-    settings: '`web_amqp.cowboy_opts.*`, `max_empty_lines`',
+    settings: 'other `web_amqp.cowboy_opts.*`, `max_empty_lines`',
     instead: 'An upgrade request is limited to 32 KiB and by handshake_timeout',
   },
   {

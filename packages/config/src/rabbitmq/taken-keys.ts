@@ -41,7 +41,6 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'log.journald': 'false',
   'log.syslog': 'false',
 
-  'management.tcp.compress': 'true',
   'management.tcp.inactivity_timeout': '*',
   'management.tcp.shutdown_timeout': '*',
   'mqtt.retained_message_store_dets_sync_interval': '*',

@@ -15,7 +15,7 @@ export const URL_PATH: SettingType<string> = {
 }
 
 /** A value in three quotes may span lines. An empty value means no header. */
-const HEADER_VALUE: SettingType<string> = {
+export const HEADER_VALUE: SettingType<string> = {
   right: 'an HTTP header value',
   example: 'DENY',
   parse(value) {

@@ -3,7 +3,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/outgoing-tls.ts'
 import type { TlsDependencies } from '../tls/tls-options.ts'
 import { single, type ValuesOf } from '../values/setting.ts'
-import { BOOLEAN } from '../values/setting-type.ts'
+import { BOOLEAN, text } from '../values/setting-type.ts'
 
 const AMQP_0_9_1 = 'amqp_client.ssl_options'
 const AMQP_1_0 = 'amqp10_client.ssl_options'
@@ -20,6 +20,12 @@ export const LINK_SETTINGS = {
     type: BOOLEAN,
     default: false,
     text: 'The default of `src-predeclared` and `dest-predeclared`: whether shovels wait for their queues instead of declaring them.',
+  }),
+  shovelMode: single({
+    key: 'shovel.operating_mode',
+    type: text('a word', 'standard'),
+    default: 'standard',
+    text: 'With any value other than `standard`, the node runs no shovels, including those of a migration. Give all nodes the same value.',
   }),
   ...LINK_TLS_SETTINGS,
 }

@@ -3,7 +3,7 @@
 import { type Address, HOST, LISTENER_OR_NONE } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
-import { BOOLEAN, PORT, type SettingType, text, wholeNumber, withWords } from '../values/setting-type.ts'
+import { BOOLEAN, PORT, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 import { URL_PATH } from './http-answer-settings.ts'
 
 /** `none` disables the listener. */
@@ -14,7 +14,6 @@ const HTTP_PORT: SettingType<HttpPort> = {
   example: '15672',
   parse: (value) => (value === 'none' ? { ok: true, value } : PORT.parse(value)),
 }
-const HOUR_MS = 3_600_000
 
 export const MANAGEMENT_SETTINGS = {
   httpPort: optional<HttpPort>({
@@ -42,11 +41,17 @@ export const MANAGEMENT_SETTINGS = {
     unit: 'bytes',
     text: 'Maximum size of an HTTP request body, including imported definitions. A larger request gets status 413.',
   }),
-  httpIdleMs: single({
-    key: 'management.tcp.idle_timeout',
-    type: withWords(duration('ms', 1_000, HOUR_MS, 60_000), { infinity: HOUR_MS }),
-    default: 60_000,
-    text: 'Time after which an HTTP connection is closed if the client neither sends a request nor reads its response.',
+  hidesAllowHeader: single({
+    key: 'management.http.hide_allow_header',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether the HTTP API omits the `Allow` header, except with status 405.',
+  }),
+  requiresJsonExtension: single({
+    key: 'management.definitions.require_json_extension',
+    type: BOOLEAN,
+    default: false,
+    text: 'Whether a definitions file that is uploaded as `multipart/form-data` must have a name that ends in `.json`.',
   }),
   metricsPort: optional<HttpPort>({
     key: 'prometheus.tcp.port',

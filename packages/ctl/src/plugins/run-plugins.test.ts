@@ -102,3 +102,8 @@ test('without a node the event exchange is enabled and disabled in the enabled_p
   expect(await offline('enable')).toEqual([69, expect.stringContaining('not a list of plugins')])
   expect(readFileSync(file, 'utf8')).toBe('rabbitmq_management')
 })
+
+test('a missing peer discovery plugin is refused with the alternatives', async () => {
+  const argv = ['--offline', 'enable', 'rabbitmq_peer_discovery_consul']
+  expect(await plugins(argv)).toEqual([70, expect.stringContaining('classic_config, dns or k8s')])
+})

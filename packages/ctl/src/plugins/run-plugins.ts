@@ -48,6 +48,10 @@ interface Change {
   readonly disable: readonly string[]
 }
 
+const DISCOVERY_ADVICE =
+  'Warren does not have this peer discovery backend. Remove the plugin from the command, and set ' +
+  'cluster_formation.peer_discovery_backend to classic_config, dns or k8s, which are built in.'
+
 const OPTIONAL_PLUGINS = [EVENT_EXCHANGE_PLUGIN, ...PROTOCOL_PLUGINS]
 const ALL_PLUGINS = [...BUILT_IN_PLUGINS, ...OPTIONAL_PLUGINS].sort((a, b) => (a.name < b.name ? -1 : 1))
 
@@ -250,7 +254,8 @@ function unchanged({ node, options }: Invocation, { plugins, isRunning }: Instal
 
 function notFound(names: readonly string[]): PluginOutcome {
   const terms = names.map((name) => `:${name}`).join(', ')
-  return refused(`Error:\n{:plugins_not_found, [${terms}]}`, EXIT_SOFTWARE)
+  const advice = names.some((name) => name.startsWith('rabbitmq_peer_discovery_')) ? `\n${DISCOVERY_ADVICE}` : ''
+  return refused(`Error:\n{:plugins_not_found, [${terms}]}${advice}`, EXIT_SOFTWARE)
 }
 
 function success(text: string): PluginOutcome {

@@ -7,6 +7,8 @@ export interface Restrictions {
   readonly refusesOperatorPolicyChanges: boolean
   readonly refusesReplicaChanges: boolean
   readonly apiReferenceRequiresLogin: boolean
+  readonly hidesAllowHeader: boolean
+  readonly requiresJsonExtension: boolean
 }
 
 export function requirePasswordsEnabled({ refusesPasswords }: Restrictions): void {

@@ -78,25 +78,36 @@ function importRefused(error: ActionError): HttpError | undefined {
 }
 
 /** The body is the file itself, or a form with a field `file` (`curl -F file=@...`). */
-function documentOf({ request, raw }: Call): JsonObject {
+function documentOf({ request, raw, restrictions }: Call): JsonObject {
   const boundary = /^multipart\/form-data;.*boundary="?([^";]+)"?/i.exec(request.headers['content-type'] ?? '')?.[1]
-  const document = parseDefinitions(boundary === undefined ? raw : fileOf(raw, boundary), parseBodyText)
+  const document = parseDefinitions(
+    boundary === undefined ? raw : fileOf(raw, boundary, restrictions.requiresJsonExtension),
+    parseBodyText,
+  )
   if (document.ok) return document.value
   throw detailed('failed_to_parse_json', document.error)
 }
 
 /** Works on bytes, because the file may be UTF-16. */
-function fileOf(form: Buffer, boundary: string): Buffer {
+function fileOf(form: Buffer, boundary: string, requiresJsonExtension: boolean): Buffer {
   const delimiter = `--${boundary}`
   for (let start = form.indexOf(delimiter); start >= 0; ) {
     const end = form.indexOf(`\r\n${delimiter}`, start + delimiter.length)
     const part = form.subarray(start, end < 0 ? form.length : end)
     const headerEnd = part.indexOf('\r\n\r\n')
-    const isFile = headerEnd >= 0 && /name="?file"?/i.test(part.toString('latin1', 0, headerEnd))
+    const headers = part.toString('latin1', 0, Math.max(headerEnd, 0))
+    const isFile = /name="?file"?/i.test(headers)
+    if (isFile && requiresJsonExtension && !fileNameIn(headers).toLowerCase().endsWith('.json'))
+      throw detailed('unsupported_file_extension', 'the name of the file must end in .json')
     if (isFile) return part.subarray(headerEnd + '\r\n\r\n'.length)
     start = end
   }
   throw detailed('failed_to_parse_json', 'the form has no field "file"')
+}
+
+function fileNameIn(headers: string): string {
+  const [, quoted, plain] = /filename=(?:"([^"]*)|([^;\s]*))/i.exec(headers) ?? []
+  return quoted ?? plain ?? ''
 }
 
 /** Clients compare `reason` with RabbitMQ's, so the explanation has a field of its own. */

@@ -65,7 +65,12 @@ export type StartRefusal =
   /** A ram node found none of its disc nodes. */
   | { readonly kind: 'noDiscNodeReachable'; readonly tried: readonly NodeName[] }
   /** The cluster has a member of this blank node's name, and cannot replace it. An older leader gives no `advice`. */
-  | { readonly kind: 'nameTaken'; readonly thinks: NodeName; readonly clusteredWith: NodeName; readonly advice?: string }
+  | {
+      readonly kind: 'nameTaken'
+      readonly thinks: NodeName
+      readonly clusteredWith: NodeName
+      readonly advice?: string
+    }
   | { readonly kind: 'bootFailed'; readonly text: string }
   /** A stop was requested during the start. */
   | { readonly kind: 'stopped' }
@@ -97,7 +102,12 @@ export type JoinRefusal =
   /** The seed's process answers, but its application is stopped. */
   | { readonly kind: 'remoteNotRunning' }
   /** Only one of the two nodes lists the other as a member. */
-  | { readonly kind: 'inconsistentCluster'; readonly thinks: NodeName; readonly clusteredWith: NodeName; readonly advice?: string }
+  | {
+      readonly kind: 'inconsistentCluster'
+      readonly thinks: NodeName
+      readonly clusteredWith: NodeName
+      readonly advice?: string
+    }
   | { readonly kind: 'incompatible'; readonly text: string }
   /** Enabled in the cluster, and unknown to this node's software. */
   | { readonly kind: 'featureFlagsMissing'; readonly missing: readonly string[] }

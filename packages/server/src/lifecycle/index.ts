@@ -5,8 +5,10 @@
 export { ApplicationRunner, type StartOptions } from './application-runner.ts'
 export { DATA_FILES, DATA_FOLDERS } from './data-entries.ts'
 export type { Fence, FencedConnection } from './fence.ts'
+export type { PeerState } from './formation/formation-rules.ts'
 export { type Identity, isBlank, readAnyIdentity } from './identity-file.ts'
 export { type IdentityFiles, IdentityStore } from './identity-store.ts'
+export { type DiscoveryDependencies, NodeDiscovery } from './node-discovery.ts'
 export { OwnMembership } from './own-membership.ts'
 export { takeOwnName } from './own-name.ts'
 export type { RaftSource } from './raft-source.ts'
@@ -19,5 +21,3 @@ export {
   type StoredParts,
   startInOrder,
 } from './start-order.ts'
-export type { PeerState } from './formation/formation-rules.ts'
-export { type DiscoveryDependencies, NodeDiscovery } from './node-discovery.ts'

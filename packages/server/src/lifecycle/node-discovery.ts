@@ -1,13 +1,13 @@
 /** Peer discovery in the life of a node: it forms or joins a cluster, and keeps the node from being a second one. */
 import type { Peer } from '@warren/cluster'
 import type { Config, FormationConfig } from '@warren/config'
-import { type Clock, type Timers, fail, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
+import { type Clock, fail, type Log, type NodeName, ok, type Result, type Timers, withoutPort } from '@warren/kernel'
 import type { StartRefusal, StoredMembership } from '@warren/operations'
+import type { ApplicationRunner, Booting } from './application-runner.ts'
 import { type FormationHost, formCluster } from './formation/form-cluster.ts'
 import { FormationCallers } from './formation/formation-callers.ts'
 import type { PeerState } from './formation/formation-rules.ts'
 import { SeparateClusterGuard } from './formation/separate-cluster.ts'
-import type { ApplicationRunner, Booting } from './application-runner.ts'
 import { isBlank } from './identity-file.ts'
 import type { IdentityStore } from './identity-store.ts'
 import type { OwnMembership } from './own-membership.ts'
@@ -46,7 +46,17 @@ export class NodeDiscovery {
 
     const discover = () => discoverPeers(formation, self)
     const takeCallers = () => this.callers.take()
-    const host = { self, site, config: formation, log: log.scope('formation'), clock, timers, discover, probe, takeCallers }
+    const host = {
+      self,
+      site,
+      config: formation,
+      log: log.scope('formation'),
+      clock,
+      timers,
+      discover,
+      probe,
+      takeCallers,
+    }
     const guard = new SeparateClusterGuard({
       ...host,
       own: () => ({ ...this.storedMembership, id: identity.now.id, name: self }),
@@ -128,10 +138,7 @@ export class NodeDiscovery {
     const members = [self, ...contacts.map(({ name }) => name)]
     const founders = nodes.filter((name) => founder === undefined || withoutPort(name) === founder)
     const unreachable = contacts.filter(({ id }) => runner.service?.reachable(id) === false)
-    return [
-      ...unreachable.map(withPort),
-      ...founders.filter((name) => !members.includes(withoutPort(name))),
-    ]
+    return [...unreachable.map(withPort), ...founders.filter((name) => !members.includes(withoutPort(name)))]
   }
 }
 

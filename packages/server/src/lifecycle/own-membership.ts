@@ -49,7 +49,9 @@ export interface MembershipPorts {
 /** Decides whether a blank node founds a cluster, or uses `join` to join one. */
 type Formation = (
   join: (member: PeerAddress) => Promise<Result<Joined, JoinError>>,
-) => Promise<Result<Joined | ({ readonly kind: 'founder' } & Pick<Identity, 'formedAtMs' | 'awaitsPeer'>), StartRefusal>>
+) => Promise<
+  Result<Joined | ({ readonly kind: 'founder' } & Pick<Identity, 'formedAtMs' | 'awaitsPeer'>), StartRefusal>
+>
 
 /** The identity to adopt after a join, or undefined if the node was already a member. */
 type JoinAttempt = Result<{ readonly identity: Identity; readonly isStandby: boolean } | undefined, JoinRefusal>

@@ -78,6 +78,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
   const shovels = new Shovels({
     ...parts,
     log: log.scope('shovel'),
+    mayRun: () => config.shovelMode === 'standard' && mayRun(),
     areQueuesPredeclared: config.areShovelQueuesPredeclared,
     staticShovels,
     staticProgress: openStaticProgress(dataDirectory, staticNames, log.scope('shovel')),

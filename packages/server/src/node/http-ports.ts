@@ -1,6 +1,6 @@
 /** Opens the HTTP listeners. They outlive the application, and respond with 503 while it is stopped. */
 
-import type { Config, TlsPort } from '@warren/config'
+import { type Config, httpConnectionsOf, type TlsPort } from '@warren/config'
 import { errorMessage, type Log, type Scheduler } from '@warren/kernel'
 import {
   HttpServer,
@@ -72,9 +72,9 @@ export async function openHttpPorts(
   config: Config,
   { node, log, listeners, secret, audited, setupLink }: HttpDependencies,
 ): Promise<() => void> {
-  const { httpLogDirectory, httpIdleMs: idleMs, https, metricsTls } = config
+  const { httpLogDirectory, https, metricsTls } = config
   const logAccess = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
-  const common = { node, log, idleMs, ...(logAccess === undefined ? {} : { logAccess }) }
+  const common = { node, log, ...(logAccess === undefined ? {} : { logAccess }) }
   const provider =
     config.singleSignOn &&
     new (await import('@warren/auth-backends')).Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })
@@ -91,7 +91,13 @@ export async function openHttpPorts(
   const api = {
     purpose: API_PURPOSE,
     protocol: 'http',
-    listen: (place: Place) => HttpServer.listenForApi({ ...common, ...place, ...answering }),
+    listen: (place: Place) =>
+      HttpServer.listenForApi({
+        ...common,
+        ...place,
+        ...httpConnectionsOf(config, place.tls ? 'https' : 'http'),
+        ...answering,
+      }),
   }
   const metrics = {
     purpose: METRICS_PURPOSE,
@@ -100,6 +106,7 @@ export async function openHttpPorts(
       HttpServer.listenForMetrics({
         ...common,
         ...place,
+        ...httpConnectionsOf(config, place.tls ? 'metricsTls' : 'metrics'),
         path: config.metricsPath,
         isPerObject: config.hasMetricsPerObject,
         requiresLogin: config.metricsRequireLogin,
@@ -146,6 +153,8 @@ function restrictionsOf(config: Config): Restrictions {
     refusesPasswords: config.refusesHttpPasswords,
     refusesOperatorPolicyChanges: config.refusesOperatorPolicyChanges,
     refusesReplicaChanges: config.refusesReplicaChanges,
+    hidesAllowHeader: config.hidesAllowHeader,
+    requiresJsonExtension: config.requiresJsonExtension,
     apiReferenceRequiresLogin: config.apiReferenceRequiresLogin,
   }
 }

@@ -25,7 +25,9 @@ export function startRefusalText(refusal: StartRefusal, self: string): string {
       return `BOOT FAILED {error,{inconsistent_cluster,"Node ${self} thinks it's clustered with node ${refusal.remote}, but ${refusal.remote} disagrees"}}: this node was forgotten, or ${refusal.remote} was reset. Remove the data directory to start it as a new node, then join again.`
     case 'nameTaken': {
       const { thinks, clusteredWith } = refusal
-      const advice = refusal.advice ?? `Its cluster still has a member of its name. Run forget_cluster_node ${clusteredWith} on ${thinks}, then start it again.`
+      const advice =
+        refusal.advice ??
+        `Its cluster still has a member of its name. Run forget_cluster_node ${clusteredWith} on ${thinks}, then start it again.`
       return `BOOT FAILED {error,{inconsistent_cluster,"Node ${thinks} thinks it's clustered with node ${clusteredWith}, but ${clusteredWith} disagrees"}}: this node has no data. ${advice}`
     }
     case 'noDiscNodeReachable':

@@ -40,6 +40,7 @@ import { removals } from '../node/data-removal.ts'
 import { openNode } from '../node/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
 import { reportReachable } from './detach.ts'
+import { openEpmdPort } from './epmd-port.ts'
 import { writePidFile } from './pid-file.ts'
 
 /** A stop that takes longer is aborted. Everything confirmed is on disk already. */
@@ -116,6 +117,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
     onEnd: (exitCode) => void end(exitCode),
   })
   const registration = await register(config, node.clusterPort, log)
+  openEpmdPort(config, log)
 
   let isEnding = false
   const end = async (exitCode: number): Promise<void> => {

@@ -2,7 +2,13 @@
 import type { WatchEndings } from '@warren/broker'
 import type { MetadataService, PartitionHandling } from '@warren/cluster'
 import type { MemberRole } from '@warren/model'
-import type { CoreOptions, DiscoveryDependencies, IdentityStore, RaftSource, StoredParts } from '@warren/server/lifecycle'
+import type {
+  CoreOptions,
+  DiscoveryDependencies,
+  IdentityStore,
+  RaftSource,
+  StoredParts,
+} from '@warren/server/lifecycle'
 import type { MessageLog, StreamStore } from '@warren/storage'
 import type { ControlFabric } from '../network/control-fabric.ts'
 import type { World } from '../world/world.ts'

@@ -38,7 +38,12 @@ export class Deployment {
       hooks: {
         featureFlags: FEATURE_FLAG_NAMES,
         discovery: {
-          config: { nodeName, formation: formationOf(this.#shape, nodeName), formationRefusal: undefined, site: undefined },
+          config: {
+            nodeName,
+            formation: formationOf(this.#shape, nodeName),
+            formationRefusal: undefined,
+            site: undefined,
+          },
           discoverPeers: async ({ nodes }) => ok(nodes),
           probePeer: (peer) => this.#probe(node, peer),
           isEmpty: async () => last?.metadata().queueCount === 0,
@@ -79,14 +84,22 @@ export class Deployment {
     if (node?.discovery === undefined) return { kind: 'silent', reason: 'refused', responds: false }
     const { identity, peer: address, isRunning, discovery } = node
     const formation = formationOf(this.#shape, identity.name)
-    if (isBlank(identity)) return { kind: 'blank', ...(formation?.backend === 'classic_config' && { listed: formation.nodes }) }
+    if (isBlank(identity))
+      return { kind: 'blank', ...(formation?.backend === 'classic_config' && { listed: formation.nodes }) }
     return { kind: 'member', address, isRunning, membership: discovery.storedMembership, hasDiscovery: true }
   }
 }
 
 function formationOf(shape: Shape, self: NodeName): Formation {
   const nodes = FIRST_HOSTS.map(nameOf)
-  const list = { backend: 'classic_config', nodes, hostname: '', nodeType: 'disc', retryLimit: 3, retryIntervalMs: 300 } as const
+  const list = {
+    backend: 'classic_config',
+    nodes,
+    hostname: '',
+    nodeType: 'disc',
+    retryLimit: 3,
+    retryIntervalMs: 300,
+  } as const
   const formations: Record<Shape, Formation> = {
     'full-list': list,
     'peers-only': { ...list, nodes: nodes.filter((name) => name !== self) },

@@ -73,7 +73,12 @@ export class FormationRun {
   #add(name: string): SimNode {
     const options = { world: this.#world, ledger: this.#ledger, takeChance: 0, publishMsMax: PUBLISH_MS_MAX }
     return this.#deployment.add(name, (host) => {
-      new SalvageClients(`${host.id}s${host.incarnation}`, { ...options, host, side: () => '', isOver: () => this.#isOver })
+      new SalvageClients(`${host.id}s${host.incarnation}`, {
+        ...options,
+        host,
+        side: () => '',
+        isOver: () => this.#isOver,
+      })
     })
   }
 
@@ -150,7 +155,13 @@ export class FormationRun {
 
   async #declareReplicatedQueues(): Promise<void> {
     const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
-    const policy = { name: 'ha' as PolicyName, vhost: VHOST, pattern: 'mirrored', applyTo: 'queues', priority: 0 } as const
+    const policy = {
+      name: 'ha' as PolicyName,
+      vhost: VHOST,
+      pattern: 'mirrored',
+      applyTo: 'queues',
+      priority: 0,
+    } as const
     await this.#cluster.commit([{ kind: 'setPolicy', ...policy, definition }])
     await this.#declare('mirrored', 'classic')
     await this.#declare('quorum', 'quorum')
@@ -174,7 +185,10 @@ export class FormationRun {
       const replicated = [...metadata.queues()].filter(({ name }) => name !== 'single')
       if (replicated.some(({ syncSet }) => syncSet.length < FIRST_HOSTS.length)) return false
       if ([...metadata.parameters()].some(({ component }) => component === REPLACED_MEMBER)) return false
-      return cluster.isSettled() && nodes.every((node) => acceptsClients(node) && node.service?.status().voters.length === nodes.length)
+      return (
+        cluster.isSettled() &&
+        nodes.every((node) => acceptsClients(node) && node.service?.status().voters.length === nodes.length)
+      )
     })
   }
 

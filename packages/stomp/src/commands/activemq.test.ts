@@ -99,6 +99,9 @@ describe('destinations', () => {
 
 test.each<[string, string, HeaderValues]>([
   ['composite', 'SEND', { destination: '/queue/a,/topic/b' }],
+  ['composite', 'SEND', { destination: '/topic/a,b', AMQ_SCHEDULED_DELAY: 1000 }],
+  ['composite', 'SUBSCRIBE', { destination: '/topic/a.*,b.*' }],
+  ['composite', 'SUBSCRIBE', { destination: '/topic/a,b', selector: 'size > 1' }],
   ['composite', 'SUBSCRIBE', { destination: '/topic/a,b', 'activemq.prefetchSize': 1 }],
   ['composite', 'SUBSCRIBE', { destination: '/topic/a.>,b' }],
   ['composite', 'SUBSCRIBE', { destination: '/queue/Consumer.A.VirtualTopic.T,Consumer.A.VirtualTopic.U' }],

@@ -257,6 +257,9 @@ export class StompSession implements ChannelSink {
     const { exchange, routingKey, ambiguity } = destination
     if (ambiguity !== undefined && this.#session.reachesMoreQueues(exchange, routingKey, ambiguity.topics))
       throw ambiguousTopic(text, ambiguity)
+    // The subscribers of a scheduled message are not known yet.
+    if (ambiguity?.isList === true && [...headers.keys()].some((name) => name.startsWith('AMQ_SCHEDULED_')))
+      throw ambiguousTopic(text, ambiguity)
     const options = activeMqOptions(headers)
     const replyTo = headers.get('reply-to')
     const tempQueue = replyTo?.startsWith(TEMP_QUEUE) === true ? replyTo : undefined

@@ -52,6 +52,8 @@ import {
 import type { Steps } from './steps.ts'
 import type { Md5, StompConfig } from './stomp-config.ts'
 
+/** In one binding key, this `*` would be part of a word, and match nothing. */
+const WILDCARD_AT_COMMA = /(?:^|\.)\* *,|, *\*(?:\.|$)/
 const ACK_MODES = ['auto', 'client', 'client-individual']
 
 interface SubscriptionDependencies {
@@ -156,8 +158,9 @@ export class StompSubscriptions {
     const { topics } = ambiguity
     const isFromActiveMq =
       identity.clientId !== undefined ||
-      [...headers.keys()].some((name) => name.startsWith('activemq.')) ||
-      topics.some((topic) => topicBindingKey(topic) !== topic)
+      [...headers.keys()].some((name) => name.startsWith('activemq.') || name === 'selector') ||
+      topics.some((topic) => topicBindingKey(topic) !== topic) ||
+      WILDCARD_AT_COMMA.test(routingKey)
     if (isFromActiveMq || known.reachesMoreQueues(exchange, routingKey, topics)) throw ambiguousTopic(text, ambiguity)
   }
 

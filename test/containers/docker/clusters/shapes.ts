@@ -23,6 +23,7 @@ interface Shape {
 
 const COOKIE = { RABBITMQ_ERLANG_COOKIE: 'cookie' }
 const JOIN_SCRIPT = [
+  'until nc -z one 4369; do sleep 1; done',
   'docker-entrypoint.sh rabbitmq-server -detached',
   'for step in stop_app "join_cluster rabbit@one" start_app; do rabbitmqctl $$step; done',
   'exec sleep infinity',

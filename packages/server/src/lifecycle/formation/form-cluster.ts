@@ -1,7 +1,7 @@
 /** The first start of a blank node: probes the configured peers until it can form a cluster or join one. */
 import type { JoinError, Joined, PeerAddress } from '@warren/cluster'
 import type { FormationConfig } from '@warren/config'
-import { type Clock, type Timers, fail, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
+import { type Clock, fail, type Log, type NodeName, ok, type Result, type Timers, withoutPort } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
 import { awaitsPeer, nextStep, type PeerState } from './formation-rules.ts'
 import { retryDelay } from './retry-delay.ts'

@@ -41,7 +41,9 @@ function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAt
 }
 
 function runsProvisionalCluster(peer: PeerState): boolean {
-  return peer.kind === 'member' && peer.isRunning && peer.hasDiscovery === true && peer.membership?.formedAtMs !== undefined
+  return (
+    peer.kind === 'member' && peer.isRunning && peer.hasDiscovery === true && peer.membership?.formedAtMs !== undefined
+  )
 }
 
 /** SEPARATE-1. */

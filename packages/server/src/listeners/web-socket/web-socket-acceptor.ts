@@ -58,6 +58,10 @@ export class WebSocketAcceptor {
       maxPayload: options.messageBytesMax,
       handleProtocols: (offered) => options.subprotocols.find((name) => offered.has(name)) ?? false,
     })
+    const { transportPolicy } = options
+    if (transportPolicy)
+      this.#server.on('headers', (lines) => lines.push(`Strict-Transport-Security: ${transportPolicy}`))
+
     const { lineBytesMax = 0, valueBytesMax = 0 } = options.request
     const maxHeaderSize = Math.min(REQUEST_HEADER_BYTES_MAX + lineBytesMax + valueBytesMax, RAISED_HEADER_BYTES_MAX)
     this.#http = createServer({ maxHeaderSize })
