@@ -43,7 +43,7 @@ export {
   leaveCluster,
 } from './membership/membership-client.ts'
 export type { DeclaredDown } from './membership/own-standing.ts'
-export { ReplicaRebuilder } from './membership/replica-rebuilder.ts'
+export { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 export type { StartRefusal } from './membership/start-up.ts'
 export { MetadataService } from './metadata-service.ts'
 export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-definitions.ts'

@@ -49,7 +49,7 @@ import { type ForgetError, forgetMember } from './membership/membership-client.t
 import { MembershipCoordinator } from './membership/membership-coordinator.ts'
 import { OwnLabels } from './membership/own-labels.ts'
 import { type DeclaredDown, OwnStanding } from './membership/own-standing.ts'
-import { ReplicaRebuilder } from './membership/replica-rebuilder.ts'
+import { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 import { type StartRefusal, StartUp } from './membership/start-up.ts'
 import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'

@@ -10,7 +10,7 @@ export { type Identity, isBlank, readAnyIdentity } from './identity-file.ts'
 export { type IdentityFiles, IdentityStore } from './identity-store.ts'
 export { type DiscoveryDependencies, NodeDiscovery } from './node-discovery.ts'
 export { OwnMembership } from './own-membership.ts'
-export { takeOwnName } from './own-name.ts'
+export { takeOwnName } from './formation/own-name.ts'
 export type { RaftSource } from './raft-source.ts'
 export { PROMOTION_TIMEOUT_MS, promoteSite } from './standby/promote-site.ts'
 export {

@@ -42,7 +42,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'machine.skipTo(from.lastIndex)',
     ],
   }),
-  ...onlyIn('formation', 'packages/cluster/src/membership/member-replacement.ts', {
+  ...onlyIn('formation', 'packages/cluster/src/replicas/member-replacement.ts', {
     'replaces-the-last-copy': ['return this.#queueObstacle(member.id)', 'return undefined', 'WIPED-2'],
   }),
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
