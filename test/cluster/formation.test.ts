@@ -126,7 +126,7 @@ test('a second cluster with data of its own stops serving, and waits for an oper
 })
 
 test('a forgotten seed that lists only itself does not stay a separate cluster (SEPARATE-3)', async () => {
-  const [seed, other] = await listedNodes(2)
+  const [seed] = await listedNodes(2)
   const list = `cluster_formation.classic_config.nodes.1 = ${seed.name}:${seed.options.clusterPort}`
   writeFileSync(join(folder, 'warren.conf'), list)
   for (const each of nodes) {
@@ -137,4 +137,17 @@ test('a forgotten seed that lists only itself does not stay a separate cluster (
   await seed.ctl('start_app', '--timeout', '20')
   // On a busy machine the probe can arrive after the seed has formed a cluster, which then gives way.
   await until('it has joined', () => logOf(seed).includes('node joined a cluster'))
+})
+
+test('without peer discovery, a wiped seed is found by a node that joined it, and rejoins (SEPARATE-6)', async () => {
+  const [seed, other] = await listedNodes(2)
+  writeFileSync(join(folder, 'warren.conf'), '')
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready()))
+  await other.join(seed)
+  await seed.stop()
+  await restartWiped(seed)
+  await until('it has joined', () => logOf(seed).includes('node joined a cluster'))
+  await seed.ready()
+  expect((await clusterStatus(seed)).running).toEqual(nodes.map(({ name }) => name))
 })

@@ -43,7 +43,6 @@ export {
   leaveCluster,
 } from './membership/membership-client.ts'
 export type { DeclaredDown } from './membership/own-standing.ts'
-export { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 export type { StartRefusal } from './membership/start-up.ts'
 export { MetadataService } from './metadata-service.ts'
 export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-definitions.ts'
@@ -63,4 +62,5 @@ export {
   NO_PAYLOAD,
   type RequestType,
 } from './protocol/request-type.ts'
+export { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 export type { ProposalFilter } from './service-options.ts'

@@ -5,10 +5,10 @@ import type { Command, Metadata } from '@warren/model'
 import type { ControlLanes, OwnVitals, Peer } from './interfaces/control.ts'
 import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/metadata-access.ts'
 import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
-import type { RebuildSettings } from './replicas/replica-rebuilder.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
 import type { PromotionCounts } from './peers/promotion-count.ts'
 import type { ReadLag } from './protocol/promotion-messages.ts'
+import type { RebuildSettings } from './replicas/replica-rebuilder.ts'
 
 /**
  * Intercepts a command before it is proposed. A filter calls `next.propose`, or calls `done` asynchronously. `countMax`

@@ -34,8 +34,8 @@ import {
 } from '../protocol/membership-messages.ts'
 import { REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
 import { answerPeers, encodeJson, type RequestType } from '../protocol/request-type.ts'
-import { mayFollow } from './follow-lineage.ts'
 import { MemberReplacement, replacementAdvice, replacementRecord } from '../replicas/member-replacement.ts'
+import { mayFollow } from './follow-lineage.ts'
 import { checkJoin, checkLeave, checkSite, demotionsBeforeStop, hasQuorumWithout } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void

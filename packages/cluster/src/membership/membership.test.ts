@@ -1,4 +1,3 @@
-import type { NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { REJOIN } from '../protocol/partition-messages.ts'

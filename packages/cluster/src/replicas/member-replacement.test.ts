@@ -40,14 +40,14 @@ test.each([
   ['classic', 'joinRefused', "the only replica of queue 'q'"],
   ['quorum', 'unavailable', 'too few running replicas'],
 ])('WIPED-2: a member that a %s queue needs is kept, and can return', (type, kind, text) => {
-  const { a, c, wiped, declare, queue } = three()
+  const { cluster, a, c, wiped, declare, queue } = three()
   declare(type, 2)
   c.stop()
   const { error } = wiped.join(a)
   expect(error.kind).toBe(kind)
   expect(error.text ?? error.refusal.advice).toContain(text)
   c.start()
-  expect(queue().state).toBe('running')
+  cluster.until(() => queue().state === 'running', 'the queue runs')
 })
 
 test('a running member is not replaced', () => {

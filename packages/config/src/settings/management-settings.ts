@@ -1,7 +1,6 @@
 /** The listeners of the HTTP API and the Prometheus endpoint, and the definitions to import. */
 
 import { type Address, HOST, LISTENER_OR_NONE } from '../values/address.ts'
-import { duration } from '../values/amount.ts'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 import { URL_PATH } from './http-answer-settings.ts'

@@ -30,6 +30,8 @@ export interface Identity {
   readonly formedAtMs?: number | undefined
   /** No configured peer responded at that time (FORMATION-7). It has no meaning without `formedAtMs`. */
   readonly awaitsPeer?: true | undefined
+  /** The node that the last `join_cluster` named (SEPARATE-6). */
+  readonly seed?: NodeName
   /** The name before the node last followed its host name. */
   readonly formerName?: NodeName
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */

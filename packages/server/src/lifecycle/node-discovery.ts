@@ -1,7 +1,17 @@
 /** Peer discovery in the life of a node: it forms or joins a cluster, and keeps the node from being a second one. */
 import type { Peer } from '@warren/cluster'
 import type { Config, FormationConfig } from '@warren/config'
-import { type Clock, fail, type Log, type NodeName, ok, type Result, type Timers, withoutPort } from '@warren/kernel'
+import {
+  type Clock,
+  fail,
+  type Log,
+  type NodeId,
+  type NodeName,
+  ok,
+  type Result,
+  type Timers,
+  withoutPort,
+} from '@warren/kernel'
 import type { StartRefusal, StoredMembership } from '@warren/operations'
 import type { ApplicationRunner, Booting } from './application-runner.ts'
 import { type FormationHost, formCluster } from './formation/form-cluster.ts'
@@ -16,6 +26,16 @@ import type { ApplicationCore } from './start-order.ts'
 const AWAITS_PEER =
   'this node has formed a cluster without its configured peers, and accepts clients once one has joined. ' +
   'To run it alone, set cluster_formation.target_cluster_size_hint = 1'
+
+/** The settings with which a node without peer discovery rejoins. It does not list itself, so it forms no cluster. */
+const REJOINING: FormationConfig = {
+  backend: 'classic_config',
+  nodes: [],
+  hostname: '',
+  nodeType: 'disc',
+  retryLimit: Number.POSITIVE_INFINITY,
+  retryIntervalMs: 500,
+}
 
 export interface DiscoveryDependencies {
   readonly config: Pick<Config, 'formation' | 'formationRefusal' | 'nodeName' | 'site'>
@@ -35,35 +55,40 @@ export interface DiscoveryDependencies {
 export class NodeDiscovery {
   readonly callers = new FormationCallers()
   readonly #dependencies: DiscoveryDependencies
-  /** Undefined without peer discovery. */
-  readonly #configured: { readonly host: Omit<FormationHost, 'join'>; readonly guard: SeparateClusterGuard } | undefined
+  readonly #host: Omit<FormationHost, 'join'>
+  readonly #guard: SeparateClusterGuard
+  /** The node's id, if its process has started without data, and it has had no peer since. */
+  #blankId: NodeId | undefined
+  /** The peers to which this node has given way, until it has joined them. */
+  #rivals: readonly NodeName[] = []
 
   constructor(dependencies: DiscoveryDependencies) {
     this.#dependencies = dependencies
     const { config, identity, probePeer: probe, discoverPeers, clock, timers, log } = dependencies
     const { formation, nodeName: self, site } = config
-    if (formation === undefined) return
+    this.#blankId = isBlank(identity.now) ? identity.now.id : undefined
 
-    const discover = () => discoverPeers(formation, self)
-    const takeCallers = () => this.callers.take()
-    const host = {
-      self,
-      site,
-      config: formation,
+    const discover = async () => (formation === undefined ? ok(this.#rivals) : discoverPeers(formation, self))
+    const ports = {
       log: log.scope('formation'),
       clock,
       timers,
       discover,
       probe,
-      takeCallers,
+      takeCallers: () => this.callers.take(),
     }
-    const guard = new SeparateClusterGuard({
-      ...host,
-      own: () => ({ ...this.storedMembership, id: identity.now.id, name: self }),
-      missingPeers: () => this.#missingPeers(formation),
-      resetIfEmpty: () => this.#resetIfEmpty(),
+    this.#host = { ...ports, self, site, config: formation ?? REJOINING }
+    this.#guard = new SeparateClusterGuard({
+      ...ports,
+      own: () => {
+        const { id, contacts } = identity.now
+        if (contacts.length > 0) this.#blankId = undefined
+        if (formation !== undefined) return { ...this.storedMembership, id, name: self }
+        return { id, name: self, contacts, hasDiscovery: false, ...(id === this.#blankId && { formedAtMs: 0 }) } // SEPARATE-6
+      },
+      missingPeers: () => this.#missingPeers(),
+      resetIfEmpty: (rivals) => this.#resetIfEmpty(rivals),
     })
-    this.#configured = { host, guard }
   }
 
   get storedMembership(): StoredMembership {
@@ -89,23 +114,22 @@ export class NodeDiscovery {
 
   /** The first step of each start of the application. */
   async prepare(state: Booting): Promise<Result<void, StartRefusal>> {
-    if (this.#configured === undefined) return this.#checkStandalone()
-    const { identity, membership, runner } = this.#dependencies
-    const { host, guard } = this.#configured
+    const { config, identity, runner } = this.#dependencies
+    const guard = this.#guard
     const { signal } = state.stopAsked
     const onWait = (waitsFor: string): void => {
       state.waitsFor = waitsFor
     }
 
+    const hasDiscovery = config.formation !== undefined
     const [peer, ...others] = identity.now.contacts
-    if (peer !== undefined && others.length === 0) await guard.awaitOnlyPeer(withPort(peer), onWait, signal)
-    await guard.awaitClearance(onWait, signal)
+    if (hasDiscovery && peer !== undefined && others.length === 0)
+      await guard.awaitOnlyPeer(withPort(peer), onWait, signal)
+    if (!isBlank(identity.now)) await guard.awaitClearance(onWait, signal)
     if (signal.aborted) return fail({ kind: 'stopped' })
-    const formed = await membership.form(host.config.nodeType, async (join) => {
-      const outcome = await formCluster({ ...host, onWait, join }, signal)
-      return outcome.ok ? ok({ ...outcome.value, formedAtMs: host.clock.wallMs() }) : outcome
-    })
+    const formed = hasDiscovery || this.#rivals.length > 0 ? await this.#form(onWait, signal) : this.#checkStandalone()
     if (!formed.ok) return formed
+    this.#rivals = []
     state.waitsFor = undefined
 
     const isCurrent = (): boolean =>
@@ -114,8 +138,18 @@ export class NodeDiscovery {
     return formed
   }
 
-  async #resetIfEmpty(): Promise<boolean> {
+  #form(onWait: (waitsFor: string) => void, signal: AbortSignal): Promise<Result<void, StartRefusal>> {
+    const host = this.#host
+    return this.#dependencies.membership.form(host.config.nodeType, async (join) => {
+      const outcome = await formCluster({ ...host, onWait, join }, signal)
+      return outcome.ok ? ok({ ...outcome.value, formedAtMs: host.clock.wallMs() }) : outcome
+    })
+  }
+
+  async #resetIfEmpty(rivals: readonly NodeName[]): Promise<boolean> {
     const { isEmpty, membership } = this.#dependencies
+    this.#rivals = rivals
+    for (const rival of rivals) this.callers.note(rival) // The configured list may not name them.
     return (await isEmpty()) && (await membership.reset()).ok
   }
 
@@ -130,14 +164,16 @@ export class NodeDiscovery {
   }
 
   /** A seed node that lists only itself must find its cluster even after it has been forgotten. */
-  #missingPeers({ nodes, founder }: FormationConfig): readonly NodeName[] {
-    const { identity, runner } = this.#dependencies
-    const { contacts, name: self, formedAtMs } = identity.now
+  #missingPeers(): readonly NodeName[] {
+    const { config, identity, runner } = this.#dependencies
+    const { contacts, name: self, formedAtMs, seed } = identity.now
+    const unreachable = contacts.filter(({ id }) => runner.service?.reachable(id) === false)
+    if (config.formation === undefined) return unreachable.filter(({ name }) => name === seed).map(withPort) // SEPARATE-6
     if (formedAtMs !== undefined) return [] // A provisional cluster probes its whole list anyway.
 
+    const { nodes, founder } = config.formation
     const members = [self, ...contacts.map(({ name }) => name)]
     const founders = nodes.filter((name) => founder === undefined || withoutPort(name) === founder)
-    const unreachable = contacts.filter(({ id }) => runner.service?.reachable(id) === false)
     return [...unreachable.map(withPort), ...founders.filter((name) => !members.includes(withoutPort(name)))]
   }
 }

@@ -8,7 +8,11 @@ const JOINED = answer({ kind: 'joined', members: [SEED], lineage: 0 })
 const UNREACHABLE = fail({ kind: 'unreachable', text: '' })
 
 async function join(respond, contacts = [SEED]) {
-  const identity = { now: { id: 'old', name: 'rabbit@self', role: 'disc', contacts }, become: vi.fn() }
+  const identity = {
+    now: { id: 'old', name: 'rabbit@self', role: 'disc', contacts },
+    become: vi.fn(),
+    keep: async () => {},
+  }
   const ports = {
     log: SILENT_LOG,
     lanes: { ask: (_, question, done) => done(respond(question)) },

@@ -128,6 +128,10 @@ export class OwnMembership {
    */
   async join(seed: NodeName, requested: MemberRole): Promise<Result<JoinOutcome, JoinRefusal>> {
     const known = this.#identity.now.contacts.find(({ name }) => name === withoutPort(seed))
+    if (known !== undefined && this.#identity.now.seed !== known.name) {
+      // This is only a hint, so a full disk must not fail the command. The next write of the file includes it.
+      await this.#identity.keep({ ...this.#identity.now, seed: known.name }).catch(() => this.#identity.written())
+    }
     const joined = await this.#join(seed, requested, known?.id)
     if (joined.ok) return joined
     if (known === undefined || !isTransient(joined.error)) return joined
@@ -154,7 +158,7 @@ export class OwnMembership {
     if (!joined.ok) return joined
     if (joined.value === undefined) return ok('alreadyMember')
     const { identity, isStandby } = joined.value
-    await this.#become(identity)
+    await this.#become({ ...identity, seed: withoutPort(seed) })
     this.#ports.log.info(joinedText(isStandby), { node: this.#name, id: this.#id, seed, role })
     return ok(isStandby ? 'joinedAsStandby' : 'joined')
   }

@@ -37,7 +37,10 @@ interface NodeShovelsOptions {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly self: NodeId
-  readonly config: Pick<Config, 'staticShovels' | 'dataDirectory' | 'linkTls' | 'areShovelQueuesPredeclared'>
+  readonly config: Pick<
+    Config,
+    'staticShovels' | 'dataDirectory' | 'linkTls' | 'areShovelQueuesPredeclared' | 'shovelMode'
+  >
   readonly log: Log
 }
 
@@ -53,13 +56,12 @@ export interface NodeShovels {
 /** Call this once the cluster knows the node as running. By then the nodes that ran its shovels have released them. */
 export function startShovels(options: NodeShovelsOptions): NodeShovels {
   const { metadata, broker, self, config, log } = options
-  const { staticShovels, dataDirectory, linkTls } = config
-  const staticNames = staticShovels.map(({ name }) => name)
+  const staticNames = config.staticShovels.map(({ name }) => name)
   let isReleased = false
   const mayRun = (): boolean => isReleased && !metadata.status().isPaused && broker.connectionRefusal === undefined
   const amqp10 = innerAmqp10()
   const open = (address: BrokerAddress, owner: StreamOwner, protocol?: 'amqp10'): ByteStream => {
-    if (address.host !== undefined) return new SocketStream(address, owner, linkTls[protocol ?? 'amqp091'])
+    if (address.host !== undefined) return new SocketStream(address, owner, config.linkTls[protocol ?? 'amqp091'])
     if (!mayRun()) throw new Error(CLOSED_BY_NODE)
     return connectInside(broker, address, owner, protocol && amqp10)
   }
@@ -80,8 +82,8 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
     log: log.scope('shovel'),
     mayRun: () => config.shovelMode === 'standard' && mayRun(),
     areQueuesPredeclared: config.areShovelQueuesPredeclared,
-    staticShovels,
-    staticProgress: openStaticProgress(dataDirectory, staticNames, log.scope('shovel')),
+    staticShovels: config.staticShovels,
+    staticProgress: openStaticProgress(config.dataDirectory, staticNames, log.scope('shovel')),
     watchRelease: () => broker.directory.streams.standby.watchRelease(),
     saveProgress: progressSaver(metadata, log.scope('shovel'), NODE_CLOCK),
     finished: ({ component, vhost, name }) =>

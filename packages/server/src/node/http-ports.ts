@@ -112,16 +112,13 @@ export async function openHttpPorts(
         requiresLogin: config.metricsRequireLogin,
       }),
   }
-  // As in RabbitMQ, configuring only a TLS port disables the plain one, so that passwords are not sent in clear.
-  const plain = (port: PortSpec['asked'], secured: TlsPort | undefined) =>
-    secured === undefined ? port : (port ?? 'none')
   const specs: PortSpec[] = [
     {
       ...api,
       flag: '--http-port',
       preset: MANAGEMENT_PORT,
       host: config.httpHost,
-      asked: config.isHttpsOnly ? 'none' : plain(config.httpPort, https),
+      asked: config.isHttpsOnly ? 'none' : plainPort(config.httpPort, https),
     },
     ...secured(api, https, 'management.ssl.port', log),
     {
@@ -130,7 +127,7 @@ export async function openHttpPorts(
       flag: '--metrics-port',
       preset: METRICS_PORT,
       host: config.metricsHost,
-      asked: plain(config.metricsPort, metricsTls),
+      asked: plainPort(config.metricsPort, metricsTls),
     },
     ...secured(metrics, metricsTls, 'prometheus.ssl.port', log),
   ]
@@ -146,6 +143,11 @@ export async function openHttpPorts(
   return () => {
     for (const close of closings) close()
   }
+}
+
+/** As in RabbitMQ, configuring only a TLS port disables the plain one, so that passwords are not sent in clear. */
+function plainPort(port: PortSpec['asked'], tlsPort: TlsPort | undefined): PortSpec['asked'] {
+  return tlsPort === undefined ? port : (port ?? 'none')
 }
 
 function restrictionsOf(config: Config): Restrictions {

@@ -117,7 +117,6 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
     onEnd: (exitCode) => void end(exitCode),
   })
   const registration = await register(config, node.clusterPort, log)
-  openEpmdPort(config, log)
 
   let isEnding = false
   const end = async (exitCode: number): Promise<void> => {
@@ -138,8 +137,8 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
       void end(0)
     })
   }
-  process.on('uncaughtException', (error) => crash(log, error))
-  process.on('unhandledRejection', (reason) => crash(log, reason))
+  for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, (error) => crash(log, error))
+  openEpmdPort(config, log)
   new GrowthAllowance(() => memoryLimitBytes(node.runtime.settings))
   new IdleCollection()
   reportReachable()

@@ -65,6 +65,7 @@ export class Deployment {
       node.start()
       return
     }
+    if (node.process.isAlive) return
     node.startForCommand(async (membership) => {
       while (!(await membership.join(SEED, 'disc')).ok) await sleep(node, JOIN_RETRY_MS)
       node.startApp()
@@ -86,7 +87,13 @@ export class Deployment {
     const formation = formationOf(this.#shape, identity.name)
     if (isBlank(identity))
       return { kind: 'blank', ...(formation?.backend === 'classic_config' && { listed: formation.nodes }) }
-    return { kind: 'member', address, isRunning, membership: discovery.storedMembership, hasDiscovery: true }
+    return {
+      kind: 'member',
+      address,
+      isRunning,
+      membership: discovery.storedMembership,
+      hasDiscovery: formation !== undefined,
+    }
   }
 }
 

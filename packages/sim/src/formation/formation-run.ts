@@ -19,15 +19,16 @@ import { World } from '../world/world.ts'
 import { Deployment, FIRST_HOSTS, SHAPES, type Shape } from './deployment.ts'
 
 const VHOST = '/' as VhostName
+const MIRRORED = 'mirrored' as QueueName
 const ORDERS = ['abc', 'acb', 'bac', 'bca', 'cab', 'cba']
 /** The configuration of these shapes' first node is also that of a single node. */
-const MAY_BE_ALONE: readonly Shape[] = ['seed-only', 'pods']
+const MAY_BE_ALONE: readonly Shape[] = ['seed-only', 'pods', 'join-script']
 /** Longer than a first node waits for its peers. */
 const ALONE_MS = 5_000
 /** A replacement that is possible takes much less. */
-const REPLACEMENT_MS = 12_000
-const STEP_MS_MAX = 120_000
-const PUBLISH_MS_MAX = 600
+const REPLACEMENT_MS = 8_000
+const STEP_MS_MAX = 40_000
+const PUBLISH_MS_MAX = 1_000
 
 export class FormationRun {
   readonly mode: Shape
@@ -62,7 +63,7 @@ export class FormationRun {
       await this.#start(this.#inOrder(order))
     }
     await this.#wipeOneNode()
-    if (this.mode !== 'join-script') await this.#wipeFirstNodeWhileAllAreDown()
+    await this.#wipeFirstNodeWhileAllAreDown()
     await this.#unmountDisksInTurn()
     await this.#start([this.#add('d')])
 
@@ -86,11 +87,6 @@ export class FormationRun {
     return [...order].map((host) => present(this.#deployment.nodes[FIRST_HOSTS.indexOf(host)]))
   }
 
-  /** In a random order. The node that a script joins has no configuration with which it could find its cluster. */
-  #replaceableNodes(): readonly SimNode[] {
-    return this.#inOrder().filter((node) => this.mode !== 'join-script' || node !== this.#deployment.nodes[0])
-  }
-
   async #start(nodes: readonly SimNode[]): Promise<void> {
     for (const node of nodes) {
       this.#deployment.start(node)
@@ -111,13 +107,20 @@ export class FormationRun {
 
   /** Another node may fail during the replacement. */
   async #wipeOneNode(): Promise<void> {
-    const wiped = present(this.#replaceableNodes()[0])
+    const wiped = present(this.#inOrder()[0])
+    const { id } = wiped
     await this.#stop([wiped])
     wiped.mount()
     this.#deployment.start(wiped)
-    await this.#cluster.pass(this.#world.between(0, 2_000))
+    await this.#cluster.poll(
+      'the node is declared down',
+      STEP_MS_MAX,
+      () => !this.#cluster.newestMetadata.member(id)?.running,
+    )
+    await this.#cluster.pass(this.#world.between(0, 800))
 
-    const failing = present(this.#inOrder()[0])
+    // A seed without peer discovery looks for its cluster only in its first process.
+    const failing = present(this.#inOrder().find((node) => this.mode !== 'join-script' || node !== wiped))
     failing.crash()
     await this.#start([failing])
   }
@@ -125,32 +128,47 @@ export class FormationRun {
   async #wipeFirstNodeWhileAllAreDown(): Promise<void> {
     const first = present(this.#deployment.nodes[0])
     for (const node of this.#deployment.nodes) node.crash()
+    const { disk } = first
     first.mount()
     this.#deployment.start(first)
     await this.#cluster.pass(ALONE_MS)
-    await this.#start(this.#inOrder())
+    for (const node of this.#inOrder()) this.#deployment.start(node)
+
+    // Mirrors that restart before their leader is declared down leave the sync set, so the queue needs the leader's disk.
+    const isNeeded = (): boolean =>
+      this.#cluster.hosts.some((host) => host.takesRequests && host.metadata().queue(VHOST, MIRRORED)?.state === 'down')
+    await this.#cluster.poll('SIM-FORM-1: the first node rejoins', STEP_MS_MAX, () => hasJoined(first) || isNeeded())
+    await this.#remountUnlessReplaced(first, disk)
+    await this.#settle()
   }
 
   /** A rolling restart without volumes, which does not wait for the replicas. One node has a queue without replicas. */
   async #unmountDisksInTurn(): Promise<void> {
     await this.#declare('single', 'classic')
     await this.#cluster.pass(3 * PUBLISH_MS_MAX)
-    for (const node of this.#replaceableNodes()) {
+    for (const node of this.#inOrder()) {
       await this.#stop([node])
       const { disk } = node
       node.mount()
       this.#deployment.start(node)
-      const deadlineMs = this.#world.nowMs + REPLACEMENT_MS
-      const hasJoined = (): boolean => node.isServing && node.identity.contacts.length > 0
-      await this.#cluster.poll('the start has ended', STEP_MS_MAX, () => hasJoined() || this.#world.nowMs > deadlineMs)
-
-      this.#counts[hasJoined() ? 'replaced' : 'remounted'] += 1
-      if (hasJoined()) continue
-      node.crash()
-      node.mount(disk)
-      await this.#start([node])
+      await this.#remountUnlessReplaced(node, disk)
     }
     await this.#settle()
+  }
+
+  async #remountUnlessReplaced(node: SimNode, disk: SimNode['disk']): Promise<void> {
+    const deadlineMs = this.#world.nowMs + REPLACEMENT_MS
+    await this.#cluster.poll(
+      'the start has ended',
+      STEP_MS_MAX,
+      () => hasJoined(node) || this.#world.nowMs > deadlineMs,
+    )
+    this.#counts[hasJoined(node) ? 'replaced' : 'remounted'] += 1
+    if (hasJoined(node)) return
+
+    node.crash()
+    node.mount(disk)
+    await this.#start([node])
   }
 
   async #declareReplicatedQueues(): Promise<void> {
@@ -158,18 +176,18 @@ export class FormationRun {
     const policy = {
       name: 'ha' as PolicyName,
       vhost: VHOST,
-      pattern: 'mirrored',
+      pattern: MIRRORED,
       applyTo: 'queues',
       priority: 0,
     } as const
     await this.#cluster.commit([{ kind: 'setPolicy', ...policy, definition }])
-    await this.#declare('mirrored', 'classic')
+    await this.#declare(MIRRORED, 'classic')
     await this.#declare('quorum', 'quorum')
   }
 
   #declare(name: string, type: string): Promise<void> {
     const queue = { vhost: VHOST, name: name as QueueName, arguments: [{ name: 'x-queue-type', value: longstr(type) }] }
-    this.#cluster.metadata.declareQueue({ ...queue, durable: true, leader: present(this.#replaceableNodes()[0]).id })
+    this.#cluster.metadata.declareQueue({ ...queue, durable: true, leader: present(this.#inOrder()[0]).id })
     return this.#settle()
   }
 
@@ -208,6 +226,10 @@ export class FormationRun {
     }
     for (const { queue, id } of this.#ledger.lost()) this.#world.fail(`SIM-FORM-3: queue ${queue} has lost ${id}`)
   }
+}
+
+function hasJoined({ isServing, identity }: SimNode): boolean {
+  return isServing && identity.contacts.length > 0
 }
 
 function acceptsClients({ isServing, application }: SimNode): boolean {

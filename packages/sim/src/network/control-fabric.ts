@@ -128,7 +128,12 @@ export class SimControlLanes implements ControlLanes {
 
   ask(
     address: PeerAddress,
-    question: { readonly name: string; readonly payload: Uint8Array; readonly timeoutMs: number },
+    question: {
+      readonly name: string
+      readonly payload: Uint8Array
+      readonly timeoutMs: number
+      readonly expectedId?: NodeId | undefined
+    },
     done: (answer: Result<Answer, AskError>) => void,
   ): void {
     const { process } = this.identity
@@ -142,7 +147,11 @@ export class SimControlLanes implements ControlLanes {
     this.#travel(process.name, this.#fabric.nameAt(address), () => {
       const target = this.#fabric.at(address)
       const listener = target?.listener
-      if (target === undefined || listener === undefined) {
+      if (
+        target === undefined ||
+        listener === undefined ||
+        target.identity.id !== (question.expectedId ?? target.identity.id)
+      ) {
         process.run(() => finish(fail({ kind: 'unreachable', text: 'connection refused' })))
         return
       }

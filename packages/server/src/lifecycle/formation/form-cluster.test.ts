@@ -149,3 +149,9 @@ test.each([
 ])('FORMATION-7: no peer responds, with %s', async (_, config, expected) => {
   expect((await form(A, 'disc', config)).value.awaitsPeer).toBe(expected)
 })
+
+test('FORMATION-2: a node that has found a cluster forms no other while that is unreachable', async () => {
+  probes = [MEMBER, ...Array(5).fill(undefined), MEMBER]
+  joins = [fail({ kind: 'timeout' }), ok({ kind: 'joined', members: [], lineage: 7 })]
+  expect(await form()).toMatchObject(ok({ kind: 'joined' }))
+})

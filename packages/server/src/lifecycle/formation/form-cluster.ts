@@ -27,6 +27,13 @@ export interface FormationHost {
 /** `members` includes this node. */
 type Formed = { readonly kind: 'founder'; readonly awaitsPeer?: true } | (Joined & { readonly kind: 'joined' })
 
+interface Attempt {
+  readonly attempt: number
+  readonly elapsedMs: number
+  /** The members that earlier attempts have found. */
+  readonly members: Map<NodeName, PeerAddress>
+}
+
 /** An unchanged reason for waiting is logged again after this time. */
 const WAITING_LOG_MS = 15_000
 /** Long enough for a member's probe of the previous process to time out, and for its next probe to arrive. */
@@ -39,10 +46,11 @@ export async function formCluster(host: FormationHost, signal: AbortSignal): Pro
   const stopped = new Promise<undefined>((resolve) => signal.addEventListener('abort', () => resolve(undefined)))
   const waiting = new WaitingLog(host)
   const startMs = host.clock.nowMs()
+  const members = new Map<NodeName, PeerAddress>()
   for (let attempt = 1; !signal.aborted; attempt += 1) {
     // A stop abandons the attempt. If its join still succeeds, the next start uses the same identity.
     const elapsedMs = host.clock.nowMs() - startMs
-    const outcome = await Promise.race([attemptOnce(host, { attempt, elapsedMs }, waiting), stopped])
+    const outcome = await Promise.race([attemptOnce(host, { attempt, elapsedMs, members }, waiting), stopped])
     if (outcome !== undefined && (!outcome.ok || outcome.value !== 'wait'))
       return outcome as Result<Formed, StartRefusal>
     await retryDelay(host.timers, host.config.retryIntervalMs, signal)
@@ -52,7 +60,7 @@ export async function formCluster(host: FormationHost, signal: AbortSignal): Pro
 
 async function attemptOnce(
   host: FormationHost,
-  { attempt, elapsedMs }: { readonly attempt: number; readonly elapsedMs: number },
+  { attempt, elapsedMs, members }: Attempt,
   waiting: WaitingLog,
 ): Promise<Result<Formed | 'wait', StartRefusal>> {
   const { self, config, log } = host
@@ -79,6 +87,7 @@ async function attemptOnce(
       if (peer.kind === 'member') peers.set(name, peer)
   }
 
+  await recallMembers(host, members, peers)
   const step = nextStep(facts)
   switch (step.kind) {
     case 'wait':
@@ -95,6 +104,20 @@ async function attemptOnce(
     case 'join':
       return joinThrough(host, step.through, waiting)
   }
+}
+
+/** FORMATION-2. A cluster that has been found still exists when its members become unreachable, or stop calling. */
+async function recallMembers(
+  host: FormationHost,
+  members: Attempt['members'],
+  peers: Map<NodeName, PeerState>,
+): Promise<void> {
+  for (const [name, address] of members) {
+    const peer = peers.get(name) ?? (await host.probe(`${name}:${address.clusterPort}` as NodeName)) // As valid as `name`.
+    if (peer.kind === 'blank') members.delete(name)
+    else peers.set(name, peer.kind === 'member' ? peer : { kind: 'member', address, isRunning: false })
+  }
+  for (const [name, peer] of peers) if (peer.kind === 'member') members.set(name, peer.address)
 }
 
 /** Probes the nodes of `list`, and then those that the blank ones among them list (FORMATION-6). */

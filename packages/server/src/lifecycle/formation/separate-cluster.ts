@@ -12,6 +12,8 @@
  * SEPARATE-4 A node that has given way, and has no data of its own, resets itself and joins the other cluster.
  * SEPARATE-5 One node of a pair does not start before its peer's provisional cluster has given way. That cluster would deny
  * its membership, and no third node could confirm it.
+ * SEPARATE-6 Without peer discovery, a member probes only the node that it has joined, which has no script to join again.
+ * If that node's process has started without data, it gives way to a cluster that has a member of its name.
  */
 import { type NodeId, type NodeName, withoutPort } from '@warren/kernel'
 import type { StoredMembership } from '@warren/operations'
@@ -19,14 +21,14 @@ import { type FormationHost, probeAll, WaitingLog } from './form-cluster.ts'
 import type { PeerState } from './formation-rules.ts'
 import { retryDelay } from './retry-delay.ts'
 
-type OwnCluster = StoredMembership & { readonly id: NodeId; readonly name: NodeName }
+type OwnCluster = StoredMembership & { readonly id: NodeId; readonly name: NodeName; readonly hasDiscovery?: boolean }
 
 interface GuardHost extends Pick<FormationHost, 'log' | 'clock' | 'timers' | 'discover' | 'probe' | 'takeCallers'> {
   own(): OwnCluster
   /** The nodes that a member probes (SEPARATE-3), possibly with ports. */
   missingPeers(): readonly NodeName[]
   /** SEPARATE-4. Resolves with false if the node has data, or if that is unknown. */
-  resetIfEmpty(): Promise<boolean>
+  resetIfEmpty(rivals: readonly NodeName[]): Promise<boolean>
 }
 
 const ROUND_MS = 1_000
@@ -34,7 +36,7 @@ const ROUND_MS = 1_000
 const ROUNDS_PER_DISCOVERY = 5
 const ADVICE =
   "To join that cluster, which deletes this node's data, run stop_app, reset and start_app. " +
-  'To use that data first, start this node without cluster_formation settings'
+  'To use that data first, restart this node without cluster_formation settings'
 
 function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {
   return own.formedAtMs !== undefined && own.contacts.length === 0
@@ -52,7 +54,7 @@ export function givesWay(own: OwnCluster, peerName: NodeName, peer: PeerState): 
   const { contacts, formedAtMs = 0 } = peer.membership
   if (contacts.some(({ id }) => id === own.id)) return false // The peer has just joined this node.
   if (contacts.some(({ name }) => name === own.name)) return true
-  if (!peer.isRunning) return false
+  if (!peer.isRunning || own.hasDiscovery === false) return false
   if (contacts.length > 0) return true
   // A node without peer discovery runs alone until a script tells it to join.
   if (peer.hasDiscovery !== true) return false
@@ -74,7 +76,7 @@ export class SeparateClusterGuard {
   async awaitClearance(onWait: (waitsFor: string) => void, signal: AbortSignal): Promise<void> {
     const waiting = new WaitingLog({ ...this.#host, onWait })
     for (let round = 1; !signal.aborted && (await this.#isSeparate(true)); round += 1) {
-      if (round === 1 && (await this.#host.resetIfEmpty())) continue
+      if (round === 1 && (await this.#host.resetIfEmpty([...this.#rivals]))) continue
       waiting.say(`an operator: this node is not in the cluster of ${[...this.#rivals].join(', ')}. ${ADVICE}`, [])
       await retryDelay(this.#host.timers, this.#roundMs, signal)
     }
