@@ -204,6 +204,7 @@ export const LONG: readonly string[] = [
   'packages/sim/src/sites/absent-standby.test.ts',
   'packages/sim/src/sites/damaged-standby.test.ts',
   'packages/sim/src/sites/features.test.ts',
+  'packages/sim/src/sites/last-copy.test.ts',
   'packages/sim/src/sites/promotion.test.ts',
   'packages/sim/src/sites/saved-limits.test.ts',
   'packages/sim/src/sites/saved-messages.test.ts',

@@ -35,7 +35,8 @@ export function thisMachine(writeText: (text: string) => void): Machine {
       readIntent: readBootIntent,
       addIntent: addBootIntent,
       // Imported late, because it loads the code of a node.
-      queuesOnlyOn: async (...given) => (await import('@warren/server/stored-queues')).storedQueuesOnlyOn(...given),
+      removalWarnings: async (...given) =>
+        (await import('@warren/server/stored-queues')).storedRemovalWarnings(...given),
     },
     findNode,
     executeControl,

@@ -50,6 +50,8 @@ import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue, decideSe
 import {
   decideAdvanceSwitchover,
   decideBeginSwitchover,
+  decideFinishRebalance,
+  decideFinishRestore,
   decideInvalidateStandbyLag,
   decideRebalanceStandby,
   decideSetStandbyVhosts,
@@ -122,6 +124,8 @@ const DECIDERS: Deciders = {
   standbyUp: decideStandbyUp,
   setStandbyVhosts: decideSetStandbyVhosts,
   rebalanceStandby: decideRebalanceStandby,
+  finishRebalance: decideFinishRebalance,
+  finishRestore: decideFinishRestore,
   invalidateStandbyLag: decideInvalidateStandbyLag,
   beginSwitchover: decideBeginSwitchover,
   advanceSwitchover: decideAdvanceSwitchover,

@@ -113,6 +113,8 @@ const ESTIMATES: Estimates = {
   setStandbyVhosts: null,
   standbyUp: null,
   rebalanceStandby: null,
+  finishRebalance: null,
+  finishRestore: null,
   invalidateStandbyLag: null,
   beginSwitchover: null,
   advanceSwitchover: null,

@@ -151,6 +151,7 @@ type OperatorError = Extract<
       | 'notSynchronised'
       | 'nodeNotRunning'
       | 'lastReplica'
+      | 'lastCopy'
       | 'nodeDraining'
       | 'cannotPause'
       | 'cannotMove'
@@ -242,6 +243,7 @@ function operatorText(error: OperatorError): string {
     case 'standbyMember':
     case 'unknownSite':
     case 'siteConflict':
+    case 'lastCopy':
       return siteText(error)
     case 'diskFull':
       return `the disk of node '${error.node}' is full: only deletions are accepted until disk space is freed`
@@ -254,9 +256,13 @@ function operatorText(error: OperatorError): string {
   }
 }
 
-function siteText(error: Extract<OperatorError, { kind: 'standbyMember' | 'unknownSite' | 'siteConflict' }>): string {
+function siteText(
+  error: Extract<OperatorError, { kind: 'standbyMember' | 'unknownSite' | 'siteConflict' | 'lastCopy' }>,
+): string {
   if (error.kind === 'standbyMember') return `node '${error.node}' belongs to the standby site`
   if (error.kind === 'siteConflict') return SITE_CONFLICTS[error.reason]
+  if (error.kind === 'lastCopy')
+    return `${queueText(error)} is down, and its standby replica may be its last copy: wait until it runs, or delete it`
 
   const { node, site, sites } = error
   const [primary, standby] = sites

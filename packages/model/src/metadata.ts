@@ -30,6 +30,7 @@ import { connectionClosedCommand, newQueue } from './apply/queue.ts'
 import { changedDefinitionsOf } from './changed-definitions.ts'
 import { decide } from './decide.ts'
 import { type DefinitionGrowth, definitionGrowth } from './definition-growth.ts'
+import { type DryRunPart, type DryRunScript, dryRun } from './dry-run/dry-run.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
@@ -165,6 +166,11 @@ export class Metadata {
     if (outcome?.ok === false) return outcome
     const before = present(this.queueByUid(command.uid)) // An unknown queue has been refused.
     return ok(outcome === undefined ? changedQueue(this.#state, before, command, this.appliedIndex + 1) : before)
+  }
+
+  /** The effects that commands about members and sites would have, in parts of a few milliseconds. Nothing changes. */
+  dryRun(script: DryRunScript): Iterable<DryRunPart> {
+    return dryRun(this.#state, script, decide)
   }
 
   snapshot(): Uint8Array {

@@ -8,4 +8,4 @@ export {
   type SwitchoverError,
   switchoverErrorText,
 } from './switchover/switchover-outcome.ts'
-export type { SwitchoverPlan } from './switchover/switchover-plan.ts'
+export type { Readiness, SwitchoverPlan } from './switchover/switchover-plan.ts'

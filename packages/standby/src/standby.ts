@@ -9,8 +9,9 @@ import { type Command, domainErrorText, type MetadataEvent } from '@warren/model
 import type { StandbyStatus } from './interfaces/status.ts'
 import { LagWriter, readStoredLag, type StoredLag } from './lag/lag-file.ts'
 import { LagTracker } from './lag/lag-tracker.ts'
+import { QueueRestorer } from './queue-restorer.ts'
 import { MarkResponder } from './rounds/mark-responder.ts'
-import { RoundRunner } from './rounds/round-runner.ts'
+import { type RoundResult, RoundRunner } from './rounds/round-runner.ts'
 import { ClientPause, type PausableClients } from './switchover/client-pause.ts'
 import { CopyVerifier } from './switchover/copy-verifier.ts'
 import { SwitchoverDriver } from './switchover/switchover-driver.ts'
@@ -35,7 +36,7 @@ export interface StandbyOptions extends Omit<PlannerOptions, 'connectionCount'> 
 }
 
 interface SwitchoverOptions {
-  /** Accepts the loss of the messages in non-durable queues. */
+  /** Accepts the losses and the rejected publishes that the dry run names. */
   readonly isForced?: boolean | undefined
 }
 
@@ -48,10 +49,13 @@ export class Standby {
   readonly #verifier: CopyVerifier
   readonly #driver: SwitchoverDriver
   readonly #responder: MarkResponder
+  /** Exists on a primary node. */
+  readonly #restorer: QueueRestorer | undefined
   readonly #subscriptions: readonly Unsubscribe[]
   /** Exists on a primary node while the cluster has standby members. */
   #runner: RoundRunner | undefined = undefined
   #hasStandbyMembers = false
+  #isFinishingRebalance = false
 
   /** Must be called before the client listeners open, because a switchover may be in its pause. */
   static async start(options: StandbyOptions): Promise<Standby> {
@@ -73,22 +77,26 @@ export class Standby {
     this.#driver = new SwitchoverDriver({
       ...options,
       siteLoad: () => this.#planner.siteLoad(),
+      listenerProblems: () => this.#planner.listenerProblems(),
       isSiteVerified: (begunAt) => this.#verifier.isSiteVerified(begunAt),
     })
     this.#responder = new MarkResponder({ ...options, isPaused: () => this.#pause.isPaused })
+    this.#restorer = isStandby ? undefined : new QueueRestorer(options)
 
     this.#subscriptions = [
       cluster.onEvents((events) => {
         if (events.some(concernsSites)) this.#follow()
+        this.#restorer?.onEvents(events)
       }),
-      cluster.onRestored(() => this.#follow()),
+      cluster.onRestored(() => this.#reconcile()),
     ]
-    this.#follow()
+    this.#reconcile()
   }
 
   async stop(): Promise<void> {
     for (const unsubscribe of this.#subscriptions) unsubscribe()
     this.#runner?.stop()
+    this.#restorer?.stop()
     this.#responder.stop()
     this.#driver.stop()
     this.#verifier.stop()
@@ -169,6 +177,11 @@ export class Standby {
     return fail({ kind: error.reason === 'switchoverInProgress' ? 'inProgress' : error.reason })
   }
 
+  #reconcile(): void {
+    this.#follow()
+    this.#restorer?.reconcile()
+  }
+
   #follow(): void {
     const { cluster, isStandby } = this.#options
     if (!isStandby) {
@@ -196,8 +209,17 @@ export class Standby {
       onRound: (result) => {
         this.#tracker.roundEnded({ ...result, obstacle: result.obstacle ?? this.#verifier.obstacle })
         this.#driver.roundEnded(result)
+        void this.#finishRebalance(result)
       },
     })
+  }
+
+  /** SITE-9. The rounds of a series have all begun after the rebalance, so a complete one covers the new replicas. */
+  async #finishRebalance({ sites: { rebalanceBegunAt: begunAt }, complete }: RoundResult): Promise<void> {
+    if (begunAt === undefined || complete === undefined || this.#isFinishingRebalance) return
+    this.#isFinishingRebalance = true
+    await this.#propose({ kind: 'finishRebalance', begunAt }) // If it fails, a later round repeats it.
+    this.#isFinishingRebalance = false
   }
 }
 

@@ -93,6 +93,7 @@ class ScriptedNode {
   isSalvaging = false
   suspectsSplit = false
   messagesPerQueue = 0
+  readiness = { protocols: ['amqp'], problems: [], hasAlarm: false }
   wallOffsetMs = 0
   /** For each response to this node. */
   delayMs = 0
@@ -127,6 +128,7 @@ class ScriptedNode {
       clients: this.clients,
       isSalvaging: () => this.isSalvaging,
       messageCount: () => this.messagesPerQueue,
+      readiness: async () => this.readiness,
       nextSlice: async () => {},
     })
   }

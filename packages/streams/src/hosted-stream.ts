@@ -1,6 +1,6 @@
 /** A stream that has a replica on this node, or had one. It switches the replica between leading and following. */
 import { fail, type NodeId, type QueueUid } from '@warren/kernel'
-import { completeReplicas, hasEnded, type QueueRecord } from '@warren/model'
+import { completeReplicas, hasEnded, isStandbyOf, type QueueRecord, standbysOf } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { LeadCheck } from './leader/lead-check.ts'
@@ -40,7 +40,7 @@ interface Term {
 
 /** Whether the leader feeds a replica on `node`. */
 export function isFollower(record: QueueRecord | undefined, node: NodeId): boolean {
-  return record !== undefined && (record.mirrors.includes(node) || record.standby === node)
+  return record !== undefined && (record.mirrors.includes(node) || isStandbyOf(record, node))
 }
 
 export class HostedStream {
@@ -70,7 +70,7 @@ export class HostedStream {
 
     const isLed = record !== undefined && leadership.covers(record)
     const cause = isDeclared ? 'declared' : record === undefined ? 'deleted' : 'changed'
-    this.#options.marks.setLed(this.replica.uid, isLed && record.standby !== undefined, cause)
+    this.#options.marks.setLed(this.replica.uid, isLed ? standbysOf(record) : [], cause)
     if (!isLed) this.#resign()
     else if (this.#term?.epochId === epochIdOf(record)) this.#term.service?.leader.update(record)
     else this.#lead(record)

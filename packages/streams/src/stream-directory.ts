@@ -7,7 +7,7 @@ import type { CacheHolder, Stream, StreamDamageFacts, StreamPlugin, StreamPlugin
 import { VhostLeases, writeConsumerFacts } from '@warren/broker'
 import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
-import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { type QueueIdentity, salvageTarget } from '@warren/salvage'
 import type { LogVerification } from '@warren/storage'
 import { ProducerPool } from './access/producer-pool.ts'
@@ -25,6 +25,7 @@ import { type Reply, StreamNetwork } from './protocol/stream-network.ts'
 import { type Discardable, needsNoSaving } from './replica/save-tail.ts'
 import type { StreamNode, StreamStorage } from './replica/stream-node.ts'
 import { type RepublishGate, StreamRepublisher } from './salvage/stream-republisher.ts'
+import { answerRestore, LogRestore } from './standby/log-restore.ts'
 import { ReplicaVerification } from './standby/replica-verification.ts'
 import { StandbyMarks } from './standby/standby-marks.ts'
 import { type HandleOptions, StreamHandle } from './stream-handle.ts'
@@ -127,6 +128,11 @@ export class StreamDirectory implements StreamPlugin {
 
   verification(): LogVerification {
     return new ReplicaVerification(this.#node.nodeId, this.#hosted)
+  }
+
+  async restore(record: QueueRecord, sources: readonly NodeId[]): Promise<void> {
+    if (!isStream(record)) return
+    await new LogRestore(this.#node, this.#host(record.uid).replica, record, () => this.#isClosed).run(sources)
   }
 
   reconcile(): void {
@@ -367,6 +373,14 @@ export class StreamDirectory implements StreamPlugin {
         else failed('the stream has changed')
       }
       replica.run(summarise, () => failed('the log cannot be opened'))
+    } else if ((question.kind === 'restoreShape' || question.kind === 'restoreChunks') && replica !== undefined) {
+      answerRestore(this.#node, replica, question, reply)
+    } else if (
+      question.kind === 'intactChunks' &&
+      replica?.isCurrent === false &&
+      isStandbyOf(replica.record, this.#node.nodeId)
+    ) {
+      failed('the standby replica may have the chunks of another history')
     } else if (question.kind === 'intactChunks' && replica !== undefined) {
       replica.intactChunks(question.firstIndex, question.endIndex).then((chunks) => {
         if (chunks === undefined) failed('the replica has not been compared with its leader yet')

@@ -26,7 +26,7 @@ import type {
 import { deletionResult, readConsumerFacts } from '@warren/broker'
 import { ByteReader, type ChunkCrc32, type TrackingEntry } from '@warren/codec'
 import { fail, type LogIndex, type MessageRef, type NodeId, ok, type QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isStandbyOf, type QueueRecord } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
 import { LeaderLink } from './access/leader-link.ts'
 import type { ProducerPool } from './access/producer-pool.ts'
@@ -253,7 +253,7 @@ export class StreamHandle implements Stream, ReaderSource {
 
   /** A replica that is not in sync may be far behind, so it is used only if the leader is unreachable. */
   readableReplica(): LocalReplica | undefined {
-    if (this.record.standby === this.#node.nodeId) return undefined
+    if (isStandbyOf(this.record, this.#node.nodeId)) return undefined
     const replica = this.#options.replicaOf(this.record.uid)
     const isBest = this.record.syncSet.includes(this.#node.nodeId) || !this.link.isConnected
     return isBest && replica?.log !== undefined ? replica : undefined

@@ -3,7 +3,7 @@
  *
  * REPAIR-1 If an in-sync mirror has the message, it becomes the leader, and sends the message to this node like any
  * missing one. A mirror on a draining node is chosen only if no other has the message.
- * REPAIR-2 If no mirror has the message, it is dropped and the queue continues. A note records the loss until an
+ * REPAIR-2 If no replica has the message, it is dropped and the queue continues. A note records the loss until an
  * operator dismisses it.
  * REPAIR-3 An unacknowledged message is left alone, because its content may never be needed again. It is checked again
  * if it is requeued.
@@ -11,6 +11,7 @@
  * REPAIR-5 A standby replica asks for a new session only when damage is found. A session every second would keep the rounds
  * from releasing the settlement of a damaged message, which the leader cannot send again.
  * REPAIR-6 If a damaged record does not name its queue, all standby replicas ask for a new session.
+ * REPAIR-7 If no mirror has the message, the leader fetches it from the standby site, for which it waits a limited time.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
@@ -21,10 +22,11 @@ import type { LocalQueue } from './local/local-queue.ts'
 import { indexesAt, isUnacked, loseMessage } from './local/views/cluster-views.ts'
 import type { Replica } from './mirror/replica.ts'
 import { lostNote } from './notes/damage-notes.ts'
+import type { MessageRepair } from './standby/fetching/message-repair.ts'
 
 /**
- * How long to wait for a mirror that has not connected yet. A mirror that has the message is awaited while it is in
- * sync.
+ * How long to wait for a mirror that has not connected yet, and for the standby site. A mirror that has the message is
+ * awaited while it is in sync.
  */
 const PATIENCE_MS = 30_000
 
@@ -40,6 +42,7 @@ export interface DamageHandlerOptions {
   readonly replica: (uid: QueueUid) => Replica | undefined
   /** Has these standby replicas ask for a new session. */
   readonly standbyDamaged?: (uids: readonly QueueUid[] | 'all') => void
+  readonly standbyRepair?: Pick<MessageRepair, 'request'>
 }
 
 interface Found {
@@ -107,7 +110,9 @@ export class DamageHandler {
   }
 
   #lose(queue: LocalQueue, found: readonly Found[]): void {
-    const lost = found.filter(({ index }) => !this.#mayRecoverFromMirror(queue, index) && loseMessage(queue, index))
+    const mayRecover = (each: Found): boolean =>
+      this.#mayRecoverFromMirror(queue, each.index) || this.#mayRecoverFromStandby(queue, each)
+    const lost = found.filter((each) => !mayRecover(each) && loseMessage(queue, each.index))
     lost.sort((a, b) => a.index - b.index)
     const { clock, log, metadata, nodeId } = this.#options
     const { vhost, name } = queue.record
@@ -133,6 +138,13 @@ export class DamageHandler {
     const holder = holders.find((node) => metadata.member(node)?.isDraining !== true) ?? holders[0]
     if (holder !== undefined && this.#asked.get(uid) !== epoch) this.#handOver(queue, holder)
     return holder !== undefined
+  }
+
+  /** REPAIR-7. The standby site has only the messages that are in the log. */
+  #mayRecoverFromStandby(queue: LocalQueue, { index, message }: Found): boolean {
+    if (queue.record.standby === undefined || queue.transientPositionOf(index) !== undefined) return false
+    const isRequested = this.#options.standbyRepair?.request(queue, index, message) === true
+    return isRequested && this.#waitedMs(queue.uid, queue.epoch, index) < PATIENCE_MS
   }
 
   #handOver({ uid, epoch, record }: LocalQueue, to: NodeId): void {

@@ -9,7 +9,14 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import { type Log, type NodeId, present, type QueueUid, type Timers } from '@warren/kernel'
-import { isExpiryLossless, isStream, type MetadataEvent, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import {
+  isExpiryLossless,
+  isStandbyOf,
+  isStream,
+  type MetadataEvent,
+  QUEUE_TYPES,
+  type QueueRecord,
+} from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../turn.ts'
 import type { DormantQueues } from './local/dormant/dormant-queues.ts'
@@ -285,7 +292,7 @@ export class QueueRoles {
       if (keepsReplica(record, nodeId)) this.#demote(local, record)
       else this.#closeLocal(local, 'leaderDown')
     } else if (!isLedHere) {
-      if (record.mirrors.includes(nodeId) || record.standby === nodeId) mirrors.replicas.follow(record)
+      if (record.mirrors.includes(nodeId) || isStandbyOf(record, nodeId)) mirrors.replicas.follow(record)
       else mirrors.leave(record)
     } else {
       remote.promoted(record.uid)
@@ -390,8 +397,8 @@ export class QueueRoles {
 }
 
 /** Whether the node keeps its messages of a queue that it no longer leads. */
-function keepsReplica({ mirrors, parted, standby }: QueueRecord, node: NodeId): boolean {
-  return mirrors.includes(node) || parted.includes(node) || standby === node
+function keepsReplica(record: QueueRecord, node: NodeId): boolean {
+  return record.mirrors.includes(node) || record.parted.includes(node) || isStandbyOf(record, node)
 }
 
 /**

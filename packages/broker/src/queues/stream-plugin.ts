@@ -26,7 +26,7 @@ export interface StreamPluginHost {
   readonly random: Random
   readonly log: Log
   readonly standbySyncRate: StandbySyncRate
-  /** Whether this node, as a standby member, has a disk alarm. */
+  /** Whether this node itself has a disk alarm, and so must not take copies from the other site. */
   hasStandbyDiskAlarm(): boolean
   /** Undefined while the lane is closed. */
   openLane(node: NodeId): MirrorLane | undefined
@@ -60,6 +60,7 @@ export const NO_STREAMS: StreamPlugin = {
     watchRelease: () => () => false,
   },
   verification: () => ({ pass: readNothing }),
+  restore: async () => {},
   get: absent,
   onDeleted: () => () => {},
   sizes: () => [],

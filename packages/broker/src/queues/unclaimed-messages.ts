@@ -9,7 +9,7 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
+import { isStandbyOf, type Metadata, type QueueRecord } from '@warren/model'
 import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import type { Turn } from '../turn.ts'
@@ -81,8 +81,9 @@ export class UnclaimedMessages {
    * Releases the messages if this node has no role for the queue. They are settled in the log, because the queue may
    * return.
    */
-  releaseIfStray({ uid, leader, mirrors, parted, standby }: QueueRecord, nodeId: NodeId): void {
-    if (standby === nodeId) return
+  releaseIfStray(record: QueueRecord, nodeId: NodeId): void {
+    if (isStandbyOf(record, nodeId)) return
+    const { uid, leader, mirrors, parted } = record
     const recovered = this.#queues.get(uid)
     if (recovered === undefined || leader === nodeId || mirrors.includes(nodeId) || parted.includes(nodeId)) return
     if (!this.#isConnected(leader)) return

@@ -1,4 +1,7 @@
 /** The interface between the rounds of a standby site and the data that a primary node copies to it (decision 0069). */
+
+import type { NodeId } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import type { LogVerification } from '@warren/storage'
 
 export interface Mark {
@@ -36,4 +39,9 @@ export interface StandbySource {
 export interface StandbyStore {
   /** A pass also starts the repair of the damage that it finds, and returns false until that repair is complete. */
   verification(): LogVerification
+  /**
+   * On the leader of a restoring queue (RESORT-2): adds the messages of the standby replicas on `sources` to its own.
+   * Resolves once they are on disk, and at once for a queue of the other store. Rejects if it must be tried again.
+   */
+  restore(record: QueueRecord, sources: readonly NodeId[]): Promise<void>
 }

@@ -24,6 +24,7 @@ import {
   type Command,
   disabledFlagOf,
   encodeProposal,
+  isStandbyOf,
   type Metadata,
   type MetadataEvent,
   needsDiskSpace,
@@ -373,8 +374,8 @@ export class MetadataReplica {
   #ownQueues(): ReadonlySet<QueueUid> {
     const { id } = this.#options.self
     const own = new Set<QueueUid>()
-    for (const { uid, leader, mirrors, standby } of this.metadata.queues())
-      if (leader === id || standby === id || mirrors.includes(id)) own.add(uid)
+    for (const queue of this.metadata.queues())
+      if (queue.leader === id || isStandbyOf(queue, id) || queue.mirrors.includes(id)) own.add(queue.uid)
     return own
   }
 

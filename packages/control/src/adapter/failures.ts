@@ -134,6 +134,7 @@ export function changeRefused(error: ActionError): Failure {
     case 'partitioned':
     case 'standbyMember':
     case 'siteConflict':
+    case 'lastCopy':
       return refused(domainErrorText(error).text)
     case 'outcomeUnknown':
       return refused('The change was submitted but not confirmed. Check whether it was applied before retrying.')

@@ -12,7 +12,7 @@ let node: StoppedNode | undefined
 let intent: BootIntent
 let left: { directory: string; more: Partial<BootIntent> }[]
 let running: string[]
-let queues: { vhost: string; name: string }[] | undefined
+let warnings: string[] | undefined
 let failure: ControlFailure
 
 beforeAll(() => {
@@ -25,7 +25,7 @@ beforeEach(() => {
   intent = NO_INTENT
   left = []
   running = []
-  queues = []
+  warnings = []
   failure = { kind: 'unreachable', host: 'a', port: 25672, reason: 'refused', text: '' }
 })
 
@@ -38,7 +38,7 @@ function ctl(...argv: readonly string[]): Promise<CapturedRun> {
       workingDirectory: '/home/op',
       readNode: async () => (node === undefined ? fail({ kind: 'notThere' }) : ok(node)),
       readIntent: async () => intent,
-      queuesOnlyOn: async () => queues,
+      removalWarnings: async () => warnings,
       addIntent: async (directory, more) => {
         left.push({ directory, more })
         return NO_INTENT
@@ -165,10 +165,10 @@ test('a second rename has to wait for the first', async () => {
 })
 
 test.each([
-  [[{ vhost: '/', name: 'orders' }], "queue 'orders' in vhost '/' exists only on node rabbit@b, and is deleted"],
+  [["queue 'orders' is deleted"], "queue 'orders' is deleted"],
   [undefined, 'the metadata could not be read; the next start deletes the queues'],
 ])('forget_cluster_node --offline warns about the queues that the next start deletes: %j', async (found, text) => {
-  queues = found
+  warnings = found
   const { exitCode, err } = await ctl('forget_cluster_node', '--offline', 'rabbit@b')
   expect([exitCode, err, left.length]).toEqual([0, expect.stringContaining(`Warning: ${text}`), 1])
 })

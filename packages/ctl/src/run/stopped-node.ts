@@ -17,11 +17,8 @@ export interface StoppedNodes {
   readonly readNode: (directory: string) => Promise<Result<StoppedNode, StoppedNodeError>>
   readonly readIntent: (directory: string) => Promise<BootIntent>
   readonly addIntent: (directory: string, more: Partial<BootIntent>) => Promise<BootIntent>
-  /** The durable queues that exist only on that member. Undefined if the metadata is unreadable. */
-  readonly queuesOnlyOn: (
-    directory: string,
-    member: string,
-  ) => Promise<readonly { readonly vhost: string; readonly name: string }[] | undefined>
+  /** The losses that the member's removal causes. Undefined if the metadata is unreadable. */
+  readonly removalWarnings: (directory: string, member: string) => Promise<readonly string[] | undefined>
 }
 
 interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes'> {
@@ -91,12 +88,9 @@ async function forget(
       "{:removing_node_from_offline_node, 'To remove a node remotely from an offline node, the node you are removing from must be a disc node and all the other nodes must be offline.'}",
     )
   }
-  const queues = await run.stoppedNodes.queuesOnlyOn(directory, member)
+  const losses = await run.stoppedNodes.removalWarnings(directory, member)
   await run.stoppedNodes.addIntent(directory, { isForced: true, forget: [member] })
-  const warnings = queues?.map(
-    ({ vhost, name }) =>
-      `queue '${name}' in vhost '${vhost}' exists only on node ${member}, and is deleted when this node starts`,
-  ) ?? [
+  const warnings = losses ?? [
     `the metadata could not be read; the next start deletes the queues that exist only on node ${member}, and logs their names`,
   ]
   for (const warning of warnings) run.output.writeError(`Warning: ${warning}\n`)

@@ -34,6 +34,7 @@ import {
   grownGroup,
   isWanted,
   place,
+  placesOf,
   promote,
   requestMove,
   startMove,
@@ -109,12 +110,12 @@ export function decideMoveQueue(state: MetadataState, { uid, node }: MoveQueue):
 }
 
 function findMoveRefusal(state: MetadataState, queue: QueueRecord, node: MoveQueue['node']): DomainError | undefined {
-  const { name, vhost, move, settings, mirrors, parted } = queue
+  const { name, vhost, move, mirrors, parted } = queue
   const facts = { kind: 'cannotMove', queue: name, vhost } as const
   if (queue.exclusiveOwner !== undefined || name.startsWith(MQTT_NODE_PREFIX)) return { ...facts, reason: 'pinned' }
   if (!state.isRunning(node)) return { kind: 'nodeNotRunning', node: state.nodeName(node) }
   if (!state.takesReplicas(node)) return { kind: 'nodeDraining', node: state.nodeName(node) }
-  const { mirroring } = settings
+  const mirroring = placesOf(state, queue)
   if (mirroring !== undefined && !isWanted(state, node, mirroring)) return { ...facts, reason: 'notListed' }
   if (move !== undefined && move.isRequested !== true) return { ...facts, reason: 'moving' }
   // A former replica that has not discarded its copy yet counts towards the majority before it is in sync (QUORUM-1).

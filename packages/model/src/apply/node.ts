@@ -26,7 +26,7 @@
  * every running member has an index `upSince`. A starting node takes the smallest `upSince` of the running incarnations
  * that it can reach, or else the index of its own `nodeUp`. An unbroken chain of overlapping nodes has therefore been
  * up since that index. A transient exchange declared at index d exists as long as some running member has upSince <= d.
- * Its bindings are deleted with it.
+ * Its bindings are deleted with it. A change of the primary site passes the chain on to the new site's members (SITE-8).
  */
 import type { NodeId } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
@@ -40,6 +40,7 @@ import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
+import { needsRestore, restoring } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
@@ -181,7 +182,8 @@ function failOver(target: Change, member: MemberRecord, end: NodeEnd): void {
 
 /**
  * Removes a member that will not return from all its queues. A queue that it led moves to the best remaining replica,
- * even one that is down or out of sync, because no better one will appear. A queue without other replicas is deleted.
+ * even one that is down or out of sync, because no better one will appear. A queue without other replicas is deleted,
+ * unless the standby site has one (RESORT-1).
  */
 export function leaveQueues(target: Change, node: NodeId): void {
   for (const queue of remaining(target, queuesOn(target.state, node))) {
@@ -216,6 +218,10 @@ function groupSizeToRestore(state: MetadataState, queue: QueueRecord, node: Node
 function replaceRemovedLeader(target: Change, queue: QueueRecord, left: QueueRecord): void {
   const { state } = target
   const nextLeader = successorOfRemoved(state, left)
+  if (needsRestore(state, left)) {
+    target.replaceQueue(restoring(state, left, nextLeader, target.index), queue.leader)
+    return
+  }
   if (nextLeader === undefined) {
     removeQueue(target, queue, 'memberRemoved')
     return
@@ -224,7 +230,7 @@ function replaceRemovedLeader(target: Change, queue: QueueRecord, left: QueueRec
   const { syncSet, parted, formerGroupSize } = left
   const promoted = promote(
     state,
-    { ...queue, syncSet, parted, formerGroupSize },
+    { ...queue, syncSet, parted, formerGroupSize, isRestoring: undefined },
     { successor: nextLeader, index: target.index },
   )
   const inherited = { ...promoted, mirrors: without(promoted.mirrors, queue.leader) }
@@ -250,6 +256,7 @@ function successorOfRemoved(state: MetadataState, left: QueueRecord): NodeId | u
 
 function loseLeader(target: Change, queue: QueueRecord, end: NodeEnd): void {
   const { index, state } = target
+  if (queue.isRestoring === true) return // RESORT-2
   const successor = successorOf(state, queue, end)
   if (successor !== undefined) target.replaceQueue(place(state, promote(state, queue, { successor, index }), index))
   else if (queue.durable) {
@@ -308,12 +315,18 @@ function startMember(target: Change, member: MemberRecord, command: NodeUp): voi
 }
 
 function chainStart(target: Change, command: NodeUp): number {
-  let start = target.index
+  const own = target.state.members.get(command.node)
+  let start = own !== undefined && hasInheritedChain(own) ? own.upSince : target.index
   for (const { node, incarnation } of command.reachableNodes) {
     const peer = target.state.members.get(node)
     if (peer?.running === true && peer.incarnation === incarnation && peer.upSince < start) start = peer.upSince
   }
   return start
+}
+
+/** SITE-8. True for a member of a new primary site until its first start in that role. */
+function hasInheritedChain({ running, mayReturn, upSince }: MemberRecord): boolean {
+  return !running && !mayReturn && upSince > 0
 }
 
 /** Restarts the down queues that this node led or may now lead, and places mirrors on it. */
@@ -328,6 +341,7 @@ function restoreQueues(target: Change, node: NodeId): void {
 
 function restoreQueue(target: Change, queue: QueueRecord, node: NodeId): void {
   const { index, state } = target
+  if (queue.isRestoring === true) return // RESORT-2
   if (queue.leader === node) target.replaceQueue(resume(state, queue, index))
   else if (queue.state === 'running') {
     if (queue.mirrors.includes(node)) updatePlacement(target, withNewMirror(queue, index))
@@ -348,7 +362,7 @@ function updatePlacement(target: Change, queue: QueueRecord, rule = place): void
 }
 
 /** Restarts a queue whose leader has returned: in a new epoch, and with only running nodes in the sync set. */
-function resume(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
+export function resume(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const epochs = nextEpoch(state, queue, { successor: queue.leader, index })
   const syncSet = queue.syncSet.filter((member) => state.isRunning(member))
   return revived(state, { ...queue, ...epochs, mirrorsChangedAt: index, state: 'running', syncSet }, index)
@@ -362,7 +376,7 @@ function revived(state: MetadataState, queue: QueueRecord, index: number): Queue
 function removeLostTransientExchanges(target: Change): void {
   let earliest = Number.POSITIVE_INFINITY
   for (const member of target.state.members.values()) {
-    if (member.running && member.upSince < earliest) earliest = member.upSince
+    if ((member.running || hasInheritedChain(member)) && member.upSince < earliest) earliest = member.upSince
   }
   for (const topology of target.state.vhosts.values()) {
     for (const exchange of topology.exchanges.values()) {

@@ -133,12 +133,19 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   const mayDropMessages = command.unusedMs !== undefined && command.isEmpty !== true
   const isProtected = mayDropMessages && isExpiryLossless(queue) && state.featureFlags.has(WARREN_0_5.name)
   if (unusedMs < expiresMs || isProtected) return keep({ kind: 'queueDeleted', changed: false, queue })
+  if (isSparedBySwitchover(state, queue, command)) return keep({ kind: 'queueDeleted', changed: false, queue })
   return changeTo((target) => {
     const retained = topology.queues.get(droppedQueueName(queue.name))?.record
     if (retained !== undefined) removeQueue(target, retained, 'deleted')
     removeQueue(target, queue, 'deleted')
     return { kind: 'queueDeleted', changed: true, queue }
   })
+}
+
+/** SITE-8. The queue's leader has found it unused, but only because the switchover has disconnected its consumers. */
+function isSparedBySwitchover(state: MetadataState, { durable }: QueueRecord, { epoch }: DeleteQueue): boolean {
+  const isPaused = state.sites.switchover?.phase === 'paused'
+  return isPaused && durable && epoch !== undefined && state.featureFlags.has(WARREN_0_5.name)
 }
 
 /** A repeated pause keeps the time of the first. A queue that is down can be paused, and then returns paused. */
@@ -245,6 +252,8 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     parted: NOBODY,
     quorum: NOBODY,
     standby: standbyFor(state, { vhost, name, durable: isDurable(command) }),
+    extraStandbys: undefined,
+    isRestoring: undefined,
     state: 'running',
     former: command.former && {
       ...command.former,

@@ -96,8 +96,9 @@ test('standby replicas move only on request, or when their member is removed (SI
   expect(replica.metadata.sites.assignedAt, 'the lag stays valid').toBe(assignedAt)
 
   replica.do({ kind: 'rebalanceStandby' })
+  replica.do({ kind: 'finishRebalance', begunAt: replica.metadata.appliedIndex })
   expect(holders()).toEqual(new Set([wren, lark]))
-  expect(replica.metadata.sites.assignedAt).toBe(replica.metadata.appliedIndex)
+  expect(replica.metadata.sites.assignedAt, 'no queue was without a copy').toBe(assignedAt)
 
   replica.do({ kind: 'removeMember', id: lark })
   expect(holders()).toEqual(new Set([wren]))

@@ -1,33 +1,49 @@
 /**
  * Commands that concern the standby site, and the change of the primary site (decision 0069).
  *
- * SITE-4 One command changes the primary site. It takes every member down, and so deletes everything transient. The
+ * SITE-4 One command changes the primary site. It takes every member down, and so deletes the transient queues. The
  * members of both sites then restart in their new roles.
  * SITE-5 The standby replica of each queue becomes its leader in a new epoch, and the former leader becomes its standby
  * replica. A queue without a standby replica continues empty.
  * SITE-6 A switchover finishes only from the phase `paused` of the same attempt. A new lineage cancels it, and so does
  * the removal of a standby member or a change of its role, because the standby site may then be unable to take over.
+ * SITE-8 A change of the primary site deletes no durable queue on its own account. Transient exchanges stay, because some
+ * have a durable internal queue. An auto-delete queue stays when a switchover disconnects its consumers.
  */
 import { type NodeId, present } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
-import { missingFeatureFlags } from '../schema/feature-flags.ts'
+import { missingFeatureFlags, WARREN_0_5 } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
+import { completeReplicas } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { replicaCount, replicasWanted } from '../schema/replica-count.ts'
 import type {
   AdvanceSwitchover,
   BeginSwitchover,
   CancelReason,
+  FinishRebalance,
+  FinishRestore,
   SetStandbyVhosts,
   StandbyUp,
   Switchover,
 } from '../schema/sites/site.ts'
+import { settledStandbysOf } from '../standby/standby-replicas.ts'
+import { isCovered, withoutSurplusStandbys, withStandbys } from '../standby/standby-set.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import { fillWithAnyMember, nextEpoch } from '../state/placement.ts'
-import { assignStandbys, isCovered, nodeFor, reassignStandbys } from '../state/sites/standby-placement.ts'
+import { fillWithAnyMember, nextEpoch, without } from '../state/placement.ts'
+import {
+  assignStandbys,
+  beginStandbyMoves,
+  finishStandbyMoves,
+  nodeFor,
+  reassignStandbys,
+} from '../state/sites/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
-import { takeAllDown, takeDown } from './node.ts'
+import { resume, takeAllDown, takeDown } from './node.ts'
+
+/** No exchange was declared before this Raft index. */
+const FIRST_INDEX = 1
 
 export function decideStandbyUp(state: MetadataState, command: StandbyUp): Decision {
   const { node, incarnation, host, clusterPort, amqpPort, version, featureFlags } = command
@@ -39,7 +55,7 @@ export function decideStandbyUp(state: MetadataState, command: StandbyUp): Decis
 
   return change((target) => {
     const announced = { incarnation, host, clusterPort, amqpPort, version, featureFlags }
-    target.replaceMember('memberChanged', { ...member, ...announced, returns: 0 })
+    target.replaceMember('memberChanged', { ...member, ...announced, returns: 0, hasMissedPromotion: undefined })
     state.proposers.forget(member.id, incarnation)
   })
 }
@@ -49,16 +65,44 @@ export function decideSetStandbyVhosts(state: MetadataState, command: SetStandby
   if (JSON.stringify(vhosts) === JSON.stringify(state.sites.vhosts)) return keep()
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
 
+  const exposed = state.featureFlags.has(WARREN_0_5.name) ? downQueueOutside(state, vhosts) : undefined
+  if (exposed !== undefined) return refuse({ kind: 'lastCopy', queue: exposed.name, vhost: exposed.vhost })
+
   return change((target) => {
     target.replaceSites({ ...state.sites, vhosts })
-    reassignStandbys(target, 'keep')
+    reassignStandbys(target, 'select')
   })
+}
+
+/** Finds a queue that is down, and whose standby replica this selection would delete. */
+function downQueueOutside(state: MetadataState, vhosts: SetStandbyVhosts['vhosts']): QueueRecord | undefined {
+  if (vhosts === undefined || state.coveredDownCount === 0) return undefined
+  const selected = new Set(vhosts)
+  return state
+    .queuesNotAlone()
+    .find((queue) => queue.state === 'down' && queue.standby !== undefined && !selected.has(queue.vhost))
 }
 
 export function decideRebalanceStandby(state: MetadataState): Decision {
   if (state.memberIds('standby').length === 0) return refuse({ kind: 'siteConflict', reason: 'noStandby' })
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
+  if (state.featureFlags.has(WARREN_0_5.name)) return change(beginStandbyMoves)
   return change((target) => reassignStandbys(target, 'rebalance'))
+}
+
+/** SITE-9. The old replica of a queue that has gone down meanwhile may have the most messages. */
+export function decideFinishRebalance(state: MetadataState, { begunAt }: FinishRebalance): Decision {
+  return state.sites.rebalanceBegunAt === begunAt && state.coveredDownCount === 0 ? change(finishStandbyMoves) : keep()
+}
+
+/** RESORT-2. A leader that has stopped since repeats the command after its start. */
+export function decideFinishRestore(state: MetadataState, { uid, epoch }: FinishRestore): Decision {
+  const queue = state.queueByUid(uid)
+  if (queue?.isRestoring !== true || queue.epoch !== epoch || !state.isRunning(queue.leader)) return keep()
+
+  const keepsStandby = isCovered(state, queue) || (queue.extraStandbys?.diskCount ?? 0) > 0
+  const restored = { ...(keepsStandby ? queue : withStandbys(queue, [])), isRestoring: undefined }
+  return change((target) => target.replaceQueue(resume(state, restored, target.index)))
 }
 
 export function decideInvalidateStandbyLag(state: MetadataState): Decision {
@@ -116,23 +160,47 @@ export function completeSwitchover(target: Change): void {
 /** SITE-4. `site` must be the standby site. */
 export function changePrimarySite(target: Change, site: string, mode: 'planned' | 'forced'): void {
   const { state, index } = target
+  const keepsCopies = state.featureFlags.has(WARREN_0_5.name)
+  for (const member of keepsCopies ? [...state.members.values()] : []) {
+    if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX }) // SITE-8
+  }
   takeAllDown(target, undefined, 'failed')
   for (const member of [...state.members.values()]) if (member.mayReturn) takeDown(target, member, 'failed')
 
   for (const member of [...state.members.values()]) {
-    target.replaceMember('memberChanged', { ...member, isStandby: member.site !== site })
+    const isStandby = member.site !== site
+    const hasMissedPromotion = keepsCopies && isStandby && mode === 'forced' ? true : undefined
+    const upSince = isStandby ? 0 : member.upSince
+    target.replaceMember('memberChanged', { ...member, isStandby, hasMissedPromotion, upSince })
   }
   const lastChange = {
     begunAt: begunAt(state.lineage, index),
     isPlanned: mode === 'planned',
     isPromoted: mode === 'forced',
   }
-  target.replaceSites({ ...state.sites, primary: site, assignedAt: index, switchover: undefined, lastChange })
+  target.replaceSites({
+    ...state.sites,
+    primary: site,
+    assignedAt: index,
+    switchover: undefined,
+    rebalanceBegunAt: undefined,
+    lastChange,
+  })
 
   const primaries = state.memberIds('primary')
   for (const queue of state.queuesWhere(() => true)) {
-    target.putQueue(state.shared.record(inNewSite(state, queue, primaries, index)))
+    const moved = inNewSite(state, queue, primaries, index)
+    const keepsDisks = keepsCopies && mode === 'planned'
+    target.putQueue(state.shared.record(keepsDisks ? withFormerReplicas(state, queue, moved) : moved))
   }
+}
+
+/** SITE-7. In a vhost that is not covered, the copy that the switchover has made does not count. */
+function withFormerReplicas(state: MetadataState, before: QueueRecord, moved: QueueRecord): QueueRecord {
+  const replicas = [before.leader, ...without(completeReplicas(before), before.leader)]
+  const hadStandby = isCovered(state, before) || (before.extraStandbys?.diskCount ?? 0) > 0
+  const diskCount = replicas.length + (hadStandby ? settledStandbysOf(before).length : 0)
+  return withoutSurplusStandbys(state, withStandbys(moved, replicas, { diskCount }))
 }
 
 /** SITE-5. The queue runs after its new leader's `nodeUp`, which also places the mirrors that its policy asks for. */
@@ -143,7 +211,9 @@ function inNewSite(state: MetadataState, queue: QueueRecord, primaries: readonly
     ...nextEpoch(state, queue, { successor: leader, index }),
     leader,
     standby: isCovered(state, queue) ? queue.leader : undefined,
-    mirrors: [],
+    extraStandbys: undefined,
+    isRestoring: undefined,
+    mirrors: settledStandbysOf(queue).slice(1), // SITE-7: these replicas keep their messages.
     mirrorsChangedAt: index,
     syncSet: [leader],
     parted: [],
@@ -158,5 +228,5 @@ function inNewSite(state: MetadataState, queue: QueueRecord, primaries: readonly
   const size = replicasWanted(queue, primaries.length)
   const formerSize = Math.max(replicaCount(queue), queue.formerGroupSize ?? 0)
   const formerGroupSize = formerSize > size ? formerSize : undefined
-  return { ...alone, mirrors: fillWithAnyMember(state, alone, [], size - 1), formerGroupSize }
+  return { ...alone, mirrors: fillWithAnyMember(state, alone, alone.mirrors, size - 1), formerGroupSize }
 }

@@ -239,6 +239,14 @@ const READERS: Readers = {
   setStandbyVhosts(command) {
     return { kind: 'setStandbyVhosts', vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(command.setStandbyVhosts)) }
   },
+  finishRebalance(command) {
+    const { begunAt } = embedded<'FinishRebalance'>(command.finishRebalance)
+    return { kind: 'finishRebalance', begunAt: wireInteger(begunAt) }
+  },
+  finishRestore(command) {
+    const { uid, epoch } = embedded<'FinishRestore'>(command.finishRestore)
+    return { kind: 'finishRestore', uid: wireInteger(uid) as QueueUid, epoch: wireInteger(epoch) as Epoch }
+  },
   invalidateStandbyLag: () => ({ kind: 'invalidateStandbyLag' }),
   rebalanceStandby: () => ({ kind: 'rebalanceStandby' }),
   beginSwitchover: (command) => readBeginSwitchover(embedded<'BeginSwitchover'>(command.beginSwitchover)),

@@ -22,6 +22,7 @@ import type {
   BindingRecord,
   EpochRecord,
   ExchangeRecord,
+  ExtraStandbys,
   FormerQueue,
   LineageRecord,
   MemberRecord,
@@ -53,11 +54,12 @@ export function writeMember(member: MemberRecord): Written<'Member'> {
     machine = null,
     site,
     isStandby,
+    hasMissedPromotion = null,
     ...rest
   } = member
   // Omitted when false or 0, so that the state hash matches that of versions without these fields.
   const newer = { ...(isDraining && { isDraining }), ...(mayReturn && { mayReturn }), ...(returns > 0 && { returns }) }
-  const ofSite = { ...(site !== DEFAULT_SITE && { site }), ...(isStandby && { isStandby }) }
+  const ofSite = { ...(site !== DEFAULT_SITE && { site }), ...(isStandby && { isStandby }), hasMissedPromotion }
   return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], zone, machine, ...newer, ...ofSite }
 }
 
@@ -82,6 +84,7 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     site: message.site ?? DEFAULT_SITE,
     isStandby: message.isStandby,
     ...(wireInteger(message.joinedAt) > 0 && { joinedAt: wireInteger(message.joinedAt) }),
+    ...(message.hasMissedPromotion === true && { hasMissedPromotion: true }),
   }
 }
 
@@ -130,6 +133,8 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     parted: [...queue.parted],
     quorum: [...queue.quorum],
     standby: queue.standby ?? null,
+    extraStandbys: queue.extraStandbys === undefined ? null : writeExtraStandbys(queue.extraStandbys),
+    isRestoring: queue.isRestoring ?? null,
     down: queue.state === 'down',
     policy: queue.policy ?? null,
     operatorPolicy: queue.operatorPolicy ?? null,
@@ -195,6 +200,11 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     parted: state.sharedIds(message.parted as NodeId[]),
     quorum: state.sharedIds(message.quorum as NodeId[]),
     standby: message.standby == null ? undefined : state.sharedId(message.standby as NodeId),
+    extraStandbys:
+      message.extraStandbys == null
+        ? undefined
+        : readExtraStandbys(embedded<'ExtraStandbys'>(message.extraStandbys), state),
+    isRestoring: message.isRestoring === true ? true : undefined,
     state: message.down ? 'down' : 'running',
     former: message.former == null ? undefined : readFormer(embedded<'FormerQueue'>(message.former)),
     move: message.move == null ? undefined : readMove(embedded<'ReplicaMove'>(message.move), state),
@@ -203,6 +213,15 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     isForming: message.isForming === true,
     quorumDefaults,
   }
+}
+
+function writeExtraStandbys({ nodes, diskCount, movingTo }: ExtraStandbys): Written<'ExtraStandbys'> {
+  return { nodes: [...nodes], diskCount, movingTo: movingTo ?? null }
+}
+
+function readExtraStandbys({ nodes, diskCount, movingTo }: Read<'ExtraStandbys'>, state: MetadataState): ExtraStandbys {
+  const target = movingTo == null ? undefined : state.sharedId(movingTo as NodeId)
+  return { nodes: state.sharedIds(nodes as NodeId[]), diskCount, movingTo: target }
 }
 
 function readMove({ from, to, isRequested }: Read<'ReplicaMove'>, state: MetadataState): ReplicaMove {

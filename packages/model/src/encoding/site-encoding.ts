@@ -17,6 +17,7 @@ export function writeSites(sites: SitesRecord): Written<'Sites'> {
     promotions,
     vhosts: writeStandbyVhosts(vhosts),
     assignedAt,
+    rebalanceBegunAt: sites.rebalanceBegunAt ?? null,
     switchoverBegunAt: switchover?.begunAt ?? null,
     isPaused: switchover?.phase === 'paused',
     isForced: switchover?.isForced === true,
@@ -47,6 +48,7 @@ export function readSites(message: Read<'Sites'>): SitesRecord {
     promotions: wireInteger(message.promotions),
     vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(message.vhosts)),
     assignedAt: wireInteger(message.assignedAt),
+    ...(message.rebalanceBegunAt != null && { rebalanceBegunAt: wireInteger(message.rebalanceBegunAt) }),
     switchover: switchoverBegunAt == null ? undefined : { begunAt: wireInteger(switchoverBegunAt), phase, isForced },
     cancelled:
       cancelledBegunAt == null

@@ -15,9 +15,10 @@ const NO_EPOCHS: readonly EpochRecord[] = []
  * True for a durable queue that neither has nor wants other replicas. It is down while its node is down, and starts a
  * new epoch when the node returns, because the node may have lost the unsynced tail of its log.
  */
-export function livesAlone({ durable, mirrors, parted, settings, syncSet, standby }: QueueRecord): boolean {
+export function livesAlone(queue: QueueRecord): boolean {
+  const { durable, mirrors, parted, settings, syncSet, standby, isRestoring } = queue
   const isAlone = mirrors.length === 0 && syncSet.length === 1 && parted.length === 0 && standby === undefined
-  return durable && isAlone && settings.mirroring === undefined
+  return durable && isAlone && settings.mirroring === undefined && isRestoring !== true
 }
 
 /**

@@ -3,7 +3,7 @@
  * five lists, and a list that was built by appending reserves space for 17 items.
  */
 import type { NodeId, UserName } from '@warren/kernel'
-import type { EpochRecord, QueueRecord, QuorumDefaults } from '../schema/record.ts'
+import type { EpochRecord, ExtraStandbys, QueueRecord, QuorumDefaults } from '../schema/record.ts'
 
 /** Three nodes form 15 lists. A larger cluster has more, and shares those that its recent records used. */
 const VALUES_MAX = 48
@@ -38,6 +38,7 @@ export class SharedPlacements {
   readonly #defaults = new RecentValues<QuorumDefaults | undefined>(
     (one, other) => one?.groupSize === other?.groupSize && one?.priorities === other?.priorities,
   )
+  readonly #extraStandbys = new RecentValues(isSameExtraStandbys)
 
   /** Returns an equal record that shares its parts with recent ones. */
   record(queue: QueueRecord): QueueRecord {
@@ -49,6 +50,7 @@ export class SharedPlacements {
       syncSet: this.#list(queue.syncSet),
       parted: this.#list(queue.parted),
       quorum: this.#list(queue.quorum),
+      extraStandbys: queue.extraStandbys && this.#extraStandbys.share(queue.extraStandbys),
       quorumDefaults: this.#defaults.share(queue.quorumDefaults),
     }
   }
@@ -74,4 +76,9 @@ export function isSameEpochs(one: readonly EpochRecord[], other: readonly EpochR
     if (a?.epoch !== b?.epoch || a?.begunAt !== b?.begunAt || a?.leader !== b?.leader) return false
   }
   return true
+}
+
+export function isSameExtraStandbys(one: ExtraStandbys | undefined, other: ExtraStandbys | undefined): boolean {
+  if (one === undefined || other === undefined) return one === other
+  return one.diskCount === other.diskCount && one.movingTo === other.movingTo && isSameList(one.nodes, other.nodes)
 }

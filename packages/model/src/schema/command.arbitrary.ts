@@ -261,6 +261,8 @@ const siteCommands: fc.Arbitrary<Command>[] = [
     kind: fc.constant('setStandbyVhosts' as const),
     vhosts: fc.option(fc.array(vhosts, { maxLength: 2 }), { nil: undefined }),
   }),
+  fc.record({ kind: fc.constant('finishRebalance' as const), begunAt: uids }),
+  fc.record({ kind: fc.constant('finishRestore' as const), uid: uids, epoch: fc.integer({ min: 1, max: 4 }) }),
   fc.constantFrom<Command>({ kind: 'rebalanceStandby' }, { kind: 'invalidateStandbyLag' }, { kind: 'beginSwitchover' }),
   fc.record({
     kind: fc.constant('advanceSwitchover' as const),

@@ -154,6 +154,8 @@ export type DomainError =
   /** The node cannot join as a member of `site`. `sites` are those of the cluster, the primary one first. */
   | { readonly kind: 'unknownSite'; readonly node: string; readonly site: string; readonly sites: readonly string[] }
   | { readonly kind: 'siteConflict'; readonly reason: 'noStandby' | 'noStandbyDisc' | 'switchoverInProgress' }
+  /** The queue is down, so its standby replica may be its last copy. */
+  | { readonly kind: 'lastCopy'; readonly queue: string; readonly vhost: string }
   // Feature flags.
   /** `node` is a member that does not support the flag. */
   | { readonly kind: 'featureFlagUnsupported'; readonly flag: string; readonly node: string }

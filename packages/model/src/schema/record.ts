@@ -231,6 +231,10 @@ export interface QueueRecord {
   readonly quorum: readonly NodeId[]
   /** The standby member that copies the queue. See state/sites/standby-placement.ts. */
   readonly standby: NodeId | undefined
+  /** Further standby replicas, after a switchover or during a rebalance. `standbysOf` lists them with `standby`. */
+  readonly extraStandbys: ExtraStandbys | undefined
+  /** The queue is down until its leader has fetched the standby site's copy. See state/sites/standby-restore.ts. */
+  readonly isRestoring: true | undefined
   /** `down`: its leader's node is not running and no synchronised mirror could take over. */
   readonly state: 'running' | 'down'
   /** Undefined if the queue was never changed in place. */
@@ -248,6 +252,14 @@ export interface QueueRecord {
   readonly isForming: boolean
   /** Undefined for other types, and for a quorum queue that is unchanged since before the flag `warren_0.4.0`. */
   readonly quorumDefaults: QuorumDefaults | undefined
+}
+
+export interface ExtraStandbys {
+  readonly nodes: readonly NodeId[]
+  /** The complete replicas that the queue had in both sites before a switchover. 0 once it needs no extra one for that. */
+  readonly diskCount: number
+  /** The one of `nodes` that replaces `standby` when its first copy is complete. */
+  readonly movingTo: NodeId | undefined
 }
 
 export type QuorumPriorities = 2 | 32
@@ -430,6 +442,8 @@ export interface MemberRecord {
    * site from one that the promoted site has removed, however long the sites were apart.
    */
   readonly joinedAt?: number
+  /** The member's site has lost to a promotion, and the member has not returned since. */
+  readonly hasMissedPromotion?: true | undefined
   /** The node's failure domains, from its configuration. See state/spread.ts. */
   readonly zone: string | undefined
   readonly machine: string | undefined

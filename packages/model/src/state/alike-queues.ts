@@ -6,7 +6,7 @@
  * replicas each node has, which changes from one queue to the next.
  */
 import type { NodeId } from '@warren/kernel'
-import { isSameEpochs, isSameList } from '../history/shared-placements.ts'
+import { isSameEpochs, isSameExtraStandbys, isSameList } from '../history/shared-placements.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import type { Change } from './change.ts'
 
@@ -58,6 +58,7 @@ export class AlikeQueues {
     if (after === before || after?.state !== 'running' || before.move !== undefined) return
     // An index that the command has not set belongs to this queue alone.
     if (after.mirrorsChangedAt !== this.#target.index) return
+    if (!isSameExtraStandbys(before.extraStandbys, after.extraStandbys)) return
     const isReplica = (node: NodeId): boolean => node === before.leader || before.mirrors.includes(node)
     if (after.mirrors.length !== before.mirrors.length || !isReplica(after.leader) || !after.mirrors.every(isReplica))
       return
@@ -76,6 +77,8 @@ function isPlacedAlike(one: QueueRecord, other: QueueRecord): boolean {
     one.durable === other.durable &&
     one.isForming === other.isForming &&
     one.move === other.move &&
+    one.isRestoring === other.isRestoring &&
+    isSameExtraStandbys(one.extraStandbys, other.extraStandbys) &&
     (one.standby === undefined) === (other.standby === undefined) &&
     isSameList(one.mirrors, other.mirrors) &&
     isSameList(one.syncSet, other.syncSet) &&

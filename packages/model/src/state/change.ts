@@ -33,6 +33,7 @@ import type {
   VhostRecord,
 } from '../schema/record.ts'
 import type { SitesRecord } from '../schema/sites/site.ts'
+import { withoutSurplusStandbys } from '../standby/standby-set.ts'
 import { withParted } from './parted.ts'
 import { type MetadataState, parameterKey, permissionKey, topicPermissionKey } from './state.ts'
 
@@ -141,7 +142,8 @@ export class Change {
   /** Replaces the record that has the same uid. `gone` is a member that is being removed from the cluster. */
   replaceQueue(changed: QueueRecord, gone?: NodeId): void {
     const before = present(this.state.queueByUid(changed.uid))
-    this.putQueue(this.state.shared.record(withQuorum(withParted(this.state, before, changed, gone))))
+    const queue = withQuorum(withParted(this.state, before, changed, gone))
+    this.putQueue(this.state.shared.record(withoutSurplusStandbys(this.state, queue)))
   }
 
   /** Like `replaceQueue`, for a record whose `parted`, `quorum` and `isForming` are already up to date. */
@@ -159,7 +161,7 @@ export class Change {
   /** Replaces `before`, possibly under another name. */
   changeQueue(before: QueueRecord, changed: QueueRecord): void {
     const node = present(this.state.queuesByUid.get(changed.uid))
-    const queue = withQuorum(withParted(this.state, before, changed))
+    const queue = withoutSurplusStandbys(this.state, withQuorum(withParted(this.state, before, changed)))
     this.#topology(queue.vhost).renameQueue(node, queue)
     this.state.totals.add(queue.vhost, replacementBytes(queueBytes, before, queue))
     this.state.queueReplaced(before, node)

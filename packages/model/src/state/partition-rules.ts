@@ -62,6 +62,8 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   beginSwitchover: 'refused',
 
   bootstrap: 'transient',
+  finishRebalance: 'transient',
+  finishRestore: 'transient',
   invalidateStandbyLag: 'transient',
   startLineage: 'transient',
   nodeUp: 'transient',

@@ -25,11 +25,13 @@
  * PLACE-12 An operator can request the move of any queue's leader. The chosen node leads as soon as it is in sync. If
  * it had no replica, it replaces the leader's as in PLACE-10; a queue without a mirroring policy has that one mirror
  * meanwhile. The move is cancelled if the chosen node goes down or is drained, and waits while the queue is down.
+ * PLACE-13 Once the primary site has changed, `nodes` that lists no member of that site acts as `exactly` with as many
+ * replicas as it lists. The policy was written for the other site, and would otherwise leave the queue without mirrors.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
-import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
+import { PORTABLE_QUEUE_CHANGES, WARREN_0_5 } from '../schema/feature-flags.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
 import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
@@ -45,13 +47,21 @@ const EPOCHS_MAX = 8
  * command.
  */
 export function place(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
-  const { mirroring } = queue.settings
+  const mirroring = placesOf(state, queue)
   if (queue.state === 'down') return queue // PLACE-1
   if (mirroring === undefined) return queue.move === undefined ? queue : withoutMirrors(state, queue, index)
   const led = handOver(state, advanceMove(state, queue, index), { places: mirroring, index })
   const placed = withMirrors(led, mirrorsOf(state, led, mirroring), index)
   // A lower `exactly` count may have dropped one end of the move, and would then leave one mirror too many.
   return placed.move === undefined || hasBothEnds(placed, placed.move) ? placed : place(state, placed, index)
+}
+
+/** Where the queue's settings put its replicas in the present primary site (PLACE-13). */
+export function placesOf(state: MetadataState, { settings: { mirroring } }: QueueRecord): MirrorPlaces | undefined {
+  if (mirroring?.mode !== 'nodes' || state.sites.lastChange === undefined) return mirroring
+  const isOfThisSite = state.memberIds('primary').some((node) => isListed(state, node, mirroring.nodes))
+  if (isOfThisSite || !state.featureFlags.has(WARREN_0_5.name)) return mirroring
+  return { mode: 'exactly', count: Math.max(1, mirroring.nodes.length) }
 }
 
 /** `place`, followed by PLACE-11. */
@@ -121,8 +131,8 @@ function advanceRequestedMove(
 
 /** Returns the replica that a requested move replaces under the current policy, or `to` if it replaces none. */
 function replacedBy(state: MetadataState, queue: QueueRecord, { from, to }: ReplicaMove): NodeId {
-  const { leader, mirrors, settings } = queue
-  const mode = settings.mirroring?.mode
+  const { leader, mirrors } = queue
+  const mode = placesOf(state, queue)?.mode
   if (mode === undefined) return leader
   const isReplica = from === leader || mirrors.includes(from)
   // PLACE-3 replaces a mirror that is down, and the modes `all` and `nodes` decide by themselves which replicas remain.
@@ -145,7 +155,7 @@ function withoutMove(queue: QueueRecord): QueueRecord {
 
 /** Places a new queue's mirrors. Also replaces a leader that is drained or not listed. */
 export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord {
-  const { mirroring } = queue.settings
+  const mirroring = placesOf(state, queue)
   if (mirroring === undefined) return queue
   const leader =
     mirroring.mode === 'nodes' ? listedLeader(state, queue.leader, mirroring.nodes) : openLeader(state, queue)

@@ -83,6 +83,8 @@ const LIMITS: Limits = {
   nodeReturned: null,
   standbyUp: null,
   rebalanceStandby: null,
+  finishRebalance: null,
+  finishRestore: null,
   invalidateStandbyLag: null,
   beginSwitchover: null,
   advanceSwitchover: null,

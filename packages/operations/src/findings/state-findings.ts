@@ -70,6 +70,7 @@ function shortfalls(record: QueueRecord, members: Members, wanted: number): read
         leader: nameOf(leader),
         missing,
         durable: record.durable,
+        ...(record.isRestoring === true && { restoring: true }),
       }),
     ]
   }

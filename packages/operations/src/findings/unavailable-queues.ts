@@ -2,8 +2,8 @@
 import { ok, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { z } from 'zod'
-import { hasOnlyReplicaOn } from '../node/deleted-queues.ts'
 import type { LastKnownSize } from '../node/last-sizes.ts'
+import { removalLosses } from '../node/member-removal.ts'
 import type { Place } from '../node/node-control.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
 import { defineAction, refusal, seesVhost } from '../registry/action.ts'
@@ -78,10 +78,12 @@ export const listUnavailableQueues = defineAction({
       (queue) => queue.leader === member.id && isQueueDown(queue, members),
     )
     const sizes = await lastKnownSizes(context, down)
+    const losses = await removalLosses(context.app.metadata, member.id)
+    const deletedUids = new Set(losses.deleted.map(({ uid }) => uid))
     const rows = down.map((queue) => ({
       vhost: queue.vhost,
       name: queue.name,
-      only_replica: hasOnlyReplicaOn(queue, member.id),
+      only_replica: queue.durable && deletedUids.has(queue.uid),
       last_known_size: sizes.get(queue.uid) ?? null,
     }))
 

@@ -1,7 +1,7 @@
 import { MQTT_NODE_PREFIX, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { namesOf, OperatorCluster } from '../../test-support/operator-cluster.ts'
-import { hasOnlyReplicaOn, logDeletedQueues, logDeletionEvents, watchRemoval } from './deleted-queues.ts'
+import { logDeletedQueues, logDeletionEvents } from './deleted-queues.ts'
 
 test('every deleted queue is logged once, in a few lines that log_tail does not truncate', () => {
   const { log, logged } = new OperatorCluster('a')
@@ -47,41 +47,4 @@ test.each([
   logDeletionEvents(log, [{ kind: 'queueDeleted', queue, reason }])
 
   expect(logged).toEqual([])
-})
-
-test.each([
-  [{}, true],
-  [{ durable: false }, false],
-  [{ leader: 'b' }, false],
-  [{ mirrors: ['b'], parted: ['b'] }, false],
-])('a queue with %j has its only durable replica on the node: %s', (fields, isOnly) => {
-  expect(hasOnlyReplicaOn({ durable: true, leader: 'a', mirrors: [], parted: [], ...fields }, 'a')).toBe(isOnly)
-})
-
-test("a node's removal reports the queues that it deletes, and those that continue on a lagging replica", () => {
-  const cluster = new OperatorCluster('ab')
-  cluster.mirror('lagging|safe', 2, { 'ha-promote-on-shutdown': 'always' })
-  for (const name of ['single', 'lagging', 'safe']) cluster.declare(name, {}, { leader: 'b' })
-  cluster.fallBehind('lagging', 'a')
-  cluster.declare('exclusive', {}, { leader: 'b', connection: 'b:1:1' })
-  cluster.declare('unrelated')
-  const lossesIn = watchRemoval(cluster.metadata, 'b')
-
-  cluster.delete('unrelated')
-  cluster.apply({ kind: 'removeMember', id: 'b' })
-
-  const { deleted, incomplete } = lossesIn(cluster.metadata)
-  expect(namesOf(deleted)).toEqual(['single'])
-  expect(namesOf(incomplete)).toEqual(['lagging'])
-})
-
-test('the internal queue of an exchange that disappears during a removal is reported, on whichever node it was', () => {
-  const cluster = new OperatorCluster('a')
-  cluster.declareExchange('x', 'x-delayed-message', { 'x-delayed-type': 'direct' })
-  cluster.join('b')
-  const lossesIn = watchRemoval(cluster.metadata, 'b')
-
-  cluster.apply({ kind: 'deleteExchange', vhost: '/', name: 'x', ifUnused: false })
-
-  expect(namesOf(lossesIn(cluster.metadata).deleted)).toEqual(['amq.delayed.x'])
 })

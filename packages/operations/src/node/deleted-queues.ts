@@ -1,14 +1,6 @@
 /** Names the queues that a command deletes in bulk or as a side effect, so that an operator can tell what was lost. */
-import { grouped, type Log, type NodeId } from '@warren/kernel'
-import {
-  completeReplicas,
-  isMqttQueue,
-  type Metadata,
-  type MetadataEvent,
-  MQTT_NODE_PREFIX,
-  type QueueRecord,
-  roleOf,
-} from '@warren/model'
+import { grouped, type Log } from '@warren/kernel'
+import { isMqttQueue, type MetadataEvent, MQTT_NODE_PREFIX, type QueueRecord, roleOf } from '@warren/model'
 
 export type DeletedQueue = Pick<QueueRecord, 'vhost' | 'name'>
 
@@ -58,36 +50,6 @@ function causeOf({ queue, reason }: Extract<MetadataEvent, { kind: 'queueDeleted
   return isSideEffect ? 'internal queue of an exchange or queue deleted' : undefined
 }
 
-function isTiedToClients({ exclusiveOwner, name }: QueueRecord): boolean {
+export function isTiedToClients({ exclusiveOwner, name }: QueueRecord): boolean {
   return exclusiveOwner !== undefined || name.startsWith(MQTT_NODE_PREFIX)
-}
-
-/** The durable queues that exist only on that node. */
-export function queuesOnlyOn(metadata: Metadata, node: NodeId): readonly DeletedQueue[] {
-  return [...metadata.queues()].filter((queue) => hasOnlyReplicaOn(queue, node))
-}
-
-export function hasOnlyReplicaOn({ durable, leader, mirrors, parted }: QueueRecord, node: NodeId): boolean {
-  return durable && leader === node && mirrors.length + parted.length === 0
-}
-
-export interface RemovalLosses {
-  readonly deleted: readonly DeletedQueue[]
-  /** These queues continue on a replica that was not in sync, and may have lost messages. */
-  readonly incomplete: readonly DeletedQueue[]
-}
-
-/** Call before the node is removed from the cluster, and call the result afterwards with the metadata of that time. */
-export function watchRemoval(before: Metadata, node: NodeId): (after: Metadata) => RemovalLosses {
-  // An auto-delete exchange takes its internal queue with it, on whichever node that is.
-  const atRisk = [...before.queues()].filter(
-    (queue) => !isTiedToClients(queue) && (queue.leader === node || roleOf(queue.name).serves === 'exchange'),
-  )
-  return (after) => {
-    const isGone = ({ uid }: QueueRecord): boolean => after.queueByUid(uid) === undefined
-    return {
-      deleted: atRisk.filter(isGone),
-      incomplete: atRisk.filter((queue) => !isGone(queue) && completeReplicas(queue).every((one) => one === node)),
-    }
-  }
 }

@@ -39,7 +39,9 @@ test('a dry run counts the queues that would lose their standby replica', async 
   const change = await cluster.result(setStandbyVhosts, { covered_vhosts: ['new'], dry_run: true })
 
   expect(change).toMatchObject({ outcome: 'dry_run', queues_copied: 0, queues_uncovered: 2 })
-  expect(change.message).toMatch(/these virtual hosts: new\n.*does not exist yet.\n2 queues would lose.*\n.*dry run/)
+  expect(change.message).toMatch(
+    /these virtual hosts: new\n.*does not exist yet.\n2 queues would lose.*\n.*'q0'.*\n.*'q1'.*\n.*dry run/,
+  )
   expect(cluster.queue('q0').standby).toBe('x')
 })
 
@@ -73,10 +75,10 @@ test('a rebalance moves as many replicas to a new standby node as its dry run ha
   const dryRun = await cluster.result(rebalanceStandby, { dry_run: true })
   const change = await cluster.result(rebalanceStandby)
 
-  const moved = [...cluster.metadata.queues()].filter(({ standby }) => standby === 'y').length
+  const moved = [...cluster.metadata.queues()].filter(({ extraStandbys }) => extraStandbys?.movingTo === 'y').length
   expect(dryRun).toMatchObject({ outcome: 'dry_run', queues_moved: moved })
-  expect(dryRun.message).toMatch(/would be deleted.*dry run/s)
-  expect(change.message).toContain(`${moved} standby replicas will be deleted`)
+  expect(dryRun.message).toMatch(/would move.*dry run/s)
+  expect(change.message).toContain(`${moved} standby replicas will move`)
 })
 
 test('10,000 vhosts can be selected', async () => {

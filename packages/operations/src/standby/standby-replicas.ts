@@ -1,12 +1,12 @@
 /** The actions that choose which queues the standby site copies, and which of its nodes holds each copy. */
 
-import { fail, ok, type VhostName } from '@warren/kernel'
-import { type Metadata, type QueueRecord, standbyNodeFor } from '@warren/model'
+import { ok } from '@warren/kernel'
+import { preview, type QueueRecord, WARREN_0_5 } from '@warren/model'
 import { z } from 'zod'
-import { eachQueue } from '../node/each-queue.ts'
+import { nextSlice } from '../node/activity.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { VHOSTS } from '../registry/fields.ts'
-import { CHANGE_COMMAND, counted, DRY_RUN, DRY_RUN_OPTION } from './standby-parts.ts'
+import { CHANGE_COMMAND, counted, DRY_RUN, DRY_RUN_OPTION, queueLines } from './standby-parts.ts'
 import { STANDBY_SECTION } from './standby-status.ts'
 
 /** The selection is part of the metadata, and of every status. */
@@ -14,6 +14,15 @@ const COVERED_VHOSTS_MAX = 10_000
 const DRY_RUN_LINE = 'This was a dry run: nothing was changed.'
 const UNKNOWN_LAG_LINE =
   'Until that copy is complete the lag is unknown, and a promotion can lose any message of those queues.'
+
+const COVERAGE_TESTS = {
+  copied: (before: QueueRecord, after: QueueRecord) => before.standby === undefined && after.standby !== undefined,
+  uncovered: (before: QueueRecord, after: QueueRecord) => before.standby !== undefined && after.standby === undefined,
+}
+const MOVE_TESTS = {
+  moved: (before: QueueRecord, after: QueueRecord) =>
+    before.standby !== (after.extraStandbys?.movingTo ?? after.standby),
+}
 
 export type CoverageChange = {
   readonly outcome: 'dry_run' | 'changed'
@@ -37,10 +46,13 @@ export const setStandbyVhosts = defineAction({
     if (all === names.length > 0) return refusal('invalid', 'select either all virtual hosts, or name some')
     if (names.length > COVERED_VHOSTS_MAX) return refusal('invalid', `name at most ${COVERED_VHOSTS_MAX} virtual hosts`)
 
-    const vhosts = all ? undefined : names
-    const { copied, uncovered } = await coverageChange(app.metadata, vhosts)
+    const command = { kind: 'setStandbyVhosts', vhosts: all ? undefined : names } as const
+    const previewed = await preview(app.metadata, () => [command], COVERAGE_TESTS, nextSlice)
+    if (!previewed.ok) return previewed
+
+    const [copied, uncovered] = [previewed.value.copied.length, previewed.value.uncovered.length]
     if (!isDryRun) {
-      const proposed = await app.propose({ kind: 'setStandbyVhosts', vhosts })
+      const proposed = await app.propose(command)
       if (!proposed.ok) return proposed
     }
 
@@ -53,6 +65,7 @@ export const setStandbyVhosts = defineAction({
       ...(uncovered === 0
         ? []
         : [`${counted(uncovered, 'queue')} ${verb} lose the standby replica, and start empty after a promotion.`]),
+      ...queueLines(uncovered, previewed.value.uncovered),
       ...(isDryRun ? [DRY_RUN_LINE] : []),
     ]
     const outcome = isDryRun ? 'dry_run' : 'changed'
@@ -76,22 +89,6 @@ export const setStandbyVhosts = defineAction({
   ],
 })
 
-async function coverageChange(
-  metadata: Metadata,
-  vhosts: readonly VhostName[] | undefined,
-): Promise<{ readonly copied: number; readonly uncovered: number }> {
-  const covered = vhosts === undefined ? undefined : new Set(vhosts)
-  const hasStandby = metadata.standbySite !== undefined
-  let copied = 0
-  let uncovered = 0
-  await eachQueue(metadata, ({ durable, vhost, standby }) => {
-    const isCovered = hasStandby && durable && (covered?.has(vhost) ?? true)
-    if (isCovered && standby === undefined) copied += 1
-    if (!isCovered && standby !== undefined) uncovered += 1
-  })
-  return { copied, uncovered }
-}
-
 export type StandbyRebalance = {
   readonly outcome: 'dry_run' | 'changed'
   /** The queues and streams whose standby replicas move to another node. */
@@ -105,24 +102,25 @@ export const rebalanceStandby = defineAction({
   input: z.object({ dry_run: DRY_RUN }),
   permission: { tag: 'administrator' },
   async run({ app }, { dry_run: isDryRun }): Promise<Outcome<StandbyRebalance>> {
-    const nodes = Array.from(app.metadata.standbyMembers(), ({ id }) => id)
-    if (nodes.length === 0) return fail({ kind: 'siteConflict', reason: 'noStandby' })
+    const command = { kind: 'rebalanceStandby' } as const
+    const previewed = await preview(app.metadata, () => [command], MOVE_TESTS, nextSlice)
+    if (!previewed.ok) return previewed
 
-    const moves = (queue: QueueRecord) => queue.standby !== undefined && queue.standby !== standbyNodeFor(queue, nodes)
-    let moved = 0
-    await eachQueue(app.metadata, (queue) => {
-      if (moves(queue)) moved += 1
-    })
+    const moved = previewed.value.moved.length
     if (!isDryRun) {
-      const proposed = await app.propose({ kind: 'rebalanceStandby' })
+      const proposed = await app.propose(command)
       if (!proposed.ok) return proposed
     }
 
-    const consequence = `${isDryRun ? 'would' : 'will'} be deleted, and copied again from the primary site to another node.`
+    const subject = `${counted(moved, 'standby replica')} ${isDryRun ? 'would' : 'will'}`
+    const consequences = app.metadata.featureFlags.has(WARREN_0_5.name)
+      ? [
+          `${subject} move to another node.`,
+          'The old replicas stay until the new ones are complete. The reported lag grows meanwhile.',
+        ]
+      : [`${subject} be deleted, and copied again from the primary site to another node.`, UNKNOWN_LAG_LINE]
     const lines = [
-      ...(moved === 0
-        ? ['The standby replicas are already balanced.']
-        : [`${counted(moved, 'standby replica')} ${consequence}`, UNKNOWN_LAG_LINE]),
+      ...(moved === 0 ? ['The standby replicas are already balanced.'] : consequences),
       ...(isDryRun ? [DRY_RUN_LINE] : []),
     ]
     return ok({ outcome: isDryRun ? 'dry_run' : 'changed', queues_moved: moved, message: lines.join('\n') })

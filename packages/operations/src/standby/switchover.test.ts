@@ -13,6 +13,10 @@ const PLAN = {
   nonDurableQueues: { count: 1, examples: [{ vhost: '/', name: 'q' }] },
   nonDurableMessages: 3,
   queuesWithFewerReplicas: NONE,
+  durableQueues: NONE,
+  exchanges: NONE,
+  queuesBelowMinimum: NONE,
+  missingProtocols: [],
 }
 
 function clusterWith(standby = {}) {
@@ -67,6 +71,26 @@ test('a dry run names only the losses that would occur', async () => {
 
   expect(message).toContain("1 non-durable queue would be deleted, losing 3 messages:\n  'q' in vhost '/'")
   expect(message).not.toContain('exclusive')
+})
+
+test('a forced dry run names the objects that would be deleted or broken, and promises nothing else', async () => {
+  const one = (name) => ({ count: 1, examples: [{ vhost: '/', name }] })
+  const plan = {
+    ...PLAN,
+    durableQueues: one('d'),
+    exchanges: one('x'),
+    queuesBelowMinimum: one('m'),
+    missingProtocols: ['mqtt'],
+  }
+  const { message } = await clusterWith({ planSwitchover: async () => plan }).result(switchOver, {
+    dry_run: true,
+    force: true,
+  })
+
+  expect(message).toMatch(
+    /1 durable queue would be deleted.*'d'.*1 exchange.*'x'.*min-in-sync.*'m'.*listener for mqtt/s,
+  )
+  expect(message).not.toContain('No message')
 })
 
 test.each([

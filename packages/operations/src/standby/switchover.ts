@@ -35,7 +35,12 @@ export type SwitchoverReport = {
     readonly exclusive_queues_deleted: number
     readonly non_durable_queues_deleted: number
     readonly non_durable_messages_lost: number
+    readonly durable_queues_deleted: number
+    readonly exchanges_deleted: number
     readonly queues_with_fewer_replicas: number
+    readonly queues_below_min_in_sync: number
+    /** The protocols for which only the present primary site has a listener. */
+    readonly missing_protocols: readonly string[]
   }
   readonly message: string
 }
@@ -45,7 +50,10 @@ export const switchOver = defineAction({
   summary: 'Swap the roles of the primary and the standby site without losing a message of a durable queue',
   input: z.object({
     dry_run: DRY_RUN,
-    force: z.boolean().default(false).describe('Accept the loss of the messages in non-durable queues'),
+    force: z
+      .boolean()
+      .default(false)
+      .describe('Accept the lost messages and the rejected publishes that the dry run names'),
     cancel: z.boolean().default(false).describe('Cancel the switchover that is in progress'),
   }),
   permission: { tag: 'administrator' },
@@ -71,7 +79,7 @@ export const switchOver = defineAction({
       usage: '[--dry-run] [--force] [--cancel] [--timeout <timeout>]',
       options: [
         DRY_RUN_OPTION,
-        { flags: '--force', text: 'accepts the loss of the messages in non-durable queues' },
+        { flags: '--force', text: 'accepts the lost messages and the rejected publishes that the dry run names' },
         { flags: '--cancel', text: 'cancels the switchover that is in progress' },
       ],
     },
@@ -122,6 +130,10 @@ function dryRun(plan: SwitchoverPlan): Outcome<SwitchoverReport> {
     non_durable_queues_deleted: plan.nonDurableQueues.count,
     non_durable_messages_lost: plan.nonDurableMessages,
     queues_with_fewer_replicas: plan.queuesWithFewerReplicas.count,
+    durable_queues_deleted: plan.durableQueues.count,
+    exchanges_deleted: plan.exchanges.count,
+    queues_below_min_in_sync: plan.queuesBelowMinimum.count,
+    missing_protocols: plan.missingProtocols,
   }
   const message = [...lines, 'This was a dry run: nothing was changed.'].join('\n')
   return ok({ outcome: 'dry_run', primary_site: to, plan: figures, message })
@@ -134,7 +146,8 @@ function planLines(plan: SwitchoverPlan): readonly string[] {
 
   return [
     `Site ${to} would become the primary site, and site ${from} the standby site.`,
-    'No message of a durable queue or stream would be lost.',
+    ...(plan.durableQueues.count === 0 ? ['No message of a durable queue or stream would be lost.'] : []),
+    ...about(plan.durableQueues, 'durable queue', 'would be deleted, with all messages'),
     `${counted(plan.connections, 'client connection')} would be closed. Clients must reconnect to site ${to}.`,
     ...about(exclusiveQueues, 'exclusive queue', 'would be deleted, with all messages'),
     ...about(
@@ -142,7 +155,10 @@ function planLines(plan: SwitchoverPlan): readonly string[] {
       'non-durable queue',
       `would be deleted, losing ${counted(plan.nonDurableMessages, 'message')}`,
     ),
-    ...about(queuesWithFewerReplicas, 'queue', `would have fewer replicas, because site ${to} has fewer nodes`),
+    ...about(plan.exchanges, 'exchange', 'would be deleted, with all bindings'),
+    ...about(queuesWithFewerReplicas, 'queue', `would have fewer replicas in site ${to}`),
+    ...about(plan.queuesBelowMinimum, 'queue', 'would reject every publish, with fewer replicas than min-in-sync'),
+    ...plan.missingProtocols.map((protocol) => `No node of site ${to} has a listener for ${protocol}.`),
   ]
 }
 

@@ -4,7 +4,7 @@
  * (PLAN-3).
  */
 import type { Epoch, Lineage, NodeId, QueueUid } from '@warren/kernel'
-import { FOUNDING_LINEAGE, historyPointOf, type Metadata, type QueueRecord } from '@warren/model'
+import { FOUNDING_LINEAGE, historyPointOf, type Metadata, type QueueRecord, standbysOf } from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 import type { LostEnd } from './promotion-plan.ts'
 
@@ -21,7 +21,7 @@ export function lostQueuesOf(history: LostHistory, winner: Metadata, self: NodeI
   const queues: LostQueue[] = []
   for (const record of winner.queues()) {
     const { uid, vhost, name } = record
-    if (![record.leader, ...record.mirrors, record.standby].includes(self)) continue
+    if (![record.leader, ...record.mirrors, ...standbysOf(record)].includes(self)) continue
 
     const epochs = epochsIn(shared, record)
     const { epoch = 1 as Epoch, leader = record.leader } = epochs.at(-1) ?? {}

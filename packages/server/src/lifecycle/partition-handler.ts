@@ -12,6 +12,9 @@ export interface PausableListeners {
   readonly isClosed: boolean
   open(closure: 'paused' | 'switchover'): Promise<void>
   close(closure: 'paused' | 'switchover' | 'standby'): void
+  readonly protocols: readonly string[]
+  /** Finds the listeners that could not be opened. */
+  probe(): Promise<readonly string[]>
 }
 
 interface PartitionHandlerOptions {

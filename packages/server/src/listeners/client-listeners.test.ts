@@ -97,3 +97,16 @@ test('a closure closes also what is open while the next port is being opened', a
   vi.restoreAllMocks()
   expect(result).toBe('ECONNREFUSED')
 })
+
+test('a probe names the closed ports that cannot be bound, and leaves the others free (SWITCH-6)', async () => {
+  const { clientListeners, port } = await createClientListeners()
+  clientListeners.close('standby')
+  const other = createServer()
+  await new Promise((resolve) => other.listen(port, '127.0.0.1', resolve))
+  expect(await clientListeners.probe()).toEqual([expect.stringContaining(`${port} is in use`)])
+
+  other.close()
+  expect(await Promise.all([clientListeners.probe(), clientListeners.probe()])).toEqual([[], []])
+  await clientListeners.open('standby')
+  expect(ports(clientListeners)).toEqual([port])
+})

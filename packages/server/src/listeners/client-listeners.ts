@@ -1,4 +1,6 @@
 /** The listeners of all client protocols: closed while the node may not serve, and opened again on the same ports. */
+
+import { createServer, type Server } from 'node:net'
 import { openWhenFree } from '@warren/platform'
 import { type ListenerDependencies, type ListenerSpec, TcpListener } from './tcp-listener.ts'
 
@@ -34,6 +36,13 @@ export class ClientListeners {
     return ports
   }
 
+  /** The protocols of the table, whether their ports are open or not. */
+  get protocols(): readonly string[] {
+    return this.#table.map(
+      ({ webSocket, protocol, tls }) => `${webSocket?.name ?? protocol.name}${tls === undefined ? '' : '/ssl'}`,
+    )
+  }
+
   get isClosed(): boolean {
     return this.#closures.size > 0
   }
@@ -53,6 +62,16 @@ export class ClientListeners {
   setTable(table: readonly ListenerSpec[]): Promise<void> {
     this.#table = table
     return this.open()
+  }
+
+  /**
+   * Binds all closed ports for a moment, and returns a text for the operator about each that cannot be bound. A client
+   * that connects in that moment is disconnected.
+   */
+  probe(): Promise<readonly string[]> {
+    const probing = this.#opening.then(() => probePorts(this.isClosed ? this.#table : []))
+    this.#opening = probing.then(() => undefined)
+    return probing
   }
 
   /** Existing connections stay open. */
@@ -97,13 +116,33 @@ async function listen(
       TcpListener.listen(spec, dependencies),
     )
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined
-    const { host, port } = spec.address
-    const where = `${spec.protocol.name.toUpperCase()} ${host === undefined ? `port ${port}` : `${host}:${port}`}`
-    const problem =
-      code === 'EADDRINUSE'
-        ? `is in use; stop the process that uses it or choose another port with ${spec.setting}`
-        : `cannot be opened: ${error instanceof Error ? error.message : String(error)}`
-    throw new Error(`${where} ${problem}`, { cause: error })
+    throw new Error(failureText(spec, error), { cause: error })
   }
+}
+
+/** The ports are bound together, because two listeners may have been given the same one. */
+async function probePorts(table: readonly ListenerSpec[]): Promise<readonly string[]> {
+  const problems: string[] = []
+  const servers: Server[] = []
+  for (const spec of table) {
+    const { host, port } = spec.address
+    const server = createServer((socket) => socket.destroy())
+    servers.push(server)
+    await new Promise<void>((resolve, reject) => {
+      server.on('error', reject).listen({ port, ...(host === undefined ? {} : { host }) }, resolve)
+    }).catch((error: unknown) => problems.push(failureText(spec, error)))
+  }
+  for (const server of servers) server.close()
+  return problems
+}
+
+function failureText(spec: ListenerSpec, error: unknown): string {
+  const code = error instanceof Error && 'code' in error ? error.code : undefined
+  const { host, port } = spec.address
+  const where = `${spec.protocol.name.toUpperCase()} ${host === undefined ? `port ${port}` : `${host}:${port}`}`
+  const problem =
+    code === 'EADDRINUSE'
+      ? `is in use; stop the process that uses it or choose another port with ${spec.setting}`
+      : `cannot be opened: ${error instanceof Error ? error.message : String(error)}`
+  return `${where} ${problem}`
 }

@@ -3,19 +3,16 @@ import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
-import { type DeletedQueue, queuesOnlyOn } from '@warren/operations'
+import { offlineWarnings } from '@warren/operations'
 import { NodeDisk } from '@warren/platform'
 import { IDENTITY_FILE, readAnyIdentity } from '../lifecycle/identity-file.ts'
 import { readStoredMetadata } from './stored-metadata.ts'
 
 /**
- * The durable queues that exist only on the named member. Undefined if the metadata is unreadable. It reads a copy,
+ * The warnings about the removal of the named member. Undefined if the metadata is unreadable. It reads a copy,
  * because opening a Raft log writes to it, and ctl neither locks the directory nor has to run as the node's user.
  */
-export async function storedQueuesOnlyOn(
-  directory: string,
-  name: string,
-): Promise<readonly DeletedQueue[] | undefined> {
+export async function storedRemovalWarnings(directory: string, name: string): Promise<readonly string[] | undefined> {
   let copy: string | undefined
   try {
     copy = await mkdtemp(join(tmpdir(), 'warren-metadata-'))
@@ -25,7 +22,7 @@ export async function storedQueuesOnlyOn(
     const identity = await readAnyIdentity(disk)
     const metadata = identity && (await readStoredMetadata(disk, identity.id, SILENT_LOG))
     const member = [...(metadata?.allMembers() ?? [])].find((one) => one.name === name)
-    return metadata && member && queuesOnlyOn(metadata, member.id)
+    return metadata && member && (await offlineWarnings(metadata, member))
   } catch {
     return undefined // The caller reports that only the next start can name the queues.
   } finally {

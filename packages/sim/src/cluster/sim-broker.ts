@@ -16,6 +16,9 @@ type Closure = 'starting' | 'paused' | 'switchover' | 'standby' | 'stopped'
 
 /** The listeners are open while no reason to close them remains. */
 class SimListeners {
+  readonly protocols: readonly string[] = ['amqp']
+  /** A test sets the result of `probe`. */
+  problems: readonly string[] = []
   readonly #closures = new Set<Closure>(['starting'])
 
   get isClosed(): boolean {
@@ -24,6 +27,10 @@ class SimListeners {
 
   async open(closure: Closure): Promise<void> {
     this.#closures.delete(closure)
+  }
+
+  async probe(): Promise<readonly string[]> {
+    return this.problems
   }
 
   close(closure: Closure): void {

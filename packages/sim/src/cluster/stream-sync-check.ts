@@ -115,10 +115,25 @@ export class StreamSyncCheck {
 
   #checkJoined(lineage: Lineage, events: readonly MetadataEvent[]): void {
     for (const event of events) {
-      if (event.kind !== 'queueChanged') continue
+      if (event.kind !== 'queueChanged' || event.queue.isRestoring === true) continue
+      if (event.before.isRestoring === true) this.#checkRestored(lineage, event.queue)
       const joined = event.queue.syncSet.filter((node) => !event.before.syncSet.includes(node))
       if (joined.length > 0) this.#check(lineage, event.queue, joined)
     }
+  }
+
+  /** RESORT-5. The stream has lost all its complete replicas, and must have the committed chunks of its standby replica. */
+  #checkRestored(lineage: Lineage, record: QueueRecord): void {
+    const { uid, standby, leader } = record
+    const replicas = this.#streams.get(uid)
+    const point = replicas?.commits.get(lineage)
+    if (replicas === undefined || point === undefined) return
+
+    const isSource = standby !== undefined && this.#lineageOf(standby) === lineage && !this.damaged.has(standby)
+    const source = isSource ? replicas.logs.get(standby) : undefined
+    const index = Math.min(point.index, source?.syncedIndex ?? 0)
+    replicas.commits.set(lineage, { index, epoch: source && epochBefore(source, index) })
+    this.#check(lineage, record, [leader])
   }
 
   #check(lineage: Lineage, { uid, name }: QueueRecord, members: readonly NodeId[]): void {

@@ -1,5 +1,6 @@
-/** Messages that a standby member's disk has corrupted unnoticed, in switchovers and promotions of whole nodes. */
+/** Messages that a disk of either site has corrupted unnoticed, in switchovers and promotions of whole nodes. */
 import { expect, test } from 'vitest'
+import { bind, toQueue } from '../../../model/src/metadata.arbitrary.ts'
 import { bodies, QUEUES, Scenario, WAIT_MS } from '../../test-support/site-scenario.ts'
 
 const SHARED = bodies('shared', 20)
@@ -89,11 +90,11 @@ test('a message that both sites have lost does not keep a switchover from finish
   const { east, west, cluster } = scenario
   await publishEach(scenario, ['doomed', 'newest'])
   for (const disk of [east[0].messageDisk, streamDisk(east[0])]) rot(disk, 'doomed')
-  east[0].crash() // Its memory has intact copies.
-  east[0].start()
+  for (const disk of [west[0].messageDisk, streamDisk(west[0])]) rot(disk, 'doomed')
+  for (const node of [...east, ...west]) node.crash() // Their memory has intact copies.
+  for (const node of [...east, ...west]) node.start()
   await cluster.settle('the node has restarted')
   await cluster.pass(3_000)
-  for (const disk of [west[0].messageDisk, streamDisk(west[0])]) rot(disk, 'doomed')
 
   await switchOver(scenario, east, west)
   for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
@@ -117,14 +118,66 @@ test('the old site keeps the messages that the promoted site has lost to damage,
   }
 })
 
-test("a stream's chunk that the promoted site has lost to damage is readable again after switching back", async () => {
+test("the old site repairs a stream's chunk that the promoted site has lost to damage (REPAIR-7)", async () => {
   const scenario = await Scenario.withSites(1)
   const { east, west } = scenario
   await publishEach(scenario, ['doomed', 'newest'])
   await scenario.loseEast(async () => rot(streamDisk(west[0]), 'doomed'))
   await scenario.bringBack(east)
-  expect(await scenario.consume(west[0], 'stream')).toEqual([...SHARED, 'newest'])
-
-  await switchOver(scenario, west, east)
-  expect(await scenario.consume(east[0], 'stream')).toEqual([...SHARED, 'doomed', 'newest'])
+  await scenario.cluster.pass(60_000)
+  expect(await scenario.consume(west[0], 'stream')).toEqual([...SHARED, 'doomed', 'newest'])
 })
+
+/** The only primary node restarts with a damaged message that all three queues have. */
+async function withDamagedPrimary(beforeTheRestart = () => {}) {
+  const scenario = await Scenario.withSites(1)
+  const [node] = scenario.east
+  for (const queue of QUEUES) await scenario.propose(node, bind('amq.fanout', toQueue(queue)))
+  await scenario.publish(node, '', ['doomed'], 'amq.fanout')
+  await publishEach(scenario, ['newest'])
+  for (const disk of [node.messageDisk, streamDisk(node)]) rot(disk, 'doomed')
+  beforeTheRestart(scenario)
+  await restart(scenario, node)
+  return scenario
+}
+
+async function restart({ cluster }, node) {
+  node.crash()
+  node.start()
+  await cluster.poll('the node serves', WAIT_MS, () => node.isServing)
+  await cluster.pass(5_000)
+}
+
+test.each([false, true])(
+  'the standby site repairs a damaged message in its place (REPAIR-7, DAMAGE-3), restart: %s',
+  async (restarts) => {
+    const scenario = await withDamagedPrimary()
+    const { east, west, cluster } = scenario
+    const expected = [...SHARED, 'doomed', 'newest']
+    expect(await scenario.consume(east[0], 'stream')).toEqual(expected)
+    await cluster.checkStoredTotals()
+
+    west[0].crash()
+    if (restarts) await restart(scenario, east[0])
+    for (const queue of QUEUES) expect(await scenario.consume(east[0], queue), queue).toEqual(expected)
+    expect(east[0].application.messageLog.liveMessages).toBe(0)
+  },
+)
+
+test.each([
+  [10_000, ['doomed']],
+  [40_000, []],
+])(
+  'a damaged message waits a limited time for a standby site that is away for %i ms (REPAIR-7)',
+  async (awayMs, repaired) => {
+    const scenario = await withDamagedPrimary(({ west }) => west[0].crash())
+    const { east, west, cluster } = scenario
+    await scenario.consume(east[0], 'stream')
+    await cluster.pass(awayMs)
+    if (repaired.length > 0) west[0].start()
+    await cluster.pass(8_000)
+
+    for (const queue of QUEUES)
+      expect(await scenario.consume(east[0], queue), queue).toEqual([...SHARED, ...repaired, 'newest'])
+  },
+)

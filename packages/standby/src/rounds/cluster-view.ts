@@ -5,11 +5,18 @@ import type { Obstacle } from '../interfaces/status.ts'
 
 /** Changes with every change after which earlier marks say nothing about the present nodes and replicas. */
 export function viewOf(metadata: Metadata): string {
-  const { assignedAt, switchover } = metadata.sites
+  const { assignedAt, rebalanceBegunAt, switchover } = metadata.sites
   const members = [...metadata.allMembers()]
     .filter(({ running, isStandby }) => running || isStandby)
     .map(({ id, incarnation, returns }) => [id, incarnation, returns])
-  return JSON.stringify([metadata.lineage, assignedAt, switchover, members, possibleSplits(metadata).version])
+  return JSON.stringify([
+    metadata.lineage,
+    assignedAt,
+    rebalanceBegunAt,
+    switchover,
+    members,
+    possibleSplits(metadata).version,
+  ])
 }
 
 /** Finds a reason why confirmed messages may exist that no running node answers for. */

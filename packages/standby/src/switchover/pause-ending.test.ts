@@ -7,6 +7,7 @@ function paused(unresponsive = []) {
   const dependencies = scriptedDependencies({ switchover: { begunAt: 7, phase: 'paused' } })
   const driver = new SwitchoverDriver({
     ...dependencies,
+    listenerProblems: async () => [],
     isSiteVerified: async () => true,
     siteLoad: async () => ({ nonDurableMessages: 0, unresponsive }),
   })

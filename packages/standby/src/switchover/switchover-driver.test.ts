@@ -227,6 +227,10 @@ test('the dry run lists what would be lost, and what prevents the switchover', a
     exclusiveQueues: only('replies'),
     nonDurableQueues: only('scratch'),
     nonDurableMessages: 3,
+    durableQueues: { count: 0, examples: [] },
+    exchanges: { count: 0, examples: [] },
+    queuesBelowMinimum: { count: 0, examples: [] },
+    missingProtocols: [],
     queuesWithFewerReplicas: only('orders'),
     refusals: [{ kind: 'nonDurableMessages', messages: 3 }],
   })

@@ -11,9 +11,11 @@
  * nor a round, nor the same Raft leader throughout.
  * SWITCH-5 Before each of the two steps, every standby member verifies its copies (`CopyVerifier`). The backlog is thus
  * read while clients are served, and the pause waits only for the messages that have arrived since.
+ * SWITCH-6 Before it begins and before each of the two steps, every standby member shows that it can open its client
+ * listeners. After the last step, the old site could no longer take over again.
  */
 import type { Timer } from '@warren/kernel'
-import type { AdvanceSwitchover, Switchover } from '@warren/model'
+import { type AdvanceSwitchover, type Switchover, WARREN_0_5 } from '@warren/model'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { RoundResult } from '../rounds/round-runner.ts'
 import type { SiteLoad } from './switchover-plan.ts'
@@ -26,6 +28,8 @@ type Step = Pick<AdvanceSwitchover, 'step' | 'reason'>
 
 interface SwitchoverDriverOptions extends Dependencies {
   siteLoad(): Promise<SiteLoad>
+  /** Undefined unless every standby member has answered. */
+  listenerProblems(): Promise<readonly string[] | undefined>
   isSiteVerified(begunAt: number): Promise<boolean>
 }
 
@@ -75,6 +79,10 @@ export class SwitchoverDriver {
   async #nextStep({ begunAt, phase, isForced }: Switchover): Promise<Step | undefined> {
     const isVerified = await this.#options.isSiteVerified(begunAt)
     if (!isVerified) return undefined // SWITCH-5
+
+    const problems = await this.#options.listenerProblems()
+    if (problems === undefined) return undefined
+    if (problems.length > 0) return this.#cancelFor(problems) // SWITCH-6
     if (!this.#isDue) return undefined // The standby site has fallen behind during the verification.
 
     if (phase === 'copying') return { step: 'pause' }
@@ -84,6 +92,13 @@ export class SwitchoverDriver {
     const { nonDurableMessages, unresponsive } = await this.#options.siteLoad()
     if (nonDurableMessages > 0) return { step: 'cancel', reason: 'nonDurableMessages' }
     return unresponsive.length === 0 ? { step: 'finish' } : undefined
+  }
+
+  /** An older member cannot read the reason `cannotServe`. */
+  #cancelFor(problems: readonly string[]): Step {
+    const { cluster, log } = this.#options
+    log.error('the standby site cannot serve clients: cancelling the switchover', { problems })
+    return { step: 'cancel', reason: cluster.metadata.featureFlags.has(WARREN_0_5.name) ? 'cannotServe' : 'membership' }
   }
 
   #cancelAfter(begunAt: number, delayMs: number): void {

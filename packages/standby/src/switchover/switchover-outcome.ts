@@ -22,7 +22,11 @@ export type SwitchoverError =
   | { readonly kind: 'obstacle'; readonly obstacle: Obstacle }
   | { readonly kind: 'durableQueuesDown'; readonly queues: number }
   | { readonly kind: 'nodesUnresponsive'; readonly nodes: readonly NodeName[] }
-  /** The only error that `isForced` overrides. */
+  /** Each problem names a standby node, and a listener that it cannot open. */
+  | { readonly kind: 'cannotServe'; readonly problems: readonly string[] }
+  | { readonly kind: 'standbyAlarm'; readonly nodes: readonly NodeName[] }
+  /** `isForced` overrides only these errors and the next. */
+  | { readonly kind: 'durableQueuesDeleted' | 'belowMinimum'; readonly queues: number }
   | { readonly kind: 'nonDurableMessages'; readonly messages: number }
   /** The command may or may not take effect. */
   | { readonly kind: 'unavailable'; readonly text: string }
@@ -41,6 +45,7 @@ const CANCEL_TEXTS: Readonly<Record<CancelReason, string>> = {
   timeout: 'the standby site did not catch up in time while clients were disconnected',
   nonDurableMessages: 'non-durable queues have messages that would be lost',
   membership: 'the standby members changed, or the cluster was partitioned',
+  cannotServe: 'a standby node cannot open a client listener, which a dry run names',
 }
 
 export function cancelReasonText(reason: CancelReason): string {
@@ -65,6 +70,14 @@ export function switchoverErrorText(error: SwitchoverError): string {
       return `durable queues are down: ${error.queues}; start their nodes, or delete the queues`
     case 'nodesUnresponsive':
       return `primary nodes do not respond: ${error.nodes.join(', ')}`
+    case 'cannotServe':
+      return `the standby site could not serve clients: ${error.problems.join('; ')}`
+    case 'standbyAlarm':
+      return `standby nodes have a memory or disk alarm, which would block publishers: ${error.nodes.join(', ')}`
+    case 'durableQueuesDeleted':
+      return `durable queues would be deleted: ${error.queues}; move their messages, and force the switchover`
+    case 'belowMinimum':
+      return `queues would reject every publish: ${error.queues}; lower their min-in-sync, add standby nodes, or force the switchover`
     case 'nonDurableMessages':
       return `messages in non-durable queues would be lost: ${error.messages}; consume them, or force the switchover`
     case 'unavailable':

@@ -1,8 +1,15 @@
 /** The dry run of a switchover: what it would lose or interrupt, and what prevents it. */
 import { answerPeers, askPeer, jsonObject, NO_PAYLOAD, type RequestType } from '@warren/cluster'
-import { type NodeName, ok, type QueueName, type QueueUid, type VhostName } from '@warren/kernel'
-import { type QueueRecord, replicaCount } from '@warren/model'
+import { type NodeName, ok, type QueueUid, type VhostName } from '@warren/kernel'
+import {
+  type MemberRecord,
+  previewSwitchover,
+  type QueueRecord,
+  type SiteChangePreview,
+  WARREN_0_5,
+} from '@warren/model'
 import type { Dependencies } from '../interfaces/dependencies.ts'
+import type { Obstacle } from '../interfaces/status.ts'
 import { possiblePartition, unreachableStandbys } from '../rounds/cluster-view.ts'
 import type { SwitchoverError } from './switchover-outcome.ts'
 
@@ -14,7 +21,7 @@ const QUEUES_PER_SLICE = 1_000
 export interface QueueSample {
   readonly count: number
   /** The first few. */
-  readonly examples: readonly { readonly vhost: VhostName; readonly name: QueueName }[]
+  readonly examples: readonly { readonly vhost: VhostName; readonly name: string }[]
 }
 
 export interface SwitchoverPlan {
@@ -28,8 +35,16 @@ export interface SwitchoverPlan {
   /** The other non-durable queues, which are deleted, and the messages that are lost with them. */
   readonly nonDurableQueues: QueueSample
   readonly nonDurableMessages: number
-  /** The queues with more replicas than the standby site has nodes. */
+  /** The durable queues that are deleted, such as the internal queue of an auto-delete exchange. */
+  readonly durableQueues: QueueSample
+  /** The exchanges that are deleted, with their bindings. */
+  readonly exchanges: QueueSample
+  /** The queues that would have fewer replicas in the new primary site. */
   readonly queuesWithFewerReplicas: QueueSample
+  /** The queues that would reject every publish, because of their `min-in-sync`. */
+  readonly queuesBelowMinimum: QueueSample
+  /** The protocols that a primary node serves, and no standby node would. */
+  readonly missingProtocols: readonly string[]
   /** The switchover is refused unless this is empty. */
   readonly refusals: readonly SwitchoverError[]
 }
@@ -51,7 +66,26 @@ const LOAD: RequestType<undefined, NodeLoad> = {
   timeoutMs: 5_000,
 }
 
+/** Whether a node could serve clients. */
+export interface Readiness {
+  readonly protocols: readonly string[]
+  /** The client listeners that a standby member cannot open, as texts for the operator. */
+  readonly problems: readonly string[]
+  readonly hasAlarm: boolean
+}
+
+/** `readiness` is undefined if the node has not answered. */
+type NodeReadiness = { readonly node: NodeName; readonly readiness: Readiness | undefined }
+
+const READINESS: RequestType<undefined, Readiness> = {
+  name: 'standbyReadiness',
+  question: NO_PAYLOAD,
+  answer: jsonObject(({ protocols, problems }) => [protocols, problems].every(Array.isArray)),
+  timeoutMs: 5_000,
+}
+
 export interface PlannerOptions extends Dependencies {
+  readiness(): Promise<Readiness>
   connectionCount(): number
   /** All messages of a queue that this node leads, whether they are ready or not. */
   messageCount(uid: QueueUid): number
@@ -65,68 +99,93 @@ export class SwitchoverPlanner {
   constructor(options: PlannerOptions) {
     this.#options = options
     answerPeers(options.cluster, LOAD, (_question, respond) => void this.#ownLoad().then((load) => respond(ok(load))))
+    answerPeers(
+      options.cluster,
+      READINESS,
+      (_question, respond) => void options.readiness().then((own) => respond(ok(own))),
+    )
   }
 
   async plan(isForced: boolean): Promise<SwitchoverPlan> {
-    const { cluster } = this.#options
-    const standbyCount = [...cluster.metadata.standbyMembers()].length
-    const [exclusive, nonDurable, fewerReplicas] = [new Sample(), new Sample(), new Sample()]
-    let downCount = 0
-    await this.#forEachQueue((queue) => {
-      if (queue.exclusiveOwner !== undefined) exclusive.add(queue)
-      else if (!queue.durable) nonDurable.add(queue)
-      else if (standbyCount > 0 && replicaCount(queue) > standbyCount) fewerReplicas.add(queue)
-      if (queue.durable && queue.state === 'down') downCount += 1
-    })
+    const { cluster, nextSlice } = this.#options
+    const { sites, standbySite } = cluster.metadata
+    const previewed = await previewSwitchover(cluster.metadata, nextSlice)
+    const effects = effectsOf(previewed.ok ? previewed.value : NO_EFFECTS) // `#refusals` names the cause of a refusal.
+    const plan = { from: sites.primary, to: standbySite, ...effects }
 
-    // A cluster without standby members may have nodes that do not know the request.
-    const load = standbyCount === 0 ? NO_LOAD : await this.siteLoad()
-    return {
-      from: cluster.metadata.sites.primary,
-      to: cluster.metadata.standbySite,
-      connections: load.connections,
-      exclusiveQueues: exclusive,
-      nonDurableQueues: nonDurable,
-      nonDurableMessages: load.nonDurableMessages,
-      queuesWithFewerReplicas: fewerReplicas,
-      refusals: this.#refusals(load, downCount, isForced),
+    // A cluster without standby members may have nodes that do not know the requests.
+    if (standbySite === undefined) {
+      return { ...plan, connections: 0, nonDurableMessages: 0, missingProtocols: [], refusals: [{ kind: 'noStandby' }] }
     }
+
+    const [load, primaries, standbys] = await Promise.all([
+      this.siteLoad(),
+      this.#readinessOf([...cluster.metadata.members()].filter(({ running }) => running)),
+      this.#readinessOf([...cluster.metadata.standbyMembers()]),
+    ])
+    const { connections, nonDurableMessages } = load
+    const refusals = [...(await this.#refusals(load, standbys)), ...(isForced ? [] : lossesOf(effects, load))]
+    return {
+      ...plan,
+      connections,
+      nonDurableMessages,
+      missingProtocols: missingProtocols(primaries, standbys),
+      refusals,
+    }
+  }
+
+  /** SWITCH-6. Undefined unless every standby member has answered. */
+  async listenerProblems(): Promise<readonly string[] | undefined> {
+    const standbys = await this.#readinessOf([...this.#options.cluster.metadata.standbyMembers()])
+    return standbys.some(({ readiness }) => readiness === undefined) ? undefined : problemsOf(standbys)
   }
 
   /** Asks every running primary node. */
   async siteLoad(): Promise<SiteLoad> {
-    const { cluster } = this.#options
-    const running = [...cluster.metadata.members()].filter((member) => member.running)
-    const loads = await Promise.all(
-      running.map(
-        ({ id }) =>
-          new Promise<NodeLoad | undefined>((resolve) =>
-            askPeer(cluster, id, LOAD, undefined, (load) => resolve(load.ok ? load.value : undefined)),
-          ),
-      ),
-    )
+    const running = [...this.#options.cluster.metadata.members()].filter((member) => member.running)
+    const loads = await Promise.all(running.map((member) => this.#ask(member, LOAD)))
 
     const sum = (field: keyof NodeLoad): number => loads.reduce((total, load) => total + (load?.[field] ?? 0), 0)
     const unresponsive = running.filter((_, position) => loads[position] === undefined).map(({ name }) => name)
     return { connections: sum('connections'), nonDurableMessages: sum('nonDurableMessages'), unresponsive }
   }
 
-  #refusals(load: SiteLoad, downCount: number, isForced: boolean): readonly SwitchoverError[] {
+  /** Skips the members of an older release, which do not know the request. */
+  #readinessOf(members: readonly MemberRecord[]): Promise<readonly NodeReadiness[]> {
+    const asked = members.filter(({ featureFlags }) => featureFlags.includes(WARREN_0_5.name))
+    return Promise.all(
+      asked.map(async (member) => ({ node: member.name, readiness: await this.#ask(member, READINESS) })),
+    )
+  }
+
+  #ask<Answer>({ id }: MemberRecord, type: RequestType<undefined, Answer>): Promise<Answer | undefined> {
+    return new Promise((resolve) =>
+      askPeer(this.#options.cluster, id, type, undefined, (answer) => resolve(answer.ok ? answer.value : undefined)),
+    )
+  }
+
+  /** The refusals that no operator can override. */
+  async #refusals(load: SiteLoad, answers: readonly NodeReadiness[]): Promise<readonly SwitchoverError[]> {
     const { cluster } = this.#options
     const standbys = [...cluster.metadata.standbyMembers()]
-    if (standbys.length === 0) return [{ kind: 'noStandby' }]
+    let downCount = 0
+    await this.#forEachQueue(({ durable, state }) => {
+      if (durable && state === 'down') downCount += 1
+    })
 
     const refusals: SwitchoverError[] = []
     if (cluster.metadata.sites.switchover !== undefined) refusals.push({ kind: 'inProgress' })
     if (!standbys.some(({ role }) => role === 'disc')) refusals.push({ kind: 'noStandbyDisc' })
-    for (const obstacle of [unreachableStandbys(cluster), possiblePartition(cluster)]) {
+    for (const obstacle of [unreachableStandbys(cluster) ?? unanswered(answers), possiblePartition(cluster)]) {
       if (obstacle !== undefined) refusals.push({ kind: 'obstacle', obstacle })
     }
     if (downCount > 0) refusals.push({ kind: 'durableQueuesDown', queues: downCount })
     if (load.unresponsive.length > 0) refusals.push({ kind: 'nodesUnresponsive', nodes: load.unresponsive })
 
-    const messages = load.nonDurableMessages
-    if (messages > 0 && !isForced) refusals.push({ kind: 'nonDurableMessages', messages })
+    const problems = problemsOf(answers)
+    if (problems.length > 0) refusals.push({ kind: 'cannotServe', problems }) // SWITCH-6
+    const alarmed = answers.filter(({ readiness }) => readiness?.hasAlarm === true).map(({ node }) => node)
+    if (alarmed.length > 0) refusals.push({ kind: 'standbyAlarm', nodes: alarmed })
     return refusals
   }
 
@@ -150,14 +209,55 @@ export class SwitchoverPlanner {
   }
 }
 
-const NO_LOAD: SiteLoad = { connections: 0, nonDurableMessages: 0, unresponsive: [] }
+const NO_EFFECTS: SiteChangePreview = { deleted: [], deletedExchanges: [], fewerReplicas: [], belowMinimum: [] }
 
-class Sample implements QueueSample {
-  count = 0
-  readonly examples: QueueSample['examples'][number][] = []
+type Effects = Pick<
+  SwitchoverPlan,
+  | 'exclusiveQueues'
+  | 'nonDurableQueues'
+  | 'durableQueues'
+  | 'exchanges'
+  | 'queuesWithFewerReplicas'
+  | 'queuesBelowMinimum'
+>
 
-  add({ vhost, name }: QueueRecord): void {
-    this.count += 1
-    if (this.examples.length < EXAMPLES_MAX) this.examples.push({ vhost, name })
+function effectsOf({ deleted, deletedExchanges, fewerReplicas, belowMinimum }: SiteChangePreview): Effects {
+  return {
+    exclusiveQueues: sampleOf(deleted.filter(({ exclusiveOwner }) => exclusiveOwner !== undefined)),
+    nonDurableQueues: sampleOf(
+      deleted.filter(({ durable, exclusiveOwner }) => !durable && exclusiveOwner === undefined),
+    ),
+    durableQueues: sampleOf(deleted.filter(({ durable }) => durable)),
+    exchanges: sampleOf(deletedExchanges),
+    queuesWithFewerReplicas: sampleOf(fewerReplicas),
+    queuesBelowMinimum: sampleOf(belowMinimum),
   }
+}
+
+function sampleOf(objects: QueueSample['examples']): QueueSample {
+  return { count: objects.length, examples: objects.slice(0, EXAMPLES_MAX).map(({ vhost, name }) => ({ vhost, name })) }
+}
+
+/** The refusals that a forced switchover overrides. */
+function lossesOf({ durableQueues, queuesBelowMinimum }: Effects, load: SiteLoad): readonly SwitchoverError[] {
+  const losses: SwitchoverError[] = []
+  if (load.nonDurableMessages > 0) losses.push({ kind: 'nonDurableMessages', messages: load.nonDurableMessages })
+  if (durableQueues.count > 0) losses.push({ kind: 'durableQueuesDeleted', queues: durableQueues.count })
+  if (queuesBelowMinimum.count > 0) losses.push({ kind: 'belowMinimum', queues: queuesBelowMinimum.count })
+  return losses
+}
+
+function problemsOf(standbys: readonly NodeReadiness[]): readonly string[] {
+  return standbys.flatMap(({ node, readiness }) => readiness?.problems.map((text) => `on node ${node}, ${text}`) ?? [])
+}
+
+function unanswered(standbys: readonly NodeReadiness[]): Obstacle | undefined {
+  const nodes = standbys.filter(({ readiness }) => readiness === undefined).map(({ node }) => node)
+  return nodes.length === 0 ? undefined : { kind: 'standbyUnreachable', nodes }
+}
+
+function missingProtocols(primaries: readonly NodeReadiness[], standbys: readonly NodeReadiness[]): readonly string[] {
+  if (standbys.length === 0 || unanswered(standbys) !== undefined) return []
+  const protocolsOf = (nodes: readonly NodeReadiness[]) => nodes.flatMap(({ readiness }) => readiness?.protocols ?? [])
+  return [...new Set(protocolsOf(primaries))].filter((protocol) => !protocolsOf(standbys).includes(protocol))
 }

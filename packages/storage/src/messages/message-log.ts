@@ -48,7 +48,7 @@ import type { SegmentFiles } from './segments/segment-files.ts'
 import type { Notes, NoteTable } from './tables/note-table.ts'
 import type { QueueTable } from './tables/queue-table.ts'
 import type { QueueUsage, RecoveredUsage } from './tables/queue-usage.ts'
-import type { IsSettled } from './upkeep/compaction.ts'
+import type { IsSettled, Target } from './upkeep/compaction.ts'
 import { SegmentRetirement } from './upkeep/segment-retirement.ts'
 import { Upkeep } from './upkeep/upkeep.ts'
 import { type Block, BlockQueue } from './writing/block-queue.ts'
@@ -281,6 +281,19 @@ export class MessageLog {
     this.#queues.recordEntry(uid, epoch, index, this.#blocks.segment.id)
     if (!this.mayHaveAdded(uid, index)) this.#addedUpTo.set(uid, index)
     return true
+  }
+
+  /** DAMAGE-3. `record` is the head and content of the damaged message, and `targets` are the queues that hold it. */
+  repair(position: Position, targets: readonly Target[], record: Buffer): void {
+    assert(this.damage.has(position), 'DAMAGE-3: only a damaged message is replaced')
+    const addedBytes = record.length - this.recordBytesOf(position)
+    const copy = this.beginMessage(true, targets.length, record.length, this.isNumbered(position))
+    record.copy(this.recordBuffer, this.recordOffset)
+    for (const [i, { uid, epoch, index }] of targets.entries()) this.setTarget(i, uid, epoch, index)
+    this.endMessage()
+
+    this.#memory.replaceDamaged(position, copy)
+    for (const { uid } of targets) this.#usage.add(uid, addedBytes, 0)
   }
 
   /** Hot. Whether a message that was appended without this target needs a settle all the same, after `addTarget`. */

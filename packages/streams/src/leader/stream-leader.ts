@@ -31,7 +31,7 @@ import type { CommitPoint } from '@warren/broker'
 import { ackTimeoutMs, keepsProgress, proposeWith, SyncSetChanges } from '@warren/broker'
 import type { ChunkBuilder } from '@warren/codec'
 import { assert, type Epoch, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
-import { completeReplicas, isBelowMinimum, type QueueRecord } from '@warren/model'
+import { completeReplicas, isBelowMinimum, isStandbyOf, type QueueRecord, standbysOf } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import type { ToLeader } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
@@ -71,7 +71,7 @@ export class StreamLeader {
   readonly #rescue: DamageRescue
   /** The ends of the uncommitted chunks, each with the callbacks that wait for it. The first is the inherited log. */
   readonly #uncommitted: { readonly point: CommitPoint; readonly waiting: (() => void)[] }[] = []
-  #standby: StandbyFeed | undefined = undefined
+  #standbys: readonly StandbyFeed[] = []
   #lastSession = 0
   #isClosed = false
 
@@ -181,8 +181,9 @@ export class StreamLeader {
   }
 
   receive(from: NodeId, message: Extract<ToLeader, { session: number }>): void {
-    if (from === this.#standby?.to) {
-      this.#standby.receive(message) // STANDBY-STREAM-2
+    const standby = this.#standbyOn(from)
+    if (standby !== undefined) {
+      standby.receive(message) // STANDBY-STREAM-2
       return
     }
 
@@ -203,7 +204,7 @@ export class StreamLeader {
   }
 
   laneChanged(node: NodeId): void {
-    if (node === this.#standby?.to) this.#standby.restart()
+    this.#standbyOn(node)?.restart()
     const feed = this.#feeds.get(node)
     if (feed === undefined) return
     this.#endSession(node, feed)
@@ -214,7 +215,7 @@ export class StreamLeader {
   tick(nowMs: number, isAppendWaiting: boolean): void {
     const { record } = this
     this.#rescue.tick()
-    this.#standby?.tick()
+    for (const standby of this.#standbys) standby.tick()
 
     for (const [node, feed] of this.#feeds) {
       const hasSession = feed.session !== 0
@@ -232,7 +233,7 @@ export class StreamLeader {
     this.#isClosed = true
     this.#changes.close()
     for (const feed of this.#feeds.values()) feed.close()
-    this.#standby?.close()
+    for (const standby of this.#standbys) standby.close()
 
     this.replica.isCurrent = false
     this.replica.onSynced = () => {}
@@ -244,13 +245,19 @@ export class StreamLeader {
   }
 
   #updateStandby(changedAtBefore: number): void {
-    const { standby, mirrorsChangedAt } = this.record
-    if (standby !== this.#standby?.to) {
-      this.#standby?.close()
-      this.#standby = standby && new StandbyFeed(this.#node, this, standby, this.#options.marks)
-    } else if (mirrorsChangedAt !== changedAtBefore) {
-      this.#standby?.restart() // The replica may have been removed and added again, and has then deleted its log.
+    const { record } = this
+    for (const standby of this.#standbys) {
+      if (!isStandbyOf(record, standby.to)) standby.close()
+      // The replica may have been removed and added again, and has then deleted its log.
+      else if (record.mirrorsChangedAt !== changedAtBefore) standby.restart()
     }
+    this.#standbys = standbysOf(record).map(
+      (node) => this.#standbyOn(node) ?? new StandbyFeed(this.#node, this, node, this.#options.marks),
+    )
+  }
+
+  #standbyOn(node: NodeId): StandbyFeed | undefined {
+    return this.#standbys.find(({ to }) => to === node)
   }
 
   #endSession(node: NodeId, feed: ReplicaFeed): void {
@@ -283,7 +290,7 @@ export class StreamLeader {
     assert(point.index <= this.log.syncedIndex, 'STREAM-2: the leader has synced every committed chunk')
     this.replica.commit(point)
     for (const feed of this.#feeds.values()) feed.commit(point)
-    this.#standby?.committed()
+    for (const standby of this.#standbys) standby.committed()
 
     for (const { waiting } of committed) for (const callback of waiting) callback()
   }

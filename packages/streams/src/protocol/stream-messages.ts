@@ -65,6 +65,12 @@ export type LeaderQuestion =
 export type NodeQuestion =
   | { readonly kind: 'consumers' | 'logFacts' | 'logSummary' }
   | { readonly kind: 'intactChunks'; readonly firstIndex: number; readonly endIndex: number }
+  | RestoreQuestion
+
+/** From the leader of a restoring stream to a standby replica. They need `WARREN_0_5`. */
+export type RestoreQuestion =
+  | { readonly kind: 'restoreShape' }
+  | { readonly kind: 'restoreChunks'; readonly fromIndex: number }
 
 /** The replica's log is now a prefix of the leader's. */
 export interface Have {

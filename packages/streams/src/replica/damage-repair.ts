@@ -1,14 +1,17 @@
 /**
  * Repairs the damaged chunks of one replica with the copies of the others. Readers wait at the damage while a replica
  * that may have the chunks is unreachable. They skip it once every replica has answered that it has no intact copy.
+ * The standby site is asked last, and is awaited only for a limited time (REPAIR-7).
  */
 import { errorMessage, type NodeId } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { type QueueRecord, standbySourcesOf } from '@warren/model'
 import type { StreamDamage, StreamLog } from '@warren/storage'
 import type { StreamNode } from './stream-node.ts'
 
 /** How often the other replicas are asked again. */
 const RETRY_MS = { waiting: 2_000, lost: 60_000 }
+/** As for the damaged messages of a queue. */
+const STANDBY_PATIENCE_MS = 30_000
 
 /** A replica's chunks in a damaged range. Its retention has removed those before `fromIndex`. */
 export interface IntactChunks {
@@ -26,6 +29,7 @@ interface RepairedReplica {
 interface Attempt {
   outcome: 'waiting' | 'lost' | undefined
   retryAtMs: number
+  readonly foundAtMs: number
 }
 
 export class DamageRepair {
@@ -57,7 +61,11 @@ export class DamageRepair {
     for (const damage of this.#attempts.keys()) if (!damaged.includes(damage)) this.#attempts.delete(damage)
     if (record === undefined || !isCurrent) return
     for (const damage of damaged) {
-      const attempt = this.#attempts.get(damage) ?? { outcome: undefined, retryAtMs: 0 }
+      const attempt = this.#attempts.get(damage) ?? {
+        outcome: undefined,
+        retryAtMs: 0,
+        foundAtMs: this.#node.clock.nowMs(),
+      }
       if (attempt.retryAtMs > this.#node.clock.nowMs()) continue
       this.#attempts.set(damage, attempt)
       attempt.retryAtMs = Number.POSITIVE_INFINITY
@@ -69,7 +77,7 @@ export class DamageRepair {
     const { log, clock } = this.#node
     const { firstOffset, endOffset } = damage
     const fields = { vhost: record.vhost, stream: record.name, firstOffset, lastOffset: endOffset - 1 }
-    const outcome = await this.#repair(record, damage).catch((error: unknown) => {
+    const outcome = await this.#repair(record, damage, attempt).catch((error: unknown) => {
       log.warn('stream repair failed: retrying', { ...fields, reason: errorMessage(error) })
       return 'waiting' as const
     })
@@ -82,12 +90,19 @@ export class DamageRepair {
     this.#replica.wakeReaders()
   }
 
-  async #repair(record: QueueRecord, damage: StreamDamage): Promise<'repaired' | 'waiting' | 'lost'> {
+  async #repair(
+    record: QueueRecord,
+    damage: StreamDamage,
+    { foundAtMs }: Attempt,
+  ): Promise<'repaired' | 'waiting' | 'lost'> {
+    const standbys = standbySourcesOf(this.#node.metadata.metadata, record)
+    const awaitsStandbys = this.#node.clock.nowMs() - foundAtMs < STANDBY_PATIENCE_MS
     let outcome: 'waiting' | 'lost' = 'lost'
     const partialCopies: IntactChunks[] = []
-    for (const node of [record.leader, ...record.mirrors]) {
+    for (const node of [record.leader, ...record.mirrors, ...standbys]) {
       if (node === this.#node.nodeId) continue
       const chunks = await this.#fetch(node, record, damage)
+      if (chunks === undefined && standbys.includes(node) && !awaitsStandbys) continue
       if (chunks === undefined || !this.#replica.isCurrent) outcome = 'waiting'
       else if (chunks === 'missing') continue
       else if (chunks.fromIndex > damage.firstIndex) partialCopies.push(chunks)

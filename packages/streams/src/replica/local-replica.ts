@@ -8,7 +8,7 @@
 
 import type { CommitPoint, ReplicaLogFacts } from '@warren/broker'
 import { errorMessage, type QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isStandbyOf, type QueueRecord } from '@warren/model'
 import { isSameQueue, salvageTarget } from '@warren/salvage'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { LogSummary, Open } from '../protocol/stream-messages.ts'
@@ -192,7 +192,7 @@ export class LocalReplica {
   async prepareToDiscard(isWanted: () => boolean): Promise<boolean> {
     const { metadata, nodeId, timers } = this.#node
     const isEmpty = this.#log?.endIndex === 0 // As at the start of a first copy.
-    if (isEmpty || this.record?.standby !== nodeId) return true
+    if (isEmpty || !isStandbyOf(this.record, nodeId)) return true
 
     while (isWanted()) {
       const isApplied = await new Promise<boolean>((resolve) =>

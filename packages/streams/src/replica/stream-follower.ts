@@ -1,5 +1,6 @@
 /** A replica's side of one replication session. The protocol and its invariants are described at `StreamLeader`. */
 import type { NodeId } from '@warren/kernel'
+import { isStandbyOf } from '@warren/model'
 import { CorruptLogError, type StreamLog } from '@warren/storage'
 import type { Open, StreamAddress, ToFollower, ToLeader } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from './local-replica.ts'
@@ -63,7 +64,7 @@ export class StreamFollower {
    * disk.
    */
   #acknowledge({ syncedIndex }: StreamLog): void {
-    const isStandby = this.#replica.record?.standby === this.#node.nodeId
+    const isStandby = isStandbyOf(this.#replica.record, this.#node.nodeId)
     this.#isAckWithheld = isStandby && this.#node.hasStandbyDiskAlarm()
     if (!this.#isAckWithheld) this.#send({ kind: 'ack', session: this.#session, syncedIndex })
   }
@@ -80,7 +81,7 @@ export class StreamFollower {
   #keepReleasedTracking(log: StreamLog): void {
     const { nodeId, released } = this.#node
     const { uid, record } = this.#replica
-    if (record?.standby === nodeId) log.keepTrackingAt(released.indexIn(uid, log))
+    if (isStandbyOf(record, nodeId)) log.keepTrackingAt(released.indexIn(uid, log))
   }
 
   readonly #isWanted = (): boolean => !this.#isClosed

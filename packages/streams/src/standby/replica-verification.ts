@@ -5,6 +5,7 @@
  * has no intact copy either.
  */
 import type { NodeId } from '@warren/kernel'
+import { isStandbyOf } from '@warren/model'
 import type { LogVerification, StreamLog } from '@warren/storage'
 import type { LocalReplica } from '../replica/local-replica.ts'
 
@@ -35,7 +36,7 @@ export class ReplicaVerification implements LogVerification {
   }
 
   #isStandby({ record }: LocalReplica): boolean {
-    return record?.standby === this.#nodeId
+    return isStandbyOf(record, this.#nodeId)
   }
 
   async *#verify({ log, repair }: LocalReplica): AsyncGenerator<number, boolean> {

@@ -7,6 +7,7 @@ function setUp(facts = {}) {
   const marks = new StandbyMarks()
   const stream = {
     uid: 7,
+    to: 's',
     preparedParts: new PreparedParts([]),
     pendingBytes: 100,
     isSettled: false,
@@ -16,7 +17,7 @@ function setUp(facts = {}) {
     releaseMarks: vi.fn(),
     ...facts,
   }
-  marks.setLed(7, true, 'declared')
+  marks.setLed(7, ['s'], 'declared')
   marks.connected(stream)
   const reports = []
   const mark = (round: number, releasedRound = 0) =>
@@ -57,11 +58,21 @@ test.each(['disconnected', 'closed'])('a %s feed fails the open mark, and is one
 
 test('a stream that this node takes over is behind until it has a session or is deleted', () => {
   const { marks } = setUp()
-  marks.setLed(8, true, 'changed')
-  marks.setLed(8, true, 'changed')
+  marks.setLed(8, ['s'], 'changed')
+  marks.setLed(8, ['s'], 'changed')
   expect(marks.reportNow()).toMatchObject({ gaps: 1, behindCount: 1 })
 
-  marks.setLed(8, false, 'deleted')
+  marks.setLed(8, [], 'deleted')
+  expect(marks.reportNow()).toMatchObject({ gaps: 1, behindCount: 0 })
+})
+
+test('a stream is behind until each of its standby replicas has a session (SITE-9)', () => {
+  const { marks, stream } = setUp()
+  marks.setLed(7, ['s', 't'], 'changed')
+  marks.connected(stream)
+  expect(marks.reportNow()).toMatchObject({ gaps: 1, behindCount: 1 })
+
+  marks.connected({ ...stream, to: 't' })
   expect(marks.reportNow()).toMatchObject({ gaps: 1, behindCount: 0 })
 })
 

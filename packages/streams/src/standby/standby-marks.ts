@@ -18,6 +18,8 @@ import { StandbyWindow } from './standby-window.ts'
 
 export interface MarkedStream {
   readonly uid: QueueUid
+  /** The member that has the standby replica. */
+  readonly to: NodeId
   readonly preparedParts: PreparedParts
   readonly pendingBytes: number
   /** Whether everything in the stream is synced on the standby replica, and released. */
@@ -37,10 +39,10 @@ interface OpenMark {
 
 export class StandbyMarks implements StandbySource {
   readonly #windows = new Map<NodeId, StandbyWindow>()
-  /** The covered streams that this node leads, even if their logs are not open. */
-  readonly #led = new Set<QueueUid>()
-  /** Those of them that have had no session with their standby replica since a gap. */
-  readonly #disconnected = new Set<QueueUid>()
+  /** The covered streams that this node leads, even if their logs are not open, each with its standby members. */
+  readonly #led = new Map<QueueUid, readonly NodeId[]>()
+  /** For each of them that has any, the standby members that have had no session since a gap. */
+  readonly #disconnected = new Map<QueueUid, readonly NodeId[]>()
   readonly #unsettled = new Set<MarkedStream>()
   #open: OpenMark | undefined = undefined
   #gaps = 0
@@ -79,16 +81,17 @@ export class StandbyMarks implements StandbySource {
     return window
   }
 
-  /** Records whether the stream has a standby replica and this node leads it. */
-  setLed(uid: QueueUid, isLed: boolean, cause: 'declared' | 'deleted' | 'changed'): void {
-    if (isLed === this.#led.has(uid)) return
-    if (isLed) this.#led.add(uid)
+  /** Records the standby members of a stream that this node leads. Any other stream has none. */
+  setLed(uid: QueueUid, members: readonly NodeId[], cause: 'declared' | 'deleted' | 'changed'): void {
+    const before = this.#led.get(uid) ?? []
+    const added = members.filter((node) => !before.includes(node))
+    if (added.length === 0 && members.length === before.length) return
+    if (members.length > 0) this.#led.set(uid, members)
     else this.#led.delete(uid)
 
-    this.#disconnected.delete(uid)
-    if (cause !== 'changed') return
-    if (isLed) this.#disconnected.add(uid)
-    this.#countGap()
+    const remaining = this.#disconnected.get(uid)?.filter((node) => members.includes(node)) ?? []
+    this.#setDisconnected(uid, cause === 'changed' ? [...remaining, ...added] : [])
+    if (cause === 'changed') this.#countGap()
   }
 
   /** The stream has new committed chunks. */
@@ -97,13 +100,14 @@ export class StandbyMarks implements StandbySource {
   }
 
   connected(stream: MarkedStream): void {
-    this.#disconnected.delete(stream.uid)
+    this.#setDisconnected(stream.uid, this.#disconnected.get(stream.uid)?.filter((node) => node !== stream.to) ?? [])
     this.#unsettled.add(stream) // The replica may have lost chunks since its last session.
   }
 
-  disconnected({ uid }: MarkedStream): void {
-    if (!this.#led.has(uid) || this.#disconnected.has(uid)) return
-    this.#disconnected.add(uid)
+  disconnected({ uid, to }: MarkedStream): void {
+    const others = this.#disconnected.get(uid) ?? []
+    if (this.#led.get(uid)?.includes(to) !== true || others.includes(to)) return
+    this.#setDisconnected(uid, [...others, to])
     this.#countGap()
   }
 
@@ -120,6 +124,11 @@ export class StandbyMarks implements StandbySource {
     this.disconnected(stream)
     this.#unsettled.delete(stream)
     if (this.#open?.awaited.delete(stream) === true) this.#answerIfDecided() // The stream was deleted.
+  }
+
+  #setDisconnected(uid: QueueUid, members: readonly NodeId[]): void {
+    if (members.length > 0) this.#disconnected.set(uid, members)
+    else this.#disconnected.delete(uid)
   }
 
   /** STANDBY-STREAM-7 */

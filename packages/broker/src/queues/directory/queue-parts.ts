@@ -155,7 +155,7 @@ export class QueueParts {
 
     const queues = { local: this.local, dormant: this.dormant, remote: this.remote, unclaimed: this.unclaimed }
     this.roles = new QueueRoles({ ...replication, ...queues, links: this.links })
-    new DamageHandler(shared)
+    new DamageHandler({ ...shared, standbyRepair: this.standby.repair })
   }
 
   /** The parts refer to each other through these functions, which none of them calls during construction. */
@@ -178,6 +178,8 @@ export class QueueParts {
       localQueues: () => this.local.all(),
       localHandle: (uid: QueueUid) => this.#directory.localHandle(uid),
       replica: (uid: QueueUid) => this.mirrors.replicas.awake(uid),
+      holderOf: (uid: QueueUid) =>
+        this.local.find(uid) ?? this.dormant.handle(uid)?.awake() ?? this.mirrors.replicas.awake(uid),
       registry: () => this.mirrors,
       standbyDamaged: (uids: readonly QueueUid[] | 'all') => this.standby.replicas.damaged(uids),
       isIdle: (record: QueueRecord) => this.#directory.isIdle(record),

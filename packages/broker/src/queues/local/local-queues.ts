@@ -241,7 +241,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   /** A handle for a deleted queue. It answers `notFound`, discards publishes, and sends nothing to former mirrors. */
   gone(record: QueueRecord): LocalHandle {
-    return new LocalHandle({ ...record, mirrors: [], standby: undefined }, this)
+    return new LocalHandle({ ...record, mirrors: [], standby: undefined, extraStandbys: undefined }, this)
   }
 
   /** This node stops leading the queue, which the caller closes. */
@@ -301,6 +301,10 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   refresh(done: () => void): void {
     this.#options.metadata.barrier(done)
+  }
+
+  isSwitchingOver(): boolean {
+    return this.#options.metadata.metadata.sites.switchover?.phase === 'paused'
   }
 
   deleteRecord(record: QueueRecord, cause: DeletionCause, done: (result: Result<void, QueueError>) => void): void {

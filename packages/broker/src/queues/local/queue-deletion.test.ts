@@ -13,7 +13,7 @@ const NOT_FOUND: Outcome = fail({ kind: 'notFound' })
 const REFUSED: Outcome = fail({ kind: 'leaderDown' })
 const UNANSWERED: Outcome = fail({ kind: 'unavailable', text: 'no majority' })
 
-function open() {
+function open(isSwitchingOver = () => false) {
   const queue = { record: recordWith(), isClosed: false, consumerRegistry: { userCount: 0 } }
   const [time, log] = [new ManualTime(), new LineLog()]
   const proposals: ((outcome: Outcome) => void)[] = []
@@ -21,6 +21,7 @@ function open() {
   const deletion = new QueueDeletion(queue, {
     timers: time,
     log,
+    isSwitchingOver,
     refresh: (done) => done(),
     deleteRecord: (_record, _cause, done) => proposals.push(done),
   })
@@ -103,6 +104,18 @@ describe('an auto-delete queue without consumers', () => {
     deletion.abandoned(callback('second'))
     answer(DELETED)
     expect([calls, proposals, time.pendingTimers]).toEqual([[['second'], ['first']], [], 0])
+  })
+
+  test('is neither deleted nor tried again once a switchover disconnects the clients (SITE-8)', () => {
+    let isPaused = false
+    const { deletion, proposals, answer, time } = open(() => isPaused)
+    deletion.abandoned(() => {})
+    isPaused = true
+    answer(NOT_FOUND)
+    deletion.abandoned(() => {})
+
+    expect(proposals).toEqual([])
+    expect(time.pendingTimers).toBe(0)
   })
 
   test('retries a refused deletion every 5 s until it has closed', () => {

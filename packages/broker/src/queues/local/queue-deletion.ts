@@ -37,6 +37,8 @@ export interface DeletionDependencies {
   readonly log: Log
   /** Calls `done` once the local metadata includes all earlier commits, or after a timeout. */
   refresh(done: () => void): void
+  /** Whether a switchover is disconnecting the clients. */
+  isSwitchingOver(): boolean
   /** Proposes the deletion of the queue's record; after a success the directory has closed the queue. */
   deleteRecord(record: QueueRecord, cause: DeletionCause, done: Done): void
 }
@@ -115,15 +117,20 @@ export class QueueDeletion {
     else this.#dependencies.refresh(() => this.#beginAbandoned(done))
   }
 
+  /** SITE-8. The queue waits for its consumers as after a restart, also if the switchover is cancelled. */
+  get #isSpared(): boolean {
+    return this.#queue.record.durable && this.#dependencies.isSwitchingOver()
+  }
+
   /** A refused deletion is retried for as long as the queue has no consumer. */
   #beginAbandoned(done: () => void): void {
     const queue = this.#queue
-    if (this.isUnderWay || queue.isClosed || queue.consumerRegistry.userCount > 0) {
+    if (this.isUnderWay || queue.isClosed || queue.consumerRegistry.userCount > 0 || this.#isSpared) {
       done()
       return
     }
     const ended: Done = (result) => {
-      if (result.ok || queue.isClosed) return
+      if (result.ok || queue.isClosed || this.#isSpared) return
       const { vhost, name } = queue.record
       this.#dependencies.log.warn('cannot delete auto-delete queue: retrying', {
         vhost,

@@ -52,6 +52,16 @@ export function withoutReceivedFrom(
   return { ...recovered, notes: new Map(recovered.notes).set(NOTES.standbyReceived, text) }
 }
 
+/** Whether RECEIVED-3 concerns the queue. */
+export function hasLengthLimit({ messagesMax, messageBytesMax }: QueueRecord['settings']): boolean {
+  return messagesMax !== undefined || messageBytesMax !== undefined
+}
+
+/** The text of `NOTES.siteChange`. `firstEpoch` is the one in which a standby replica's messages began to be served. */
+export function siteChangeText(begunAt: number, receivedIndex: number, firstEpoch: number): string {
+  return `${begunAt} ${receivedIndex} ${firstEpoch}`
+}
+
 /** RECEIVED-2. Returns the recovered queue as its leader takes it over. Only a former standby replica changes. */
 export function takeOverStandby(
   { uid, epoch, settings }: QueueRecord,
@@ -63,11 +73,10 @@ export function takeOverStandby(
 
   const { index } = readReceived(recovered.notes, Math.max(recovered.lastIndex, recovered.indexes.at(-1) ?? 0))
   const lastStored = recovered.indexes.at(-1)
-  const isLimited = settings.messagesMax !== undefined || settings.messageBytesMax !== undefined
-  const isExempt = !change.isPlanned && isLimited && lastStored !== undefined // RECEIVED-3
+  const isExempt = !change.isPlanned && hasLengthLimit(settings) && lastStored !== undefined // RECEIVED-3
   if (isExempt) messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.exempt, String(lastStored))
 
-  const text = `${change.begunAt} ${index} ${epoch}`
+  const text = siteChangeText(change.begunAt, index, epoch)
   messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.siteChange, text)
   messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.standbyReceived, '')
 

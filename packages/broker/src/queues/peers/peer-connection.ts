@@ -19,7 +19,7 @@ import {
 import { PeerLane, type PeerLaneListener } from '../wire/peer-lane.ts'
 import { isWellFormed } from '../wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../wire/resend-codec.ts'
-import { KIND_STANDBY_MARK, KIND_STANDBY_MARKED } from '../wire/standby-codec.ts'
+import { isStandbyKind } from '../wire/standby-codec.ts'
 import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
 import { ReplayReceiver, ReplaySender } from './publish-replay.ts'
@@ -180,8 +180,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const { peer } = this.lane
     if (isMirrorKind(kind))
       return (standby.handlesSessionsOf(peer) ? standby : mirrors).record(peer, kind, buffer, start, end)
-    if (kind === KIND_STANDBY_MARK || kind === KIND_STANDBY_MARKED)
-      return standby.record(peer, kind, buffer, start, end)
+    if (isStandbyKind(kind)) return standby.record(peer, kind, buffer, start, end)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {
       this.#options.resendBuffers.produced(buffer, start, end)

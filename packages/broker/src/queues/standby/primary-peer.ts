@@ -9,18 +9,16 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isStandbyOf, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
 import type { Note } from '../notes/note-kinds.ts'
 import { KIND_MIRROR_WAKE, writeMirrorNumbers } from '../wire/mirror-codec.ts'
-import { type SentMark, writeMarkAnswer } from '../wire/standby-codec.ts'
+import { clockLeadMs, type SentMark, writeMarkAnswer } from '../wire/standby-codec.ts'
 
 /** The lowest of this many samples is taken as the difference of the clocks, because the others include a delay. */
 const CLOCK_SAMPLES = 16
-/** A smaller difference between the clocks is ignored, because it may be the latency between the sites. */
-const AHEAD_MS_MIN = 250
 /** No queue has this uid, so `isStored` is true for it only while all applied metadata is stored. */
 const NO_QUEUE = 0 as QueueUid
 
@@ -65,12 +63,12 @@ export class PrimaryPeer {
   sampleClock(aheadMs: number): void {
     this.#clockSamples = [...this.#clockSamples.slice(1 - CLOCK_SAMPLES), aheadMs]
     const lowest = Math.min(...this.#clockSamples)
-    this.aheadMs = Math.abs(lowest) < AHEAD_MS_MIN ? 0 : Math.round(lowest)
+    this.aheadMs = clockLeadMs(lowest)
   }
 
   /** Whether the metadata has the peer feed this node's replica of the queue. */
   feeds(record: QueueRecord | undefined): record is QueueRecord {
-    return record?.leader === this.node && record.standby === this.#host.nodeId && record.state !== 'down'
+    return record?.leader === this.node && isStandbyOf(record, this.#host.nodeId) && record.state !== 'down'
   }
 
   receiveRequeues(session: number, notes: readonly Note[]): void {

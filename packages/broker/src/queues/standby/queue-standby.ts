@@ -4,24 +4,61 @@
  */
 import { readU64 } from '@warren/codec'
 import type { NodeId, QueueUid } from '@warren/kernel'
-import type { MetadataEvent } from '@warren/model'
+import { isStream, type MetadataEvent, type QueueRecord, standbysOf } from '@warren/model'
+import type { LogVerification } from '@warren/storage'
+import type { StandbyStore } from '../../standby/standby-source.ts'
 import type { StandbySyncRate } from '../../standby/sync-rate.ts'
 import type { StandbyRecords } from '../peers/peer-connection.ts'
 import { KIND_MIRROR_HAVE, KIND_MIRROR_WAKE, MIRROR_HEADER_BYTES, readMirrorRuns } from '../wire/mirror-codec.ts'
-import { KIND_STANDBY_MARK, KIND_STANDBY_MARKED, readMark, readMarkAnswer } from '../wire/standby-codec.ts'
+import {
+  KIND_STANDBY_FETCH,
+  KIND_STANDBY_MARK,
+  KIND_STANDBY_MARKED,
+  readMark,
+  readMarkAnswer,
+} from '../wire/standby-codec.ts'
+import { FetchClient } from './fetching/fetch-client.ts'
+import { FetchServer } from './fetching/fetch-server.ts'
+import { MessageRepair, type MessageRepairDependencies } from './fetching/message-repair.ts'
+import { ReplicaRestore, type ReplicaRestoreDependencies } from './fetching/replica-restore.ts'
 import { StandbyFeeds, type StandbyFeedsOptions } from './standby-feeds.ts'
 import { StandbyReplicas, type StandbyReplicasOptions } from './standby-replicas.ts'
 
-export class QueueStandby implements StandbyRecords {
+export class QueueStandby implements StandbyRecords, StandbyStore {
   /** The queues' `StandbySource`. */
   readonly feeds: StandbyFeeds
   readonly replicas: StandbyReplicas
+  readonly repair: MessageRepair
+  readonly #client: FetchClient
+  readonly #server: FetchServer
+  readonly #restoring: ReplicaRestoreDependencies
   readonly #openLane: StandbyFeedsOptions['openLane']
+  #isStopped = false
 
-  constructor(options: StandbyFeedsOptions & StandbyReplicasOptions) {
+  constructor(
+    options: StandbyFeedsOptions & StandbyReplicasOptions & Pick<MessageRepairDependencies, 'log' | 'holderOf'>,
+  ) {
     this.feeds = new StandbyFeeds(options)
     this.replicas = new StandbyReplicas(options)
     this.#openLane = options.openLane
+
+    const client = new FetchClient(options)
+    const hasDiskAlarm = (): boolean => this.replicas.capacity.hasDiskAlarm
+    this.#client = client
+    this.#server = new FetchServer(options, (uid) => this.replicas.find(uid))
+    this.#restoring = { ...options, client, hasDiskAlarm, isStopped: () => this.#isStopped }
+    const repaired = (record: QueueRecord, source: NodeId): void => {
+      for (const node of standbysOf(record)) if (node !== source) this.feeds.feedOf(node)?.sessionWanted(record.uid)
+    }
+    this.repair = new MessageRepair({ ...options, client, repaired })
+  }
+
+  verification(): LogVerification {
+    return this.replicas.verification()
+  }
+
+  async restore(record: QueueRecord, sources: readonly NodeId[]): Promise<void> {
+    if (!isStream(record)) await new ReplicaRestore(this.#restoring, record).run(sources)
   }
 
   get forStreams(): { readonly standbySyncRate: StandbySyncRate; hasStandbyDiskAlarm(): boolean } {
@@ -42,7 +79,11 @@ export class QueueStandby implements StandbyRecords {
     else if (kind === KIND_STANDBY_MARKED) feed?.answered(readMarkAnswer(buffer, start))
     else if (kind === KIND_MIRROR_HAVE) feed?.compared(uid, readU64(buffer, body), readMirrorRuns(buffer, body + 8))
     else if (kind === KIND_MIRROR_WAKE) feed?.sessionWanted(uid)
-    else return this.replicas.record(peer, kind, buffer, start, end)
+    else if (kind === KIND_STANDBY_FETCH) return this.#server.receive(peer, buffer, start)
+    else
+      return (
+        this.#client.receive(peer, kind, buffer, start, end) || this.replicas.record(peer, kind, buffer, start, end)
+      )
     return true
   }
 
@@ -54,6 +95,8 @@ export class QueueStandby implements StandbyRecords {
   closed(peer: NodeId): void {
     this.feeds.feedOf(peer)?.closed()
     this.replicas.closed(peer)
+    this.#client.closed(peer)
+    this.#server.closed(peer)
   }
 
   writable(peer: NodeId): void {
@@ -78,11 +121,15 @@ export class QueueStandby implements StandbyRecords {
   tick(): void {
     this.feeds.tick()
     this.replicas.tick()
+    this.#server.tick()
   }
 
   /** The application stops. */
   stop(): void {
     this.feeds.stop()
     this.replicas.stop()
+    this.#isStopped = true
+    this.#client.stop()
+    this.#server.stop()
   }
 }

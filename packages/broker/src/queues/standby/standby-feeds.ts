@@ -10,7 +10,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, LogIndex, NodeId, QueueUid, Scheduler, Timer, Timers } from '@warren/kernel'
-import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { isStandbyOf, isStream, type MetadataEvent, type QueueRecord, standbysOf } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Mark, MarkReport, StandbySource } from '../../standby/standby-source.ts'
 import { StandbySyncRate } from '../../standby/sync-rate.ts'
@@ -88,16 +88,24 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   }
 
   message(record: QueueRecord, index: LogIndex, isLogged: boolean, source: Buffer, start: number, end: number): void {
-    if (isLogged || this.copiesAll) this.feedOf(record.standby)?.message(record, index, source, start, end) // QUEUEFEED-2
+    if (!(isLogged || this.copiesAll)) return // QUEUEFEED-2
+    this.feedOf(record.standby)?.message(record, index, source, start, end)
+    if (record.extraStandbys === undefined) return
+    for (const node of record.extraStandbys.nodes) this.feedOf(node)?.message(record, index, source, start, end)
   }
 
   note(record: QueueRecord, note: Note): void {
     const copied = copiedNote(note, this.copiesAll)
-    if (copied !== undefined) this.feedOf(record.standby)?.note(record, copied)
+    if (copied === undefined) return
+    this.feedOf(record.standby)?.note(record, copied)
+    if (record.extraStandbys === undefined) return
+    for (const node of record.extraStandbys.nodes) this.feedOf(node)?.note(record, copied)
   }
 
   settled(record: QueueRecord, index: LogIndex): void {
     this.feedOf(record.standby)?.settled(record, index)
+    if (record.extraStandbys === undefined) return
+    for (const node of record.extraStandbys.nodes) this.feedOf(node)?.settled(record, index)
   }
 
   mark(mark: Mark, done: (report: MarkReport) => void): void {
@@ -133,8 +141,9 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
 
     for (const event of events) {
       if (event.kind === 'queueChanged') this.#changed(event.before, event.queue)
-      else if (event.kind === 'queueDeleted') this.feedOf(event.queue.standby)?.forget(event.queue.uid)
-      else if (event.kind === 'queueDeclared' && this.#leads(event.queue)) {
+      else if (event.kind === 'queueDeleted') {
+        for (const node of standbysOf(event.queue)) this.feedOf(node)?.forget(event.queue.uid)
+      } else if (event.kind === 'queueDeclared' && this.#leads(event.queue)) {
         this.feedOf(event.queue.standby)?.declared(event.queue)
       }
     }
@@ -236,16 +245,20 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
       before.leader === queue.leader &&
       before.epoch === queue.epoch &&
       (before.state === 'down') === (queue.state === 'down')
-    const isCopiedAlike = before.standby === queue.standby && before.settings.type === queue.settings.type
-    if ((isLedAlike && isCopiedAlike) || isStream(queue)) return
+    const isCopiedAlike = isLedAlike && before.settings.type === queue.settings.type
+    const isPlacedAlike = before.standby === queue.standby && before.extraStandbys === queue.extraStandbys
+    if ((isCopiedAlike && isPlacedAlike) || isStream(queue)) return
 
-    if (before.leader === nodeId && before.standby !== undefined) {
-      this.feedOf(before.standby)?.forget(queue.uid)
+    for (const node of before.leader === nodeId ? standbysOf(before) : []) {
+      if (isCopiedAlike && isStandbyOf(queue, node)) continue
+      this.feedOf(node)?.forget(queue.uid)
       this.countGap()
     }
 
-    const lackedBytes = before.standby === queue.standby ? 0 : storedBytes(queue.uid)
-    if (this.#leads(queue)) this.feedOf(queue.standby)?.fallBehind(queue.uid, lackedBytes)
+    for (const node of this.#leads(queue) ? standbysOf(queue) : []) {
+      const isNew = !isStandbyOf(before, node)
+      if (isNew || !isCopiedAlike) this.feedOf(node)?.fallBehind(queue.uid, isNew ? storedBytes(queue.uid) : 0)
+    }
   }
 
   #leads(record: QueueRecord): boolean {
@@ -254,7 +267,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
 
   #queuesOf(node: NodeId): FedQueues {
     const { metadata, isIdle, localHandle } = this.#options
-    const isFed = (record: QueueRecord): boolean => record.standby === node && this.#leads(record)
+    const isFed = (record: QueueRecord): boolean => isStandbyOf(record, node) && this.#leads(record)
     const recordOf = (uid: QueueUid): QueueRecord | undefined => {
       const record = metadata.metadata.queueByUid(uid)
       return record !== undefined && isFed(record) ? record : undefined

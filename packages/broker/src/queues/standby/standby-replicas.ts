@@ -12,10 +12,9 @@
  */
 import { readU32, readU64 } from '@warren/codec'
 import { type Clock, type Epoch, type LogIndex, type NodeId, present, type QueueUid, WORK } from '@warren/kernel'
-import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { readProducerNote } from '@warren/queue'
 import type { LogVerification, MessageLog } from '@warren/storage'
-import type { StandbyStore } from '../../standby/standby-source.ts'
 import type { Turn } from '../../turn.ts'
 import { DORMANT_MESSAGES_MAX } from '../local/dormant-queue.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
@@ -64,7 +63,7 @@ export interface StandbyReplicasOptions extends PrimaryPeerHost {
   readonly registry: () => { readonly replicas: ReplicaTable; hold(record: QueueRecord): Replica }
 }
 
-export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHost, StandbyStore {
+export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHost {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly capacity: StandbyCapacity
@@ -143,6 +142,16 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     return present(replicas.awake(copy.uid), 'a copy is forgotten before its replica is dropped')
   }
 
+  /** This node's standby replica of the queue, also if it has had no session since the start. */
+  find(uid: QueueUid): Replica | undefined {
+    const { nodeId, metadata, registry } = this.#options
+    const record = metadata.metadata.queueByUid(uid)
+    if (record === undefined || !isStandbyOf(record, nodeId) || isStream(record)) return undefined
+
+    const copy = this.#copies.get(uid)
+    return copy === undefined ? registry().hold(record) : this.replicaOf(copy)
+  }
+
   /** The lane to the node has closed, and its sessions with it. */
   closed(node: NodeId): void {
     if (!this.#peers.delete(node)) return
@@ -190,8 +199,8 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   }
 
   tick(): void {
+    this.capacity.sample(this.deferred.withheldBytes) // A primary node restores no queue during a disk alarm.
     if (!this.isStandby) return
-    this.capacity.sample(this.deferred.withheldBytes)
     this.answerMarks()
     if (this.capacity.acceptsMessages) for (const peer of this.#peers.values()) peer.askForSessions()
 
@@ -321,7 +330,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   #follow(uid: QueueUid, record: QueueRecord | undefined): void {
     const { nodeId, metadata } = this.#options
     const copy = this.#copies.get(uid)
-    if (copy === undefined || record?.standby === nodeId) return
+    if (copy === undefined || isStandbyOf(record, nodeId)) return
 
     this.deferred.discard(uid)
     this.#copies.delete(uid)

@@ -62,6 +62,9 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
       return hasRanges(buffer, body + 1, end)
     case mirror.KIND_MIRROR_SETTLE:
       return hasRanges(buffer, body, end)
+    case standby.KIND_STANDBY_FETCHED:
+      return hasRanges(buffer, body + 16, end)
+    case standby.KIND_STANDBY_FETCH:
     case mirror.KIND_MIRROR_HAVE:
       return hasRanges(buffer, body + 8, end)
     case mirror.KIND_MIRROR_OPEN:

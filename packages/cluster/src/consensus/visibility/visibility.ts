@@ -67,6 +67,8 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'nodeReturned',
   'standbyUp',
   'invalidateStandbyLag',
+  'finishRebalance',
+  'finishRestore',
   'growSyncSet',
   'shrinkSyncSet',
   'startLineage',

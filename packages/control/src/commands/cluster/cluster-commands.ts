@@ -1,12 +1,10 @@
 /** The commands on the cluster's status, feature flags, members, Erlang cookie and definitions. */
-import { effectiveHandling, type ForgetError } from '@warren/cluster'
-import { assertNever, type NodeName, withoutPort } from '@warren/kernel'
+import { effectiveHandling } from '@warren/cluster'
 import type { MemberRecord } from '@warren/model'
 import {
   type ActionInput,
   actionErrorText,
   type CookieStep,
-  deletedQueueText,
   enableFeatureFlag,
   exportDefinitions,
   failureDomains,
@@ -22,7 +20,6 @@ import {
   standbyFacts,
   standbyLines,
   takeCookieStep,
-  watchRemoval,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import { accepted, actionCommand, catchUp, resultOf, warningsReply } from '../../adapter/action-command.ts'
@@ -39,19 +36,9 @@ import {
   positiveArgument,
   waitUntil,
 } from '../../adapter/command.ts'
-import {
-  badArgument,
-  EXIT_BAD_DATA,
-  EXIT_SOFTWARE,
-  EXIT_USAGE,
-  type Failure,
-  notClusterNode,
-  onlyDiscNode,
-  refused,
-  wrongState,
-} from '../../adapter/failures.ts'
+import { badArgument, EXIT_BAD_DATA, EXIT_SOFTWARE, EXIT_USAGE, refused, wrongState } from '../../adapter/failures.ts'
 import { alarmFact, listenerFact, quorumLossWarnings } from '../node/node-commands.ts'
-import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.ts'
+import { forget, forgetDryRun } from './forget-node.ts'
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {
   cluster_status: { needs: 'running', arguments: 0, run: clusterStatus },
@@ -70,6 +57,8 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
   }),
   // This command has its own error for a stopped application.
   forget_cluster_node: { needs: 'anything', arguments: 1, run: forget },
+  // An older node would ignore an option of `forget_cluster_node`, and remove the member.
+  forget_cluster_node_dry_run: { needs: 'running', arguments: 1, run: forgetDryRun },
   await_online_nodes: { needs: 'running', arguments: 1, run: awaitOnlineNodes },
   rotate_cookie: { needs: 'running', arguments: 0, run: rotateCookie },
   promote_standby: { needs: 'anything', arguments: 0, run: promote },
@@ -111,55 +100,6 @@ async function promote({ node, request }: CommandContext): Promise<ControlReply>
   allowOptions(request, ['dry-run', 'force'])
   const input = { dry_run: flagOption(request, 'dry-run'), force: flagOption(request, 'force') }
   return done(accepted(await runPromotion(node, input)))
-}
-
-async function forget(context: CommandContext, text: string): Promise<ControlReply> {
-  const { node, request, log, emitRow } = context
-  const name = withoutPort(text)
-  const app = node.app()
-  if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
-  if (flagOption(request, 'offline')) return onlineWithOfflineFlag()
-  await app.barrier() // The member may have joined through another node a moment ago.
-  const member = [...app.metadata.allMembers()].find((one) => one.name === name)
-  if (member === undefined) return forgetRefused({ kind: 'notMember' })
-  const lossesSince = watchRemoval(app.metadata, member.id)
-  const outcome = await app.forgetMember(member.id)
-  if (!outcome.ok) return forgetRefused(outcome.error)
-  await app.barrier()
-  const { deleted, incomplete } = lossesSince(app.metadata)
-  // Every node logs the deleted queues when it applies the removal.
-  for (const queue of deleted) emitRow({ warning: `${deletedQueueText(queue)}: it existed only on node ${name}` })
-  for (const { vhost, name: queue } of incomplete) {
-    const consequence = 'continues on a replica that was not in sync, and may have lost messages'
-    log.warn(`queue ${consequence}`, { vhost, queue, removed: name })
-    emitRow({ warning: `queue '${queue}' in vhost '${vhost}' ${consequence}` })
-  }
-
-  // A stopped node cannot report whether it has such messages.
-  if (member.isStandby && app.metadata.sites.promotions > 0) {
-    log.warn('removed a standby member after a promotion: messages that only it had cannot be republished', {
-      removed: name,
-    })
-    emitRow({ warning: `messages that only node ${name} had at the promotion can no longer be listed or republished` })
-  }
-  return DONE
-}
-
-function forgetRefused(refusal: ForgetError): Failure {
-  switch (refusal.kind) {
-    case 'notMember':
-      return notClusterNode()
-    case 'running':
-      return refused(
-        `RabbitMQ on node ${refusal.node} must be stopped with 'rabbitmqctl -n ${refusal.node} stop_app' before it can be removed`,
-      )
-    case 'onlyDiscNode':
-      return onlyDiscNode()
-    case 'unavailable':
-      return refused(refusal.text)
-    default:
-      return assertNever(refusal)
-  }
 }
 
 async function awaitOnlineNodes(context: AppContext): Promise<ControlReply> {

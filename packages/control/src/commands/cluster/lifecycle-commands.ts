@@ -17,12 +17,16 @@ import {
   type ChangeRoleRefusal,
   deletedQueueText,
   type ForceRefusal,
+  incompleteText,
   type JoinRefusal,
+  lastCopyRefusal,
   logDeletedQueues,
   type NodeControl,
-  queuesOnlyOn,
+  offlineWarnings,
   type ResetRefusal,
+  removalLosses,
   type StartRefusal,
+  standbyWarnings,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {
@@ -136,13 +140,22 @@ function namingDeletedQueues(run: (context: CommandContext) => Promise<ControlRe
     const { id } = node
     const metadata = await node.lastMetadata()
     const saved = await node.savedOnDisk()
+    const losses = metadata && (await removalLosses(metadata, id))
+    const refusal = run !== forceReset && metadata && losses ? lastCopyRefusal(metadata, losses) : undefined
+    if (refusal !== undefined) return refused(`${refusal} To accept the loss, use force_reset.`)
+
     const reply = await run(context)
-    const deleted = metadata === undefined || node.id === id ? [] : queuesOnlyOn(metadata, id)
+    if (node.id === id) return reply
+
+    const deleted = losses?.deleted.filter(({ durable }) => durable) ?? []
     logDeletedQueues(log, 'the data of this node was wiped', deleted)
     for (const queue of deleted)
       emitRow({ warning: `${deletedQueueText(queue)}: it existed only on node ${node.name}` })
+    const others =
+      metadata && losses ? [...losses.incomplete.map(incompleteText), ...standbyWarnings(metadata, losses)] : []
+    for (const warning of others) emitRow({ warning })
 
-    for (const { vhost, queue, messages } of node.id === id ? [] : saved) {
+    for (const { vhost, queue, messages } of saved) {
       log.warn('salvage: saved messages deleted: the data of this node was wiped', { vhost, queue, messages })
       emitRow({
         warning: `deleted ${messages} saved messages of '${queue}' in vhost '${vhost}' that were not republished`,
@@ -368,13 +381,10 @@ export async function forgetFromOffline(context: CommandContext, name: NodeName)
   log.warn('forget_cluster_node --offline requested by ctl', { forget: name })
   const metadata = await node.lastMetadata()
   const member = [...(metadata?.allMembers() ?? [])].find((one) => one.name === name)
-  const queues = metadata === undefined || member === undefined ? [] : queuesOnlyOn(metadata, member.id)
+  const warnings = metadata && member ? await offlineWarnings(metadata, member) : []
   const outcome = await node.forceBoot(name)
   if (!outcome.ok) return forceRefused(outcome.error)
-  for (const queue of queues) {
-    const subject = `queue '${queue.name}' in vhost '${queue.vhost}'`
-    emitRow({ warning: `${subject} exists only on node ${name}, and is deleted when this node starts` })
-  }
+  for (const warning of warnings) emitRow({ warning })
   return DONE
 }
 

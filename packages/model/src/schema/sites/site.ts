@@ -1,5 +1,5 @@
 /** The sites of a cluster: a primary site that serves clients, and at most one standby site (decision 0069). */
-import type { Incarnation, NodeId, VhostName } from '@warren/kernel'
+import type { Epoch, Incarnation, NodeId, QueueUid, VhostName } from '@warren/kernel'
 
 /** The site of a node whose configuration names none. */
 export const DEFAULT_SITE = 'default'
@@ -16,6 +16,8 @@ export interface SitesRecord {
    * before that index says nothing about the present standby replicas.
    */
   readonly assignedAt: number
+  /** The Raft index of the latest `rebalanceStandby`, until its replicas have moved. */
+  readonly rebalanceBegunAt?: number | undefined
   /** The planned switchover that is in progress. */
   readonly switchover: Switchover | undefined
   /** The latest switchover, if it was cancelled. */
@@ -33,7 +35,7 @@ export interface Switchover {
   readonly isForced: boolean
 }
 
-export const CANCEL_REASONS = ['operator', 'timeout', 'nonDurableMessages', 'membership'] as const
+export const CANCEL_REASONS = ['operator', 'timeout', 'nonDurableMessages', 'membership', 'cannotServe'] as const
 export type CancelReason = (typeof CANCEL_REASONS)[number]
 
 export interface CancelledSwitchover {
@@ -86,6 +88,20 @@ export interface RebalanceStandby {
   readonly kind: 'rebalanceStandby'
 }
 
+/** Drops the standby replicas that have moved. Proposed once the standby site has had everything since `begunAt`. */
+export interface FinishRebalance {
+  readonly kind: 'finishRebalance'
+  /** As `rebalanceBegunAt`. */
+  readonly begunAt: number
+}
+
+/** Proposed by the leader of a restoring queue, once it has the standby site's copy on disk. */
+export interface FinishRestore {
+  readonly kind: 'finishRestore'
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+}
+
 /** Proposed by a standby member before it discards a replica, which then needs a first copy again (`assignedAt`). */
 export interface InvalidateStandbyLag {
   readonly kind: 'invalidateStandbyLag'
@@ -114,6 +130,8 @@ export type SiteCommand =
   | StandbyUp
   | SetStandbyVhosts
   | RebalanceStandby
+  | FinishRebalance
+  | FinishRestore
   | InvalidateStandbyLag
   | BeginSwitchover
   | AdvanceSwitchover

@@ -2,23 +2,21 @@
  * Places the standby replica of a queue (decision 0069).
  *
  * SITE-1 A standby member is never running, so no rule for running members gives it a leadership, a mirror or a lease.
- * SITE-2 While the cluster has standby members, each durable queue of a covered vhost has a replica on exactly one of
- * them. That replica is neither a mirror nor in the sync set.
+ * SITE-2 While the cluster has standby members, each durable queue of a covered vhost has a replica on one of them, and
+ * on more only for SITE-7 and SITE-9. Such a replica is neither a mirror nor in the sync set.
  * SITE-3 A standby replica stays on its member, also while that member is away, because a move needs a new first copy.
+ * SITE-9 A rebalance adds the new standby replica first, and drops the old one only when the new one is complete.
  */
 import type { NodeId } from '@warren/kernel'
+import { isSameExtraStandbys } from '../../history/shared-placements.ts'
 import { hashText } from '../../routing/matchers/text-hash.ts'
 import type { QueueRecord } from '../../schema/record.ts'
+import { settledStandbysOf } from '../../standby/standby-replicas.ts'
+import { isCovered, withStandbys } from '../../standby/standby-set.ts'
 import type { Change } from '../change.ts'
 import type { MetadataState } from '../state.ts'
 
 type QueueFacts = Pick<QueueRecord, 'vhost' | 'name' | 'durable'>
-
-/** Whether the standby site copies the queue. A switchover covers every vhost, so that it loses nothing. */
-export function isCovered({ sites }: MetadataState, { vhost, durable }: QueueFacts): boolean {
-  if (!durable) return false
-  return sites.vhosts === undefined || sites.switchover !== undefined || sites.vhosts.includes(vhost)
-}
 
 /** Chooses one of `nodes` by the queue's name, which spreads many queues evenly. Undefined if there is none. */
 export function nodeFor({ vhost, name }: QueueFacts, nodes: readonly NodeId[]): NodeId | undefined {
@@ -31,26 +29,86 @@ export function standbyFor(state: MetadataState, queue: QueueFacts): NodeId | un
 }
 
 /**
- * Restores SITE-2 after the standby members or the covered vhosts have changed. Returns whether any queue needs a first
- * copy. With `rebalance`, replicas also move from members that could keep them.
+ * `keep`: a replica stays wherever it can. `select`: also drops the replicas of SITE-7 in vhosts that are not covered.
+ * `rebalance`: moves replicas without SITE-9, as clusters do until `WARREN_0_5` is enabled.
  */
-export function assignStandbys(target: Change, mode: 'keep' | 'rebalance'): boolean {
+type Assignment = 'keep' | 'select' | 'rebalance'
+
+/**
+ * Restores SITE-2 after the standby members or the covered vhosts have changed. Returns whether any queue needs a first
+ * copy.
+ */
+export function assignStandbys(target: Change, mode: Assignment): boolean {
   const { state } = target
-  const nodes = state.memberIds('standby')
+  const members = state.memberIds('standby')
   let needsCopy = false
   for (const queue of state.queuesWhere(() => true)) {
-    const stays = mode === 'keep' && queue.standby !== undefined && nodes.includes(queue.standby) // SITE-3
-    const chosen = stays ? queue.standby : nodeFor(queue, nodes)
-    const standby = isCovered(state, queue) ? chosen : undefined
-    if (standby === queue.standby) continue
+    const assigned = assignedTo(state, queue, members, mode)
+    const { standby, extraStandbys } = assigned
+    if (standby === queue.standby && isSameExtraStandbys(extraStandbys, queue.extraStandbys)) continue
 
-    needsCopy ||= standby !== undefined
-    target.putQueue({ ...queue, standby, mirrorsChangedAt: target.index })
+    needsCopy ||= standby !== undefined && !settledStandbysOf(queue).includes(standby)
+    putStandbys(target, assigned)
   }
   return needsCopy
 }
 
+function assignedTo(
+  state: MetadataState,
+  queue: QueueRecord,
+  members: readonly NodeId[],
+  mode: Assignment,
+): QueueRecord {
+  const { diskCount = 0, movingTo: formerTarget } = queue.extraStandbys ?? {}
+  const isStillNeeded = queue.isRestoring === true || (diskCount > 0 && mode !== 'select')
+  if (!isCovered(state, queue) && !isStillNeeded) return withStandbys(queue, [])
+
+  const movingTo = members.find((node) => node === formerTarget)
+  const remaining = settledStandbysOf(queue).filter((node) => members.includes(node))
+  const stays = mode !== 'rebalance' && remaining.length > 0 // SITE-3
+  if (stays) return withStandbys(queue, remaining, { diskCount, movingTo })
+
+  const chosen = isCovered(state, queue) ? (movingTo ?? nodeFor(queue, members)) : undefined
+  return withStandbys(queue, chosen === undefined ? [] : [chosen])
+}
+
 /** `assignStandbys`, which also invalidates the measured lag if a first copy is needed. */
-export function reassignStandbys(target: Change, mode: 'keep' | 'rebalance'): void {
+export function reassignStandbys(target: Change, mode: Assignment): void {
   if (assignStandbys(target, mode)) target.replaceSites({ ...target.state.sites, assignedAt: target.index })
+}
+
+/** SITE-9. A member that has a replica of the queue already needs no copy. */
+export function beginStandbyMoves(target: Change): void {
+  const { state } = target
+  const members = state.memberIds('standby')
+  let needsCopy = false
+  for (const queue of state.queuesWhere(({ known }) => known.standby !== undefined)) {
+    const chosen = nodeFor(queue, members)
+    const { diskCount = 0, movingTo = queue.standby } = queue.extraStandbys ?? {}
+    if (chosen === undefined || chosen === movingTo) continue
+
+    const nodes = settledStandbysOf(queue)
+    if (nodes.includes(chosen)) {
+      putStandbys(target, withStandbys(queue, [chosen, ...nodes.filter((node) => node !== chosen)], { diskCount }))
+    } else {
+      needsCopy = true
+      putStandbys(target, withStandbys(queue, nodes, { diskCount, movingTo: chosen }))
+    }
+  }
+  if (needsCopy) target.replaceSites({ ...state.sites, rebalanceBegunAt: target.index })
+}
+
+/** SITE-9 */
+export function finishStandbyMoves(target: Change): void {
+  const { state } = target
+  for (const queue of state.queuesNotAlone()) {
+    const { diskCount = 0, movingTo } = queue.extraStandbys ?? {}
+    if (movingTo === undefined) continue
+    putStandbys(target, withStandbys(queue, settledStandbysOf(queue).with(0, movingTo), { diskCount }))
+  }
+  target.replaceSites({ ...state.sites, rebalanceBegunAt: undefined })
+}
+
+function putStandbys(target: Change, queue: QueueRecord): void {
+  target.putQueue(target.state.shared.record({ ...queue, mirrorsChangedAt: target.index }))
 }

@@ -3,7 +3,7 @@ import type { LocalMember, MetadataService } from '@warren/cluster'
 import { type Clock, type Disk, errorMessage, type Log, type QueueUid, type Timer, type Timers } from '@warren/kernel'
 import type { Salvager } from '@warren/salvage'
 import type { Broker } from '@warren/session'
-import { type PausableClients, Standby } from '@warren/standby'
+import { type PausableClients, type Readiness, Standby } from '@warren/standby'
 
 const OPEN_AGAIN_MS = 1000
 const CLOSE_TEXT = 'the cluster is switching over to its other site'
@@ -14,7 +14,12 @@ interface NodeStandbyOptions {
   readonly broker: Broker
   readonly salvager: Salvager
   readonly fence: { isInputHeld: boolean }
-  readonly clientListeners: { open(closure: 'switchover'): Promise<void>; close(closure: 'switchover'): void }
+  readonly clientListeners: {
+    open(closure: 'switchover'): Promise<void>
+    close(closure: 'switchover'): void
+    readonly protocols: readonly string[]
+    probe(): Promise<readonly string[]>
+  }
   readonly disk: Disk
   readonly clock: Clock
   readonly timers: Timers
@@ -34,12 +39,19 @@ export function startStandby(options: NodeStandbyOptions): Promise<Standby> {
     timers,
     log: log.scope('cluster'),
     sources: [broker.directory.standby.feeds, broker.directory.streams.standby],
-    stores: [broker.directory.standby.replicas, broker.directory.streams],
+    stores: [broker.directory.standby, broker.directory.streams],
     clients: new NodeClients(options),
+    readiness: () => readiness(options),
     isSalvaging: watchSalvage(salvager),
     messageCount: (uid) => messageCount(broker, metadata, uid),
     nextSlice: () => scheduler.nextSlice(scheduler.broker),
   })
+}
+
+async function readiness({ metadata, broker, clientListeners }: NodeStandbyOptions): Promise<Readiness> {
+  const { hasDiskAlarm, hasMemoryAlarm } = broker.directory.standby.replicas.capacity.resources()
+  const problems = metadata.isStandby ? await clientListeners.probe() : []
+  return { protocols: clientListeners.protocols, problems, hasAlarm: hasDiskAlarm || hasMemoryAlarm }
 }
 
 /**

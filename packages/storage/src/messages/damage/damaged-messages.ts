@@ -5,6 +5,8 @@
  * it.
  * DAMAGE-2 A damaged message stays live until its queue releases it. It is reported when it is found, when it is
  * requested, and about once a second until it is released.
+ * DAMAGE-3 An intact copy from another node can take a damaged message's position. The copy is later in the log, so
+ * recovery uses it too.
  */
 import type { Position } from '@warren/kernel'
 import type { EvictedPage } from '../segments/evicted-page.ts'
@@ -71,6 +73,11 @@ export class DamagedMessages {
   reportAll(occasion: DamageOccasion = 'still'): void {
     if (this.#pages.size === 0 && this.#waiting.length === 0) return
     for (const evicted of [...this.#pages.keys()]) this.report(evicted, occasion)
+    this.wakeReaders()
+  }
+
+  /** Calls the readers that wait for damaged messages. Those whose messages are still damaged will ask again. */
+  wakeReaders(): void {
     for (const act of this.#waiting.splice(0)) act()
   }
 

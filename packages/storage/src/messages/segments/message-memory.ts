@@ -287,6 +287,17 @@ export class MessageMemory {
     return quarantined
   }
 
+  /** DAMAGE-3. The damaged message at `position` becomes the new message at `copy`, which gets all its references. */
+  replaceDamaged(position: Position, copy: Position): void {
+    const now = this.#resolve(position)
+    const evicted = this.#evictedAt(now)
+    const isShared = evicted.isShared(this.#pages.offsetIn(evicted, now))
+    const { page, at } = this.entryOf(copy)
+    if (isShared) page.markShared(at)
+    this.#moved(now, copy, isShared)
+    this.#releaseEvicted(evicted, now, now)
+  }
+
   /** The original position of the message that is now at `offset` in `page`. */
   firstPositionOf(page: { readonly number: number }, offset: number): Position {
     const now = this.#pages.positionOf(page, offset)

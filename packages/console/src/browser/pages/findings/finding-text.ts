@@ -28,8 +28,13 @@ const HEALTHY = 'healthy'
 const ROUND_TRIP = ' With a prefetch of 1, every message waits for a network round trip. Increase the prefetch.'
 
 const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
-  queue_unavailable: ({ state, leader, durable, in_sync, needed, missing }) =>
-    state === 'minority'
+  queue_unavailable: ({ state, leader, durable, in_sync, needed, missing, restoring }) => {
+    if (restoring === true)
+      return {
+        title: `unavailable while ${String(leader)} restores it from the standby site`,
+        advice: 'If this does not end, check that this node and the standby nodes are running and have no disk alarm.',
+      }
+    return state === 'minority'
       ? {
           title: `only ${countText(in_sync)} of ${countText(needed)} required replicas are in sync, so publishes are not confirmed`,
           advice: `Start the missing nodes: ${names(missing)}. Publishers must resend rejected messages.`,
@@ -40,7 +45,8 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
             durable === true
               ? 'Persistent messages become available when the node restarts. Unreplicated messages are lost if the node is not recovered.'
               : 'The queue is transient, so its messages are lost.',
-        },
+        }
+  },
   no_consumers: (facts) => {
     const { messages_ready: count, last_consumer: last } = facts
     const messages = counted(number(count), 'message')

@@ -1,0 +1,131 @@
+/**
+ * Fills the replica from which a restoring queue will open (RESORT-2). Every step can be repeated after a failure.
+ *
+ * RESORT-3 The queue gets every message that this node or a standby replica has, under its old index, and so in its old
+ * order. It gets the notes of the replica that has followed it furthest.
+ * RESORT-4 Every message counts as delivered, and the queue claims no promoted index, because neither is known.
+ */
+import type { MetadataAccess } from '@warren/cluster'
+import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { type IndexRuns, readProducerNote } from '@warren/queue'
+import type { MessageLog } from '@warren/storage'
+import type { Turn } from '../../../turn.ts'
+import type { Replica } from '../../mirror/replica.ts'
+import { NOTES, type Note } from '../../notes/note-kinds.ts'
+import { inMirrorTime, requeueNotesPerSlice } from '../../notes/return-notes.ts'
+import { hasLengthLimit, siteChangeText } from '../../notes/standby-notes.ts'
+import { clockLeadMs } from '../../wire/standby-codec.ts'
+import type { FetchClient } from './fetch-client.ts'
+
+/** About the time of one sync. */
+const SYNC_POLL_MS = 5
+
+export interface ReplicaRestoreDependencies {
+  readonly metadata: MetadataAccess
+  readonly messageLog: MessageLog
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+  readonly client: FetchClient
+  readonly registry: () => { hold(record: QueueRecord): Replica }
+  hasDiskAlarm(): boolean
+  isStopped(): boolean
+}
+
+export class ReplicaRestore {
+  readonly #dependencies: ReplicaRestoreDependencies
+  readonly #record: QueueRecord
+
+  constructor(dependencies: ReplicaRestoreDependencies, record: QueueRecord) {
+    this.#dependencies = dependencies
+    this.#record = record
+  }
+
+  /** As `StandbyStore.restore`. */
+  async run(sources: readonly NodeId[]): Promise<void> {
+    for (const source of sources) await this.#copyFrom(source)
+
+    // RESORT-4. The note of a site change also has new mirrors synchronised without an operator's command.
+    const { notes, lastIndex } = this.#replica()
+    notes.set(NOTES.standbyReceived, '')
+    notes.set(NOTES.siteChange, siteChangeText(0, 0, this.#record.epoch + 1))
+    if (hasLengthLimit(this.#record.settings)) notes.set(NOTES.exempt, String(lastIndex)) // RECEIVED-3
+    await this.#sync()
+  }
+
+  async #copyFrom(source: NodeId): Promise<void> {
+    const { client, clock, log } = this.#dependencies
+    const listed = await client.list(source, this.#record)
+    if (listed === undefined) throw new Error('the standby node is unreachable')
+
+    const aheadMs = clockLeadMs(clock.wallMs() - listed.wallMs)
+    const isFurthest = listed.index >= this.#replica().lastIndex
+    await this.#copyMessages(source, listed.runs.without(this.#replica().undamagedRuns()), aheadMs)
+    if (isFurthest) await this.#replaceNotes(listed.notes, aheadMs) // RESORT-3
+
+    const { vhost, name: queue } = this.#record
+    const count = listed.runs.without(this.#replica().storedRuns()).total
+    if (count > 0) log.error('messages are damaged on the standby node: not restored', { vhost, queue, count })
+  }
+
+  async #copyMessages(source: NodeId, missing: IndexRuns, aheadMs: number): Promise<void> {
+    const { client, hasDiskAlarm } = this.#dependencies
+    for (let wanted = missing; wanted.size > 0; ) {
+      if (hasDiskAlarm()) throw new Error('this node has a disk alarm')
+      const replica = this.#replica()
+      const rest = await client.fetch(source, this.#record, wanted, (index, record) => {
+        if (this.#isWanted) replica.storeForStandby(index, aheadMs, record, 0, record.length)
+      })
+      if (rest === undefined) throw new Error('the standby node is unreachable')
+
+      wanted = rest
+      await this.#sync()
+    }
+  }
+
+  async #replaceNotes(notes: readonly Note[], aheadMs: number): Promise<void> {
+    const { turn } = this.#dependencies
+    const removals = this.#replica()
+      .notes.all()
+      .filter(isRestoredNote)
+      .map(([key]): Note => [key, ''])
+    const changes = [...removals, ...notes.filter(isRestoredNote)]
+    const sliceNotes = requeueNotesPerSlice(turn)
+    for (let from = 0; from < changes.length; from += sliceNotes) {
+      await turn.scheduler.nextSlice(turn.scheduler.broker)
+      const own = this.#replica().notes
+      for (const note of changes.slice(from, from + sliceNotes)) own.set(...inMirrorTime(note, aheadMs))
+    }
+  }
+
+  /** DRIVER-8: a restart would discard the messages of a queue whose record is not on this node's disk. */
+  async #sync(): Promise<void> {
+    const { messageLog, metadata, turn, timers } = this.#dependencies
+    const { appendedSequence } = messageLog
+    turn.logDirty()
+    while (this.#isWanted && (messageLog.durableSequence < appendedSequence || !metadata.isStored(this.#record.uid))) {
+      await new Promise<void>((resolve) => timers.after(SYNC_POLL_MS, resolve))
+    }
+    if (!this.#isWanted) throw new Error('the restore has ended')
+  }
+
+  /** Whatever ends a restore also ends its epoch. */
+  get #isWanted(): boolean {
+    const { metadata, isStopped } = this.#dependencies
+    return !isStopped() && metadata.metadata.queueByUid(this.#record.uid)?.epoch === this.#record.epoch
+  }
+
+  #replica(): Replica {
+    if (!this.#isWanted) throw new Error('the restore has ended')
+    const replica = this.#dependencies.registry().hold(this.#record)
+    replica.markPossiblyOutOfSync() // RESORT-4
+    return replica
+  }
+}
+
+/** The notes of producers describe the publishes that one replica has had. */
+function isRestoredNote(note: Note): boolean {
+  return note[0] !== NOTES.delivered && readProducerNote(...note) === undefined
+}

@@ -1,0 +1,125 @@
+/** The losses of removing a member and of changing the primary site, as a dry run of their commands finds them. */
+import { fail, type Incarnation, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
+import type { Command } from '../schema/command.ts'
+import type { DomainError } from '../schema/domain-error.ts'
+import { needsMajority } from '../schema/queue-types.ts'
+import { completeReplicas, replicasMin } from '../schema/quorum.ts'
+import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
+import { replicaCount } from '../schema/replica-count.ts'
+import { settledStandbysOf } from '../standby/standby-replicas.ts'
+import type { MetadataState } from '../state/state.ts'
+import type { DryRunPart, DryRunScript } from './dry-run.ts'
+
+interface Metadata {
+  dryRun(script: DryRunScript): Iterable<DryRunPart>
+}
+
+/** Resolves when the caller's scheduler allows another slice of work. */
+type NextSlice = () => Promise<void>
+/** Selects queues that survive the commands, by their records before and after. */
+type QueueTest = (before: QueueRecord, after: QueueRecord) => boolean
+
+/** The lists have the present records. */
+export type Preview<List extends string> = Readonly<Record<List | 'deleted', readonly QueueRecord[]>> & {
+  readonly deletedExchanges: readonly ExchangeRecord[]
+}
+
+/** Runs the script on a copy of the metadata, and lists the deleted objects and the queues that pass each test. */
+export async function preview<List extends string>(
+  metadata: Metadata,
+  script: DryRunScript,
+  tests: Readonly<Record<List, QueueTest>>,
+  nextSlice: NextSlice,
+): Promise<Result<Preview<List>, DomainError>> {
+  const lists = Object.entries<QueueTest>(tests).map(([name, test]) => ({ name, test, queues: [] as QueueRecord[] }))
+  const deleted: QueueRecord[] = []
+  const deletedExchanges: ExchangeRecord[] = []
+  for (const part of metadata.dryRun(script)) {
+    if (part.refusal !== undefined) return fail(part.refusal)
+    for (const exchange of part.deletedExchanges) deletedExchanges.push(exchange)
+    for (const { before, after } of part.queues) {
+      if (after === undefined) deleted.push(before)
+      else for (const { test, queues } of lists) if (test(before, after)) queues.push(before)
+    }
+    await nextSlice()
+  }
+
+  // The names are the keys of `tests`.
+  const selected = Object.fromEntries(lists.map(({ name, queues }) => [name, queues])) as Record<List, QueueRecord[]>
+  return ok({ ...selected, deleted, deletedExchanges } as Preview<List>)
+}
+
+/**
+ * `restored`: continues with the standby site's copy. `incomplete`: continues on a replica that was not in sync.
+ * `withoutStandby`: loses its only standby replica.
+ */
+export type RemovalPreview = Preview<'restored' | 'incomplete' | 'withoutStandby'>
+
+export function previewRemoval(
+  metadata: Metadata,
+  id: NodeId,
+  nextSlice: NextSlice,
+): Promise<Result<RemovalPreview, DomainError>> {
+  const isOnly = (nodes: readonly NodeId[]): boolean => nodes.length === 1 && nodes[0] === id
+  const tests = {
+    restored: (before, after) => before.leader === id && after.isRestoring === true,
+    incomplete: (before, after) => after.isRestoring !== true && !completeReplicas(before).includes(after.leader),
+    withoutStandby: (before) => isOnly(settledStandbysOf(before)),
+  } satisfies Record<string, QueueTest>
+  return preview(metadata, () => [{ kind: 'removeMember', id }], tests, nextSlice)
+}
+
+const SITE_CHANGE_TESTS = {
+  /** In the new primary site. */
+  fewerReplicas: (before, after) => replicaCount(after) < replicaCount(before),
+  /** The queue would reject every publish, because it has fewer replicas than its `min-in-sync`. */
+  belowMinimum: (_before, after) => !needsMajority(after) && replicaCount(after) < replicasMin(after),
+} satisfies Record<string, QueueTest>
+
+export type SiteChangePreview = Preview<keyof typeof SITE_CHANGE_TESTS>
+
+/** The state after a planned switchover, once all nodes of the new site have started. */
+export function previewSwitchover(
+  metadata: Metadata,
+  nextSlice: NextSlice,
+): Promise<Result<SiteChangePreview, DomainError>> {
+  return preview(metadata, switchover, SITE_CHANGE_TESTS, nextSlice)
+}
+
+/** As `previewSwitchover`, for a forced promotion of the node's site. */
+export function previewPromotion(
+  metadata: Metadata,
+  node: NodeId,
+  nextSlice: NextSlice,
+): Promise<Result<SiteChangePreview, DomainError>> {
+  function* promotion(copy: MetadataState): Iterable<Command> {
+    const lineage = (copy.lineage === 1 ? 2 : 1) as Lineage // Any other lineage has the same effects.
+    yield { kind: 'startLineage', lineage, node, forgotten: [], promotesSite: true }
+    yield* startsOfPrimaryNodes(copy)
+  }
+  return preview(metadata, promotion, SITE_CHANGE_TESTS, nextSlice)
+}
+
+function* switchover(copy: MetadataState): Iterable<Command> {
+  yield { kind: 'beginSwitchover' }
+  const begunAt = copy.sites.switchover?.begunAt ?? 0
+  yield { kind: 'advanceSwitchover', begunAt, step: 'pause' }
+
+  // The leader of an auto-delete queue may propose this when the pause has disconnected the last consumer.
+  for (const { vhost, name, epoch, state } of copy.queuesWhere(({ known }) => known.autoDelete && known.durable)) {
+    if (state === 'running') yield { kind: 'deleteQueue', vhost, name, epoch, force: false }
+  }
+
+  yield { kind: 'advanceSwitchover', begunAt, step: 'finish' }
+  yield* startsOfPrimaryNodes(copy)
+}
+
+function* startsOfPrimaryNodes(copy: MetadataState): Iterable<Command> {
+  const featureFlags = [...copy.featureFlags]
+  for (const member of [...copy.members.values()]) {
+    if (member.isStandby || member.running) continue
+    const { id: node, host, clusterPort, amqpPort, version } = member
+    const incarnation = (member.incarnation + 1) as Incarnation
+    yield { kind: 'nodeUp', node, incarnation, host, clusterPort, amqpPort, version, featureFlags, reachableNodes: [] }
+  }
+}

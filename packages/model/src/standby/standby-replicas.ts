@@ -1,0 +1,32 @@
+/** The standby replicas of a queue. Most queues have at most one, `QueueRecord.standby`. */
+import type { NodeId } from '@warren/kernel'
+import { WARREN_0_5 } from '../schema/feature-flags.ts'
+import type { MemberRecord, QueueRecord } from '../schema/record.ts'
+
+type Placement = Pick<QueueRecord, 'standby' | 'extraStandbys'>
+
+/** The first is the one that leads after a change of the primary site. */
+export function standbysOf({ standby, extraStandbys }: Placement): readonly NodeId[] {
+  return standby === undefined ? [] : [standby, ...(extraStandbys?.nodes ?? [])]
+}
+
+/** As `standbysOf`, without a replica that a rebalance is still copying. */
+export function settledStandbysOf(queue: Placement): readonly NodeId[] {
+  return standbysOf(queue).filter((node) => node !== queue.extraStandbys?.movingTo)
+}
+
+export function isStandbyOf(queue: Placement | undefined, node: NodeId): boolean {
+  return queue?.standby === node || queue?.extraStandbys?.nodes.includes(node) === true
+}
+
+/**
+ * The standby members from which the primary site can fetch the queue's messages. A member that has missed a promotion is
+ * not awaited, because it may be gone for good. If it returns, it keeps the messages that the queue lacks (PLAN-4).
+ */
+export function standbySourcesOf(
+  cluster: { readonly featureFlags: ReadonlySet<string>; member(id: NodeId): MemberRecord | undefined },
+  queue: Placement,
+): readonly NodeId[] {
+  if (queue.standby === undefined || !cluster.featureFlags.has(WARREN_0_5.name)) return []
+  return standbysOf(queue).filter((node) => cluster.member(node)?.hasMissedPromotion !== true)
+}

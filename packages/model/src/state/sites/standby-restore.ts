@@ -1,0 +1,58 @@
+/**
+ * The standby site's copy as the replica of last resort (decision 0074).
+ *
+ * RESORT-1 A queue with a standby replica survives the removal of its last complete replica, with its bindings. It gets
+ * a leader in the primary site, and is restoring.
+ * RESORT-2 A restoring queue stays down, whichever nodes start or stop, until its leader reports that it has the standby
+ * site's messages on disk. No session can therefore make a standby replica drop a message that the leader lacks.
+ */
+import { type NodeId, present } from '@warren/kernel'
+import { WARREN_0_5 } from '../../schema/feature-flags.ts'
+import { completeReplicas } from '../../schema/quorum.ts'
+import type { QueueRecord } from '../../schema/record.ts'
+import { nextEpoch, without } from '../placement.ts'
+import type { MetadataState } from '../state.ts'
+import { nodeFor } from './standby-placement.ts'
+
+/** RESORT-1. `left` is the queue without the replica of its leader, which is being removed. */
+export function needsRestore(state: MetadataState, left: QueueRecord): boolean {
+  const hasCopy = left.standby !== undefined && state.featureFlags.has(WARREN_0_5.name)
+  return hasCopy && completeReplicas(left).length === 0 && state.memberIds('primary').length > 1
+}
+
+/**
+ * RESORT-1. `bestReplica` leads if it was once in sync, even while it is down, because it may have messages that the
+ * standby site lacks.
+ */
+export function restoring(
+  state: MetadataState,
+  left: QueueRecord,
+  bestReplica: NodeId | undefined,
+  index: number,
+): QueueRecord {
+  const isUseful = bestReplica !== undefined && (state.isRunning(bestReplica) || left.parted.includes(bestReplica))
+  const leader = isUseful ? bestReplica : emptyLeader(state, left, index)
+  return {
+    ...left,
+    ...nextEpoch(state, left, { successor: leader, index }),
+    leader,
+    mirrors: without(left.mirrors, leader),
+    syncSet: [leader],
+    state: 'down',
+    move: undefined,
+    isRestoring: true,
+  }
+}
+
+/** A forced start removes members while no node is running. The node that it starts is the only one known to return. */
+function emptyLeader(state: MetadataState, queue: QueueRecord, index: number): NodeId {
+  const members = without(state.memberIds('primary'), queue.leader)
+  const lineage = state.lineages.at(-1)
+  const choices = [
+    members.filter((node) => state.takesReplicas(node)),
+    members.filter((node) => state.isRunning(node)),
+    members.filter((node) => lineage?.since === index && lineage.node === node),
+  ]
+  const nodes = choices.find(({ length }) => length > 0) ?? members
+  return present(nodeFor(queue, nodes), 'the primary site has another member')
+}

@@ -1,0 +1,102 @@
+/**
+ * Describes what the removal of a member costs, from a dry run of its command. `forget_cluster_node`, the commands that
+ * wipe a node, and the console all use it.
+ *
+ * RESORT-7 Unless it is forced, a removal is refused if it would discard a standby replica that is a queue's last copy.
+ */
+import type { NodeId } from '@warren/kernel'
+import {
+  type MemberRecord,
+  type Metadata,
+  previewRemoval,
+  type QueueRecord,
+  type RemovalPreview,
+  standbySourcesOf,
+  WARREN_0_5,
+} from '@warren/model'
+import { nextSlice } from './activity.ts'
+import { type DeletedQueue, isTiedToClients } from './deleted-queues.ts'
+
+/** Omits the queues that end with their clients' connections. */
+export async function removalLosses(metadata: Metadata, node: NodeId): Promise<RemovalPreview> {
+  const previewed = await previewRemoval(metadata, node, nextSlice)
+  if (previewed.ok)
+    return { ...previewed.value, deleted: previewed.value.deleted.filter((queue) => !isTiedToClients(queue)) }
+
+  // The last disc node cannot be removed, but its data can be wiped.
+  const deleted = [...metadata.queues()].filter((queue) => hasOnlyCopyOn(queue, node))
+  return { deleted, deletedExchanges: [], restored: [], incomplete: [], withoutStandby: [] }
+}
+
+function hasOnlyCopyOn({ durable, leader, mirrors, parted, standby }: QueueRecord, node: NodeId): boolean {
+  return durable && leader === node && mirrors.length + parted.length === 0 && standby === undefined
+}
+
+/** RESORT-7 */
+export function lastCopyRefusal(
+  metadata: Metadata,
+  { deleted, incomplete, withoutStandby }: RemovalPreview,
+): string | undefined {
+  const restoring = withoutStandby.filter((queue) => queue.isRestoring === true)
+  if (restoring.length > 0) {
+    return `The node has the last copy of ${queuesText(restoring)}. Start the node, and wait until the restore has finished.`
+  }
+
+  const copied = [...deleted, ...incomplete].filter(({ standby }) => standby !== undefined)
+  if (copied.length === 0 || metadata.featureFlags.has(WARREN_0_5.name)) return undefined
+  return `The standby site would delete the last copy of ${queuesText(copied)}. To restore from that copy instead, first enable the feature flag ${WARREN_0_5.name}.`
+}
+
+/** `confirmedBeforeMs` is as in the standby status. */
+export function standbyWarnings(
+  metadata: Metadata,
+  { restored, withoutStandby }: RemovalPreview,
+  confirmedBeforeMs?: number,
+): readonly string[] {
+  const sourceOf = (queue: QueueRecord): string | undefined =>
+    standbySourcesOf(metadata, queue).map((node) => metadata.member(node)?.name)[0]
+  const warnings = restored.map((queue) => {
+    const source = sourceOf(queue)
+    return source === undefined
+      ? `${queueText(queue)} keeps its bindings, but its messages can be missing until the old site returns and you republish them`
+      : `${queueText(queue)} is restored from standby node ${source}, and is down until then`
+  })
+  if (restored.some(sourceOf)) warnings.push(lagText(confirmedBeforeMs))
+
+  const down = withoutStandby.filter(({ state }) => state === 'down')
+  return [
+    ...warnings,
+    ...down.map((queue) => `${queueText(queue)} is down and loses its standby replica, which may be its last copy`),
+  ]
+}
+
+function lagText(confirmedBeforeMs: number | undefined): string {
+  const missing =
+    confirmedBeforeMs === undefined
+      ? 'the lag of the standby site is unknown: a restored queue lacks the messages that the site has not received'
+      : `a restored queue has the persistent messages that were confirmed before ${new Date(confirmedBeforeMs).toISOString()}, and later ones can be missing`
+  return `${missing}; recently acknowledged messages are delivered again`
+}
+
+/** The warnings of `forget_cluster_node --offline`, which takes effect at the next start. */
+export async function offlineWarnings(metadata: Metadata, { id, name }: MemberRecord): Promise<readonly string[]> {
+  const losses = await removalLosses(metadata, id)
+  const deleted = losses.deleted.filter(({ durable }) => durable)
+  return [
+    ...deleted.map((queue) => `${queueText(queue)} exists only on node ${name}, and is deleted when this node starts`),
+    ...losses.incomplete.map(incompleteText),
+    ...standbyWarnings(metadata, losses),
+  ]
+}
+
+export function incompleteText(queue: DeletedQueue): string {
+  return `${queueText(queue)} continues on a replica that was not in sync, and may have lost messages`
+}
+
+function queueText({ vhost, name }: DeletedQueue): string {
+  return `queue '${name}' in vhost '${vhost}'`
+}
+
+function queuesText(queues: readonly QueueRecord[]): string {
+  return `${queues.slice(0, 1).map(queueText).join()}${queues.length > 1 ? ` and of ${queues.length - 1} more` : ''}`
+}

@@ -1,0 +1,116 @@
+/**
+ * Restores the queues and streams that this node leads from the standby site (RESORT-2), a few at a time, and repeats
+ * each attempt until it succeeds.
+ *
+ * RESORT-6 A restore waits for the queue's first standby replica until an operator removes that member. Its other standby
+ * replicas are used if they are reachable.
+ */
+import type { StandbyStore } from '@warren/broker'
+import { errorMessage, type QueueUid, type Timer } from '@warren/kernel'
+import { type MetadataEvent, type QueueRecord, standbySourcesOf } from '@warren/model'
+import type { Dependencies } from './interfaces/dependencies.ts'
+
+/** Each has at most 2 MiB in transit. A small queue needs two round trips, so 300 a second are restored at 50 ms. */
+const ACTIVE_MAX = 32
+const RETRY_MS = 1_000
+
+interface QueueRestorerOptions extends Dependencies {
+  readonly stores: readonly StandbyStore[]
+  nextSlice(): Promise<void>
+}
+
+export class QueueRestorer {
+  readonly #options: QueueRestorerOptions
+  readonly #due = new Set<QueueUid>()
+  readonly #active = new Set<QueueUid>()
+  /** The queues that are due again when the timer fires. */
+  readonly #unfinished = new Set<QueueUid>()
+  /** The causes of failures that were logged. Thousands of queues usually wait for the same reason. */
+  readonly #logged = new Set<string>()
+  #timer: Timer | undefined = undefined
+  #isStopped = false
+
+  constructor(options: QueueRestorerOptions) {
+    this.#options = options
+  }
+
+  /** For a start or a metadata snapshot. */
+  reconcile(): void {
+    for (const queue of this.#options.cluster.metadata.queuesNotAlone()) this.#consider(queue)
+  }
+
+  onEvents(events: readonly MetadataEvent[]): void {
+    for (const event of events) if (event.kind === 'queueChanged') this.#consider(event.queue)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+  }
+
+  #consider({ uid, isRestoring, leader }: QueueRecord): void {
+    if (isRestoring !== true || leader !== this.#options.self || this.#active.has(uid)) return
+    this.#unfinished.delete(uid)
+    this.#due.add(uid)
+    this.#startDue()
+  }
+
+  #startDue(): void {
+    for (const uid of this.#due) {
+      if (this.#active.size >= ACTIVE_MAX || this.#isStopped) return
+      this.#due.delete(uid)
+      void this.#attempt(uid)
+    }
+  }
+
+  async #attempt(uid: QueueUid): Promise<void> {
+    this.#active.add(uid)
+    await this.#options.nextSlice()
+    const record = this.#restoring(uid)
+    if (record !== undefined) await this.#restore(record).catch((error: unknown) => this.#failed(record, error))
+    this.#active.delete(uid)
+
+    if (this.#restoring(uid) !== undefined) this.#retryLater(uid)
+    else if (this.#active.size + this.#due.size + this.#unfinished.size === 0) this.#logged.clear()
+    this.#startDue()
+  }
+
+  async #restore(record: QueueRecord): Promise<void> {
+    const { cluster, stores, log } = this.#options
+    const { uid, epoch, vhost, name: queue } = record
+    const sources = standbySourcesOf(cluster.metadata, record).filter(
+      (node) => node === record.standby || cluster.reachable(node),
+    ) // RESORT-6
+    for (const store of stores) await store.restore(record, sources)
+    if (this.#restoring(uid)?.epoch !== epoch) return
+
+    await new Promise((resolve) => cluster.propose({ kind: 'finishRestore', uid, epoch }, resolve))
+    if (cluster.metadata.queueByUid(uid)?.state !== 'running') return
+    if (sources.length > 0) log.warn('queue restored from the standby site', { vhost, queue })
+    else log.warn('no standby replica is available: the queue continues without its messages', { vhost, queue })
+  }
+
+  #failed({ uid, vhost, name: queue }: QueueRecord, error: unknown): void {
+    const reason = errorMessage(error)
+    if (this.#restoring(uid) === undefined || this.#logged.has(reason)) return
+    this.#logged.add(reason)
+    this.#options.log.warn('cannot restore queues from the standby site: retrying', { vhost, queue, reason })
+  }
+
+  #retryLater(uid: QueueUid): void {
+    this.#unfinished.add(uid)
+    this.#timer ??= this.#options.timers.after(RETRY_MS, () => {
+      this.#timer = undefined
+      for (const each of this.#unfinished) this.#due.add(each)
+      this.#unfinished.clear()
+      this.#startDue()
+    })
+  }
+
+  /** The queue's record, while this node must restore it. */
+  #restoring(uid: QueueUid): QueueRecord | undefined {
+    const { cluster, self } = this.#options
+    const record = this.#isStopped ? undefined : cluster.metadata.queueByUid(uid)
+    return record?.isRestoring === true && record.leader === self ? record : undefined
+  }
+}

@@ -1,0 +1,50 @@
+/** Faults in the use of the other site's copy as a replica of last resort, and in the dry runs. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const MODEL_TEST = 'packages/model/src/state/sites/standby-restore.test.ts'
+const NODES_TEST = 'packages/sim/src/sites/last-copy.test.ts'
+const DAMAGE_TEST = 'packages/sim/src/sites/damaged-standby.test.ts'
+const PLAN_TEST = 'packages/standby/src/switchover/switchover-plan.test.ts'
+
+function faultsOf(file: string, test: string, patches: Parameters<typeof faultsIn>[3]): readonly PlantedFault[] {
+  return faultsIn('last-copy', `packages/${file}`, test, patches)
+}
+
+export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
+  ...faultsOf('model/src/apply/node.ts', MODEL_TEST, {
+    'removal-ignores-the-standby': ['needsRestore(state, left)', 'false', 'RESORT-1'],
+    'start-ends-the-restore': ['if (queue.isRestoring === true) return // RESORT-2\n  if (', 'if (', 'RESORT-2'],
+    'new-site-loses-transient-exchanges': ['hasInheritedChain(own) ?', 'false ?', 'SITE-8'],
+  }),
+  ...faultsOf('model/src/apply/site.ts', MODEL_TEST, {
+    'switchover-drops-former-mirrors': ["keepsCopies && mode === 'planned'", 'false', 'SITE-7'],
+  }),
+  ...faultsOf('model/src/state/placement.ts', MODEL_TEST, {
+    'listed-nodes-leave-no-mirror': ['if (isOfThisSite ||', 'if (true ||', 'PLACE-13'],
+  }),
+  ...faultsOf('model/src/dry-run/dry-run.ts', 'packages/model/src/dry-run/previews.test.ts', {
+    'dry-run-misses-auto-delete-exchanges': [' || bindingsFromAutoDelete(queue).length > 0', '', 'DRYRUN-1'],
+  }),
+  ...faultsOf('broker/src/queues/standby/fetching/replica-restore.ts', NODES_TEST, {
+    'restore-ends-after-one-answer': ['wanted = rest', 'wanted = rest.without(rest)', 'RESORT-3'],
+    'restore-omits-the-notes': ['if (isFurthest)', 'if (false)', 'RESORT-3'],
+  }),
+  ...faultsOf('streams/src/standby/log-restore.ts', NODES_TEST, {
+    'stream-restore-ends-after-one-batch': ['while (log.endIndex < shape', 'if (log.endIndex < shape', 'RESORT-5'],
+  }),
+  ...faultsOf('standby/src/queue-restorer.ts', NODES_TEST, {
+    'restore-awaits-no-standby': ['node === record.standby || ', '', 'RESORT-6'],
+  }),
+  ...faultsOf('standby/src/standby.ts', NODES_TEST, {
+    'rebalance-awaits-no-copy': [' || complete === undefined', '', 'SITE-9'],
+  }),
+  ...faultsOf('standby/src/switchover/switchover-driver.ts', PLAN_TEST, {
+    'switches-to-a-taken-port': ['if (problems.length > 0)', 'if (false)', 'SWITCH-6'],
+  }),
+  ...faultsOf('broker/src/queues/standby/fetching/message-repair.ts', DAMAGE_TEST, {
+    'repair-names-one-queue': ['repair(position, holders,', 'repair(position, holders.slice(0, 1),', 'REPAIR-7'],
+  }),
+  ...faultsOf('operations/src/node/member-removal.ts', 'packages/operations/src/node/member-removal.test.ts', {
+    'forgets-the-last-copy': ['if (restoring.length > 0)', 'if (false)', 'RESORT-7'],
+  }),
+]
