@@ -171,7 +171,8 @@ export class MembershipCoordinator {
     const obstacle = this.#replacement.obstacle(member, question)
     if (obstacle?.kind === 'refuse') return refuse(replacementAdvice(name, obstacle.reason))
     if (obstacle?.kind === 'wait') return unavailable(answer, replacementAdvice(name, obstacle.reason))
-    if (!hasQuorumWithout(node.configuration, id, this.#host.staysWithout(id))) return 'again'
+    const stays = this.#host.staysWithout(id)
+    if (!hasQuorumWithout(node.configuration, id, stays)) return 'again'
 
     const record = replacementRecord(name)
     if (metadata.parameter(record) === undefined) {
