@@ -133,6 +133,7 @@ export const LONG: readonly string[] = [
   'packages/model/src/routing/matchers/topic-matcher.test.ts',
   'packages/model/src/routing/router.test.ts',
   'packages/model/src/schema/quorum.test.ts',
+  'packages/model/src/standby/standby-set.test.ts',
   'packages/model/src/state/alike-queues.test.ts',
   'packages/model/src/state/sites/standby-placement.test.ts',
   'packages/model/src/state/state.test.ts',

@@ -75,6 +75,7 @@ export function joinCluster(
 
 export type LeaveError =
   | { readonly kind: 'leaveRefused'; readonly refusal: LeaveRefusal }
+  | { readonly kind: 'lastCopy'; readonly text: string }
   /** No other member answered, or none could commit it. */
   | { readonly kind: 'noRunningClusterNodes'; readonly text: string }
 
@@ -99,6 +100,7 @@ export function leaveCluster(
       const answer = LEAVE.answer.decode(response.value.payload)
       if (!answer.ok) return askFrom(i + 1, answer.error)
       if (answer.value.kind === 'left') return done(ok(undefined))
+      if ('hasLastCopy' in answer.value) return done(fail({ kind: 'lastCopy', text: answer.value.text }))
       if (answer.value.kind === 'unavailable') return askFrom(i + 1, answer.value.text)
       if (answer.value.refusal.kind === 'notMember') {
         if (response.value.from.id === contact.id) return done(ok(undefined))

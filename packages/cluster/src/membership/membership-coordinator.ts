@@ -36,7 +36,7 @@ import { REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/part
 import { answerPeers, encodeJson, type RequestType } from '../protocol/request-type.ts'
 import { MemberReplacement, replacementAdvice, replacementRecord } from '../replicas/member-replacement.ts'
 import { mayFollow } from './follow-lineage.ts'
-import { checkJoin, checkLeave, checkSite, demotionsBeforeStop, hasQuorumWithout } from './membership-rules.ts'
+import { checkJoin, checkLeave, checkSite, demotionsBeforeStop, hasQuorumWithout, lastCopyText } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
 /** A job whose attempt returns 'again' is retried at the next tick. */
@@ -199,6 +199,8 @@ export class MembershipCoordinator {
       const { node, metadata, log, clock } = this.#host
       const refusal = checkLeave(metadata.allMembers(), id, isForget)
       if (refusal !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal })
+      const text = isForget ? undefined : lastCopyText(metadata, id)
+      if (text !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'unavailable', text, hasLastCopy: true })
       const running = isForget && this.#isSeenRunning(id) ? metadata.member(id)?.name : undefined
       if (running !== undefined && clock.nowMs() < patienceEndsMs) return 'again'
       if (running !== undefined)

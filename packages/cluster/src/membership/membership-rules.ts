@@ -112,3 +112,10 @@ export function demotionsBeforeStop(
   }
   return demotions
 }
+
+/** RESORT-7, for `reset`. The stopped node's own metadata does not show the queues that have gone down since. */
+export function lastCopyText(metadata: Metadata, leaver: NodeId): string | undefined {
+  if (metadata.member(leaver)?.isStandby !== true || metadata.coveredDownCount === 0) return undefined
+  const queue = metadata.queuesNotAlone().find(({ state, standby }) => state === 'down' && standby === leaver)
+  return queue && domainErrorText({ kind: 'lastCopy', queue: queue.name, vhost: queue.vhost }).text
+}

@@ -40,6 +40,8 @@ export type LeaveAnswer =
   | { readonly kind: 'left' }
   | { readonly kind: 'refused'; readonly refusal: LeaveRefusal }
   | { readonly kind: 'unavailable'; readonly text: string }
+  /** An older node would wipe its data after a refusal that it does not know, so this one has the kind `unavailable`. */
+  | { readonly kind: 'unavailable'; readonly text: string; readonly hasLastCopy: true }
 
 export interface MembershipQuestion {
   readonly id: NodeId

@@ -200,7 +200,9 @@ function withFormerReplicas(state: MetadataState, before: QueueRecord, moved: Qu
   const replicas = [before.leader, ...without(completeReplicas(before), before.leader)]
   const hadStandby = isCovered(state, before) || (before.extraStandbys?.diskCount ?? 0) > 0
   const diskCount = replicas.length + (hadStandby ? settledStandbysOf(before).length : 0)
-  return withoutSurplusStandbys(state, withStandbys(moved, replicas, { diskCount }))
+  // A policy can replace a mirror whose node starts late. As a parted replica, it then keeps its copy.
+  const parted = needsMajority(moved) ? moved.parted : moved.mirrors
+  return withoutSurplusStandbys(state, withStandbys({ ...moved, parted }, replicas, { diskCount }))
 }
 
 /** SITE-5. The queue runs after its new leader's `nodeUp`, which also places the mirrors that its policy asks for. */

@@ -1,13 +1,13 @@
 import { fail, ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { failure, NO_QUORUM, unwrap } from '../../test-support/operator-cluster.ts'
+import { failure, NO_QUORUM, OperatorCluster, unwrap } from '../../test-support/operator-cluster.ts'
 import { runPromotion } from './promotion.ts'
 
 const REPORT = { site: 'west', unreachableNodes: [], downQueueCount: 0, emptyQueueCount: 0, emptyQueues: [] }
 const EMPTY_QUEUES = [{ vhost: 'v', name: 'q' }]
 
-function promote(result) {
-  return runPromotion({ promoteSite: async () => result }, { dry_run: false, force: true })
+function promote(result, metadata = undefined) {
+  return runPromotion({ id: 'x', lastMetadata: async () => metadata, promoteSite: async () => result }, { dry_run: false, force: true })
 }
 
 async function factsOf(kind: string, report = {}) {
@@ -28,6 +28,17 @@ test.each([
   ['promoted', 'promoted', 'queues are lost'],
 ])('the result %s has the outcome %s', async (kind, outcome, text) => {
   expect(await factsOf(kind)).toMatchObject({ outcome, message: expect.stringContaining(text) })
+})
+
+test('a dry run names the queues that would be deleted, or would reject publishes', async () => {
+  const cluster = new OperatorCluster('ab')
+  cluster.join('x', { site: 'west' })
+  cluster.mirror('strict', 2, { 'min-in-sync': 2 })
+  cluster.declare('strict')
+  cluster.declare('transient', {}, { durable: false })
+  const { message } = unwrap(await promote(ok({ kind: 'dryRun', report: REPORT }), cluster.metadata))
+
+  expect(message).toMatch(/would be deleted:\n +'transient'.*\n.*min-in-sync:\n +'strict'/)
 })
 
 test.each([

@@ -5,8 +5,10 @@ import { ok } from '@warren/kernel'
 import { z } from 'zod'
 import type { NodeControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
-import { CHANGE_COMMAND, counted, DRY_RUN, DRY_RUN_OPTION, queueLines } from './standby-parts.ts'
+import { CHANGE_COMMAND, counted, DRY_RUN, DRY_RUN_OPTION, queueLines, consequenceLines, type QueueExample } from './standby-parts.ts'
 import { STANDBY_SECTION } from './standby-status.ts'
+import { previewPromotion } from '@warren/model'
+import { nextSlice } from '../node/activity.ts'
 
 const PROMOTION_INPUT = z.object({
   dry_run: DRY_RUN,
@@ -60,7 +62,7 @@ export async function runPromotion(
     const text = promotionRefusalText(error)
     if (error.kind === 'unavailable') return unavailable(text)
     if (error.kind !== 'notForced') return refusal('conflict', text)
-    return refusal('conflict', [text, ...lossLines(error.report, 'would be')].join('\n'))
+    return refusal('conflict', [text, ...lossLines(error.report, 'would be'), ...(await effectLines(node))].join('\n'))
   }
 
   const { value } = result
@@ -75,11 +77,28 @@ export async function runPromotion(
     return ok({
       outcome: 'dry_run',
       report,
-      message: [...lines, 'This was a dry run: nothing was changed.'].join('\n'),
+      message: [...lines, ...(await effectLines(node)), 'This was a dry run: nothing was changed.'].join('\n'),
     })
   }
   const lines = [`Site ${site} is now the primary site. Point the clients to it.`, ...lossLines(value.report, 'may be')]
   return ok({ outcome: 'promoted', report, message: lines.join('\n') })
+}
+
+/** The objects that the promotion's command deletes or breaks. The promotion itself does not wait for this dry run. */
+async function effectLines(node: NodeControl): Promise<readonly string[]> {
+  const metadata = await node.lastMetadata()
+  const previewed = metadata && (await previewPromotion(metadata, node.id, nextSlice))
+  if (previewed?.ok !== true) return []
+
+  const { deleted, deletedExchanges, belowMinimum } = previewed.value
+  const about = (examples: readonly QueueExample[], noun: string, consequence: string): readonly string[] =>
+    consequenceLines({ count: examples.length, examples }, noun, consequence)
+  return [
+    ...about(deleted.filter(({ durable }) => durable), 'durable queue', 'would be deleted, with all messages'),
+    ...about(deleted.filter(({ durable }) => !durable), 'non-durable queue', 'would be deleted'),
+    ...about(deletedExchanges, 'exchange', 'would be deleted, with all bindings'),
+    ...about(belowMinimum, 'queue', 'would reject every publish, with fewer replicas than min-in-sync'),
+  ]
 }
 
 function reportFacts(report: PromotionReport): NonNullable<PromotionFacts['report']> {

@@ -34,6 +34,11 @@ export function queueLines(count: number, examples: readonly QueueExample[]): re
   return count > lines.length ? [...lines, `  and ${count - lines.length} more`] : lines
 }
 
+/** A line that counts the objects, followed by their names. Empty if there are none. */
+export function consequenceLines({ count, examples }: { readonly count: number; readonly examples: readonly QueueExample[] }, noun: string, consequence: string): readonly string[] {
+  return count === 0 ? [] : [`${counted(count, noun)} ${consequence}:`, ...queueLines(count, examples)]
+}
+
 /** One observation of a wait: its result, or a description of what is still in progress. */
 export type WaitStep<Value> = { readonly value: Value } | { readonly progress: string }
 

@@ -19,7 +19,7 @@ import {
   DRY_RUN,
   DRY_RUN_OPTION,
   pollUntilDone,
-  queueLines,
+  consequenceLines,
   type WaitStep,
 } from './standby-parts.ts'
 import { STANDBY_SECTION, SWITCHOVER_PHASES } from './standby-status.ts'
@@ -141,23 +141,20 @@ function dryRun(plan: SwitchoverPlan): Outcome<SwitchoverReport> {
 
 function planLines(plan: SwitchoverPlan): readonly string[] {
   const { from, to, exclusiveQueues, nonDurableQueues, queuesWithFewerReplicas } = plan
-  const about = ({ count, examples }: typeof exclusiveQueues, noun: string, consequence: string): readonly string[] =>
-    count === 0 ? [] : [`${counted(count, noun)} ${consequence}:`, ...queueLines(count, examples)]
-
   return [
     `Site ${to} would become the primary site, and site ${from} the standby site.`,
     ...(plan.durableQueues.count === 0 ? ['No message of a durable queue or stream would be lost.'] : []),
-    ...about(plan.durableQueues, 'durable queue', 'would be deleted, with all messages'),
+    ...consequenceLines(plan.durableQueues, 'durable queue', 'would be deleted, with all messages'),
     `${counted(plan.connections, 'client connection')} would be closed. Clients must reconnect to site ${to}.`,
-    ...about(exclusiveQueues, 'exclusive queue', 'would be deleted, with all messages'),
-    ...about(
+    ...consequenceLines(exclusiveQueues, 'exclusive queue', 'would be deleted, with all messages'),
+    ...consequenceLines(
       nonDurableQueues,
       'non-durable queue',
       `would be deleted, losing ${counted(plan.nonDurableMessages, 'message')}`,
     ),
-    ...about(plan.exchanges, 'exchange', 'would be deleted, with all bindings'),
-    ...about(queuesWithFewerReplicas, 'queue', `would have fewer replicas in site ${to}`),
-    ...about(plan.queuesBelowMinimum, 'queue', 'would reject every publish, with fewer replicas than min-in-sync'),
+    ...consequenceLines(plan.exchanges, 'exchange', 'would be deleted, with all bindings'),
+    ...consequenceLines(queuesWithFewerReplicas, 'queue', `would have fewer replicas in site ${to}`),
+    ...consequenceLines(plan.queuesBelowMinimum, 'queue', 'would reject every publish, with fewer replicas than min-in-sync'),
     ...plan.missingProtocols.map((protocol) => `No node of site ${to} has a listener for ${protocol}.`),
   ]
 }

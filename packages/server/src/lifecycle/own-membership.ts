@@ -205,6 +205,7 @@ export class OwnMembership {
     })
     if (left.ok) return ok(undefined)
     if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })
+    if (left.error.kind === 'lastCopy') return fail({ kind: 'unavailable', text: left.error.text })
     return left.error.refusal.kind === 'onlyDiscNode' ? fail({ kind: 'onlyDiscNode' }) : ok(undefined)
   }
 

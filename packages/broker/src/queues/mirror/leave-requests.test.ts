@@ -66,3 +66,14 @@ test.each([
 
   expect(lane.sent()).toHaveLength(count)
 })
+
+test.each([
+  [[A], 0],
+  [[A, 'c'], 1],
+])('after a switchover, a replica may leave only once the mirrors are in sync: %j (SITE-7)', (syncSet, answers) => {
+  const { parted, lane, metadata } = node(A, true)
+  metadata.queueByUid = () => ({ ...QUEUE, mirrors: ['c'], syncSet, extraStandbys: { nodes: [], diskCount: 4 } })
+  parted.asked(B, QUEUE.uid, 2)
+
+  expect(lane.sent()).toHaveLength(answers)
+})

@@ -51,6 +51,8 @@ export class PartedReplicas {
   asked(from: NodeId, uid: QueueUid, epoch: Epoch): void {
     const queue = this.#options.metadata().queueByUid(uid)
     if (queue?.epoch !== epoch || queue.mirrors.includes(from) || !this.#options.leads(queue)) return
+    const awaitsMirrors = (queue.extraStandbys?.diskCount ?? 0) > 0 && queue.syncSet.length <= queue.mirrors.length
+    if (awaitsMirrors) return // SITE-7
     this.#write(from, KIND_MIRROR_MAY_LEAVE, queue)
   }
 
