@@ -75,7 +75,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues', '/', 'loose'], 'form=change')
     await form.getByRole('heading', { name: 'Edit loose' }).waitFor()
     await form.getByLabel('Name', { exact: true }).fill('tight')
-    await form.getByText('2 messages will be dropped if the policy tight applies').waitFor()
+    await form.getByText('2 messages will be dropped, oldest first (with the policy tight)').waitFor()
     await form.getByRole('button', { name: 'Save queue' }).click()
     const question = page.getByRole('dialog')
     await question.getByRole('textbox').fill('loose')

@@ -23,11 +23,9 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
   const [before] = useState(() => draftOf(queue))
   const [draft, setDraft] = useState(before)
   const set = (part: Partial<Draft>): void => setDraft((last) => ({ ...last, ...part }))
-  const policies = [
-    ...(useLive<readonly Policy[]>(apiPath('policies', vhost), false).value ?? []),
-    ...(useLive<readonly Policy[]>(apiPath('operator-policies', vhost), false).value ?? []),
-  ]
-  const { body, ctl, problem, losses } = queueChange(queue, { before, draft, policies })
+  const policies = useLive<readonly Policy[]>(apiPath('policies', vhost), false).value ?? []
+  const operatorPolicies = useLive<readonly Policy[]>(apiPath('operator-policies', vhost), false).value ?? []
+  const { body, ctl, problem, losses } = queueChange(queue, { before, draft, policies, operatorPolicies })
   const confirmation = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Save queue' }
   return (
     <Panel title={`Edit ${name}`}>

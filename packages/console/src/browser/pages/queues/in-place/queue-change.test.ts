@@ -43,7 +43,7 @@ test('a limit in a policy that may match the new name or type is reported as a l
   const losses = (changes: Partial<Draft>, ...policies: readonly Policy[]) =>
     queueChange(queue, { before, draft: { ...before, ...changes }, policies }).losses
   expect(losses({ name: 'new' }, policy('^new$', 'queues'))).toEqual([
-    '6 messages will be dropped if the policy short applies',
+    '6 messages will be dropped, oldest first (with the policy short)',
   ])
   expect(losses({ name: 'new' }, policy('^other$', 'all'), policy('.*', 'exchanges'))).toEqual([])
   expect(losses({ name: 'new' }, policy('(?i)NEW', 'all'))).toHaveLength(1)
@@ -60,4 +60,20 @@ test('a new or shorter expiry is reported as a loss, unless the queue is empty',
   expect(losses({ effective_policy_definition: { expires: 1000 } })).toEqual([])
   expect(losses({ effective_policy_definition: { 'expires-strategy': 'when-empty' } })).toEqual([])
   expect(losses({ messages: 0 })).toEqual([])
+})
+
+test.each([
+  [{ 'x-max-length': 4 }, { overflow: 'reject-publish' }],
+  [{ 'x-expires': 5000 }, { 'expires-strategy': 'when-empty' }],
+])('a rename that removes the protection of a policy from %o is reported as a loss', (table, definition) => {
+  const safe = { name: 'safe', pattern: '^orders', 'apply-to': 'queues', priority: 1, definition }
+  const other = { ...safe, name: 'other', pattern: 'eu$', definition: {} }
+  const protectedQueue = { ...queue, arguments: table, policy: 'safe', effective_policy_definition: definition }
+  const losses = (name: string, policies, operatorPolicies = []) =>
+    queueChange(protectedQueue, { before, draft: { ...before, name }, policies, operatorPolicies }).losses
+
+  expect(losses('new', [safe]), 'no policy matches').toHaveLength(1)
+  expect(losses('orders-eu', [safe, { ...other, priority: 2 }]), 'a higher priority').toHaveLength(1)
+  expect(losses('orders-eu', [safe, { ...other, priority: 0 }]), 'a lower priority').toEqual([])
+  expect(losses('orders-eu', [safe], [{ ...other, priority: 2 }]), 'an operator policy is merged').toEqual([])
 })

@@ -23,14 +23,17 @@ export interface QueueChange {
   readonly losses: readonly string[]
 }
 
-/** `before` is the form's initial state. `policies` includes the vhost's operator policies. */
+interface ChangeOptions {
+  /** The form's initial state. */
+  readonly before: Draft
+  readonly draft: Draft
+  readonly policies?: readonly Policy[]
+  readonly operatorPolicies?: readonly Policy[]
+}
+
 export function queueChange(
   queue: Queue,
-  {
-    before,
-    draft,
-    policies = [],
-  }: { readonly before: Draft; readonly draft: Draft; readonly policies?: readonly Policy[] },
+  { before, draft, policies = [], operatorPolicies = [] }: ChangeOptions,
 ): QueueChange {
   const changed = argumentTable(draft.rows.filter((row) => !before.rows.some((old) => isSame(old, row))))
   const gone = before.rows.filter(({ name }) => !draft.rows.some((row) => row.name === name))
@@ -52,10 +55,12 @@ export function queueChange(
   const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
   const rules = { ...queue.arguments, ...table }
   const isOther = body.name !== undefined || body.type !== undefined
-  const coming = isOther ? policies.filter((policy) => mayTake(policy, draft)) : []
-  // Another name or type can take the queue out of the policy that makes its expiry lossless.
-  const keepsPolicy = !isOther || coming.some(({ name }) => name === queue.policy)
-  const losses = [...lossesOf(queue, rules, keepsPolicy), ...coming.flatMap((policy) => lossesBy(policy, queue, rules))]
+  if (!isOther) return { body, ctl, problem, losses: lossesOf(queue, rules, queue.effective_policy_definition) }
+
+  // Another name or type can select another policy and another operator policy, or none.
+  const losses = candidatesOf(policies, draft).flatMap((own) =>
+    candidatesOf(operatorPolicies, draft).flatMap((operator) => lossesUnder(queue, rules, own, operator)),
+  )
   return { body, ctl, problem, losses }
 }
 
@@ -79,22 +84,33 @@ export function conflictOf(
   return auto_delete === true ? 'An auto-delete queue cannot become a quorum queue.' : undefined
 }
 
-function lossesOf(queue: Queue, rules: Table, keepsPolicy: boolean): readonly string[] {
+function lossesOf(queue: Queue, rules: Table, policy: Table = {}): readonly string[] {
   const limits = {
-    overflow: rules['x-overflow'] ?? queue.effective_policy_definition?.['overflow'],
-    'max-length': rules['x-max-length'],
-    'max-length-bytes': rules['x-max-length-bytes'],
+    overflow: rules['x-overflow'] ?? policy['overflow'],
+    'max-length': smallest(rules['x-max-length'], policy['max-length']),
+    'max-length-bytes': smallest(rules['x-max-length-bytes'], policy['max-length-bytes']),
   }
   const dropped = excessOf(queue, limits).map((what) => `${what} will be dropped, oldest first`)
-  return [...dropped, ...expiryOf(queue, rules, keepsPolicy ? queue.effective_policy_definition : undefined)]
+  return [...dropped, ...expiryOf(queue, rules, policy)]
 }
 
-function lossesBy({ name, definition }: Policy, queue: Queue, rules: Table): readonly string[] {
-  const limits = { ...definition, overflow: rules['x-overflow'] ?? definition['overflow'] }
-  const dropped = excessOf(queue, limits).map((what) => `${what} will be dropped`)
-  return [...dropped, ...expiryOf(queue, { ...rules, 'x-expires': undefined }, definition)].map(
-    (loss) => `${loss} if the policy ${name} applies`,
+/** As in the broker, the smaller of two limits applies, and otherwise the operator policy's value. */
+function lossesUnder(
+  queue: Queue,
+  rules: Table,
+  own: Policy | undefined,
+  operator: Policy | undefined,
+): readonly string[] {
+  const limits = ['max-length', 'max-length-bytes', 'expires'].map(
+    (key) => [key, smallest(own?.definition[key], operator?.definition[key])] as const,
   )
+  const losses = lossesOf(queue, rules, { ...own?.definition, ...operator?.definition, ...Object.fromEntries(limits) })
+  const names = [own && `policy ${own.name}`, operator && `operator policy ${operator.name}`].filter(Boolean)
+  return names.length === 0 ? losses : losses.map((loss) => `${loss} (with the ${names.join(' and the ')})`)
+}
+
+function smallest(...values: readonly unknown[]): number {
+  return Math.min(...values.filter(isKnown))
 }
 
 /** As for a policy, only a queue that may hold messages and that expires sooner than before is reported. */
@@ -105,16 +121,21 @@ function expiryOf(queue: Queue, rules: Table, policy: Table | undefined): readon
   return [`The queue will be deleted with its messages after ${expiresMs} ms without use`]
 }
 
-/**
- * Errs towards true: a policy of higher priority may win, and the broker's regular expressions differ slightly from the
- * browser's.
- */
-function mayTake({ pattern, 'apply-to': takes }: Policy, { name, type }: Draft): boolean {
+/** The policies that may apply. The list includes undefined unless one certainly matches. */
+function candidatesOf(policies: readonly Policy[], draft: Draft): readonly (Policy | undefined)[] {
+  const certain = policies.filter((policy) => matches(policy, draft) === true)
+  const priorityMin = Math.max(...certain.map(({ priority }) => priority))
+  const candidates = policies.filter((policy) => policy.priority >= priorityMin && matches(policy, draft) !== false)
+  return certain.length === 0 ? [undefined, ...candidates] : candidates
+}
+
+/** `unknown`: the browser lacks a feature of the broker's regular expressions. */
+function matches({ pattern, 'apply-to': takes }: Policy, { name, type }: Draft): boolean | 'unknown' {
   if (!['all', 'queues', `${type}_queues`].includes(takes)) return false
   try {
     return new RegExp(pattern).test(name)
   } catch {
-    return true
+    return 'unknown'
   }
 }
 
