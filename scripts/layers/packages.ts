@@ -176,6 +176,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'amqp10',
       'amqp10-codec',
       'stomp',
+      'stream-protocol',
       'server/lifecycle',
       'testkit/fakes',
       'testkit/heap',

@@ -4,27 +4,10 @@ import { amqp10Protocol, Code, FRAME_SASL } from '@warren/amqp10'
 import { Descriptor, symbolValue, type Value, writeValue } from '@warren/amqp10-codec'
 import { ByteWriter, EMPTY_TABLE } from '@warren/codec'
 import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '@warren/mqtt'
-import type { Protocol } from '@warren/session'
 import { DEFAULT_STOMP_CONFIG, stompProtocol } from '@warren/stomp'
 import { framesOf, PASSWORD } from './amqp-client.ts'
-
-export interface Login {
-  readonly clientId: string
-  readonly user: string
-  readonly vhost: string
-  /** The routing key of the client's messages. */
-  readonly topic: string
-}
-
-export interface Dialect {
-  readonly protocol: Protocol
-  /** The node responds to each step except `unansweredStep`. */
-  logIn(login: Login): readonly Buffer[]
-  readonly unansweredStep?: number
-  /** `number` counts from 0. */
-  publish(topic: string, body: string, number: number): Buffer
-  readonly close: Buffer
-}
+import type { Dialect } from './dialect.ts'
+import { STREAM_DIALECT } from './stream-dialect.ts'
 
 const WINDOW = 100_000
 const NULL: Value = { type: 'null' }
@@ -72,6 +55,14 @@ const stomp: Dialect = {
   ],
   publish: (topic, body) => text(`SEND\ndestination:/topic/${topic}\n\n${body}\0`),
   close: text('DISCONNECT\n\n\0'),
+  subscription: {
+    steps: (login) => [
+      ...stomp.logIn(login),
+      text(`SUBSCRIBE\nid:1\ndestination:/amq/queue/${login.topic}\nreceipt:1\n\n\0`),
+    ],
+    refusals: ['ERROR\n'],
+    cancel: () => 'Server cancelled subscription',
+  },
 }
 
 const mqtt: Dialect = {
@@ -116,9 +107,20 @@ const amqp10: Dialect = {
       described(Descriptor.DATA, binary(body)),
     ),
   close: amqp10Frame(Code.close, []),
+  subscription: {
+    steps: (login) => {
+      const ends = [composite(Code.source, [string(`/queues/${login.topic}`)]), composite(Code.target, [])]
+      const attach = amqp10Frame(Code.attach, [string(login.clientId), uint(0), boolean(true), SETTLED, NULL, ...ends])
+      const flow = amqp10Frame(Code.flow, [NULL, uint(WINDOW), uint(0), uint(WINDOW), uint(0), uint(0), uint(WINDOW)])
+      return amqp10.logIn(login).with(-1, Buffer.concat([attach, flow]))
+    },
+    // The descriptor of an error.
+    refusals: ['\0\x53\x1d'],
+    cancel: (queue) => `queue '${queue}' was deleted or is unavailable`,
+  },
 }
 
-export const DIALECTS = { amqp, stomp, mqtt, amqp10 } as const
+export const DIALECTS = { amqp, stomp, mqtt, amqp10, stream: STREAM_DIALECT } as const
 
 function mqttText(value: string): Buffer {
   return Buffer.concat([Buffer.of(0, value.length), text(value)])

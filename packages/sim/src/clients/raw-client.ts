@@ -10,12 +10,14 @@ export class RawClient implements Transport {
   received = ''
   isClosed = false
   readonly #host: SimBroker
+  readonly #closed: () => void
   #connection: ProtocolConnection | undefined
   #unsent = Buffer.alloc(0)
   #isPaused = false
   #closesWhenSent = false
 
-  constructor(host: SimBroker, protocol: Protocol) {
+  constructor(host: SimBroker, protocol: Protocol, closed: () => void = () => {}) {
+    this.#closed = closed
     this.#host = host
     this.#connection = protocol.accept(this, host.broker)
   }
@@ -51,6 +53,7 @@ export class RawClient implements Transport {
   destroy(): void {
     if (this.isClosed) return
     this.isClosed = true
+    this.#closed()
     this.#host.timers.soon(() => {
       this.#connection?.transportClosed()
       this.#connection = undefined

@@ -28,8 +28,6 @@ export interface WorkerOptions {
   readonly targets: readonly string[]
   /** How likely the worker is to consume each of them. */
   readonly consumeChance: number
-  /** Both nodes of a pair may lead a queue, so ATOMIC-6 does not apply. */
-  readonly isOfPair: boolean
 }
 
 export class CommitClient {
@@ -155,7 +153,7 @@ export class CommitClient {
 
   #hold(deliveryTag: number, body: string): void {
     const message = this.#ledger.delivered(body)
-    if (!this.#options.isOfPair) this.#ledger.checkDelivery(message, this.#subscribedAtMs)
+    this.#ledger.checkDelivery(message, this.#subscribedAtMs)
     this.#held.push([deliveryTag, message])
   }
 

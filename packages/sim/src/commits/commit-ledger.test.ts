@@ -101,3 +101,17 @@ test('a split may repeat only the messages from before the merge', () => {
   expect(() => ledger.left(earlier.id)).not.toThrow()
   expect(() => ledger.left(later.id)).toThrow('ATOMIC-4')
 })
+
+test('a split may not repeat a message that was removed before the cut', () => {
+  const { ledger, deliver } = setUp()
+  const [message, commit] = [deliver(), ledger.begin()]
+  ledger.acknowledge(commit, message)
+  ledger.ended(commit, 'committed')
+  ledger.hasSplit = true
+  ledger.left(message.id)
+
+  ledger.cutAtMs = 0
+  expect(() => ledger.checkAll()).not.toThrow()
+  ledger.cutAtMs = 1
+  expect(() => ledger.checkAll()).toThrow('ATOMIC-2')
+})

@@ -12,14 +12,16 @@
  * ATOMIC-6 A message that a successful commit has settled is not delivered to a worker that subscribes afterwards. A
  * subscription during a leader change is exempt, because it may reach the former leader.
  *
- * If both nodes of a pair have continued alone, a message from before the merge may exist twice, and its commit may be
- * partial if the outcome is unknown. A successful commit must still be whole, and a rollback must still leave nothing.
+ * If both nodes of a pair have continued alone, a message that existed during the partition may exist twice, and its
+ * commit may be partial if the outcome is unknown. A successful commit must still be whole, and a rollback must still
+ * leave nothing.
  *
  * A commit that only acknowledges may be partial if its outcome is unknown and two nodes have failed soon after it.
  * It may be unstored if a disk was full while it ran.
  */
 import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { World } from '../world/world.ts'
+import { STREAMS } from './commit-plan.ts'
 
 /** Two nodes fail in quick succession if both are down within this time after a commit. */
 const SUCCESSION_MS = 5_000
@@ -38,6 +40,7 @@ export interface SimCommit {
 
 export interface SimMessage {
   readonly id: string
+  readonly queue: string
   readonly origin: SimCommit
   /** The transactions that have tried to remove the message. */
   readonly consumers: SimCommit[]
@@ -50,6 +53,8 @@ export class CommitLedger {
   /** Both nodes of a pair may have served at the same time. */
   hasSplit = false
   hasMerged = false
+  /** When the partition of a pair began. */
+  cutAtMs = Number.POSITIVE_INFINITY
   readonly #world: World
   readonly #failures: FailureHistory
   readonly #messages = new Map<string, SimMessage>()
@@ -74,7 +79,7 @@ export class CommitLedger {
 
   publish(origin: SimCommit, queue: string): SimMessage {
     const id = `${origin.id}.${origin.published.length}.${queue}`
-    const message = { id, origin, consumers: [], isDelivered: false, isLeft: false }
+    const message = { id, queue, origin, consumers: [], isDelivered: false, isLeft: false }
     origin.published.push(message)
     this.#messages.set(id, message)
     return message
@@ -108,7 +113,10 @@ export class CommitLedger {
   }
 
   /** ATOMIC-6 */
-  checkDelivery({ id, consumers }: SimMessage, subscribedAtMs: number): void {
+  checkDelivery(message: SimMessage, subscribedAtMs: number): void {
+    const { id, consumers } = message
+    if (this.#world.nowMs >= this.cutAtMs && this.#isExposedToPartition(message)) return
+
     const isBinding = (commit: SimCommit): boolean =>
       commit.outcome === 'committed' && commit.endedAtMs < subscribedAtMs && !this.#mayBeUnstored(commit)
     const commit = consumers.find(isBinding)
@@ -134,8 +142,16 @@ export class CommitLedger {
     }
   }
 
-  #isExact({ origin }: SimMessage): boolean {
-    return !this.hasSplit || origin.followsMerge
+  #isExact(message: SimMessage): boolean {
+    return !this.hasSplit || !this.#isExposedToPartition(message)
+  }
+
+  /** False for a message that was published after the merge, or removed before the cut. A stream removes no message. */
+  #isExposedToPartition({ queue, origin, consumers }: SimMessage): boolean {
+    const precedesCut = ({ outcome, endedAtMs }: SimCommit): boolean =>
+      outcome === 'committed' && endedAtMs < this.cutAtMs
+    const wasRemoved = !STREAMS.includes(queue) && precedesCut(origin) && consumers.some(precedesCut)
+    return !origin.followsMerge && !wasRemoved
   }
 
   #inexactnessOf(message: SimMessage): string | undefined {

@@ -164,6 +164,7 @@ export class CommitRun {
     const winner = world.chance(0.6) ? first : cluster.pickNode()
     world.note('cut', first, 'winner', winner)
     this.#isPartitioned = true
+    this.#ledger.cutAtMs = world.nowMs
     for (const [id, node] of cluster.nodes) {
       node.idleConnections = id === winner ? WINNER_CONNECTIONS : 0
       if (id !== first) cluster.network.cut(first, id)
@@ -203,8 +204,7 @@ export class CommitRun {
     const targets = this.#world.chance(classicChance) ? CLASSIC_TARGETS : allTargets
     const isTheConsumer = style === 'batching' && host === this.#cluster.hosts[0]
     const consumeChance = this.plan.hasOneConsumer ? Number(isTheConsumer) : 0.5
-    const isOfPair = this.plan.layout === 'pair'
-    return new CommitClient(host, this.#world, this.#ledger, { style, targets, consumeChance, isOfPair })
+    return new CommitClient(host, this.#world, this.#ledger, { style, targets, consumeChance })
   }
 
   /** Disconnects the worker once its commit has an outcome, because a reported outcome is checked more strictly. */

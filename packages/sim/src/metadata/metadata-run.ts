@@ -3,6 +3,7 @@
  * and are cut off. After healing, all members must serve in one history, and every replica must have the changes that
  * this history confirmed.
  */
+import { DEFAULT_CLUSTER_SETTINGS } from '@warren/cluster'
 import type { VhostName } from '@warren/kernel'
 import { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -24,6 +25,8 @@ const FAULTS_MS = 40_000
 const PARTITION_MS = 7_000
 /** An election, the verdict that follows a refused connection, and the rest of the node's lease fit into this time. */
 const REFUSAL_MS = 10_000
+/** guarantees.md, "Unreachable nodes": half of `net_ticktime`, or two heartbeats, on a clock that is 10 % slow. */
+const STALE_MS_MAX = (2 * DEFAULT_CLUSTER_SETTINGS.heartbeatMs) / 0.9
 const FULL_MS_MIN = 2_000
 /** Together these entries exceed the reserve of a simulated Raft log. */
 const FILLERS = 30
@@ -78,8 +81,9 @@ export class MetadataRun {
     )
     this.#reads = new VisibilityReads({
       world,
-      nodes: () => this.#nodes.filter((node) => node.takesClients && !this.#mayCountAsExited(node)),
-      answered: () => this.#workload.expectations(),
+      nodes: () => this.#nodes.filter((node) => node.takesClients),
+      check: (node, metadata) =>
+        this.#workload.expectations('none', world.nowMs - this.#staleMsMax(node))(node, metadata),
     })
     this.#operators = new Operators(world, {
       nodes: this.#nodes,
@@ -130,8 +134,8 @@ export class MetadataRun {
   }
 
   /** A running node that a majority takes for dead serves stale reads for the rest of its lease (decision 0017). */
-  #mayCountAsExited({ process }: MetadataNode): boolean {
-    return this.#network.wasRefused(process.name, this.#world.nowMs - REFUSAL_MS)
+  #staleMsMax({ process }: MetadataNode): number {
+    return this.#network.wasRefused(process.name, this.#world.nowMs - REFUSAL_MS) ? STALE_MS_MAX : 0
   }
 
   /** Random faults rarely leave two sides serving for long, so these runs begin with such a partition. */

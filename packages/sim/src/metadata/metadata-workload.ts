@@ -11,7 +11,7 @@ import type { MetadataNode } from './metadata-node.ts'
 import { RandomCommand } from './random-command.ts'
 
 /** Where a change was committed. */
-type Confirmed = { readonly lineage: Lineage; readonly index: number }
+type Confirmed = { readonly lineage: Lineage; readonly index: number; readonly atMs: number }
 
 /** `isMerged`: whether every node that has to take part in merging the revocation has stayed a member. */
 type Revocation = Confirmed & { isMerged(): boolean }
@@ -78,7 +78,10 @@ export class MetadataWorkload {
    * Returns a check for the changes confirmed so far. It must pass on any replica that has caught up. `merged` names the
    * changes of other lineages that the replica must have too.
    */
-  expectations(merged: 'none' | 'revocations' | 'all' = 'none'): (node: MetadataNode, metadata: Metadata) => void {
+  expectations(
+    merged: 'none' | 'revocations' | 'all' = 'none',
+    untilMs: number = Number.POSITIVE_INFINITY,
+  ): (node: MetadataNode, metadata: Metadata) => void {
     const liveUsers = [...this.#liveUsers]
     const dead = [...this.#dead]
     const replaced = [...this.#replaced]
@@ -87,7 +90,8 @@ export class MetadataWorkload {
       const { name } = node
       const lineage = this.#safety.lineageOf(node)
       const isOf = (change: Confirmed) =>
-        merged === 'all' || this.#safety.tree.includes(lineage, change.lineage, change.index)
+        merged === 'all' ||
+        (change.atMs <= untilMs && this.#safety.tree.includes(lineage, change.lineage, change.index))
       const isRevoked = (change: Revocation): boolean => isOf(change) || (merged === 'revocations' && change.isMerged())
       for (const [user, added] of liveUsers) {
         if (metadata.user(user as UserName) !== undefined || !isOf(added)) continue
@@ -233,6 +237,10 @@ export class MetadataWorkload {
 
   /** At the time of the response, the command is the last one applied. */
   #whereConfirmed(node: MetadataNode): Confirmed {
-    return { lineage: this.#safety.lineageOf(node), index: node.service?.status().appliedIndex ?? 0 }
+    return {
+      lineage: this.#safety.lineageOf(node),
+      index: node.service?.status().appliedIndex ?? 0,
+      atMs: this.#world.nowMs,
+    }
   }
 }

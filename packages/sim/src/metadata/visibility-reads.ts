@@ -10,8 +10,8 @@ interface VisibilityReadsOptions {
   readonly world: World
   /** The nodes that accept clients. */
   readonly nodes: () => readonly MetadataNode[]
-  /** Returns a check of a replica for the changes confirmed so far. */
-  readonly answered: () => (node: MetadataNode, metadata: Metadata) => void
+  /** Checks a replica for the changes confirmed so far. */
+  readonly check: (node: MetadataNode, metadata: Metadata) => void
 }
 
 const PAUSE_MS_MAX = 40
@@ -37,7 +37,7 @@ export class VisibilityReads {
   }
 
   #read(): void {
-    const { world, nodes, answered } = this.#options
+    const { world, nodes, check } = this.#options
     const node = world.pick(nodes())
     const service = node?.service
     if (node === undefined || service === undefined) return
@@ -45,6 +45,6 @@ export class VisibilityReads {
     if (!service.mayServe(nowMs)) this.deferred += 1
     if (!service.metadata.featureFlags.has(VISIBLE_CHANGES_FLAG) || !service.isCurrent(nowMs)) return
     this.checked += 1
-    answered()(node, service.metadata)
+    check(node, service.metadata)
   }
 }

@@ -1,16 +1,15 @@
-/**
- * Batch jobs, which send their messages without confirms and close in the same write (SIM-CLOSE-1). The stream protocol
- * has none, because it confirms every publish.
- */
-import { EMPTY_TABLE } from '@warren/codec'
+/** Batch jobs, which send their messages and close in the same write, without waiting for confirms (SIM-CLOSE-1). */
+import { EMPTY_TABLE, plainToTable } from '@warren/codec'
 import { type ExchangeName, present, type QueueName, type RoutingKey } from '@warren/kernel'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
-import { DIALECTS, type Dialect } from '../clients/dialects.ts'
+import type { Dialect } from '../clients/dialect.ts'
+import { DIALECTS } from '../clients/dialects.ts'
 import { RawClient } from '../clients/raw-client.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { type ProbeVhost, SERVICE_MS_MAX } from './probe-vhost.ts'
 
 const QUEUE = 'batches' as QueueName
+const STREAM = 'batch-stream'
 /** At one message a second for each job, a batch outlasts the close timeout. */
 const BATCH_MESSAGES = DEFAULT_BROKER_CONFIG.closeTimeoutMs / 1_000 + 10
 
@@ -27,7 +26,9 @@ export async function checkOrderlyClose(vhost: ProbeVhost, pace: 'unlimited' | '
   const drawn = present(world.pick(available))
   // A job's second connection has the same client id, so in MQTT it takes the first one over.
   const dialects = pace === 'rateLimited' ? [...available, DIALECTS.mqtt] : [drawn, drawn]
+  const hasStream = dialects.includes(DIALECTS.stream)
   await declareTarget(vhost)
+  if (hasStream) await cluster.commit([vhost.declaration(STREAM, { 'x-queue-type': 'stream' })])
   if (pace === 'rateLimited') {
     const value = JSON.stringify({ 'max-messages-per-second': available.length })
     await cluster.commit([
@@ -37,7 +38,12 @@ export async function checkOrderlyClose(vhost: ProbeVhost, pace: 'unlimited' | '
 
   const received = new Map<string, number>()
   const consumer = vhost.connect(vhost.pickNode(), {
-    setUp: (client) => client.consume(QUEUE, { noAck: true }),
+    setUp: (client) => {
+      client.consume(QUEUE, { noAck: true })
+      if (!hasStream) return
+      client.setPrefetch(dialects.length * BATCH_MESSAGES)
+      client.consume(STREAM, { arguments: plainToTable({ 'x-stream-offset': 'first' }) })
+    },
     delivered: (batch) => received.set(batch, (received.get(batch) ?? 0) + 1),
   })
   const usualNode = vhost.pickNode()
@@ -71,8 +77,9 @@ async function declareTarget(vhost: ProbeVhost): Promise<void> {
 
 async function sendBatch(vhost: ProbeVhost, node: SimNode, dialect: Dialect, batch: string): Promise<Job> {
   const client = new RawClient(present(node.application), dialect.protocol)
+  const topic = dialect === DIALECTS.stream ? STREAM : QUEUE
   for (const [index, step] of dialect
-    .logIn({ clientId: 'job', user: vhost.name, vhost: vhost.name, topic: QUEUE })
+    .logIn({ clientId: 'job', user: vhost.name, vhost: vhost.name, topic })
     .entries()) {
     const before = client.received.length
     client.send(step)
@@ -80,7 +87,7 @@ async function sendBatch(vhost: ProbeVhost, node: SimNode, dialect: Dialect, bat
     await vhost.expect(`${node.id} responds to the login for ${batch}`, () => client.received.length > before)
   }
 
-  const messages = Array.from({ length: BATCH_MESSAGES }, (_, number) => dialect.publish(QUEUE, batch, number))
+  const messages = Array.from({ length: BATCH_MESSAGES }, (_, number) => dialect.publish(topic, batch, number))
   client.send(Buffer.concat([...messages, dialect.close]))
   if (vhost.world.chance(0.5)) client.closeWhenSent()
   return { client, loginBytes: client.received.length }

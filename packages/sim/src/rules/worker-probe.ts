@@ -1,19 +1,24 @@
 /** Workers that stay subscribed, each to a queue of its own on any node (SIM-SERVED-1 to SIM-SERVED-3). */
 import { type PlainTable, plainToTable } from '@warren/codec'
 import { present } from '@warren/kernel'
+import type { Dialect } from '../clients/dialect.ts'
+import { DIALECTS } from '../clients/dialects.ts'
+import { RawConsumer } from '../clients/raw-consumer.ts'
 import type { RecoveringClient } from '../clients/recovering-client.ts'
 import type { ProbeVhost } from './probe-vhost.ts'
 
 const JOB_GAP_MS_MAX = 300
 /** Long enough that many faults find a worker with an unacknowledged job. */
 const WORK_MS_MAX = 1_500
-const LAST_JOB = 'last'
+const LAST_JOB = 'last job'
 
 interface WorkerKind {
   readonly name: string
   readonly queueArguments?: PlainTable
   readonly autoDelete?: boolean
   readonly exclusive?: boolean
+  /** The default is AMQP 0-9-1. MQTT cannot end a subscription without closing its connection. */
+  readonly dialect?: Dialect
 }
 
 const KINDS: readonly WorkerKind[] = [
@@ -23,11 +28,14 @@ const KINDS: readonly WorkerKind[] = [
   { name: 'single-active', queueArguments: { 'x-single-active-consumer': true } },
   { name: 'quorum', queueArguments: { 'x-queue-type': 'quorum' } },
   { name: 'stream', queueArguments: { 'x-queue-type': 'stream' } },
+  { name: 'stomp', dialect: DIALECTS.stomp },
+  { name: 'amqp10', dialect: DIALECTS.amqp10 },
+  { name: 'stream-protocol', queueArguments: { 'x-queue-type': 'stream' }, dialect: DIALECTS.stream },
 ]
 
 interface Worker {
   readonly queue: string
-  readonly client: RecoveringClient
+  readonly client: RecoveringClient | RawConsumer
 }
 
 export class WorkerProbe {
@@ -45,7 +53,9 @@ export class WorkerProbe {
   }
 
   static async start(vhost: ProbeVhost, count: number): Promise<WorkerProbe> {
-    const kinds = KINDS.filter(({ queueArguments }) => queueArguments === undefined || vhost.hasAllFeatures)
+    const kinds = KINDS.filter(
+      ({ queueArguments, dialect }) => (queueArguments ?? dialect) === undefined || vhost.hasAllFeatures,
+    )
     const first = vhost.world.random.below(kinds.length)
     const plans = Array.from({ length: count }, (_, number) => {
       const kind = present(kinds[(first + number) % kinds.length])
@@ -56,7 +66,10 @@ export class WorkerProbe {
     )
 
     const probe = new WorkerProbe(vhost)
-    for (const plan of plans) probe.#addWorker(plan)
+    for (const plan of plans) {
+      if (plan.dialect === undefined) probe.#addWorker(plan)
+      else probe.#addRawWorker(plan.name, plan.dialect)
+    }
     await vhost.expect('SIM-SERVED-2: the workers have subscribed', () =>
       probe.#workers.every(({ client }) => client.isReady),
     )
@@ -115,6 +128,15 @@ export class WorkerProbe {
     const waiting = this.#workers.filter(({ queue }) => !this.#served.has(queue))
     for (const { queue } of waiting) this.#publisher.publish(queue, LAST_JOB)
     if (waiting.length > 0) this.#vhost.world.schedule(JOB_GAP_MS_MAX, () => this.#publishLastJobs())
+  }
+
+  #addRawWorker(queue: string, dialect: Dialect): void {
+    const { world, name } = this.#vhost
+    const login = { clientId: queue, user: name, vhost: name, topic: queue }
+    const client = new RawConsumer(world, this.#vhost.pickNode(), dialect, login, (output) => {
+      if (output.includes(LAST_JOB)) this.#served.add(queue)
+    })
+    this.#workers.push({ queue, client })
   }
 
   #addWorker({ name: queue, queueArguments = {}, autoDelete = false, exclusive = false }: WorkerKind): void {

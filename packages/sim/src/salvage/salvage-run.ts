@@ -90,7 +90,7 @@ export class SalvageRun {
     this.#isOver = true
     await cluster.pass(2_000)
     await this.#drain()
-    await this.#stream?.check(this.#haveRoundsOverlapped)
+    await this.#stream?.check()
     const { published, confirmed, failed, given, again } = this.#ledger
     const counts = { published, confirmed, failed, given, again, named: this.#stream?.confirmed ?? 0, ...this.#counts }
     const { checkedAfterFork } = cluster.streams
@@ -156,6 +156,7 @@ export class SalvageRun {
     const drawn = ids.filter(() => world.chance(0.5))
     const part = drawn.length === 0 || drawn.length === ids.length ? [cluster.pickNode()] : drawn
     this.#haveRoundsOverlapped ||= this.#round > 0 && !this.#isAllPublished()
+    this.#stream?.partitionBegins()
     this.#round += 1
     this.#isCut = true
     for (const [id, node] of cluster.nodes) {

@@ -51,6 +51,9 @@ export class SalvageStream {
   readonly #cluster: SimCluster
   readonly #nodes: ReadonlyMap<NodeId, SimNode>
   readonly #confirmed = new Set<string>()
+  readonly #published = new Set<string>()
+  /** The messages that precede a partition which has interrupted the stream's republishing. */
+  #interrupted: ReadonlySet<string> = new Set()
 
   constructor(world: World, cluster: SimCluster) {
     this.#world = world
@@ -83,7 +86,11 @@ export class SalvageStream {
     for (const habit of HABITS) this.#publishAs(habit, isOver)
   }
 
-  async check(haveRoundsOverlapped: boolean): Promise<void> {
+  partitionBegins(): void {
+    if (!this.isRepublished) this.#interrupted = new Set(this.#published)
+  }
+
+  async check(): Promise<void> {
     const world = this.#world
     const stored = new Map<string, readonly string[]>()
     let lastReplayed = 0
@@ -91,7 +98,7 @@ export class SalvageStream {
       const [habit, id] = text.split(':')
       const senders = [...(stored.get(text) ?? []), sender]
       const losingSides = new Set(senders.filter((name) => name.startsWith(INTERNAL_PUBLISHERS.salvage)))
-      const mayRepeat = habit === 'renumber' && haveRoundsOverlapped
+      const mayRepeat = habit === 'renumber' && this.#interrupted.has(text)
       if (senders.length > Math.max(1, losingSides.size) && !mayRepeat)
         world.fail(`the stream has ${text} twice, from ${senders.join(' and ')}`)
       stored.set(text, senders)
@@ -124,7 +131,10 @@ export class SalvageStream {
     const publish = (open: Connection, sentId: number): void => {
       open.sentId = sentId + 1 + world.random.below(3)
       world.note('publish named', habit, sentId + 1, open.sentId)
-      for (let id = sentId + 1; id <= open.sentId; id += 1) append(open.stream, habit, id, textOf(open, id))
+      for (let id = sentId + 1; id <= open.sentId; id += 1) {
+        this.#published.add(textOf(open, id))
+        append(open.stream, habit, id, textOf(open, id))
+      }
       const partFailed = (): void => {
         if (connection === open) connection = undefined
       }

@@ -17,7 +17,7 @@ import { WorkerProbe } from '../rules/worker-probe.ts'
 import { World } from '../world/world.ts'
 
 const MODES = ['rate-limit', 'stall', 'all-faults', 'stall', 'all-faults'] as const
-const WORKERS = 12
+const WORKERS = 18
 const FAULT_MS = 5_000
 const LEAD_IN_MS = 1_000
 /** As on a real node, the second timeout is much longer than a revocation takes. */

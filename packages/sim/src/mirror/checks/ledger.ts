@@ -6,7 +6,7 @@
  * counts as confirmed once its original is removed.
  */
 
-import type { NodeId, QueueUid } from '@warren/kernel'
+import { EPOCH_INDEXES, type NodeId, type QueueUid } from '@warren/kernel'
 import { completeReplicas, type QueueRecord } from '@warren/model'
 import type { FailureHistory } from '../../checkers/failure-history.ts'
 import type { World } from '../../world/world.ts'
@@ -31,7 +31,7 @@ export class Ledger {
   failed = 0
   delivered = 0
   excused = 0
-  /** Messages are published repeatedly, so an unconfirmed one may be delivered as new again. */
+  /** Messages are published repeatedly, so an unconfirmed one may be delivered as new again by a later leader. */
   isRepeating = false
   readonly #world: World
   readonly #failures: FailureHistory
@@ -85,7 +85,10 @@ export class Ledger {
   /** The node has lost its memory. */
   forgot(node: NodeId): void {
     for (const queue of this.queues.values()) {
-      if (queue.record.leader === node) this.#forgetEnded(queue)
+      if (queue.record.leader === node) {
+        this.#forgetEnded(queue)
+        queue.leaderChanges += 1
+      }
       queue.intact.delete(node)
       this.#consider(queue)
     }
@@ -168,8 +171,12 @@ export class Ledger {
   given(uid: QueueUid, index: number, copy: string, redelivered: boolean): Entry {
     const entry = this.observed(uid, index, copy)
     this.delivered += 1
-    const hasBeenGiven =
-      entry.givenAsNew === index || (entry.givenFrom < index && !isDeadLetter(copy) && !this.isRepeating)
+    // `MirrorChecker` fails the run if the second copy is stored after the confirm.
+    const hasOtherLeader =
+      entry.leaderChanges !== this.queue(uid).leaderChanges ||
+      Math.floor(entry.givenFrom / EPOCH_INDEXES) !== Math.floor(index / EPOCH_INDEXES)
+    const mayBeStoredAgain = isDeadLetter(copy) || (this.isRepeating && hasOtherLeader)
+    const hasBeenGiven = entry.givenAsNew === index || (entry.givenFrom < index && !mayBeStoredAgain)
     if (!redelivered && hasBeenGiven) {
       this.#world.fail(`queue ${this.queue(uid).name}: ${copy} is given out again, as new`)
     }
@@ -242,6 +249,7 @@ export class Ledger {
       mayBeGone: false,
       isExcused: false,
       losses: queue.losses,
+      leaderChanges: queue.leaderChanges,
       takings: 0,
       disturbances: queue.disturbances,
     }

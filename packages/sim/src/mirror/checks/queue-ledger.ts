@@ -44,6 +44,8 @@ export interface Entry extends MessageFacts {
   isExcused: boolean
   /** The queue's losses when it was published. */
   readonly losses: number
+  /** The queue's `leaderChanges` at the first publish. */
+  readonly leaderChanges: number
   /**
    * For a dead-lettered message: how often leaders enqueued it, and the queue's disturbances when it first appeared.
    */
@@ -90,6 +92,8 @@ export class QueueLedger {
   losses = 0
   /** How often publishes may have stayed unanswered, because the leader changed or one of its lanes broke. */
   disturbances = 0
+  /** How often the leader has changed or restarted. */
+  leaderChanges = 0
   /** Larger dead-lettered messages may have been dropped, because they would not fit even into the empty queue. */
   deadLetterBytesMax = Number.POSITIVE_INFINITY
   /** The last use by a client, from which the queue's expiry counts. */
@@ -117,7 +121,10 @@ export class QueueLedger {
 
   update(record: QueueRecord, nowMs: number): void {
     const before = this.record
-    if (record.epoch !== before.epoch) this.disturbances += 1
+    if (record.epoch !== before.epoch) {
+      this.disturbances += 1
+      this.leaderChanges += 1
+    }
     const { deadLetterExchange, deadLetterRoutingKey } = record.settings
     const isSame =
       deadLetterExchange === before.settings.deadLetterExchange && isRetaining(record) === isRetaining(before)
