@@ -52,3 +52,15 @@ test('a failed run of the release is skipped, unless it keeps failing', async ()
   const { problems } = await compare(script, owners('crash'), owners('1'), [])
   expect(problems).toEqual(['the release keeps failing: assertion'])
 })
+
+test.each([
+  ['a much larger loss is a difference', [1], [40, 50], 1],
+  ['a similar loss is not', [30], [40], 0],
+  ['a smaller loss is not', [40], [1], 0],
+  ['a loss that the release has with another timing is not', [1, 1, 40], [40], 0],
+])('%s', async (_, before, after, count) => {
+  const losing = (counts: number[]) => async (timing: number) => ({
+    facts: new Map([['batch', { kind: 'loss', value: String(counts[timing % counts.length]) }]]),
+  })
+  expect((await compare({}, losing(before), losing(after), [])).problems).toHaveLength(count)
+})

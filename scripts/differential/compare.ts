@@ -13,6 +13,8 @@ import type { Script } from './script.ts'
 export const OCCURRENCES = 12
 /** A value is dropped as rare once its absences outnumber its occurrences by this many. */
 const ABSENCES_LEAD_MAX = 2
+/** Two versions rarely lose exactly the same number of messages in a failure. */
+const LOSS_RATIO_MAX = 1.5
 
 /** Returns the outcome of the script with the timing of this number, from 0 on. */
 export type Runs = (timing: number) => Promise<Outcome>
@@ -39,13 +41,13 @@ export async function compare(
   let races = 0
   try {
     const { before, after } = await pairs.at(0)
-    for (const [title, { value }] of after) {
+    for (const [title, { kind, value }] of after) {
       const was = before.get(title)?.value
       if (was !== undefined) facts += 1
       if (was === undefined || was === value) continue
 
       const explain = (change: Omit<Change, 'script'>) => allowed.find(({ covers }) => covers({ ...change, script }))
-      const verdict = await judge(pairs, title, value, explain)
+      const verdict = kind === 'loss' ? await judgeLoss(pairs, title) : await judge(pairs, title, value, explain)
       if (verdict === 'race') races += 1
       else if (verdict === 'difference') problems.push(`${title}: was ${was}, is ${value}`)
       else intended.add(verdict)
@@ -75,6 +77,18 @@ async function judge(
       occurrences += 1
     } else absences += 1
     if (absences - occurrences >= ABSENCES_LEAD_MAX) return 'race'
+  }
+  return 'difference'
+}
+
+/** Where both versions lose messages, the candidate's smallest loss must not be far above the release's largest. */
+async function judgeLoss(pairs: RunPairs, title: string): Promise<'race' | 'difference'> {
+  let [releaseMax, candidateMin] = [0, Number.POSITIVE_INFINITY]
+  for (let index = 0; index < OCCURRENCES; index += 1) {
+    const { before, after } = await pairs.at(index)
+    releaseMax = Math.max(releaseMax, Number(before.get(title)?.value ?? 0))
+    candidateMin = Math.min(candidateMin, Number(after.get(title)?.value ?? 0))
+    if (candidateMin <= Math.ceil(releaseMax * LOSS_RATIO_MAX)) return 'race'
   }
   return 'difference'
 }

@@ -30,6 +30,8 @@ export type Subject =
   | { readonly kind: 'job'; readonly batch: Batch }
   /** For the messages that were confirmed or needed no confirm: `missing` if any is, or else `arrived`. */
   | { readonly kind: 'arrival'; readonly batch: Batch; readonly destination: Destination }
+  /** The number of those messages that are missing, if any is. */
+  | { readonly kind: 'loss' }
   /** The number of a batch's messages that were dead-lettered, if none is missing. */
   | { readonly kind: 'deadLettered' }
   /** For deliveries without `redelivered`: `in order`, `reordered` or `repeated`. */

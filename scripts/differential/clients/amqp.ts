@@ -96,7 +96,10 @@ function sender(channel: Channel, { key, mode, isPersistent }: Publisher): Send 
       await call(channel, TX_COMMIT)
       for (const { answered } of messages) answered('confirmed')
     }
-    previous = previous.then(commit).catch(() => undefined) // The channel's events report the failure.
+    previous = previous.then(commit).catch((error: unknown) => {
+      // The channel's events report the broker's errors. An unhandled rejection fails the run.
+      if (error instanceof TypeError || error instanceof ReferenceError) throw error
+    })
   }
 }
 

@@ -34,6 +34,9 @@ export function recordMessages(script: Script, clients: ScriptClients, readers: 
         facts.set(`dead-lettered of ${messages.length} in ${batch.name}, ${name}`, { kind: 'deadLettered', value })
       }
       facts.set(`${batch.name} in ${name}`, { kind: 'arrival', batch, destination, value: summary(fates, destination) })
+      const lostCount = fates.filter((fate) => fate === 'missing').length
+      if (lostCount > 0 && !destination.queue?.isBounded)
+        facts.set(`missing messages of ${batch.name} in ${name}`, { kind: 'loss', value: String(lostCount) })
     }
   }
 }
