@@ -147,7 +147,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
 
   /** The messages that were not routed yet, and that the client will not send again: it may not have waited for them. */
   takeUnsent(done: (unsent: readonly Unsent[]) => void): void {
-    const { broker } = this.#client
+    const { broker, session, space } = this.#client
     const isStoring = this.#admitted.some(({ step }) => step === 'storing')
     this.#whenStored = isStoring ? () => this.takeUnsent(done) : undefined
     if (isStoring) return
@@ -156,7 +156,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
       .filter(({ step, packetId }) => step !== 'answered' && (packetId === 0 || this.#store === undefined))
       .filter(
         ({ content }) =>
-          broker.alarms.reasonFor(this.#client.space.vhost) === undefined &&
+          (session.isExemptFromAlarms || broker.alarms.reasonFor(space.vhost) === undefined) &&
           contentBodyBytes(content, 0) <= broker.config.messageBytesMax,
       )
     done(unsent.map(({ content, step }) => ({ content, isStored: step === 'ready' })))

@@ -13,6 +13,7 @@ import type { OfferedMessage } from './delivery/offered-message.ts'
 import { Outbound } from './delivery/outbound.ts'
 import { QueueSource } from './delivery/queue-source.ts'
 import type { DisconnectHistory } from './disconnect-history.ts'
+import type { Ticket } from './finishing-connections.ts'
 import { Inbound, type Unsent } from './inbound.ts'
 import {
   type ClaimedSession,
@@ -41,6 +42,8 @@ export interface ClientRegistry extends MqttNode {
   readonly disconnects: DisconnectHistory
   /** Ends every other connection with the client's id in the cluster, and registers this one. */
   takeOver(client: MqttClient, endsSession: boolean, done: () => void): void
+  /** The connection processes no further input. `forget` follows when it has returned its messages. */
+  closing(client: MqttClient): void
   forget(client: MqttClient): void
 }
 
@@ -73,6 +76,8 @@ export class MqttClient implements MqttSession, ClientContext {
   connectedMs = 0
   /** Until then the messages name their connection, because some node may not know of it (`WillFences`). 0 afterwards. */
   namesOriginUntilMs = 0
+  /** Defined during the connection's own takeover. */
+  ticket: Ticket | undefined = undefined
   #isAccepted = false
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined
@@ -290,7 +295,10 @@ export class MqttClient implements MqttSession, ClientContext {
       for (const done of waiting) done()
     }
     // The protocol may close the connection during a delivery or a confirm.
-    this.broker.timers.soon(() => whenAll(steps, (step, done) => step(done), closed))
+    this.broker.timers.soon(() => {
+      whenAll(steps, (step, done) => step(done), closed)
+      this.node.closing(this)
+    })
   }
 
   /** Calls `done` once the connection has returned its messages and published its will. */

@@ -19,11 +19,13 @@ import { OfferedMessage } from './delivery/offered-message.ts'
 import { DeliveryTotals } from './delivery/outbound.ts'
 import { NodeWaitingMessages } from './delivery/waiting-messages.ts'
 import { DisconnectHistory } from './disconnect-history.ts'
+import { FinishingConnections, type Ticket } from './finishing-connections.ts'
 import { RetainedBodies } from './leader/retained-bodies.ts'
 import { RetainedLeader } from './leader/retained-leader.ts'
 import { type SessionNotes, serveSessionNotes } from './leader/session-notes.ts'
 import { type ClientRegistry, MqttClient, type VhostParts } from './mqtt-client.ts'
 import { MqttOperations } from './mqtt-operations.ts'
+import { sessionQueues } from './open-session.ts'
 import type { MqttEnd, MqttOptions, MqttSession, MqttSink } from './rules/contract.ts'
 import type { HostSession } from './rules/host-session.ts'
 import type { TopicSpace } from './rules/names.ts'
@@ -54,7 +56,7 @@ interface Takeover {
   /** As in `MqttOrigin`. Absent for a deletion, in a cluster of one node, and from older versions. */
   readonly connectedMs?: number
   /** The asking node understands the answer `finishing`. Absent for a deletion, and from older versions. */
-  readonly mayWait?: true
+  readonly ticket?: Ticket
   /** The question is repeated. A connection that has arrived since the first one is the later connection, and stays. */
   readonly isRepeated?: true
 }
@@ -91,7 +93,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   readonly #fences: BatchedRequest<{ readonly key: string; readonly connectedMs: number }, true>
   readonly #clients = new Map<string, MqttClient>()
   /** The connections for which takeovers wait. A later connection may have replaced them in `#clients`. */
-  readonly #finishing = new Map<string, MqttClient>()
+  readonly #finishing = new FinishingConnections<MqttClient>()
   readonly #vhosts = new Map<string, VhostParts>()
   readonly #hubs = new Map<TopicSpace, Hub>()
   #timer: Timer | undefined = undefined
@@ -177,12 +179,15 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const { key } = client
     const earlier = this.#clients.get(key)
     this.#clients.set(key, client)
-    const { metadata, clock } = this.broker
+    const { metadata, clock, nodeId } = this.broker
     const startMs = clock.nowMs()
     const connectedMs = Math.max(this.willFences.clusterMs(startMs), this.willFences.latestMs(key) + 1)
     const [, second] = metadata.metadata.members()
-    const takeover: Takeover = { key, endsSession, mayWait: true, ...(second && { connectedMs }) }
+    const ticket = this.#finishing.nextTicket(nodeId, clock.wallMs())
+    client.ticket = ticket
+    const takeover: Takeover = { key, endsSession, ticket, ...(second && { connectedMs }) }
     this.#evictEverywhere(takeover, { earlier, successor: client }, (answered, isConfirmed) => {
+      client.ticket = undefined
       // The answers may have advanced the cluster time, for example after this node has restarted.
       client.connectedMs = Math.max(connectedMs, this.willFences.clusterMs(startMs))
       if (isConfirmed || !metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name)) done()
@@ -192,7 +197,11 @@ export class MqttService implements BrokerExtension, ClientRegistry {
 
   forget(client: MqttClient): void {
     if (this.#clients.get(client.key) === client) this.#clients.delete(client.key)
-    if (this.#finishing.get(client.key) === client) this.#finishing.delete(client.key)
+    this.#finishing.remove(client)
+  }
+
+  closing(client: MqttClient): void {
+    this.#finishing.closing(client)
   }
 
   /** A hub that remained would make publishes wait while this node stops. */
@@ -232,9 +241,8 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const evict = (node: NodeId, ended: () => void, retryMs = RETRY_MS_MIN): void => {
       const evicted = (answer: TakeoverAnswer | undefined): void => {
         if (answer === 'finishing') {
-          this.broker.timers.after(retryMs, () => {
-            if (successor?.isOpen === true) evict(node, ended, Math.min(2 * retryMs, RETRY_MS_MAX))
-          })
+          if (successor !== undefined)
+            this.#repeatLater(takeover, successor, retryMs, (nextMs) => evict(node, ended, nextMs))
           return
         }
 
@@ -247,6 +255,19 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       else this.#takeovers.ask(node, retryMs > RETRY_MS_MIN ? { ...takeover, isRepeated: true } : takeover, evicted)
     }
     whenAll([nodeId, ...nodes.map(({ id }) => id)], evict, () => done(answered, confirmed >= members.length))
+  }
+
+  /** Of a client's waiting connections only this node's first one polls, so a long line advances without delays. */
+  #repeatLater(takeover: Takeover, successor: MqttClient, retryMs: number, ask: (nextMs: number) => void): void {
+    const { key, ticket, endsSession } = takeover
+    successor.sink.openingDelayed(() => !endsSession && sessionQueues(successor).length > 0)
+
+    const repeat = (): void => {
+      if (successor.isOpen) ask(Math.min(2 * retryMs, RETRY_MS_MAX))
+    }
+    const predecessor = ticket && this.#finishing.predecessor(key, ticket)
+    if (predecessor === undefined) this.broker.timers.after(retryMs, repeat)
+    else this.#finishing.afterClose(predecessor, successor, repeat)
   }
 
   /** Keeps an earlier will of the client from reaching a queue after `done`. */
@@ -268,21 +289,26 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   }
 
   #answerTakeover(takeover: Takeover, client: MqttClient | undefined, done: (answer: TakeoverAnswer) => void): void {
-    const { key, mayWait = false } = takeover
-    if (mayWait && client?.isConnected === true && this.#finishing.get(key) !== client) {
+    const { key, ticket } = takeover
+    const finishing = this.#finishing
+    if (ticket !== undefined) finishing.observe(ticket)
+    if (ticket !== undefined && client?.isOpen === true && !finishing.has(client)) {
       const isFinishing = client.sink.finishBeforeTakeover(() => client.end({ kind: 'takenOver' }))
-      if (isFinishing) this.#finishing.set(key, client)
+      if (isFinishing) finishing.add(client)
+      else client.end({ kind: 'takenOver' })
+    }
+    if (ticket !== undefined && finishing.predecessor(key, ticket) !== undefined) {
+      done('finishing')
+      return
     }
 
-    // An earlier successor of the finishing connection has been waiting too, and is replaced at once.
-    const holder = this.#finishing.get(key) ?? client
-    if (client !== holder) client?.end(endOf(takeover))
-
-    if (mayWait && this.#finishing.get(key)?.isOpen === true) done('finishing')
-    else this.#evict(takeover, holder, (isSettled) => done({ isSettled, clusterMs: this.willFences.clusterMs() }))
+    // The connections that are still open have later tickets, and follow the asking one.
+    const all = client === undefined || finishing.has(client) ? finishing.of(key) : [...finishing.of(key), client]
+    const evicted = all.filter(({ isOpen }) => ticket === undefined || !isOpen)
+    this.#evict(takeover, evicted, (isSettled) => done({ isSettled, clusterMs: this.willFences.clusterMs() }))
   }
 
-  #evict(takeover: Takeover, client: MqttClient | undefined, done: (isSettled: boolean) => void): void {
+  #evict(takeover: Takeover, clients: readonly MqttClient[], done: (isSettled: boolean) => void): void {
     const { key, endsSession, isDeletion, connectedMs } = takeover
     if (connectedMs !== undefined) this.willFences.connecting(key, connectedMs)
     let timer: Timer | undefined
@@ -298,9 +324,8 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       if (last !== undefined && isDeletion !== true) last.hasReconnected = true
       this.wills.reconnected(key, endsSession, finish)
     }
-    client?.end(endOf(takeover))
-    if (client === undefined) closed()
-    else client.whenClosed(closed)
+    for (const client of clients) client.end(endOf(takeover))
+    whenAll(clients, (client, ended) => client.whenClosed(ended), closed)
     const will = this.wills.of(key)
     const giveUp = (): void => {
       if (will !== undefined && this.wills.of(key) === will) this.wills.discard(key)

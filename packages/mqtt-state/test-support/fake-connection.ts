@@ -82,6 +82,7 @@ function fakeServices({ broker, time }: FakeNode, state) {
     },
     disconnects: { record: vi.fn() },
     takeOver: vi.fn((_client, _endsSession, done) => done()),
+    closing: () => {},
     forget: vi.fn(),
   }
 }

@@ -26,6 +26,9 @@ import { INPUT_ALLOWANCE_BYTES, type MemoryGuard } from './transport/memory-guar
 import { Reading } from './transport/reading.ts'
 import type { ClientTransport } from './transport/transport.ts'
 
+/** The heap memory of an idle connection, with its session and its protocol. */
+const CONNECTION_BYTES = 16_384
+
 /** A connection as protocols see it. */
 export type ClientConnection = Omit<OpenConnection, 'sink' | 'session' | 'recheckPermissions'>
 
@@ -51,6 +54,8 @@ interface InputFacts {
   /** The input waits for its turn or for a rate limit. */
   readonly isPaced: boolean
   readonly isConsuming: boolean
+  /** Other clients may be waiting for the connection's messages, exclusive queues or `uniqueId`. */
+  readonly delaysOthers: boolean
 }
 
 /** `password` is undefined if a certificate or the node itself has established the user's identity. */
@@ -89,7 +94,7 @@ export class OpenConnection implements SessionHost {
   #slot: LimitSlot | undefined = undefined
   #isClosed = false
   #isAnnounced = false
-  /** Pays for the input that the transport holds, such as an incomplete WebSocket frame. */
+  /** Pays for the input that the transport holds, such as an incomplete WebSocket frame, or for a closed one. */
   readonly #transportInput: Lease
   /** Reading is paused until the scheduler gives the connection a turn. */
   #awaitsTurn = false
@@ -259,7 +264,31 @@ export class OpenConnection implements SessionHost {
     const { session } = this
     let finishedWaits = this.#finishedWaits
     for (const { waits } of session?.channels ?? []) finishedWaits += waits.finishedWaits
-    return { finishedWaits, isPaced: session?.isPaced === true, isConsuming: session?.isConsuming === true }
+    const delaysOthers = session?.holdsQueues === true || this.uniqueId !== undefined
+    return {
+      finishedWaits,
+      isPaced: session?.isPaced === true,
+      isConsuming: session?.isConsuming === true,
+      delaysOthers,
+    }
+  }
+
+  /** No socket limits the number of connections that outlast their transports, so their memory counts as input. */
+  chargeAsInput(): void {
+    if (!this.#isClosed) this.#transportInput.resize(CONNECTION_BYTES + (this.session?.blockedBytes ?? 0))
+  }
+
+  /** Processes the remaining input despite the alarm, or returns false at the limit. No further input may follow. */
+  passAlarm(): boolean {
+    const { session } = this
+    if (session === undefined || session.alarmReason === undefined) return true
+    const bytes = this.account.bytesOf('input') - this.#transportInput.bytes + session.blockedBytes
+    if (!this.#broker.alarms.takeExemption(session.vhost, bytes)) return false
+
+    session.isExemptFromAlarms = true
+    this.sink.alarmsChanged?.()
+    session.alarmsEnded()
+    return true
   }
 
   get isBlocked(): boolean {

@@ -8,8 +8,9 @@
  * no further deliveries once its close takes longer than a tick.
  * FINISH-2 The input of a lost connection is processed for as long as it makes progress. A consumer gets only the close
  * timeout, because others wait for its messages.
- * FINISH-3 Only an orderly close waits for the end of an alarm. After the transport has closed, the connection must not
- * prolong the alarm: it waits only if it has no consumer and the node has memory for input.
+ * FINISH-3 Only an orderly close waits for the end of an alarm. Once its client has gone, the connection must not delay
+ * other clients or prolong the alarm. If it would, its input, which is in memory anyway, is processed despite the alarm.
+ * `Alarms` limits the total of such input, because short connections could otherwise exhaust the memory or the disk.
  */
 import type { Broker } from './broker.ts'
 import type { ClientConnection, ProtocolNames } from './client-connection.ts'
@@ -24,6 +25,10 @@ export interface DrivenSink extends ConnectionSink {
   outputDrained(): void
   /** The protocol withholds publishes during an alarm, although the session is not blocked. */
   readonly withholdsPublishes?: boolean
+  /** A later connection of the same client waits for this one. */
+  readonly hasSuccessor?: boolean
+  /** The input waits for an earlier connection of the same client, which has a close timeout of its own. */
+  readonly awaitsPredecessor?: boolean
 }
 
 /** `orderly`: the input contains the protocol's close. */
@@ -113,6 +118,9 @@ export class ConnectionDriver {
     if (this.#finishing !== undefined) {
       this.output.stopDeliveries()
       this.#extendDeadline(this.#finishing, nowMs)
+      if (this.#isTransportClosed) this.client.chargeAsInput()
+      const input = this.#finishing.end === 'orderly' ? this.#resolveAlarm() : 'kept'
+      if (input === 'discarded') return 'deadlinePassed'
     }
 
     const { hasSent } = this.output
@@ -156,11 +164,9 @@ export class ConnectionDriver {
     this.client.reading.releaseAll()
   }
 
-  /** FINISH-3. An alarm blocks the remaining input of a closed transport, and the protocol has to discard it. */
+  /** FINISH-3. An alarm blocks the remaining input of a lost connection, and the protocol has to discard it. */
   get mustDiscardInput(): boolean {
-    if (!this.#isTransportClosed || !this.#isBlocked) return false
-    const { client } = this
-    return this.#finishing?.end !== 'orderly' || client.inputFacts().isConsuming || client.account.isFull('input')
+    return this.#isTransportClosed && this.#isBlocked && this.#finishing?.end !== 'orderly'
   }
 
   /** Sends the remaining output and closes the sending side. The client has `waitMs` to close its own. */
@@ -183,12 +189,33 @@ export class ConnectionDriver {
     return this.client.isBlocked || this.#sink.withholdsPublishes === true
   }
 
+  /** FINISH-3 */
+  #resolveAlarm(): 'kept' | 'discarded' {
+    const { client } = this
+    const { hasSuccessor = false } = this.#sink
+    if (!this.#isBlocked || !(this.#isTransportClosed || hasSuccessor)) return 'kept'
+
+    const mayWait = !client.inputFacts().delaysOthers && !client.account.isFull('input')
+    if (mayWait && !hasSuccessor) return 'kept'
+    const hasPassed = client.passAlarm()
+    if (hasPassed || mayWait) return 'kept'
+
+    this.#services.log.warn(
+      'closed connections exceed their input limit during an alarm: discarding blocked publishes',
+      {
+        connection: client.name,
+      },
+    )
+    return 'discarded'
+  }
+
   #extendDeadline(finishing: Finishing, nowMs: number): void {
     const { finishedWaits, isPaced, isConsuming } = this.client.inputFacts()
     if (finishing.end === 'lost' && isConsuming) return // FINISH-2
 
     const hasProgressed = finishedWaits !== finishing.finishedWaits
-    const mayWait = finishing.end === 'orderly' && (isPaced || (this.#isBlocked && !this.mustDiscardInput))
+    const mayWait =
+      this.#sink.awaitsPredecessor === true || (finishing.end === 'orderly' && (isPaced || this.#isBlocked))
     finishing.finishedWaits = finishedWaits
     if (hasProgressed || mayWait) this.#liveness.setDeadline(nowMs + this.#services.config.closeTimeoutMs)
   }

@@ -101,6 +101,8 @@ export class OpenSession implements ChannelHost {
   readonly isForwarder: boolean
   readonly channels = new Set<OpenChannel>()
   isClosed = false
+  /** The client has closed, and alarms no longer block its remaining input (FINISH-3). */
+  isExemptFromAlarms = false
   readonly #broker: BrokerContext
   readonly #host: SessionHost
   #ownsQueues = false
@@ -148,6 +150,15 @@ export class OpenSession implements ChannelHost {
     return false
   }
 
+  /** Other clients may be waiting for the session's subscriptions, unacknowledged messages or exclusive queues. */
+  get holdsQueues(): boolean {
+    return this.#ownsQueues || this.isConsuming || [...this.channels].some((each) => each.unackedSources().length > 0)
+  }
+
+  get blockedBytes(): number {
+    return this.#blockedBytes
+  }
+
   /** A request or publish waits for its turn or for a rate limit. */
   get isPaced(): boolean {
     return this.#throttle?.reason !== undefined || [...this.channels].some(({ waits }) => waits.awaitsTurn)
@@ -155,7 +166,7 @@ export class OpenSession implements ChannelHost {
 
   /** Hot path. Why an alarm of a node or of the vhost would block a publish; undefined if none would. */
   get alarmReason(): string | undefined {
-    return this.#broker.alarms.reasonFor(this.vhost)
+    return this.isExemptFromAlarms ? undefined : this.#broker.alarms.reasonFor(this.vhost)
   }
 
   get blockFacts(): ConnectionFacts['blocked'] {

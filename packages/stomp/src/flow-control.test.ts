@@ -155,3 +155,16 @@ test('a lost consumer returns its messages at the close timeout, although its fr
 
   expect(await readyBodies()).toEqual(['held'])
 })
+
+test('a consumer that has sent DISCONNECT finishes despite an alarm, and returns its messages (FINISH-3)', async () => {
+  const { cluster, client, broker, fill, readyBodies } = await singleNode()
+  client.send('SUBSCRIBE', { destination: 'q', ack: 'client' })
+  await fill('held')
+  broker.setAlarm('memory', true)
+
+  client.send('SEND', { destination: 'q' }, 'last')
+  client.send('DISCONNECT', {}).vanish()
+  await cluster.pass(1_000)
+
+  expect(await readyBodies()).toEqual(['held', 'last'])
+})

@@ -33,18 +33,8 @@ export const INTENDED_IN_0_5_0: readonly IntendedDifference[] = [
     ),
   ),
   intended(
-    'An MQTT client that sends DISCONNECT and connects again gets its CONNACK after its earlier messages have been processed',
+    'An MQTT client that sends DISCONNECT and connects again loses none of its earlier messages',
     changes('arrival', ['missing', 'arrived'], ({ batch }, script) => takesOver(batch, script)),
-    // MQTT.js waits 30 s for CONNACK.
-    changes(
-      'job',
-      ['completed', 'refused'],
-      ({ batch }, script) =>
-        takesOver(batch, script) &&
-        isDisturbed(batch.phase) &&
-        script.seconds > 30 &&
-        (script.limit?.kind === 'alarm' || script.limit?.kind === 'max-messages-per-second'),
-    ),
   ),
   intended(
     'consumers wait instead of being cancelled',

@@ -189,3 +189,58 @@ test('the close of a blocked connection that consumes waits for its publishes, h
   expect(await client.kinds()).toEqual(['connection.blocked', 'connection.unblocked', 'connection.close-ok'])
   expect(await bodies()).toEqual(['a'])
 })
+
+const CLOSE: Method = { kind: 'connection.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 }
+
+test("a publisher's messages before an unparsed close outlast its socket and the alarm (FINISH-3)", async () => {
+  const { cluster, broker, client, bodies } = await open()
+  broker.setAlarm('memory', true)
+  client.bytes(Buffer.concat([publishFrames(1, 'q', 'a'), publishFrames(1, 'q', 'b'), methodFrame(0, CLOSE)]))
+  client.vanish()
+  await cluster.pass(40_000)
+  expect(await bodies()).toEqual([])
+
+  broker.setAlarm('memory', false)
+  expect(await bodies()).toEqual(['a', 'b'])
+  expect(broker.connectionCount).toBe(1)
+  expect(broker.memory.shares.input.bytes).toBe(0)
+})
+
+test('a consumer that has closed finishes despite the alarm, with its acknowledgements (FINISH-3)', async () => {
+  const { cluster, client, bodies } = await worker()
+  client.publish(1, 'q', 'result')
+  client.send(1, ack(1))
+  client.send(0, CLOSE)
+  client.vanish()
+  await cluster.pass(1_000)
+
+  expect(await bodies()).toEqual(['result'])
+  const { method } = await (await publisher(cluster)).call(1, queueDeclare('work'))
+  expect(method).toMatchObject({ messageCount: 2, consumerCount: 0 })
+})
+
+test('without memory for input, closed connections pass each alarm up to a limit (FINISH-3)', async () => {
+  const { cluster, broker, bodies } = await open()
+  broker.memory.setLimit('input', 10 * 1024 ** 2)
+  broker.memory
+    .open()
+    .lease('input')
+    .grow(10 * 1024 ** 2)
+  const batch = Buffer.concat([publishFrames(1, 'q', Buffer.alloc(6 * 1024 ** 2)), methodFrame(0, CLOSE)])
+  const sendAndClose = async () => {
+    const client = await publisher(cluster)
+    client.bytes(batch)
+    client.vanish()
+    await cluster.pass(1_000)
+  }
+
+  broker.setAlarm('disk', true)
+  for (let count = 0; count < 3; count += 1) await sendAndClose()
+  expect(await bodies()).toHaveLength(2)
+  expect(broker.connectionCount, 'no closed connection remains').toBe(2)
+
+  broker.setAlarm('disk', false)
+  broker.setAlarm('disk', true)
+  await sendAndClose()
+  expect(await bodies()).toHaveLength(1)
+})

@@ -253,14 +253,14 @@ describe('a close by the client (AMQP-3)', () => {
     expect(transport.isDestroyed).toBe(true)
   })
 
-  test('a blocked consumer is not read after its close, which waits for the end of the alarm', async () => {
+  test('the close of a blocked consumer waits for the end of the alarm', async () => {
     const { client, broker, transport } = await openScriptedChannel()
     await client.call(1, consumeOf('q'))
     broker.setAlarm('disk', true)
     client.publish(1, 'q', 'm')
 
     client.send(0, CLOSE)
-    expect(transport.isPaused).toBe(true)
+    expect(transport.isPaused, 'the end of the socket is noticed (FINISH-3)').toBe(false)
 
     broker.setAlarm('disk', false)
     expect(await client.kinds()).toContain('connection.close-ok')

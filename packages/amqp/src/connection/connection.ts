@@ -109,14 +109,16 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   }
 
   transportClosed(error?: Error): void {
+    const hasHeldClose = this.#state === 'running' && this.#intake.hasHeldClose
     this.#journal.ended({
-      wasRunning: this.#state === 'running',
+      wasRunning: this.#state === 'running' && !hasHeldClose,
       hasSentBytes: this.#driver.traffic.receivedBytes > 0,
       wasOpen: this.#channels !== undefined,
       error,
     })
     this.#driver.transportClosed()
-    if (this.#driver.mustDiscardInput) this.#leave()
+    if (hasHeldClose) this.#driver.finishInput('orderly')
+    else if (this.#driver.mustDiscardInput) this.#leave()
     else if (this.#state === 'running') this.#finish('lost')
     else if (this.#state !== 'finishing') this.#leave()
   }
@@ -261,7 +263,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   #method(method: Method, id: number): void {
     switch (method.kind) {
       case 'connection.close':
-        this.#closeForClient()
+        this.#finish('orderly')
         return
       case 'connection.update-secret':
         this.#client.renewSecret(Buffer.from(method.newSecret).toString(), () =>
@@ -280,18 +282,6 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     const { kind } = decoded.value
     if (kind === 'connection.close') this.#confirmClose()
     else if (kind === 'connection.close-ok') this.#end()
-  }
-
-  #closeForClient(): void {
-    // A blocked consumer is no longer read, because the end of its socket would discard its publishes (FINISH-3).
-    const session = this.#channels?.host.session
-    if (session?.isBlocked === true) {
-      session.holdInputUntilAlarmsEnd()
-      session.whenAlarmsEnd(() => this.#closeForClient())
-      return
-    }
-
-    this.#finish('orderly')
   }
 
   /** Sends close-ok and waits for the client to close the socket (AMQP-5). */

@@ -2,7 +2,15 @@
  * Splits a connection's input into the protocol header and frames, and passes each frame to `dispatch`. Frames are
  * buffered while the input is held, for example during authentication or a resource alarm.
  */
-import { type FrameError, FrameScanner, type ProtocolHeaderOutcome, ProtocolHeaderReader } from '@warren/codec'
+import {
+  CONNECTION_CLOSE,
+  FRAME_METHOD,
+  type FrameError,
+  FrameScanner,
+  type ProtocolHeaderOutcome,
+  ProtocolHeaderReader,
+  readMethodId,
+} from '@warren/codec'
 import type { Account, Lease } from '@warren/session'
 import { Backlog } from '../channel/backlog.ts'
 
@@ -18,6 +26,8 @@ interface FrameIntakeOptions {
 }
 
 export class FrameIntake {
+  /** A connection.close has been buffered. */
+  hasHeldClose = false
   readonly #header = new ProtocolHeaderReader()
   readonly #scanner: FrameScanner
   readonly #backlog: Backlog
@@ -76,7 +86,7 @@ export class FrameIntake {
     if (start === length || this.#header.outcome !== 'accepted') return
     scanner.feed(chunk, length, start)
     while (scanner.next() !== 0) {
-      if (this.#holds > 0 || !this.#backlog.isEmpty) this.#backlog.append(scanner)
+      if (this.#holds > 0 || !this.#backlog.isEmpty) this.#buffer(scanner)
       else this.#dispatch(scanner)
     }
     this.#lease.resize(scanner.pendingBytes)
@@ -86,6 +96,13 @@ export class FrameIntake {
   clear(): void {
     this.#backlog.clear()
     this.#lease.resize(0)
+  }
+
+  #buffer(scanner: FrameScanner): void {
+    const { type, channel, buffer, payloadStart, payloadEnd } = scanner
+    if (channel === 0 && type === FRAME_METHOD && readMethodId(buffer, payloadStart, payloadEnd) === CONNECTION_CLOSE)
+      this.hasHeldClose = true
+    this.#backlog.append(scanner)
   }
 
   #receiveHeader(chunk: Buffer, length: number): number {

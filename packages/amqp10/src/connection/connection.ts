@@ -16,6 +16,7 @@ import {
   type ClientConnection,
   ConnectionDriver,
   type DrivenSink,
+  type InputEnd,
   type Outbox,
   type ProtocolConnection,
   type ProtocolFacts,
@@ -90,12 +91,14 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
   transportClosed(error?: Error): void {
     const { log } = this.broker.services
     const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
-    if (this.#state === 'running') log.warn('client closed the TCP connection unexpectedly', fields)
+    const hasHeldClose = this.#state === 'running' && this.#hasHeldClose()
+    if (this.#state === 'running' && !hasHeldClose) log.warn('client closed the TCP connection unexpectedly', fields)
     else if (this.#session === undefined) log.debug('connection closed during the handshake', fields)
     else log.info('connection closed', fields)
     this.#driver.transportClosed()
-    if (this.#driver.mustDiscardInput) this.#leave()
-    else if (this.#state === 'running') this.#finish(false)
+    if (hasHeldClose) this.#driver.finishInput('orderly')
+    else if (this.#driver.mustDiscardInput) this.#leave()
+    else if (this.#state === 'running') this.#finish('lost', false)
     else if (this.#state !== 'finishing') this.#leave()
   }
 
@@ -109,7 +112,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     const code = reader.descriptor()
     if (this.#state === 'running') {
       if (type !== FRAME_AMQP) throw new ConnectionError('connection:framing-error', `unexpected frame type ${type}`)
-      if (code === Code.close) this.#finish(readFields(reader).value(0) === undefined)
+      if (code === Code.close) this.#finish('orderly', readFields(reader).value(0) === undefined)
       else this.#sessions?.receive(channel, code, buffer, start, end)
     } else if (this.#state === 'handshake') this.#handshake.receive(type, code, readFields(reader))
     else if (this.#state === 'closing' && code === Code.close) this.#end()
@@ -262,13 +265,22 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     this.#end()
   }
 
-  /** AMQPCONN-1. `isOrderly`: the client has sent a close without an error. */
-  #finish(isOrderly: boolean): void {
+  #hasHeldClose(): boolean {
+    const body = this.#reader.lastHeldBody()
+    try {
+      return body !== undefined && this.#workspace.reader.reset(body, 0, body.length).descriptor() === Code.close
+    } catch {
+      return false // A malformed frame is not a close.
+    }
+  }
+
+  /** AMQPCONN-1. `isClean`: the client has sent a close without an error. */
+  #finish(end: InputEnd, isClean: boolean): void {
     this.#state = 'finishing'
-    this.#driver.finishInput(this.#driver.isTransportClosed ? 'lost' : 'orderly')
+    this.#driver.finishInput(end)
     this.#sessions?.finish(() => {
       if (this.#state !== 'finishing') return
-      if (isOrderly) this.#sessions?.closedByClient()
+      if (isClean) this.#sessions?.closedByClient()
       this.#sessions?.terminate()
       if (this.#driver.isTransportClosed) this.#leave()
       else this.client.close(() => this.#answerClose())

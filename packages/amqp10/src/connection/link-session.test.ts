@@ -259,6 +259,20 @@ describe('AMQPCONN-2: during an alarm', () => {
     expect(broker.connectionCount, "only the admin's connection").toBe(1)
   })
 
+  test('messages before an unparsed close pass the alarm if the memory for input is used up (FINISH-3)', async () => {
+    const { cluster, client, broker, sender, readyCount } = await withWithheldMessage()
+    broker.memory.setLimit('input', 1)
+
+    client.send(sender, 'second')
+    client.send(sender, 'third')
+    client.frame('close', [])
+    client.disconnect()
+    await cluster.pass(1_000)
+
+    expect(await readyCount()).toBe(3)
+    expect(broker.connectionCount, "only the admin's connection").toBe(1)
+  })
+
   test('the window of a withheld flow applies at once, and does not replace a later one', async () => {
     const { client, broker, sender, sessionFacts } = await withWithheldMessage()
 

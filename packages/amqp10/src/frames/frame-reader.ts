@@ -46,6 +46,20 @@ export class Amqp10FrameReader {
     if (used < length) this.#pending.append(chunk, used, length)
   }
 
+  /** The body of the last complete frame that waits, apart from empty ones. O(frames). */
+  lastHeldBody(): Buffer | undefined {
+    const { buffer, start, end } = this.#pending
+    let [bodyStart, bodyEnd] = [0, 0]
+    for (let at = start; end - at >= FRAME_HEADER_BYTES; ) {
+      const size = readU32(buffer, at)
+      const offset = (buffer[at + 4] as number) * 4 // Within the frame header.
+      if (size < FRAME_HEADER_BYTES || size > end - at) break
+      if (offset < size) [bodyStart, bodyEnd] = [at + offset, at + size]
+      at += size
+    }
+    return bodyEnd === 0 ? undefined : buffer.subarray(bodyStart, bodyEnd)
+  }
+
   hold(): void {
     this.#holds += 1
   }

@@ -98,6 +98,11 @@ export interface MqttSink {
    * still be waiting. The protocol then either closes the session after that input, or calls `abandon`.
    */
   finishBeforeTakeover(abandon: () => void): boolean
+  /**
+   * The session opens only after an earlier connection of the client has processed its input. It may be called
+   * repeatedly. `isPresent` predicts the argument of `opened`.
+   */
+  openingDelayed(isPresent: () => boolean): void
   /** Answers a publish of QoS 1 or 2, in any order. */
   published(packetId: number, outcome: PublishOutcome): void
   /** Answers a publish of any QoS that breaks a rule, such as a permission or the size limit. */

@@ -13,6 +13,7 @@ export interface PublishingChannel {
 export interface HostSession extends ChannelHost {
   principal: Principal
   routes: RouteCache
+  readonly isExemptFromAlarms: boolean
   admitChannel(done: (create: (number: number, sink: ChannelSink) => PublishingChannel) => void): void
   holdInput(start: (resume: () => void) => void): void
 }

@@ -53,7 +53,7 @@ const FILTER_REASONS: Readonly<Record<SubscribeOutcome | UnsubscribeOutcome, num
 }
 
 /** The connection, as its client sees it. */
-export interface ClientHost extends Pick<MqttSink, 'finishBeforeTakeover'> {
+export interface ClientHost extends Pick<MqttSink, 'finishBeforeTakeover' | 'openingDelayed'> {
   readonly output: Output
   /** Sends CONNACK. */
   accepted(isSessionPresent: boolean): void
@@ -69,6 +69,8 @@ export class ConnectedClient implements MqttSink, Recipient {
   readonly packetBytesMax: number
   readonly topicAliasMax: number
   sentAliases: Map<string, number> | undefined = undefined
+  /** DISCONNECT has been read, and waits behind the publishes that an alarm blocks. */
+  isDisconnecting = false
   readonly session: MqttSession
   readonly #shared: SharedState
   readonly #host: ClientHost
@@ -130,6 +132,10 @@ export class ConnectedClient implements MqttSink, Recipient {
 
   finishBeforeTakeover(abandon: () => void): boolean {
     return this.#host.finishBeforeTakeover(abandon)
+  }
+
+  openingDelayed(isPresent: () => boolean): void {
+    this.#host.openingDelayed(isPresent)
   }
 
   published(packetId: number, outcome: PublishOutcome): void {
@@ -267,6 +273,7 @@ export class ConnectedClient implements MqttSink, Recipient {
   /** The publishes that an alarm has blocked precede DISCONNECT, which would discard them. */
   #closeForClient(reason: number): void {
     if (this.#connectionSession.isBlocked) {
+      this.isDisconnecting = true
       // A takeover, an operator or the loss of this node may end the connection during the wait (MQTTCONN-4).
       if (reason === Reason.success) this.session.discardWill()
       this.#connectionSession.holdInputUntilAlarmsEnd()

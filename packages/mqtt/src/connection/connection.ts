@@ -8,7 +8,9 @@
  * MQTTCONN-4 The will is published unless the client has sent DISCONNECT with the reason code 0.
  * MQTTCONN-5 While the broker does not read, the keep-alive does not close the connection.
  * MQTTCONN-6 A takeover waits for the packets that precede a DISCONNECT. Without a DISCONNECT it waits only for the
- * read-ahead, and it never waits for a subscriber that an alarm blocks, which may be needed to end that alarm.
+ * read-ahead.
+ * MQTTCONN-7 If a rate limit or an alarm prolongs that wait, CONNACK is sent before the session opens, so that the client
+ * does not time out. Its packets and its will still take effect only after those of its earlier connections.
  */
 import { EMPTY_TABLE } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'
@@ -54,6 +56,12 @@ const LINGER_MS = 3_000
 const HEARTBEATS_PER_KEEP_ALIVE = 0.75
 /** After this much input within a second, more can be on its way although all that has arrived is processed. */
 const BURST_BYTES_MIN = 8_192
+/** The unprocessed input of a read-ahead: more than the socket buffers of both sides hold with the defaults of Linux. */
+const READ_AHEAD_BYTES_MAX = 16 * 1024 ** 2
+/** The same while the node's memory for input is used up: one read. */
+const READ_AHEAD_BYTES_MIN = 262_144
+/** MQTTCONN-7. The wait also slows down a client that reconnects in a loop. */
+const CONNACK_DELAY_MS = 1_000
 const NAMES = { name: 'mqtt', metricsLabel: 'mqtt', isExemptFromChannelRules: true } as const
 
 export function mqttProtocol(config: MqttConfig): Protocol {
@@ -61,7 +69,7 @@ export function mqttProtocol(config: MqttConfig): Protocol {
   return { ...NAMES, title: 'MQTT', accept: (transport, broker) => new Connection(shared, broker, transport) }
 }
 
-/** `opening`: from CONNECT to CONNACK. `closing`: until the transport has closed. */
+/** `opening`: from CONNECT until the session is open. `closing`: until the transport has closed. */
 type ConnectionState = 'starting' | 'opening' | 'running' | 'closing' | 'closed'
 
 class Connection implements ProtocolConnection, DrivenSink, PacketHandler, ClientHost {
@@ -81,6 +89,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   #client: ConnectedClient | undefined = undefined
   /** Set once a takeover waits for this connection. `abandon` ends the connection, so that the takeover proceeds. */
   #takeover: { readonly readAhead: ReadAhead; readonly abandon: () => void } | undefined = undefined
+  /** Set while the session waits for an earlier connection of the client. */
+  #delay: { readonly sinceMs: number; readonly isPresent: () => boolean } | undefined = undefined
+  /** The Session Present flag of CONNACK. Undefined until that is sent. */
+  #reportedPresent: boolean | undefined = undefined
   /** The input since the last tick and in the period before it, which shows a client in the middle of a burst. */
   #recentBytes = 0
   #earlierBytes = 0
@@ -105,36 +117,50 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     this.#intake.receive(chunk, length)
     this.#driver.pauseIfOutputIsFull()
     this.#connection.inputHandled(length)
-
-    if (readAhead === undefined) return
-    if (this.#connection.account.isFull('input')) readAhead.end()
-    else readAhead.received(length)
+    readAhead?.received(this.#isInBurst)
   }
 
   transportClosed(error?: Error): void {
     this.#driver.transportClosed()
     const isServed = this.#state === 'opening' || this.#state === 'running'
     const hasInput = isServed && this.#intake.isPaused
-    if (hasInput) this.#driver.finishInput(this.#intake.hasPendingDisconnect() ? 'orderly' : 'lost')
+    if (hasInput) this.#driver.finishInput(this.#hasDisconnect() ? 'orderly' : 'lost')
     if (hasInput && !this.#driver.mustDiscardInput) this.#takeover?.readAhead.end()
     else this.#leave(error)
   }
 
   /** MQTTCONN-6 */
   finishBeforeTakeover(abandon: () => void): boolean {
-    const { reading } = this.#connection
-    const isInBurst = this.#recentBytes + this.#earlierBytes >= BURST_BYTES_MIN
-    const mayHaveInput = isInBurst || reading.isPaused || this.#intake.pendingBytes > 0
-    if (this.#state !== 'running' || !mayHaveInput || this.#isBlockedSubscriber) return false
+    const { reading, account, isBlocked } = this.#connection
+    const isHeld = this.#transport.hasHeldInput === true
+    const mayHaveInput = this.#isInBurst || isBlocked || isHeld || reading.isPaused || this.#intake.pendingBytes > 0
+    // Only memory limits the connections of a client that does not wait for CONNACK.
+    const isAdmitted = this.#reportedPresent !== undefined || !account.isFull('input')
+    if (!mayHaveInput || !isAdmitted) return false
 
-    const readAhead = new ReadAhead(this.#broker.services.timers, () => {
-      if (this.#intake.hasPendingDisconnect()) this.#driver.finishInput('orderly')
-      else abandon()
+    const readAhead = new ReadAhead({
+      timers: this.#broker.services.timers,
+      transport: this.#transport,
+      isFull: () => this.#intake.pendingBytes > (account.isFull('input') ? READ_AHEAD_BYTES_MIN : READ_AHEAD_BYTES_MAX),
+      awaitsAlarm: () => this.#connection.isBlocked && !this.isConsuming,
+      ended: () => (this.#hasDisconnect() ? this.#driver.finishInput('orderly') : abandon()),
     })
     this.#takeover = { readAhead, abandon }
     if (this.#driver.isTransportClosed) readAhead.end()
     else reading.releaseAll()
     return true
+  }
+
+  openingDelayed(isPresent: () => boolean): void {
+    this.#delay ??= { sinceMs: this.#broker.services.clock.nowMs(), isPresent }
+  }
+
+  get hasSuccessor(): boolean {
+    return this.#takeover !== undefined
+  }
+
+  get awaitsPredecessor(): boolean {
+    return this.#delay !== undefined
   }
 
   packet(first: number, buffer: Buffer, start: number, end: number): void {
@@ -153,12 +179,13 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   }
 
   accepted(isSessionPresent: boolean): void {
-    if (this.#state !== 'opening' || this.#terms === undefined) return
-    const properties = connackProperties(this.#terms, this.#shared.config)
-    if (!this.#send(encodeConnack(this.#version, Reason.success, isSessionPresent, properties))) {
-      this.failed(new MqttError(Reason.packetTooLarge, "CONNACK exceeds the client's Maximum Packet Size"))
-      return
+    this.#delay = undefined
+    if (this.#reportedPresent === true && !isSessionPresent && !this.#hasDisconnect()) {
+      // Only another CONNACK makes the client subscribe again.
+      this.failed(new MqttError(Reason.unspecifiedError, "the session has ended with the client's earlier connection"))
     }
+    this.#sendConnack(isSessionPresent)
+    if (this.#state !== 'opening') return
     this.#state = 'running'
     this.#connection.announce(true)
     this.#broker.services.log.info('connection opened', this.#names())
@@ -230,7 +257,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   tick(nowMs: number, stallMs: number): boolean {
     this.#earlierBytes = this.#recentBytes
     this.#recentBytes = 0
-    if (this.#takeover !== undefined && this.#isBlockedSubscriber) this.#takeover.abandon()
+    if (this.#delay !== undefined && this.#isConnackDue(nowMs - this.#delay.sinceMs))
+      this.#sendConnack(this.#delay.isPresent())
 
     if (this.#hasSendTimedOut(nowMs)) {
       this.failed(
@@ -277,8 +305,27 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     }
   }
 
-  get #isBlockedSubscriber(): boolean {
-    return this.#connection.isBlocked && this.isConsuming
+  get #isInBurst(): boolean {
+    return this.#recentBytes + this.#earlierBytes >= BURST_BYTES_MIN
+  }
+
+  #hasDisconnect(): boolean {
+    return this.#client?.isDisconnecting === true || this.#intake.hasPendingDisconnect()
+  }
+
+  /** MQTTCONN-7. Without memory for more input, the missing CONNACK is the only backpressure on the client. */
+  #isConnackDue(waitedMs: number): boolean {
+    const isLimited = this.#session?.throttle.isLimited === true || this.#session?.alarmReason !== undefined
+    return isLimited && waitedMs >= CONNACK_DELAY_MS && !this.#connection.account.isFull('input')
+  }
+
+  /** Does nothing if the client has had its CONNACK. */
+  #sendConnack(isSessionPresent: boolean): void {
+    if (this.#state !== 'opening' || this.#terms === undefined || this.#reportedPresent !== undefined) return
+    const properties = connackProperties(this.#terms, this.#shared.config)
+    const isSent = this.#send(encodeConnack(this.#version, Reason.success, isSessionPresent, properties))
+    if (isSent) this.#reportedPresent = isSessionPresent
+    else this.failed(new MqttError(Reason.packetTooLarge, "CONNACK exceeds the client's Maximum Packet Size"))
   }
 
   #hasSendTimedOut(nowMs: number): boolean {
@@ -318,7 +365,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
 
   /** Sends the packet that tells the client of the error, if its version has one (MQTTCONN-1). */
   #report({ reason, message }: MqttError): void {
-    const isAccepted = this.#state === 'running'
+    const isAccepted = this.#reportedPresent !== undefined
     if (isAccepted && this.#version !== 5) return
     const encode = (properties: Properties): Buffer | undefined =>
       isAccepted ? encodeDisconnect(reason, properties) : encodeConnack(this.#version, reason, false, properties)
@@ -343,6 +390,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** Ends all input, output and session activity (MQTTCONN-2, MQTTCONN-4). */
   #stop(): void {
     this.#state = 'closing'
+    this.#delay = undefined
     this.#takeover?.readAhead.cancel()
     this.#intake.stop()
     this.output.close()

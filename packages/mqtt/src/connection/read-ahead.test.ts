@@ -48,19 +48,118 @@ test.each([
   expect(await third.next()).toMatchObject({ cmd: 'connack', code: 0 })
 })
 
-test('the packets before a DISCONNECT outlast an alarm', async () => {
+test.each(['publisher', 'subscriber'])('an alarm does not delay the successor of a %s (FINISH-3)', async (role) => {
   const { world, cluster, subscriber, first } = await start()
+  const client = role === 'publisher' ? first : await world.subscriber('in', 1, GATEWAY)
+  await subscriber.messages()
   cluster.node().broker.setAlarm('disk', true)
 
-  first.send(...readings(3), DISCONNECT)
+  client.send(...readings(3), DISCONNECT)
   const second = world.attempt(GATEWAY)
-  await cluster.pass(SLOW_BATCH_MS)
-  cluster.node().broker.setAlarm('disk', false)
+  second.publish('t', 'blocked')
   await cluster.pass(1_000)
 
   expect(await subscriber.messages()).toEqual(texts(3))
   expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
 })
+
+test('a rate limit does not delay CONNACK, and the batches of all connections stay in order (MQTTCONN-7)', async () => {
+  const { world, cluster, subscriber, first } = await start()
+  await limitRate(cluster)
+  const nodes = ['b', 'a', 'a', 'b']
+
+  first.send(...readings(SLOW_BATCH), DISCONNECT)
+  for (const [index, node] of nodes.entries()) {
+    const client = world.attempt({ ...GATEWAY, node })
+    await cluster.pass(2_000)
+    expect(await client.next()).toMatchObject({ cmd: 'connack', code: 0 })
+    client.publish('t', `next ${index}`)
+    client.send(DISCONNECT)
+    await client.vanish()
+  }
+  await cluster.pass(2 * SLOW_BATCH_MS)
+
+  expect(await subscriber.messages()).toEqual([...texts(SLOW_BATCH), ...nodes.map((_, index) => `t next ${index}`)])
+})
+
+test.each([
+  ['is resumed', {}, false],
+  ['ends with DISCONNECT', { sessionExpiryInterval: 0 }, true],
+])('an early CONNACK reports a session that then %s (MQTTCONN-7)', async (_, properties, isClosed) => {
+  const { world, cluster } = await start()
+  const login = { clientId: 'device', clean: false, properties: { sessionExpiryInterval: 600 } }
+  const first = await world.subscriber('in', 1, login)
+  await limitRate(cluster)
+
+  first.send(...readings(10), { ...DISCONNECT, reasonCode: 0, properties })
+  const second = world.attempt(login)
+  await cluster.pass(2_000)
+  expect(await second.next()).toMatchObject({ cmd: 'connack', sessionPresent: true })
+  await cluster.pass(SLOW_BATCH_MS)
+
+  expect(second.isClosed).toBe(isClosed)
+})
+
+test.each(['aaaa', 'abab'])('connections that do not wait for CONNACK lose nothing (nodes %s)', async (nodes) => {
+  const { world, cluster, subscriber } = await start()
+
+  for (const [index, node] of [...nodes].entries())
+    world.attempt({ clientId: 'script', node }).send(readings(4)[index], DISCONNECT)
+  await cluster.pass(2_000)
+
+  // Simultaneous connections to different nodes have no order.
+  const messages = await subscriber.messages()
+  expect(nodes.includes('b') ? messages.toSorted() : messages).toEqual(texts(4))
+})
+
+test('input beyond the read-ahead waits in its socket for the end of an alarm', async () => {
+  const { world, cluster, subscriber, first } = await start()
+  cluster.node().broker.setAlarm('disk', true)
+
+  first.send(...readings(1))
+  const second = world.attempt(GATEWAY)
+  await cluster.pass(100)
+  for (let count = 0; count < 17; count += 1) first.publish('other', Buffer.alloc(1024 ** 2))
+  await cluster.pass(12_000)
+  expect(first.transport.isPaused).toBe(true)
+  expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
+
+  cluster.node().broker.setAlarm('disk', false)
+  await cluster.pass(100)
+  expect(first.transport.isPaused).toBe(false)
+  first.send(readings(2)[1], DISCONNECT)
+  expect(await subscriber.messages()).toEqual(texts(2))
+})
+
+test('the read-ahead waits for the input that the fence holds', async () => {
+  const { world, cluster, subscriber, first } = await start()
+
+  first.transport.hasHeldInput = true
+  world.attempt({ ...GATEWAY, node: 'b' })
+  await cluster.pass(3_000)
+  first.transport.hasHeldInput = false
+  first.send(...readings(3), DISCONNECT)
+
+  expect(await subscriber.messages()).toEqual(texts(3))
+})
+
+test.each([
+  [30, false],
+  [105, true],
+])(
+  'the read-ahead follows a backlog that arrives in %i tenths of a second (taken over: %s)',
+  async (count, isTakenOver) => {
+    const { world, cluster, first } = await start()
+
+    for (let round = 0; round < count && !first.isClosed; round += 1) {
+      first.publish('other', Buffer.alloc(10_000))
+      if (round === 0) world.attempt(GATEWAY)
+      await cluster.pass(100)
+    }
+
+    expect(first.isClosed).toBe(isTakenOver)
+  },
+)
 
 test('a client that keeps sending without a DISCONNECT is taken over', async () => {
   const { world, cluster, subscriber, first } = await start()

@@ -1,6 +1,7 @@
 /** FENCE-2 for a client that disconnects, with the real fence, listener and sockets. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import { Scheduler, SILENT_LOG } from '@warren/kernel'
@@ -76,12 +77,20 @@ async function listenBehindFence(layer: string, { logsIn = true } = {}) {
   const events: string[] = []
   const accept = vi.fn((transport) => {
     if (logsIn) transport.loggedIn()
-    return { receive: (chunk) => events.push(String(chunk)), transportClosed: () => events.push('closed') }
+    return {
+      receive: (chunk, bytes) => events.push(chunk.toString('utf8', 0, bytes)),
+      transportClosed: () => events.push('closed'),
+    }
   })
   const connections = { max: 1, open: 0 }
   const listener = await TcpListener.listen(
     { protocol: { accept }, address: { host: '127.0.0.1', port: 0 }, resets: true, connections, ...LAYERS[layer] },
-    { broker: { turn: { scheduler } }, fence, log, preLoginLimiter: new PreLoginLimiter({ inAll: 1, perAddress: 1 }) },
+    {
+      broker: { turn: { scheduler }, memory: { shares: { input: { bytes: 0, limitBytes: 1 } } } },
+      fence,
+      log,
+      preLoginLimiter: new PreLoginLimiter({ inAll: 1, perAddress: 1 }),
+    },
   )
   onTestFinished(() => {
     listener.close()
@@ -127,6 +136,23 @@ test('a WebSocket that is reset does not wait for its held input', async () => {
 
   socket.resetAndDestroy()
   await expect.poll(() => events).toEqual(['closed'])
+})
+
+test.runIf(process.platform === 'linux')('FINISH-1: a failed write does not discard unread input', async () => {
+  const { events, fence, accept, port } = await listenBehindFence('TCP')
+  fence.isInputHeld = false
+  const socket = connect(port, '127.0.0.1')
+  const transport = await until(() => accept.mock.calls[0]?.[0])
+  transport.pauseReading()
+
+  socket.end('disconnect', () => socket.destroy())
+  await once(socket, 'close')
+  await until(() => {
+    transport.write(Buffer.from('heartbeat'), () => {})
+    return events.includes('closed')
+  })
+
+  expect(events).toEqual(['disconnect', 'closed'])
 })
 
 describe.each(['TLS', 'WebSocket'])('over %s', (layer) => {

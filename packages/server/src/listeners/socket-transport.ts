@@ -58,6 +58,10 @@ export class SocketTransport implements Transport {
     }
   }
 
+  get isLoggedIn(): boolean {
+    return this.#isLoggedIn
+  }
+
   get pendingInputBytes(): number {
     return this.#socket.pendingInputBytes ?? 0
   }

@@ -17,6 +17,7 @@ import { decryptInto, readingInto } from './shared-read-buffer.ts'
 import { encryptInSlices } from './sliced-encryption.ts'
 import { SocketTransport } from './socket-transport.ts'
 import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
+import { readBeforeFailure } from './unread-input.ts'
 import type { WebSocketAcceptor, WebSocketOptions } from './web-socket/web-socket-acceptor.ts'
 
 const READ_BYTES = 262_144
@@ -219,7 +220,21 @@ export class TcpListener {
     if (client.transport !== undefined) client.transport.descriptor = descriptorOf(socket)
     if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
     if (socket === accepted) this.#listenTo(socket, client)
+    else this.#readBeforeFailure(socket, client)
     socket.resume()
+  }
+
+  #readBeforeFailure(socket: Socket, client: Client): void {
+    const { transport } = client
+    if (transport === undefined) return
+    readBeforeFailure(socket, transport, this.#readBuffer, (bytes) => {
+      const { fence, broker } = this.#dependencies
+      // A failed socket does not wait for the fence.
+      if (!transport.isLoggedIn || fence.holdsInput || transport.hasHeldInput) return false
+      client.connection?.receive(this.#readBuffer, bytes)
+      const { input } = broker.memory.shares
+      return input.bytes < input.limitBytes
+    })
   }
 
   /** Starts a connection after its TLS handshake. */

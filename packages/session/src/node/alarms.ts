@@ -9,11 +9,17 @@ import { grouped } from '@warren/kernel'
 export type AlarmKind = 'memory' | 'disk'
 
 const KINDS = ['memory', 'disk'] as const
+/** The input that may pass one alarm (FINISH-3). A vhost's limit exceeds the socket buffers of a connection. */
+const VHOST_EXEMPT_BYTES_MAX = 16 * 1024 ** 2
+/** Less than the default `disk_free_limit`. */
+const NODE_EXEMPT_BYTES_MAX = 2 * VHOST_EXEMPT_BYTES_MAX
 
 export class Alarms {
   readonly #raised = new Set<AlarmKind>()
   #reason: string | undefined = undefined
   #reasonsByVhost = new Map<string, string>()
+  /** By blocked vhost: the input that has passed since its block began. */
+  readonly #exemptBytes = new Map<string, number>()
 
   /** The reason of the nodes' alarms; undefined while there is none. */
   get reason(): string | undefined {
@@ -31,10 +37,20 @@ export class Alarms {
     return this.#raised.has(kind)
   }
 
+  /** Counts input that is processed despite an alarm. Returns false, and counts nothing, if it exceeds the limits. */
+  takeExemption(vhost: string, bytes: number): boolean {
+    const vhostBytes = (this.#exemptBytes.get(vhost) ?? 0) + bytes
+    const nodeBytes = [...this.#exemptBytes.values()].reduce((sum, each) => sum + each, bytes)
+    if (vhostBytes > VHOST_EXEMPT_BYTES_MAX || nodeBytes > NODE_EXEMPT_BYTES_MAX) return false
+    this.#exemptBytes.set(vhost, vhostBytes)
+    return true
+  }
+
   set(kind: AlarmKind, isRaised: boolean): void {
     if (isRaised) this.#raised.add(kind)
     else this.#raised.delete(kind)
     this.#reason = this.#raised.size === 0 ? undefined : lowOn((one) => this.#raised.has(one))
+    this.#renewExemptions()
   }
 
   /** Replaces the alarms of all vhosts. Returns the vhosts whose alarms have changed, with their new reasons. */
@@ -46,9 +62,15 @@ export class Alarms {
       after.set(vhost, truncateKey(reason)) // The reason is a short string, like a routing key.
     }
     this.#reasonsByVhost = after
+    this.#renewExemptions()
 
     const changed = [...before.keys(), ...after.keys()].filter((vhost) => before.get(vhost) !== after.get(vhost))
     return new Map(changed.map((vhost) => [vhost, after.get(vhost)]))
+  }
+
+  #renewExemptions(): void {
+    for (const vhost of this.#exemptBytes.keys())
+      if (this.reasonFor(vhost) === undefined) this.#exemptBytes.delete(vhost)
   }
 }
 

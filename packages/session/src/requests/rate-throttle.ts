@@ -21,6 +21,11 @@ export class RateThrottle {
     this.#connection = connection
   }
 
+  /** Whether the connection's user or vhost has a rate limit. */
+  get isLimited(): boolean {
+    return this.#all.of(this.#connection.vhost, this.#connection.user).length > 0
+  }
+
   /** The limit for which a publish waits. Undefined if none waits. */
   get reason(): string | undefined {
     const [meter] = this.#waiting?.values() ?? []

@@ -31,6 +31,8 @@ export interface ClientTransport {
 export interface Transport extends ClientTransport {
   /** From the `Authorization` header of a WebSocket's upgrade request. They have not been checked. */
   readonly httpCredentials?: Credentials | undefined
+  /** Input has arrived, and waits until the node may serve clients again (FENCE-2). */
+  readonly hasHeldInput?: boolean
   /** Sends `buffer` in order. Its bytes belong to the transport until `done`, which is called even after a failure. */
   write(buffer: Buffer, done: () => void): void
   /** Like `write` for each of `parts`, with fewer system calls. `bytes` is their total size. */
