@@ -127,6 +127,20 @@ test('a connection that the node has ended does not wait for its held input', ()
   expect(report).toHaveBeenCalledOnce()
 })
 
+test('the close of a paused TLS socket is reported when reading resumes', async () => {
+  const transport = new SocketTransport({ pause: () => {}, destroyed: true }, {}, { tls: {} }, () => {})
+  const report = vi.fn()
+  transport.loggedIn()
+  transport.pauseReading()
+  transport.socketClosed(undefined, report)
+  await nextTurn()
+  expect(report).not.toHaveBeenCalled()
+
+  transport.resumeReading()
+  await nextTurn()
+  expect(report).toHaveBeenCalledOnce()
+})
+
 test('a WebSocket that is reset does not wait for its held input', async () => {
   const { events, accept, port } = await listenBehindFence('WebSocket')
   const webSocket = new WebSocket(`ws://127.0.0.1:${port}/`)

@@ -126,6 +126,7 @@ export class SocketTransport implements Transport {
 
   resumeReading(): void {
     this.#isPaused = false
+    if (!this.#delaysClose) this.#releaseClose()
     this.#readAgain()
   }
 
@@ -141,25 +142,32 @@ export class SocketTransport implements Transport {
 
   releaseReading(): void {
     this.#heldChunkCount -= 1
-    if (!this.hasHeldInput) this.#releaseClose()
+    if (!this.#delaysClose) this.#releaseClose()
     this.#readAgain()
   }
 
   /**
-   * FENCE-2. A TLS socket or a WebSocket closes even while it is paused, so `report` waits for the held input, which may
-   * contain acknowledgements or a DISCONNECT. `destroy` ends the wait, so the protocol's deadlines still apply. An
-   * unauthenticated connection does not wait, because the pre-login limit counts only open sockets.
+   * FENCE-2. A WebSocket closes even while it is paused, and so does a TLS socket whose last read includes its end. So
+   * `report` waits for the held input, which may contain acknowledgements or a DISCONNECT. `destroy` ends the wait, so
+   * the protocol's deadlines still apply. An unauthenticated connection does not wait, because the pre-login limit
+   * counts only open sockets.
    *
    * A failed socket does not wait, and any output ends the wait. Otherwise a consumer without acknowledgements would
    * keep losing messages to the closed socket.
    */
   socketClosed(error: Error | undefined, report: () => void): void {
     const mayWait = error === undefined && this.#isLoggedIn && !this.#isClosedByNode
-    if (!this.hasHeldInput || !mayWait) {
+    if (!this.#delaysClose || !mayWait) {
       report()
       return
     }
     this.#heldClose = report
+  }
+
+  /** As with plain TCP, the protocol learns of the end of a TLS socket only when it reads again. */
+  get #delaysClose(): boolean {
+    const { tls, isWebSocket } = this.facts
+    return this.hasHeldInput || (this.#isPaused && tls !== undefined && isWebSocket !== true)
   }
 
   /** Like a socket's own event, the report never comes during a call from the protocol. */

@@ -152,8 +152,6 @@ export class TcpListener {
 
   #arrive(accepted: Socket): void {
     const { broker, proxyTimeoutMs, preLoginLimiter } = this.#dependencies
-    broker.turn.scheduler.turnEnd.extend()
-
     const own = endpointsOf(accepted)
     if (own === undefined) {
       accepted.destroy() // The client has already disconnected.
@@ -163,6 +161,9 @@ export class TcpListener {
       this.#refuse(accepted, own, `max_connections of ${this.spec.plugin} reached`)
       return
     }
+    // Accepting faster than clients log in would exceed the limits for unauthenticated connections.
+    if (preLoginLimiter.isFarBelowLimits) broker.turn.scheduler.turnEnd.extend()
+
     if (proxyTimeoutMs === undefined) {
       this.#enter(accepted, own, NO_BYTES)
       return
