@@ -125,6 +125,7 @@ test('input beyond the read-ahead waits in its socket for the end of an alarm', 
   expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
 
   cluster.node().broker.setAlarm('disk', false)
+  await cluster.quiet()
   await cluster.pass(100)
   expect(first.transport.isPaused).toBe(false)
   first.send(readings(2)[1], DISCONNECT)
