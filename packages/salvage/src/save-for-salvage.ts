@@ -9,22 +9,12 @@
  * SAVE-3 The files of an incomplete attempt are deleted before the next attempt, because the cluster may have changed
  * and need fewer messages. Complete files always stay. If the node then loses another partition, it adds more files.
  */
-import { NOTES, withoutReceivedFrom } from '@warren/broker'
-import {
-  assert,
-  type Disk,
-  type Epoch,
-  grouped,
-  type Log,
-  type LogIndex,
-  type NodeId,
-  type Position,
-  type QueueUid,
-} from '@warren/kernel'
+import { NOTES } from '@warren/broker'
+import { assert, type Disk, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
-import { readProducerNote, SettleRanges } from '@warren/queue'
-import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
+import type { Crc32, MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import { runsBelow } from './copies/runs.ts'
+import { dropFromLog, offsetOf } from './drop-from-log.ts'
 import { SalvageStore } from './files/salvage-store.ts'
 import {
   enqueuedPartsOf,
@@ -63,9 +53,6 @@ interface SaveForSalvageOptions {
   readonly peers: SalvagePeers
   readonly log: Log
 }
-
-/** A settle record counts its ranges in 16 bits. */
-const RANGES_MAX = 4096
 
 /** Returns `recovered` without the messages that left the log. Does nothing unless a history was lost. */
 export async function saveForSalvage(options: SaveForSalvageOptions): Promise<RecoveredQueues> {
@@ -229,94 +216,4 @@ function endOf({ lineage, appliedIndex = 0 }: LostHistory, lost: LostQueue | und
 /** The common prefix of the files that are saved from this history. */
 function prefixOf({ incarnation, lineage, part }: LostHistory): string {
   return `${String(incarnation).padStart(10, '0')}-${lineage}-${part}-`
-}
-
-async function dropFromLog(
-  options: SaveForSalvageOptions,
-  dropped: NonNullable<LostHistory['dropped']>,
-): Promise<void> {
-  const { messageLog, recovered, metadata } = options
-  for (const { uid, from, isOtherQueue } of dropped) {
-    const queue = recovered.get(uid)
-    if (queue === undefined) continue
-
-    // The notes of another queue with this uid would mislead the winning side's queue.
-    const notes = isOtherQueue === true ? forgetNotes(messageLog, uid, queue.notes, () => true) : queue.notes
-    const remaining = drop(messageLog, uid, withoutReceivedFrom(uid, { ...queue, notes }, from, messageLog), from)
-    if (metadata.queueByUid(uid) !== undefined) recovered.set(uid, remaining)
-    else {
-      messageLog.releaseQueue(uid)
-      recovered.delete(uid)
-    }
-  }
-
-  // SAVE-2. The caller forgets the history next.
-  await durable(messageLog)
-}
-
-/** Settles and releases the messages with index `from` or higher, and returns the others. */
-function drop(messageLog: MessageLog, uid: QueueUid, queue: RecoveredQueue, from: number): RecoveredQueue {
-  const { positions, indexes, bodies, lastIndex, lastEpoch, notes } = queue
-  const first = offsetOf(from, indexes)
-  const settled = new SettleRanges()
-  const write = (): void => {
-    messageLog.appendSettle(uid, lastEpoch, lastIndex, settled.firsts, settled.counts, settled.size)
-    settled.clear()
-  }
-  for (let i = first; i < indexes.length; i += 1) {
-    settled.add(indexes[i] as LogIndex) // i < length.
-    messageLog.releaseFrom(uid, positions[i] as Position)
-    if (settled.size === RANGES_MAX) write()
-  }
-  if (settled.size > 0) write()
-
-  return {
-    positions: positions.subarray(0, first),
-    indexes: indexes.subarray(0, first),
-    bodies: bodies.subarray(0, first),
-    lastIndex: Math.min(lastIndex, Math.max(0, from - 1)) as LogIndex,
-    lastEpoch: lastEpoch as Epoch,
-    notes: first === indexes.length ? notes : forgetNotes(messageLog, uid, notes, isProducer),
-  }
-}
-
-/** A queue that no longer has all messages of its producers forgets them. Resent publishes then count as unknown. */
-function isProducer(key: string, text: string): boolean {
-  return readProducerNote(key, text) !== undefined
-}
-
-function forgetNotes(messageLog: MessageLog, uid: QueueUid, notes: Notes, isForgotten: typeof isProducer): Notes {
-  const left = new Map(notes)
-  for (const [key, text] of notes) {
-    if (!isForgotten(key, text)) continue
-    left.delete(key)
-    messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, key, '')
-  }
-  return left
-}
-
-/** Resolves once all appends so far are synced. A disk failure stops the process. */
-function durable(messageLog: MessageLog): Promise<void> {
-  const { appendedSequence } = messageLog
-  if (messageLog.durableSequence >= appendedSequence) return Promise.resolve()
-  return new Promise((resolve) => {
-    messageLog.onDurable = (upTo) => {
-      if (upTo < appendedSequence) return
-      messageLog.onDurable = () => {}
-      resolve()
-    }
-    messageLog.flush()
-  })
-}
-
-/** The offset of the first of the ascending `indexes` that is at least `index`, or their length if there is none. */
-function offsetOf(index: number, indexes: Float64Array): number {
-  let [low, high] = [0, indexes.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((indexes[middle] as number) < index)
-      low = middle + 1 // Within bounds.
-    else high = middle
-  }
-  return low
 }
