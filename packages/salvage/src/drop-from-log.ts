@@ -40,17 +40,7 @@ export async function dropFromLog(options: DropOptions, dropped: NonNullable<Los
 function drop(messageLog: MessageLog, uid: QueueUid, queue: RecoveredQueue, from: number): RecoveredQueue {
   const { positions, indexes, bodies, lastIndex, lastEpoch, notes } = queue
   const first = offsetOf(from, indexes)
-  const settled = new SettleRanges()
-  const write = (): void => {
-    messageLog.appendSettle(uid, lastEpoch, lastIndex, settled.firsts, settled.counts, settled.size)
-    settled.clear()
-  }
-  for (let i = first; i < indexes.length; i += 1) {
-    settled.add(indexes[i] as LogIndex) // i < length.
-    messageLog.releaseFrom(uid, positions[i] as Position)
-    if (settled.size === RANGES_MAX) write()
-  }
-  if (settled.size > 0) write()
+  settle(messageLog, uid, queue, { indexes: indexes.subarray(first), positions: positions.subarray(first) })
 
   return {
     positions: positions.subarray(0, first),
@@ -58,16 +48,41 @@ function drop(messageLog: MessageLog, uid: QueueUid, queue: RecoveredQueue, from
     bodies: bodies.subarray(0, first),
     lastIndex: Math.min(lastIndex, Math.max(0, from - 1)) as LogIndex,
     lastEpoch: lastEpoch as Epoch,
-    notes: first === indexes.length ? notes : forgetNotes(messageLog, uid, notes, isProducer),
+    notes: first === indexes.length ? notes : forgetProducers(messageLog, uid, notes),
   }
 }
 
-/** A queue that no longer has all messages of its producers forgets them. Resent publishes then count as unknown. */
-function isProducer(key: string, text: string): boolean {
-  return readProducerNote(key, text) !== undefined
+/** Settles and releases some messages of the queue. */
+export function settle(
+  messageLog: MessageLog,
+  uid: QueueUid,
+  { lastEpoch, lastIndex }: RecoveredQueue,
+  { indexes, positions }: Pick<RecoveredQueue, 'indexes' | 'positions'>,
+): void {
+  const settled = new SettleRanges()
+  const write = (): void => {
+    messageLog.appendSettle(uid, lastEpoch, lastIndex, settled.firsts, settled.counts, settled.size)
+    settled.clear()
+  }
+  for (let i = 0; i < indexes.length; i += 1) {
+    settled.add(indexes[i] as LogIndex) // i < length.
+    messageLog.releaseFrom(uid, positions[i] as Position)
+    if (settled.size === RANGES_MAX) write()
+  }
+  if (settled.size > 0) write()
 }
 
-function forgetNotes(messageLog: MessageLog, uid: QueueUid, notes: Notes, isForgotten: typeof isProducer): Notes {
+/** A queue that no longer has all messages of its producers forgets them. Resent publishes then count as unknown. */
+export function forgetProducers(messageLog: MessageLog, uid: QueueUid, notes: Notes): Notes {
+  return forgetNotes(messageLog, uid, notes, (key, text) => readProducerNote(key, text) !== undefined)
+}
+
+function forgetNotes(
+  messageLog: MessageLog,
+  uid: QueueUid,
+  notes: Notes,
+  isForgotten: (key: string, text: string) => boolean,
+): Notes {
   const left = new Map(notes)
   for (const [key, text] of notes) {
     if (!isForgotten(key, text)) continue

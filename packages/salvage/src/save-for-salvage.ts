@@ -8,12 +8,17 @@
  * SAVE-2 The lost history is remembered until the messages have durably left the log.
  * SAVE-3 The files of an incomplete attempt are deleted before the next attempt, because the cluster may have changed
  * and need fewer messages. Complete files always stay. If the node then loses another partition, it adds more files.
+ * SAVE-4 If the disk has no space for the files, the messages are moved instead, and SAVE-1 holds for each segment of the
+ * log (move-messages.ts). Those that the winning side may need from this node's log are still copied.
+ * SAVE-5 The old site's saved messages leave its log at once, unless the promoted queue has them. Otherwise a second
+ * promotion would find them both in the queue and in a file.
  */
 import { NOTES } from '@warren/broker'
-import { assert, type Disk, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
+import { assert, type Disk, DiskFullError, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
+import { completeReplicas, type Metadata, type QueueRecord } from '@warren/model'
+import { IndexRuns } from '@warren/queue'
 import type { Crc32, MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
-import { runsBelow } from './copies/runs.ts'
+import { type Runs, runsBelow, toRuns } from './copies/runs.ts'
 import { dropFromLog, offsetOf } from './drop-from-log.ts'
 import { SalvageStore } from './files/salvage-store.ts'
 import {
@@ -39,7 +44,8 @@ import {
 import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
 import { endAtPromotion, lostQueuesOf } from './history/standby-history.ts'
-import { askPromotedIndexes, type PromotedQueue, type SalvagePeers } from './salvage-question.ts'
+import { moveMessages, type QueueToMove } from './move-messages.ts'
+import { askPromotedIndexes, askStored, type PromotedQueue, type SalvagePeers } from './salvage-question.ts'
 
 interface SaveForSalvageOptions {
   /** The data directory. */
@@ -78,15 +84,71 @@ export async function saveForSalvage(options: SaveForSalvageOptions): Promise<Re
   return recovered
 }
 
+/** The messages of one queue that are saved. */
+interface QueueSave extends QueueToMove, Pick<SalvagePlan, 'keepFrom'> {
+  /** PLAN-7 */
+  readonly damaged: Runs
+  /** Undefined unless the prepared parts of commits are saved too. */
+  readonly isUndecided: ((id: string, coordinator: QueueUid) => boolean) | undefined
+}
+
 async function saveQueues(
   options: SaveForSalvageOptions,
   history: LostHistory,
 ): Promise<NonNullable<LostHistory['dropped']>> {
-  const { disk, metadata, self, recovered } = options
+  const { disk, self, log } = options
   const store = await SalvageStore.open(disk)
   assert(history.dropped === undefined, 'SAVE-3: complete files are never deleted')
   await store.clear(prefixOf(history))
+  const { saves, dropped } = await planQueues(options, history)
+  const dependencies = { ...options, store }
 
+  // SALVAGE-3. The former mirrors ask this node about the queues that it led.
+  const led = new Map<QueueUid, readonly NodeId[]>()
+  for (const { uid, leader, mayHaveMore = [] } of history.queues) if (leader === self) led.set(uid, mayHaveMore)
+
+  const copy = async (): Promise<void> => {
+    for (const save of saves) await copyQueue(dependencies, prefixOf(history), save)
+    await store.addLed(history.lineage, led)
+  }
+  const tryWriting = async (write: () => Promise<void>): Promise<boolean> => {
+    try {
+      await write()
+      return true
+    } catch (error) {
+      if (!(error instanceof DiskFullError)) throw error
+      await store.clear(prefixOf(history))
+      await store.sweep()
+      return false
+    }
+  }
+  if (await tryWriting(copy)) return dropped
+
+  // SAVE-4
+  log.warn('salvage: no disk space for a copy of the messages: moving them out of the log in steps')
+  if (await tryWriting(() => moveMessages(dependencies, prefixOf(history, '.'), saves).then(copy))) return dropped
+  throw new DiskFullError(
+    'no disk space to save the messages that only this node has. None is lost. Add space, and start the node again',
+  )
+}
+
+async function copyQueue(
+  dependencies: SaveForSalvageOptions & { readonly store: SalvageStore },
+  prefix: string,
+  { facts, queue, keepFrom, comparedBelow, damaged, isUndecided }: QueueSave,
+): Promise<void> {
+  const unmoved = dependencies.recovered.get(facts.uid) ?? queue
+  const toSave = { title: `${prefix}${facts.uid}`, facts, queue: unmoved }
+  await saveMessages(dependencies, toSave, offsetOf(keepFrom, unmoved.indexes), comparedBelow)
+  await saveDamagedMessages(dependencies, toSave, damaged)
+  if (isUndecided !== undefined) await savePreparedParts(dependencies, { ...toSave, queue }, isUndecided)
+}
+
+async function planQueues(
+  options: SaveForSalvageOptions,
+  history: LostHistory,
+): Promise<{ readonly saves: readonly QueueSave[]; readonly dropped: readonly DroppedMessages[] }> {
+  const { metadata, self, recovered } = options
   const known = new Map(lostQueuesOf(history, metadata, self).map((queue) => [queue.uid, queue]))
   const role = promotionRole(history, metadata, self)
   const promotedQueues = role === undefined ? undefined : await promotedQueuesOf(options, history)
@@ -95,7 +157,9 @@ async function saveQueues(
   const isUndecided = (id: string, coordinator: QueueUid): boolean =>
     known.get(coordinator)?.leader === self && recovered.get(coordinator)?.notes.has(NOTES.commitHead + id) !== true
 
+  const saves: QueueSave[] = []
   const dropped: DroppedMessages[] = []
+  const unresponsive = new Set<NodeId>()
   for (const [uid, queue] of recovered) {
     // The two sides can have given one uid to different queues.
     const lost = known.get(uid)
@@ -114,24 +178,45 @@ async function saveQueues(
     const end = endOf(history, lost) ?? (role && found && endAtPromotion(history, metadata, found, self))
     const promoted = promotedQueues?.get(uid)
     const plan = planOf(options, history, { uid, lost, end, found, queue }, promoted?.index)
-    const toSave = {
-      title: `${prefixOf(history)}${uid}`,
-      facts: factsOf(options, history, { uid, lost, end, found, queue }),
-      queue,
-    }
-    await saveMessages({ ...options, store }, toSave, offsetOf(plan.keepFrom, queue.indexes), plan.comparedBelow)
-    if (promoted !== undefined && found !== undefined && !isSavedWhole(found)) {
-      await saveDamagedMessages({ ...options, store }, toSave, runsBelow(promoted.damaged, plan.keepFrom)) // PLAN-7
-    }
-    if (role === 'oldSite' && lost !== undefined) await savePreparedParts({ ...options, store }, toSave, isUndecided)
-    if (Number.isFinite(plan.dropFrom)) dropped.push({ uid, from: plan.dropFrom, isOtherQueue })
-  }
+    const isReported = promoted !== undefined && found !== undefined && !isSavedWhole(found)
+    const isCountedOn =
+      found !== undefined && [found.leader, ...completeReplicas(found), ...found.parted].includes(self)
+    const hasAny = offsetOf(plan.keepFrom, queue.indexes) < queue.indexes.length || role !== undefined
+    if (hasAny)
+      saves.push({
+        ...plan,
+        facts: factsOf(options, history, { uid, lost, end, found, queue }),
+        queue,
+        moveFrom: isCountedOn ? Math.max(plan.keepFrom, plan.dropFrom) : plan.keepFrom,
+        damaged: isReported ? runsBelow(promoted.damaged, plan.keepFrom) : [],
+        isUndecided: role === 'oldSite' && lost !== undefined ? isUndecided : undefined,
+      })
 
-  // SALVAGE-3. The former mirrors ask this node about the queues that it led.
-  const led = new Map<QueueUid, readonly NodeId[]>()
-  for (const { uid, leader, mayHaveMore = [] } of history.queues) if (leader === self) led.set(uid, mayHaveMore)
-  await store.addLed(history.lineage, led)
-  return dropped
+    const dropsSaved = role === 'oldSite' && isReported && !isCountedOn // SAVE-5
+    const from = dropsSaved ? await firstAbsentFrom(options, found, queue, plan, unresponsive) : plan.dropFrom
+    if (Number.isFinite(from)) dropped.push({ uid, from, isOtherQueue })
+  }
+  return { saves, dropped }
+}
+
+/** SAVE-5. The index from which the queue has no saved message. A leader that does not answer is added to `unresponsive`. */
+async function firstAbsentFrom(
+  { peers, metadata: { lineage } }: SaveForSalvageOptions,
+  { uid, leader }: QueueRecord,
+  { indexes }: RecoveredQueue,
+  { keepFrom, dropFrom }: SalvagePlan,
+  unresponsive: Set<NodeId>,
+): Promise<number> {
+  const runs = toRuns(IndexRuns.of(indexes.subarray(offsetOf(keepFrom, indexes), offsetOf(dropFrom, indexes))))
+  if (runs.length === 0 || unresponsive.has(leader)) return dropFrom
+
+  const stored = await askStored(peers, leader, { lineage, uid, runs })
+  if (stored === undefined) {
+    unresponsive.add(leader)
+    return dropFrom
+  }
+  const [first, count] = stored.at(-1) ?? [keepFrom, 0]
+  return first + count
 }
 
 /** PLAN-4. Asks the new site's leaders before anything is copied. A leader that does not answer is asked again later. */
@@ -213,7 +298,7 @@ function endOf({ lineage, appliedIndex = 0 }: LostHistory, lost: LostQueue | und
   return { leader, epoch, epochs, syncSet, parted, lineage, appliedIndex }
 }
 
-/** The common prefix of the files that are saved from this history. */
-function prefixOf({ incarnation, lineage, part }: LostHistory): string {
-  return `${String(incarnation).padStart(10, '0')}-${lineage}-${part}-`
+/** The common prefix of the files that are saved from this history. That of moved messages ends with a dot. */
+function prefixOf({ incarnation, lineage, part }: LostHistory, end: '-' | '.' = '-'): string {
+  return `${String(incarnation).padStart(10, '0')}-${lineage}-${part}${end}`
 }

@@ -281,3 +281,19 @@ test('a promotion reports the uncovered queues that a switchover had only begun 
   await scenario.bringBack(east)
   expect(await scenario.listed(west[0])).toEqual(['classic 20 kept', 'quorum 20 kept', 'stream 20 kept'])
 })
+
+test('a second promotion before the new copy is complete repeats no kept message (SAVE-5)', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  await scenario.loseEast()
+  west[0].application.directory.standby.feeds.mark = () => {} // No round ends, so the old site applies no settlement.
+  await scenario.bringBack(east)
+  west[0].crash()
+  await scenario.promote(east)
+  await cluster.pass(3_000)
+
+  await scenario.republish(east[0])
+
+  const expected = [...bodies('shared', 20), ...bodies('lost', 5)]
+  for (const queue of QUEUES) expect(await scenario.consume(east[0], queue), queue).toEqual(expected)
+})

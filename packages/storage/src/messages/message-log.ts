@@ -444,6 +444,16 @@ export class MessageLog {
     this.#notes.forget(uid)
   }
 
+  /** The id of the segment that has a live message, or 0 if it is in memory only. Older segments have lower ids. */
+  segmentIdOf(position: Position): number {
+    return (this.#memory.evictedPageOf(position) ?? this.#memory.entryOf(position).page).segment?.id ?? 0
+  }
+
+  /** See `Upkeep.freeSegments`. */
+  freeSegments(lastId: number): Promise<void> {
+    return this.#upkeep.freeSegments(lastId, () => this.flush())
+  }
+
   /** Call before messages are settled that will be released only in later turns. Returns the function to call then. */
   pauseCompaction(): () => void {
     return this.#upkeep.pauseCompaction()

@@ -296,6 +296,10 @@ export class SegmentFiles {
       })
   }
 
+  async removeSpares(): Promise<void> {
+    for (const file of this.#spares.splice(0)) await this.remove(file)
+  }
+
   async close(): Promise<void> {
     await this.#removing
     for (const file of this.#spares) await this.closeFile(file)

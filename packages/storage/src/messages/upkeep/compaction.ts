@@ -21,7 +21,7 @@
  * The work is done in small steps, after each sync and in `maintain`. Disk compaction copies as many bytes as clients
  * append, plus a fixed rate, so it keeps up with them without delaying them noticeably.
  */
-import type { Epoch, LogIndex, Position, QueueUid } from '@warren/kernel'
+import { assert, type Epoch, type LogIndex, type Position, type QueueUid } from '@warren/kernel'
 import {
   ENTRY_COUNT,
   ENTRY_KIND,
@@ -145,6 +145,12 @@ export class Compaction {
     this.#reappendMessage(page, at, target)
     this.#memory.pages.freeIfDone(page)
     return true
+  }
+
+  /** Appends all live messages of the segment again that are in memory, whatever it wastes. */
+  evacuate(segment: Segment): void {
+    assert(this.#pauses === 0, 'COMPACT-6: no settled message is live')
+    for (const page of segment.pages) this.#reappend(page, Number.POSITIVE_INFINITY)
   }
 
   /** Returns the number of bytes appended. */

@@ -41,7 +41,7 @@ export class Upkeep {
   readonly #compaction: Compaction
   readonly #summaries: Summaries
   readonly #lastBlock: LastBlock
-  /** The verifications that wait for a page to be written. */
+  /** The verifications, and `freeSegments`, while they wait for a write. */
   readonly #awaitingStep: (() => void)[] = []
 
   constructor(options: UpkeepOptions) {
@@ -86,6 +86,37 @@ export class Upkeep {
 
   addTarget(position: Position, target: Target): boolean {
     return this.#compaction.addTarget(position, target)
+  }
+
+  /**
+   * Returns the space of the segments up to this id to the file system, one at a time, after appending their live messages
+   * again. It is for a node that has yet to open its queues. The newest segment stays, and so do all from the first one
+   * with a damaged message.
+   */
+  async freeSegments(lastId: number, flush: () => void): Promise<void> {
+    const { retirement, blocks, paging, opened, durableSequence } = this.#options
+    const sync = async (): Promise<void> => {
+      for (flush(); durableSequence() < blocks.appendedSequence; flush()) {
+        await new Promise<void>((resolve) => this.#awaitingStep.push(resolve))
+      }
+    }
+    const retire = async (): Promise<void> => {
+      await sync()
+      await retirement.idle()
+      await opened.files.removeSpares()
+    }
+
+    await retire()
+    for (const segment of retirement.segmentsInUse.filter((each) => each.id <= lastId && each !== blocks.segment)) {
+      this.#compaction.evacuate(segment)
+      for (const evicted of segment.evictedPages) {
+        if (evicted.isDamaged) return
+        await paging.readBack(evicted)
+        this.#compaction.evacuate(segment)
+        await sync()
+      }
+      await retire()
+    }
   }
 
   pauseCompaction(): () => void {
