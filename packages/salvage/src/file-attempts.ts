@@ -21,7 +21,7 @@ import { previewFile } from './preview-file.ts'
 import { QUEUE_FULL } from './queue-room.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
-import { askPublished, type SalvagePeers, salvagePeers } from './salvage-question.ts'
+import { type SalvagePeers, salvagePeers } from './salvage-question.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
 export interface SalvagerOptions {
@@ -123,46 +123,40 @@ export class FileAttempts {
     return this.isKept(tracked) || this.decisionOn(tracked) !== undefined
   }
 
+  /** The state at the start of the attempt alone decides whether it may publish. */
   async attempt(tracked: TrackedFile): Promise<Outcome> {
+    const { registry, store } = this.#options
     const isKept = this.isKept(tracked)
+    const isAutomatic = !this.isShared(tracked)
     if (this.decisionOn(tracked) === 'discard') return this.#delete(tracked, 'salvage: discarded saved messages')
-    if (isKept && !this.#options.registry.isEnabled) return { kind: 'waiting', reason: '' }
+    if (isKept && !registry.isEnabled) return { kind: 'waiting', reason: '' }
 
-    // SALVAGE-3
-    const duty = await this.#dutyFor(tracked.entry.facts)
-    if (duty === 'published') {
-      return this.#delete(tracked, 'salvage: the former queue leader has republished the messages: deleted this copy')
-    }
-    if (this.isShared(tracked)) return this.#attemptShared(tracked, isKept)
-    if (duty !== 'mine') return { kind: 'waiting', reason: duty.reason }
-
-    const queue = this.#target(tracked.entry.facts)
-    if (typeof queue === 'string') return { kind: 'waiting', reason: queue }
-    return (await this.#compare(tracked)) ? this.#republish(tracked) : NOT_COMPARED
-  }
-
-  /** SALVAGE-6. `isKept` is the state at the start of the attempt, which alone decides whether it may publish. */
-  async #attemptShared(tracked: TrackedFile, isKept: boolean): Promise<Outcome> {
-    const { registry, metadata, store } = this.#options
+    // SALVAGE-3, SALVAGE-6
     const isCompared = await this.#compare(tracked)
-    const duty = await registry.dutyFor(this.#host.copyOf(tracked))
+    const duty = await registry.dutyFor(this.#host.copyOf(tracked), { isAutomatic, olderPeers: this.#peers })
     if (duty.kind === 'resolved')
       return this.#delete(tracked, 'salvage: no saved message needs republishing: deleted this copy')
-    if (!isCompared) return NOT_COMPARED
     if (duty.kind === 'waiting') return duty
-    if (isKept) return duty.isCertain ? { kind: 'kept' } : { kind: 'waiting', reason: '' } // SALVAGE-5
+    if (isKept) return isCompared && duty.isCertain ? { kind: 'kept' } : { kind: 'waiting', reason: '' } // SALVAGE-5
 
     const { title, facts } = tracked.entry
-    const staysDeleted = registry.decisionOn(title)?.skipsDeleted === true && this.isTargetDeleted(tracked)
-    if (staysDeleted) return { kind: 'waiting', reason: TARGET_DELETED } // DECISION-4
-    const isMissing = this.#target(facts) === NO_QUEUE
-    const refusal = isMissing ? await declareAgain(metadata, facts.declaration ?? []) : undefined
-    const queue = refusal ?? this.#target(facts)
+    const queue = (await this.#declareIfDecided(tracked)) ?? this.#target(facts)
     if (typeof queue === 'string') return { kind: 'waiting', reason: queue }
+    if (!isCompared) return NOT_COMPARED
 
-    tracked.entry = { ...tracked.entry, facts: limitedTo(facts, duty.contents) }
-    await store.write(tracked.entry)
+    tracked.entry = { title, facts: limitedTo(facts, duty.contents) }
+    if (unpublishedCount(tracked.entry.facts) < unpublishedCount(facts)) await store.write(tracked.entry)
     return this.#republish(tracked)
+  }
+
+  /** Declares a missing queue again, if a decision permits that. Returns the reason if it is refused. */
+  async #declareIfDecided(tracked: TrackedFile): Promise<string | undefined> {
+    const { registry, metadata } = this.#options
+    const { title, facts } = tracked.entry
+    const decision = registry.decisionOn(title)
+    if (decision?.action !== 'republish' || !this.#isDeclarable(facts)) return undefined
+    if (decision.skipsDeleted === true && this.isTargetDeleted(tracked)) return TARGET_DELETED // DECISION-4
+    return declareAgain(metadata, facts.declaration ?? [])
   }
 
   async #delete(tracked: TrackedFile, event: string): Promise<Outcome> {
@@ -205,22 +199,6 @@ export class FileAttempts {
       log.info('salvage: republishing finished', { ...shown(tracked), published: tracked.published - before })
     }
     return outcome
-  }
-
-  /** Decides whether this node must republish the file (SALVAGE-3). */
-  async #dutyFor({
-    leader,
-    lineage,
-    uid,
-  }: SalvageFileFacts): Promise<'mine' | 'published' | { readonly reason: string }> {
-    const { self, metadata } = this.#options
-    const member = metadata.metadata.member(leader)
-    if (leader === self || member === undefined) return 'mine'
-
-    const answer = await askPublished(this.#peers, leader, { lineage: this.#lineage, of: lineage, uid })
-    if (answer === undefined) return { reason: `${member.name}, which led the queue, does not answer` }
-    if (answer === 'no') return { reason: `${member.name}, which led the queue, publishes it` }
-    return answer === 'yes' ? 'published' : 'mine'
   }
 
   /** The target queue, or the reason why there is none. */

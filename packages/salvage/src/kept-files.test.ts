@@ -6,6 +6,7 @@ import { currentCluster, declareQueue, hare, mole } from '../../model/src/metada
 import { LOST, SalvageNode } from '../test-support/salvage-node.ts'
 import { savedCopy } from '../test-support/saved-copies.ts'
 import { CopyRegistry } from './copies/copy-registry.ts'
+import { finishedCopy } from './copies/saved-copy.ts'
 import { SalvageStore } from './files/salvage-store.ts'
 import { declarationOf } from './history/lost-declaration.ts'
 import { Salvager } from './salvager.ts'
@@ -334,4 +335,28 @@ test('a node that was never promoted reports no promoted index', async () => {
   node.handler = node.handlers.get('salvage')
 
   expect(node.ask({ kind: 'promoted', lineage: 0, promotions: 0, uids: [node.uid] })).toMatchObject({ promoted: [0] })
+})
+
+describe('without a decision, a former mirror (SALVAGE-3, SAVED-4)', () => {
+  const finished = (fields = {}) => finishedCopy({ node: mole, uid: 1, lineage: LOST, mayHaveMore: [], ...fields })
+  const open = (fields = {}) =>
+    savedCopy(mole, { lost: { leader: mole, epoch: 1, epochs: [] }, mayHaveMore: [], ...fields })
+
+  test.each([
+    ['waits for a leader that does not answer', undefined, 1, ''],
+    ['waits for a leader that is still in the lost history', { copies: [], lineage: LOST }, 1, ''],
+    ['waits while its leader has a file', { copies: [open({ contents: {} })] }, 1, ''],
+    ['deletes its copy when its leader has finished', { copies: [finished()] }, 0, ''],
+    ['republishes if it may have had more than its leader', { copies: [finished({ mayHaveMore: [hare] })] }, 0, 'abc'],
+    ['republishes if its leader has finished another history', { copies: [finished({ lineage: 3 })] }, 0, 'abc'],
+    ['republishes if its leader cannot read its file', { copies: [open({ isDamaged: true })] }, 0, 'abc'],
+  ])('%s', async (_, answer, files, taken) => {
+    const node = await withFile({ leader: mole })
+    node.answer = answer
+
+    await node.run('republish')
+
+    expect(node.copies).toHaveLength(files)
+    expect(node.taken.join('')).toBe(taken)
+  })
 })

@@ -6,6 +6,7 @@ import { askPeer, jsonObject, type MetadataAccess, type RequestType } from '@war
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import type { SitesRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
+import type { PublishedQuestion } from './copies/older-peers.ts'
 import { countOf, isCount, isRuns, type Runs, toIndexRuns, toRuns } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
 
@@ -18,8 +19,8 @@ const QUEUES_MAX = 100
 const DAMAGED_RUNS_MAX = 200
 
 /**
- * `held` asks a queue's leader which of these messages the queue has. `published` asks a node whether it has
- * republished a queue that it led in the lost history `of`. `promoted` asks a leader for the promoted indexes of its queues
+ * `held` asks a queue's leader which of these messages the queue has. `published` is for older versions
+ * (copies/older-peers.ts). `promoted` asks a leader for the promoted indexes of its queues
  * (promotion-plan.ts) for a history with that many `promotions`. It is sent only after a promotion, so with `WARREN_0_4`.
  *
  * Only a node with the given `lineage` may answer. In another history the indexes may name other messages, and a node
@@ -27,7 +28,7 @@ const DAMAGED_RUNS_MAX = 200
  */
 export type SalvageQuestion =
   | { readonly kind: 'held'; readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs }
-  | { readonly kind: 'published'; readonly lineage: number; readonly of: number; readonly uid: QueueUid }
+  | PublishedQuestion
   | {
       readonly kind: 'promoted'
       readonly lineage: number
@@ -39,16 +40,6 @@ interface StoredAnswer {
   /** Null if the node does not lead the queue, or stopped leading before the messages were safe. */
   readonly held: Runs | null
 }
-
-export interface PublishedAnswer {
-  /**
-   * `yes`: nothing is left to republish. `no`: some messages are left. `unknown`: the node did not lead the queue, has
-   * forgotten it, or cannot read its file.
-   */
-  readonly published: Published
-}
-
-type Published = 'yes' | 'no' | 'unknown'
 
 /** The asking node checks an answer's fields against its question. */
 export type SalvageAnswer = {
@@ -173,17 +164,6 @@ export async function askStored(
     }
   }
   return held
-}
-
-/** Undefined if the node does not answer. */
-export async function askPublished(
-  peers: SalvagePeers,
-  leader: NodeId,
-  asked: { readonly lineage: number; readonly uid: QueueUid; readonly of: number },
-): Promise<Published | undefined> {
-  const question: SalvageQuestion = { kind: 'published', ...asked }
-  const { published } = (await peers.ask(leader, question)) ?? {}
-  return published === 'yes' || published === 'no' || published === 'unknown' ? published : undefined
 }
 
 /** Undefined unless the answer is a subset of `asked`. */

@@ -66,7 +66,7 @@ test('a mirror keeps its copy until the former leader has republished, and then 
   const salvager = await node.start()
   await node.pass(1_000)
   expect(node.asked[0]).toEqual({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 9 })
-  expect(salvager.facts()[0]?.reason).toBe('two, which led the queue, publishes it')
+  expect(salvager.facts()[0]?.reason).toBe('another node has a copy, and republishes it first')
   node.peer = () => ({ published: 'yes' })
   await node.pass(8_000)
   expect(node.taken).toEqual([])

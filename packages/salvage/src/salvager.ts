@@ -4,9 +4,9 @@
  *
  * SALVAGE-1 A message leaves its file only once the queue has confirmed it, or was found to have it.
  * SALVAGE-2 Progress is saved periodically. After a crash some messages are republished twice, and none is lost.
- * SALVAGE-3 The queue's leader in the lost history republishes its messages. A former mirror retains its own copy until
- * that leader reports that it is done. The mirror republishes the copy if the leader knows nothing of the queue, cannot
- * read its file, or has left the cluster. Several mirrors then each do so: a duplicate is better than a loss.
+ * SALVAGE-3 The shares of copies/saved-copy.ts decide which replica republishes. Without a decision, a former mirror yields
+ * only to the queue's former leader, and waits for it while it is a member. If that leader knows nothing of the queue or
+ * cannot read its file, each mirror republishes its copy: a duplicate is better than a loss.
  * SALVAGE-4 A file that cannot be republished stays. It is retried with a backoff of up to five minutes, and when its
  * queue is declared or changed.
  * SALVAGE-5 A *kept* file is republished or discarded only by an operator's decision. The files of a site that has lost to
@@ -19,8 +19,9 @@ import { answerPeers } from '@warren/cluster'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import type { CopySource } from './copies/copy-registry.ts'
+import { answerToOlderMirror } from './copies/older-peers.ts'
 import type { PlannedLoad, RepublishPreview } from './copies/republish-preview.ts'
-import type { Contents, LocalCopy } from './copies/saved-copy.ts'
+import { type Contents, finishedCopy, type LocalCopy, type SavedCopy } from './copies/saved-copy.ts'
 import {
   FileAttempts,
   type Outcome,
@@ -37,7 +38,6 @@ import { QUEUE_FULL } from './queue-room.ts'
 import {
   answerPromoted,
   answerStored,
-  type PublishedAnswer,
   SALVAGE_REQUEST,
   type SalvageAnswer,
   type SalvageQuestion,
@@ -143,6 +143,16 @@ export class Salvager implements CopySource {
       if (uid === undefined || tracked.entry.facts.uid === uid) yield this.#copyOf(tracked)
   }
 
+  /** SAVED-4. The absence of a file proves nothing while another one is unreadable. */
+  finishedCopies(uid: QueueUid): readonly SavedCopy[] {
+    const { self: node } = this.#options
+    const open = [...this.copies(uid)].filter(({ lost }) => lost?.leader === node)
+    return [...this.#led.values()].flatMap(({ lineage, uids, mayHaveMore }) => {
+      const isFinished = uids.includes(uid) && !this.hasUnreadable && !open.some((copy) => copy.lineage === lineage)
+      return isFinished ? finishedCopy({ node, uid, lineage, mayHaveMore: mayHaveMore?.[uid] ?? [] }) : []
+    })
+  }
+
   async preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined> {
     const tracked = this.#byTitle.get(id)
     return tracked && this.#files.preview(tracked, share, planned)
@@ -161,7 +171,7 @@ export class Salvager implements CopySource {
     const { entry, isDamaged, confirmed: published } = tracked
     const { lineage, uid, leader } = entry.facts
     const led = leader === this.#options.self && !this.hasUnreadable ? this.#led.get(lineage) : undefined
-    const isLed = led?.uids.includes(uid) === true && entry.facts.lost !== undefined
+    const isLed = led?.uids.includes(uid) === true && (entry.facts.lost !== undefined || !this.#files.isShared(tracked))
     const copy = {
       ...copyOf(entry),
       mayHaveMore: isLed ? (led.mayHaveMore?.[uid] ?? []) : undefined,
@@ -194,26 +204,16 @@ export class Salvager implements CopySource {
   }
 
   #answer(from: NodeId, question: SalvageQuestion, answer: (result: Result<SalvageAnswer, string>) => void): void {
-    const { port, metadata } = this.#options
+    const { port, metadata, registry } = this.#options
     const reply = (given: SalvageAnswer): void => answer(ok(given))
     if (question.lineage !== metadata.metadata.lineage) answer(fail('this node follows another history'))
     else if (question.kind === 'held') answerStored(question, port, reply)
     else if (question.kind === 'promoted') reply(answerPromoted(question, port, metadata.metadata.sites))
-    else reply({ published: this.#published(question.of, question.uid, from) } satisfies PublishedAnswer)
-  }
-
-  /** SALVAGE-3. After `yes`, the asking mirror deletes its copy. After `unknown`, it republishes that copy. */
-  #published(of: number, uid: number, to: NodeId): PublishedAnswer['published'] {
-    const asked = [...this.#tracked].filter(
-      ({ entry: { facts } }) => facts.uid === uid && facts.lineage === of && facts.leader === this.#options.self,
-    )
-    if (asked.length > 0) return asked.some(({ isDamaged }) => isDamaged) ? 'unknown' : 'no'
-
-    // No file is left, which proves something only if this node led the queue and had all that the mirror has.
-    const { uids, mayHaveMore } = this.#led.get(of) ?? {}
-    const wasLedHere = uids?.includes(uid) === true
-    const mirrorMayHaveMore = mayHaveMore?.[uid]?.includes(to) === true
-    return wasLedHere && !mirrorMayHaveMore && !this.hasUnreadable ? 'yes' : 'unknown'
+    else {
+      const files = Array.from(this.copies(question.uid), (copy) => registry.describe(copy))
+      const copies = [...files, ...this.finishedCopies(question.uid)].filter(({ lineage }) => lineage === question.of)
+      reply(answerToOlderMirror(copies, from))
+    }
   }
 
   #add(entry: SalvageEntry): void {

@@ -23,8 +23,9 @@ import {
   type Timer,
   type Timers,
 } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
+import { WARREN_0_4, WARREN_0_5 } from '@warren/model'
 import { DecisionFile } from './decision-file.ts'
+import { copiesOfOlderLeader, type OlderPeers } from './older-peers.ts'
 import { RepublishLocks } from './republish-locks.ts'
 import {
   type PlannedLoad,
@@ -53,6 +54,8 @@ const TAKEOVER_WAIT_MS = 60_000
 export interface CopySource {
   /** With a uid, only the copies of that queue. */
   copies(uid: QueueUid | undefined): Iterable<LocalCopy>
+  /** SAVED-4 */
+  finishedCopies?(uid: QueueUid): readonly SavedCopy[]
   /** The dry run of republishing `share`. Undefined if the source has no such copy. */
   preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined>
   /** Called when the source should act on the decisions. */
@@ -86,6 +89,8 @@ type Question =
 interface Answer {
   readonly copies: readonly SavedCopy[]
   readonly hasMore: boolean
+  /** A node that is still in a lost history does not know yet what it will save. Older versions omit the field. */
+  readonly lineage?: number
 }
 
 const NO_COPIES: Answer = { copies: [], hasMore: false }
@@ -101,6 +106,12 @@ const COPIES_REQUEST: RequestType<Question, Answer> = {
   ),
   answer: jsonObject(({ copies }) => Array.isArray(copies) && copies.every(isSavedCopy)),
   timeoutMs: 5_000,
+}
+
+interface DutyOptions {
+  /** The copy is republished without a decision. It yields only to its former leader, for as long as that is a member. */
+  readonly isAutomatic?: boolean
+  readonly olderPeers?: OlderPeers
 }
 
 export interface GatheredCopies {
@@ -187,12 +198,23 @@ export class CopyRegistry {
     return { copies, unanswered: nodes.filter((_, at) => answers[at] === undefined) }
   }
 
-  async dutyFor(local: LocalCopy): Promise<Duty> {
-    const { copies, unanswered } = await this.gather({ uid: local.uid })
+  /** The one place that decides which replica republishes a message. */
+  async dutyFor(local: LocalCopy, options: DutyOptions = {}): Promise<Duty> {
+    const isAutomatic = options.isAutomatic === true
+    const isMirror = local.lost !== undefined && local.lost.leader !== this.self
+    const leader = isMirror ? this.#options.metadata.metadata.member(local.lost.leader) : undefined
+    const ofLeader = leader === undefined ? [] : await this.#copiesOfLeader(leader.id, local, options)
+    if (isAutomatic && ofLeader === undefined)
+      return { kind: 'waiting', reason: `${leader?.name}, which led the queue, does not answer` }
+
+    const { copies: gathered, unanswered } = isAutomatic
+      ? { copies: [], unanswered: [] }
+      : await this.gather({ uid: local.uid })
+    const copies = [...gathered, ...(ofLeader ?? [])]
     const own = this.describe(local)
 
-    // DECISION-3. A former leader's resolved copy may be one of several, so SAVED-4 does not apply to it alone.
-    const resolved = copies.filter(({ isResolved }) => isResolved).map((copy) => ({ ...copy, mayHaveMore: undefined }))
+    // DECISION-3. A former leader's resolved copy may be one of several, so SAVED-4 applies only to its finished one.
+    const resolved = copies.filter(({ isResolved }) => isResolved).map(withoutOpenClaim)
     const open = shareOf(own, resolved)
     if (own.isResolved || open.messages === 0) return { kind: 'resolved' }
 
@@ -206,6 +228,27 @@ export class CopyRegistry {
       : unanswered.filter((node) => own.decision?.nodes.includes(node) && this.#isAwaited(node))
     if (awaited.length > 0) return { kind: 'waiting', reason: 'a node that may be republishing them does not answer' }
     return { kind: 'own', contents: open.contents, isCertain: unanswered.length === 0 }
+  }
+
+  /** The copies of the former leader that `gather` does not supply. Undefined if it does not answer. */
+  async #copiesOfLeader(
+    leader: NodeId,
+    local: LocalCopy,
+    { isAutomatic, olderPeers }: DutyOptions,
+  ): Promise<readonly SavedCopy[] | undefined> {
+    const { featureFlags, lineage } = this.#options.metadata.metadata
+    if (olderPeers !== undefined && !featureFlags.has(WARREN_0_5.name)) {
+      const implied = await copiesOfOlderLeader(olderPeers, leader, local, lineage)
+      return implied?.filter(({ isFinished }) => isAutomatic || isFinished)
+    }
+    if (isAutomatic !== true) return []
+
+    // The leader asks no mirror before it republishes, so its copies count as started.
+    const copies = await this.#copiesOn(leader, { uid: local.uid })
+    const led = copies?.filter(
+      (copy) => copy.lineage === local.lineage && (copy.isFinished || copy.lost?.leader === leader),
+    )
+    return led?.map((copy) => ({ ...copy, isStarted: true }))
   }
 
   #isAwaited(node: NodeId): boolean {
@@ -268,7 +311,7 @@ export class CopyRegistry {
     }
     switch (question.kind) {
       case 'copies':
-        respond(ok(pageOf(this.ownCopies(question), question.after)))
+        respond(ok({ ...pageOf(this.ownCopies(question), question.after), lineage: this.#lineage }))
         break
       case 'decide':
         this.#decide(question.ids, question.decision).then(
@@ -285,6 +328,10 @@ export class CopyRegistry {
     }
   }
 
+  get #lineage(): number {
+    return this.#options.metadata.metadata.lineage
+  }
+
   #local(uid: QueueUid | undefined): readonly LocalCopy[] {
     return this.#sources.flatMap((source) => [...source.copies(uid)])
   }
@@ -297,7 +344,8 @@ export class CopyRegistry {
       const isGone = (uid === undefined || record.uid === uid) && !copies.has(record.id)
       if (isGone && (isAbsenceProof || record.isResolved)) copies.set(record.id, { ...record, isResolved: true })
     }
-    return [...copies.values()].filter(
+    const finished = uid === undefined ? [] : this.#sources.flatMap((source) => source.finishedCopies?.(uid) ?? [])
+    return [...copies.values(), ...finished].filter(
       (copy) => (vhost === undefined || copy.vhost === vhost) && (queue === undefined || copy.queue === queue),
     )
   }
@@ -307,7 +355,7 @@ export class CopyRegistry {
     const pages: (readonly SavedCopy[])[] = []
     for (let after = ''; ; ) {
       const answer = await this.#ask(node, { ...filter, kind: 'copies', after })
-      if (answer === undefined) return undefined
+      if (answer === undefined || (answer.lineage ?? this.#lineage) !== this.#lineage) return undefined
       pages.push(answer.copies)
 
       const last = answer.copies.at(-1)
@@ -354,6 +402,10 @@ export class CopyRegistry {
       for (const { id } of obsolete) records.delete(id)
     })
   }
+}
+
+function withoutOpenClaim(copy: SavedCopy): SavedCopy {
+  return copy.isFinished === true ? copy : { ...copy, mayHaveMore: undefined }
 }
 
 function pageOf(all: readonly SavedCopy[], after: string): Answer {

@@ -8,6 +8,7 @@
  * for its own messages: any other message of such a node needs a new decision.
  * SAVED-3 Two copies have the same message only under the same index of an epoch that both histories share.
  * SAVED-4 The queue's former leader also answers for the messages that only its mirrors have, because it had settled them.
+ * Once it has no file of the queue left, it reports an empty *finished* copy, which resolves theirs.
  * SAVED-5 One replica can have enqueued the messages of a commit that another has only prepared. They are the same messages.
  */
 import { EPOCH_INDEXES, type NodeId, type QueueUid } from '@warren/kernel'
@@ -82,6 +83,22 @@ export interface SavedCopy extends LocalCopy {
   readonly decision: Decision | undefined
   /** All its messages have been republished or discarded. */
   readonly isResolved: boolean
+  /** SAVED-4. Older versions report no such copy. */
+  readonly isFinished?: boolean
+}
+
+/** SAVED-4 */
+export function finishedCopy(led: Pick<SavedCopy, 'node' | 'uid' | 'lineage' | 'mayHaveMore'>): SavedCopy {
+  const identity = {
+    id: `led-${led.lineage}-${led.uid}`,
+    kind: 'queue',
+    vhost: '',
+    queue: '',
+    lost: undefined,
+  } as const
+  const amounts = { contents: {}, messages: 0, bytes: 0, published: 0 }
+  const status = { state: 'waiting', reason: '', isStarted: true, isDamaged: false, decision: undefined } as const
+  return { ...led, ...identity, ...amounts, ...status, isResolved: true, isFinished: true }
 }
 
 /** The messages of `copy` that belong to none of `others`, which are copies of the same uid. */
