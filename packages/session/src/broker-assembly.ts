@@ -206,6 +206,7 @@ function createQueues(
     commits: {
       answer: (queue, request, done) => commits.answer(queue, request, done),
       opened: (queue) => commits.opened(queue),
+      askStaged: (target, done) => commits.askStaged(target, done),
       parts: () => commits.parts(),
       tick: () => commits.tick(),
     },

@@ -3,6 +3,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import type { LogIndex, QueueUid, Timers } from '@warren/kernel'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { Demand } from '../queues/local/admission.ts'
+import type { StagedRange } from '../queues/local/expiry/deletion-check.ts'
 import type { Obstacle, Removals } from './commit.ts'
 
 /** The client's node repeats a commit for this long, which covers the failure detection and a failover. */
@@ -60,6 +61,8 @@ export type Request =
   | ({ readonly kind: 'forget' } & Attempt)
   /** From the client's node to the commit queue. `done` means that all targets have the staged messages. */
   | ({ readonly kind: 'awaitRelease' } & Attempt)
+  /** EXPIRY-7. From an expiring queue to the commit queue. It needs the feature flag `warren_0.5.0`. */
+  | ({ readonly kind: 'stagedFor'; readonly target: QueueUid } & Attempt)
   /** From the coordinator to the other queues. With the coordinator's `epoch`, from the client's node (SERVE-5). */
   | ({ readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string } & Attempt & Ahead)
   /** `ABSENT` or `refused` means that the queue has no part. It is `refused` if the coordinator's queue was deleted. */
@@ -78,6 +81,7 @@ export interface Refused {
 export type Answer =
   | { readonly kind: 'done' | 'unsent' | 'unknown' | 'deleted' }
   | Refused
+  | { readonly kind: 'done'; readonly staged: StagedRange }
   | typeof ADVANCING
   | typeof ABSENT
   | typeof INCOMPLETE

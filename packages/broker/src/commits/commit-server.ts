@@ -15,9 +15,11 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assertNever, type LogIndex, type QueueUid } from '@warren/kernel'
+import { COMMIT_QUEUE, type QueueRecord, WARREN_0_5 } from '@warren/model'
 import type { GroupReply, GroupRequest, StreamPart } from '../groups/group-messages.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { CommitQueue } from '../queues/local/commit-queue.ts'
+import type { StagedRange } from '../queues/local/expiry/deletion-check.ts'
 import type { CommitService } from '../queues/peers/server/peer-server.ts'
 import type { Stream, StreamDone } from '../stream-operations.ts'
 import type { Obstacle } from './commit.ts'
@@ -118,6 +120,18 @@ export class CommitServer implements CommitService, CoordinatorHost {
     })
   }
 
+  /** EXPIRY-7. As in `CheckDependencies`. */
+  askStaged({ uid: target, vhost }: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {
+    const { metadata } = this.#dependencies.metadata
+    const queue = metadata.queue(vhost, COMMIT_QUEUE)
+    if (queue === undefined || !metadata.featureFlags.has(WARREN_0_5.name)) return false
+
+    this.ask(queue.uid, { kind: 'stagedFor', target, id: '', attempt: 0 }, (answer) =>
+      done('staged' in answer ? answer.staged : undefined),
+    )
+    return true
+  }
+
   isDeleted(uid: QueueUid): boolean {
     const { metadata } = this.#dependencies.metadata
     return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)
@@ -206,6 +220,11 @@ export class CommitServer implements CommitService, CoordinatorHost {
           done(isReleased ? DONE : isAdvancing === true ? ADVANCING : UNKNOWN),
         )
         break
+      case 'stagedFor': {
+        const staged = queue.stagedFor(request.target)
+        this.#answerSafely(queue, staged === undefined ? UNKNOWN : { kind: 'done', staged }, done)
+        break
+      }
       case 'prepare':
         if (known !== undefined) this.#resolve(known)
         this.#prepare(queue, request, known === undefined, done)

@@ -107,6 +107,12 @@ export class ExchangeTransactions implements TransactionAdmission {
     return [...this.table.pending.values()].flatMap(({ first, more = [] }) => [first, ...more])
   }
 
+  firstIndexFor(target: QueueUid): number | undefined {
+    if (!this.isLoaded) return undefined
+    const pending = [...this.table.pending.values()]
+    return pending.reduce((index, { first }) => Math.min(index, first), this.#releaser.firstIndexFor(target))
+  }
+
   written(index: LogIndex, wallMs: number): void {
     const admitted = this.#admitted
     if (admitted === undefined) return

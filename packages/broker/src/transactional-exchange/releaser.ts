@@ -74,6 +74,16 @@ export class Releaser {
     return [...this.#feeds].filter(([, { hasFailed }]) => hasFailed).map(([uid]) => uid)
   }
 
+  /** The lowest index of the messages that wait for this target, or have yet to reach any feed. O(those messages). */
+  firstIndexFor(target: QueueUid): number {
+    const unsent = this.#unsent.map(({ messages }) => messages)
+    let first = Number.POSITIVE_INFINITY
+    for (const messages of [this.#table.decided, this.#postponed, ...unsent, this.#feeds.get(target)?.waiting ?? []]) {
+      for (const { index } of messages) first = Math.min(first, index)
+    }
+    return first
+  }
+
   /** Continues the plans of earlier leaders (RELEASE-2). The table must be complete. */
   resume(): void {
     const { queue } = this.#stored

@@ -109,6 +109,10 @@ export class TargetFeed {
     this.#delivered = delivered
   }
 
+  get waiting(): readonly PlannedMessage[] {
+    return this.#waiting
+  }
+
   get isEmpty(): boolean {
     return this.#waiting.length === 0
   }

@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const BROKER = 'packages/broker/src'
 const EXPIRY = `${BROKER}/queues/local/expiry/lossless-expiry.ts`
+const CHECK = `${BROKER}/queues/local/expiry/deletion-check.ts`
 const SCRIPTED = `${BROKER}/queues/local/expiry/lossless-expiry.test.ts`
 const SIMULATION = 'test/sim/expiry.test.ts'
 
@@ -16,5 +17,11 @@ export const EXPIRY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('expiry', `${BROKER}/dead-letters/dead-letter-writer.ts`, SCRIPTED, {
     'an-unroutable-backlog-is-dropped': ['else if (this.#needsTarget(dead))', 'else if (false)', 'EXPIRY-5'],
+  }),
+  ...faultsIn('expiry', CHECK, 'packages/sim/src/sites/standby-expiry.test.ts', {
+    'the-deletion-overtakes-the-standby': ['hasReachedStandby && ', '', 'EXPIRY-6'],
+  }),
+  ...faultsIn('expiry', CHECK, SCRIPTED, {
+    'the-deletion-overtakes-a-staged-commit': [" && this.#commits === 'released'", '', 'EXPIRY-7'],
   }),
 ]

@@ -130,6 +130,7 @@ export class QueueParts {
       ...shared,
       standby: this.standby.feeds,
       publishing: this.publishing,
+      watchRelease: () => this.streams.standby.watchRelease(),
       mirroredIdBytes: () => this.mirrors.idBytes,
       collectClaims: (queue) => this.claims.collect(queue),
       lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),

@@ -107,6 +107,8 @@ export interface TransactionAdmission {
   pendingIndexes(): readonly LogIndex[]
   /** The message that was checked last is about to be written. */
   written(index: LogIndex, wallMs: number): void
+  /** The lowest index of a message that may still go to this queue, or infinity. Undefined while that is unknown. */
+  firstIndexFor(target: QueueUid): number | undefined
   /** For a committed transaction. */
   whenReleased(id: string, done: ReleaseDone): void
 }

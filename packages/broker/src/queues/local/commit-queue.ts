@@ -10,6 +10,7 @@ import { MESSAGE_REDELIVERED } from '@warren/queue'
 import { NOTES } from '../notes/note-kinds.ts'
 import type { QueueNotes } from '../notes/queue-notes.ts'
 import { Admission, type AdmittedDemand, type Demand, type ReleaseDone, type Reservation } from './admission.ts'
+import type { StagedRange } from './expiry/deletion-check.ts'
 import { markNextRedelivered } from './inheritance.ts'
 import type { LocalHandle } from './local-handle.ts'
 import type { LocalPublisher } from './local-publisher.ts'
@@ -88,6 +89,13 @@ export class CommitQueue {
     else transactions.whenReleased(id, done)
   }
 
+  /** Undefined while the transactions are being loaded. */
+  stagedFor(target: QueueUid): StagedRange | undefined {
+    const { admission, lastIndex } = this.#queue
+    const firstIndex = admission.transactions?.firstIndexFor(target)
+    return firstIndex === undefined ? undefined : { firstIndex: Math.min(firstIndex, lastIndex + 1), lastIndex }
+  }
+
   /** As `LocalQueue.admit`, for all messages of a commit. */
   admitAll(demand: Demand): ReturnType<Admission['askAll']> {
     if (!this.#handle.awakeFor('publish').ok) return 'refused'
@@ -96,7 +104,7 @@ export class CommitQueue {
 
   /** Reserves the space and the decisions of an admitted demand. */
   reserve(demand: Demand): Reservation {
-    // Staged messages arrive only after the reservation has ended, so the queue must not expire meanwhile.
+    // EXPIRY-7. Renewing the lease ends a check that does not cover these messages.
     if (demand.isStaged === true && isExpiryLossless(this.record)) this.#queue.consumerRegistry.renewLease()
     return this.#queue.admission.reserve(demand)
   }

@@ -66,6 +66,7 @@ import { MessagePeek } from './browsing/message-peek.ts'
 import type { CommitQueue } from './commit-queue.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import type { DormantQueue } from './dormant-queue.ts'
+import type { CheckDependencies } from './expiry/deletion-check.ts'
 import { LosslessExpiry } from './expiry/lossless-expiry.ts'
 import { Inheritance, notePriority } from './inheritance.ts'
 import { LeaderQueue } from './leader-queue.ts'
@@ -85,6 +86,7 @@ const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
 /** One object serves all queues of the node. */
 export interface LocalQueueDependencies
   extends AdmissionDependencies,
+    CheckDependencies,
     ConsumerDependencies,
     DeletionDependencies,
     HostDependencies,
@@ -257,7 +259,8 @@ export class LocalQueue {
     const { machine } = this
     const isUsed = this.pins > 0 || this.consumerRegistry.userCount > 0 || this.consumerRegistry.hasHolders
     const hasOnlyReady = machine.unackedCount + machine.delayed.size + machine.endings.table.size === 0
-    const isEnding = this.isClosed || this.#deletion.isUnderWay || (this.#record.autoDelete && machine.isAbandoned)
+    const isDeleting = this.#deletion.isUnderWay || this.#expiry?.isChecking === true
+    const isEnding = this.isClosed || isDeleting || (this.#record.autoDelete && machine.isAbandoned)
     return !isUsed && hasOnlyReady && !isEnding && this.pump.isAtRest && this.admission.isAtRest
   }
 

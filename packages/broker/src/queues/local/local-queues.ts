@@ -23,6 +23,7 @@ import type { Replica } from '../mirror/replica.ts'
 import type { LengthLimiter, TransactionAdmission } from './admission.ts'
 import type { CommitQueue } from './commit-queue.ts'
 import type { DormantDependencies, DormantQueue, DormantTotals } from './dormant-queue.ts'
+import type { CheckDependencies, StagedRange } from './expiry/deletion-check.ts'
 import { emptyingCheckMs } from './expiry/lossless-expiry.ts'
 import { SealedUids } from './expiry/sealed-uids.ts'
 import { type HandleDependencies, LocalHandle, type WakePurpose } from './local-handle.ts'
@@ -76,7 +77,8 @@ interface LocalQueuesOptions {
   /** Opens the queue, if this node leads it. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly transactions?: { transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined }
-  readonly commits?: { opened(queue: CommitQueue): void } | undefined
+  readonly commits?: { opened(queue: CommitQueue): void; askStaged?: CheckDependencies['askStaged'] } | undefined
+  readonly watchRelease: CheckDependencies['watchRelease']
   /** Not called during construction. */
   readonly dormancy: () => Dormancy
   readonly watchEndings?: WatchEndings
@@ -281,6 +283,14 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     const staysAsleep = dormant !== undefined && dormant.size > 0 && awaitsEmptying(dormant.record)
     if (staysAsleep) this.times.setLease(uid, emptyingCheckMs(dormant.record))
     else this.#options.openQueue(uid)?.leaseEnded()
+  }
+
+  watchRelease(): () => boolean {
+    return this.#options.watchRelease()
+  }
+
+  askStaged(target: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {
+    return this.#options.commits?.askStaged?.(target, done) ?? false
   }
 
   renew({ uid, settings }: QueueRecord): void {

@@ -1,8 +1,11 @@
 import { NO_TTL } from '@warren/kernel'
+import { COMMIT_QUEUE } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../../../test-support/queue-cluster.ts'
 import { messageOf } from '../../../../test-support/queue-fakes.ts'
 import { Committer } from '../../../commits/committer.ts'
+import { withCommitQueue } from '../../../commits/staged-commit.ts'
+import { decisionEntry, entryMessage, stagedEntry } from '../../../transactional-exchange/staged-message.ts'
 
 const WAITING = { 'x-expires': 1000, 'x-expires-strategy': 'when-empty' }
 const NO_EXCHANGE = { 'x-expires': 1000, 'x-expires-strategy': 'dead-letter' }
@@ -333,4 +336,31 @@ test('EXPIRY-2: an undecided commit seals the queue only briefly', async () => {
   await publish('one')
 
   expect(tracker.state).toBe('a')
+})
+
+test('EXPIRY-7: a staged message that outlasts the period, undecided and then refused, is dead-lettered', async () => {
+  const { cluster, handle, pass, exists, drain, setPolicy } = await open(TO_DEAD, { dormantAfterMs: 50 })
+  const { directory, metadata } = cluster.node('b')
+  await setPolicy({ 'max-length': 0, overflow: 'reject-publish' })
+  withCommitQueue(
+    { directory, metadata },
+    VHOST,
+    () => {},
+    () => {},
+  )
+  await pass(100)
+  const toCommitQueue = (entry) =>
+    directory.dispatcher.publish([handle('b', COMMIT_QUEUE)], 1, entryMessage(entry), undefined, 0)
+
+  toCommitQueue(stagedEntry(directory, { id: 'large', isFirst: true, targets: [handle().record] }, messageOf('one')))
+  await pass(2000)
+  expect(exists(), 'before the decision').toBe(true)
+  toCommitQueue(decisionEntry('large', 'commit'))
+  await pass(4000)
+  expect(exists(), 'while the release is blocked').toBe(true)
+  await setPolicy({ 'max-length': 9 })
+  await pass(6000)
+
+  expect(exists()).toBe(false)
+  expect(await drain('dead')).toEqual(['one'])
 })

@@ -9,6 +9,10 @@
  * EXPIRY-3 A publish or commit that was routed to the queue, and arrives after the deletion, fails too.
  * EXPIRY-4 A deletion that was proposed under the strategy `drop` has no effect once the queue has another strategy.
  * EXPIRY-5 With `dead-letter`, an expired message that reaches no queue waits, and so does the deletion.
+ * EXPIRY-6 A standby site applies a deletion at once. So the deletion waits until that site has everything that was
+ * confirmed before the queue became empty, which includes the dead-lettered messages.
+ * EXPIRY-7 Staged messages arrive after their commit's part has ended. So the deletion also waits until the commit queue
+ * has released those that it had when the queue became empty.
  *
  * Each step sets a short lease for the next one, so a use of the queue ends the expiry by renewing the lease. Nothing is
  * stored: after a restart or a failover, the period starts again, and DELETE-1 voids the earlier leader's proposal.
@@ -19,6 +23,7 @@ import type { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { QueuePump } from '../pump/queue-pump.ts'
 import type { QueueTimes } from '../pump/queue-times.ts'
+import { type CheckDependencies, DeletionCheck } from './deletion-check.ts'
 
 /** The most messages that wait for the dead-letter targets. The others stay available to a consumer that returns. */
 const BATCH_MESSAGES = 1_024
@@ -28,6 +33,9 @@ const STEP_MS = 10
 const WAIT_MS = 1_000
 /** A commit that takes more steps waits for a failed node, so the queue accepts publishes again meanwhile. */
 const COMMIT_STEPS_MAX = 100
+const CHECK_STEP_MS = 100
+/** Likewise for EXPIRY-6 and EXPIRY-7. A healthy standby site takes about a second. */
+const CHECK_STEPS_MAX = 30
 
 interface ExpiringQueue {
   readonly record: QueueRecord
@@ -54,14 +62,22 @@ export function emptyingCheckMs({ settings }: QueueRecord): number {
 export class LosslessExpiry {
   #phase: 'open' | 'lastBatch' | 'proposed' = 'open'
   #commitSteps = 0
+  #check: DeletionCheck | undefined = undefined
+  #checkSteps = 0
+  readonly #dependencies: CheckDependencies
   readonly #queue: ExpiringQueue
   readonly #deletion: Deletion
   readonly #times: QueueTimes
 
-  constructor(queue: ExpiringQueue, deletion: Deletion, { times }: { readonly times: QueueTimes }) {
+  constructor(
+    queue: ExpiringQueue,
+    deletion: Deletion,
+    dependencies: CheckDependencies & { readonly times: QueueTimes },
+  ) {
+    this.#dependencies = dependencies
     this.#queue = queue
     this.#deletion = deletion
-    this.#times = times
+    this.#times = dependencies.times
   }
 
   /** EXPIRY-2. A new consumer does not renew the lease, but it ends the expiry too. */
@@ -69,8 +85,18 @@ export class LosslessExpiry {
     return this.#phase === 'proposed' || (this.#phase === 'lastBatch' && this.#queue.consumerRegistry.userCount === 0)
   }
 
+  /** The queue must not fall asleep, because it would forget the check. */
+  get isChecking(): boolean {
+    return this.#check !== undefined
+  }
+
   /** The lease has been renewed. A proposed deletion cannot be withdrawn. */
   interrupt(): void {
+    this.#check = undefined
+    this.#unseal()
+  }
+
+  #unseal(): void {
     if (this.#phase === 'lastBatch') this.#phase = 'open'
   }
 
@@ -78,11 +104,12 @@ export class LosslessExpiry {
   proceed(): void {
     const { record, machine, pump } = this.#queue
     const step = this.#nextStep()
-    this.interrupt()
+    this.#unseal()
     if (!this.#queue.hasCommits) this.#commitSteps = 0
 
     switch (step) {
       case 'awaitEmptying':
+        this.#check = undefined
         this.#times.setLease(record.uid, emptyingCheckMs(record))
         break
       case 'wait':
@@ -101,14 +128,36 @@ export class LosslessExpiry {
         this.#times.setLease(record.uid, STEP_MS)
         break
       case 'delete':
-        this.#proposeDeletion()
+        this.#deleteAfterCheck()
         break
       default:
         assertNever(step)
     }
   }
 
+  /** EXPIRY-6, EXPIRY-7. A check that a message has outdated runs to its end, so that an outage seals the queue only once. */
+  #deleteAfterCheck(): void {
+    const { record, machine } = this.#queue
+    const isOutdated = this.#check?.queueIndex !== machine.lastIndex
+    if (this.#check === undefined || (isOutdated && this.#check.hasPassed(record))) {
+      this.#check = new DeletionCheck(machine.lastIndex, this.#dependencies)
+      this.#checkSteps = 0
+    }
+
+    this.#check.poll(record)
+    if (this.#check.hasPassed(record) && this.#check.queueIndex === machine.lastIndex) {
+      this.#proposeDeletion()
+      return
+    }
+
+    this.#checkSteps += 1
+    const isBrief = this.#checkSteps <= CHECK_STEPS_MAX
+    if (isBrief && !awaitsEmptying(record)) this.#phase = 'lastBatch' // EXPIRY-2
+    this.#times.setLease(record.uid, isBrief ? CHECK_STEP_MS : WAIT_MS)
+  }
+
   #proposeDeletion(): void {
+    this.#check = undefined
     this.#phase = 'proposed'
     const failed = (): void => {
       const { uid, settings } = this.#queue.record

@@ -34,6 +34,7 @@ import type { GateWaiter } from '../../../flow-gate.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue-operations.ts'
 import type { CommitQueue } from '../../local/commit-queue.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
+import type { CheckDependencies } from '../../local/expiry/deletion-check.ts'
 import type { LocalHandle } from '../../local/local-handle.ts'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
@@ -79,6 +80,7 @@ export interface CommitService {
   answer(queue: CommitQueue, request: string, done: (answer: string) => void): void
   /** The queue has opened with the notes of an earlier leader or run, and has delivered nothing yet. */
   opened(queue: CommitQueue): void
+  readonly askStaged?: CheckDependencies['askStaged']
   /** The prepared parts of this node's queues. */
   parts?(): readonly { readonly isPending: boolean; readonly queue: CommitQueue }[]
   /** Called every second. */

@@ -1,0 +1,50 @@
+/** Finds out whether anything outside an empty queue still depends on it (EXPIRY-6 and EXPIRY-7 in lossless-expiry.ts). */
+import type { QueueRecord } from '@warren/model'
+
+/** The indexes in the vhost's commit queue, as its leader reports them for one target. */
+export interface StagedRange {
+  /** No message before this one can still go to the target. It is beyond `lastIndex` if none can. */
+  readonly firstIndex: number
+  readonly lastIndex: number
+}
+
+export interface CheckDependencies {
+  /** As in `Streams`. */
+  watchRelease(): () => boolean
+  /** Returns false if the vhost has no commit queue to ask. `done` gets undefined if its leader does not answer. */
+  askStaged(target: QueueRecord, done: (range: StagedRange | undefined) => void): boolean
+}
+
+export class DeletionCheck {
+  /** The queue's last index when the check began. The result says nothing about a later message. */
+  readonly queueIndex: number
+  readonly #dependencies: CheckDependencies
+  readonly #isReleased: () => boolean
+  #commits: 'unknown' | 'asked' | 'released' = 'unknown'
+  /** Later commits do not count, because they could delay the expiry forever. One for this queue renews its lease. */
+  #lastStagedIndex: number | undefined = undefined
+
+  constructor(queueIndex: number, dependencies: CheckDependencies) {
+    this.queueIndex = queueIndex
+    this.#dependencies = dependencies
+    this.#isReleased = dependencies.watchRelease()
+  }
+
+  hasPassed({ standby }: QueueRecord): boolean {
+    const hasReachedStandby = standby === undefined || this.#isReleased() // EXPIRY-6
+    return hasReachedStandby && this.#commits === 'released'
+  }
+
+  /** EXPIRY-7. Asks the commit queue, unless an answer is pending or was final. */
+  poll(record: QueueRecord): void {
+    if (this.#commits !== 'unknown') return
+    this.#commits = 'asked'
+    if (!this.#dependencies.askStaged(record, (range) => this.#answered(range))) this.#commits = 'released'
+  }
+
+  #answered(range: StagedRange | undefined): void {
+    this.#lastStagedIndex ??= range?.lastIndex
+    const isReleased = range !== undefined && range.firstIndex > (this.#lastStagedIndex ?? 0)
+    this.#commits = isReleased ? 'released' : 'unknown'
+  }
+}
