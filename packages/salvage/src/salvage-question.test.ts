@@ -1,12 +1,12 @@
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { copiesOfOlderLeader } from './copies/older-peers.ts'
 import type { Runs } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import {
   answerPromoted,
   answerStored,
   askPromotedIndexes,
-  askPublished,
   askStored,
   SALVAGE_REQUEST,
   type SalvagePeers,
@@ -106,8 +106,8 @@ test('an answer that names what was not asked, or is none, is no answer', async 
     expect(await ask(answering(payload), [[1, 2]])).toBeUndefined()
   }
   const published = (payload: Uint8Array | undefined) =>
-    askPublished(answering(payload), NODE, { lineage: 3, of: 2, uid: UID })
-  expect(await published(json({ published: 'yes' }))).toBe('yes')
+    copiesOfOlderLeader(answering(payload), NODE, { lineage: 2, uid: UID }, 3)
+  expect(await published(json({ published: 'yes' }))).toMatchObject([{ isFinished: true }])
   for (const payload of [undefined, Buffer.from('yes'), json({ published: true }), json([])]) {
     expect(await published(payload)).toBeUndefined()
   }

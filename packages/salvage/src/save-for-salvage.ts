@@ -107,8 +107,9 @@ async function saveQueues(
   const led = new Map<QueueUid, readonly NodeId[]>()
   for (const { uid, leader, mayHaveMore = [] } of history.queues) if (leader === self) led.set(uid, mayHaveMore)
 
+  const prefix = prefixOf(history)
   const copy = async (): Promise<void> => {
-    for (const save of saves) await copyQueue(dependencies, prefixOf(history), save)
+    for (const save of saves) await copyQueue(dependencies, prefix, save)
     await store.addLed(history.lineage, led)
   }
   const tryWriting = async (write: () => Promise<void>): Promise<boolean> => {
@@ -117,7 +118,7 @@ async function saveQueues(
       return true
     } catch (error) {
       if (!(error instanceof DiskFullError)) throw error
-      await store.clear(prefixOf(history))
+      await store.clear(prefix)
       await store.sweep()
       return false
     }

@@ -383,8 +383,8 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     name: 'stream/saved-chunks-are-removed-before-their-commit',
     rules: ['DIVERGED-3'],
     file: 'packages/streams/src/salvage/stream-republisher.ts',
-    original: 'if (!isDone || stream.isDeleted) {',
-    faulty: 'if (false) {',
+    original: 'isDone && !searches.stream.isDeleted',
+    faulty: 'true',
     test: 'packages/streams/src/stream-replication.test.ts',
   },
   {

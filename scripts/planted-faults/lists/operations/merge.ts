@@ -72,7 +72,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   {
     name: 'merge/forgets-the-history-before-the-log-is-synced',
     rules: ['SAVE-2'],
-    file: 'packages/salvage/src/save-for-salvage.ts',
+    file: 'packages/salvage/src/drop-from-log.ts',
     original: 'await durable(messageLog)\n',
     faulty: '\n',
     test: 'packages/sim/src/salvage/keep-aside-crash.test.ts',

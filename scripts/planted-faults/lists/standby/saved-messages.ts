@@ -6,6 +6,9 @@ const PLAN_TEST = `${SALVAGE}/history/promotion-plan.test.ts`
 const SAVE_TEST = `${SALVAGE}/save-for-salvage.test.ts`
 const COPIES_TEST = `${SALVAGE}/copies/saved-messages.test.ts`
 const NODES_TEST = 'packages/sim/src/sites/saved-messages.test.ts'
+const STREAMS = 'packages/streams/src'
+const LIMITS_TEST = 'packages/sim/src/sites/saved-limits.test.ts'
+const SPACE_TEST = 'packages/sim/src/sites/saved-without-space.test.ts'
 
 export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('saved', `${SALVAGE}/history/promotion-plan.ts`, PLAN_TEST, {
@@ -52,8 +55,8 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('saved', `${SALVAGE}/file-attempts.ts`, NODES_TEST, {
     'old-site-republishes-by-itself': [" || tracked.entry.facts.promotion === 'oldSite'", '', 'SALVAGE-5'],
     'mirror-waits-for-a-lost-leader': [
-      'if (this.isShared(tracked)) return',
-      "if (duty === 'mine' && this.isShared(tracked)) return",
+      'const isAutomatic = !this.isShared(tracked)',
+      'const isAutomatic = true',
       'SALVAGE-6',
     ],
   }),
@@ -62,5 +65,42 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('saved', 'packages/mqtt-state/src/leader/retained-index.ts', NODES_TEST, {
     'old-retained-message-replaces-a-newer-one': ['if (isRepublished && ', 'if (false && ', 'RETAINED-4'],
+  }),
+  ...faultsIn('kept', 'packages/broker/src/queues/notes/standby-notes.ts', LIMITS_TEST, {
+    'promoted-queue-drops-its-head': ['!change.isPlanned && isLimited', 'false', 'RECEIVED-3'],
+  }),
+  ...faultsIn('kept', 'packages/queue/src/lifecycle/exempt-messages.ts', LIMITS_TEST, {
+    'promoted-queue-never-regains-its-limit': ['this.count -= 1', '', 'QUEUE-14'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/republish-file.ts`, LIMITS_TEST, {
+    'old-messages-displace-newer-ones': ['if (!room.fits(queue, bodyBytes)) return QUEUE_FULL', '', 'ROOM-1'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/copies/republish-locks.ts`, `${SALVAGE}/copies/republish-locks.test.ts`, {
+    'two-nodes-take-the-same-space': ['!== node) return false', '!== node) return true', 'ROOM-2'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/file-attempts.ts`, LIMITS_TEST, {
+    'deleted-queue-returns': ['decision.skipsDeleted === true', 'false', 'DECISION-4'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/copies/copy-registry.ts`, `${SALVAGE}/kept-files.test.ts`, {
+    'mirror-overtakes-its-leader': ['isAutomatic && ofLeader === undefined', 'false', 'SALVAGE-3'],
+  }),
+  ...faultsIn('kept', `${STREAMS}/salvage/file-plan.ts`, LIMITS_TEST, {
+    'retention-removes-newer-messages': ['if (displacesNewer) return NO_SPACE', '', 'NEWER-1'],
+    'old-value-overrides-a-newer-one': ['!superseded.has(offset)', 'true', 'NEWER-2'],
+  }),
+  ...faultsIn('kept', `${STREAMS}/salvage/key-watches.ts`, LIMITS_TEST, {
+    'old-value-overrides-a-concurrent-one': ['watch.keys.add(key)', '', 'WATCH-1'],
+  }),
+  ...faultsIn('kept', `${STREAMS}/replica/save-tail.ts`, `${STREAMS}/replica/local-replica.test.ts`, {
+    'log-is-discarded-after-a-partial-save': ["outcome === 'interrupted'", 'false', 'TAIL-1'],
+  }),
+  ...faultsIn('kept', `${STREAMS}/replica/save-tail.ts`, SPACE_TEST, {
+    'move-cuts-off-unsaved-chunks': ['cutOff({ index: from }', 'cutOff({ index: from - 1 }', 'TAIL-2'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/move-messages.ts`, SPACE_TEST, {
+    'move-frees-no-space': ['await messageLog.freeSegments(segmentId)', '', 'SAVE-4'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/save-for-salvage.ts`, NODES_TEST, {
+    'saved-messages-stay-in-the-log': ['isReported && !isCountedOn', 'false', 'SAVE-5'],
   }),
 ]

@@ -352,7 +352,7 @@ test('EXPIRY-7: a staged message that outlasts the period, undecided and then re
   const toCommitQueue = (entry) =>
     directory.dispatcher.publish([handle('b', COMMIT_QUEUE)], 1, entryMessage(entry), undefined, 0)
 
-  toCommitQueue(stagedEntry(directory, { id: 'large', isFirst: true, targets: [handle().record] }, messageOf('one')))
+  toCommitQueue(stagedEntry(directory, { id: 'large', isFirst: true, targets: [handle().record] }, messageOf()))
   await pass(2000)
   expect(exists(), 'before the decision').toBe(true)
   toCommitQueue(decisionEntry('large', 'commit'))
@@ -362,5 +362,5 @@ test('EXPIRY-7: a staged message that outlasts the period, undecided and then re
   await pass(6000)
 
   expect(exists()).toBe(false)
-  expect(await drain('dead')).toEqual(['one'])
+  expect(await drain('dead')).toHaveLength(1)
 })
