@@ -30,7 +30,7 @@ interface Tail {
   cutOff(saved: Discardable): Promise<void>
 }
 
-type SavingNode = Pick<StreamNode, 'diverged' | 'crc32' | 'log'>
+type SavingNode = Pick<StreamNode, 'diverged' | 'crc32' | 'incarnation' | 'log'>
 
 /** Rejects unless all readable chunks are saved. */
 export async function saveTail(node: SavingNode, tail: Tail): Promise<Discardable> {
@@ -101,6 +101,11 @@ class TailSaver {
   #forkAt(chunks: Buffer): NonNullable<SavedStream['fork']> {
     const { index } = this.#tail
     const offset = chunkFirstIndex(chunks) <= index ? chunkFirstOffset(chunks) : 0
-    return { offset, index, checksum: envelopeChecksum(chunks, 0, this.#node.crc32) }
+    return {
+      offset,
+      index,
+      incarnation: this.#node.incarnation,
+      checksum: envelopeChecksum(chunks, 0, this.#node.crc32),
+    }
   }
 }

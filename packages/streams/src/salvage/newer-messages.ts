@@ -47,11 +47,11 @@ export class NewerMessages {
   #nextOffset: number
 
   constructor(stream: Stream, set: SavedSet, dependencies: Dependencies) {
-    const { uid, fork } = set.stream
+    const { fork } = set
     this.#stream = stream
     this.#set = set
     this.#dependencies = dependencies
-    this.#fork = stream.record.uid === uid && fork !== undefined ? fork : { offset: 0 }
+    this.#fork = stream.record.uid === set.stream.uid && fork !== undefined ? fork : { offset: 0 }
     this.#nextOffset = this.#fork.offset
   }
 

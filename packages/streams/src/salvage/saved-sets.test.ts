@@ -38,3 +38,17 @@ test('a file that another history overwrites moves to the set of that history', 
   sets.add('second', { ...STREAM, fork: { offset: 2, checksum: 2 } }, summary(2, 1))
   expect(sets.all().map((set) => set.files())).toEqual([['first'], ['second']])
 })
+
+test.each([
+  ['takes the earlier fork of a later set', 3, [3, 3]],
+  ['passes no fork on to a later set', 9, [5, 9]],
+])('a set %s, in whichever order they are loaded', (_, laterIndex, expected) => {
+  const forks = [5, laterIndex].map((index, at) => ({ index, offset: index, checksum: at, incarnation: at + 1 }))
+  for (const order of [forks, forks.toReversed()]) {
+    const sets = new SavedSets()
+    for (const fork of order)
+      sets.add(`file ${fork.checksum}`, { uid: 7, fork }, { contents: {}, messages: 1, bytes: 1 })
+
+    expect(['file 0', 'file 1'].map((file) => sets.setOf(file).fork.index)).toEqual(expected)
+  }
+})

@@ -15,9 +15,15 @@ import {
 export interface SavedStream extends QueueIdentity {
   /**
    * The logs differ from `index` on, which older versions omit. `offset` is not after that place. `checksum` is that of the
-   * first saved chunk, and is the same for all replicas of the lost history that still had that chunk.
+   * first saved chunk, and is the same for all replicas of the lost history that still had that chunk. `incarnation`
+   * is that of the saving node, and orders its sets.
    */
-  readonly fork?: { readonly offset: number; readonly index?: number; readonly checksum: number }
+  readonly fork?: {
+    readonly offset: number
+    readonly index?: number
+    readonly checksum: number
+    readonly incarnation?: number
+  }
   /** As in `isTargetDeleted`. */
   readonly hadTarget?: boolean | undefined
   /** The last entry of the lost history's metadata, and the stream's retention there. */
@@ -52,6 +58,8 @@ export class SavedSet {
   readonly stream: SavedStream
   /** Includes the files that have been removed since the node started. */
   readonly contents: Record<string, Contents[string]> = {}
+  /** Where the surviving log begins to differ: see `follow`. */
+  fork: SavedStream['fork']
   messages = 0
   bytes = 0
   isStarted = false
@@ -61,6 +69,13 @@ export class SavedSet {
   constructor(id: string, stream: SavedStream) {
     this.id = id
     this.stream = stream
+    this.fork = stream.fork
+  }
+
+  /** The log that this set was compared with may have lost to another one since, which differs from an earlier index on. */
+  follow({ stream: { fork } }: SavedSet): void {
+    const isLater = (fork?.incarnation ?? 0) > (this.stream.fork?.incarnation ?? 0)
+    if (isLater && (fork?.index ?? 0) < (this.fork?.index ?? 0)) this.fork = fork
   }
 
   /** In the order of the log. */
@@ -108,6 +123,7 @@ export class SavedSets {
   /** A file's header could not be read when the node started. */
   hasUnreadable = false
   readonly #byId = new Map<string, SavedSet>()
+  readonly #byUid = new Map<number, Set<SavedSet>>()
   readonly #byFile = new Map<string, SavedSet>()
 
   all(): readonly SavedSet[] {
@@ -121,7 +137,7 @@ export class SavedSets {
   add(file: string, stream: SavedStream, summary: FileSummary): void {
     const { uid, lost, fork } = stream
     const id = `stream-${uid}-${lost?.end.lineage ?? 0}-${lost?.end.index ?? 0}-${fork?.checksum ?? 0}`
-    const set = this.#byId.get(id) ?? new SavedSet(id, stream)
+    const set = this.#byId.get(id) ?? this.#create(id, stream)
     if (this.#byFile.get(file) !== set) this.remove(file)
     set.add(file, summary)
     this.#byId.set(id, set)
@@ -132,6 +148,22 @@ export class SavedSets {
     const set = this.#byFile.get(file)
     this.#byFile.delete(file)
     set?.remove(file)
-    if (set?.isEmpty === true) this.#byId.delete(set.id)
+    if (set?.isEmpty !== true) return
+
+    const ofStream = this.#byUid.get(set.stream.uid)
+    ofStream?.delete(set)
+    if (ofStream?.size === 0) this.#byUid.delete(set.stream.uid)
+    this.#byId.delete(set.id)
+  }
+
+  #create(id: string, stream: SavedStream): SavedSet {
+    const set = new SavedSet(id, stream)
+    const others = this.#byUid.get(stream.uid) ?? new Set()
+    for (const other of others) {
+      other.follow(set)
+      set.follow(other)
+    }
+    this.#byUid.set(stream.uid, others.add(set))
+    return set
   }
 }

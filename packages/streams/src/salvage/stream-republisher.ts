@@ -107,7 +107,7 @@ export class StreamRepublisher {
     if (!isLimited(stream)) return NO_EFFECTS
 
     const preview = { ...NO_EFFECTS }
-    const searches = this.#newSearches(stream, set.stream, set)
+    const searches = this.#newSearches(stream, set)
     for (const file of set.files()) {
       const chunks = await this.#chunksOf(file)
       const entries = this.#entriesOf(set.stream, chunks, permit)
@@ -217,17 +217,13 @@ export class StreamRepublisher {
     const key = `${saved.uid} ${saved.fork?.checksum} ${stream.record.uid}`
     if (this.#search?.key === key) return this.#search.searches
 
-    const searches = this.#newSearches(
-      stream,
-      saved,
-      this.#options.diverged.sets.setOf(file) ?? new SavedSet('', saved),
-    )
+    const searches = this.#newSearches(stream, this.#options.diverged.sets.setOf(file) ?? new SavedSet('', saved))
     this.#search = { key, searches }
     return searches
   }
 
-  #newSearches(stream: Stream, { uid, fork }: SavedStream, set: SavedSet): Searches {
-    const forkOffset = stream.record.uid === uid ? (fork?.offset ?? 0) : 0
+  #newSearches(stream: Stream, set: SavedSet): Searches {
+    const forkOffset = stream.record.uid === set.stream.uid ? (set.fork?.offset ?? 0) : 0
     const newer = new NewerMessages(stream, set, { ...this.#options, chunksOf: (file) => this.#chunksOf(file) })
     return { stream, copies: new StoredCopies(stream, forkOffset, this.#options), newer }
   }
