@@ -24,6 +24,6 @@ export function effectsOf({ kind, queue, preview }: SavedEntry): readonly string
     removesOlder &&
       'the stream would exceed its max-length-bytes and lose its oldest messages, which can be republished ones',
     queue === MQTT_RETAINED_QUEUE &&
-      'a retained message would replace an older one, and be skipped if its topic has a newer one',
+      'a retained message would replace an older one or return to a cleared topic, and be skipped if there is a newer one',
   ].filter((note) => note !== false)
 }
