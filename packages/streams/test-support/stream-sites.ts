@@ -115,7 +115,11 @@ export class StreamSites {
       openLane: (peer) => (this.nodes.has(peer) && this.nodes.has(name) ? this.#lane(name, peer) : undefined),
     }
     const coordinator = (coordinated) => groups.coordinate(coordinated)
-    const directory = new StreamDirectory(host, { ...storage, salvage: 'keep', coordinator })
+    const directory = new StreamDirectory(host, {
+      ...storage,
+      salvage: { attach() {}, permitFor: () => undefined },
+      coordinator,
+    })
     directory.reconcile()
     this.nodes.set(name, { directory, storage })
     for (const [peer, other] of this.nodes) if (peer !== name) other.directory.laneChanged(name)
