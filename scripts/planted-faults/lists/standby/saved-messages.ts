@@ -67,7 +67,7 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'old-retained-message-replaces-a-newer-one': ['if (isRepublished && ', 'if (false && ', 'RETAINED-4'],
   }),
   ...faultsIn('kept', 'packages/broker/src/queues/notes/standby-notes.ts', LIMITS_TEST, {
-    'promoted-queue-drops-its-head': ['!change.isPlanned && isLimited', 'false', 'RECEIVED-3'],
+    'promoted-queue-drops-its-head': ['!change.isPlanned && hasLengthLimit(settings)', 'false', 'RECEIVED-3'],
   }),
   ...faultsIn('kept', 'packages/queue/src/lifecycle/exempt-messages.ts', LIMITS_TEST, {
     'promoted-queue-never-regains-its-limit': ['this.count -= 1', '', 'QUEUE-14'],
