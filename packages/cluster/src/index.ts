@@ -10,10 +10,12 @@ export type {
   ControlMessage,
   ControlResponse,
   DisconnectReason,
+  LogHistory,
   OwnVitals,
   Peer,
   PeerAddress,
   PeerIdentity,
+  PeerMismatch,
   Question,
   VhostAlarm,
 } from './interfaces/control.ts'
@@ -52,7 +54,7 @@ export { type Answered, BatchedRequest, type RequestDependencies } from './peers
 export type { PromotionCounts } from './peers/promotion-count.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
 export type { PromotionReport, PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'
-export { promotionRefusalText } from './protocol/promotion-messages.ts'
+export { MISMATCH_TEXTS, promotionRefusalText } from './protocol/promotion-messages.ts'
 export {
   answerPeers,
   askPeer,

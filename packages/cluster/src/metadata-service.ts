@@ -19,16 +19,17 @@
  * - A partition: proposals and barriers on the minority side fail at their deadline.
  */
 
-import { fail, type Lineage, type Log, type NodeId, type QueueUid, type Result } from '@warren/kernel'
+import { fail, type Lineage, type Log, type NodeId, type NodeName, type QueueUid, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import type { Message } from '@warren/raft'
 import { clusterStatus } from './cluster-status.ts'
+import { logHistoryOf } from './consensus/log-history.ts'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import { acknowledgesUnstored, fullDisk, isWithheld } from './host/full-disk.ts'
 import { LocalVitals } from './host/local-vitals.ts'
-import type { Peer, PeerVitals } from './interfaces/control.ts'
+import type { Peer, PeerMismatch, PeerVitals } from './interfaces/control.ts'
 import {
   type BarrierDone,
   type ClusterSettings,
@@ -58,6 +59,8 @@ import { PromotionCount } from './peers/promotion-count.ts'
 import type { PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'
 import { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
+import { ComparedLanes } from './sites/compared-lanes.ts'
+import type { DataLanes } from './interfaces/lane.ts'
 import { StandbyMember } from './sites/standby-member.ts'
 import { Ticker } from './ticker.ts'
 
@@ -87,6 +90,8 @@ export class MetadataService implements MetadataAccess {
   readonly #leaderListeners = new Set<(leader: NodeId | undefined) => void>()
   readonly #partitionNotifier: PartitionNotifier
   #startUp: StartUp | undefined = undefined
+  /** The latest term in which this node has sent heartbeats as the leader. */
+  #describedTerm = 0
   #state: 'new' | 'started' | 'stopping' | 'stopped' = 'new'
 
   constructor(options: MetadataServiceOptions) {
@@ -165,6 +170,8 @@ export class MetadataService implements MetadataAccess {
       onLoss: () => this.#duties.checkMembers(),
       lineage: () => this.#replica.lineage,
       ownVitals: () => this.#vitals.current(),
+      history: () => logHistoryOf(this.#replica.node, this.#replica),
+      onDivergedLeader: (leader, name) => this.#divergedFrom(leader, name),
     })
   }
 
@@ -362,6 +369,11 @@ export class MetadataService implements MetadataAccess {
     return node === this.#options.self.id ? this.#vitals.current() : this.#watch.vitals(node)
   }
 
+  /** The data lanes that the broker may use. Must be called after `start` has succeeded. */
+  guardLanes(lanes: DataLanes): DataLanes {
+    return this.isStandby ? new ComparedLanes(lanes, this.#watch) : lanes
+  }
+
   /** Sends heartbeats now, so that the peers learn of changed vitals at once. */
   sendVitals(): void {
     this.#watch.beat()
@@ -377,6 +389,11 @@ export class MetadataService implements MetadataAccess {
 
   reachable(node: NodeId, as?: number): boolean {
     return this.#watch.isReachable(node, as)
+  }
+
+  /** Why a peer is unreachable although it responds, if it does. */
+  mismatch(node: NodeId): PeerMismatch | undefined {
+    return this.#watch.mismatch(node)
   }
 
   hasExited(node: NodeId): boolean {
@@ -439,6 +456,18 @@ export class MetadataService implements MetadataAccess {
     this.#watch.beat()
   }
 
+  /** DIVERGED-4 */
+  #divergedFrom(leader: NodeId, name: NodeName): void {
+    const { self, isStandby, isReplaying, isInOtherCluster, hasLeader } = this.#host
+    // The node's site is known only when its log has been replayed. The next heartbeat repeats the call.
+    if (isReplaying() || isStandby(self.id) || isInOtherCluster(leader)) return
+    if (this.#standing.isAnnounced && hasLeader()) return
+
+    this.#standing.leaves()
+    if (this.#startUp === undefined) this.#standing.declareDown('diverged')
+    else this.#startUp.refuse({ kind: 'diverged', remote: name })
+  }
+
   /** PROMOTE-8 */
   #promote(lineage: Lineage): void {
     const { isOutranked, known } = this.#promotions
@@ -470,6 +499,12 @@ export class MetadataService implements MetadataAccess {
 
   #sendRaftMessage(message: Message): void {
     if (isWithheld(this.#host, message)) return
+
+    // A peer must compare its log with that of a new leader before it accepts any entry (DIVERGED-3).
+    if (this.isLeader && this.#describedTerm < this.#replica.node.term) {
+      this.#describedTerm = this.#replica.node.term
+      this.#watch.beat()
+    }
 
     const to = message.to as NodeId
     // The leader must learn of the full disk first, or it would count these entries as stored (DRIVER-7).

@@ -142,6 +142,7 @@ export class ScriptedNode {
     vitals: (id) => (this.peers[id]?.isUp ? this.peers[id] : undefined),
     isReachable: (id) => id === 'a' || this.watch.vitals(id)?.lineage === this.replica.lineage,
     isOfOtherVersion: (id) => this.peers[id]?.isOfOtherVersion === true,
+    mismatch: (id) => this.peers[id]?.mismatch,
     learned: vi.fn(),
     beat: vi.fn(),
   }

@@ -37,6 +37,7 @@ export {
   type LineageStart,
 } from './history/lineage.ts'
 export { awaitsReturn, hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'
+export { termStartsAfter } from './history/term-starts.ts'
 export { CLUSTER_WIDE, type DefinitionOwner, DefinitionTotals } from './memory/definition-totals.ts'
 export type { MergeOrigin } from './merge/prepare-merge.ts'
 export * from './metadata.ts'

@@ -35,6 +35,7 @@ import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
 import { type HistoryPoint, historyPointAt, includes, mayBeDeclaredLater } from './history/lineage.ts'
+import { termStartsAfter } from './history/term-starts.ts'
 import type { DefinitionTotals } from './memory/definition-totals.ts'
 import { type MergeOrigin, mergeOriginOf, type PreparedMerge, prepareMerge } from './merge/prepare-merge.ts'
 import { noteDefinition } from './merge-definition.ts'
@@ -50,6 +51,7 @@ import type {
   Proposal,
   SetOperatorPolicy,
   SetPolicy,
+  TermStart,
 } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
 import { EXACT_LIMITS } from './schema/feature-flags.ts'
@@ -114,6 +116,7 @@ export class Metadata {
     const state = this.#state
     assert(index > state.appliedIndex, 'indexes are applied in order')
     state.appliedIndex = index
+    state.termStarts = termStartsAfter(state.termStarts, proposal)
     if (this.#isOutdated(proposal.proposer)) return DUPLICATE
     if (!state.proposers.accept(proposal.proposer, proposal.sequence, proposal.floor)) return DUPLICATE
     const decision = decide(state, proposal.command)
@@ -260,6 +263,11 @@ export class Metadata {
   /** The lineages after the founding one, oldest first. */
   get lineages(): readonly LineageRecord[] {
     return this.#state.lineages
+  }
+
+  /** The latest Raft terms, oldest first. */
+  get termStarts(): readonly TermStart[] {
+    return this.#state.termStarts
   }
 
   /** The enabled feature flags. A flag is never disabled again. */

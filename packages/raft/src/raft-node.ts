@@ -63,6 +63,8 @@ type RaftOptions = {
   readonly appliedIndex: number
   readonly random: Random
   readonly limits?: Partial<RaftLimits>
+  /** Supplies the data of the entry that this server is about to append as a newly elected leader. Default: none. */
+  readonly firstEntryData?: (() => Uint8Array) | undefined
 }
 
 export class RaftNode {
@@ -84,6 +86,7 @@ export class RaftNode {
     })
     const limits = { ...DEFAULT_RAFT_LIMITS, ...options.limits }
     this.#state = new RaftState({ id, limits, random, log, hardState })
+    this.#state.firstEntryData = options.firstEntryData
     this.#member = new Member(this.#state)
     this.#reported = { role: this.role, term: this.term, leader: undefined }
     this.#reportedConfiguration = log.configuration
@@ -147,6 +150,13 @@ export class RaftNode {
   /** Defined from `firstIndex - 1` to `lastIndex`. */
   termAt(index: number): number | undefined {
     return this.#state.log.termAt(index)
+  }
+
+  /** The entries after `index` that begin a term. `index` must be in the log, or at its base. O(entries after it). */
+  firstEntriesAfter(index: number): readonly Entry[] {
+    const { log } = this.#state
+    const entries = log.slice(index + 1, log.lastIndex, Number.POSITIVE_INFINITY)
+    return entries.filter((entry) => entry.term !== log.termAt(entry.index - 1))
   }
 
   /** Undefined unless this server is the leader and `peer` is another member. */

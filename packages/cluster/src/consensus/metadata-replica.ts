@@ -45,6 +45,7 @@ import type {
 import type { RaftRecovery, RaftStore } from '../interfaces/raft-store.ts'
 import type { Unsubscribe } from '../interfaces/subscription.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
+import { forcedTermStart } from './log-history.ts'
 import { MetadataCopy } from './metadata-copy.ts'
 import { EntrySlabs } from './proposals/entry-slabs.ts'
 import { type PendingProposal, ProposalBook } from './proposals/proposal-book.ts'
@@ -258,7 +259,8 @@ export class MetadataReplica {
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, () => undefined, true)
     assert(pending !== undefined, 'a configuration change is always accepted')
-    const context = encodeProposal(this.#book.proposalOf(pending))
+    const termStart = forcedTermStart(this.node, lastKept, this.#options.random)
+    const context = encodeProposal({ ...this.#book.proposalOf(pending), termStart })
     pending.sentInTerm = this.node.forceConfiguration(others, context, lastKept).term
     this.#barrier.restart()
     this.visibility.beganAlone()

@@ -4,13 +4,14 @@ import { decodeProposal, FORCED_LINEAGE_FLAG, FOUNDING_LINEAGE, Metadata } from 
 import { RaftNode } from '@warren/raft'
 import type { Peer } from '../interfaces/control.ts'
 import type { RaftRecovery } from '../interfaces/raft-store.ts'
+import { electedTermData } from './log-history.ts'
 
 /** Creates the Raft node from the snapshot and the entries after it. */
 export function raftNodeOf(id: NodeId, recovery: RaftRecovery, random: Random): RaftNode {
   const { snapshot, hardState, entries } = recovery
   const snapshotIndex = snapshot?.index ?? 0
   const covered = Math.max(0, snapshotIndex + 1 - (entries[0]?.index ?? 0)) // Entries have no gaps.
-  return new RaftNode({
+  const node: RaftNode = new RaftNode({
     id,
     configuration: snapshot?.configuration ?? { voters: [], learners: [] },
     hardState,
@@ -19,7 +20,9 @@ export function raftNodeOf(id: NodeId, recovery: RaftRecovery, random: Random): 
     snapshotTerm: snapshot?.term ?? 0,
     appliedIndex: snapshotIndex,
     random,
+    firstEntryData: () => electedTermData(node, random),
   })
+  return node
 }
 
 /** Whether the store is empty. */

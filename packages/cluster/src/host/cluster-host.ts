@@ -75,6 +75,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     vitals: watch.vitals.bind(watch),
     /** Whether the node runs a release that cannot be in one cluster with this one. */
     isOfOtherVersion: watch.isOfOtherVersion.bind(watch),
+    mismatch: watch.mismatch.bind(watch),
     /** Whether the node may still be serving clients, even if it is unreachable. */
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
     /** On the leader: the last index that the node has reported as applied, or 0. */

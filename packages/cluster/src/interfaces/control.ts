@@ -3,6 +3,7 @@
  * are dropped if the peer is not connected. `rpc` implements the port over gRPC, and `sim` over a simulated network.
  */
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
+import type { TermStart } from '@warren/model'
 import type { Message } from '@warren/raft'
 
 /** The address of a node's inter-node listener. */
@@ -68,6 +69,19 @@ export interface Heartbeat extends PeerAddress, PeerVitals {
   readonly incarnation: number
   readonly sequence: number
   readonly name: NodeName
+  /** Absent from an older version, and while the sender restores a snapshot. */
+  readonly history?: LogHistory | undefined
+}
+
+/** Identifies a node's Raft log (peers/divergence.ts). */
+export interface LogHistory {
+  /** The latest terms of the log, committed or not, oldest first. */
+  readonly starts: readonly TermStart[]
+  readonly commitIndex: number
+  readonly term: number
+  readonly isLeader: boolean
+  /** Whether the log reaches the entry that started the node's lineage. */
+  readonly isWhole: boolean
 }
 
 /** A member's report to the leader of how far it has applied the log (see consensus/visibility). */
@@ -99,9 +113,13 @@ export type ControlMessage =
  * - `unreachable`: a timeout, no route, an unknown host, or a refusal while the peer's own stream is open.
  * - `closed`: an open stream ended.
  * - `otherVersion`: the peer runs an incompatible release.
- * - `rejected`: the cookie does not match, or a different node has the address.
+ * - `unauthenticated`: a node responds, but the cookies or the TLS settings do not match.
+ * - `rejected`: a different node or program has the address.
  */
-export type DisconnectReason = 'refused' | 'unreachable' | 'closed' | 'otherVersion' | 'rejected'
+export type DisconnectReason = 'refused' | 'unreachable' | 'closed' | 'otherVersion' | 'unauthenticated' | 'rejected'
+
+/** Why a peer counts as unreachable although it responds. `diverged`: see peers/divergence.ts. */
+export type PeerMismatch = 'otherVersion' | 'unauthenticated' | 'diverged'
 
 export type AskError =
   | { readonly kind: 'unreachable'; readonly text: string }

@@ -89,6 +89,8 @@ export class OwnStanding {
     const hasSiteChanged = metadata.sites.lastChange?.begunAt !== this.#siteChangedAt
     if (record === undefined) this.declareDown('removed')
     else if (hasSiteChanged) this.declareDown('siteChanged')
+    else if (this.#isStandby && record.incarnation > incarnation)
+      this.declareDown('down') // RESTORED-1
     else if (this.isAnnounced && !((record.running || record.mayReturn) && record.incarnation === incarnation))
       this.declareDown('down')
   }
@@ -96,7 +98,7 @@ export class OwnStanding {
   declareDown(reason: DeclaredDown): void {
     if (!this.isStarted || this.#isStopping) return
     this.#state = 'declaredDown'
-    this.#isRemoved = reason === 'removed'
+    this.#isRemoved = reason === 'removed' || reason === 'diverged'
     const { incarnation } = this.#options.self
     if (reason !== 'siteChanged') this.#options.log.error('this node was declared down', { reason, incarnation })
     for (const listener of this.#listeners) listener(reason)
@@ -105,6 +107,6 @@ export class OwnStanding {
 
 /**
  * `down`: the node was unreachable for too long. `removed`: it is no longer a member. `siteChanged`: another site has
- * become the primary one, so the node must restart in its new role.
+ * become the primary one, so the node must restart in its new role. `diverged`: see DIVERGED-4.
  */
-export type DeclaredDown = 'down' | 'removed' | 'siteChanged'
+export type DeclaredDown = 'down' | 'removed' | 'siteChanged' | 'diverged'

@@ -12,6 +12,8 @@ export type PeerInput =
   | { readonly kind: 'closed'; readonly node: NodeId }
   /** A connection to the peer was refused. */
   | { readonly kind: 'refused'; readonly node: NodeId }
+  /** The peer's heartbeats no longer count. */
+  | { readonly kind: 'diverged'; readonly node: NodeId }
   | { readonly kind: 'tick' }
 
 type PeerEffect =
@@ -67,6 +69,8 @@ export class FailureDetector {
       }
       case 'refused':
         return this.#refused(input.node, nowMs)
+      case 'diverged':
+        return this.#diverged(input.node, nowMs)
       default:
         return assertNever(input)
     }
@@ -129,6 +133,13 @@ export class FailureDetector {
     if (!peer.closed || peer.state === 'suspected') return []
     peer.state = 'suspected'
     peer.isGone = true
+    return [{ kind: 'peerSuspected', node, silentMs: nowMs - peer.lastHeartbeatMs }]
+  }
+
+  #diverged(node: NodeId, nowMs: number): readonly PeerEffect[] {
+    const peer = this.#peers.get(node)
+    if (peer?.state !== 'up') return []
+    peer.state = 'suspected'
     return [{ kind: 'peerSuspected', node, silentMs: nowMs - peer.lastHeartbeatMs }]
   }
 

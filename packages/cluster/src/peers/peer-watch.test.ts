@@ -21,6 +21,7 @@ function watching() {
     log,
     heartbeatMs: 500,
     lineage: () => 5,
+    history: () => undefined,
     ownVitals: () => vitals,
     ...callbacks,
   })

@@ -9,6 +9,7 @@ import {
   type Lineage,
   type Log,
   type NodeId,
+  type NodeName,
   type Timers,
 } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -20,14 +21,17 @@ import type {
   ControlResponse,
   DisconnectReason,
   Heartbeat,
+  LogHistory,
   Peer,
   PeerIdentity,
+  PeerMismatch,
   PeerVitals,
   VisibleMessage,
 } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import { NON_MEMBER_REQUESTS } from '../protocol/membership-messages.ts'
+import { haveDiverged } from './divergence.ts'
 import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
 import { PeerRequests } from './peer-requests.ts'
@@ -49,6 +53,9 @@ interface PeerWatchOptions {
   readonly onVitals: (vitals: PeerVitals) => void
   readonly lineage: () => Lineage
   readonly ownVitals: () => PeerVitals
+  readonly history: () => LogHistory | undefined
+  /** Called with each heartbeat of a Raft leader whose log has diverged from this node's. */
+  readonly onDivergedLeader: (leader: NodeId, name: NodeName) => void
 }
 
 const MISSED_HEARTBEATS_MAX = 4
@@ -61,7 +68,10 @@ export class PeerWatch {
   readonly #reachableListeners = new Set<(node: NodeId, reachable: boolean) => void>()
   readonly #memberListeners = new Set<(members: readonly Peer[]) => void>()
   readonly #vitals = new Map<NodeId, PeerVitals>()
-  readonly #ofOtherVersion = new Set<NodeId>()
+  /** The peers whose last handshake has failed, although a node responded. */
+  readonly #rejections = new Map<NodeId, Exclude<PeerMismatch, 'diverged'>>()
+  /** The peers whose last heartbeat has shown a diverged log. */
+  readonly #diverged = new Set<NodeId>()
   #heartbeatAtMs = Number.NEGATIVE_INFINITY
   #heartbeatSequence = 0
 
@@ -137,7 +147,8 @@ export class PeerWatch {
     const { lanes, self, ownVitals } = this.#options
     const { incarnation, name, host, clusterPort } = self
     const sequence = this.#heartbeatSequence
-    lanes.send(node, { kind: 'heartbeat', incarnation, sequence, name, host, clusterPort, ...ownVitals() })
+    const history = this.#options.history()
+    lanes.send(node, { kind: 'heartbeat', incarnation, sequence, name, host, clusterPort, history, ...ownVitals() })
   }
 
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe {
@@ -177,11 +188,14 @@ export class PeerWatch {
     for (const node of changes.removed) {
       this.#detect({ kind: 'forget', node })
       this.#vitals.delete(node)
+      this.#rejections.delete(node)
+      this.#diverged.delete(node)
     }
     lanes.setPeers(this.peers())
   }
 
   #onMessage(peer: NodeId, message: ControlMessage): void {
+    if (message.kind !== 'heartbeat' && this.#diverged.has(peer)) return // DIVERGED-3
     switch (message.kind) {
       case 'raft':
         // The sender is identified by the authenticated stream, not by the message's own claim.
@@ -206,7 +220,22 @@ export class PeerWatch {
   }
 
   #handleHeartbeat(id: NodeId, heartbeat: Heartbeat): void {
-    const { kind: _kind, sequence: _sequence, incarnation, name, host, clusterPort, ...vitals } = heartbeat
+    const {
+      kind: _kind,
+      sequence: _sequence,
+      incarnation,
+      name,
+      host,
+      clusterPort,
+      history: _history,
+      ...vitals
+    } = heartbeat
+    if (this.#hasDiverged(heartbeat)) {
+      this.#handleDiverged(id, heartbeat)
+      return
+    }
+
+    this.#diverged.delete(id)
     const { lineage, reachableNodes } = vitals
     const before = this.#vitals.get(id)
     this.#vitals.set(id, vitals)
@@ -218,6 +247,30 @@ export class PeerWatch {
     // The leader must not count this node's earlier report against a peer that is back.
     if (this.#detect({ kind: 'heartbeat', from: id, incarnation })) this.beat()
     if (before?.reachableNodes.some((node) => !reachableNodes.includes(node))) this.#options.onLoss()
+  }
+
+  #hasDiverged({ history, lineage }: Heartbeat): boolean {
+    if (history === undefined) return false
+    const own = this.#options.history()
+    return own !== undefined && haveDiverged(own, history, lineage === this.#options.lineage())
+  }
+
+  /** DIVERGED-3 */
+  #handleDiverged(id: NodeId, heartbeat: Heartbeat): void {
+    const { log, onVitals, onDivergedLeader } = this.#options
+    const { name, history } = heartbeat
+    if (!this.#diverged.has(id)) {
+      this.#diverged.add(id)
+      log.error('metadata has diverged from that of another node: nothing is replicated between the two', {
+        node: name,
+        help: 'one of them was restored from an older copy: forget and reset the nodes whose data you give up',
+      })
+      this.#detect({ kind: 'diverged', node: id })
+      this.beatTo(id)
+    }
+
+    onVitals(heartbeat) // A promotion of the peer's site must still stop this node from serving clients.
+    if (history?.isLeader === true) onDivergedLeader(id, name)
   }
 
   /** Called when a peer changes its lineage, which can make it reachable or unreachable. */
@@ -237,11 +290,16 @@ export class PeerWatch {
 
   /** Whether the node is running an incompatible release. */
   isOfOtherVersion(node: NodeId): boolean {
-    return this.#ofOtherVersion.has(node)
+    return this.#rejections.get(node) === 'otherVersion'
+  }
+
+  /** Undefined if the peer is reachable, or does not respond at all. A diverged peer stays so while it is stopped. */
+  mismatch(node: NodeId): PeerMismatch | undefined {
+    return this.#diverged.has(node) ? 'diverged' : this.#rejections.get(node)
   }
 
   #onConnected(peer: NodeId): void {
-    this.#ofOtherVersion.delete(peer)
+    this.#rejections.delete(peer)
     this.#book.connected(peer)
     this.#detect({ kind: 'connected', node: peer })
     this.beatTo(peer) // The peer need not wait for the next interval.
@@ -257,8 +315,8 @@ export class PeerWatch {
       this.beat() // The leader waits for a majority to report the exit.
       this.#options.onLoss()
     }
-    if (reason === 'otherVersion') this.#ofOtherVersion.add(peer)
-    else this.#ofOtherVersion.delete(peer)
+    if (reason === 'otherVersion' || reason === 'unauthenticated') this.#rejections.set(peer, reason)
+    else this.#rejections.delete(peer)
   }
 
   /** Steps the failure detector and notifies the listeners. Returns true if any peer's state changed. */

@@ -1,11 +1,11 @@
 /** The encoding of proposals, in the Raft log and on the way to the Raft leader. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
-import type { Proposal } from '../schema/command.ts'
+import type { Proposal, TermStart } from '../schema/command.ts'
 import { FEATURE_FLAG_NAMES, isReadableWith } from '../schema/feature-flags.ts'
 import { readCommand } from './command-decoding.ts'
 import { writeCommand } from './command-encoding.ts'
-import { embedded, UnknownCommandError, wireInteger, wireReader } from './wire.ts'
+import { embedded, type Read, UnknownCommandError, type Written, wireInteger, wireReader } from './wire.ts'
 
 export interface EncodingError {
   /** `malformed` bytes are invalid in every version. A newer version may understand an `unknownCommand`. */
@@ -16,7 +16,8 @@ export interface EncodingError {
 export function encodeProposal(proposal: Proposal): Uint8Array {
   const { proposer, sequence, floor, countMax = null } = proposal
   const command = writeCommand(proposal.command)
-  return warren.metadata.Proposal.encode({ proposer, sequence, floor, command, countMax }).finish()
+  const termStart = proposal.termStart === undefined ? null : writeTermStart(proposal.termStart)
+  return warren.metadata.Proposal.encode({ proposer, sequence, floor, command, countMax, termStart }).finish()
 }
 
 /**
@@ -37,10 +38,20 @@ export function decodeProposal(
       floor: wireInteger(message.floor),
       command,
       ...(typeof message.countMax === 'number' && { countMax: message.countMax }),
+      ...(message.termStart != null && { termStart: readTermStart(embedded<'TermStart'>(message.termStart)) }),
     })
   } catch (error) {
     // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.
     const kind = error instanceof UnknownCommandError ? 'unknownCommand' : 'malformed'
     return fail({ kind, text: error instanceof Error ? error.message : String(error) })
   }
+}
+
+export function writeTermStart(start: TermStart): Written<'TermStart'> {
+  return { ...start, forkedAfter: start.forkedAfter ?? null }
+}
+
+export function readTermStart({ term, index, id, forkedAfter }: Read<'TermStart'>): TermStart {
+  const start = { term: wireInteger(term), index: wireInteger(index), id }
+  return forkedAfter == null ? start : { ...start, forkedAfter: wireInteger(forkedAfter) }
 }

@@ -21,7 +21,7 @@ import { VhostTopology } from '../routing/topology.ts'
 import type { PolicyDefinition } from '../schema/record.ts'
 import { MetadataState, parameterKey, permissionKey, topicPermissionKey } from '../state/state.ts'
 import { readCommand } from './command-decoding.ts'
-import type { EncodingError } from './proposal-encoding.ts'
+import { type EncodingError, readTermStart } from './proposal-encoding.ts'
 import * as records from './record-encoding.ts'
 import { readSites } from './site-encoding.ts'
 import { SNAPSHOT_FORMAT } from './snapshot.ts'
@@ -125,6 +125,7 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
   state.recent.sharedUpTo = wireInteger(snapshot.sharedUpTo ?? 0)
   if (snapshot.sites != null) state.sites = readSites(embedded<'Sites'>(snapshot.sites))
   for (const item of snapshot.lineages) state.lineages.push(records.readLineage(embedded<'Lineage'>(item)))
+  state.termStarts = snapshot.termStarts.map((item) => readTermStart(embedded<'TermStart'>(item)))
   for (const flag of snapshot.featureFlags) state.featureFlags.add(flag)
   for (const item of snapshot.proposers) restoreSession(state, embedded<'ProposerSession'>(item))
   for (const item of snapshot.members) {

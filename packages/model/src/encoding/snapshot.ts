@@ -13,6 +13,7 @@ import type { ProposerSession } from '../state/proposer-sessions.ts'
 import type { RecentDefinition } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 import { writeCommand } from './command-encoding.ts'
+import { writeTermStart } from './proposal-encoding.ts'
 import * as records from './record-encoding.ts'
 import { writeSites } from './site-encoding.ts'
 import type { Written } from './wire.ts'
@@ -87,6 +88,7 @@ function* collectParts(state: MetadataState): Generator<undefined, ((() => Part)
     members: [...state.members.values()].map(records.writeMember),
     vhosts: vhosts.map((topology) => records.writeVhost(topology.record)),
     lineages: state.lineages.map(({ apart = [], ...lineage }) => ({ ...lineage, apart: [...apart] })),
+    termStarts: state.termStarts.map(writeTermStart),
     featureFlags: [...state.featureFlags],
     policies: [...state.policies.values()].flatMap((table) => table.records()).map(records.writePolicy),
     operatorPolicies: [...state.operatorPolicies.values()].flatMap((table) => table.records()).map(records.writePolicy),

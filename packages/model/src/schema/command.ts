@@ -434,6 +434,19 @@ export interface Proposal {
   readonly command: Command
   /** The proposer's limit on the number of objects of the kind that the command creates. Needs `EXACT_LIMITS`. */
   readonly countMax?: number | undefined
+  /** Set in the first entry of a Raft term. */
+  readonly termStart?: TermStart | undefined
+}
+
+/** Identifies a Raft term. Its number does not, because nodes that were restored from a copy use it again. */
+export interface TermStart {
+  readonly term: number
+  /** The Raft index of the term's first entry. */
+  readonly index: number
+  /** A random number of 32 bits. */
+  readonly id: number
+  /** If the term starts a lineage: its leader's commit index. Other lineages may differ after that index. */
+  readonly forkedAfter?: number | undefined
 }
 
 /**

@@ -2,6 +2,7 @@
  * The tables of the metadata, written by `Change` and by restoring a snapshot. Maps iterate in order of creation on
  * every replica.
  */
+
 import type {
   ExchangeName,
   Lineage,
@@ -21,6 +22,7 @@ import { mergedDefinition } from '../policies/policy-definition.ts'
 import type { PolicyTable } from '../policies/policy-table.ts'
 import type { QueueNode } from '../routing/graph/node.ts'
 import type { RoutingCounter, VhostTopology } from '../routing/topology.ts'
+import type { TermStart } from '../schema/command.ts'
 import { COMMIT_QUEUE } from '../schema/names.ts'
 import { isStream } from '../schema/queue-types.ts'
 import type {
@@ -55,6 +57,8 @@ export class MetadataState {
   permissionGeneration = 0
   /** The lineages after the founding one, oldest first. */
   readonly lineages: LineageRecord[] = []
+  /** See history/term-starts.ts. */
+  termStarts: readonly TermStart[] = []
   /** The enabled feature flags. */
   readonly featureFlags = new Set<string>()
   readonly vhosts = new Map<VhostName, VhostTopology>()

@@ -72,6 +72,8 @@ export type StartRefusal =
       readonly advice?: string
     }
   | { readonly kind: 'bootFailed'; readonly text: string }
+  /** This node or its cluster was restored from an older copy. Unlike `bootFailed`, the start is not repeated. */
+  | { readonly kind: 'diverged'; readonly text: string }
   /** A stop was requested during the start. */
   | { readonly kind: 'stopped' }
 

@@ -40,7 +40,7 @@ export class Leadership {
     this.replication = new Replication(state)
     this.#pendingBytes = log.bytesBetween(log.commitIndex, log.lastIndex)
     this.replication.reconfigure(log.configuration, undefined)
-    this.#firstOfTerm = this.#append(first ?? { kind: 'empty', data: NO_BYTES }).index
+    this.#firstOfTerm = this.#append(first ?? { kind: 'empty', data: state.firstEntryData?.() ?? NO_BYTES }).index
     this.replication.broadcast()
   }
 

@@ -8,7 +8,7 @@ export type Entry = {
   readonly index: number
   readonly term: number
   readonly kind: EntryKind
-  /** Opaque to Raft: a command, or data that is applied together with a configuration. */
+  /** Opaque to Raft: a command, or data that is applied together with a configuration or the start of a term. */
   readonly data: Uint8Array
   /** The whole new configuration. Present exactly if `kind` is `configuration`. */
   readonly configuration?: Configuration

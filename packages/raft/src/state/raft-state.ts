@@ -22,6 +22,8 @@ export class RaftState {
   isWriteBehind = false
   /** See `RaftNode.setDiskFirst`. */
   isDiskFirst = false
+  /** See `RaftOptions.firstEntryData`. */
+  firstEntryData: (() => Uint8Array) | undefined = undefined
   readStates: ReadState[] = []
   readsLost: number[] = []
   #term: number

@@ -208,7 +208,7 @@ export class Redial {
 
 /** Whether a server responded at the address, but the handshake failed. */
 function isRejected(reason: DisconnectReason): boolean {
-  return reason === 'rejected' || reason === 'otherVersion'
+  return reason === 'rejected' || reason === 'unauthenticated' || reason === 'otherVersion'
 }
 
 function reasonOf(error: DialError): DisconnectReason {
@@ -219,10 +219,11 @@ function reasonOf(error: DialError): DisconnectReason {
     case 'versionMismatch':
       return 'otherVersion'
     case 'cookieMismatch':
+    case 'tlsMismatch':
+      return 'unauthenticated'
     case 'wrongNode':
     case 'notWarren':
     case 'malformed':
-    case 'tlsMismatch':
       return 'rejected'
     case 'unknownHost':
     case 'noAnswer':

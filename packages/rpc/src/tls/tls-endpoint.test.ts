@@ -82,7 +82,7 @@ test('a wrong cookie is refused inside TLS as outside', async () => {
   await attempt(a, b)
   expect(a.log.count('connection from node rabbit@b rejected: cookie mismatch')).toBe(1)
   expect(a.log.count('connection to node rabbit@b rejected: cookie mismatch')).toBe(1)
-  expect(b.control.events.every((event) => event === 'disconnected id-a rejected')).toBe(true)
+  expect(b.control.events.every((event) => event === 'disconnected id-a unauthenticated')).toBe(true)
   expect(await command(a, { tls: tlsIdentity(), cookie: 'ANOTHER' })).toMatchObject({
     error: { kind: 'cookieMismatch' },
   })
@@ -100,7 +100,7 @@ test('a plain node and one with TLS refuse one another, and both say why, once',
     'the node does not use TLS, and this side requires it',
     'the other side does not use TLS, and this node requires it',
   ])
-  expect(plain.control.events.every((event) => event === 'disconnected id-secure rejected')).toBe(true)
+  expect(plain.control.events.every((event) => event === 'disconnected id-secure unauthenticated')).toBe(true)
 })
 
 test('nodes of different authorities refuse one another, and the dialer says why', async () => {

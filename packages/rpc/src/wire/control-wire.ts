@@ -1,5 +1,5 @@
 /** Encodes and decodes control messages, one per gRPC message. */
-import type { Alarm, ControlMessage, ControlResponse, VhostAlarm } from '@warren/cluster'
+import type { Alarm, ControlMessage, ControlResponse, LogHistory, VhostAlarm } from '@warren/cluster'
 import { assertNever, fail, type Lineage, type NodeId, type NodeName, ok } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 import { raftFromWire, raftToWire, withDefaults } from './raft-wire.ts'
@@ -45,6 +45,7 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
           ...message,
           promotions,
           knownPromotions,
+          history: message.history === undefined ? null : historyToWire(message.history),
           alarms: [...alarms],
           reachableNodes: [...reachableNodes],
           vhostAlarms: [...vhostAlarms],
@@ -77,12 +78,13 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         : { kind: 'raft', lineage: lineageFromWire(envelope.raft.lineage), message }
     }
     case 'heartbeat': {
-      const { name, lineage, reachableNodes, alarms, vhostAlarms } = envelope.heartbeat
+      const { name, lineage, reachableNodes, alarms, vhostAlarms, history } = envelope.heartbeat
       const counts = withDefaults(envelope.heartbeat, { promotions: 0, knownPromotions: 0 })
       return {
         kind: 'heartbeat',
         ...withDefaults(envelope.heartbeat, HEARTBEAT_DEFAULTS),
         ...(counts.knownPromotions > 0 && counts),
+        ...(history != null && { history: historyFromWire(history) }),
         name: (name ?? '') as NodeName,
         lineage: lineageFromWire(lineage),
         reachableNodes: (reachableNodes ?? []) as NodeId[],
@@ -122,6 +124,17 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
 /** Protobuf omits 0, the founding lineage. */
 function lineageFromWire(lineage: number | null | undefined): Lineage {
   return (lineage ?? 0) as Lineage
+}
+
+function historyToWire(history: LogHistory): warren.peer.LogHistory.$Properties {
+  return { ...history, starts: history.starts.map((start) => ({ ...start, forkedAfter: start.forkedAfter ?? null })) }
+}
+
+function historyFromWire(history: warren.peer.LogHistory.$Properties): LogHistory {
+  const starts = (history.starts ?? []).map(({ term, index, id, forkedAfter }) => {
+    return { term: term ?? 0, index: index ?? 0, id: id ?? 0, forkedAfter: forkedAfter ?? undefined }
+  })
+  return { starts, ...withDefaults(history, { commitIndex: 0, term: 0, isLeader: false, isWhole: false }) }
 }
 
 function isAlarm(text: string): text is Alarm {

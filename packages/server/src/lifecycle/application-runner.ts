@@ -10,6 +10,7 @@ import {
   type Disk,
   DiskFullError,
   fail,
+  type Incarnation,
   type Log,
   ok,
   type Result,
@@ -19,6 +20,7 @@ import {
 import type { StartRefusal } from '@warren/operations'
 import type { Identity } from './identity-file.ts'
 import type { IdentityStore, LeftHistory } from './identity-store.ts'
+import type { RestoredNode } from './restored-node.ts'
 import { promoteSite } from './standby/promote-site.ts'
 import type { ApplicationCore, ApplicationRefusal, CoreOptions } from './start-order.ts'
 import { sleep } from './waits.ts'
@@ -177,10 +179,27 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
       onMetadata: (service) => this.#watch(service, state),
     })
     if (started.ok) return this.#run(started.value, identity, state)
+    if (started.error.kind === 'restored') return this.#startRestored(started.error, signal)
     if (started.error.kind !== 'superseded') return this.#notStarted(started.error, signal)
     await options.identity.follow(started.error, { metadata: started.error.metadata, partedOf: () => [] })
     if (signal.aborted) return this.#notStarted({ kind: 'bootFailed', text: 'the start was stopped' }, signal)
     return this.#start()
+  }
+
+  /** RESTORED-2 */
+  async #startRestored(restored: RestoredNode, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
+    const { identity, log } = this.#options
+    if (restored.refusalText !== undefined) {
+      // This start is not counted, or a supervisor's restarts would soon pass the recorded incarnation.
+      await identity.keep({ ...identity.now, incarnation: (identity.now.incarnation - 1) as Incarnation })
+      return this.#notStarted({ kind: 'diverged', text: restored.refusalText }, stopAsked)
+    }
+
+    log.error('data directory restored from an older copy: queues without another replica lack their newer messages', {
+      node: identity.now.name,
+    })
+    await identity.keep({ ...identity.now, incarnation: restored.unusedIncarnation })
+    return stopAsked.aborted ? this.#notStarted({ kind: 'stopped' }, stopAsked) : this.#start()
   }
 
   #watch(service: MetadataService, state: Booting): void {
@@ -225,6 +244,14 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
       log.error('the cluster has removed this node; reset it to use it again', {
         node,
         warning: 'a reset deletes all messages on this node',
+      })
+      void this.stop()
+      return
+    }
+    if (reason === 'diverged') {
+      log.error('the cluster was restored from an older copy without this node: stopping the application', {
+        node,
+        help: 'run forget_cluster_node for this node, reset it, and join the cluster again',
       })
       void this.stop()
       return

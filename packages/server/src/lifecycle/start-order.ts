@@ -51,6 +51,7 @@ import type { Fence } from './fence.ts'
 import { restoreLostDefinitions } from './lost-definitions.ts'
 import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
+import { divergedText, findRestoredNode, type RestoredNode } from './restored-node.ts'
 import { startStandby } from './standby/node-standby.ts'
 import { nextTurn, sleep } from './waits.ts'
 
@@ -151,6 +152,7 @@ interface HostSteps<Opened extends Services, Listeners extends PausableListeners
  */
 export type ApplicationRefusal =
   | StartRefusal
+  | RestoredNode
   /** `metadata` is the final state of the losing lineage. */
   | ({ readonly kind: 'superseded'; readonly metadata: Metadata } & Superseded)
 
@@ -200,7 +202,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   })
   onStop('saved copies', () => registry.stop())
   let queueWrites = (): number => 0
-  const brokerOptions = { ...options, ...options.brokerTime }
+  const brokerOptions = { ...options, ...options.brokerTime, data: metadata.guardLanes(options.data) }
   const storage = await openStreams(brokerOptions, onStop, () => queueWrites())
   const savedStreams = new SavedStreams({
     diverged: storage.diverged,
@@ -286,8 +288,13 @@ async function startMetadata(
     service.start(START_TIMEOUT_MS, resolve)
   })
   waiting.cancel()
-  if (started.ok) return ok(service)
+  if (started.ok) {
+    const restored = findRestoredNode(service.metadata, self)
+    return restored === undefined ? ok(service) : fail(restored)
+  }
   switch (started.error.kind) {
+    case 'diverged':
+      return fail({ kind: 'diverged', text: divergedText(self.name, started.error.remote) })
     case 'inconsistentCluster':
       return fail(started.error)
     case 'superseded': {

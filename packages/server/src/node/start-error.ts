@@ -18,6 +18,7 @@ export class StartError extends Error {
 export function startRefusalText(refusal: StartRefusal, self: string): string {
   switch (refusal.kind) {
     case 'bootFailed':
+    case 'diverged':
       return refusal.text
     case 'stopped':
       return 'the start was stopped'

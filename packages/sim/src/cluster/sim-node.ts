@@ -51,6 +51,7 @@ const RAFT_LOG_SIZES = { reserveBytes: 10_000, spareBytes: 0 }
 const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
 const JOIN_RETRY_MS = 100
 const RESTART_MS_MAX = 1_000
+const RESTORE_REPORT = /restored from an older copy/
 
 type Started = ApplicationCore & { readonly host: SimBroker }
 
@@ -81,6 +82,8 @@ export class SimNode {
   service: MetadataService | undefined = undefined
   /** Set from the time that the queues are open until they begin to close. */
   application: SimBroker | undefined = undefined
+  /** Why the latest `startApp` has failed, if it has. */
+  refusal: ApplicationRefusal | undefined = undefined
   readonly #options: SimNodeOptions
   readonly #world: World
   readonly #log: Log
@@ -117,6 +120,8 @@ export class SimNode {
       // The server continues after such a failure, so that the process can end.
       if (text === 'application stop step failed' && !JSON.stringify(fields).includes(INJECTED_FAILURE))
         world.abort(`${text}: ${JSON.stringify(fields)}`)
+      if (!world.hasRestoredNodes && RESTORE_REPORT.test(`${text} ${JSON.stringify(fields)}`))
+        world.abort(`DIVERGED-1, RESTORED-1: ${name} reports a restore that has not happened: ${text}`)
     }
     this.#log = { ...SILENT_LOG, warn: note, error, scope: () => this.#log }
   }
@@ -243,6 +248,16 @@ export class SimNode {
     this.#options.hooks.onCrashed?.()
   }
 
+  /** Takes a snapshot of the data directory. The returned function ends the process, and restores the snapshot. */
+  snapshotDisk(): () => void {
+    const snapshot = this.#disk.copy(this.process)
+    return () => {
+      this.crash()
+      this.#world.hasRestoredNodes = true
+      this.#disk = snapshot.copy(this.process)
+    }
+  }
+
   /** The node fails, and does not start again until `startForCommand`. */
   break(): void {
     this.#isBroken = true
@@ -272,7 +287,9 @@ export class SimNode {
     if (this.#runtime === undefined) return
     const { runner, life } = this.#runtime
     const start = async (): Promise<void> => {
+      this.refusal = undefined
       const started = await runner.start()
+      if (!started.ok) this.refusal = started.error
       if (started.ok || started.error.kind === 'stopped') return
       if (started.error.kind === 'bootFailed') this.#exit(life)
       else if (this.#options.hooks.onRefused === undefined)

@@ -32,6 +32,8 @@ export class World {
   onEvent: () => void = () => {}
   /** Set when only the shared rules remain to be checked. A workload's clients, operators and checks then stop. */
   hasWorkloadEnded = false
+  /** Until a data directory is restored from a copy, no node may report that. */
+  hasRestoredNodes = false
   readonly #events = new EventHeap()
   readonly #trace: Trace
   #nowMs = 0

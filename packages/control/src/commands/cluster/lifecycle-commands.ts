@@ -254,6 +254,7 @@ function startRefused(refusal: StartRefusal, self: string): Failure {
         `{:rabbit, {:failed_to_cluster_with, [${refusal.tried.map((name) => `:"${name}"`).join(', ')}], 'Could not connect to any disc node.'}}`,
       )
     case 'bootFailed':
+    case 'diverged':
       return refused(`BOOT FAILED\n${refusal.text}`)
     case 'stopped':
       return refused('BOOT FAILED\nthe start was cancelled')

@@ -1,0 +1,37 @@
+/** Gives each Raft term a random id, and describes a log by its terms (decision 0077). */
+import type { Incarnation, NodeId, Random } from '@warren/kernel'
+import { decodeProposal, encodeProposal, type TermStart, termStartsAfter } from '@warren/model'
+import type { RaftNode } from '@warren/raft'
+import type { LogHistory } from '../interfaces/control.ts'
+
+const TERM_IDS = 2 ** 32
+
+/** The data of an elected leader's first entry. Every version skips the command, because sequences start at 1. */
+export function electedTermData({ id, term, lastIndex }: RaftNode, random: Random): Uint8Array {
+  const termStart = { term, index: lastIndex + 1, id: random.below(TERM_IDS) }
+  const command = { kind: 'nodeDown', node: id as NodeId, incarnation: 0 as Incarnation } as const
+  return encodeProposal({ proposer: '', sequence: 0, floor: 0, command, termStart })
+}
+
+/** For the term that `forceConfiguration` is about to begin after the entry `lastKept`. */
+export function forcedTermStart({ term, commitIndex }: RaftNode, lastKept: number, random: Random): TermStart {
+  return { term: term + 1, index: lastKept + 1, id: random.below(TERM_IDS), forkedAfter: commitIndex }
+}
+
+interface AppliedLog {
+  readonly metadata: { readonly termStarts: readonly TermStart[] }
+  readonly appliedIndex: number
+  readonly isWhole: boolean
+}
+
+/** Undefined while a received snapshot is being restored. O(unapplied entries). */
+export function logHistoryOf(node: RaftNode, { metadata, appliedIndex, isWhole }: AppliedLog): LogHistory | undefined {
+  if (appliedIndex < node.firstIndex - 1) return undefined
+
+  let starts = metadata.termStarts
+  for (const { data } of node.firstEntriesAfter(appliedIndex)) {
+    const proposal = data.length === 0 ? undefined : decodeProposal(data)
+    if (proposal?.ok === true) starts = termStartsAfter(starts, proposal.value)
+  }
+  return { starts, commitIndex: node.commitIndex, term: node.term, isLeader: node.role === 'leader', isWhole }
+}

@@ -1,0 +1,46 @@
+/**
+ * Detects that two Raft logs have different committed entries (decision 0077). That happens when a majority of the voters
+ * is restored from older copies: it uses terms and indexes again, so Raft takes different entries for the same.
+ *
+ * DIVERGED-1 Two logs have diverged if only one has the start of a term, at an index that both have committed. A leader
+ * counts as having committed everything, unless the other node has a later term (Raft §5.4).
+ * DIVERGED-2 Logs of different lineages are compared only up to their fork.
+ * DIVERGED-3 A diverged peer counts as unreachable, and only heartbeats pass between the two nodes. Neither changes the
+ * other's metadata or messages, because the same uid may name different queues.
+ * DIVERGED-4 A primary node that has diverged from a leader stops, unless it already serves under another leader. A
+ * standby member keeps running, because its site may have to be promoted.
+ */
+import type { TermStart } from '@warren/model'
+import type { LogHistory } from '../interfaces/control.ts'
+
+/** False if the known terms do not prove a divergence. */
+export function haveDiverged(own: LogHistory, theirs: LogHistory, isSameLineage: boolean): boolean {
+  const [ownFirst, theirFirst] = [own.starts[0], theirs.starts[0]]
+  if (ownFirst === undefined || theirFirst === undefined) return false
+
+  // Logs that share the start of a term are equal up to it. A list says nothing about the terms before its first.
+  const shared = own.starts.findLast((start) => theirs.starts.findLast((other) => isSame(start, other)))
+  const from = shared === undefined ? Math.max(ownFirst.index, theirFirst.index) : shared.index + 1
+  const unshared = [...own.starts, ...theirs.starts].filter(({ index }) => index >= from)
+  const differAt = Math.min(...unshared.map(({ index }) => index))
+
+  if (!isSameLineage) {
+    // DIVERGED-2. The fork is known only if both lists reach from before it to after it.
+    if (shared === undefined || !own.isWhole || !theirs.isWhole) return false
+    const forks = unshared.flatMap(({ forkedAfter }) => forkedAfter ?? [])
+    return differAt <= Math.min(own.commitIndex, theirs.commitIndex, ...forks)
+  }
+
+  // A term has one leader (RAFT-1), and Raft would not replace the uncommitted entries of a second one.
+  const hasRepeatedTerm = new Set(unshared.map(({ term }) => term)).size < unshared.length
+  return hasRepeatedTerm || differAt <= Math.max(committedInBoth(own, theirs), committedInBoth(theirs, own))
+}
+
+function isSame(one: TermStart, other: TermStart): boolean {
+  return one.id === other.id && one.index === other.index
+}
+
+/** DIVERGED-1. The index up to which `other` must have the committed entries of `one`. */
+function committedInBoth(one: LogHistory, other: LogHistory): number {
+  return other.isLeader && other.term >= one.term ? one.commitIndex : Math.min(one.commitIndex, other.commitIndex)
+}
