@@ -2,7 +2,8 @@
  * The forced promotion of a standby site (decision 0069). The node that receives the request collects the views of its
  * site, and passes the request to the node with the longest log. That node collects the views again, and decides.
  *
- * PROMOTE-3 No promotion starts while a running node of the other site responds to a reachable node of this site.
+ * PROMOTE-3 No promotion starts while a running node of the other site responds to a reachable node of this site. A
+ * node that responds only to refuse the cookie, the TLS settings or the version may be running, and so counts too.
  * PROMOTE-4 Only the reachable disc node with the longest log starts the lineage, and it keeps its uncommitted entries.
  * No reachable replica has then seen a queue or an epoch that the new lineage lacks. A node that was unreachable and has
  * a longer log gives up its later epochs when it follows, like the losing side of a partition (PLAN-3).
@@ -14,10 +15,11 @@
  * The promotion is one Raft entry on one node. After a crash before its sync nothing has changed, and after a later
  * crash the next start applies it. The other nodes follow as in partition-merge.ts.
  */
-import { fail, type NodeId, ok } from '@warren/kernel'
-import { drawLineage, type Metadata } from '@warren/model'
+import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { drawLineage, historyPointOf, type Metadata } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
+import { MEMBERSHIP } from '../protocol/membership-messages.ts'
 import { POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
 import {
   PROMOTE,
@@ -28,7 +30,7 @@ import {
   type SiteStanding,
   type SiteView,
 } from '../protocol/promotion-messages.ts'
-import { answerPeers } from '../protocol/request-type.ts'
+import { answerPeers, nonMemberQuestion } from '../protocol/request-type.ts'
 import { hasShorterLog } from './side-election.ts'
 import { reachesMajority } from './side-rules.ts'
 
@@ -37,6 +39,8 @@ import { reachesMajority } from './side-rules.ts'
  * after this long may be promoted itself, because the promoted nodes may be lost too.
  */
 const FOLLOW_WAIT_MS = 30_000
+/** Enough for the handshakes with a distant site, and less than the timeout of `SITE_VIEW`. */
+const PROBE_TIMEOUT_MS = 2000
 /** The most empty queues that a report names. */
 const NAMED_QUEUES_MAX = 100
 
@@ -84,7 +88,8 @@ export class SitePromotion {
 
       const answering = [...views.values()].flatMap((view) => view.answering).filter(({ id }) => !views.has(id))
       const nodes = [...new Set(answering.map(({ name }) => name))].sort()
-      if (nodes.length > 0) return done(fail({ kind: 'primaryAnswers', nodes })) // PROMOTE-3
+      const mismatch = answering.find((node) => node.mismatch !== undefined)?.mismatch
+      if (nodes.length > 0) return done(fail({ kind: 'primaryAnswers', nodes, mismatch })) // PROMOTE-3
 
       if (starter === host.self.id) return done(this.#decide(request, views))
       if (!mayForward) return done(unavailable('another node has a longer log'))
@@ -146,7 +151,7 @@ export class SitePromotion {
         standing: this.#standing(),
         promotions: host.promotions.own,
         position: mayStart ? this.#position() : undefined,
-        answering: answering.map(({ id, name }) => ({ id, name })),
+        answering: answering.map(({ id, name }) => ({ id, name, mismatch: host.mismatch(id) })),
         lag,
       })
     }
@@ -156,14 +161,14 @@ export class SitePromotion {
   /** Sends requests instead of trusting the heartbeats, which count a lost node as reachable for several seconds. */
   #probeOtherSite(done: (answering: readonly Peer[]) => void): void {
     const host = this.#host
-    const probed = host.peers().filter(({ id }) => isServingInOtherSite(host, id))
+    const probed = host.peers().filter(({ id }) => isServingInOtherSite(host, id) || isMismatchedInOtherSite(host, id))
     const answering: Peer[] = []
     let missing = probed.length
     if (missing === 0) host.timers.soon(() => done(answering))
 
     for (const peer of probed) {
-      host.query(peer.id, POSITION, undefined, (position) => {
-        if (position !== undefined) answering.push(peer)
+      probe(host, peer, (hasResponded) => {
+        if (hasResponded) answering.push(peer)
         missing -= 1
         if (missing === 0) done(answering)
       })
@@ -199,6 +204,23 @@ function isInOtherSite({ metadata, ownSite }: ClusterHost, id: NodeId): boolean 
   return member !== undefined && member.site !== ownSite()
 }
 
+function isMismatchedInOtherSite(host: ClusterHost, id: NodeId): boolean {
+  return isInOtherSite(host, id) && host.mismatch(id) !== undefined
+}
+
+/** PROMOTE-3. A mismatched peer has no usable lane, so it gets a connection of its own. */
+function probe(host: ClusterHost, peer: Peer, done: (hasResponded: boolean) => void): void {
+  if (host.mismatch(peer.id) === undefined) {
+    host.query(peer.id, POSITION, undefined, (position) => done(position !== undefined))
+    return
+  }
+
+  const question = nonMemberQuestion(MEMBERSHIP, { id: host.self.id })
+  host.lanes.ask(peer, { ...question, expectedId: peer.id, timeoutMs: PROBE_TIMEOUT_MS }, (answer) => {
+    done(answer.ok || answer.error.kind === 'cookieMismatch' || answer.error.kind === 'versionMismatch')
+  })
+}
+
 /** A running non-member counts too: it may have joined the primary site after this node's last entry. */
 function isServingInOtherSite(host: ClusterHost, id: NodeId): boolean {
   const vitals = host.vitals(id)
@@ -232,9 +254,16 @@ function reportOf({ metadata, ownSite, self }: ClusterHost, views: Views): Promo
     starter: self.name,
     confirmedBeforeMs: times.length === 0 ? undefined : Math.max(...times),
     isSwitchedOver: primary === site && lastChange?.isPlanned === true,
+    isFormerPrimary: primary !== site && isUnchangedSinceSwitchover(metadata.sites),
     unreachableNodes: unreachable.map(({ name }) => name),
     ...queuesOf(metadata, site, new Set(unreachable.map(({ id }) => id))),
   }
+}
+
+/** Whether the standby replicas are still the leaders that the last switchover has replaced. */
+function isUnchangedSinceSwitchover({ lastChange, assignedAt }: Metadata['sites']): boolean {
+  if (lastChange === undefined || lastChange.isPromoted) return false
+  return historyPointOf(lastChange.begunAt as QueueUid).index === assignedAt // It is encoded as a queue's uid is.
 }
 
 function queuesOf(

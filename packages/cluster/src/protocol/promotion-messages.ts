@@ -1,6 +1,7 @@
 /** Requests among the nodes of a standby site for its forced promotion, and the results that the operator receives. */
 
 import { assertNever, type NodeId, type NodeName, type Result, type VhostName } from '@warren/kernel'
+import type { PeerMismatch } from '../interfaces/control.ts'
 import type { PositionAnswer } from './partition-messages.ts'
 import { jsonObject, NO_PAYLOAD, type RequestType } from './request-type.ts'
 
@@ -33,6 +34,8 @@ export interface PromotionReport {
   readonly confirmedBeforeMs?: number | undefined
   /** A switchover to the site is committed, so it has every message. Only the Raft votes have not moved yet. */
   readonly isSwitchedOver: boolean
+  /** The site has every message from before the last switchover, because it was the primary site until then. */
+  readonly isFormerPrimary?: boolean
   /** The nodes of the site that did not respond. */
   readonly unreachableNodes: readonly NodeName[]
   /** The number of queues whose only copy in the site is on an unreachable node. They are down until it returns. */
@@ -47,7 +50,11 @@ export type PromotionRefusal =
   /** The node belongs to the primary site, which has never been promoted. */
   | { readonly kind: 'notStandby' }
   /** These nodes of the primary site are running, and respond to a node of this site. */
-  | { readonly kind: 'primaryAnswers'; readonly nodes: readonly NodeName[] }
+  | {
+      readonly kind: 'primaryAnswers'
+      readonly nodes: readonly NodeName[]
+      readonly mismatch?: PeerMismatch | undefined
+    }
   /** No reachable node of the site is a disc node that has the metadata. */
   | { readonly kind: 'noDiscNode' }
   | { readonly kind: 'notForced'; readonly report: PromotionReport }
@@ -77,7 +84,11 @@ export interface SiteView {
   /** Absent unless the node is a disc node whose log is complete enough to start a lineage. */
   readonly position?: PositionAnswer | undefined
   /** The running nodes of the other site that have just responded to this node. */
-  readonly answering: readonly { readonly id: NodeId; readonly name: NodeName }[]
+  readonly answering: readonly {
+    readonly id: NodeId
+    readonly name: NodeName
+    readonly mismatch?: PeerMismatch | undefined
+  }[]
   readonly lag?: PromotionLag | undefined
 }
 
@@ -100,12 +111,21 @@ export const PROMOTE: RequestType<PromotionRequest, PromotionResult> = {
   timeoutMs: 4000,
 }
 
+export const MISMATCH_TEXTS: Readonly<Record<PeerMismatch, string>> = {
+  unauthenticated: 'the Erlang cookies or the inter-node TLS settings do not match',
+  otherVersion: 'the versions are incompatible',
+  diverged: 'the metadata has diverged, because nodes were restored from an older copy',
+}
+
 /** Describes a refusal for the operator. */
 export function promotionRefusalText(refusal: PromotionRefusal): string {
   switch (refusal.kind) {
     case 'notStandby':
       return 'This node belongs to the primary site. Run the command on a node of the standby site.'
     case 'primaryAnswers':
+      if (refusal.mismatch !== undefined) {
+        return `The primary site still responds (${refusal.nodes.join(', ')}) and may be serving clients, but ${MISMATCH_TEXTS[refusal.mismatch]}. Correct that, or stop every node of that site first.`
+      }
       return `The primary site is still running (${refusal.nodes.join(', ')}). Use a switchover, which loses nothing, or stop every node of that site first.`
     case 'noDiscNode':
       return 'No reachable disc node of this site has the metadata. Start one, and run the command again.'

@@ -128,18 +128,23 @@ function lossLines(report: PromotionReport, tense: Tense): readonly string[] {
   return lines
 }
 
-function messageLossLines({ isSwitchedOver, confirmedBeforeMs }: PromotionReport, tense: Tense): readonly string[] {
-  if (isSwitchedOver)
+function messageLossLines(report: PromotionReport, tense: Tense): readonly string[] {
+  if (report.isSwitchedOver)
     return ['The switchover to this site was committed, so it has every message of its durable queues.']
 
-  const promise =
-    confirmedBeforeMs === undefined
-      ? 'The first copy is not known to be complete, so any message can be missing.'
-      : `The site has every persistent message that was confirmed before ${new Date(confirmedBeforeMs).toISOString()}. Later ones can be missing.`
   return [
-    promise,
+    copiedMessagesLine(report),
     'If the old site returns with its data, it keeps the missing messages for republishing.',
     `Transient messages and non-durable queues ${tense === 'would be' ? tense : 'are'} lost.`,
     `Recently acknowledged messages ${tense} delivered again, marked as redelivered.`,
   ]
+}
+
+function copiedMessagesLine({ confirmedBeforeMs, isFormerPrimary }: PromotionReport): string {
+  if (confirmedBeforeMs !== undefined) {
+    return `The site has every persistent message that was confirmed before ${new Date(confirmedBeforeMs).toISOString()}. Later ones can be missing.`
+  }
+  return isFormerPrimary === true
+    ? 'The site has every persistent message that was confirmed before the last switchover. Any that the other site has confirmed since can be missing.'
+    : 'The first copy is not known to be complete, so any message can be missing.'
 }
