@@ -7,6 +7,7 @@ import type { ProposeOutcome, Unsubscribe } from '@warren/cluster'
 import { type Disk, fail, ok, type Result } from '@warren/kernel'
 import { type Command, domainErrorText, type MetadataEvent } from '@warren/model'
 import type { StandbyStatus } from './interfaces/status.ts'
+import { standbyAlarms, withKnownCause } from './lag/lag-causes.ts'
 import { LagWriter, readStoredLag, type StoredLag } from './lag/lag-file.ts'
 import { LagTracker } from './lag/lag-tracker.ts'
 import { QueueRestorer } from './queue-restorer.ts'
@@ -126,7 +127,8 @@ export class Standby {
       vhosts,
       switchover,
       cancelled,
-      lag: this.#hasStandbyMembers ? this.#tracker.lag() : undefined,
+      lag: this.#hasStandbyMembers ? withKnownCause(this.#tracker.lag(), this.#options) : undefined,
+      alarms: standbyAlarms(this.#options),
     }
   }
 

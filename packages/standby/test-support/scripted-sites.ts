@@ -157,6 +157,8 @@ class ScriptedNode {
 
   status = () => ({ term: this.sites.term })
   reachable = (id) => id === this.id || !(this.isCutOff || this.sites[id].isCutOff)
+  mismatch = () => undefined
+  vitals = (id) => ({ alarms: this.sites[id].alarms ?? [] })
   handle = (name, handler) => this.handlers.set(name, handler)
   onRestored = () => () => {}
 

@@ -174,7 +174,7 @@ function message(value: Facts): string {
 }
 
 function alarmsText(value: Facts): string {
-  const lines = [...factList(value, 'local'), ...factList(value, 'global'), ...factList(value, 'vhosts')]
+  const lines = ['local', 'global', 'vhosts', 'standby'].flatMap((scope) => factList(value, scope))
   return lines.length > 0
     ? lines.join('\n')
     : `Node ${factText(value, 'node')} reported no alarms, local or clusterwide`

@@ -117,7 +117,8 @@ export const listAlarms = defineAction({
     const ofVhosts = snapshots.flatMap(({ name: node, vhostAlarms = [] }) =>
       vhostAlarms.map(({ vhost, resource }) => ({ node, vhost, resource })),
     )
-    return ok({ alarms, ofVhosts, warnings })
+    const ofStandby = place.app.standby.status().alarms.filter(({ node }) => node !== place.node.name)
+    return ok({ alarms, ofVhosts, ofStandby, warnings })
   },
   route: { at: 'GET /alarms', section: 'Troubleshooting', responds: 'list', field: 'alarms' },
 })

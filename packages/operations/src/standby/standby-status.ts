@@ -40,6 +40,8 @@ export type StandbyFacts = {
   readonly queues_behind: number
   /** Why the standby site makes no progress. Null while it does. */
   readonly obstacle: string | null
+  /** The resource alarms of the reachable standby nodes. They block no publisher, and `lag_bytes` is then too low. */
+  readonly alarms: readonly { readonly node: string; readonly resource: string }[]
   /** The phase of the switchover in progress. In `moving_votes` the new primary site already serves clients. */
   readonly switchover: 'copying' | 'paused' | 'moving_votes' | null
   /** Why the latest switchover was cancelled, if it was. */
@@ -53,7 +55,8 @@ export function standbyFacts(app: AppControl): StandbyFacts {
   const status = app.standby.status()
   const { lag, cancelled } = status
   const obstacle = lag?.obstacle
-  const isCopying = obstacle?.kind === 'firstCopy' || obstacle?.kind === 'catchingUp'
+  const isCopying =
+    obstacle?.kind === 'firstCopy' || obstacle?.kind === 'catchingUp' || obstacle?.kind === 'standbyAlarm'
 
   return {
     primary_site: status.primarySite,
@@ -66,6 +69,7 @@ export function standbyFacts(app: AppControl): StandbyFacts {
     lag_bytes: lag?.pendingBytes ?? 0,
     queues_behind: isCopying ? obstacle.queues : 0,
     obstacle: obstacle === undefined ? null : obstacleText(obstacle),
+    alarms: status.alarms,
     switchover: status.switchover?.phase ?? (app.hasStandbyVoters ? 'moving_votes' : null),
     switchover_cancelled: cancelled === undefined ? null : cancelReasonText(cancelled.reason),
     promotions: app.metadata.sites.promotions,
@@ -92,7 +96,8 @@ export function standbyLines(facts: StandbyFacts): readonly string[] {
   const nodeLine = ({ name, site, role, reachable }: SiteNode): string =>
     `Node: ${name}, site: ${site}, role: ${role}, ${reachable ? 'reachable' : 'unreachable'}`
   const lag = facts.lag_seconds === null ? 'unknown until the first copy is complete' : `${facts.lag_seconds} seconds`
-  const bytes = isPrimarySiteUnreachable(facts) ? 'bytes unknown' : `${facts.lag_bytes} bytes`
+  const bytes =
+    isPrimarySiteUnreachable(facts) || facts.alarms.length > 0 ? 'bytes unknown' : `${facts.lag_bytes} bytes`
   const cause = switchover === null ? 'Cause of the lag' : 'Cause of the delay'
   return [
     `Primary site: ${facts.primary_site}`,
@@ -103,6 +108,7 @@ export function standbyLines(facts: StandbyFacts): readonly string[] {
     ...(obstacle === null ? [] : [`${cause}: ${obstacle}`]),
     ...(switchover === null ? [] : [`Switchover in progress: ${SWITCHOVER_PHASES[switchover]}`]),
     ...(switchover_cancelled === null ? [] : [`Last switchover was cancelled: ${switchover_cancelled}`]),
+    ...facts.alarms.map(({ node, resource }) => `Alarm: ${resource}, on standby node ${node}`),
     ...facts.nodes.map(nodeLine),
   ]
 }

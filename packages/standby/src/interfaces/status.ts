@@ -1,4 +1,5 @@
 /** The state of a standby site, as operators see it. */
+import { MISMATCH_TEXTS, type PeerMismatch } from '@warren/cluster'
 import { assertNever, type NodeId, type NodeName, type VhostName } from '@warren/kernel'
 import type { CancelledSwitchover, MemberRole, Switchover } from '@warren/model'
 
@@ -18,6 +19,13 @@ export interface StandbyStatus {
   readonly cancelled: CancelledSwitchover | undefined
   /** Undefined without standby members. */
   readonly lag: StandbyLag | undefined
+  /** The resource alarms of the reachable standby members. They block no publisher. */
+  readonly alarms: readonly StandbyAlarm[]
+}
+
+export interface StandbyAlarm {
+  readonly node: NodeName
+  readonly resource: 'memory' | 'disk'
 }
 
 export interface SiteMember {
@@ -49,6 +57,9 @@ export type Obstacle =
   | { readonly kind: 'noReport' }
   | { readonly kind: 'standbyUnreachable'; readonly nodes: readonly NodeName[] }
   | { readonly kind: 'primaryUnresponsive'; readonly nodes: readonly NodeName[] }
+  /** These nodes of the other site respond, but cannot be used. */
+  | { readonly kind: 'mismatch'; readonly mismatch: PeerMismatch; readonly nodes: readonly NodeName[] }
+  | { readonly kind: 'standbyAlarm'; readonly alarms: readonly StandbyAlarm[]; readonly queues: number }
   | { readonly kind: 'queuesDown'; readonly queues: number }
   /** Another side of a partition may be serving clients, or its messages are still being republished. */
   | { readonly kind: 'partition' }
@@ -68,6 +79,12 @@ export function obstacleText(obstacle: Obstacle): string {
       return `standby nodes are unreachable: ${obstacle.nodes.join(', ')}`
     case 'primaryUnresponsive':
       return `primary nodes do not respond: ${obstacle.nodes.join(', ')}`
+    case 'mismatch':
+      return `${MISMATCH_TEXTS[obstacle.mismatch]}: ${obstacle.nodes.join(', ')}`
+    case 'standbyAlarm': {
+      const alarms = obstacle.alarms.map(({ node, resource }) => `${resource} alarm on ${node}`)
+      return `standby nodes cannot store messages: ${alarms.join(', ')}`
+    }
     case 'queuesDown':
       return `queues are down: ${obstacle.queues}`
     case 'partition':

@@ -104,17 +104,20 @@ interface Alarms {
   readonly global: readonly string[]
   /** The alarms that block single vhosts. They fail no health check, because the nodes serve all other vhosts. */
   readonly vhosts: readonly string[]
+  /** The alarms of other standby nodes. They fail no health check either, because they block no publisher. */
+  readonly standby: readonly string[]
   readonly node: string
   readonly warnings: readonly string[]
 }
 
 async function askAlarms(context: AppContext): Promise<Alarms> {
   const { node } = context
-  const { alarms, ofVhosts, warnings } = await resultOf(context, listAlarms, {})
+  const { alarms, ofVhosts, ofStandby, warnings } = await resultOf(context, listAlarms, {})
   return {
     local: alarms.filter((alarm) => alarm.node === node.name).map(alarmLine),
     global: alarms.filter((alarm) => alarm.node !== node.name).map(alarmLine),
     vhosts: ofVhosts.map((alarm) => `${alarmLine(alarm)} for virtual host '${alarm.vhost}' only`),
+    standby: ofStandby.map((alarm) => `${alarmLine(alarm)} of the standby site`),
     node: node.name,
     warnings,
   }
@@ -124,21 +127,27 @@ function alarmLine({ node, resource }: Alarm): string {
   return `${ALARM_NAMES[resource] ?? `Alarm ${resource}`} on node ${node}`
 }
 
-function alarmValue({ local, global, vhosts, node, warnings }: Alarms): Json {
+function alarmValue({ local, global, vhosts, standby, node, warnings }: Alarms): Json {
   const all = [...local, ...global]
   const facts =
     all.length === 0
       ? { alarms: [], node, result: 'ok' }
       : { global, local, message: `Node ${node} reported alarms`, result: 'ok' }
-  return { ...facts, ...(vhosts.length === 0 ? {} : { vhosts }), ...(warnings.length === 0 ? {} : { warnings }) }
+  return {
+    ...facts,
+    ...(vhosts.length === 0 ? {} : { vhosts }),
+    ...(standby.length === 0 ? {} : { standby }),
+    ...(warnings.length === 0 ? {} : { warnings }),
+  }
 }
 
 async function checkAlarms(context: AppContext): Promise<ControlReply> {
-  const { local, global, node, warnings } = await askAlarms(context)
+  const { local, global, standby, node, warnings } = await askAlarms(context)
   const all = [...local, ...global]
-  if (all.length > 0) return failure(EXIT_UNAVAILABLE, all.join('\n'))
+  if (all.length > 0) return failure(EXIT_UNAVAILABLE, [...all, ...standby].join('\n'))
   // A node that does not respond may have an alarm, so the check fails.
   if (warnings.length > 0) return refused(warnings.join('\n'))
+  if (standby.length > 0) return done({ message: [...standby, 'No alarm blocks publishers'].join('\n') })
   return done({ message: `Node ${node} reported no alarms, local or clusterwide` })
 }
 
