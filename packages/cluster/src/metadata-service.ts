@@ -141,7 +141,6 @@ export class MetadataService implements MetadataAccess {
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
     this.#standby = new StandbyMember(this.#host, () => this.#replica.failPending(CUT_OFF_TEXT))
     this.#partitionNotifier = new PartitionNotifier({
-      self,
       standing: this.#standing,
       startUp: () => this.#startUp,
       refusing: () => this.#replica.failPending(CUT_OFF_TEXT),

@@ -19,7 +19,7 @@
  * more promotions at once, whatever its own side has, has removed or has forgotten. It never joins one with fewer.
  */
 
-import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
+import { fail, type Lineage, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, FOUNDING_LINEAGE } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
@@ -60,7 +60,7 @@ export interface PartitionMergeEvents {
   /** Called once when the node must stop, discard its Raft state and start in another lineage. */
   superseded(by: Superseded): void
   /** Called when the other side has removed this node or refuses to admit it. */
-  expelled(): void
+  expelled(by: NodeName): void
 }
 
 const ROUND_MS = 500
@@ -338,21 +338,21 @@ export class PartitionMerge {
       if (answer.kind === 'come' && answer.lineage === host.lineage) return
       const lead = host.promotions.leadOf(answer)
       if (lead < 0) return // PROMOTE-6
-      if (lead > 0) return this.#joinPromoted(other.id, answer)
+      if (lead > 0) return this.#joinPromoted(other, answer)
 
       // A node that does not belong to this cluster would also answer 'stranger'.
       if (answer.kind === 'stranger' && this.#yield === undefined && !isMember(host, other.id)) return
       // A node that the other side has removed does not join it, but stops.
       const isRemoved = answer.kind === 'stranger' && host.metadata.recentJoinOf(host.self.id) === undefined
       if (!isRemoved && wouldLoseChanges(host, answer)) this.#stayApart(answer)
-      else if (answer.kind === 'stranger') this.#handleNotListed(other.id, answer)
+      else if (answer.kind === 'stranger') this.#handleNotListed(other, answer)
       else if (answer.keepsLog === true) this.#followInPlace(question, answer.lineage)
       else this.#follow(answer, answer)
     })
   }
 
   /** PROMOTE-6 */
-  #joinPromoted(asked: NodeId, answer: Exclude<RejoinAnswer, { kind: 'unavailable' }>): void {
+  #joinPromoted(asked: Peer, answer: Exclude<RejoinAnswer, { kind: 'unavailable' }>): void {
     if (answer.kind === 'come') this.#follow(answer, answer)
     else this.#handleNotListed(asked, answer)
   }
@@ -397,21 +397,21 @@ export class PartitionMerge {
    * Handles a side that does not list this node. If the node joined recently, that side may never have known it, so it
    * asks to join. Otherwise it has been removed.
    */
-  #handleNotListed(asked: NodeId, rejoinAnswer: RejoinAnswer): void {
+  #handleNotListed(asked: Peer, rejoinAnswer: RejoinAnswer): void {
     const host = this.#host
     const isPromoted = host.promotions.leadOf(rejoinAnswer) > 0 // PROMOTE-6
     const joined = isPromoted ? host.metadata.joinOf(host.self.id) : host.metadata.recentJoinOf(host.self.id)
     if (joined === undefined) {
       this.#isOver = true
       host.log.warn('the other side of a partition has removed this node: stopping', { from: host.lineage })
-      this.#events.expelled()
+      this.#events.expelled(asked.name)
       return
     }
     const { id, name, role, host: address, clusterPort, featureFlags = FEATURE_FLAG_NAMES } = host.self
     const where = { host: address, clusterPort, featureFlags, joined, site: host.metadata.member(id)?.site }
     const question: JoinQuestion = { id, formerId: id, name, role, ...where }
     this.#isAsking = true
-    host.query(asked, { ...joinRequestFor(question), timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
+    host.query(asked.id, { ...joinRequestFor(question), timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind !== 'refused') {
@@ -422,7 +422,7 @@ export class PartitionMerge {
       }
       this.#isOver = true
       host.log.warn('the other side of a partition refused this node: stopping', { ...answer.refusal })
-      this.#events.expelled()
+      this.#events.expelled(asked.name)
     })
   }
 

@@ -30,9 +30,9 @@ test('a superseded node leaves its lineage, and its pending start is refused', (
 
 test('the pending start of an expelled node is refused', () => {
   const refuse = vi.fn()
-  notifying({ refuse }).notifier.expelled()
+  notifying({ refuse }).notifier.expelled('rabbit@b')
 
-  expect(refuse.mock.calls).toMatchObject([[{ kind: 'inconsistentCluster' }]])
+  expect(refuse.mock.calls).toMatchObject([[{ kind: 'inconsistentCluster', remote: 'rabbit@b' }]])
 })
 
 test('a listener receives events until it unsubscribes', () => {

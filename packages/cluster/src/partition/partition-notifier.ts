@@ -2,7 +2,7 @@
  * Passes partition events to the application's listeners. An event that rules out a pending start refuses it instead.
  */
 
-import type { LocalMember } from '../interfaces/metadata-access.ts'
+import type { NodeName } from '@warren/kernel'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import type { OwnStanding } from '../membership/own-standing.ts'
 import type { StartUp } from '../membership/start-up.ts'
@@ -10,7 +10,6 @@ import type { Superseded } from '../protocol/partition-messages.ts'
 import type { PartitionEvents } from './partition-monitor.ts'
 
 interface PartitionNotifierOptions {
-  readonly self: LocalMember
   readonly standing: OwnStanding
   readonly startUp: () => StartUp | undefined
   /** Called when nothing can be committed, to fail the pending requests. */
@@ -60,10 +59,10 @@ export class PartitionNotifier implements PartitionEvents {
     this.#tell({ kind: 'outranked', knownPromotions })
   }
 
-  expelled(): void {
-    const { self, standing, startUp } = this.#options
+  expelled(by: NodeName): void {
+    const { standing, startUp } = this.#options
     const starting = startUp()
-    if (starting !== undefined) starting.refuse({ kind: 'inconsistentCluster', remote: self.name })
+    if (starting !== undefined) starting.refuse({ kind: 'inconsistentCluster', remote: by })
     else standing.declareDown('removed')
   }
 

@@ -23,7 +23,7 @@ export function startRefusalText(refusal: StartRefusal, self: string): string {
     case 'stopped':
       return 'the start was stopped'
     case 'inconsistentCluster':
-      return `BOOT FAILED {error,{inconsistent_cluster,"Node ${self} thinks it's clustered with node ${refusal.remote}, but ${refusal.remote} disagrees"}}: this node was forgotten, or ${refusal.remote} was reset. Remove the data directory to start it as a new node, then join again.`
+      return `BOOT FAILED {error,{inconsistent_cluster,"Node ${self} thinks it's clustered with node ${refusal.remote}, but ${refusal.remote} disagrees"}}: this node was forgotten, or ${refusal.remote} was reset. Its data directory can have messages that no other node has. Move the directory aside to start as a new node, then join again.`
     case 'nameTaken': {
       const { thinks, clusteredWith } = refusal
       const advice =
