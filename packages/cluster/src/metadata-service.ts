@@ -30,6 +30,7 @@ import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import { acknowledgesUnstored, fullDisk, isWithheld } from './host/full-disk.ts'
 import { LocalVitals } from './host/local-vitals.ts'
 import type { Peer, PeerMismatch, PeerVitals } from './interfaces/control.ts'
+import type { DataLanes } from './interfaces/lane.ts'
 import {
   type BarrierDone,
   type ClusterSettings,
@@ -60,7 +61,6 @@ import type { PromotionRequest, PromotionResult } from './protocol/promotion-mes
 import { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
 import { ComparedLanes } from './sites/compared-lanes.ts'
-import type { DataLanes } from './interfaces/lane.ts'
 import { StandbyMember } from './sites/standby-member.ts'
 import { Ticker } from './ticker.ts'
 
@@ -243,15 +243,22 @@ export class MetadataService implements MetadataAccess {
     if (forced !== undefined) this.#force(drawLineage(random), forced.forget)
     this.#ticker.start()
     const needsLeader = forced !== undefined || this.#options.hasLostHistory === true
+    this.#standby.isMerging = this.#options.hasLostHistory === true
     const how = { newContacts: newContactsOf(recovery, contacts), timeoutMs, needsLeader }
     this.#startUp = new StartUp(this.#host, how, (started) => {
       this.#startUp = undefined
       if (started.ok) {
         this.#standing.caughtUp()
         this.#watch.settled()
+        this.#watch.beat() // The standby members must compare the current log before the data lanes open (DIVERGED-3).
       }
       done(started)
     })
+  }
+
+  /** With `hasLostHistory`, must be called once the definitions of that history have been merged (LEARNER-6). */
+  definitionsMerged(): void {
+    this.#standby.isMerging = false
   }
 
   /** Proposes nodeUp with this node's addresses. Must be called after `start` has succeeded, unless `isStandby`. */

@@ -18,7 +18,7 @@ import type {
   Proposal,
   SettleDefinitions,
 } from './schema/command.ts'
-import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from './schema/feature-flags.ts'
+import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES, WARREN_0_5 } from './schema/feature-flags.ts'
 import { UNREACHABLE_MEMBER } from './schema/parameters.ts'
 import type { QueueRecord } from './schema/record.ts'
 import { change, changeTo, type Decision, keep } from './state/decision.ts'
@@ -146,7 +146,7 @@ export function noteDefinition(state: MetadataState, { command, proposer, sequen
   const isMerged = command.kind === 'mergeDefinition'
   const definition = isMerged ? command.command : command
   if (!isDurableChange(state, definition)) return
-  if (!hasSeveralDiscs(state)) {
+  if (!maySplit(state)) {
     const isMembership = definition.kind === 'addMember' || definition.kind === 'removeMember'
     if (!isMembership && definitionKey(definition) !== undefined) state.recent.sharedUpTo = index
     return
@@ -162,9 +162,11 @@ function replacedPassword({ users }: MetadataState, command: Command): string | 
   return command.kind !== 'deleteUser' && command.passwordHash === hash ? undefined : hash
 }
 
-function hasSeveralDiscs({ members }: MetadataState): boolean {
+/** MERGE-4. A standby site can be promoted, so its disc nodes count too. */
+function maySplit({ members, featureFlags }: MetadataState): boolean {
+  const countsStandby = featureFlags.has(WARREN_0_5.name)
   let discs = 0
-  for (const { role, isStandby } of members.values()) if (role === 'disc' && !isStandby) discs += 1
+  for (const { role, isStandby } of members.values()) if (role === 'disc' && (countsStandby || !isStandby)) discs += 1
   return discs > 1
 }
 

@@ -131,6 +131,7 @@ export class LeaderDuties {
     for (const { id, running } of metadata.members()) {
       if (isInOtherLineage(id) || (isMerging && !running)) this.#mergingAtMs = nowMs
     }
+    for (const { id } of metadata.standbyMembers()) if (isInOtherLineage(id)) this.#mergingAtMs = nowMs
   }
 
   /**
@@ -147,7 +148,15 @@ export class LeaderDuties {
       if (detector.incarnation(id) > incarnation) return 0
       if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0, this.#host.appliedBy(id))
     }
+    for (const member of metadata.standbyMembers()) index = Math.min(index, this.#sharedWithStandby(member))
     return index
+  }
+
+  /** MERGE-4. A promotion keeps all stored entries (PROMOTE-4), so the member need not have applied them. */
+  #sharedWithStandby({ id, incarnation }: MemberRecord): number {
+    const { node, detector, canReach, isDiskFull } = this.#host
+    const hasMerged = detector.incarnation(id) === incarnation // LEARNER-6
+    return canReach(id) && hasMerged && !isDiskFull(id) ? (node.progress(id)?.matchIndex ?? 0) : 0
   }
 
   #restoreVote(): void {

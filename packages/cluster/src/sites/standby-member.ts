@@ -9,6 +9,8 @@
  * LEARNER-4 No primary node waits for a standby member, or counts it in a decision.
  * LEARNER-5 An application keeps the role in which it has started. A change of the primary site restarts it
  * (membership/own-standing.ts).
+ * LEARNER-6 A member that has left another lineage records its start only after it has merged its definitions. Until
+ * then, the Raft leader keeps the changes that the merge must be compared with.
  */
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -18,6 +20,8 @@ const CUT_OFF_MS = 2000
 const ANNOUNCE_AGAIN_MS = 2000
 
 export class StandbyMember {
+  /** LEARNER-6 */
+  isMerging = false
   readonly #host: ClusterHost
   readonly #onCutOff: () => void
   #ledAtMs: number | undefined = undefined
@@ -39,7 +43,7 @@ export class StandbyMember {
     const hasLeader = this.#host.hasLeader()
     if (hasLeader || this.#ledAtMs === undefined) this.#ledAtMs = nowMs
     this.#setCutOff(nowMs - this.#ledAtMs >= CUT_OFF_MS)
-    if (hasLeader && nowMs >= this.#announceAtMs) this.#announce()
+    if (hasLeader && !this.isMerging && nowMs >= this.#announceAtMs) this.#announce()
   }
 
   #setCutOff(isCutOff: boolean): void {

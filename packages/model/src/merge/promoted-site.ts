@@ -3,6 +3,8 @@
  * and were made without knowledge of the messages that the promoted site has accepted since.
  *
  * MERGE-3 Such a merge adds queues and vhosts, but never deletes, replaces or changes one that the promoted site has.
+ * MERGE-4 A site remembers each change until the other site has it too, and has merged its own changes. So both sites
+ * satisfy MERGE-1 after a promotion, however long they were apart.
  */
 import { checkedPolicy } from '../apply/policy.ts'
 import { parseOperatorPolicyDefinition, parsePolicyDefinition } from '../policies/policy-definition.ts'

@@ -135,6 +135,7 @@ function messageLossLines(report: PromotionReport, tense: Tense): readonly strin
   return [
     copiedMessagesLine(report),
     'If the old site returns with its data, it keeps the missing messages for republishing.',
+    'Recent changes to users, permissions and other definitions can be missing until then. Repeat any recent revocation of access.',
     `Transient messages and non-durable queues ${tense === 'would be' ? tense : 'are'} lost.`,
     `Recently acknowledged messages ${tense} delivered again, marked as redelivered.`,
   ]

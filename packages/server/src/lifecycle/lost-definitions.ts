@@ -24,7 +24,7 @@ export async function restoreLostDefinitions(
   log: Log,
 ): Promise<void> {
   const bytes = await disk.readFile(FILE)
-  if (bytes === undefined) return
+  if (bytes === undefined) return access.definitionsMerged()
   const options = { access, bytes, log, timers, isOver: () => false }
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     const result = await new Promise<Parameters<Parameters<typeof mergeLostDefinitions>[1]>[0]>((resolve) => {
@@ -35,7 +35,7 @@ export async function restoreLostDefinitions(
       log.info('definitions from the losing side of a partition restored', { changed: result.changed })
     await disk.remove(FILE)
     await disk.syncDirectory()
-    return
+    return access.definitionsMerged()
   }
   throw new Error('cannot restore the definitions from the losing side of a partition: the cluster is unavailable')
 }
