@@ -25,7 +25,7 @@ export type {
   ShareReport,
   StreamPart,
 } from './groups/group-messages.ts'
-export { advanceTo, mergeRanges, type OffsetRange } from './groups/offset-ranges.ts'
+export { advanceTo, countOffsets, mergeRanges, type OffsetRange } from './groups/offset-ranges.ts'
 export { ConnectionLimiter, type LimitSlot, type ReachedLimit } from './limits/connection-limiter.ts'
 export { LimitTable, limitReachedText } from './limits/limit-table.ts'
 export { limitUsage, type OwnerUsage } from './limits/limit-usage.ts'

@@ -1,10 +1,12 @@
 /** The operations on a stream, on any node, with or without a replica. Implemented in `streams/`. */
+
 import type { ChunkCrc32, TrackingEntry } from '@warren/codec'
 import type { MessageRef, NodeId, QueueUid, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { ChunkBatch, StreamDamage, StreamTracking } from '@warren/storage'
 import type { ConfirmParts } from './confirm-parts.ts'
 import type { FlowGate } from './flow-gate.ts'
+import type { OffsetRange } from './groups/offset-ranges.ts'
 import type { ConsumerFacts, QueueError, QueueOperations } from './queue-operations.ts'
 import type { StandbySource, StandbyStore } from './standby/standby-source.ts'
 
@@ -106,6 +108,8 @@ export interface CommitPoint {
   readonly endOffset: number
   /** The first offset of the last committed chunk of messages, or -1. */
   readonly chunkOffset: number
+  /** The offsets that promotions have skipped, in ascending order. Absent if there are none. */
+  readonly gaps?: readonly OffsetRange[] | undefined
 }
 
 export type OffsetSpec =

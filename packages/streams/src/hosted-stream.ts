@@ -154,7 +154,7 @@ export class HostedStream {
   /** PROMOTED-1 */
   #serveAfterReset(term: Term, log: StreamLog): void {
     const { record } = this.replica
-    if (record === undefined || !isResetDue(this.#node.metadata.metadata, log)) {
+    if (record === undefined || !isResetDue(this.#node.metadata.metadata, record, log)) {
       this.#serve(term, log)
       return
     }

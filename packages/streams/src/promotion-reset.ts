@@ -18,10 +18,18 @@
  */
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import type { QueueUid } from '@warren/kernel'
-import { historyPointOf, INTERNAL_STREAM_STATES, type Metadata, type QueueRecord } from '@warren/model'
+import {
+  completeReplicas,
+  historyPointOf,
+  INTERNAL_STREAM_STATES,
+  type Metadata,
+  type QueueRecord,
+  WARREN_0_5,
+} from '@warren/model'
 import type { StreamLog, StreamTracking } from '@warren/storage'
 import { PARENT_END_STATE } from './consuming/parent-gate.ts'
 import { GROUP_STATE_PREFIX, type GroupState } from './groups/group-store.ts'
+import { offsetFloorEntry } from './leader/offset-gaps.ts'
 import { epochIdOf } from './leader/stream-leader.ts'
 import type { StreamNode } from './replica/stream-node.ts'
 
@@ -32,14 +40,25 @@ const NO_CHANGE: TrackingEntry = { kind: 'state', name: INTERNAL_STREAM_STATES.p
 const LOGGED_MAX = 100
 
 /** PROMOTED-2 */
-export function isResetDue(metadata: Metadata, log: StreamLog): boolean {
+export function isResetDue(metadata: Metadata, record: QueueRecord, log: StreamLog): boolean {
   const { lastChange } = metadata.sites
-  if (lastChange === undefined || lastChange.isPlanned || log.endIndex === 0) return false
+  if (lastChange === undefined || lastChange.isPlanned) return false
 
   // An epoch's id and `begunAt` are encoded as a queue's uid is.
   const promotedAt = historyPointOf(lastChange.begunAt as QueueUid).index
+  if (log.endIndex === 0) {
+    // An empty log has no positions, but needs its floor. STREAM-9 allows a first chunk while it is the only replica.
+    const isInherited = historyPointOf(record.uid).index < promotedAt
+    return isInherited && skipsOffsets(metadata) && completeReplicas(record).length === 1
+  }
+
   const epochStarts = log.epochs.map(({ epoch }) => historyPointOf(epoch as QueueUid))
   return !epochStarts.some((start) => start.index >= promotedAt && metadata.includes(start))
+}
+
+/** An older node would count the skipped offsets as messages. */
+function skipsOffsets({ featureFlags }: Metadata): boolean {
+  return featureFlags.has(WARREN_0_5.name)
 }
 
 /** PROMOTED-1. Appends nothing if `isWanted` has turned false while the log was read. */
@@ -49,6 +68,8 @@ export async function resetPositions(
   log: StreamLog,
   isWanted: () => boolean,
 ): Promise<void> {
+  const { metadata } = node.metadata
+  if (log.endIndex === 0) await log.markVerified() // STREAM-9
   const released = await log.trackingAt(node.released.indexIn(record.uid, log))
   if (!isWanted()) return
 
@@ -56,6 +77,7 @@ export async function resetPositions(
   const deleted = entries.filter((entry) => isDeletedOffset(entry, log.tracking)).map(({ name }) => name)
   const builder = new ChunkBuilder()
   for (const entry of [NO_CHANGE, ...entries]) builder.track(entry)
+  if (skipsOffsets(metadata)) builder.track(offsetFloorEntry(log, metadata.sites.promotions)) // OFFSETGAP-1
   log.append(builder, epochIdOf(record))
 
   const offsets = entries.filter(({ kind }) => kind === 'offset').length

@@ -3,6 +3,7 @@
  * progress of the restore as a tracking entry, so every later leader has both or neither.
  */
 
+import { countOffsets } from '@warren/broker'
 import {
   CHUNK_HEADER_BYTES,
   ChunkBuilder,
@@ -22,7 +23,7 @@ import {
 } from '@warren/codec'
 import { INTERNAL_STREAM_STATES } from '@warren/model'
 import type { LeaderService } from '@warren/streams'
-import { GROUP_STATE_PREFIX } from '@warren/streams'
+import { GROUP_STATE_PREFIX, gapsOf } from '@warren/streams'
 import { z } from 'zod'
 import { listOf, parseBoundedJson } from '../format/bounded-json.ts'
 import type { RestoreTarget } from './queue-restore.ts'
@@ -90,7 +91,8 @@ export class StreamRestore {
   /** A stream whose messages were removed is not empty, because their offsets cannot be used again. */
   get target(): RestoreTarget {
     const isClaimed = this.#service.intake.tracking.states.has(this.#name)
-    return { messages: this.#service.leader.log.endOffset, bytes: 0, isClaimed }
+    const { endOffset, tracking } = this.#service.leader.log
+    return { messages: countOffsets(0, endOffset, gapsOf(tracking)), bytes: 0, isClaimed }
   }
 
   /** Resolves once the chunks are committed. Undefined if the stream has other messages and `mayAppend` is false. */

@@ -1,5 +1,6 @@
 /** Writes the records of a backup, in the order in which a restore applies them. */
 
+import { countOffsets } from '@warren/broker'
 import { ByteWriter, encodeTable } from '@warren/codec'
 import type { QueueUid, Result } from '@warren/kernel'
 import {
@@ -14,6 +15,7 @@ import {
   type QueueRecord,
   roleOf,
 } from '@warren/model'
+import { gapsOf } from '@warren/streams'
 import { asResult, BackupError, queueLabel, UnavailableError } from '../backup-error.ts'
 import { encodeHead, NO_DATA, type QueueHead, type RecordHead, type SkippedQueue } from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
@@ -240,7 +242,8 @@ function rankOf(queue: QueueRecord): number {
 type QueueSize = Pick<QueueHead, 'messages' | 'ready' | 'readyBytes'>
 
 function streamSize({ state }: SealedStream): QueueSize {
-  return { messages: state.endOffset - state.firstOffset, ready: 0, readyBytes: 0 }
+  const gaps = gapsOf({ states: new Map(state.states) })
+  return { messages: countOffsets(state.firstOffset, state.endOffset, gaps), ready: 0, readyBytes: 0 }
 }
 
 function queueHead(record: QueueRecord, { messages, ready, readyBytes }: QueueSize): QueueHead {

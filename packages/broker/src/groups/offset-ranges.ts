@@ -22,3 +22,10 @@ export function advanceTo(descending: OffsetRange[], offset: number): boolean {
   }
   return false
 }
+
+/** The number of offsets from `from` to before `end` that are in none of the disjoint `gaps`. */
+export function countOffsets(from: number, end: number, gaps: readonly OffsetRange[] = []): number {
+  let count = Math.max(0, end - from)
+  for (const [gapStart, gapEnd] of gaps) count -= Math.max(0, Math.min(end, gapEnd) - Math.max(from, gapStart))
+  return count
+}

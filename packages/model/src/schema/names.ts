@@ -105,6 +105,8 @@ export const INTERNAL_STREAM_STATES = {
   publisherClaim: `${RESERVED_PREFIX}claim.`,
   publisherIds: `${RESERVED_PREFIX}publisher-ids`,
   promotion: `${RESERVED_PREFIX}promotion`,
+  offsetFloor: `${RESERVED_PREFIX}offset-floor`,
+  offsetGaps: `${RESERVED_PREFIX}offset-gaps`,
   salvagedRange: `${RESERVED_PREFIX}salvaged.`,
   salvagedChecksums: `${RESERVED_PREFIX}checksums.`,
 } as const

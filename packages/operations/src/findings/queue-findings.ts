@@ -25,7 +25,9 @@ export interface QueueContext {
 /** `offsets` has the first and last offset of each range. `reason` is set if the whole log cannot be opened. */
 export function streamDamageFinding({ record, ranges, failure }: StreamDamageFacts, node: string): Finding {
   const lost = ranges.filter(({ firstOffset, endOffset }) => endOffset > firstOffset)
-  const messages = lost.reduce((sum, { firstOffset, endOffset }) => sum + endOffset - firstOffset, 0)
+  // A range can include the offsets that a promotion has skipped, but those have no indexes.
+  const counts = lost.map((range) => Math.min(range.endOffset - range.firstOffset, range.endIndex - range.firstIndex))
+  const messages = counts.reduce((sum, count) => sum + count, 0)
   const offsets = lost.slice(0, DAMAGED_RANGES_MAX).map(({ firstOffset, endOffset }) => [firstOffset, endOffset - 1])
   return finding(record, 'damaged', { messages, nodes: [node], offsets, reason: failure ?? null })
 }

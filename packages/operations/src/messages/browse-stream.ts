@@ -32,7 +32,7 @@ export async function scanStream(
   }
   return reading(place, queue, (read) =>
     isBackwards
-      ? scanBackwards(read, first, Math.min(from + 1, end), query)
+      ? scanBackwards(read, status.value, Math.min(from + 1, end), query)
       : scanForwards(read(Math.max(from, first), end), query),
   )
 }
@@ -84,12 +84,19 @@ async function scanForwards(messages: AsyncIterable<PeekedMessage>, query: Messa
 }
 
 /** Returns the newest matches of the first range before `end` that has any. */
-async function scanBackwards(read: Read, first: number, end: number, query: MessagesQuery): Promise<MessagesPage> {
+async function scanBackwards(
+  read: Read,
+  status: StreamStatus,
+  end: number,
+  query: MessagesQuery,
+): Promise<MessagesPage> {
+  const { firstOffset: first, committed } = status
   const endMs = performance.now() + SEARCH_MS
   const found: MessageView[] = []
   let [from, scanned, payloads] = [end, 0, 0]
   for (let range = query.count; from > first && found.length === 0 && performance.now() <= endMs; range *= 2) {
-    const rangeEnd = from
+    const gap = committed.gaps?.find(([gapStart, gapEnd]) => gapStart < from && from <= gapEnd)
+    const rangeEnd = gap?.[0] ?? from
     from = Math.max(first, rangeEnd - Math.min(range, RANGE_MAX))
     for await (const message of read(from, rangeEnd)) {
       scanned += 1

@@ -3,6 +3,7 @@
  * across leader changes. In a group it delivers only between its activation and its deactivation.
  */
 import type { ChunkListener, OffsetSpec, QueueConsumerFacts, Stream, StreamConsumerFacts } from '@warren/broker'
+import { countOffsets } from '@warren/broker'
 import { chunkFirstOffset, chunkRecords, longstr } from '@warren/codec'
 import type { ChannelTotals } from '../node/broker-counters.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
@@ -168,7 +169,10 @@ export class OpenSubscription implements ChunkListener {
       credits: this.#credit,
       consumed: this.#delivered,
       offset: this.#lastChunkOffset,
-      offsetLag: nextOffset === undefined ? 0 : Math.max(0, this.stream.committed.endOffset - nextOffset),
+      offsetLag:
+        nextOffset === undefined
+          ? 0
+          : countOffsets(nextOffset, this.stream.committed.endOffset, this.stream.committed.gaps),
       activity: group === undefined ? 'up' : this.isActive ? 'single_active' : 'waiting',
     }
   }

@@ -23,7 +23,7 @@ import type {
   SettleOutcome,
   Stream,
 } from '@warren/broker'
-import { advanceTo, mergeRanges, type OffsetRange } from '@warren/broker'
+import { advanceTo, countOffsets, mergeRanges, type OffsetRange } from '@warren/broker'
 import type { Timer } from '@warren/kernel'
 import type { GroupClaim } from '../groups/group-claim.ts'
 import type { ConsumerDependencies, StreamMessage } from './consume-options.ts'
@@ -274,13 +274,14 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     this.#stopped()
   }
 
-  /** The gaps that compaction leaves are not missed messages. */
-  #noteGap(count: number, end: number): void {
+  /** The gaps that compaction and promotions leave are not missed messages. */
+  #noteGap(offsets: number, end: number): void {
+    const count = countOffsets(end - offsets, end, this.cursor.stream.committed.gaps)
     const { name, vhost, settings } = this.cursor.stream.record
-    if (settings.stream?.compactionKey !== undefined) return
+    if (count === 0 || settings.stream?.compactionKey !== undefined) return
     const before = this.#gaps.findLastIndex((gap) => gap.end <= end)
     // Removed messages are found one by one, and a run of them is logged once.
-    const isLogged = this.#gaps[before]?.end === end - count
+    const isLogged = this.#gaps[before]?.end === end - offsets
     this.#gaps.splice(before + 1, 0, { end, count })
     if (isLogged) return
     const group = this.#subscription.streamOptions.group?.name

@@ -34,6 +34,7 @@ import type {
   ShareReport,
   StreamCoordinator,
 } from '@warren/broker'
+import { countOffsets } from '@warren/broker'
 import type { NodeId, Timer, Timers } from '@warren/kernel'
 import { assignPartitions, avoidUnreachable } from './assign-partitions.ts'
 import { type GroupState, GroupStore, isSame } from './group-store.ts'
@@ -317,14 +318,15 @@ export class GroupCoordinator implements StreamCoordinator {
   }
 
   #describe(name: string): GroupFacts {
+    const { firstOffset, committed } = this.#host
     const { holder, missed } = this.#store.state(name)
     const position = this.#store.position(name)
     const members = (this.#members.get(name) ?? []).filter(({ report }) => report.share === undefined)
     return {
       name,
       position,
-      lag: Math.max(0, this.#host.committed.endOffset - Math.max(this.#host.firstOffset, position ?? 0)),
-      missed: missed + Math.max(0, this.#host.firstOffset - (position ?? Number.POSITIVE_INFINITY)),
+      lag: countOffsets(Math.max(firstOffset, position ?? 0), committed.endOffset, committed.gaps),
+      missed: missed + countOffsets(position ?? firstOffset, firstOffset, committed.gaps),
       members: members.map((member) => ({
         label: member.report.label,
         node: member.node,

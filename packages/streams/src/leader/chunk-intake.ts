@@ -30,6 +30,7 @@ import type { StreamNode } from '../replica/stream-node.ts'
 import { KeyWatches } from '../salvage/key-watches.ts'
 import { ID_BYTES, type IdRun, idRun, idRunsEntry, lastId } from '../salvage/publisher-ids.ts'
 import { SalvagedIds } from '../salvage/salvaged-ids.ts'
+import { nextOffsetOf } from './offset-gaps.ts'
 import { PublisherFence } from './publisher-fence.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
@@ -244,7 +245,7 @@ export class ChunkIntake {
       duplicates = isSalvaged ? this.#salvaged.takeSalvaged(batch) : this.#salvaged.takeOwn(batch)
       if (duplicates === chunkEntries(chunk)) return
       if (lastId(ids) > sequence) this.#ids.set(publisher, lastId(ids))
-      const firstOffset = this.#leader.log.endOffset + this.#records
+      const firstOffset = nextOffsetOf(this.#leader.log) + this.#records
       this.#idRuns.push(idRun(publisher, firstOffset, ids.subarray(duplicates * ID_BYTES)))
     }
     this.#parts.push({ chunk, duplicates })

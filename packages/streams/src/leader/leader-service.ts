@@ -1,6 +1,7 @@
 /** Everything that a stream's leader does for the nodes in one epoch: it takes their batches and answers their questions. */
 
 import type { OffsetSpec, QueueStatistics, ReplicaLogFacts, ReplicaStatus, StreamStatus } from '@warren/broker'
+import { countOffsets } from '@warren/broker'
 import { errorMessage, fail, type NodeId, ok } from '@warren/kernel'
 import { type LeaderQuestion, shapeOf, type ToLeader, type Usage } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
@@ -8,6 +9,7 @@ import type { StreamNode } from '../replica/stream-node.ts'
 import { ChunkIntake } from './chunk-intake.ts'
 import { CoordinatorSlot, type CreateCoordinator } from './coordinator-slot.ts'
 import { Fetches } from './fetches.ts'
+import { gapsOf } from './offset-gaps.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
 /** The answer to `tracking`. JSON has no 64-bit integers, so they are given as digits. */
@@ -183,13 +185,13 @@ export class LeaderService {
     if (!(head > first)) return 0
     this.#head = head
     this.intake.track([{ kind: 'head', name: '', value: BigInt(head) }])
-    return head - first
+    return countOffsets(first, head, gapsOf(log.tracking))
   }
 
   #statistics(): QueueStatistics {
     const { log } = this.leader
     return {
-      messagesReady: log.endOffset - log.firstOffset,
+      messagesReady: countOffsets(log.firstOffset, log.endOffset, gapsOf(log.tracking)),
       messagesUnacknowledged: 0,
       messageBytesReady: log.diskBytes,
       messageBytesUnacknowledged: 0,

@@ -8,7 +8,7 @@
  * have synced. It advances only while the sync set is a majority. A confirm waits for it.
  * STREAM-3 No reader passes the commit point, because an offset that is truncated is used again.
  * STREAM-4 Offsets have no gaps: the leader numbers the messages of each chunk from the end of its log, and tracking
- * entries use no offset.
+ * entries use no offset. Only a replica that takes over without confirmed messages skips offsets (OFFSETGAP-1).
  * STREAM-5 A promoted replica never truncates. It has everything that was committed, and also commits the rest of its
  * log.
  * STREAM-6 Chunks name their epoch by the lineage and Raft index at which it began, so two histories never share one by
@@ -39,6 +39,7 @@ import type { StreamNode } from '../replica/stream-node.ts'
 import { PreparedParts } from '../standby/prepared-parts.ts'
 import type { StandbyMarks } from '../standby/standby-marks.ts'
 import { DamageRescue } from './damage-rescue.ts'
+import { gapEntry, gapsOf, nextOffsetOf } from './offset-gaps.ts'
 import { type CatchUpTurns, ReplicaFeed } from './replica-feed.ts'
 import { StandbyFeed } from './standby-feed.ts'
 
@@ -147,6 +148,12 @@ export class StreamLeader {
 
   /** Seals the builder's content as the next chunk. Call `flush` after the last chunk of the turn. */
   append(builder: ChunkBuilder): void {
+    if (builder.records > 0 && nextOffsetOf(this.log) > this.log.endOffset) {
+      builder.track(gapEntry(this.log)) // OFFSETGAP-2
+      this.appendRestored(builder, nextOffsetOf(this.log), Math.floor(this.#node.clock.wallMs()))
+      return
+    }
+
     this.log.append(builder, this.#epochId)
     this.#markEnd()
   }
@@ -268,9 +275,10 @@ export class StreamLeader {
   /** The log's end becomes a possible commit point. */
   #markEnd(): void {
     const { endIndex, endOffset, lastChunkOffset } = this.log
+    const gaps = gapsOf(this.log.tracking)
     const previous = this.#uncommitted.at(-1)?.point
     assert(previous === undefined || previous.index <= endIndex, 'STREAM-5: a leader never truncates its log')
-    this.#uncommitted.push({ point: { index: endIndex, endOffset, chunkOffset: lastChunkOffset }, waiting: [] })
+    this.#uncommitted.push({ point: { index: endIndex, endOffset, chunkOffset: lastChunkOffset, gaps }, waiting: [] })
   }
 
   /** Moves the commit point as far as the synced copies allow. */

@@ -1,7 +1,7 @@
 /**
  * The offsets and the consumer positions of one stream.
  *
- * SIM-STANDBY-7 An offset never names two messages among those that both sites had. A switchover keeps every offset.
+ * SIM-STANDBY-7 An offset never names two messages, also if only the lost site had one. A switchover keeps every offset.
  * SIM-STANDBY-8 A stored position survives a switchover, and a promotion if it is older than the lag.
  */
 import type { World } from '../../world/world.ts'
@@ -18,9 +18,6 @@ import type { WorkMessage } from './work-ledger.ts'
 
 /** The stream as it is from one promotion to the next. */
 interface Branch {
-  readonly messages: Map<number, WorkMessage>
-  /** The messages that the site had received as the standby. They must have the same offsets as in the branch before. */
-  readonly inherited: Map<number, WorkMessage>
   /** The lowest offset of a message that was published after the promotion. */
   firstOwnOffset: number
 }
@@ -30,6 +27,7 @@ export class OffsetCheck {
   readonly #world: World
   readonly #history: SiteHistory
   readonly #stream: WorkQueue
+  readonly #messages = new Map<number, WorkMessage>()
   readonly #branches: Branch[] = []
   /** The positions that the stream has reported, each higher than the one before in its tenure. */
   readonly #positions: (Moment & { readonly offset: number })[] = []
@@ -41,11 +39,9 @@ export class OffsetCheck {
   }
 
   read(tenure: Tenure, offset: number, message: WorkMessage): void {
-    const number = promotionsUntil(tenure)
-    const branch = this.#branch(number)
-    this.#mustMatch(offset, branch.messages.get(offset), message)
-    this.#mustMatch(offset, this.#branch(number + 1).inherited.get(offset), message)
-    branch.messages.set(offset, message)
+    const branch = this.#branch(promotionsUntil(tenure))
+    this.#mustMatch(offset, this.#messages.get(offset), message)
+    this.#messages.set(offset, message)
 
     const promotions = promotionsBetween(message.published.tenure, tenure)
     if (promotions.length === 0) branch.firstOwnOffset = Math.min(branch.firstOwnOffset, offset)
@@ -55,8 +51,6 @@ export class OffsetCheck {
       this.#world.fail(
         `SIM-STANDBY-6: ${message.id} of the old site was appended to ${this.#stream.name} without a command`,
       )
-    this.#mustMatch(offset, this.#branch(number - 1).messages.get(offset), message)
-    branch.inherited.set(offset, message)
     this.counts.inheritedOffsets += 1
   }
 
@@ -82,7 +76,7 @@ export class OffsetCheck {
   }
 
   #branch(number: number): Branch {
-    this.#branches[number] ??= { messages: new Map(), inherited: new Map(), firstOwnOffset: Number.POSITIVE_INFINITY }
+    this.#branches[number] ??= { firstOwnOffset: Number.POSITIVE_INFINITY }
     return this.#branches[number]
   }
 }
