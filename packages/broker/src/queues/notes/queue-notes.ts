@@ -60,6 +60,17 @@ export class QueueNotes implements TurnMember {
     return (this.#returns ?? new Map<string, string>()).entries()
   }
 
+  /** As `returns`, for all notes except those of producers. The first `size` steps cover the notes that exist now. */
+  *entries(): Generator<Note, undefined> {
+    let left = this.#texts.size // Notes that are added meanwhile must not take the steps of the requeue notes.
+    for (const note of this.#texts) {
+      yield note
+      left -= 1
+      if (left === 0) break
+    }
+    yield* this.#returns ?? []
+  }
+
   /** `prefix` must name one kind of note. Returns a copy, so the caller may change notes while it iterates. */
   startingWith(prefix: string): readonly Note[] {
     const found: Note[] = []

@@ -1,6 +1,7 @@
 /**
  * Sends a queue's requeue notes to one mirror in slices, ahead of its replication session. Every message can have such a
- * note, so the record that opens the session could not contain them all without blocking both nodes.
+ * note, so the record that opens the session could not contain them all without blocking both nodes. A standby replica
+ * receives all its notes in this way.
  *
  * REQUEUES-1 The session opens only after the last slice, in the same step. Until then the mirror receives no message,
  * settlement or watermark, as if its lane were closed.
@@ -18,10 +19,10 @@ export class RequeueNoteTransfer {
   #unsentCount: number
   readonly #changed = new Map<string, string>()
 
-  constructor(epoch: Epoch, notes: QueueNotes) {
+  constructor(epoch: Epoch, notes: QueueNotes, kinds: 'requeues' | 'all' = 'requeues') {
     this.epoch = epoch
-    this.#notes = notes.returns()
-    this.#unsentCount = notes.returnsCount
+    this.#notes = kinds === 'all' ? notes.entries() : notes.returns()
+    this.#unsentCount = kinds === 'all' ? notes.size : notes.returnsCount
   }
 
   /** True after the last slice. */

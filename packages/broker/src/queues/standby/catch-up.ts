@@ -34,7 +34,7 @@ export interface CatchUpHost {
   /** True during a switchover, which also copies the transient messages and the delivery watermarks. */
   readonly copiesAll: boolean
   appliedIndex(): number
-  /** The most requeue notes for one record. */
+  /** The most notes for one record. */
   requeueNotesMax(): number
 }
 
@@ -46,7 +46,7 @@ export class CatchUp {
   readonly #handle: LocalHandle | undefined
   readonly #host: CatchUpHost
   readonly #progress = new MirrorProgress()
-  /** The requeue notes that precede the session, and the open queue that they belong to. */
+  /** The notes that precede the session, and the open queue that they belong to. */
   #requeues: { readonly transfer: RequeueNoteTransfer; readonly queue: LocalQueue } | undefined = undefined
 
   constructor({ record, handle }: CopiedQueue, session: number, pendingBytes: number, host: CatchUpHost) {
@@ -66,24 +66,24 @@ export class CatchUp {
 
   /** REQUEUES-2 */
   noteChanged(note: Note): void {
-    if (note[0].startsWith(NOTES.returns)) this.#requeues?.transfer.noteChanged(note)
+    this.#requeues?.transfer.noteChanged(note)
   }
 
   /**
-   * Opens the session, or sends the next slice of the requeue notes that precede it. Returns the bytes written, or
+   * Opens the session, or sends the next slice of the notes that precede it. Returns the bytes written, or
    * `outdated` if the queue has fallen asleep since the first slice.
    */
   open(lane: MirrorLane): number | 'outdated' {
     const queue = this.#handle?.queue
     const notesMax = this.#host.requeueNotesMax()
-    if (this.#requeues === undefined && queue !== undefined && queue.notes.returnsCount > notesMax) {
-      this.#requeues = { transfer: new RequeueNoteTransfer(this.record.epoch, queue.notes), queue }
+    if (this.#requeues === undefined && queue !== undefined && queue.notes.size > notesMax) {
+      this.#requeues = { transfer: new RequeueNoteTransfer(this.record.epoch, queue.notes, 'all'), queue }
     }
     if (this.#requeues === undefined) return this.#writeOpen(lane, false)
     if (this.#requeues.queue !== queue) return 'outdated'
 
     const { transfer } = this.#requeues
-    const slice = transfer.takeSlice(notesMax)
+    const slice = this.#copiedNotes(transfer.takeSlice(notesMax))
     writeMirrorRequeues(lane.writer, this.record, this.#numbers(), slice)
     this.#host.scheduler.charge(slice.length * WORK.note)
     if (!transfer.isComplete) return bytesOf(slice)
@@ -142,7 +142,7 @@ export class CatchUp {
     return isAlwaysSent || source?.transientPositionOf(index) === undefined ? position : undefined
   }
 
-  #writeOpen(lane: MirrorLane, skipsReturns: boolean): number {
+  #writeOpen(lane: MirrorLane, hasSentNotes: boolean): number {
     const { queue, dormant } = this.#handle ?? {}
     const { copiesAll, scheduler } = this.#host
 
@@ -152,16 +152,21 @@ export class CatchUp {
 
     const source = this.#source()
     const alive = source?.storedRuns() ?? NO_RUNS
-    const all = queue?.notes.all({ skipsReturns }) ?? [...(dormant?.notes() ?? [])]
-    const notes = all.flatMap((note) => {
-      const copied = copiedNote(note, copiesAll)
-      return copied === undefined ? [] : [sureNote(copied)]
-    })
+    const notes = hasSentNotes ? [] : this.#copiedNotes(queue?.notes.all() ?? [...(dormant?.notes() ?? [])])
     this.#progress.opened(source?.lastIndex ?? 0)
     writeMirrorOpen(lane.writer, this.record, this.#numbers(), alive, 0, notes)
 
     scheduler.charge(WORK.dormantQueue + alive.size + notes.length * WORK.note)
     return OPEN_BYTES + alive.size * RUN_BYTES + bytesOf(notes)
+  }
+
+  #copiedNotes(notes: readonly Note[]): readonly Note[] {
+    return notes.flatMap((note) => {
+      const copied = copiedNote(note, this.#host.copiesAll)
+      if (copied === undefined) return []
+      const isDeletion = copied[1] === ''
+      return [isDeletion ? copied : sureNote(copied)]
+    })
   }
 
   #source(): LocalQueue | LocalHandle['dormant'] {

@@ -197,6 +197,21 @@ describe('a queue that is behind', () => {
     expect([...cluster.copiedNotes(uid).keys()].filter((key) => key.startsWith('returns '))).toHaveLength(5)
   })
 
+  test('sends many deduplication ids in slices too', async () => {
+    const { cluster, uid } = await withQueue({}, QUORUM)
+    await cluster.send(uid, 1)
+    cluster.network.break('a', STANDBY)
+    const { notes } = cluster.node().directory.local(uid)
+    for (let slot = 0; slot < 5; slot += 1) notes.set(`id ${slot} `, `1 - order-${slot}`)
+    notes.all = () => expect.unreachable('all notes are listed in one step')
+
+    cluster.node().turn.sliceMessages = 1
+    await cluster.reconnect()
+    await cluster.release()
+    const ids = [...cluster.copiedNotes(uid)].filter(([key]) => key.startsWith('id '))
+    expect(ids).toEqual([0, 1, 2, 3, 4].map((slot) => [`id ${slot} `, `+1 - order-${slot}`]))
+  })
+
   test('is compared again by its next leader, which is a gap on both nodes (QUEUEMARK-3)', async () => {
     const { cluster, uid } = await withQueue({ primaries: ['a', 'b'] }, QUORUM)
     await cluster.send(uid, 2)

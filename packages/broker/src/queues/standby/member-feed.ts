@@ -82,7 +82,7 @@ export class MemberFeed implements TurnMember {
   /** The queues that have yet to be added to `#waiting`. Undefined once the list is complete (QUEUEFEED-7). */
   #unlisted: Iterator<QueueUid, undefined> | undefined = undefined
   readonly #catchUps = new Map<QueueUid, CatchUp>()
-  /** The catch-ups that have requeue notes to send, and those that have messages to send. */
+  /** The catch-ups that have notes to send, and those that have messages to send. */
   readonly #opening = new Set<CatchUp>()
   readonly #filling = new Set<CatchUp>()
   readonly #settled = new Map<QueueUid, { readonly record: QueueRecord; readonly ranges: SettleRanges }>()

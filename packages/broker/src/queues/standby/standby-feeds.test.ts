@@ -327,7 +327,7 @@ describe('a catch-up', () => {
     const primary = new Primary()
     const returns = [1, 2, 3].map((index) => [`${NOTES.returns}${index}`, '1'])
     primary.handle = {
-      queue: { ...primary.queue, notes: { returnsCount: 3, returns: () => returns.values(), all: () => [] } },
+      queue: { ...primary.queue, notes: { size: 3, entries: () => returns.values() } },
     }
     primary.turn.sliceMessages = 1
     primary.turn.scheduler.sliceUnits = 1
@@ -336,15 +336,16 @@ describe('a catch-up', () => {
     return { primary, returns }
   }
 
-  test('sends only requeue notes before its opening, and repeats those that change (REQUEUES-1, REQUEUES-2)', () => {
+  test('sends only notes before its opening, and repeats those that change (REQUEUES-1, REQUEUES-2)', () => {
     const { primary, returns } = sendingRequeues()
     const changed = [returns[0][0], '2']
     primary.publish(1)
     primary.feeds.note(QUEUE, changed)
-    primary.feeds.note(QUEUE, ['x', 'text'])
+    primary.feeds.note(QUEUE, ['id 0 ', '1 - new'])
+    primary.feeds.note(QUEUE, ['id 1 ', ''])
 
     expect(primary.sent()).toEqual(['requeues', 'requeues', 'requeues', 'open'])
-    expect(new Map(primary.requeues)).toEqual(new Map([...returns, changed]))
+    expect(new Map(primary.requeues)).toEqual(new Map([...returns, changed, ['id 0 ', '+1 - new'], ['id 1 ', '']]))
   })
 
   test('starts again if its queue falls asleep between the requeue notes', () => {
