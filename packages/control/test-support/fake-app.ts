@@ -157,7 +157,7 @@ export class FakeApp implements AppControl {
   isStandby = false
   hasStandbyVoters = false
   /** A test of a standby site replaces it. */
-  standby = {} as AppControl['standby']
+  standby = { status: () => ({ alarms: [] }) } as AppControl['standby']
   sitesChangedAtMs = 0
   readonly savedMessages = { list: noneSaved, republish: noneSaved, discard: noneSaved, keptCount: () => 0 }
   isSuspended = false

@@ -14,15 +14,15 @@ export const QUEUES = Object.keys(TYPES)
 export const bodies = (prefix, count) => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
 export class Scenario {
-  constructor(settings) {
-    this.world = new World(1)
+  constructor(settings, seed = 1) {
+    this.world = new World(seed)
     this.cluster = new SimCluster(this.world, settings)
     this.mqtt = new MqttSites(this.world)
   }
 
   /** Both sites have the three queues, each with the messages `shared`. */
-  static async withSites(primaries = 3, standbys = 1) {
-    const scenario = new Scenario({ ...DEFAULT_SETTINGS, hasOneHistory: false })
+  static async withSites(primaries = 3, standbys = 1, seed = 1) {
+    const scenario = new Scenario({ ...DEFAULT_SETTINGS, hasOneHistory: false }, seed)
     const { cluster } = scenario
     await cluster.form({ ...scenario.mqtt.hooks, onRefused: () => {} }, primaries, 'east')
     scenario.east = cluster.nodesOf('east')
@@ -49,7 +49,8 @@ export class Scenario {
         client.send(1, { kind: 'channel.open' })
         send(client)
       },
-      received: (_channel, method, content) => received.push({ ...method, body: String(content?.body) }),
+      received: (_channel, method, content) =>
+        received.push({ ...method, body: String(content?.body), headers: content?.properties.headers }),
       closed: (reason) => received.push({ kind: 'closed', reason }),
     })
     await this.cluster.poll('the client is served', WAIT_MS, () => isDone(received))

@@ -218,6 +218,9 @@ export class SteppedCluster {
   async #awaitStart(node: SimNode, peers: readonly NodeId[]): Promise<void> {
     await this.#awaitQueues(node, peers)
     await this.#runUntil(`${node.id} is running`, () => node.isRunning)
+    // A standby member opens a lane only after a heartbeat.
+    const isCompared = (peer: NodeId) => !this.#simNode(peer).isRunning || node.service?.reachable(peer) === true
+    if (node.isStandby) await this.#runUntil(`${node.id} has heartbeats`, () => peers.every(isCompared))
   }
 
   async #awaitQueues(node: SimNode, peers: readonly NodeId[]): Promise<void> {

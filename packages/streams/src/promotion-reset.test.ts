@@ -194,7 +194,11 @@ describe('the reset', () => {
   })
 
   async function resetFrom(tracking: object, isWanted = true) {
-    const node = { released: { indexIn: () => 0 }, log: { info: vi.fn(), warn: vi.fn() } }
+    const node = {
+      metadata: { metadata: { featureFlags: new Set() } },
+      released: { indexIn: () => 0 },
+      log: { info: vi.fn(), warn: vi.fn() },
+    }
     const log = { firstOffset: 0, endOffset: 50, tracking, trackingAt: async () => trackingOf(), append: vi.fn() }
     await resetPositions(node, streamRecord(), log, () => isWanted)
     return { ...node.log, append: log.append }
@@ -218,7 +222,11 @@ describe('the reset', () => {
     ['an empty log', false, { endIndex: 0, epochs: [] }],
     ['a log with a later epoch of the lost history', true, { endIndex: 1, epochs: [{ epoch: 200 }] }],
   ])('of %s is due: %s (PROMOTED-2)', (_, isDue, log) => {
-    const metadata = { sites: { lastChange: { begunAt: 100, isPlanned: false } }, includes: () => false }
-    expect(isResetDue(metadata, log)).toBe(isDue)
+    const metadata = {
+      sites: { lastChange: { begunAt: 100, isPlanned: false } },
+      includes: () => false,
+      featureFlags: new Set(),
+    }
+    expect(isResetDue(metadata, streamRecord(), log)).toBe(isDue)
   })
 })

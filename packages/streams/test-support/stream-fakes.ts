@@ -148,6 +148,7 @@ export function fakeNode() {
 
 /** A stream to read from. Each element of `batches` is what one `read` returns. */
 export class FakeStream {
+  committed = { index: 0, endOffset: 0, chunkOffset: -1 }
   readonly record = streamRecord()
   readonly counts = { delivered: 0, acknowledged: 0 }
   readonly listeners = new Set<ChunkListener>()

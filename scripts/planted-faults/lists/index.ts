@@ -26,6 +26,7 @@ import { STANDBY_REPLICA_FAULTS } from './queues/standby-replicas.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
 import { STANDBY_DAMAGE_FAULTS } from './standby/damage.ts'
+import { HISTORY_FAULTS } from './standby/history.ts'
 import { LAST_COPY_FAULTS } from './standby/last-copy.ts'
 import { PROMOTION_FAULTS } from './standby/promotion.ts'
 import { SAVED_MESSAGE_FAULTS } from './standby/saved-messages.ts'
@@ -49,6 +50,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STREAM_GROUP_FAULTS,
   ...STANDBY_STREAM_FAULTS,
   ...PROMOTION_FAULTS,
+  ...HISTORY_FAULTS,
   ...STANDBY_DAMAGE_FAULTS,
   ...LAST_COPY_FAULTS,
   ...DEDUPLICATION_FAULTS,

@@ -17,7 +17,12 @@ test.each([
       configuration: { voters: ['self'], learners: ['learner'] },
       progress: () => ({ isActive: true, matchIndex: 1 }),
     },
-    metadata: { members: () => members, recentChanges: { count: 0 }, featureFlags: new Set() },
+    metadata: {
+      members: () => members,
+      standbyMembers: () => [],
+      recentChanges: { count: 0 },
+      featureFlags: new Set(),
+    },
     detector: { incarnation: (id) => (id === 'restarted' ? 2 : 1), isSuspected: () => false, isGone: () => false },
     clock: new ManualTime(),
     log: SILENT_LOG,

@@ -1,6 +1,7 @@
 import { fail } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import { LEADERLESS, OUTRANKED, ScriptedNode, STANDBY, voters } from '../../test-support/scripted-node.ts'
+import { MEMBERSHIP } from '../protocol/membership-messages.ts'
 import { POSITION } from '../protocol/partition-messages.ts'
 import { PROMOTE, SITE_VIEW } from '../protocol/promotion-messages.ts'
 import { SitePromotion } from './site-promotion.ts'
@@ -64,6 +65,18 @@ test.each([
   promotion.tick(node.after(ms))
 
   expect(request()).toMatchObject([{ kind }])
+})
+
+test.each([
+  ['cookieMismatch', { kind: 'primaryAnswers', nodes: ['rabbit@c'], mismatch: 'unauthenticated' }],
+  ['versionMismatch', { kind: 'primaryAnswers' }],
+  ['unreachable', { kind: 'promoted' }],
+])('a primary node that has refused a handshake is asked again, and fails with %s (PROMOTE-3)', (kind, expected) => {
+  const { node, request } = standbySite({ peers: { c: { mismatch: 'unauthenticated' } } })
+  const results = request()
+  node.respond(MEMBERSHIP, fail({ kind }))
+
+  expect(results).toMatchObject([expected])
 })
 
 test('one running node of the other site that responds prevents the promotion (PROMOTE-3)', () => {

@@ -21,7 +21,7 @@ beforeEach(() => {
   lag = { ageMs: 500, confirmedBeforeMs: 1000, pendingBytes: 0 }
   app.ledQueues = () => []
   app.sitesChangedAtMs = Date.now()
-  app.standby = { status: () => ({ ...app.metadata.sites, standbySite: 'west', members: [], lag }) }
+  app.standby = { status: () => ({ alarms: [], ...app.metadata.sites, standbySite: 'west', members: [], lag }) }
 })
 
 const listed = async (options = {}) => (await run(node, 'attention', [], { options })).rows

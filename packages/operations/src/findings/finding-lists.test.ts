@@ -126,7 +126,7 @@ describe('the diagnosis of a queue', () => {
     const cluster = new OperatorCluster()
     const records = [cluster.declare('s', STREAM), { vhost: '/', name: 'other' }, { vhost: 'v', name: 's' }]
     const ranges = [
-      { firstOffset: 5, endOffset: 8 },
+      { firstOffset: 5, endOffset: 8, firstIndex: 5, endIndex: 9 },
       { firstOffset: 9, endOffset: 9 },
     ]
     cluster.at('c').app.streamDamage = () => records.map((record) => ({ record, ranges }))

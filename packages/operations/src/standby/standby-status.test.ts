@@ -15,7 +15,7 @@ function clusterWith(status = {}) {
   const members = [STANDBY, PRIMARY, { ...STANDBY, name: 'rabbit@y', isReachable: false }]
   const lag = { ageMs: 1500, pendingBytes: 7 }
   cluster.app.standby = {
-    status: () => ({ primarySite: 'east', standbySite: 'west', isStandby: false, members, lag, ...status }),
+    status: () => ({ primarySite: 'east', standbySite: 'west', isStandby: false, members, lag, alarms: [], ...status }),
   }
   return cluster
 }
@@ -39,6 +39,7 @@ test.each([
   ['The cluster has no standby site', { standbySite: undefined }],
   ['standby, serves no clients', { isStandby: true }],
   ['bytes unknown', { isStandby: true, members: [{ ...PRIMARY, isReachable: false }, STANDBY] }],
+  ['bytes unknown\nAlarm: disk, on standby node rabbit@x', { alarms: [{ node: 'rabbit@x', resource: 'disk' }] }],
   ['hosts: v, w', { vhosts: ['v', 'w'] }],
   ['hosts: (none)', { vhosts: [] }],
   ['unknown until the first copy is complete', { lag: {} }],

@@ -49,20 +49,20 @@ async function setUp() {
 test.each([
   ['away', (node) => node.crash(), (node) => node.start()],
   ['frozen', (node) => node.process.stop(), (node) => node.process.resume()],
-])('LEARNER-4: nothing grows on the primary site while a standby is %s, and it catches up', async (_, leave, back) => {
+])('LEARNER-4: only the changes for a merge grow while a standby is %s, and it catches up', async (_, leave, back) => {
   const { cluster, east, standby, declare, churn, sent } = await setUp()
+  await churn('before')
+  const stateBytes = east[0].metadata.snapshot().length
   leave(standby)
   await churn(0)
   const sentAtFirst = { ...sent }
-  const stateBytes = east[0].metadata.snapshot().length
 
   for (const period of [1, 2]) await churn(period)
   expect(sent, 'no further entry or snapshot is sent').toEqual(sentAtFirst)
   for (const { service, metadata, application } of east) {
     const { lastIndex, snapshotIndex } = service.status()
     expect(lastIndex - snapshotIndex, 'entries in the Raft log').toBeLessThan(2 * CHANGES_PER_PERIOD)
-    expect(metadata.recentChanges.count, 'recent definitions').toBe(0)
-    expect(metadata.snapshot().length, 'the size of the state').toBeLessThan(stateBytes + 100)
+    expect(metadata.recentChanges.count, 'MERGE-4: one record for each queue').toBe((3 * CHANGES_PER_PERIOD) / 2)
     expect(application.directory.standby.feeds.reportNow().behindCount, 'deleted queues that are still tracked').toBe(0)
   }
 
@@ -72,4 +72,8 @@ test.each([
   expect(sent.snapshotPieces).toBeGreaterThan(sentAtFirst.snapshotPieces)
   expect(standby.metadata.hash()).toBe(east[0].metadata.hash())
   await cluster.poll('the lag is short', WAIT_MS, () => standby.application.standby.status().lag.ageMs < 3_000)
+
+  await cluster.commit([{ kind: 'deleteQueue', vhost: '/', name: 'kept', force: false }])
+  await cluster.poll('the changes are discarded', WAIT_MS, () => east[0].metadata.recentChanges.count === 0)
+  expect(east[0].metadata.snapshot().length, 'the size of the state').toBeLessThan(stateBytes + 100)
 })

@@ -117,6 +117,7 @@ class Sites {
     await this.propose({ kind: 'beginSwitchover' })
     await this.until('the west serves', () => this.west.every(({ isServing }) => isServing))
     await this.cluster.settle('the sites have changed their roles')
+    await this.cluster.pass(1_000) // A transactional exchange nacks until its new leader has loaded it.
   }
 }
 

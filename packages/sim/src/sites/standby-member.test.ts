@@ -240,10 +240,11 @@ describe('LEARNER-4: the primary site', () => {
     expect([...partitioned]).toEqual([])
   })
 
-  test('forgets recent definitions while the standby is away', async () => {
+  test('forgets recent definitions once an absent standby is removed (MERGE-4)', async () => {
     const sites = await Sites.form(3, 1)
     sites.west[0].crash()
     await sites.addVhost(sites.east[0], 'recent')
+    sites.cluster.forget(sites.west[0], () => {})
     await sites.cluster.poll('it is forgotten', WAIT_MS, () => sites.east[0].metadata.recentChanges.count === 0)
   })
 })

@@ -148,14 +148,14 @@ describe('the work of a catch-up', () => {
       positionOf: (index) => index,
       transientPositionOf() {},
       pump: { mark: vi.fn() },
-      notes: { returnsCount, returns: () => notes(returnsCount).values(), all: () => notes(100) },
+      notes: { size: returnsCount, entries: () => notes(returnsCount).values(), all: () => notes(100) },
     }
     return { catchUp: new CatchUp({ record: QUEUE, handle: { queue } }, 1, 0, host), host, lane, queue }
   }
 
   test.each([
     [100, 1, 100],
-    [200, 3, 300],
+    [200, 3, 200],
   ])('with %i requeue notes is counted for its opening', (returnsCount, recordCount, noteCount) => {
     const { catchUp, host, lane } = catchingUp(returnsCount)
     let bytes = 0

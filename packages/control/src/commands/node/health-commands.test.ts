@@ -54,6 +54,13 @@ test('without an alarm the checks pass', async () => {
   expect(await reply('alarms')).toEqual({ kind: 'ok', value: { alarms: [], node: 'rabbit@a', result: 'ok' } })
 })
 
+test('check_alarms names the alarm of a standby node, and passes', async () => {
+  node.running.standby = { status: () => ({ alarms: [{ node: 'rabbit@s', resource: 'disk' }] }) }
+  const line = 'Free disk space alarm on node rabbit@s of the standby site'
+  expect(await reply('check_alarms')).toEqual(says(`${line}\nNo alarm blocks publishers`))
+  expect(await reply('alarms')).toMatchObject({ value: { standby: [line] } })
+})
+
 test('an alarm of another node fails check_alarms, not check_local_alarms', async () => {
   other.facts = { alarms: ['disk'] }
   expect(await reply('check_local_alarms')).toMatchObject({ kind: 'ok' })

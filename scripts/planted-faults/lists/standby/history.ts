@@ -1,0 +1,30 @@
+/** Faults in the detection of restored nodes, and in the definitions and stream offsets of a promoted site. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const RESTORED = 'packages/sim/src/sites/restored-nodes.test.ts'
+const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
+
+export const HISTORY_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('history', 'packages/cluster/src/consensus/log-history.ts', RESTORED, {
+    'terms-have-one-id': ['TERM_IDS = 2 ** 32', 'TERM_IDS = 1', 'DIVERGED-1'],
+  }),
+  ...faultsIn('history', 'packages/cluster/src/peers/divergence.ts', PROMOTED, {
+    'a-promotion-counts-as-a-restore': [', ...forks)', ')', 'DIVERGED-2'],
+  }),
+  ...faultsIn('history', 'packages/cluster/src/peers/peer-watch.ts', RESTORED, {
+    'diverged-entries-are-accepted': ["'heartbeat' && this.#diverged.has(peer)", "'heartbeat' && false", 'DIVERGED-3'],
+  }),
+  ...faultsIn('history', 'packages/cluster/src/metadata-service.ts', RESTORED, {
+    'diverged-messages-are-accepted': ['new ComparedLanes(lanes, this.#watch)', 'lanes', 'DIVERGED-3'],
+  }),
+  ...faultsIn('history', 'packages/server/src/lifecycle/application-runner.ts', RESTORED, {
+    'restarts-end-the-refusal': ['identity.now.incarnation - 1', 'identity.now.incarnation', 'RESTORED-2'],
+  }),
+  ...faultsIn('history', 'packages/cluster/src/membership/leader-duties.ts', PROMOTED, {
+    'changes-are-forgotten-without-the-standby': ['index, this.#sharedWithStandby(member))', 'index)', 'MERGE-4'],
+    'changes-are-forgotten-before-the-merge': [' && hasMerged', '', 'LEARNER-6'],
+  }),
+  ...faultsIn('history', 'packages/streams/src/leader/offset-gaps.ts', 'test/sim/standby.test.ts', {
+    'offsets-are-used-again': ['String(step * OFFSET_STEP)', "'0'", 'OFFSETGAP-1'],
+  }),
+]
