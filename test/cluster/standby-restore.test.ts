@@ -19,7 +19,11 @@ async function twoSites() {
   }
 
   const publishedMs = Date.now()
-  await until('the standby has the messages', async () => (await api('GET', 'standby')).confirmed_before > publishedMs, WAIT_MS)
+  await until(
+    'the standby has the messages',
+    async () => (await api('GET', 'standby')).confirmed_before > publishedMs,
+    WAIT_MS,
+  )
   return cluster.nodes
 }
 
@@ -29,7 +33,9 @@ async function awaitMessages(node) {
   }
 }
 
-test('the queues of a node that is reset wait for the standby node, whose copy no command deletes', { timeout: TEST_MS }, async () => {
+test('the queues of a node that is reset wait for the standby node, whose copy no command deletes', {
+  timeout: TEST_MS,
+}, async () => {
   const [lost, survivor, standby] = await twoSites()
   const dryRun = await survivor.ctl('forget_cluster_node', lost.name, '--dry-run')
   expect(dryRun).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing was changed') })
@@ -44,6 +50,7 @@ test('the queues of a node that is reset wait for the standby node, whose copy n
   expect(await survivor.ctl('forget_cluster_node', standby.name)).toMatchObject(refusal)
   expect(await survivor.ctl('set_standby_vhosts', 'other')).toMatchObject(refusal)
   expect(await standby.ctl('reset')).toMatchObject(refusal)
+  await standby.mustCtl('join_cluster', `${survivor.name}:${survivor.options.clusterPort}`) // It wipes nothing.
 
   await standby.mustCtl('start_app')
   await awaitMessages(survivor)

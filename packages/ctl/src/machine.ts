@@ -35,8 +35,7 @@ export function thisMachine(writeText: (text: string) => void): Machine {
       readIntent: readBootIntent,
       addIntent: addBootIntent,
       // Imported late, because it loads the code of a node.
-      removalWarnings: async (...given) =>
-        (await import('@warren/server/stored-queues')).storedRemovalWarnings(...given),
+      previewRemoval: async (...given) => (await import('@warren/server/stored-queues')).storedRemoval(...given),
     },
     findNode,
     executeControl,

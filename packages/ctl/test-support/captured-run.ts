@@ -35,7 +35,7 @@ export async function captureRun(
     processes: { readFile: () => undefined, isAlive: () => false, sleep: async () => undefined },
     definitionFiles: { ...filesWith(() => undefined), write: () => 'read-only' },
     stoppedNodes: {
-      removalWarnings: async () => [],
+      previewRemoval: async () => ({ refusal: undefined, warnings: [] }),
       workingDirectory: '/home/op',
       readNode: async () => fail({ kind: 'notThere' }),
       readIntent: async () => NO_INTENT,

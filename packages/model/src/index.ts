@@ -106,7 +106,7 @@ export {
 export * from './schema/record.ts'
 export { replicaCount, replicasWanted } from './schema/replica-count.ts'
 export * from './schema/sites/site.ts'
-export { isStandbyOf, standbySourcesOf, standbysOf } from './standby/standby-replicas.ts'
+export { isStandbyOf, settledStandbysOf, standbySourcesOf, standbysOf } from './standby/standby-replicas.ts'
 export { proposerName } from './state/proposer-sessions.ts'
 export { gain as spreadGain, hasLabels } from './state/spread.ts'
 export type { Access } from './users/access-control.ts'

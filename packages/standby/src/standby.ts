@@ -78,6 +78,7 @@ export class Standby {
     this.#driver = new SwitchoverDriver({
       ...options,
       siteLoad: () => this.#planner.siteLoad(),
+      hasQueuesAtRisk: () => this.#planner.hasQueuesAtRisk(),
       listenerProblems: () => this.#planner.listenerProblems(),
       isSiteVerified: (begunAt) => this.#verifier.isSiteVerified(begunAt),
     })

@@ -25,8 +25,8 @@ import { lostNote } from './notes/damage-notes.ts'
 import type { MessageRepair } from './standby/fetching/message-repair.ts'
 
 /**
- * How long to wait for a mirror that has not connected yet, and for the standby site. A mirror that has the message is
- * awaited while it is in sync.
+ * How long to wait for a mirror that has not connected yet. A mirror that has the message is awaited while it is in
+ * sync.
  */
 const PATIENCE_MS = 30_000
 
@@ -143,8 +143,7 @@ export class DamageHandler {
   /** REPAIR-7. The standby site has only the messages that are in the log. */
   #mayRecoverFromStandby(queue: LocalQueue, { index, message }: Found): boolean {
     if (queue.record.standby === undefined || queue.transientPositionOf(index) !== undefined) return false
-    const isRequested = this.#options.standbyRepair?.request(queue, index, message) === true
-    return isRequested && this.#waitedMs(queue.uid, queue.epoch, index) < PATIENCE_MS
+    return this.#options.standbyRepair?.request(queue, index, message) === true
   }
 
   #handOver({ uid, epoch, record }: LocalQueue, to: NodeId): void {

@@ -36,7 +36,14 @@ import { REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/part
 import { answerPeers, encodeJson, type RequestType } from '../protocol/request-type.ts'
 import { MemberReplacement, replacementAdvice, replacementRecord } from '../replicas/member-replacement.ts'
 import { mayFollow } from './follow-lineage.ts'
-import { checkJoin, checkLeave, checkSite, demotionsBeforeStop, hasQuorumWithout, lastCopyText } from './membership-rules.ts'
+import {
+  checkJoin,
+  checkLeave,
+  checkSite,
+  demotionsBeforeStop,
+  hasQuorumWithout,
+  lastCopyText,
+} from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
 /** A job whose attempt returns 'again' is retried at the next tick. */

@@ -1,7 +1,16 @@
 import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
-import type { MemberRecord } from '@warren/model'
+import { type MemberRecord, WARREN_0_5 } from '@warren/model'
 import { expect, test } from 'vitest'
-import { checkJoin, checkLeave, demotionsBeforeStop, hasQuorumWithout, voterToRestore } from './membership-rules.ts'
+import { addStandby, clusterAfter, wren } from '../../../model/src/builders.arbitrary.ts'
+import { allFlagsExcept, declareQueue, nodeDown } from '../../../model/src/metadata.arbitrary.ts'
+import {
+  checkJoin,
+  checkLeave,
+  demotionsBeforeStop,
+  hasQuorumWithout,
+  lastCopyText,
+  voterToRestore,
+} from './membership-rules.ts'
 
 function member(name: string, role: 'disc' | 'ram', running = true): MemberRecord {
   return {
@@ -78,4 +87,15 @@ test('a voter may leave where the others can decide so', () => {
   expect(hasQuorumWithout(three, 'c' as NodeId, running('a', 'c'))).toBe(false)
   expect(hasQuorumWithout(three, 'r' as NodeId, running('a'))).toBe(true)
   expect(hasQuorumWithout({ voters: ['a', 'b'], learners: [] }, 'b' as NodeId, running('a'))).toBe(true)
+})
+
+test('a node cannot leave if that would delete the last copy of a queue (RESORT-7)', () => {
+  const commands = [addStandby(wren), declareQueue('q')]
+  const lost = 'hare-id'
+  const replica = clusterAfter(commands)
+  for (const node of [lost, wren]) expect(lastCopyText(replica.metadata, node)).toBeUndefined()
+
+  replica.do(nodeDown(lost, 1))
+  expect(lastCopyText(replica.metadata, wren)).toContain('last copy')
+  expect(lastCopyText(clusterAfter(commands, allFlagsExcept(WARREN_0_5)).metadata, lost)).toContain('feature flag')
 })

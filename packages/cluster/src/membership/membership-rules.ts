@@ -1,6 +1,15 @@
 /** Pure rules for joining, leaving and removing members, and for keeping a quorum through a planned stop. */
 import type { NodeId, NodeName } from '@warren/kernel'
-import { type Command, DEFAULT_SITE, domainErrorText, type MemberRecord, type Metadata } from '@warren/model'
+import {
+  type Command,
+  completeReplicas,
+  DEFAULT_SITE,
+  domainErrorText,
+  type MemberRecord,
+  type Metadata,
+  settledStandbysOf,
+  WARREN_0_5,
+} from '@warren/model'
 import type { Configuration } from '@warren/raft'
 import type { JoinRefusal, LeaveRefusal } from '../protocol/membership-messages.ts'
 
@@ -115,7 +124,15 @@ export function demotionsBeforeStop(
 
 /** RESORT-7, for `reset`. The stopped node's own metadata does not show the queues that have gone down since. */
 export function lastCopyText(metadata: Metadata, leaver: NodeId): string | undefined {
-  if (metadata.member(leaver)?.isStandby !== true || metadata.coveredDownCount === 0) return undefined
-  const queue = metadata.queuesNotAlone().find(({ state, standby }) => state === 'down' && standby === leaver)
-  return queue && domainErrorText({ kind: 'lastCopy', queue: queue.name, vhost: queue.vhost }).text
+  if (metadata.standbySite === undefined) return undefined
+  const isOnly = (nodes: readonly NodeId[]): boolean => nodes.length === 1 && nodes[0] === leaver
+  const canRestore = metadata.featureFlags.has(WARREN_0_5.name)
+  for (const queue of metadata.queuesNotAlone()) {
+    const { name, vhost, state, standby } = queue
+    if (state === 'down' && isOnly(settledStandbysOf(queue)))
+      return domainErrorText({ kind: 'lastCopy', queue: name, vhost }).text
+    if (canRestore || standby === undefined || !isOnly(completeReplicas(queue))) continue
+    return `the standby site would delete the last copy of queue '${name}' in vhost '${vhost}': move the queue, or enable the feature flag ${WARREN_0_5.name}`
+  }
+  return undefined
 }

@@ -82,7 +82,10 @@ export class MemberReplacement {
       const { durable, leader, mirrors, parted } = queue
       if (!durable || !(leader === node || mirrors.includes(node) || parted.includes(node))) continue
       if (leader === node && mirrors.length === 0)
-        return { kind: 'refuse', reason: `it has the only replica of ${nameOf(queue)}` }
+        return {
+          kind: 'refuse',
+          reason: `it has the only replica of ${nameOf(queue)}${queue.standby === undefined ? '' : ' in the primary site'}`,
+        }
       if (!this.#isAvailable(queue)) unavailable ??= queue
     }
     return unavailable && { kind: 'wait', reason: `${nameOf(unavailable)} has too few running replicas in sync` }

@@ -52,7 +52,8 @@ export const CLUSTER_SPECS = inSection('Cluster', [
   },
   {
     name: 'forget_cluster_node',
-    summary: 'Removes a stopped node from the cluster, and deletes the durable queues that have no other replica',
+    summary:
+      'Removes a stopped node from the cluster, and deletes the durable queues that have no other replica in any site',
     usage: '[--offline] [--dry-run] [--force] <existing_cluster_member_node>',
     arguments: [{ name: 'existing_cluster_member_node', text: 'The node to be removed' }],
     options: [

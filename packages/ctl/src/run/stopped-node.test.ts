@@ -12,6 +12,7 @@ let node: StoppedNode | undefined
 let intent: BootIntent
 let left: { directory: string; more: Partial<BootIntent> }[]
 let running: string[]
+let refusal: string | undefined
 let warnings: string[] | undefined
 let failure: ControlFailure
 
@@ -25,6 +26,7 @@ beforeEach(() => {
   intent = NO_INTENT
   left = []
   running = []
+  refusal = undefined
   warnings = []
   failure = { kind: 'unreachable', host: 'a', port: 25672, reason: 'refused', text: '' }
 })
@@ -38,7 +40,7 @@ function ctl(...argv: readonly string[]): Promise<CapturedRun> {
       workingDirectory: '/home/op',
       readNode: async () => (node === undefined ? fail({ kind: 'notThere' }) : ok(node)),
       readIntent: async () => intent,
-      removalWarnings: async () => warnings,
+      previewRemoval: async () => warnings && { refusal, warnings },
       addIntent: async (directory, more) => {
         left.push({ directory, more })
         return NO_INTENT
@@ -171,4 +173,11 @@ test.each([
   warnings = found
   const { exitCode, err } = await ctl('forget_cluster_node', '--offline', 'rabbit@b')
   expect([exitCode, err, left.length]).toEqual([0, expect.stringContaining(`Warning: ${text}`), 1])
+})
+
+test('forget_cluster_node --offline deletes a last copy only with --force (RESORT-7)', async () => {
+  refusal = 'last copy'
+  expect((await ctl('forget_cluster_node', '--offline', 'rabbit@b')).exitCode).toBe(69)
+  expect(left).toEqual([])
+  expect((await ctl('forget_cluster_node', '--offline', '--force', 'rabbit@b')).exitCode).toBe(0)
 })

@@ -18,7 +18,10 @@ export interface StoppedNodes {
   readonly readIntent: (directory: string) => Promise<BootIntent>
   readonly addIntent: (directory: string, more: Partial<BootIntent>) => Promise<BootIntent>
   /** The losses that the member's removal causes. Undefined if the metadata is unreadable. */
-  readonly removalWarnings: (directory: string, member: string) => Promise<readonly string[] | undefined>
+  readonly previewRemoval: (
+    directory: string,
+    member: string,
+  ) => Promise<{ readonly refusal: string | undefined; readonly warnings: readonly string[] } | undefined>
 }
 
 interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes'> {
@@ -64,7 +67,7 @@ async function writeIntent(invocation: Invocation, run: DownRun): Promise<UsageE
     case 'rename_cluster_node':
       return rename(node, pairs, directory, run)
     case 'forget_cluster_node':
-      return forget(node, withoutPort(invocation.arguments[0] ?? ''), directory, run)
+      return forget(node, invocation, directory, run)
     default:
       if (node.role === 'ram' || node.lacksMetadata) return unavailable(NO_METADATA)
       await run.stoppedNodes.addIntent(directory, { isForced: true })
@@ -74,10 +77,11 @@ async function writeIntent(invocation: Invocation, run: DownRun): Promise<UsageE
 
 async function forget(
   node: StoppedNode,
-  member: string,
+  invocation: Invocation,
   directory: string,
   run: DownRun,
 ): Promise<UsageError | undefined> {
+  const member = withoutPort(invocation.arguments[0] ?? '')
   if (!node.others.some((other) => withoutPort(other) === member)) {
     return unavailable("{:not_a_cluster_node, 'The node selected is not in the cluster.'}")
   }
@@ -88,9 +92,11 @@ async function forget(
       "{:removing_node_from_offline_node, 'To remove a node remotely from an offline node, the node you are removing from must be a disc node and all the other nodes must be offline.'}",
     )
   }
-  const losses = await run.stoppedNodes.removalWarnings(directory, member)
+  const losses = await run.stoppedNodes.previewRemoval(directory, member)
+  if (losses?.refusal !== undefined && invocation.options['force'] !== true) return unavailable(losses.refusal)
+
   await run.stoppedNodes.addIntent(directory, { isForced: true, forget: [member] })
-  const warnings = losses ?? [
+  const warnings = losses?.warnings ?? [
     `the metadata could not be read; the next start deletes the queues that exist only on node ${member}, and logs their names`,
   ]
   for (const warning of warnings) run.output.writeError(`Warning: ${warning}\n`)

@@ -40,7 +40,7 @@ import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
-import { needsRestore, restoring } from '../state/sites/standby-restore.ts'
+import { mustRestoreFirst, needsRestore, restoring } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
@@ -258,8 +258,11 @@ function loseLeader(target: Change, queue: QueueRecord, end: NodeEnd): void {
   const { index, state } = target
   if (queue.isRestoring === true) return // RESORT-2
   const successor = successorOf(state, queue, end)
-  if (successor !== undefined) target.replaceQueue(place(state, promote(state, queue, { successor, index }), index))
-  else if (queue.durable) {
+  if (successor !== undefined) {
+    const promoted = promote(state, queue, { successor, index })
+    if (mustRestoreFirst(queue, successor)) target.replaceQueue({ ...promoted, state: 'down', isRestoring: true })
+    else target.replaceQueue(place(state, promoted, index))
+  } else if (queue.durable) {
     if (end !== 'restarted') target.replaceQueue({ ...queue, state: 'down' })
   } else if (end === 'unreachable' && !queue.name.startsWith(MQTT_NODE_PREFIX)) {
     // ABSENCE-1. A mirror that is down may lose its copy of a transient queue, so only the leader can revive the queue.

@@ -2,13 +2,13 @@
  * Applies commands about members and sites to a copy of the metadata, so that a dry run reports what their own code does.
  *
  * DRYRUN-1 The metadata is copied and changed in parts, so a dry run neither doubles its memory nor stalls the node. Each
- * part has all members, and some queues of one vhost. The queues whose fate can depend on an exchange, or decide that of
- * one, share a part with the vhost's exchanges. The parts together delete the same objects as the whole would. Only a free
- * choice between nodes can differ, because it depends on the other queues.
+ * part has all members, and some queues of one vhost. A last part has the vhost's exchanges with their internal queues,
+ * and for each auto-delete exchange one bound queue that is deleted and one that stays. The parts together delete the same
+ * objects as the whole would. Only a free choice between nodes can differ, because it depends on the other queues.
  */
 import { present } from '@warren/kernel'
 import { exchangeBytes } from '../memory/definition-bytes.ts'
-import type { BindingNode, QueueNode } from '../routing/graph/node.ts'
+import type { BindingNode, ExchangeNode, QueueNode } from '../routing/graph/node.ts'
 import { VhostTopology } from '../routing/topology.ts'
 import type { Command } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
@@ -36,26 +36,41 @@ export interface DryRunPart {
 
 /** `state` may change between two parts. Queues that are declared meanwhile may be skipped. */
 export function* dryRun(state: MetadataState, script: DryRunScript, decide: Decide): Generator<DryRunPart, void> {
-  yield run(copyOfMembers(state), script, decide)
-
-  for (const topology of [...state.vhosts.values()]) {
-    const queues = [...topology.queues.values()]
-    const linked: QueueNode[] = []
-    for (let start = 0; start < queues.length; start += PART_QUEUES) {
-      const independent: QueueNode[] = []
-      for (const queue of queues.slice(start, start + PART_QUEUES)) {
-        if (isLinkedToExchange(queue)) linked.push(queue)
-        else independent.push(queue)
-      }
-      yield run(copyWithQueues(state, topology, independent), script, decide)
-    }
-    yield run(copyWithExchanges(state, topology, linked), script, decide)
-  }
+  const apply = (copy: MetadataState): DryRunPart => run(copy, script, decide)
+  yield apply(copyOfMembers(state))
+  for (const topology of [...state.vhosts.values()]) yield* partsOf(state, topology, apply)
 }
 
 /** DRYRUN-1 */
-function isLinkedToExchange(queue: QueueNode): boolean {
-  return roleOf(queue.known.name).serves === 'exchange' || bindingsFromAutoDelete(queue).length > 0
+function* partsOf(
+  state: MetadataState,
+  topology: VhostTopology,
+  apply: (copy: MetadataState) => DryRunPart,
+): Iterable<DryRunPart> {
+  const queues = [...topology.queues.values()]
+  const internal: QueueNode[] = []
+  const witnesses = { deleted: new Map<ExchangeNode, QueueNode>(), kept: new Map<ExchangeNode, QueueNode>() }
+  for (let start = 0; start < queues.length; start += PART_QUEUES) {
+    const slice = queues.slice(start, start + PART_QUEUES)
+    const independent = slice.filter(({ known }) => !servesExchange(known))
+    internal.push(...slice.filter(({ known }) => servesExchange(known)))
+
+    const copy = copyWithQueues(state, topology, independent)
+    const part = apply(copy)
+    for (const queue of independent) {
+      const byExchange = copy.queuesByUid.has(queue.known.uid) ? witnesses.kept : witnesses.deleted
+      for (const { source } of bindingsFromAutoDelete(queue)) byExchange.set(source, queue)
+    }
+    yield part
+  }
+
+  const linked = new Set([...internal, ...witnesses.deleted.values(), ...witnesses.kept.values()])
+  const last = apply(copyWithExchanges(state, topology, [...linked]))
+  yield { ...last, queues: last.queues.filter(({ before }) => servesExchange(before)) }
+}
+
+function servesExchange({ name }: QueueRecord): boolean {
+  return roleOf(name).serves === 'exchange'
 }
 
 function bindingsFromAutoDelete(queue: QueueNode): readonly BindingNode[] {

@@ -69,11 +69,15 @@ export function previewRemoval(
   return preview(metadata, () => [{ kind: 'removeMember', id }], tests, nextSlice)
 }
 
+function lacksReplicas(queue: QueueRecord): boolean {
+  return !needsMajority(queue) && replicaCount(queue) < replicasMin(queue)
+}
+
 const SITE_CHANGE_TESTS = {
   /** In the new primary site. */
   fewerReplicas: (before, after) => replicaCount(after) < replicaCount(before),
   /** The queue would reject every publish, because it has fewer replicas than its `min-in-sync`. */
-  belowMinimum: (_before, after) => !needsMajority(after) && replicaCount(after) < replicasMin(after),
+  belowMinimum: (before, after) => lacksReplicas(after) && !lacksReplicas(before),
 } satisfies Record<string, QueueTest>
 
 export type SiteChangePreview = Preview<keyof typeof SITE_CHANGE_TESTS>

@@ -1,7 +1,15 @@
 /** Random histories of two sites, in which nodes fail and are removed, and the primary site changes. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { addStandby, clusterAfter, DELAYED, exchangeWith, QUORUM_TYPE, queueWith, startLineage } from '../builders.arbitrary.ts'
+import {
+  addStandby,
+  clusterAfter,
+  DELAYED,
+  exchangeWith,
+  QUORUM_TYPE,
+  queueWith,
+  startLineage,
+} from '../builders.arbitrary.ts'
 import { currentNodeUp, declareQueue, hare, mole, nodeDown } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
@@ -28,12 +36,21 @@ const ACTIONS = [
   (metadata) => [...metadata.members()].filter(({ running }) => !running).map(starts),
   (_, { id, incarnation }) => [nodeDown(id, incarnation)],
   (_, { id }) => [{ kind: 'removeMember', id }],
-  (metadata, { id: node }) => Array.from(metadata.queues(), ({ uid, epoch, mirrorsChangedAt }) => ({ kind: 'growSyncSet', uid, epoch, mirrorsChangedAt, node })),
+  (metadata, { id: node }) =>
+    Array.from(metadata.queues(), ({ uid, epoch, mirrorsChangedAt }) => ({
+      kind: 'growSyncSet',
+      uid,
+      epoch,
+      mirrorsChangedAt,
+      node,
+    })),
   (_, { isStandby }) => [{ kind: 'setStandbyVhosts', vhosts: isStandby ? undefined : ['other'] }],
   () => [{ kind: 'rebalanceStandby' }],
   () => [{ kind: 'beginSwitchover' }],
   (metadata) => [step(metadata, 'pause'), step(metadata, 'finish')],
-  ({ lineage }, { id, isStandby }) => [startLineage(id, { lineage: lineage + 1, promotesSite: isStandby, takesOver: !isStandby })],
+  ({ lineage }, { id, isStandby }) => [
+    startLineage(id, { lineage: lineage + 1, promotesSite: isStandby, takesOver: !isStandby }),
+  ],
   ({ sites }) => [{ kind: 'finishRebalance', begunAt: sites.rebalanceBegunAt ?? 0 }],
   (metadata) => Array.from(metadata.queues(), ({ uid, epoch }) => ({ kind: 'finishRestore', uid, epoch })),
 ]
@@ -54,7 +71,8 @@ function expectSound(metadata, before, command) {
   const allowed = /^(two|listed)/.test(queue.name) ? 2 : Number.POSITIVE_INFINITY
   const had = Math.min(allowed + 1, diskCount(before)) - Number(metadata.sites.vhosts !== undefined)
   const inherited = queue.mirrors.filter((node) => settledStandbysOf(before).includes(node))
-  if (queue.settings.mirroring !== undefined) expect(diskCount(queue) + inherited.length, 'SITE-7').toBeGreaterThanOrEqual(had)
+  if (queue.settings.mirroring !== undefined)
+    expect(diskCount(queue) + inherited.length, 'SITE-7').toBeGreaterThanOrEqual(had)
 }
 
 test('replicas stay in their sites, no copied queue is deleted, and a snapshot continues alike', () => {

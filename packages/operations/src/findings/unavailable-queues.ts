@@ -1,9 +1,9 @@
 /** The queues that are down, with their last known sizes. */
 import { ok, type QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { type QueueRecord, WARREN_0_5 } from '@warren/model'
 import { z } from 'zod'
 import type { LastKnownSize } from '../node/last-sizes.ts'
-import { removalLosses } from '../node/member-removal.ts'
+import { hasOnlyCopyOn } from '../node/member-removal.ts'
 import type { Place } from '../node/node-control.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
 import { defineAction, refusal, seesVhost } from '../registry/action.ts'
@@ -78,12 +78,11 @@ export const listUnavailableQueues = defineAction({
       (queue) => queue.leader === member.id && isQueueDown(queue, members),
     )
     const sizes = await lastKnownSizes(context, down)
-    const losses = await removalLosses(context.app.metadata, member.id)
-    const deletedUids = new Set(losses.deleted.map(({ uid }) => uid))
+    const canRestore = context.app.metadata.featureFlags.has(WARREN_0_5.name)
     const rows = down.map((queue) => ({
       vhost: queue.vhost,
       name: queue.name,
-      only_replica: queue.durable && deletedUids.has(queue.uid),
+      only_replica: hasOnlyCopyOn(queue, member.id, canRestore),
       last_known_size: sizes.get(queue.uid) ?? null,
     }))
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { namesOf, OperatorCluster } from '../../test-support/operator-cluster.ts'
-import { lastCopyRefusal, offlineWarnings, removalLosses, standbyWarnings } from './member-removal.ts'
+import { lastCopyRefusal, offlineRemoval, removalLosses, standbyWarnings } from './member-removal.ts'
 
 /** The queue `q` is on the stopped node `b`, and has its standby replica on `x`. */
 function withStandby() {
@@ -24,7 +24,7 @@ test("a node's removal reports the queues that it deletes, and those that contin
   const { deleted, incomplete } = await removalLosses(cluster.metadata, 'b')
   expect(namesOf(deleted)).toEqual(['single'])
   expect(namesOf(incomplete)).toEqual(['lagging'])
-  expect(await offlineWarnings(cluster.metadata, cluster.metadata.member('b'))).toEqual([
+  expect((await offlineRemoval(cluster.metadata, cluster.metadata.member('b'))).warnings).toEqual([
     expect.stringMatching(/^queue 'single' in vhost '.' exists only on node .*, and is deleted/),
     expect.stringMatching(/'lagging'.*not in sync/),
   ])
@@ -52,14 +52,14 @@ test.each([
   ])
 })
 
-test('the standby node of a queue that is down is removed with a warning, and not during its restore (RESORT-7)', async () => {
+test('the standby node of a queue that is down or restoring is removed only by force (RESORT-7)', async () => {
   const cluster = withStandby()
   const { metadata } = cluster
-  expect(await refusalOf(cluster, 'x')).toBeUndefined()
+  expect(await refusalOf(cluster, 'x')).toContain('use --force')
   expect(standbyWarnings(metadata, await removalLosses(metadata, 'x')).join()).toContain('may be its last copy')
 
   cluster.apply({ kind: 'removeMember', id: 'b' })
-  expect(await refusalOf(cluster, 'x')).toContain("has the last copy of queue 'q'")
+  expect(await refusalOf(cluster, 'x')).toContain("have the last copy of queue 'q'")
 })
 
 test('a removal is refused while the disabled feature flag prevents a restore (RESORT-7)', async () => {
@@ -68,4 +68,7 @@ test('a removal is refused while the disabled feature flag prevents a restore (R
 
   cluster.metadata.featureFlags.delete('warren_0.5.0')
   expect(await refusalOf(cluster, 'b')).toContain('enable the feature flag warren_0.5.0')
+
+  cluster.apply({ kind: 'addMember', id: 'old', name: 'rabbit@old', role: 'disc', host: 'h', clusterPort: 1 })
+  expect(await refusalOf(cluster, 'b')).toContain('promote_standby')
 })

@@ -1,6 +1,6 @@
 /**
- * Describes what the removal of a member costs, from a dry run of its command. `forget_cluster_node`, the commands that
- * wipe a node, and the console all use it.
+ * Describes what the removal of a member costs, from a dry run of its command. `forget_cluster_node` and the commands
+ * that wipe a node use it.
  *
  * RESORT-7 Unless it is forced, a removal is refused if it would discard a standby replica that is a queue's last copy.
  */
@@ -17,6 +17,8 @@ import {
 import { nextSlice } from './activity.ts'
 import { type DeletedQueue, isTiedToClients } from './deleted-queues.ts'
 
+const FORCE_ADVICE = 'To accept the loss, use --force.'
+
 /** Omits the queues that end with their clients' connections. */
 export async function removalLosses(metadata: Metadata, node: NodeId): Promise<RemovalPreview> {
   const previewed = await previewRemoval(metadata, node, nextSlice)
@@ -28,8 +30,13 @@ export async function removalLosses(metadata: Metadata, node: NodeId): Promise<R
   return { deleted, deletedExchanges: [], restored: [], incomplete: [], withoutStandby: [] }
 }
 
-function hasOnlyCopyOn({ durable, leader, mirrors, parted, standby }: QueueRecord, node: NodeId): boolean {
-  return durable && leader === node && mirrors.length + parted.length === 0 && standby === undefined
+/** `countsStandby`: the standby replica would survive the node. */
+export function hasOnlyCopyOn(
+  { durable, leader, mirrors, parted, standby }: QueueRecord,
+  node: NodeId,
+  countsStandby = true,
+): boolean {
+  return durable && leader === node && mirrors.length + parted.length === 0 && (standby === undefined || !countsStandby)
 }
 
 /** RESORT-7 */
@@ -37,14 +44,22 @@ export function lastCopyRefusal(
   metadata: Metadata,
   { deleted, incomplete, withoutStandby }: RemovalPreview,
 ): string | undefined {
-  const restoring = withoutStandby.filter((queue) => queue.isRestoring === true)
-  if (restoring.length > 0) {
-    return `The node has the last copy of ${queuesText(restoring)}. Start the node, and wait until the restore has finished.`
+  const down = withoutStandby.filter(({ state }) => state === 'down')
+  if (down.length > 0) {
+    return `The node may have the last copy of ${queuesText(down)}. Start the node, and wait until no queue is down. ${FORCE_ADVICE}`
   }
 
   const copied = [...deleted, ...incomplete].filter(({ standby }) => standby !== undefined)
-  if (copied.length === 0 || metadata.featureFlags.has(WARREN_0_5.name)) return undefined
-  return `The standby site would delete the last copy of ${queuesText(copied)}. To restore from that copy instead, first enable the feature flag ${WARREN_0_5.name}.`
+  const { name } = WARREN_0_5
+  if (copied.length === 0 || metadata.featureFlags.has(name)) return undefined
+  const advice = [...metadata.allMembers()].every(({ featureFlags }) => featureFlags.includes(name))
+    ? `To restore from that copy instead, first enable the feature flag ${name}.`
+    : `A restore needs the feature flag ${name}, which not all members support. To keep the messages, start the node again, or stop the primary site and run promote_standby.`
+  return `The standby site would delete the last copy of ${queuesText(copied)}. ${advice} ${FORCE_ADVICE}`
+}
+
+export function deletionCause({ standby }: QueueRecord, node: string): string {
+  return standby === undefined ? `it existed only on node ${node}` : 'its standby replica is deleted too'
 }
 
 /** `confirmedBeforeMs` is as in the standby status. */
@@ -78,15 +93,23 @@ function lagText(confirmedBeforeMs: number | undefined): string {
   return `${missing}; recently acknowledged messages are delivered again`
 }
 
-/** The warnings of `forget_cluster_node --offline`, which takes effect at the next start. */
-export async function offlineWarnings(metadata: Metadata, { id, name }: MemberRecord): Promise<readonly string[]> {
+export interface OfflineRemoval {
+  /** Applies unless the removal is forced. */
+  readonly refusal: string | undefined
+  readonly warnings: readonly string[]
+}
+
+/** For `forget_cluster_node --offline`, which takes effect at the next start. */
+export async function offlineRemoval(metadata: Metadata, { id, name }: MemberRecord): Promise<OfflineRemoval> {
   const losses = await removalLosses(metadata, id)
-  const deleted = losses.deleted.filter(({ durable }) => durable)
-  return [
-    ...deleted.map((queue) => `${queueText(queue)} exists only on node ${name}, and is deleted when this node starts`),
-    ...losses.incomplete.map(incompleteText),
-    ...standbyWarnings(metadata, losses),
-  ]
+  const deletions = losses.deleted
+    .filter(({ durable }) => durable)
+    .map((queue) => {
+      const places = queue.standby === undefined ? `on node ${name}` : `on node ${name} and in the standby site`
+      return `${queueText(queue)} exists only ${places}, and is deleted when this node starts`
+    })
+  const warnings = [...deletions, ...losses.incomplete.map(incompleteText), ...standbyWarnings(metadata, losses)]
+  return { refusal: lastCopyRefusal(metadata, losses), warnings }
 }
 
 export function incompleteText(queue: DeletedQueue): string {

@@ -7,7 +7,10 @@ const REPORT = { site: 'west', unreachableNodes: [], downQueueCount: 0, emptyQue
 const EMPTY_QUEUES = [{ vhost: 'v', name: 'q' }]
 
 function promote(result, metadata = undefined) {
-  return runPromotion({ id: 'x', lastMetadata: async () => metadata, promoteSite: async () => result }, { dry_run: false, force: true })
+  return runPromotion(
+    { id: 'x', lastMetadata: async () => metadata, promoteSite: async () => result },
+    { dry_run: false, force: true },
+  )
 }
 
 async function factsOf(kind: string, report = {}) {

@@ -2,13 +2,22 @@
 
 import { type PromotionReport, promotionRefusalText } from '@warren/cluster'
 import { ok } from '@warren/kernel'
+import { previewPromotion } from '@warren/model'
 import { z } from 'zod'
+import { nextSlice } from '../node/activity.ts'
 import type { NodeControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
-import { CHANGE_COMMAND, counted, DRY_RUN, DRY_RUN_OPTION, queueLines, consequenceLines, type QueueExample } from './standby-parts.ts'
+import {
+  CHANGE_COMMAND,
+  consequenceLines,
+  counted,
+  DRY_RUN,
+  DRY_RUN_OPTION,
+  NAMED_MAX,
+  type QueueExample,
+  queueLines,
+} from './standby-parts.ts'
 import { STANDBY_SECTION } from './standby-status.ts'
-import { previewPromotion } from '@warren/model'
-import { nextSlice } from '../node/activity.ts'
 
 const PROMOTION_INPUT = z.object({
   dry_run: DRY_RUN,
@@ -91,11 +100,20 @@ async function effectLines(node: NodeControl): Promise<readonly string[]> {
   if (previewed?.ok !== true) return []
 
   const { deleted, deletedExchanges, belowMinimum } = previewed.value
+  const transient = deleted.filter(({ durable }) => !durable)
   const about = (examples: readonly QueueExample[], noun: string, consequence: string): readonly string[] =>
     consequenceLines({ count: examples.length, examples }, noun, consequence)
   return [
-    ...about(deleted.filter(({ durable }) => durable), 'durable queue', 'would be deleted, with all messages'),
-    ...about(deleted.filter(({ durable }) => !durable), 'non-durable queue', 'would be deleted'),
+    ...about(
+      deleted.filter(({ durable }) => durable),
+      'durable queue',
+      'would be deleted, with all messages',
+    ),
+    ...consequenceLines(
+      { count: transient.length, examples: transient.slice(0, NAMED_MAX) },
+      'non-durable queue',
+      'would be deleted',
+    ),
     ...about(deletedExchanges, 'exchange', 'would be deleted, with all bindings'),
     ...about(belowMinimum, 'queue', 'would reject every publish, with fewer replicas than min-in-sync'),
   ]

@@ -5,7 +5,7 @@ import type { ActionContext } from '../registry/action.ts'
 
 const POLL_MS = 200
 /** A report names this many queues of one kind, and counts the others. */
-const NAMED_MAX = 20
+export const NAMED_MAX = 20
 
 export const DRY_RUN = z.boolean().default(false).describe('Only report what would happen')
 export const DRY_RUN_OPTION = {
@@ -29,14 +29,18 @@ export function counted(count: number, noun: string): string {
 }
 
 /** Indented lines that name the first of `count` queues. */
-export function queueLines(count: number, examples: readonly QueueExample[]): readonly string[] {
-  const lines = examples.slice(0, NAMED_MAX).map(({ vhost, name }) => `  '${name}' in vhost '${vhost}'`)
+export function queueLines(count: number, examples: readonly QueueExample[], max = NAMED_MAX): readonly string[] {
+  const lines = examples.slice(0, max).map(({ vhost, name }) => `  '${name}' in vhost '${vhost}'`)
   return count > lines.length ? [...lines, `  and ${count - lines.length} more`] : lines
 }
 
-/** A line that counts the objects, followed by their names. Empty if there are none. */
-export function consequenceLines({ count, examples }: { readonly count: number; readonly examples: readonly QueueExample[] }, noun: string, consequence: string): readonly string[] {
-  return count === 0 ? [] : [`${counted(count, noun)} ${consequence}:`, ...queueLines(count, examples)]
+/** A line that counts the objects, followed by all examples. Empty if there are none. */
+export function consequenceLines(
+  { count, examples }: { readonly count: number; readonly examples: readonly QueueExample[] },
+  noun: string,
+  consequence: string,
+): readonly string[] {
+  return count === 0 ? [] : [`${counted(count, noun)} ${consequence}:`, ...queueLines(count, examples, count)]
 }
 
 /** One observation of a wait: its result, or a description of what is still in progress. */

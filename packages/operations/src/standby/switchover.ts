@@ -15,11 +15,11 @@ import { type ActionContext, defineAction, type Outcome, refusal, unavailable } 
 import { runOnNode } from '../registry/run-action.ts'
 import {
   CHANGE_COMMAND,
+  consequenceLines,
   counted,
   DRY_RUN,
   DRY_RUN_OPTION,
   pollUntilDone,
-  consequenceLines,
   type WaitStep,
 } from './standby-parts.ts'
 import { STANDBY_SECTION, SWITCHOVER_PHASES } from './standby-status.ts'
@@ -154,7 +154,11 @@ function planLines(plan: SwitchoverPlan): readonly string[] {
     ),
     ...consequenceLines(plan.exchanges, 'exchange', 'would be deleted, with all bindings'),
     ...consequenceLines(queuesWithFewerReplicas, 'queue', `would have fewer replicas in site ${to}`),
-    ...consequenceLines(plan.queuesBelowMinimum, 'queue', 'would reject every publish, with fewer replicas than min-in-sync'),
+    ...consequenceLines(
+      plan.queuesBelowMinimum,
+      'queue',
+      'would reject every publish, with fewer replicas than min-in-sync',
+    ),
     ...plan.missingProtocols.map((protocol) => `No node of site ${to} has a listener for ${protocol}.`),
   ]
 }

@@ -3,16 +3,16 @@ import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
-import { offlineWarnings } from '@warren/operations'
+import { type OfflineRemoval, offlineRemoval } from '@warren/operations'
 import { NodeDisk } from '@warren/platform'
 import { IDENTITY_FILE, readAnyIdentity } from '../lifecycle/identity-file.ts'
 import { readStoredMetadata } from './stored-metadata.ts'
 
 /**
- * The warnings about the removal of the named member. Undefined if the metadata is unreadable. It reads a copy,
+ * The losses of the removal of the named member. Undefined if the metadata is unreadable. It reads a copy,
  * because opening a Raft log writes to it, and ctl neither locks the directory nor has to run as the node's user.
  */
-export async function storedRemovalWarnings(directory: string, name: string): Promise<readonly string[] | undefined> {
+export async function storedRemoval(directory: string, name: string): Promise<OfflineRemoval | undefined> {
   let copy: string | undefined
   try {
     copy = await mkdtemp(join(tmpdir(), 'warren-metadata-'))
@@ -22,7 +22,7 @@ export async function storedRemovalWarnings(directory: string, name: string): Pr
     const identity = await readAnyIdentity(disk)
     const metadata = identity && (await readStoredMetadata(disk, identity.id, SILENT_LOG))
     const member = [...(metadata?.allMembers() ?? [])].find((one) => one.name === name)
-    return metadata && member && (await offlineWarnings(metadata, member))
+    return metadata && member && (await offlineRemoval(metadata, member))
   } catch {
     return undefined // The caller reports that only the next start can name the queues.
   } finally {

@@ -181,3 +181,40 @@ test.each([
       expect(await scenario.consume(east[0], queue), queue).toEqual([...SHARED, ...repaired, 'newest'])
   },
 )
+
+test('only the read-back saves a message whose damage hides its queue and index (SWITCH-5)', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west } = scenario
+  await publishEach(scenario, ['doomed', 'newest'])
+  const [disk, name] = [west[0].messageDisk, 'messages-000001.segment']
+  const at = disk.peek(name, 0, new Map(disk.fileSizes()).get(name)).indexOf('doomed')
+  const file = await scenario.await(disk.open(name, 'existing'))
+  await scenario.await(new Promise((resolve) => file.write([Buffer.alloc(128)], at - 128, resolve)))
+  await scenario.await(file.close())
+
+  await switchOver(scenario, east, west)
+  await scenario.cluster.pass(5_000)
+  expect(await scenario.consume(west[0], 'classic')).toEqual([...SHARED, 'doomed', 'newest'])
+})
+
+test.each([
+  [1, ['doomed']],
+  [3, []],
+])(
+  'a restore skips a chunk only if all standby replicas have it damaged: %i of 3 (RESORT-5)',
+  async (count, restored) => {
+    const scenario = await Scenario.withSites()
+    const { east, west, cluster } = scenario
+    const others = await cluster.addStandby(2, 'west')
+    await publishEach(scenario, ['doomed', 'newest'])
+    await scenario.propose(east[0], { kind: 'beginSwitchover' })
+    await cluster.until('the roles have changed', WAIT_MS, () => cluster.newestMetadata.sites.primary === 'west')
+    west[0].break()
+    await cluster.pass(10_000)
+    for (const node of east.slice(0, count)) rot(streamDisk(node), 'doomed')
+
+    await scenario.await(new Promise((resolve) => cluster.forget(west[0], resolve)))
+    await cluster.pass(5_000)
+    expect(await scenario.consume(others[0], 'stream')).toEqual([...SHARED, ...restored, 'newest'])
+  },
+)

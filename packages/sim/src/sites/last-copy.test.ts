@@ -48,6 +48,10 @@ test('the queues of a forgotten node continue with the copies of the standby sit
   await awaitQueues(scenario)
   for (const queue of ['classic', 'single']) await scenario.publish(east[1], queue, ['later'])
 
+  const { uid, leader } = recordOf(scenario, 'single')
+  const { log } = nodeOf(scenario, leader).application.directory.streams.leaderService(uid).leader
+  expect(log.endOffset, 'OFFSETGAP-1').toBe(10 ** 12 + 1)
+
   // The standby site follows the restored queues.
   await scenario.cluster.pass(3_000)
   for (const node of east.slice(1)) node.crash()
@@ -91,14 +95,25 @@ test('messages whose settlements were deferred push no other out of a restored q
 test('a restored queue remembers its deduplication ids (RESORT-3)', async () => {
   const scenario = await Scenario.withSites()
   const { east, cluster } = scenario
-  await scenario.declare(east[0], 'unique', { 'x-message-deduplication': true })
+  await scenario.declare(east[0], 'unique', { 'x-message-deduplication': true, 'x-cache-ttl': 3_600_000 })
   await scenario.publish(east[0], 'unique', ['first'], '', plainToTable({ 'x-deduplication-header': 'id' }))
   await cluster.pass(3_000)
+  await scenario.consume(east[0], 'unique')
+  await cluster.pass(3_000)
+
+  // The target of this rebalance gets no notes.
+  await cluster.addStandby(1, 'west')
+  east[0].break()
+  await scenario.propose(east[1], { kind: 'rebalanceStandby' })
+  expect(standbysOf(recordOf(scenario, 'unique'))).toHaveLength(2)
   await forget(scenario, east[0])
   await awaitQueues(scenario)
+  for (const node of east.slice(1)) node.crash()
+  for (const node of east.slice(1)) node.start()
+  await cluster.settle('the nodes are back')
 
   await scenario.publish(east[1], 'unique', ['again'], '', plainToTable({ 'x-deduplication-header': 'id' }))
-  expect(await scenario.consume(east[1], 'unique')).toEqual(['first'])
+  expect(await scenario.consume(east[1], 'unique')).toEqual([])
 })
 
 test.each(['mirror', 'standby'])(

@@ -28,8 +28,10 @@ type Step = Pick<AdvanceSwitchover, 'step' | 'reason'>
 
 interface SwitchoverDriverOptions extends Dependencies {
   siteLoad(): Promise<SiteLoad>
-  /** Undefined unless every standby member has answered. */
+  /** Undefined while a standby member does not answer, or has an alarm. */
   listenerProblems(): Promise<readonly string[] | undefined>
+  /** Whether a dry run finds durable queues that would be deleted, or queues that would reject every publish. */
+  hasQueuesAtRisk(): Promise<boolean>
   isSiteVerified(begunAt: number): Promise<boolean>
 }
 
@@ -82,7 +84,14 @@ export class SwitchoverDriver {
 
     const problems = await this.#options.listenerProblems()
     if (problems === undefined) return undefined
-    if (problems.length > 0) return this.#cancelFor(problems) // SWITCH-6
+    if (problems.length > 0) {
+      this.#options.log.error('the standby site cannot serve clients: cancelling the switchover', { problems })
+      return this.#cancelFor('cannotServe') // SWITCH-6
+    }
+
+    // Definitions can change during a long copy, and the pause is the first step that deletes anything.
+    const isAtRisk = phase === 'copying' && !isForced && (await this.#options.hasQueuesAtRisk())
+    if (isAtRisk) return this.#cancelFor('queuesAtRisk')
     if (!this.#isDue) return undefined // The standby site has fallen behind during the verification.
 
     if (phase === 'copying') return { step: 'pause' }
@@ -94,11 +103,10 @@ export class SwitchoverDriver {
     return unresponsive.length === 0 ? { step: 'finish' } : undefined
   }
 
-  /** An older member cannot read the reason `cannotServe`. */
-  #cancelFor(problems: readonly string[]): Step {
-    const { cluster, log } = this.#options
-    log.error('the standby site cannot serve clients: cancelling the switchover', { problems })
-    return { step: 'cancel', reason: cluster.metadata.featureFlags.has(WARREN_0_5.name) ? 'cannotServe' : 'membership' }
+  /** An older member cannot read these reasons, so it gets the closest one that it knows. */
+  #cancelFor(reason: 'cannotServe' | 'queuesAtRisk'): Step {
+    if (this.#options.cluster.metadata.featureFlags.has(WARREN_0_5.name)) return { step: 'cancel', reason }
+    return { step: 'cancel', reason: reason === 'cannotServe' ? 'membership' : 'nonDurableMessages' }
   }
 
   #cancelAfter(begunAt: number, delayMs: number): void {

@@ -45,6 +45,7 @@ const CANCEL_TEXTS: Readonly<Record<CancelReason, string>> = {
   timeout: 'the standby site did not catch up in time while clients were disconnected',
   nonDurableMessages: 'non-durable queues have messages that would be lost',
   membership: 'the standby members changed, or the cluster was partitioned',
+  queuesAtRisk: 'queues would now be deleted or reject every publish, which a dry run names',
   cannotServe: 'a standby node cannot open a client listener, which a dry run names',
 }
 

@@ -93,3 +93,23 @@ test.each(['copying', 'paused'])(
     expect(sites.a.standby.isPaused).toBe(false)
   },
 )
+
+test('a queue that is put at risk during the copy cancels the switchover before any client is disconnected', async () => {
+  const sites = await ScriptedSites.start()
+  sites.commit({ kind: 'beginSwitchover' })
+  sites.commit(setPolicy('ha', 'jobs', { 'ha-mode': 'all', 'min-in-sync': 2 }))
+  await sites.run(10_000, () => sites.record.switchover === undefined)
+
+  expect(sites.record.cancelled).toMatchObject({ reason: 'queuesAtRisk' })
+  expect(sites.a.clients.calls).toEqual([])
+})
+
+test('a plan covers the definitions that its node has not applied yet', async () => {
+  const sites = await ScriptedSites.start()
+  sites.s.isLagging = true
+  sites.commit(declareQueue('transient', { leader: 'a', durable: false }))
+  const plan = sites.s.standby.planSwitchover()
+  await sites.run(500)
+
+  expect((await plan).nonDurableQueues.count).toBe(1)
+})

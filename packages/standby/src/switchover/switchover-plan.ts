@@ -13,14 +13,15 @@ import type { Obstacle } from '../interfaces/status.ts'
 import { possiblePartition, unreachableStandbys } from '../rounds/cluster-view.ts'
 import type { SwitchoverError } from './switchover-outcome.ts'
 
-/** The plan names this many queues of each kind, and counts the others. */
+/** Of the queues that every switchover affects, the plan names this many of each kind. It names all other losses. */
 const EXAMPLES_MAX = 20
+const ALL = Number.POSITIVE_INFINITY
 /** Reading this many records takes about one slice. */
 const QUEUES_PER_SLICE = 1_000
 
 export interface QueueSample {
   readonly count: number
-  /** The first few. */
+  /** All of them, or the first few. */
   readonly examples: readonly { readonly vhost: VhostName; readonly name: string }[]
 }
 
@@ -107,10 +108,11 @@ export class SwitchoverPlanner {
   }
 
   async plan(isForced: boolean): Promise<SwitchoverPlan> {
-    const { cluster, nextSlice } = this.#options
+    const { cluster } = this.#options
+    // A standby member may lack confirmed definitions. If the barrier fails, the switchover cannot be proposed either.
+    if (cluster.leaderId !== undefined) await new Promise((resolve) => cluster.barrier(resolve))
     const { sites, standbySite } = cluster.metadata
-    const previewed = await previewSwitchover(cluster.metadata, nextSlice)
-    const effects = effectsOf(previewed.ok ? previewed.value : NO_EFFECTS) // `#refusals` names the cause of a refusal.
+    const effects = await this.#effects()
     const plan = { from: sites.primary, to: standbySite, ...effects }
 
     // A cluster without standby members may have nodes that do not know the requests.
@@ -134,10 +136,15 @@ export class SwitchoverPlanner {
     }
   }
 
-  /** SWITCH-6. Undefined unless every standby member has answered. */
+  async hasQueuesAtRisk(): Promise<boolean> {
+    const { durableQueues, queuesBelowMinimum } = await this.#effects()
+    return durableQueues.count + queuesBelowMinimum.count > 0
+  }
+
+  /** SWITCH-6. Undefined while a standby member does not answer, or has an alarm. */
   async listenerProblems(): Promise<readonly string[] | undefined> {
     const standbys = await this.#readinessOf([...this.#options.cluster.metadata.standbyMembers()])
-    return standbys.some(({ readiness }) => readiness === undefined) ? undefined : problemsOf(standbys)
+    return standbys.some(({ readiness }) => readiness?.hasAlarm !== false) ? undefined : problemsOf(standbys)
   }
 
   /** Asks every running primary node. */
@@ -148,6 +155,12 @@ export class SwitchoverPlanner {
     const sum = (field: keyof NodeLoad): number => loads.reduce((total, load) => total + (load?.[field] ?? 0), 0)
     const unresponsive = running.filter((_, position) => loads[position] === undefined).map(({ name }) => name)
     return { connections: sum('connections'), nonDurableMessages: sum('nonDurableMessages'), unresponsive }
+  }
+
+  async #effects(): Promise<Effects> {
+    const { cluster, nextSlice } = this.#options
+    const previewed = await previewSwitchover(cluster.metadata, nextSlice)
+    return effectsOf(previewed.ok ? previewed.value : NO_EFFECTS) // `#refusals` names the cause of a refusal.
   }
 
   /** Skips the members of an older release, which do not know the request. */
@@ -227,15 +240,18 @@ function effectsOf({ deleted, deletedExchanges, fewerReplicas, belowMinimum }: S
     nonDurableQueues: sampleOf(
       deleted.filter(({ durable, exclusiveOwner }) => !durable && exclusiveOwner === undefined),
     ),
-    durableQueues: sampleOf(deleted.filter(({ durable }) => durable)),
-    exchanges: sampleOf(deletedExchanges),
+    durableQueues: sampleOf(
+      deleted.filter(({ durable }) => durable),
+      ALL,
+    ),
+    exchanges: sampleOf(deletedExchanges, ALL),
     queuesWithFewerReplicas: sampleOf(fewerReplicas),
-    queuesBelowMinimum: sampleOf(belowMinimum),
+    queuesBelowMinimum: sampleOf(belowMinimum, ALL),
   }
 }
 
-function sampleOf(objects: QueueSample['examples']): QueueSample {
-  return { count: objects.length, examples: objects.slice(0, EXAMPLES_MAX).map(({ vhost, name }) => ({ vhost, name })) }
+function sampleOf(objects: QueueSample['examples'], max = EXAMPLES_MAX): QueueSample {
+  return { count: objects.length, examples: objects.slice(0, max).map(({ vhost, name }) => ({ vhost, name })) }
 }
 
 /** The refusals that a forced switchover overrides. */

@@ -70,7 +70,7 @@ export type NodeQuestion =
 /** From the leader of a restoring stream to a standby replica. They need `WARREN_0_5`. */
 export type RestoreQuestion =
   | { readonly kind: 'restoreShape' }
-  | { readonly kind: 'restoreChunks'; readonly fromIndex: number }
+  | { readonly kind: 'restoreChunks'; readonly fromIndex: number; readonly skipsDamage: boolean }
 
 /** The replica's log is now a prefix of the leader's. */
 export interface Have {

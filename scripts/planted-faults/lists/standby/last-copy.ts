@@ -23,14 +23,14 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
     'listed-nodes-leave-no-mirror': ['if (isOfThisSite ||', 'if (true ||', 'PLACE-13'],
   }),
   ...faultsOf('model/src/dry-run/dry-run.ts', 'packages/model/src/dry-run/previews.test.ts', {
-    'dry-run-misses-auto-delete-exchanges': [' || bindingsFromAutoDelete(queue).length > 0', '', 'DRYRUN-1'],
+    'dry-run-misses-auto-delete-exchanges': ['...witnesses.deleted.values(), ', '', 'DRYRUN-1'],
   }),
   ...faultsOf('broker/src/queues/standby/fetching/replica-restore.ts', NODES_TEST, {
     'restore-ends-after-one-answer': ['wanted = rest', 'wanted = rest.without(rest)', 'RESORT-3'],
-    'restore-omits-the-notes': ['if (isFurthest)', 'if (false)', 'RESORT-3'],
+    'restore-omits-the-notes': ['await this.#replaceNotes(furthest)', '{}', 'RESORT-3'],
   }),
-  ...faultsOf('streams/src/standby/log-restore.ts', NODES_TEST, {
-    'stream-restore-ends-after-one-batch': ['while (log.endIndex < shape', 'if (log.endIndex < shape', 'RESORT-5'],
+  ...faultsOf('streams/src/leader/log-restore.ts', NODES_TEST, {
+    'stream-restore-ends-after-one-batch': ['while (log.endIndex < longest', 'if (log.endIndex < longest', 'RESORT-5'],
   }),
   ...faultsOf('standby/src/queue-restorer.ts', NODES_TEST, {
     'restore-awaits-no-standby': ['node === record.standby || ', '', 'RESORT-6'],
@@ -45,6 +45,6 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
     'repair-names-one-queue': ['repair(position, holders,', 'repair(position, holders.slice(0, 1),', 'REPAIR-7'],
   }),
   ...faultsOf('operations/src/node/member-removal.ts', 'packages/operations/src/node/member-removal.test.ts', {
-    'forgets-the-last-copy': ['if (restoring.length > 0)', 'if (false)', 'RESORT-7'],
+    'forgets-the-last-copy': ['if (down.length > 0)', 'if (false)', 'RESORT-7'],
   }),
 ]

@@ -401,6 +401,13 @@ export class Replica implements TurnMember {
     this.message(index, true, source, start, end)
   }
 
+  /** DEDUP-1. The replica has taken over the notes of one that had the messages up to `lastIndex`, settled or not. */
+  skipTo(lastIndex: number): void {
+    this.#lastIndex = Math.max(this.#lastIndex, lastIndex)
+    const { firsts, counts } = this.#settled
+    this.#host.messageLog.appendSettle(this.uid, this.#epoch, this.#lastIndex as LogIndex, firsts, counts, 0)
+  }
+
   /** Drops the messages in `runs`. Indexes that the replica does not have are ignored. */
   settle(runs: IndexRuns): void {
     for (let i = 0; i < runs.size; i += 1) this.settleRun(runs.firsts[i] as number, runs.counts[i] as number) // i < size.

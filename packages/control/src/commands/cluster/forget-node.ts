@@ -2,7 +2,14 @@
 import type { ForgetError } from '@warren/cluster'
 import { assertNever, type NodeName, withoutPort } from '@warren/kernel'
 import type { MemberRecord, RemovalPreview } from '@warren/model'
-import { deletedQueueText, incompleteText, lastCopyRefusal, removalLosses, standbyWarnings } from '@warren/operations'
+import {
+  deletedQueueText,
+  deletionCause,
+  incompleteText,
+  lastCopyRefusal,
+  removalLosses,
+  standbyWarnings,
+} from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type CommandContext, CommandRefusal, DONE, flagOption } from '../../adapter/command.ts'
 import { type Failure, notClusterNode, onlyDiscNode, refused } from '../../adapter/failures.ts'
@@ -25,7 +32,7 @@ export async function forget(context: CommandContext, text: string): Promise<Con
   await app.barrier()
 
   // Every node logs the deleted queues when it applies the removal.
-  for (const queue of deleted) emitRow({ warning: `${deletedQueueText(queue)}: it existed only on node ${name}` })
+  for (const queue of deleted) emitRow({ warning: `${deletedQueueText(queue)}: ${deletionCause(queue, name)}` })
   for (const { vhost, name } of deletedExchanges) emitRow({ warning: `deleted exchange '${name}' in vhost '${vhost}'` })
   for (const queue of incomplete) {
     const fields = { vhost: queue.vhost, queue: queue.name, removed: name }
@@ -69,7 +76,7 @@ async function announce({ app, request, emitRow }: AppContext, name: string): Pr
 
   const losses = await removalLosses(app.metadata, member.id)
   const refusal = flagOption(request, 'force') ? undefined : lastCopyRefusal(app.metadata, losses)
-  if (refusal !== undefined) throw new CommandRefusal(refused(`${refusal} To accept the loss, use --force.`))
+  if (refusal !== undefined) throw new CommandRefusal(refused(refusal))
 
   const lag = losses.restored.length === 0 ? undefined : app.standby.status().lag
   for (const warning of standbyWarnings(app.metadata, losses, lag?.confirmedBeforeMs)) emitRow({ warning })

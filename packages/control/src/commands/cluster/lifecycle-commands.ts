@@ -16,13 +16,13 @@ import {
 import {
   type ChangeRoleRefusal,
   deletedQueueText,
+  deletionCause,
   type ForceRefusal,
   incompleteText,
   type JoinRefusal,
-  lastCopyRefusal,
   logDeletedQueues,
   type NodeControl,
-  offlineWarnings,
+  offlineRemoval,
   type ResetRefusal,
   removalLosses,
   type StartRefusal,
@@ -141,16 +141,12 @@ function namingDeletedQueues(run: (context: CommandContext) => Promise<ControlRe
     const metadata = await node.lastMetadata()
     const saved = await node.savedOnDisk()
     const losses = metadata && (await removalLosses(metadata, id))
-    const refusal = run !== forceReset && metadata && losses ? lastCopyRefusal(metadata, losses) : undefined
-    if (refusal !== undefined) return refused(`${refusal} To accept the loss, use force_reset.`)
-
     const reply = await run(context)
     if (node.id === id) return reply
 
     const deleted = losses?.deleted.filter(({ durable }) => durable) ?? []
     logDeletedQueues(log, 'the data of this node was wiped', deleted)
-    for (const queue of deleted)
-      emitRow({ warning: `${deletedQueueText(queue)}: it existed only on node ${node.name}` })
+    for (const queue of deleted) emitRow({ warning: `${deletedQueueText(queue)}: ${deletionCause(queue, node.name)}` })
     const others =
       metadata && losses ? [...losses.incomplete.map(incompleteText), ...standbyWarnings(metadata, losses)] : []
     for (const warning of others) emitRow({ warning })
@@ -382,7 +378,9 @@ export async function forgetFromOffline(context: CommandContext, name: NodeName)
   log.warn('forget_cluster_node --offline requested by ctl', { forget: name })
   const metadata = await node.lastMetadata()
   const member = [...(metadata?.allMembers() ?? [])].find((one) => one.name === name)
-  const warnings = metadata && member ? await offlineWarnings(metadata, member) : []
+  const { refusal, warnings = [] } = (metadata && member && (await offlineRemoval(metadata, member))) ?? {}
+  if (refusal !== undefined && !flagOption(request, 'force')) return refused(refusal)
+
   const outcome = await node.forceBoot(name)
   if (!outcome.ok) return forceRefused(outcome.error)
   for (const warning of warnings) emitRow({ warning })

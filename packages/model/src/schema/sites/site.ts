@@ -35,7 +35,14 @@ export interface Switchover {
   readonly isForced: boolean
 }
 
-export const CANCEL_REASONS = ['operator', 'timeout', 'nonDurableMessages', 'membership', 'cannotServe'] as const
+export const CANCEL_REASONS = [
+  'operator',
+  'timeout',
+  'nonDurableMessages',
+  'membership',
+  'cannotServe',
+  'queuesAtRisk',
+] as const
 export type CancelReason = (typeof CANCEL_REASONS)[number]
 
 export interface CancelledSwitchover {

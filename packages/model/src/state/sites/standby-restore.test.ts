@@ -142,6 +142,27 @@ test('the former replicas are the mirrors after switching back, and end with the
   expect(replica.queue('quorum')).toMatchObject({ leader: hare, mirrors: [mole, vole], standby: wren })
 })
 
+test('an empty mirror that a policy promotes just after a switchover restores the queue first (SITE-7)', () => {
+  const policy = setPolicy('ha', 'eager', { 'ha-mode': 'all', 'ha-promote-on-failure': 'always' })
+  const replica = twoSites([policy, declareQueue('eager'), addStandby(lark)])
+  switchOver(replica)
+  replica.do(nodeDown(wren, 1))
+
+  expect(replica.queue('eager')).toMatchObject({ leader: lark, state: 'down', isRestoring: true })
+})
+
+test('after a promotion, a queue whose leader is removed waits for its other former standby replica', () => {
+  const policy = setPolicy('ha', 'two', { 'ha-mode': 'exactly', 'ha-params': 2 })
+  const replica = twoSites([policy, declareQueue('two')])
+  const [mirror] = replica.queue('two').mirrors
+  const other = mirror === mole ? vole : mole
+  switchOver(replica)
+  for (const command of [startLineage(other, { promotesSite: true }), currentNodeUp(other, 2), remove(hare)])
+    replica.do(command)
+
+  expect(replica.queue('two')).toMatchObject({ leader: mirror, state: 'down' })
+})
+
 test('a further standby replica replaces a removed one without a first copy', () => {
   const replica = twoSites([{ kind: 'deleteQueue', vhost: '/', name: 'classic', force: true }])
   switchOver(replica)

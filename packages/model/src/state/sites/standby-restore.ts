@@ -31,7 +31,7 @@ export function restoring(
   index: number,
 ): QueueRecord {
   const isUseful = bestReplica !== undefined && (state.isRunning(bestReplica) || left.parted.includes(bestReplica))
-  const leader = isUseful ? bestReplica : emptyLeader(state, left, index)
+  const leader = inheritedMirror(state, left) ?? (isUseful ? bestReplica : emptyLeader(state, left, index))
   return {
     ...left,
     ...nextEpoch(state, left, { successor: leader, index }),
@@ -42,6 +42,17 @@ export function restoring(
     move: undefined,
     isRestoring: true,
   }
+}
+
+/** While the old site is away after a promotion, the oldest mirror may be a former standby replica with the only copy. */
+function inheritedMirror(state: MetadataState, { standby, parted, mirrors }: QueueRecord): NodeId | undefined {
+  const isOldSiteAway = standby !== undefined && state.members.get(standby)?.hasMissedPromotion === true
+  return isOldSiteAway && parted.length === 0 ? mirrors[0] : undefined
+}
+
+/** SITE-7. A mirror that a policy promotes before it has caught up after a switchover would empty the former replicas. */
+export function mustRestoreFirst(queue: QueueRecord, successor: NodeId): boolean {
+  return (queue.extraStandbys?.diskCount ?? 0) > 0 && !completeReplicas(queue).includes(successor)
 }
 
 /** A forced start removes members while no node is running. The node that it starts is the only one known to return. */

@@ -3,12 +3,15 @@
  * position, and so its place in every queue of this node that holds it.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import type { Epoch, Log, LogIndex, NodeId, Position, QueueUid } from '@warren/kernel'
+import type { Clock, Epoch, Log, LogIndex, NodeId, Position, QueueUid } from '@warren/kernel'
 import { type QueueRecord, standbySourcesOf } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 import type { DamagedMessage, MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { FetchClient } from './fetch-client.ts'
+
+/** A queue stalls at its damaged message, so a standby site that sends nothing is awaited only as long as a mirror. */
+const PATIENCE_MS = 30_000
 
 /** A queue or replica of this node. */
 interface Holder {
@@ -25,6 +28,7 @@ export interface MessageRepairDependencies {
   readonly metadata: MetadataAccess
   readonly messageLog: MessageLog
   readonly turn: Turn
+  readonly clock: Clock
   readonly log: Log
   readonly client: FetchClient
   holderOf(uid: QueueUid): Holder | undefined
@@ -33,16 +37,20 @@ export interface MessageRepairDependencies {
 }
 
 interface QueueRepairs {
+  readonly epoch: Epoch
   /** The messages for the next fetch. */
   wanted: Map<LogIndex, DamagedMessage>
   /** The messages that no standby replica has intact. */
   readonly unavailable: Set<LogIndex>
+  /** When each message was first asked for since the standby site last sent one. */
+  readonly askedAtMs: Map<LogIndex, number>
   isFetching: boolean
 }
 
 export class MessageRepair {
   readonly #dependencies: MessageRepairDependencies
-  readonly #queues = new WeakMap<LedQueue, QueueRepairs>()
+  /** By uid, because a queue can fall asleep between two reports. */
+  readonly #queues = new Map<QueueUid, QueueRepairs>()
 
   constructor(dependencies: MessageRepairDependencies) {
     this.#dependencies = dependencies
@@ -51,13 +59,30 @@ export class MessageRepair {
   /** Asks for the message, and returns whether a standby replica may have it. Each report of the damage asks again. */
   request(queue: LedQueue, index: LogIndex, message: DamagedMessage): boolean {
     if (standbySourcesOf(this.#dependencies.metadata.metadata, queue.record).length === 0) return false
-    const repairs = this.#queues.get(queue) ?? { wanted: new Map(), unavailable: new Set(), isFetching: false }
-    this.#queues.set(queue, repairs)
+    const repairs = this.#repairsOf(queue)
     if (repairs.unavailable.has(index)) return false
 
+    const nowMs = this.#dependencies.clock.nowMs()
+    const askedAtMs = repairs.askedAtMs.get(index) ?? nowMs
+    repairs.askedAtMs.set(index, askedAtMs)
     repairs.wanted.set(index, message)
     if (!repairs.isFetching) void this.#fetchWanted(queue, repairs)
-    return true
+    return nowMs - askedAtMs < PATIENCE_MS
+  }
+
+  #repairsOf({ uid, epoch }: LedQueue): QueueRepairs {
+    const known = this.#queues.get(uid)
+    if (known?.epoch === epoch) return known
+
+    const repairs: QueueRepairs = {
+      epoch,
+      wanted: new Map(),
+      unavailable: new Set(),
+      askedAtMs: new Map(),
+      isFetching: false,
+    }
+    this.#queues.set(uid, repairs)
+    return repairs
   }
 
   async #fetchWanted(queue: LedQueue, repairs: QueueRepairs): Promise<void> {
@@ -86,6 +111,7 @@ export class MessageRepair {
     const take = (index: LogIndex, record: Buffer): void => {
       const message = wanted.get(index)
       wanted.delete(index)
+      this.#queues.get(queue.uid)?.askedAtMs.clear()
       if (message !== undefined) count += Number(this.#replace(queue.uid, index, message, record))
     }
 

@@ -2,13 +2,13 @@
  * Fills the replica from which a restoring queue will open (RESORT-2). Every step can be repeated after a failure.
  *
  * RESORT-3 The queue gets every message that this node or a standby replica has, under its old index, and so in its old
- * order. It gets the notes of the replica that has followed it furthest.
+ * order. It gets the notes of the replica that has followed it furthest, but never of one that a rebalance still fills.
  * RESORT-4 Every message counts as delivered, and the queue claims no promoted index, because neither is known.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
+import { type Clock, EPOCH_INDEXES, type Log, type NodeId, type Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { type IndexRuns, readProducerNote } from '@warren/queue'
+import { readProducerNote } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { Replica } from '../../mirror/replica.ts'
@@ -16,7 +16,7 @@ import { NOTES, type Note } from '../../notes/note-kinds.ts'
 import { inMirrorTime, requeueNotesPerSlice } from '../../notes/return-notes.ts'
 import { hasLengthLimit, siteChangeText } from '../../notes/standby-notes.ts'
 import { clockLeadMs } from '../../wire/standby-codec.ts'
-import type { FetchClient } from './fetch-client.ts'
+import type { FetchAnswer, FetchClient } from './fetch-client.ts'
 
 /** About the time of one sync. */
 const SYNC_POLL_MS = 5
@@ -34,6 +34,12 @@ export interface ReplicaRestoreDependencies {
   isStopped(): boolean
 }
 
+interface ListedCopy extends FetchAnswer {
+  readonly source: NodeId
+  /** How far this node's clock is ahead of the source's. */
+  readonly aheadMs: number
+}
+
 export class ReplicaRestore {
   readonly #dependencies: ReplicaRestoreDependencies
   readonly #record: QueueRecord
@@ -45,7 +51,15 @@ export class ReplicaRestore {
 
   /** As `StandbyStore.restore`. */
   async run(sources: readonly NodeId[]): Promise<void> {
-    for (const source of sources) await this.#copyFrom(source)
+    const copies: ListedCopy[] = []
+    for (const source of sources) copies.push(await this.#list(source))
+
+    // RESORT-3. The notes come first, because the fetched messages raise the last index by which they are chosen.
+    const settled = copies.filter(({ source }) => source !== this.#record.extraStandbys?.movingTo)
+    const [furthest] = settled.sort((one, other) => other.index - one.index)
+    if (furthest !== undefined && furthest.index >= this.#replica().lastIndex) await this.#replaceNotes(furthest)
+    for (const copy of copies) await this.#copyMessages(copy)
+    this.#logMissing(copies)
 
     // RESORT-4. The note of a site change also has new mirrors synchronised without an operator's command.
     const { notes, lastIndex } = this.#replica()
@@ -55,24 +69,24 @@ export class ReplicaRestore {
     await this.#sync()
   }
 
-  async #copyFrom(source: NodeId): Promise<void> {
-    const { client, clock, log } = this.#dependencies
+  async #list(source: NodeId): Promise<ListedCopy> {
+    const { client, clock } = this.#dependencies
     const listed = await client.list(source, this.#record)
     if (listed === undefined) throw new Error('the standby node is unreachable')
-
-    const aheadMs = clockLeadMs(clock.wallMs() - listed.wallMs)
-    const isFurthest = listed.index >= this.#replica().lastIndex
-    await this.#copyMessages(source, listed.runs.without(this.#replica().undamagedRuns()), aheadMs)
-    if (isFurthest) await this.#replaceNotes(listed.notes, aheadMs) // RESORT-3
-
-    const { vhost, name: queue } = this.#record
-    const count = listed.runs.without(this.#replica().storedRuns()).total
-    if (count > 0) log.error('messages are damaged on the standby node: not restored', { vhost, queue, count })
+    return { ...listed, source, aheadMs: clockLeadMs(clock.wallMs() - listed.wallMs) }
   }
 
-  async #copyMessages(source: NodeId, missing: IndexRuns, aheadMs: number): Promise<void> {
+  #logMissing(copies: readonly ListedCopy[]): void {
+    const { vhost, name: queue } = this.#record
+    const stored = this.#replica().storedRuns()
+    const count = Math.max(0, ...copies.map(({ runs }) => runs.without(stored).total))
+    if (count > 0)
+      this.#dependencies.log.error('messages are damaged in the standby site: not restored', { vhost, queue, count })
+  }
+
+  async #copyMessages({ source, runs, aheadMs }: ListedCopy): Promise<void> {
     const { client, hasDiskAlarm } = this.#dependencies
-    for (let wanted = missing; wanted.size > 0; ) {
+    for (let wanted = runs.without(this.#replica().undamagedRuns()); wanted.size > 0; ) {
       if (hasDiskAlarm()) throw new Error('this node has a disk alarm')
       const replica = this.#replica()
       const rest = await client.fetch(source, this.#record, wanted, (index, record) => {
@@ -85,7 +99,7 @@ export class ReplicaRestore {
     }
   }
 
-  async #replaceNotes(notes: readonly Note[], aheadMs: number): Promise<void> {
+  async #replaceNotes({ notes, index, aheadMs }: ListedCopy): Promise<void> {
     const { turn } = this.#dependencies
     const removals = this.#replica()
       .notes.all()
@@ -98,6 +112,9 @@ export class ReplicaRestore {
       const own = this.#replica().notes
       for (const note of changes.slice(from, from + sliceNotes)) own.set(...inMirrorTime(note, aheadMs))
     }
+
+    // The log of a former leader may have indexes of a lost history, which no epoch of this one has assigned.
+    this.#replica().skipTo(Math.min(index, this.#record.epoch * EPOCH_INDEXES))
   }
 
   /** DRIVER-8: a restart would discard the messages of a queue whose record is not on this node's disk. */

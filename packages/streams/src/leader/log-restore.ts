@@ -3,7 +3,10 @@
  * from the end of its own log, so a restore continues where an earlier attempt has stopped.
  *
  * RESORT-5 The stream continues with the longest of these logs, at the same offsets and with its consumers' positions.
+ * It takes a damaged chunk from another of them, and skips it only if none has it. New messages get unused offsets.
  */
+
+import { ChunkBuilder } from '@warren/codec'
 import { fail, type NodeId, ok } from '@warren/kernel'
 import { isStandbyOf, type QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
@@ -11,14 +14,20 @@ import { type LogShape, NO_BYTES, type RestoreQuestion, shapeOf } from '../proto
 import type { Reply } from '../protocol/stream-network.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
+import { offsetFloorEntry } from './offset-gaps.ts'
+import { epochIdOf } from './stream-leader.ts'
 
 /** Even a slow link carries this much before the question times out. */
 const BATCH_BYTES = 1_048_576
 /** About the time of one sync. */
 const SYNC_POLL_MS = 5
 
-/** The meaning of the bytes that answer `restoreChunks`. `base`: retention has removed the wanted chunks. */
-type BatchKind = 'chunks' | 'base' | 'end'
+/** The answer to `restoreChunks`. `base`: retention has removed the wanted chunks. `none`: they are damaged or absent. */
+type BatchKind = 'chunks' | 'base' | 'none'
+
+interface SourceLog extends LogShape {
+  readonly node: NodeId
+}
 
 /** On the standby member. */
 export function answerRestore(node: StreamNode, replica: LocalReplica, question: RestoreQuestion, reply: Reply): void {
@@ -29,15 +38,15 @@ export function answerRestore(node: StreamNode, replica: LocalReplica, question:
     if (question.kind === 'restoreShape') return reply(ok(shapeOf(log)))
     if (question.fromIndex < log.firstIndex) return reply(ok<BatchKind>('base'), (await log.base()).bytes)
 
-    const chunks = await readBatch(log, question.fromIndex)
+    const chunks = await readBatch(log, question.fromIndex, question.skipsDamage)
     if (question.fromIndex < log.firstIndex) return refuse('retention has overtaken the copy')
-    reply(ok<BatchKind>(chunks.length === 0 ? 'end' : 'chunks'), chunks)
+    reply(ok<BatchKind>(chunks.length === 0 ? 'none' : 'chunks'), chunks)
   }
   replica.run(answer, () => refuse('the log cannot be read'))
 }
 
-/** Empty at the end of the log. Damaged chunks are skipped, and the log reports them. */
-async function readBatch(log: StreamLog, fromIndex: number): Promise<Buffer> {
+/** The batch ends at damage. With `skipsDamage`, it starts behind the damage at `fromIndex`. */
+async function readBatch(log: StreamLog, fromIndex: number, skipsDamage: boolean): Promise<Buffer> {
   let wake = (): void => {}
   const reader = log.reader({ index: fromIndex }, () => wake())
   const parts: Buffer[] = []
@@ -51,8 +60,10 @@ async function readBatch(log: StreamLog, fromIndex: number): Promise<Buffer> {
         parts.push(Buffer.from(batch.bytes))
         bytes += batch.bytes.length
         batch.release()
-      } else if (reader.damage !== undefined) reader.skipDamage()
-      else if (reader.isLoading) await readable
+      } else if (reader.damage !== undefined) {
+        if (!skipsDamage || bytes > 0) break
+        reader.skipDamage()
+      } else if (reader.isLoading) await readable
       else if (reader.nextIndex < log.endIndex) throw new Error('the log was closed during a read')
     }
   } finally {
@@ -83,26 +94,64 @@ export class LogRestore {
     this.#ensureWanted()
     await this.#replica.open().catch((error: unknown) => this.#replica.setAside(error))
     const log = await this.#replica.open()
-    for (const source of sources) await this.#copyFrom(source, log)
-    await this.#sync(log)
+    const logs: SourceLog[] = []
+    for (const node of sources) logs.push({ ...(await this.#ask<LogShape>(node, { kind: 'restoreShape' }))[0], node })
+
+    const [longest, ...others] = logs.sort((one, other) => other.endIndex - one.endIndex)
+    if (longest !== undefined)
+      await this.#copy(
+        log,
+        longest,
+        others.filter((other) => isPrefix(other, longest)),
+      )
+    await this.#skipUsedOffsets(log)
   }
 
-  async #copyFrom(source: NodeId, log: StreamLog): Promise<void> {
-    const [shape] = await this.#ask<LogShape>(source, { kind: 'restoreShape' })
-    const hasAll = Math.max(log.commitIndex, log.commonIndex(shape.epochs, shape.endIndex)) >= shape.endIndex
+  async #copy(log: StreamLog, longest: SourceLog, others: readonly SourceLog[]): Promise<void> {
+    const hasAll = Math.max(log.commitIndex, log.commonIndex(longest.epochs, longest.endIndex)) >= longest.endIndex
     if (hasAll) return // RESORT-5
 
-    const open = { kind: 'open', session: 0, mirrorsChangedAt: 0, confirmableIndex: shape.endIndex } as const
-    await this.#replica.match({ ...open, ...shape }, this.#isWanted)
-    while (log.endIndex < shape.endIndex) {
+    const open = { kind: 'open', session: 0, mirrorsChangedAt: 0, confirmableIndex: longest.endIndex } as const
+    await this.#replica.match({ ...open, ...longest }, this.#isWanted)
+    while (log.endIndex < longest.endIndex) {
       if (this.#node.hasStandbyDiskAlarm()) throw new Error('this node has a disk alarm')
-      const [kind, bytes] = await this.#ask<BatchKind>(source, { kind: 'restoreChunks', fromIndex: log.endIndex })
-      if (kind === 'end') return
+      const [kind, bytes] = await this.#nextBatch(log, longest, others)
+      if (kind === 'none') return
 
       const isValid = kind === 'base' ? await this.#replica.replace(() => log.reset(bytes)) : log.appendChunks(bytes)
       if (!isValid) throw new Error('the standby node has sent invalid chunks')
       await this.#sync(log)
     }
+  }
+
+  /** RESORT-5 */
+  async #nextBatch(
+    log: StreamLog,
+    longest: SourceLog,
+    others: readonly SourceLog[],
+  ): Promise<readonly [BatchKind, Buffer]> {
+    const question = { kind: 'restoreChunks', fromIndex: log.endIndex, skipsDamage: false } as const
+    for (const source of [longest, ...others.filter(({ endIndex }) => endIndex > log.endIndex)]) {
+      const [kind, bytes] = await this.#ask<BatchKind>(source.node, question)
+      if (kind === 'chunks' || (kind === 'base' && source === longest)) return [kind, bytes]
+    }
+
+    const fields = { ...this.#replica.logFields, firstOffset: log.endOffset }
+    this.#node.log.error('stream chunks are damaged in the standby site: not restored', fields)
+    return this.#ask<BatchKind>(longest.node, { ...question, skipsDamage: true })
+  }
+
+  /** OFFSETGAP-1. The chunk belongs to the epoch of the restore, so a repeated attempt finds it. */
+  async #skipUsedOffsets(log: StreamLog): Promise<void> {
+    const epoch = epochIdOf(this.#record)
+    await log.markVerified() // STREAM-9: no other replica is complete.
+    this.#ensureWanted()
+    if (log.epochs.at(-1)?.epoch !== epoch) {
+      const builder = new ChunkBuilder()
+      builder.track(offsetFloorEntry(log, this.#node.metadata.metadata.sites.promotions + 1))
+      log.append(builder, epoch)
+    }
+    await this.#sync(log)
   }
 
   async #ask<Value>(source: NodeId, question: RestoreQuestion): Promise<readonly [Value, Buffer]> {
@@ -127,4 +176,10 @@ export class LogRestore {
   #ensureWanted(): void {
     if (!this.#isWanted()) throw new Error('the restore has ended')
   }
+}
+
+/** A former replica of the primary site can end with chunks that were never committed. */
+function isPrefix(shorter: LogShape, longer: LogShape): boolean {
+  const at = longer.epochs.findIndex(({ epoch }) => epoch === shorter.epochs.at(-1)?.epoch)
+  return at >= 0 && shorter.endIndex <= (longer.epochs[at + 1]?.firstIndex ?? longer.endIndex)
 }
