@@ -71,6 +71,16 @@ const messages: readonly ControlMessage[] = [
     connections: 3,
     alarms: ['memory'],
     vhostAlarms: [{ vhost: 'shop', resource: 'disk' }],
+    history: {
+      starts: [
+        { term: 2, index: 3, id: 2 ** 32 - 1 },
+        { term: 3, index: 9, id: 0, forkedAfter: 0 },
+      ],
+      commitIndex: 8,
+      term: 3,
+      isLeader: true,
+      isWhole: false,
+    },
   },
   { kind: 'request', id: 1, name: 'statistics', payload: data },
   { kind: 'response', id: 1, result: { ok: true, value: data } },

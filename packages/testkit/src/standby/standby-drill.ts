@@ -18,7 +18,7 @@ import { PageOperator } from './page-operator.ts'
 import { parkMessages, prepareParking, takeParkedMessages } from './parked-messages.ts'
 import { AMQP_PORT, CLIENT_PORTS, QUEUE_TYPES, STREAM } from './protocol-clients.ts'
 import { standbyStatus } from './standby-status.ts'
-import { readStream } from './stream-reader.ts'
+import { readStream, type StreamContent } from './stream-reader.ts'
 
 const EAST_NODES = 3
 const WEST_NODES = 2
@@ -51,7 +51,7 @@ interface Drill {
 interface Disaster {
   /** Selects the messages that the old site accepted while the link was cut. */
   readonly isOnlyInOldSite: Selector
-  readonly stream: readonly number[]
+  readonly stream: StreamContent
 }
 
 export interface StandbyDrillTotals {
@@ -135,10 +135,7 @@ async function setUpStandby({ cluster, east, west, load, operator, log }: Drill)
   log('== a standby site is added under load')
   await parkMessages(east[0], 'first-copy')
   await load.isServedBy(east)
-  for (const node of west) {
-    for (const command of ['ctl stop_app', 'ctl join_cluster rabbit@east-1', 'ctl start_app'])
-      await operator.type(node, command)
-  }
+  for (const node of west) await operator.type(node, 'ctl join_cluster rabbit@east-1')
   await operator.repeat(east[0], 'ctl check_standby_lag')
   const status = await operator.type(east[0], 'ctl standby_status')
   operator.checkOutput('ctl standby_status', status, /^Lag:/)
@@ -183,8 +180,9 @@ async function promote({ west, load, operator, log }: Drill, disaster: Disaster)
 
   // The old site's log continues beyond the copy, and the new site's continues with new messages.
   const stream = await readStream(west[0], load.stream)
-  const copied = stream.filter((number) => disaster.stream.includes(number))
-  assert.deepEqual(stream.slice(0, copied.length), disaster.stream.slice(0, copied.length), 'the offsets match')
+  const oldNumbers = new Set(disaster.stream.values())
+  const shared = [...stream].filter(([offset, number]) => disaster.stream.has(offset) || oldNumbers.has(number))
+  assert.deepEqual(shared, [...disaster.stream].slice(0, shared.length), 'the offsets match, and none is used again')
   assert.deepEqual(missingInStream(load, stream, isBeforeLag), [], 'the stream is complete up to the lag')
   await parkMessages(west[0], 'promoted')
 }
@@ -241,18 +239,14 @@ async function switchBack({ east, west, load, operator, log }: Drill): Promise<v
 
   const isLater = load.fromNow()
   const after = await readStream(east[0], load.stream)
-  assert.deepEqual(after.slice(0, before.length), before, 'the offsets match')
+  assert.deepEqual([...after].slice(0, before.size), [...before], 'the offsets match')
   const missing = missingInStream(load, after, (message, flow) => !isLater(message, flow))
   assert.deepEqual(missing, [], `the stream '${STREAM}' has every confirmed message`)
   await operator.repeat(east[0], 'ctl check_standby_lag')
 }
 
-function missingInStream(
-  { stream: flow }: DrillLoad,
-  stream: readonly number[],
-  selector: Selector,
-): readonly number[] {
-  const present = new Set(stream)
+function missingInStream({ stream: flow }: DrillLoad, stream: StreamContent, selector: Selector): readonly number[] {
+  const present = new Set(stream.values())
   const expected = flow.messages().filter((message) => message.isConfirmed && selector(message, flow))
   return expected.map(({ number }) => number).filter((number) => !present.has(number))
 }

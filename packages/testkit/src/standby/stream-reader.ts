@@ -7,10 +7,13 @@ import { STREAM } from './protocol-clients.ts'
 const WAIT_MS = 60_000
 const PREFETCH = 1_000
 
-/** The number of the message at each offset. `flow` must be publishing: a new message marks the end of the stream. */
-export async function readStream(node: LocalNode, flow: ClientFlow): Promise<readonly number[]> {
+/** The number of the message at each offset, in the order of the offsets. */
+export type StreamContent = ReadonlyMap<number, number>
+
+/** `flow` must be publishing: a new message marks the end of the stream. */
+export async function readStream(node: LocalNode, flow: ClientFlow): Promise<StreamContent> {
   const { published } = flow
-  const numbers: number[] = []
+  const numbers = new Map<number, number>()
   let hasReachedEnd = false
 
   const connection = await open(node.uri)
@@ -21,7 +24,7 @@ export async function readStream(node: LocalNode, flow: ClientFlow): Promise<rea
     (message) => {
       if (message === null || hasReachedEnd) return
       const number = Number(message.content.toString())
-      numbers[message.properties.headers?.['x-stream-offset']] = number
+      numbers.set(message.properties.headers?.['x-stream-offset'], number)
       hasReachedEnd = number > published
       channel.ack(message)
     },
