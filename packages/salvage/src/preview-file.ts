@@ -6,7 +6,7 @@ import { NO_EFFECTS, type PlannedLoad, type RepublishPreview } from './copies/re
 import { toIndexRuns } from './copies/runs.ts'
 import { SalvageFileReader } from './files/salvage-file.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
-import { NO_ANSWER, needsRoom, QUEUE_FULL, QueueRoom } from './queue-room.ts'
+import { NO_ANSWER, needsCapacity, QUEUE_FULL, QueueCapacity } from './queue-capacity.ts'
 import type { SalvagePort } from './salvage-port.ts'
 
 interface PreviewOptions {
@@ -25,9 +25,9 @@ interface PreviewOptions {
 export async function previewFile(options: PreviewOptions): Promise<RepublishPreview> {
   const { store, crc32, port, clock, entry, queue, obstacle, planned } = options
   const { held = [], offset, formatVersion, limits } = entry.facts
-  const backlog = queue !== undefined && needsRoom(queue) ? await port.backlogOf(queue) : { messages: 0, bytes: 0 }
-  const room = backlog && new QueueRoom(backlog, planned)
-  const preview = { ...NO_EFFECTS, reason: room === undefined ? NO_ANSWER : obstacle }
+  const backlog = queue !== undefined && needsCapacity(queue) ? await port.backlogOf(queue) : { messages: 0, bytes: 0 }
+  const capacity = backlog && new QueueCapacity(backlog, planned)
+  const preview = { ...NO_EFFECTS, reason: capacity === undefined ? NO_ANSWER : obstacle }
 
   // In the queue of a delayed or transactional exchange, a TTL ends no message.
   const expires = servedResource(entry.facts.queue)?.kind !== 'exchange'
@@ -46,10 +46,10 @@ export async function previewFile(options: PreviewOptions): Promise<RepublishPre
       const isExpired = expires && message.arrivalAt(wallMs) + ttlMs <= wallMs
       if (isExpired) preview.expired += 1
 
-      if (queue !== undefined && needsRoom(queue) && room?.fits(queue, message.bodyBytes) === false)
+      if (queue !== undefined && needsCapacity(queue) && capacity?.fits(queue, message.bodyBytes) === false)
         preview.reason = QUEUE_FULL
       if (preview.reason !== '') preview.waiting += 1
-      else if (!isExpired) room?.add(message.bodyBytes)
+      else if (!isExpired) capacity?.add(message.bodyBytes)
     }
   } finally {
     await file.close()

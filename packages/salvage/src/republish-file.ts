@@ -11,7 +11,7 @@ import { NOT_LOCKED, type RepublishLocks } from './copies/republish-locks.ts'
 import { toIndexRuns } from './copies/runs.ts'
 import { type SalvagedMessage, SalvageFileReader } from './files/salvage-file.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
-import { NO_ANSWER, needsRoom, QUEUE_FULL, QueueRoom } from './queue-room.ts'
+import { NO_ANSWER, needsCapacity, QUEUE_FULL, QueueCapacity } from './queue-capacity.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
@@ -50,7 +50,7 @@ const PROGRESS_MS = 1_000
 const ANSWER_TIMEOUT_MS = 60_000
 const BLOCKED_POLL_MS = 500
 /** Clients fill a queue too, so its length is measured again after this time. */
-const ROOM_VALID_MS = 100
+const CAPACITY_VALID_MS = 100
 
 export async function republishFile(options: RepublishOptions): Promise<PublishOutcome> {
   const { store, entry, crc32 } = options
@@ -80,9 +80,9 @@ class Attempt {
   #wake: () => void = () => {}
   #savedAtMs: number
   #savedPassed = 0
-  /** The queue whose lock this attempt has taken (ROOM-2). */
+  /** The queue whose lock this attempt has taken (CAPACITY-2). */
   #locked: QueueRecord | undefined = undefined
-  #measured: { readonly room: QueueRoom; readonly untilMs: number } | undefined = undefined
+  #measured: { readonly capacity: QueueCapacity; readonly untilMs: number } | undefined = undefined
 
   constructor(options: RepublishOptions, reader: SalvageFileReader) {
     this.#options = options
@@ -164,7 +164,7 @@ class Attempt {
     if (this.#window.failed > 0) return 'the queue refuses them'
     const queue = target()
     if (typeof queue === 'string') return queue
-    const obstacle = needsRoom(queue) ? await this.#takeRoom(queue, message.message.bodyBytes) : undefined
+    const obstacle = needsCapacity(queue) ? await this.#takeCapacity(queue, message.message.bodyBytes) : undefined
     if (obstacle !== undefined) return obstacle
 
     if (this.#entry.facts.promotion !== undefined) this.#prepareForPromotedSite(message, queue)
@@ -175,20 +175,22 @@ class Attempt {
     return undefined
   }
 
-  /** ROOM-1. Returns the reason if the message must wait. */
-  async #takeRoom(queue: QueueRecord, bodyBytes: number): Promise<string | undefined> {
+  /** CAPACITY-1. Returns the reason if the message must wait. */
+  async #takeCapacity(queue: QueueRecord, bodyBytes: number): Promise<string | undefined> {
     const measured = this.#locked === queue ? this.#measured : undefined
     const isUsable =
-      measured !== undefined && measured.untilMs > this.#options.clock.nowMs() && measured.room.fits(queue, bodyBytes)
-    const room = isUsable ? measured.room : await this.#measure(queue)
-    if (typeof room === 'string') return room
-    if (!room.fits(queue, bodyBytes)) return QUEUE_FULL
-    room.add(bodyBytes)
+      measured !== undefined &&
+      measured.untilMs > this.#options.clock.nowMs() &&
+      measured.capacity.fits(queue, bodyBytes)
+    const capacity = isUsable ? measured.capacity : await this.#measure(queue)
+    if (typeof capacity === 'string') return capacity
+    if (!capacity.fits(queue, bodyBytes)) return QUEUE_FULL
+    capacity.add(bodyBytes)
     return undefined
   }
 
   /** The earlier messages are confirmed first, so that the length includes them. */
-  async #measure(queue: QueueRecord): Promise<QueueRoom | string> {
+  async #measure(queue: QueueRecord): Promise<QueueCapacity | string> {
     const { port, locks, clock, target, isStopped } = this.#options
     if (!(await this.#until(() => this.#unconfirmed.size === 0, ANSWER_TIMEOUT_MS))) return NO_ANSWER
     if (this.#window.failed > 0) return 'the queue refuses them'
@@ -198,8 +200,8 @@ class Attempt {
     const backlog = isStopped() ? undefined : await port.backlogOf(queue)
     if (backlog === undefined || isStopped()) return NO_ANSWER
     if (target() !== queue) return 'the queue has just been changed'
-    this.#measured = { room: new QueueRoom(backlog), untilMs: clock.nowMs() + ROOM_VALID_MS }
-    return this.#measured.room
+    this.#measured = { capacity: new QueueCapacity(backlog), untilMs: clock.nowMs() + CAPACITY_VALID_MS }
+    return this.#measured.capacity
   }
 
   #prepareForPromotedSite({ message }: SalvagedMessage, queue: QueueRecord): void {

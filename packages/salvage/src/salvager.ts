@@ -34,7 +34,7 @@ import { copyOf } from './files/file-copy.ts'
 import { DamagedSalvageFileError } from './files/salvage-file.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
-import { QUEUE_FULL } from './queue-room.ts'
+import { QUEUE_FULL } from './queue-capacity.ts'
 import {
   answerPromoted,
   answerStored,

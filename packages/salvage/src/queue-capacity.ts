@@ -1,5 +1,5 @@
 /**
- * ROOM-1 A saved message is sent only if its queue is within its length limits with it. Otherwise the queue would drop a
+ * CAPACITY-1 A saved message is sent only if its queue is within its length limits with it. Otherwise the queue would drop a
  * newer message, or dead-letter the saved one at every attempt. A client's publish that arrives after the measurement has
  * the effect that it would have had just after republishing.
  */
@@ -10,13 +10,13 @@ export const QUEUE_FULL = 'the queue is full: consume its messages, or raise its
 export const NO_ANSWER = 'the queue does not answer'
 
 /** An internal queue that refuses publishes decides for itself, because its decisions and deletions free space. */
-export function needsRoom({ name, settings }: QueueRecord): boolean {
+export function needsCapacity({ name, settings }: QueueRecord): boolean {
   if (settings.messagesMax === undefined && settings.messageBytesMax === undefined) return false
   return !isTransactionQueue(name) && (settings.overflow === 'drop-head' || !roleOf(name).isInternal)
 }
 
 /** The length of a queue at one moment, and the messages that have been sent since. */
-export class QueueRoom {
+export class QueueCapacity {
   readonly #backlog: PlannedLoad
   readonly #sent: PlannedLoad
 
