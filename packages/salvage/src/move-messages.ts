@@ -7,7 +7,7 @@
  * one step are saved twice.
  */
 import { withoutReceivedFrom } from '@warren/broker'
-import type { Position, QueueUid } from '@warren/kernel'
+import { grouped, type Position, type QueueUid } from '@warren/kernel'
 import type { RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import { forgetProducers, offsetOf, settle } from './drop-from-log.ts'
 import { type FileDependencies, type QueueFacts, saveMessages } from './files/write-salvage-files.ts'
@@ -21,10 +21,19 @@ export interface QueueToMove {
   readonly comparedBelow: number
 }
 
-/** The messages from the offset `first` in the queue up to `next` have been moved. */
 interface Move extends QueueToMove {
+  /** The offset in the queue of the first message to move. */
   readonly first: number
-  next: number
+  /** By offset, 1 for a message that has been moved. */
+  readonly moved: Uint8Array
+}
+
+/** Consecutive messages of a queue in one segment. After compaction, a queue's first messages can be in any segment. */
+interface Part {
+  readonly move: Move
+  readonly segmentId: number
+  readonly from: number
+  end: number
 }
 
 type Dependencies = FileDependencies & { readonly recovered: RecoveredQueues }
@@ -35,11 +44,12 @@ export async function moveMessages(
   prefix: string,
   queues: readonly QueueToMove[],
 ): Promise<void> {
-  const { messageLog, recovered } = dependencies
+  const { messageLog, recovered, store } = dependencies
   const moves = new Map<QueueUid, Move>()
   for (const toMove of queues) {
     const first = offsetOf(toMove.moveFrom, toMove.queue.indexes)
-    if (first < toMove.queue.indexes.length) moves.set(toMove.facts.uid, { ...toMove, first, next: first })
+    if (first < toMove.queue.indexes.length)
+      moves.set(toMove.facts.uid, { ...toMove, first, moved: new Uint8Array(toMove.queue.indexes.length) })
   }
 
   // COMPACT-3. A message that stays must not return to another queue that has settled it.
@@ -47,43 +57,47 @@ export async function moveMessages(
     const move = moves.get(uid)
     const indexes = (move?.queue ?? recovered.get(uid))?.indexes
     const at = indexes === undefined ? 0 : offsetOf(index, indexes)
-    return indexes?.[at] !== index || (move !== undefined && at >= move.first && at < move.next)
+    return indexes?.[at] !== index || move?.moved[at] === 1
   }
 
-  for (
-    let open = [...moves.values()];
-    open.length > 0;
-    open = open.filter(({ next, queue }) => next < queue.indexes.length)
-  ) {
-    const segmentId = open.reduce(
-      (id, move) => Math.min(id, segmentAt(dependencies, move, move.next)),
-      Number.POSITIVE_INFINITY,
-    )
-    for (const move of open) await moveUpTo(dependencies, prefix, move, segmentId)
+  const existing = await store.titles(prefix)
+  const bySegment = grouped(
+    [...moves.values()].flatMap((move) => partsOf(dependencies, move)),
+    ({ segmentId }) => segmentId,
+  )
+  for (const [segmentId, parts] of [...bySegment].sort(([one], [other]) => one - other)) {
+    for (const part of parts) {
+      const { facts, queue } = part.move
+      const title = `${prefix}${facts.uid}-${String(queue.indexes[part.from]).padStart(16, '0')}`
+      if (existing.has(title)) await store.remove(title) // From before a crash. The log still has its messages.
+      await movePart(dependencies, title, part)
+    }
     await messageLog.freeSegments(segmentId)
   }
   messageLog.isSettled = undefined
 }
 
-function segmentAt({ messageLog }: Dependencies, { queue }: Move, at: number): number {
-  return messageLog.segmentIdOf(queue.positions[at] as Position) // The callers stay within bounds.
+function partsOf({ messageLog }: Dependencies, move: Move): readonly Part[] {
+  const { positions } = move.queue
+  const parts: Part[] = []
+  for (let at = move.first; at < positions.length; at += 1) {
+    const segmentId = messageLog.segmentIdOf(positions[at] as Position) // at < length.
+    const last = parts.at(-1)
+    if (last?.segmentId === segmentId) last.end += 1
+    else parts.push({ move, segmentId, from: at, end: at + 1 })
+  }
+  return parts
 }
 
-/** Moves the queue's next messages, as long as they are in this segment or an older one. */
-async function moveUpTo(dependencies: Dependencies, prefix: string, move: Move, segmentId: number): Promise<void> {
-  const { facts, queue, next, comparedBelow } = move
-  let end = next
-  while (end < queue.indexes.length && segmentAt(dependencies, move, end) <= segmentId) end += 1
-  if (end === next) return
+async function movePart(dependencies: Dependencies, title: string, { move, from, end }: Part): Promise<void> {
+  const { messageLog, recovered } = dependencies
+  const { facts, queue, comparedBelow } = move
+  const messages = { indexes: queue.indexes.subarray(from, end), positions: queue.positions.subarray(from, end) }
+  await saveMessages(dependencies, { title, facts, queue: messages }, 0, comparedBelow)
 
-  const part = { indexes: queue.indexes.subarray(next, end), positions: queue.positions.subarray(next, end) }
-  const title = `${prefix}${facts.uid}-${String(part.indexes[0]).padStart(16, '0')}`
-  await dependencies.store.remove(title) // From before a crash. The log still has its messages.
-  await saveMessages(dependencies, { title, facts, queue: part }, 0, comparedBelow)
-
-  if (next === move.first) dependencies.recovered.set(facts.uid, remainderOf(dependencies, move))
-  settle(dependencies.messageLog, facts.uid, queue, part)
-  move.next = end
+  if (recovered.get(facts.uid) === queue) recovered.set(facts.uid, remainderOf(dependencies, move))
+  settle(messageLog, facts.uid, queue, messages)
+  move.moved.fill(1, from, end)
 }
 
 /** The queue as it is after the move. Its notes change before the first message leaves the log. */

@@ -123,7 +123,8 @@ async function saveQueues(
       return false
     }
   }
-  if (await tryWriting(copy)) return dropped
+  const isMoving = (await store.titles(prefixOf(history, '.'))).size > 0 // Copies would precede the moved messages.
+  if (!isMoving && (await tryWriting(copy))) return dropped
 
   // SAVE-4
   log.warn('salvage: no disk space for a copy of the messages: moving them out of the log in steps')

@@ -102,6 +102,12 @@ export class SalvageStore {
     }
   }
 
+  /** The titles of the complete files that start with `prefix`. */
+  async titles(prefix: string): Promise<ReadonlySet<string>> {
+    const names = (await this.#disk.list()).filter((name) => name.startsWith(prefix) && name.endsWith(FACTS))
+    return new Set(names.map((name) => name.slice(0, -FACTS.length)))
+  }
+
   /** Removes the message files that a crash during `remove` has left. */
   async sweep(): Promise<void> {
     const names = new Set(await this.#disk.list())

@@ -28,28 +28,41 @@ function limitSpace(node, streamUid) {
   return refused
 }
 
-async function lostSite() {
+async function lostSite(beforeTheLoss = async (_east) => {}) {
   const scenario = await Scenario.withSites(1)
   const [east] = scenario.east
   await scenario.loseEast(async () => {
     for (let at = 0; at < LOST.length; at += 10) await scenario.publishToAll(east, LOST.slice(at, at + 10))
+    await scenario.await(beforeTheLoss(east))
   })
   return { scenario, east, west: scenario.west[0], uid: scenario.west[0].metadata.queue('/', 'stream').uid }
 }
 
 const ALL = short([...bodies('shared', 20), ...bodies('lost', 5), ...LOST])
 
-test('the messages are moved to files, and republished once and in order (SAVE-4, TAIL-2)', async () => {
-  const { scenario, east, west, uid } = await lostSite()
-  const refused = limitSpace(east, uid)
+/** Appends the older messages again, as compaction does. */
+async function rotateLog({ application: { messageLog, directory }, metadata }) {
+  const queue = directory.localQueue(metadata.queue('/', 'classic').uid)
+  await messageLog.freeSegments(messageLog.segmentIdOf(queue.positionOf(queue.lastIndex - 70)))
+}
 
-  await scenario.bringBack([east])
+test.each([
+  ['in order', undefined],
+  ['compacted', rotateLog],
+])(
+  'the messages of a log that is %s are moved, and republished once and in order (SAVE-4, TAIL-2)',
+  async (_, prepare) => {
+    const { scenario, east, west, uid } = await lostSite(prepare)
+    const refused = limitSpace(east, uid)
 
-  expect(refused).toEqual(new Set(['messages', 'chunks']))
-  expect(await scenario.listed(west)).toEqual(QUEUES.map((queue) => `${queue} 105 kept`))
-  await scenario.republish(west)
-  for (const queue of QUEUES) expect(short(await scenario.consume(west, queue)), queue).toEqual(ALL)
-})
+    await scenario.bringBack([east])
+
+    expect(refused).toEqual(new Set(['messages', 'chunks']))
+    expect(await scenario.listed(west)).toEqual(QUEUES.map((queue) => `${queue} 105 kept`))
+    await scenario.republish(west)
+    for (const queue of QUEUES) expect(short(await scenario.consume(west, queue)), queue).toEqual(ALL)
+  },
+)
 
 test('crashes during the move lose neither those messages nor the ones that stay in the log', async () => {
   const { scenario, east, west, uid } = await lostSite()
@@ -81,5 +94,5 @@ test('crashes during the move lose neither those messages nor the ones that stay
   await cluster.pass(3_000)
   await scenario.republish(east)
 
-  for (const queue of QUEUES) expect(short(await scenario.consume(east, queue)).sort(), queue).toEqual(ALL.toSorted())
+  for (const queue of QUEUES) expect(short(await scenario.consume(east, queue)), queue).toEqual(ALL)
 })

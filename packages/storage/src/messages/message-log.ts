@@ -450,8 +450,10 @@ export class MessageLog {
   }
 
   /** See `Upkeep.freeSegments`. */
-  freeSegments(lastId: number): Promise<void> {
-    return this.#upkeep.freeSegments(lastId, () => this.flush())
+  async freeSegments(lastId: number): Promise<void> {
+    this.#commit.preallocates = false // The next file would take the space that has been freed.
+    await this.#upkeep.freeSegments(lastId, () => this.flush())
+    this.#commit.preallocates = true
   }
 
   /** Call before messages are settled that will be released only in later turns. Returns the function to call then. */

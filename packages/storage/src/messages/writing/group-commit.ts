@@ -40,6 +40,8 @@ interface GroupCommitOptions {
 }
 
 export class GroupCommit {
+  /** While this is false, no file is created in advance, and a new one grows with each block. */
+  preallocates = true
   readonly #options: GroupCommitOptions
   readonly #files: SegmentFiles
   readonly #header = Buffer.alloc(BLOCK_HEADER_BYTES)
@@ -171,7 +173,9 @@ export class GroupCommit {
       const prepared = this.#nextFile?.id === segment.id ? await this.#nextFile.file : undefined
       // After a failed preparation the header may be on disk, and two files must not hold one segment.
       if (this.#failed) return
-      segment.file = prepared ?? (await this.#files.createWithin(segment.id, neededBytes, segment.capacity))
+      segment.file =
+        prepared ??
+        (await this.#files.createWithin(segment.id, neededBytes, this.preallocates ? segment.capacity : neededBytes))
     }
     await this.#files.grow(segment.file, neededBytes)
   }
@@ -225,7 +229,7 @@ export class GroupCommit {
     const appended = blocks.appendedSequence
     this.#options.onBlockDurable(block)
     if (blocks.appendedSequence > appended) this.#askedSequence = blocks.appendedSequence
-    if (segment === blocks.segment) this.#prepareAfter(segment)
+    if (segment === blocks.segment && this.preallocates) this.#prepareAfter(segment)
     // Report first, so that entries appended in response join the next block. It would otherwise be half as large.
     this.#options.onDurable()
     if (block.lastSequence < this.#askedSequence || this.#idleWaiters.length > 0) this.#startNext()
