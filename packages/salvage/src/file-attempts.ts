@@ -57,12 +57,13 @@ export type Outcome = PublishOutcome | { readonly kind: 'kept' }
 
 const NOT_COMPARED: Outcome = { kind: 'waiting', reason: 'the queue leader did not report which messages it has' }
 const NO_QUEUE = 'there is no such queue'
+export const BEHIND_ANOTHER = 'earlier messages of the queue are republished first'
 export const WAIT_MS_MIN = 1_000
 
 interface AttemptHost {
   isStopped(): boolean
-  /** Whether an earlier file of the queue waits for space, and would be overtaken. */
-  isBehindFullFile(tracked: TrackedFile): boolean
+  /** SALVAGE-7. Whether the file would overtake an earlier one. */
+  isBehindAnother(tracked: TrackedFile): boolean
   copyOf(tracked: TrackedFile): LocalCopy
 }
 
@@ -132,7 +133,7 @@ export class FileAttempts {
     if (isKept && !registry.isEnabled) return { kind: 'waiting', reason: '' }
 
     // SALVAGE-3, SALVAGE-6
-    const isCompared = await this.#compare(tracked)
+    const isCompared = !this.#isExposed(tracked) && (await this.#compare(tracked))
     const duty = await registry.dutyFor(this.#host.copyOf(tracked), { isAutomatic, olderPeers: this.#peers })
     if (duty.kind === 'resolved')
       return this.#delete(tracked, 'salvage: no saved message needs republishing: deleted this copy')
@@ -149,14 +150,30 @@ export class FileAttempts {
     return this.#republish(tracked)
   }
 
+  /** A stricter limit may still drop the messages that the queue has, so a comparison would prove nothing yet. */
+  #isExposed(tracked: TrackedFile): boolean {
+    const queue = this.isShared(tracked) ? undefined : this.queueToCompare(tracked)
+    return queue !== undefined && stricterLimit(tracked.entry.facts.limits, queue.settings) !== undefined
+  }
+
+  /** DECISION-4. The file needs another decision. */
+  staysDeleted(tracked: TrackedFile): boolean {
+    return (
+      this.#options.registry.decisionOn(tracked.entry.title)?.skipsDeleted === true && this.isTargetDeleted(tracked)
+    )
+  }
+
   /** Declares a missing queue again, if a decision permits that. Returns the reason if it is refused. */
   async #declareIfDecided(tracked: TrackedFile): Promise<string | undefined> {
     const { registry, metadata } = this.#options
     const { title, facts } = tracked.entry
     const decision = registry.decisionOn(title)
     if (decision?.action !== 'republish' || !this.#isDeclarable(facts)) return undefined
-    if (decision.skipsDeleted === true && this.isTargetDeleted(tracked)) return TARGET_DELETED // DECISION-4
-    return declareAgain(metadata, facts.declaration ?? [])
+    if (this.staysDeleted(tracked)) return TARGET_DELETED
+
+    const refusal = await declareAgain(metadata, facts.declaration ?? [])
+    if (refusal === undefined) await registry.declared(facts.uid)
+    return refusal
   }
 
   async #delete(tracked: TrackedFile, event: string): Promise<Outcome> {
@@ -169,7 +186,7 @@ export class FileAttempts {
   async #republish(tracked: TrackedFile): Promise<Outcome> {
     const { log } = this.#options
     assert(!this.isKept(tracked), 'SALVAGE-5: a kept file is not republished')
-    if (this.#host.isBehindFullFile(tracked)) return { kind: 'waiting', reason: QUEUE_FULL }
+    if (this.#host.isBehindAnother(tracked)) return { kind: 'waiting', reason: BEHIND_ANOTHER }
     if (tracked.reason !== QUEUE_FULL) log.info('salvage: republishing started', shown(tracked))
     tracked.state = 'publishing'
     tracked.isDamaged = false

@@ -520,3 +520,31 @@ test('a message file without facts is removed at startup', async () => {
 
   expect(await node.files()).toEqual([])
 })
+
+test('messages that the queue still has under a stricter limit stay saved, because it may drop them', async () => {
+  const node = new SalvageNode()
+  node.declare('q', { settings: { messageTtlMs: 5_000 } })
+  await node.keep('1', ['a'], { limits: {}, compared: [[1, 1]] })
+  node.peer = () => ({ held: [[1, 1]] })
+  await node.start()
+  await node.pass(5_000)
+
+  node.peer = () => ({ held: [] })
+  node.declare('q')
+  await node.pass(2_000)
+
+  expect(node.taken).toEqual(['a'])
+})
+
+test('a file does not overtake an earlier one of its queue (SALVAGE-7)', async () => {
+  const node = new SalvageNode()
+  node.declare('q')
+  for (const body of 'abc') await node.keep(body, [body])
+  let refusals = 2
+  node.refuses = () => refusals-- > 0
+
+  await node.start()
+  await node.pass(4_500)
+
+  expect(node.taken).toEqual(['a', 'b', 'c'])
+})

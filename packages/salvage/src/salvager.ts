@@ -14,6 +14,7 @@
  * operator sees only what those never had.
  * SALVAGE-6 A kept or decided file waits for no former leader. It shares its messages with the copies on the nodes that
  * answer (copies/saved-copy.ts).
+ * SALVAGE-7 The files of one queue and lost history are republished in order, except that a damaged one delays no other.
  */
 import { answerPeers } from '@warren/cluster'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
@@ -23,6 +24,7 @@ import { answerToOlderMirror } from './copies/older-peers.ts'
 import type { PlannedLoad, RepublishPreview } from './copies/republish-preview.ts'
 import { type Contents, finishedCopy, type LocalCopy, type SavedCopy } from './copies/saved-copy.ts'
 import {
+  BEHIND_ANOTHER,
   FileAttempts,
   type Outcome,
   type SalvagerOptions,
@@ -86,8 +88,7 @@ export class Salvager implements CopySource {
     this.#files = new FileAttempts(options, {
       isStopped: () => this.#isStopped,
       copyOf: (file) => this.#copyOf(file),
-      isBehindFullFile: (file) =>
-        this.#filesOfQueue(file).some(({ entry, reason }) => reason === QUEUE_FULL && entry.title < file.entry.title),
+      isBehindAnother: (file) => this.#isBehindAnother(file),
     })
     this.hasUnreadable = found.unreadable.length > 0
     for (const entry of found.entries) this.#add(entry)
@@ -180,7 +181,8 @@ export class Salvager implements CopySource {
       published,
     }
     if (tracked.state === 'publishing') return { ...copy, isStarted: true, state: 'publishing', reason: '' }
-    if (!this.#files.isKept(tracked)) return { ...copy, state: 'waiting', reason: tracked.reason }
+    if (!this.#files.isKept(tracked) && !this.#files.staysDeleted(tracked))
+      return { ...copy, state: 'waiting', reason: tracked.reason }
 
     if (this.#files.queueToCompare(tracked) === undefined)
       return { ...copy, state: 'kept', reason: this.#files.keptReason(tracked) }
@@ -234,6 +236,20 @@ export class Salvager implements CopySource {
     this.#byQueue.set(key, [...(this.#byQueue.get(key) ?? []), tracked])
   }
 
+  /** SALVAGE-7. A file that has been started continues, because other nodes wait for it. */
+  #isBehindAnother(tracked: TrackedFile): boolean {
+    const { title, facts } = tracked.entry
+    const isEarlier = ({ entry }: TrackedFile): boolean =>
+      entry.title < title &&
+      entry.facts.uid === facts.uid &&
+      entry.facts.lineage === facts.lineage &&
+      entry.facts.leader === facts.leader
+    return (
+      facts.offset === 0 &&
+      this.#filesOfQueue(tracked).some((other) => isEarlier(other) && !other.isDamaged && this.#mayPublish(other))
+    )
+  }
+
   #filesOfQueue({ entry: { facts } }: TrackedFile): readonly TrackedFile[] {
     return this.#byQueue.get(keyOf(facts.vhost, facts.queue)) ?? []
   }
@@ -243,7 +259,8 @@ export class Salvager implements CopySource {
     this.#tracked.delete(tracked)
     this.#byTitle.delete(tracked.entry.title)
     const left = this.#filesOfQueue(tracked).filter((other) => other !== tracked)
-    this.#tryEarlier(left.filter(({ reason }) => reason === QUEUE_FULL))
+    const next = left.find(({ reason }) => reason === BEHIND_ANOTHER)
+    if (next !== undefined) Object.assign(next, { dueAtMs: this.#nowMs(), waitMs: WAIT_MS_MIN })
     if (left.length > 0) this.#byQueue.set(keyOf(vhost, queue), left)
     else this.#byQueue.delete(keyOf(vhost, queue))
   }
@@ -309,7 +326,7 @@ export class Salvager implements CopySource {
   /** SALVAGE-4. The file stays, and each further failure doubles the wait. */
   #retryLater(tracked: TrackedFile, reason: string): void {
     const isKept = this.#files.isKept(tracked)
-    if (tracked.reason !== reason && !tracked.isDamaged && !isKept) {
+    if (tracked.reason !== reason && reason !== BEHIND_ANOTHER && !tracked.isDamaged && !isKept) {
       this.#options.log.warn('salvage: messages cannot be republished yet: retrying later', {
         ...shown(tracked),
         reason,

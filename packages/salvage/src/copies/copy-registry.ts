@@ -280,6 +280,16 @@ export class CopyRegistry {
     return fail('the node no longer has the copy')
   }
 
+  /** DECISION-4. The queue has been declared again, so the stored decisions must not undo its next deletion. */
+  declared(uid: QueueUid): Promise<void> {
+    return this.#decisions.change((records) => {
+      for (const { decision, ...copy } of records.values()) {
+        if (copy.uid === uid && decision !== undefined)
+          records.set(copy.id, { ...copy, decision: { ...decision, skipsDeleted: true } })
+      }
+    })
+  }
+
   /** Decides for copies that need no operator. The record keeps other nodes from listing the same messages. */
   async republishWithoutOperator(ids: readonly string[]): Promise<void> {
     const undecided = ids.filter((id) => this.decisionOn(id) === undefined)

@@ -117,6 +117,7 @@ describe('a queue with a length limit (CAPACITY-1)', () => {
     await scenario.propose(west, { kind: 'deleteQueue', vhost: '/', name: 'q', force: true })
     await cluster.pass(5_000)
     expect(west.metadata.queue('/', 'q')).toBeUndefined()
+    expect(await scenario.listed(west)).toContain('q 3 kept')
 
     await scenario.republish(west, Q)
     expect(await scenario.consume(west, 'q')).toEqual(['old1', 'old2', 'old3'])

@@ -24,6 +24,7 @@ async function setUp({ mode = 'keep', header = {}, disk = new MemoryDisk(), ...i
     self: 'a',
     isEnabled: true,
     add: vi.fn(),
+    declared: async () => {},
     decisionOn: () => state.decision && { action: state.decision },
     dutyFor: vi.fn(async () => state.duty),
   }

@@ -166,12 +166,18 @@ export class SavedStreams implements CopySource, RepublishGate {
     return isTargetDeleted(this.#options.metadata.metadata, stream)
   }
 
+  /** DECISION-4. The set needs another decision. */
+  #staysDeleted(set: SavedSet): boolean {
+    return this.#options.registry.decisionOn(set.id)?.skipsDeleted === true && this.#isDeleted(set)
+  }
+
   #copyOf(set: SavedSet): LocalCopy {
     const { reason, published } = this.#progressOf(set)
     const copy = { ...describe(set), published, isDamaged: set.isDamaged, isTargetDeleted: this.#isDeleted(set) }
     if (this.#options.diverged.isSaving(copy.uid))
       return { ...copy, state: 'comparing', reason: 'the log is being saved' }
-    if (!this.#isKept(set)) return { ...copy, state: reason === '' ? 'publishing' : 'waiting', reason: reason ?? '' }
+    if (!this.#isKept(set) && !this.#staysDeleted(set))
+      return { ...copy, state: reason === '' ? 'publishing' : 'waiting', reason: reason ?? '' }
 
     if (copy.isTargetDeleted) return { ...copy, state: 'kept', reason: TARGET_DELETED }
     const cause = this.#isOfOldSite(set) ? 'saved after a promotion' : 'as configured'
@@ -240,12 +246,13 @@ export class SavedStreams implements CopySource, RepublishGate {
     }
     if (decision === undefined) return
 
-    if (this.#isDeleted(set) && registry.decisionOn(set.id)?.skipsDeleted === true) {
+    if (this.#staysDeleted(set)) {
       progress.reason = TARGET_DELETED // DECISION-4
       return
     }
     const isDeclarable = duty.kind === 'own' && this.#isMissing(set)
     const refusal = isDeclarable ? await declareAgain(metadata, set.stream.declaration ?? []) : undefined
+    if (isDeclarable && refusal === undefined) await registry.declared(set.stream.uid)
     if (duty.kind === 'own' && refusal === undefined) progress.share ??= duty.contents
     else progress.reason = duty.kind === 'waiting' ? duty.reason : refusal
   }

@@ -79,7 +79,7 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'two-nodes-take-the-same-space': ['!== node) return false', '!== node) return true', 'CAPACITY-2'],
   }),
   ...faultsIn('kept', `${SALVAGE}/file-attempts.ts`, LIMITS_TEST, {
-    'deleted-queue-returns': ['decision.skipsDeleted === true', 'false', 'DECISION-4'],
+    'deleted-queue-returns': ['if (this.staysDeleted(tracked))', 'if (false)', 'DECISION-4'],
   }),
   ...faultsIn('kept', `${SALVAGE}/copies/copy-registry.ts`, `${SALVAGE}/kept-files.test.ts`, {
     'mirror-overtakes-its-leader': ['isAutomatic && ofLeader === undefined', 'false', 'SALVAGE-3'],
