@@ -16,3 +16,4 @@ export type { RaftEntry, RaftHardState, RaftSnapshot } from './raft/raft-record.
 export { ChunkBuffers } from './streams/shared/chunk-buffers.ts'
 export type * from './streams/shared/stream-types.ts'
 export { StreamStore } from './streams/stream-store.ts'
+export { DELETION_MS } from './streams/upkeep/key-compaction.ts'

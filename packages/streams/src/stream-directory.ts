@@ -80,6 +80,7 @@ export class StreamDirectory implements StreamPlugin {
       crc32,
       find,
       log: host.log,
+      clock: host.clock,
       timers: host.timers,
       metadata: () => host.metadata.metadata,
     }
@@ -266,7 +267,7 @@ export class StreamDirectory implements StreamPlugin {
       const name = diverged.nameOf(uid)
       if (name !== undefined) this.#release(hosted, (isUnneeded) => replica.save(name, 0, isUnneeded))
       else if (!metadata.metadata.mayBeDeclaredLater(uid)) this.#release(hosted)
-    } else if (network.isOpen(record.leader)) {
+    } else if (network.isOpen(record.leader) && !(record.state === 'down' && diverged.isMarked(uid))) {
       this.#release(
         hosted,
         diverged.isMarked(uid) ? (isUnneeded) => this.#saveDiverged(hosted, record, isUnneeded) : undefined,

@@ -107,6 +107,7 @@ export const INTERNAL_STREAM_STATES = {
   promotion: `${RESERVED_PREFIX}promotion`,
   offsetFloor: `${RESERVED_PREFIX}offset-floor`,
   offsetGaps: `${RESERVED_PREFIX}offset-gaps`,
+  republishedRuns: `${RESERVED_PREFIX}republished.`,
   salvagedRange: `${RESERVED_PREFIX}salvaged.`,
   salvagedChecksums: `${RESERVED_PREFIX}checksums.`,
 } as const

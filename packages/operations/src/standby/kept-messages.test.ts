@@ -135,6 +135,7 @@ test.each([
   [{ superseded: 1 }, '1 would be skipped'],
   [{ expired: 1 }, '1 would expire'],
   [{ removesOlder: true }, 'lose its oldest messages'],
+  [{ mayRestoreKeys: true }, 'deleted keys can return'],
   [{ declares: true }, 'would be declared again'],
 ])('a dry run names the effect %j, however long the list is', async (effect, text) => {
   const harmless = Array(30).fill({ ...ENTRY, preview: NO_EFFECTS })

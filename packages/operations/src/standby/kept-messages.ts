@@ -53,6 +53,8 @@ export type KeptEffects = {
   readonly expired: number
   /** The stream would exceed its size limit, and lose its oldest messages. */
   readonly removes_older: boolean
+  /** A compacted stream may have removed the deletion of a key, which would get its kept value back. */
+  readonly may_restore_keys: boolean
   /** The queue or stream would be declared again. */
   readonly declares: boolean
 }
@@ -244,8 +246,8 @@ function linesOf(entries: readonly SavedEntry[], notesOn: Notes): readonly strin
 
 function keptEntryOf({ preview, ...entry }: SavedEntry): KeptEntry {
   if (preview === undefined) return entry
-  const { removesOlder, ...effects } = preview
-  return { ...entry, effects: { ...effects, removes_older: removesOlder } }
+  const { removesOlder, mayRestoreKeys, ...effects } = preview
+  return { ...entry, effects: { ...effects, removes_older: removesOlder, may_restore_keys: mayRestoreKeys } }
 }
 
 function messageCount(entries: readonly SavedEntry[]): number {

@@ -15,7 +15,7 @@ export function effectsOf({ kind, queue, preview }: SavedEntry): readonly string
       'not checked: the node did not respond, cannot read them, or runs an older version, which can displace newer messages',
     ]
   }
-  const { waiting, reason, superseded, expired, removesOlder, declares } = preview
+  const { waiting, reason, superseded, expired, removesOlder, mayRestoreKeys, declares } = preview
   return [
     declares && `the ${kind} would be declared again without its bindings, and its limits would apply`,
     waiting > 0 && `${waiting} would wait, because ${reason}`,
@@ -23,6 +23,7 @@ export function effectsOf({ kind, queue, preview }: SavedEntry): readonly string
     expired > 0 && `${expired} would expire, because their TTL has passed`,
     removesOlder &&
       'the stream would exceed its max-length-bytes and lose its oldest messages, which can be republished ones',
+    mayRestoreKeys && 'deleted keys can return, because the stream may have removed their deletions since',
     queue === MQTT_RETAINED_QUEUE &&
       'a retained message would replace an older one or return to a cleared topic, and be skipped if there is a newer one',
   ].filter((note) => note !== false)

@@ -12,8 +12,10 @@ export interface RepublishPreview {
   readonly superseded: number
   /** The messages whose TTL has passed, so that they would expire in their queue. */
   readonly expired: number
-  /** A stream would exceed its size limit, and lose its oldest messages. It has none that is newer than the saved ones. */
+  /** A stream would exceed its size limit, and lose its oldest messages. None of them is newer than the saved ones. */
   readonly removesOlder: boolean
+  /** A compacted stream may no longer have the deletion or newer value of a key, which would get its saved value back. */
+  readonly mayRestoreKeys: boolean
   /** The queue or stream would be declared again. */
   readonly declares: boolean
 }
@@ -24,6 +26,7 @@ export const NO_EFFECTS: RepublishPreview = {
   superseded: 0,
   expired: 0,
   removesOlder: false,
+  mayRestoreKeys: false,
   declares: false,
 }
 
@@ -69,6 +72,7 @@ export function sumOfPreviews(one: RepublishPreview, other: RepublishPreview): R
     superseded: one.superseded + other.superseded,
     expired: one.expired + other.expired,
     removesOlder: one.removesOlder || other.removesOlder,
+    mayRestoreKeys: one.mayRestoreKeys || other.mayRestoreKeys,
     declares: one.declares || other.declares,
   }
 }

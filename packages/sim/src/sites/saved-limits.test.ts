@@ -173,6 +173,22 @@ describe('a stream whose retention has passed the fork', () => {
   })
 })
 
+test('a stream at its size limit gets saved messages in place of older ones, and keeps the newer ones (NEWER-1)', async () => {
+  const { scenario, cluster, east, west } = await withQueue(SEGMENTED)
+  const lost = bodies('old'.padEnd(800), 3)
+  await limitBytes(scenario, east, 12_000)
+  await publishEach(scenario, east, bodies('shared'.padEnd(800), 14))
+  await cluster.pass(2_000)
+  await scenario.loseEast(() => publishEach(scenario, east, lost))
+  await publishEach(scenario, west, ['new'])
+  await scenario.bringBack([east])
+  expect(await previewOf(scenario, west)).toEqual({ ...NO_EFFECTS, removesOlder: true })
+
+  await scenario.republish(west, Q)
+
+  expect((await scenario.consume(west, 'q')).slice(-4)).toEqual(['new', ...lost])
+})
+
 describe('a compacted stream', () => {
   async function lostValues() {
     const parts = await withQueue(COMPACTED)
@@ -194,6 +210,31 @@ describe('a compacted stream', () => {
     await scenario.republish(west, Q)
 
     expect(await valuesIn(scenario, west)).toEqual({ a: 'last', b: 'new', c: 'old' })
+  })
+
+  test('gets a later saved value after a shorter copy has been republished and compacted (NEWER-2)', async () => {
+    const scenario = await Scenario.withSites()
+    const { cluster, east } = scenario
+    const [west] = scenario.west
+    await scenario.declare(east[0], 'q', COMPACTED)
+    await cluster.pass(3_000)
+    await scenario.loseEast(async () => {
+      await publishEach(scenario, east[0], ['a first', 'b old'])
+      east[2].crash()
+      await publishEach(scenario, east[0], ['a last'])
+    })
+    await scenario.bringBack([east[2]])
+    await scenario.republish(west, Q)
+    await publishEach(scenario, west, ['b new'])
+    await scenario.await(
+      new Promise((resolve) => west.application.directory.get(west.metadata.queue('/', 'q')).compact(resolve)),
+    )
+    west.crash() // Its cache has the chunks as they were before the compaction.
+    await scenario.bringBack([west, east[0]])
+
+    await scenario.republish(west, Q)
+
+    expect(await valuesIn(scenario, west)).toEqual({ a: 'last', b: 'new' })
   })
 
   test.each(['lasts', 'is lost'])(

@@ -29,6 +29,7 @@ import type { StreamNetwork } from '../protocol/stream-network.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 import { KeyWatches } from '../salvage/key-watches.ts'
 import { ID_BYTES, type IdRun, idRun, idRunsEntry, lastId } from '../salvage/publisher-ids.ts'
+import { republishedState, withRun } from '../salvage/republished-runs.ts'
 import { SalvagedIds } from '../salvage/salvaged-ids.ts'
 import { nextOffsetOf } from './offset-gaps.ts'
 import { PublisherFence } from './publisher-fence.ts'
@@ -225,12 +226,26 @@ export class ChunkIntake {
 
   #addBatch(from: NodeId, batch: Batch, chunk: Buffer): void {
     if (batch.publisher.startsWith(INTERNAL_PUBLISHERS.salvageWatched)) {
-      const permitted = this.keyWatches.filter(from, batch, chunk) // WATCH-1
-      if (permitted !== undefined) this.#addPart(permitted.batch, permitted.chunk)
+      this.#addWatched(from, batch, chunk)
       return
     }
     this.keyWatches.record(chunk)
     this.#addPart(batch, chunk)
+  }
+
+  #addWatched(from: NodeId, batch: Batch, chunk: Buffer): void {
+    const permitted = this.keyWatches.filter(from, batch, chunk) // WATCH-1
+    if (permitted === undefined) return
+    const { uid, log } = this.#leader
+    const firstOffset = log.endOffset + this.#records
+    this.#addPart(permitted.batch, permitted.chunk)
+
+    const endOffset = log.endOffset + this.#records
+    if (endOffset === firstOffset) return
+    const name = republishedState(uid)
+    this.#addTracking([
+      { kind: 'state', name, value: withRun(this.state(name), [firstOffset, endOffset, permitted.savedEnd]) },
+    ])
   }
 
   /** Adds a batch to the open chunk, without the entries that its publisher has sent before. */

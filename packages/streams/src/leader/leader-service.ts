@@ -153,7 +153,7 @@ export class LeaderService {
       case 'truncate':
         return this.#truncate(question.offset)
       case 'beginKeyWatch':
-        this.intake.keyWatches.begin(from, question.header)
+        this.intake.keyWatches.begin(from, question.header, question.savedEnd)
         return true
       case 'endKeyWatch':
         return this.intake.keyWatches.end(from)

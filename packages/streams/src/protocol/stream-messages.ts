@@ -55,7 +55,7 @@ export interface Usage {
 export type LeaderQuestion =
   | { readonly kind: 'statistics' | 'status' | 'tracking' | 'compact' | 'logShape' }
   /** `KeyWatches`. Both need `WARREN_0_5`. */
-  | { readonly kind: 'beginKeyWatch'; readonly header: string }
+  | { readonly kind: 'beginKeyWatch'; readonly header?: string | undefined; readonly savedEnd: number }
   | { readonly kind: 'endKeyWatch' }
   | { readonly kind: 'tracked'; readonly of: 'sequence' | 'offset'; readonly name: string }
   | { readonly kind: 'resolve'; readonly spec: OffsetSpec }

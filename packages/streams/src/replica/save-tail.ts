@@ -100,7 +100,8 @@ class TailSaver {
 
   #forkAt(chunks: Buffer): NonNullable<SavedStream['fork']> {
     const { index } = this.#tail
-    const offset = chunkFirstIndex(chunks) <= index ? chunkFirstOffset(chunks) : 0
+    const isRemoved = chunkFirstIndex(chunks) > index
+    const offset = isRemoved ? 0 : chunkFirstOffset(chunks)
     return {
       offset,
       index,

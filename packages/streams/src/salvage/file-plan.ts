@@ -6,11 +6,12 @@ import type { NewerMessages } from './newer-messages.ts'
 import { ask } from './read-stream.ts'
 import type { NamedEntry, StoredCopies } from './stored-copies.ts'
 
-/** Upper estimates: an entry's id and the length of its filter value; a chunk's header and tracking entries. */
+/** Upper estimates: an entry's id and the length of its filter value; a chunk's header and tracking entries; a file header. */
 const ENTRY_OVERHEAD_BYTES = 16
 const BATCH_OVERHEAD_BYTES = 512
+const SEGMENT_OVERHEAD_BYTES = 64
 
-export const NO_SPACE = 'they would push newer messages out of the stream: raise or remove its max-length-bytes'
+export const NO_SPACE = 'they could push newer messages out of the stream: raise or remove its max-length-bytes'
 export const REFUSED = 'the stream refuses them'
 
 export interface SavedEntry
@@ -44,11 +45,10 @@ export async function planFile(searches: Searches, saved: SavedFile, plannedByte
   const { bytesMax, compactionKey } = searches.stream.record.settings.stream ?? {}
 
   // NEWER-1
-  const isExceeded = bytesMax !== undefined && (await exceeds(searches, saved.entries, bytesMax - plannedBytes))
-  const displacesNewer = isExceeded && (await searches.newer.hasAny())
-  if (displacesNewer === undefined) return REFUSED
-  if (displacesNewer) return NO_SPACE
-  const removesOlder = isExceeded === true
+  const removed = bytesMax === undefined ? 'none' : await removedBy(searches, saved.entries, bytesMax - plannedBytes)
+  if (removed === undefined) return REFUSED
+  if (removed === 'newer') return NO_SPACE
+  const removesOlder = removed === 'older'
   if (compactionKey === undefined) return { entries: saved.entries, removesOlder }
 
   // NEWER-2
@@ -57,16 +57,16 @@ export async function planFile(searches: Searches, saved: SavedFile, plannedByte
   return { entries: saved.entries.filter(({ offset }) => !superseded.has(offset)), removesOlder }
 }
 
-/** Undefined if the stream is unavailable. */
-async function exceeds(
-  { stream, copies }: Searches,
+/** The messages that the size limit could remove because of these entries. Undefined if the stream is unavailable. */
+async function removedBy(
+  { stream, copies, newer }: Searches,
   entries: readonly SavedEntry[],
   bytesMax: number,
-): Promise<boolean | undefined> {
+): Promise<'none' | 'older' | 'newer' | undefined> {
   const statistics = await ask<QueueStatistics>((done) => stream.statistics(done))
   if (statistics === undefined) return undefined
   const freeBytes = Math.max(0, bytesMax - statistics.messageBytesReady)
-  if (storedBytesOf(entries) <= freeBytes) return false
+  if (storedBytesOf(entries) <= freeBytes) return 'none'
 
   // The entries that another replica or an earlier attempt has sent need no space (REPUBLISH-1, REPUBLISH-3).
   const tracking = await ask<StreamTracking>((done) => stream.tracking(done))
@@ -74,7 +74,20 @@ async function exceeds(
   if (tracking === undefined || searched === undefined) return undefined
   const isMissing = ({ named, salvageName, offset }: SavedEntry): boolean =>
     named?.isStored !== true && offset > (tracking.sequences.get(salvageName) ?? -1n)
-  return storedBytesOf(entries.filter(isMissing)) > freeBytes
+  const neededBytes = storedBytesOf(entries.filter(isMissing))
+  if (neededBytes <= freeBytes) return 'none'
+
+  const { firstOffset = 0, segments = 1 } = statistics.stream ?? {}
+  const newerBytes = await newer.bytesFromFirst(firstOffset)
+  if (newerBytes === undefined) return undefined
+
+  // Retention removes whole segments. The first newer message shares one with older ones, and a write can overfill it.
+  const segmentBytes = Math.max(
+    stream.record.settings.stream?.segmentBytes ?? 0,
+    statistics.messageBytesReady / segments,
+  )
+  const marginBytes = 2 * segmentBytes + segments * SEGMENT_OVERHEAD_BYTES
+  return newerBytes > 0 && newerBytes + neededBytes + marginBytes > bytesMax ? 'newer' : 'older'
 }
 
 export function storedBytesOf(entries: readonly SavedEntry[]): number {

@@ -19,7 +19,10 @@ const WATCH_BYTES_MAX = 16_777_216
 const UNASSIGNED = { epoch: 0, firstIndex: 0, firstOffset: 0, timeMs: 0 }
 
 interface Watch {
-  readonly compaction: StreamCompaction
+  /** Undefined for a stream that has only a size limit. */
+  readonly compaction: StreamCompaction | undefined
+  /** As in `RepublishedRun`. */
+  readonly savedEnd: number
   readonly keys: Set<string>
   bytes: number
 }
@@ -27,8 +30,9 @@ interface Watch {
 export class KeyWatches {
   readonly #byNode = new Map<NodeId, Watch>()
 
-  begin(node: NodeId, header: string): void {
-    this.#byNode.set(node, { compaction: compactionBy(header), keys: new Set(), bytes: 0 })
+  begin(node: NodeId, header: string | undefined, savedEnd: number): void {
+    const compaction = header === undefined ? undefined : compactionBy(header)
+    this.#byNode.set(node, { compaction, savedEnd, keys: new Set(), bytes: 0 })
   }
 
   /** Returns false if the watch was gone. */
@@ -40,6 +44,7 @@ export class KeyWatches {
   record(chunk: Buffer): void {
     if (this.#byNode.size === 0) return
     for (const [node, watch] of this.#byNode) {
+      if (watch.compaction === undefined) continue
       for (const entry = new EntryCursor().open(chunk); entry.next(); ) {
         const key = keyOf(entry, watch.compaction)
         if (key === undefined || watch.keys.has(key)) continue
@@ -51,7 +56,11 @@ export class KeyWatches {
   }
 
   /** WATCH-1. The part of a watched batch that may be stored, if there is one. */
-  filter(from: NodeId, batch: Batch, chunk: Buffer): { readonly batch: Batch; readonly chunk: Buffer } | undefined {
+  filter(
+    from: NodeId,
+    batch: Batch,
+    chunk: Buffer,
+  ): { readonly batch: Batch; readonly chunk: Buffer; readonly savedEnd: number } | undefined {
     const watch = this.#byNode.get(from)
     if (watch === undefined) return undefined
 
@@ -60,7 +69,7 @@ export class KeyWatches {
     const builder = new ChunkBuilder()
     const entry = new EntryCursor().open(chunk)
     for (let idAt = 0; entry.next(); idAt += ID_BYTES) {
-      const key = keyOf(entry, watch.compaction)
+      const key = watch.compaction && keyOf(entry, watch.compaction)
       if (key !== undefined && watch.keys.has(key)) continue
       builder.copyEntry(entry)
       ids.push(allIds.subarray(idAt, idAt + ID_BYTES))
@@ -71,6 +80,7 @@ export class KeyWatches {
     return {
       batch: { ...batch, publisher, ids: Buffer.concat(ids).toString('base64') },
       chunk: builder.seal(UNASSIGNED, () => 0),
+      savedEnd: watch.savedEnd,
     }
   }
 }

@@ -2,19 +2,20 @@
  * Finds the messages of a stream that are newer than one set of saved files: those that it has received since the fork. A
  * republished message among them is newer only if its former offset was higher.
  *
- * NEWER-1 Saved messages wait rather than bring a stream with a newer message beyond `max-length-bytes`.
+ * NEWER-1 Saved messages wait if `max-length-bytes` could remove a newer message because of them.
  * NEWER-2 In a compacted stream, a saved message is skipped if its key has a newer value, in the stream or in a later
  * saved message. Compaction would have removed it, had the histories not forked.
  */
 import type { Stream } from '@warren/broker'
-import { chunkBytes, chunkEndIndex, EntryCursor } from '@warren/codec'
+import { chunkBytes, chunkEndIndex, chunkEndOffset, chunkFirstOffset, EntryCursor } from '@warren/codec'
 import type { Timers } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS } from '@warren/model'
-import type { StreamCompaction } from '@warren/storage'
+import type { StreamCompaction, StreamTracking } from '@warren/storage'
 import { compactionBy, KEY_OVERHEAD_BYTES } from '../protocol/compaction-key.ts'
 import { keyOf } from './key-watches.ts'
 import { publisherIdsOf } from './publisher-ids.ts'
-import { readStream } from './read-stream.ts'
+import { ask, readStream } from './read-stream.ts'
+import { parseRuns, republishedState } from './republished-runs.ts'
 import type { SavedSet } from './saved-sets.ts'
 
 /** As in a pass of compaction. The files with further keys take another search of the stream. */
@@ -37,35 +38,50 @@ interface KeySearch {
 }
 
 export class NewerMessages {
-  readonly #stream: Stream
+  readonly stream: Stream
   readonly #set: SavedSet
   readonly #dependencies: Dependencies
   readonly #fork: { readonly offset: number; readonly index?: number }
   #keys: KeySearch | undefined = undefined
-  #hasAny = false
-  /** Where the search of `hasAny` continues. */
+  #firstNewerOffset: number | undefined = undefined
+  #newerBytes = 0
+  /** Where the search of `bytesFromFirst` continues. */
   #nextOffset: number
 
   constructor(stream: Stream, set: SavedSet, dependencies: Dependencies) {
     const { fork } = set
-    this.#stream = stream
+    this.stream = stream
     this.#set = set
     this.#dependencies = dependencies
     this.#fork = stream.record.uid === set.stream.uid && fork !== undefined ? fork : { offset: 0 }
     this.#nextOffset = this.#fork.offset
   }
 
-  /** NEWER-1. Undefined if the stream is unavailable. */
-  async hasAny(): Promise<boolean | undefined> {
-    const runs = Object.values(this.#set.contents).flat()
-    const savedEnd = runs.reduce((end, [first, count]) => Math.max(end, first + count), 0)
-    const take = (_entry: EntryCursor, formerOffset: number): void => {
-      this.#hasAny ||= formerOffset >= savedEnd
+  get savedEnd(): number {
+    return this.#set.endOffset
+  }
+
+  /**
+   * NEWER-1. The size of the stream from its first newer message on: 0 without one, and infinite if the stream has no older
+   * message left. Undefined if the stream is unavailable.
+   */
+  async bytesFromFirst(firstOffset: number): Promise<number | undefined> {
+    const { savedEnd } = this
+    const isAllNewer = (): boolean => (this.#firstNewerOffset ?? Number.POSITIVE_INFINITY) <= firstOffset
+    const take = ({ offset }: EntryCursor, formerOffset: number): void => {
+      if (formerOffset >= savedEnd) this.#firstNewerOffset ??= offset
     }
-    const end = await this.#search(this.#nextOffset, take, () => this.#hasAny)
-    if (end === undefined) return undefined
-    this.#nextOffset = end
-    return this.#hasAny
+    const passed = (chunks: Buffer, at: number): void => {
+      if (this.#firstNewerOffset !== undefined) this.#newerBytes += chunkBytes(chunks, at)
+      this.#nextOffset = chunkEndOffset(chunks, at)
+    }
+    if ((await this.#search(this.#nextOffset, take, isAllNewer, passed)) === undefined) return undefined
+    return isAllNewer() ? Number.POSITIVE_INFINITY : this.#newerBytes
+  }
+
+  /** Frees their memory while the files wait. */
+  forgetKeys(): void {
+    this.#keys = undefined
   }
 
   /** NEWER-2. The offsets of the file's messages that are skipped. Undefined if the stream is unavailable. */
@@ -108,22 +124,34 @@ export class NewerMessages {
   }
 
   /** Passes the entries after the fork to `take`. The former offset of an entry that was not republished is infinite. */
-  #search(
+  async #search(
     offset: number,
     take: (entry: EntryCursor, formerOffset: number) => void,
     isDone: () => boolean,
+    passed?: (chunks: Buffer, at: number) => void,
   ): Promise<number | undefined> {
+    const { stream } = this
+    const tracking = await ask<StreamTracking>((done) => stream.tracking(done))
+    if (tracking === undefined) return undefined
+    const allRuns = parseRuns(tracking.states.get(republishedState(stream.record.uid)))
+
     const entry = new EntryCursor()
     const takeChunk = (chunks: Buffer, at: number): void => {
       if (chunkEndIndex(chunks, at) <= (this.#fork.index ?? 0)) return
       const ids = publisherIdsOf(chunks, at)
+      const runs = allRuns.filter(
+        ([first, end]) => first < chunkEndOffset(chunks, at) && end > chunkFirstOffset(chunks, at),
+      )
       for (entry.open(chunks, at); entry.next(); ) {
+        // A republished value was its key's last one in its set, so it counts as if it had been that set's last message.
         const id = ids.get(entry.offset)
-        const isRepublished = id?.publisher.startsWith(INTERNAL_PUBLISHERS.salvage) === true
-        take(entry, isRepublished ? Number(id.id) : Number.POSITIVE_INFINITY)
+        const savedEnd = runs.find(([first, end]) => first <= entry.offset && entry.offset < end)?.[2]
+        const hasFormerOffset = id?.publisher.startsWith(INTERNAL_PUBLISHERS.salvage) === true
+        take(entry, hasFormerOffset ? Number(id.id) : (savedEnd ?? Number.POSITIVE_INFINITY) - 1)
       }
+      passed?.(chunks, at)
     }
-    return readStream(this.#stream, offset, this.#dependencies.timers, { take: takeChunk, isDone })
+    return readStream(stream, offset, this.#dependencies.timers, { take: takeChunk, isDone })
   }
 }
 

@@ -23,6 +23,8 @@ export interface SavedStream extends QueueIdentity {
     readonly index?: number
     readonly checksum: number
     readonly incarnation?: number
+    /** Retention or compaction had removed the chunk at `index`. */
+    readonly isRemoved?: boolean
   }
   /** As in `isTargetDeleted`. */
   readonly hadTarget?: boolean | undefined
@@ -81,6 +83,13 @@ export class SavedSet {
   /** In the order of the log. */
   files(): readonly string[] {
     return [...this.#files.keys()].sort()
+  }
+
+  /** The offset after the last saved message. */
+  get endOffset(): number {
+    return Object.values(this.contents)
+      .flat()
+      .reduce((end, [first, count]) => Math.max(end, first + count), 0)
   }
 
   get isEmpty(): boolean {

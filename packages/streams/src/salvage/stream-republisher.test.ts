@@ -53,6 +53,17 @@ function setUp(gate = undefined) {
 }
 
 describe('entries', () => {
+  test('of replicas whose retention has passed the fork have one name (REPUBLISH-3)', async () => {
+    const { save, tick } = setUp()
+    for (const checksum of [1, 2]) {
+      save('7-a', chunkOf(4, ['x']), {
+        fork: { offset: 0, index: 2, isRemoved: true, checksum },
+        lost: { end: { lineage: 5 } },
+      })
+      expect(await tick()).toEqual(['1.5-2 4'])
+    }
+  })
+
   test('are sent once under the name of their history, with their former offsets as ids (REPUBLISH-3)', async () => {
     const { node, files, stream, republisher, save, tick } = setUp()
     save('7-a', Buffer.concat([chunkOf(4, [subBatch(['x', 'y'])]), chunkOf(6, ['z'])]))

@@ -11,8 +11,8 @@
  */
 
 import type { Stream, StreamDone } from '@warren/broker'
-import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, EntryCursor } from '@warren/codec'
-import { errorMessage, type Log, type Timers } from '@warren/kernel'
+import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, chunkTimeMs, EntryCursor } from '@warren/codec'
+import { type Clock, errorMessage, type Log, type Timers } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS, type Metadata, type QueueRecord, SALVAGE_DEDUPLICATION, WARREN_0_5 } from '@warren/model'
 import {
   type Contents,
@@ -22,6 +22,7 @@ import {
   stricterLimit,
   toIndexRuns,
 } from '@warren/salvage'
+import { DELETION_MS } from '@warren/storage'
 import type { LeaderQuestion } from '../protocol/stream-messages.ts'
 import type { DivergedStreams, StreamName } from './diverged-streams.ts'
 import {
@@ -62,6 +63,7 @@ interface RepublisherOptions {
   readonly gate?: RepublishGate | undefined
   readonly diverged: DivergedStreams
   readonly crc32: ChunkCrc32
+  readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
   metadata(): Metadata
@@ -76,6 +78,8 @@ export class StreamRepublisher {
   readonly #waiting = new Map<string, { readonly saved: SavedStream; readonly reason: string }>()
   /** Likewise, the streams whose files wait for space (NEWER-1). */
   readonly #full = new Map<string, { readonly record: QueueRecord; ticksLeft: number }>()
+  /** The searches of the sets that wait for space, so that no attempt reads the same part of the stream again. */
+  readonly #paused = new WeakMap<SavedSet, NewerMessages>()
   readonly #unreadable = new Set<string>()
   /** The search that served the previous file, and the lost history and stream that it is valid for. */
   #search: { readonly key: string; readonly searches: Searches } | undefined = undefined
@@ -106,7 +110,7 @@ export class StreamRepublisher {
     if (typeof stream === 'string') return { ...NO_EFFECTS, waiting: set.messages, reason: stream }
     if (!isLimited(stream)) return NO_EFFECTS
 
-    const preview = { ...NO_EFFECTS }
+    const preview = { ...NO_EFFECTS, mayRestoreKeys: await this.#mayHaveForgottenKeys(stream, set) }
     const searches = this.#newSearches(stream, set)
     for (const file of set.files()) {
       const chunks = await this.#chunksOf(file)
@@ -122,6 +126,16 @@ export class StreamRepublisher {
       planned.bytes += storedBytesOf(plan.entries)
     }
     return preview
+  }
+
+  /** Whether compaction or retention may have removed the newer value or deletion that NEWER-2 looks for. */
+  async #mayHaveForgottenKeys(stream: Stream, set: SavedSet): Promise<boolean> {
+    if (stream.record.settings.stream?.compactionKey === undefined) return false
+    const chunks = await this.#chunksOf(set.files()[0] ?? '')
+    if (chunks.length === 0 || chunkTimeMs(chunks) < this.#options.clock.wallMs() - DELETION_MS) return true
+
+    const firstOffset = await ask<number>((done) => stream.resolve({ kind: 'first' }, done))
+    return firstOffset === undefined || firstOffset > forkOffsetIn(stream, set)
   }
 
   async #republishAll(): Promise<void> {
@@ -173,13 +187,14 @@ export class StreamRepublisher {
     this.#waiting.delete(uid)
     const entries = this.#entriesOf(saved, chunks, permit)
     const searches = this.#searchesFor(stream, saved, file)
+    const { record } = stream // The limit may be raised during the attempt.
     const sendFile = (): Promise<FilePlan | string> => this.#send(searches, { file, chunks, entries })
     const sent = await (gate !== undefined && isLimited(stream)
       ? gate.whileLocked(stream.record, sendFile)
       : sendFile())
     if (typeof sent === 'string') {
       this.#search = undefined
-      if (sent === NO_SPACE) this.#full.set(uid, { record: stream.record, ticksLeft: NO_SPACE_TICKS })
+      if (sent === NO_SPACE) this.#awaitSpace(uid, file, record, searches.newer)
       gate?.report(file, sent)
       return false
     }
@@ -196,17 +211,26 @@ export class StreamRepublisher {
     return true
   }
 
+  #awaitSpace(uid: string, file: string, record: QueueRecord, newer: NewerMessages): void {
+    const set = this.#options.diverged.sets.setOf(file)
+    newer.forgetKeys()
+    if (set !== undefined) this.#paused.set(set, newer)
+    this.#full.set(uid, { record, ticksLeft: NO_SPACE_TICKS })
+  }
+
   /** Returns the plan that the stream has confirmed, or the reason why the file stays. */
   async #send(searches: Searches, saved: SavedFile): Promise<FilePlan | string> {
     const { askLeader, metadata } = this.#options
     const { stream } = searches
     const plan = await planFile(searches, saved)
     const header = stream.record.settings.stream?.compactionKey
-    const needsWatch = header !== undefined && metadata().featureFlags.has(WARREN_0_5.name)
+    const needsWatch = isLimited(stream) && metadata().featureFlags.has(WARREN_0_5.name)
     if (typeof plan === 'string' || !needsWatch) return carryOut(plan, searches, saved, '')
 
     // WATCH-1. The first plan has done the long search, so the watch is short.
-    const isWatching = await ask<boolean>((done) => askLeader(stream, { kind: 'beginKeyWatch', header }, done))
+    const isWatching = await ask<boolean>((done) =>
+      askLeader(stream, { kind: 'beginKeyWatch', header, savedEnd: searches.newer.savedEnd }, done),
+    )
     const watchedPlan = isWatching === true ? await planFile(searches, saved) : REFUSED
     const sent = await carryOut(watchedPlan, searches, saved, INTERNAL_PUBLISHERS.salvageWatched)
     const hasLasted = await ask<boolean>((done) => askLeader(stream, { kind: 'endKeyWatch' }, done))
@@ -217,15 +241,17 @@ export class StreamRepublisher {
     const key = `${saved.uid} ${saved.fork?.checksum} ${stream.record.uid}`
     if (this.#search?.key === key) return this.#search.searches
 
-    const searches = this.#newSearches(stream, this.#options.diverged.sets.setOf(file) ?? new SavedSet('', saved))
+    const set = this.#options.diverged.sets.setOf(file) ?? new SavedSet('', saved)
+    const paused = this.#paused.get(set)
+    const searches = { ...this.#newSearches(stream, set), ...(paused?.stream === stream && { newer: paused }) }
+    this.#paused.delete(set)
     this.#search = { key, searches }
     return searches
   }
 
   #newSearches(stream: Stream, set: SavedSet): Searches {
-    const forkOffset = stream.record.uid === set.stream.uid ? (set.fork?.offset ?? 0) : 0
     const newer = new NewerMessages(stream, set, { ...this.#options, chunksOf: (file) => this.#chunksOf(file) })
-    return { stream, copies: new StoredCopies(stream, forkOffset, this.#options), newer }
+    return { stream, copies: new StoredCopies(stream, forkOffsetIn(stream, set), this.#options), newer }
   }
 
   /** Empty if the file is damaged or gone. The attempt to republish it reports that. */
@@ -239,15 +265,17 @@ export class StreamRepublisher {
   }
 
   /** Until all members have the feature flag, every entry is sent as the older versions send it. */
-  #entriesOf({ fork }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
+  #entriesOf({ fork, lost }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
     const { crc32, metadata } = this.#options
     const deduplicates = fork !== undefined && metadata().featureFlags.has(SALVAGE_DEDUPLICATION.name)
+    // Replicas that send everything need one name, although retention has left each with another first chunk.
+    const forkId = fork?.isRemoved === true && permit === 'all' ? `${lost?.end.lineage}-${fork.index}` : fork?.checksum
     const entries: SavedEntry[] = []
     const entry = new EntryCursor()
     for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
       if (checkChunk(chunks, at, chunks.length, crc32) !== 'valid') throw new Error('a chunk is damaged')
       // Two lost histories can have the same epoch.
-      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${fork.checksum}` : ''}`
+      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}` : ''}`
       const ids = deduplicates ? publisherIdsOf(chunks, at) : undefined
       const permitted = permit === 'all' ? undefined : toIndexRuns(permit[chunkEpoch(chunks, at)] ?? [])
       for (entry.open(chunks, at); entry.next(); ) {
@@ -261,6 +289,10 @@ export class StreamRepublisher {
     }
     return entries
   }
+}
+
+function forkOffsetIn({ record }: Stream, set: SavedSet): number {
+  return record.uid === set.stream.uid ? (set.fork?.offset ?? 0) : 0
 }
 
 function isLimited({ record }: Stream): boolean {

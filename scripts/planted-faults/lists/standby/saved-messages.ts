@@ -85,8 +85,11 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'mirror-overtakes-its-leader': ['isAutomatic && ofLeader === undefined', 'false', 'SALVAGE-3'],
   }),
   ...faultsIn('kept', `${STREAMS}/salvage/file-plan.ts`, LIMITS_TEST, {
-    'retention-removes-newer-messages': ['if (displacesNewer) return NO_SPACE', '', 'NEWER-1'],
+    'retention-removes-newer-messages': ["if (removed === 'newer') return NO_SPACE", '', 'NEWER-1'],
     'old-value-overrides-a-newer-one': ['!superseded.has(offset)', 'true', 'NEWER-2'],
+  }),
+  ...faultsIn('kept', `${STREAMS}/leader/chunk-intake.ts`, LIMITS_TEST, {
+    'republished-value-counts-as-newer': ['if (endOffset === firstOffset) return', 'return', 'NEWER-2'],
   }),
   ...faultsIn('kept', `${STREAMS}/salvage/key-watches.ts`, LIMITS_TEST, {
     'old-value-overrides-a-concurrent-one': ['watch.keys.add(key)', '', 'WATCH-1'],
