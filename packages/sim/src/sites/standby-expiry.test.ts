@@ -25,7 +25,11 @@ test.each(['is promoted', 'catches up first'])(
       hasMemoryAlarm: false,
       spareDiskBytes: hasDiskAlarm ? 0 : 2 ** 40,
     })
-    await cluster.pass(8_000)
+    await cluster.pass(12_000)
+    expect(
+      Array.from(east.application.directory.localQueues(), ({ record }) => record.name),
+      'open queues',
+    ).not.toContain('q')
     const expires = () => cluster.poll('the queue expires', WAIT_MS, () => west.metadata.queue('/', 'q') === undefined)
     hasDiskAlarm = false
     if (course === 'catches up first') await expires()

@@ -3,7 +3,7 @@
 import { ContentMatcher } from '@warren/amqp10-codec'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers, WORK } from '@warren/kernel'
-import { awaitsEmptying, FENCED_DELETIONS, type QueueRecord } from '@warren/model'
+import { awaitsEmptying, FENCED_DELETIONS, isExpiryLossless, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import type { StoredTotals } from '../../limits/stored-totals.ts'
@@ -23,7 +23,7 @@ import type { Replica } from '../mirror/replica.ts'
 import type { LengthLimiter, TransactionAdmission } from './admission.ts'
 import type { CommitQueue } from './commit-queue.ts'
 import type { DormantDependencies, DormantQueue, DormantTotals } from './dormant-queue.ts'
-import type { CheckDependencies, StagedRange } from './expiry/deletion-check.ts'
+import { type CheckDependencies, type StagedRange, StandbyProgress } from './expiry/deletion-check.ts'
 import { emptyingCheckMs } from './expiry/lossless-expiry.ts'
 import { SealedUids } from './expiry/sealed-uids.ts'
 import { type HandleDependencies, LocalHandle, type WakePurpose } from './local-handle.ts'
@@ -78,7 +78,7 @@ interface LocalQueuesOptions {
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly transactions?: { transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined }
   readonly commits?: { opened(queue: CommitQueue): void; askStaged?: CheckDependencies['askStaged'] } | undefined
-  readonly watchRelease: CheckDependencies['watchRelease']
+  readonly watchRelease: StandbyProgress['watchRelease']
   /** Not called during construction. */
   readonly dormancy: () => Dormancy
   readonly watchEndings?: WatchEndings
@@ -87,6 +87,7 @@ interface LocalQueuesOptions {
 
 export class LocalQueues implements LocalQueueDependencies, HandleDependencies, DormantDependencies, TimedQueues {
   readonly account: Account
+  readonly standbyProgress = new StandbyProgress(() => this.#options.watchRelease())
   readonly matcher = new ContentMatcher()
   readonly messageLog: MessageLog
   readonly turn: Turn
@@ -280,13 +281,14 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   leaseEnded(uid: QueueUid): void {
     const dormant = this.handle(uid)?.dormant
-    const staysAsleep = dormant !== undefined && dormant.size > 0 && awaitsEmptying(dormant.record)
+    const staysAsleep = dormant !== undefined && this.#cannotExpireYet(dormant)
     if (staysAsleep) this.times.setLease(uid, emptyingCheckMs(dormant.record))
     else this.#options.openQueue(uid)?.leaseEnded()
   }
 
-  watchRelease(): () => boolean {
-    return this.#options.watchRelease()
+  #cannotExpireYet({ size, record }: DormantQueue): boolean {
+    if (size > 0) return awaitsEmptying(record)
+    return isExpiryLossless(record) && this.standbyProgress.isStalledFor(record) // EXPIRY-6
   }
 
   askStaged(target: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {

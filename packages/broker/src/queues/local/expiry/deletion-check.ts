@@ -8,9 +8,29 @@ export interface StagedRange {
   readonly lastIndex: number
 }
 
-export interface CheckDependencies {
+/** EXPIRY-6, for all queues of a node, so that they can be dormant during an outage of the standby site. */
+export class StandbyProgress {
   /** As in `Streams`. */
-  watchRelease(): () => boolean
+  readonly watchRelease: () => () => boolean
+  #hasResumed: () => boolean = () => true
+
+  constructor(watchRelease: () => () => boolean) {
+    this.watchRelease = watchRelease
+  }
+
+  /** A check has waited for `isReleased` for too long. */
+  reportStall(isReleased: () => boolean): void {
+    if (!isReleased()) this.#hasResumed = isReleased
+  }
+
+  /** Whether a check of the queue would be in vain. */
+  isStalledFor({ standby }: QueueRecord): boolean {
+    return standby !== undefined && !this.#hasResumed()
+  }
+}
+
+export interface CheckDependencies {
+  readonly standbyProgress: StandbyProgress
   /** Returns false if the vhost has no commit queue to ask. `done` gets undefined if its leader does not answer. */
   askStaged(target: QueueRecord, done: (range: StagedRange | undefined) => void): boolean
 }
@@ -27,12 +47,16 @@ export class DeletionCheck {
   constructor(queueIndex: number, dependencies: CheckDependencies) {
     this.queueIndex = queueIndex
     this.#dependencies = dependencies
-    this.#isReleased = dependencies.watchRelease()
+    this.#isReleased = dependencies.standbyProgress.watchRelease()
   }
 
   hasPassed({ standby }: QueueRecord): boolean {
     const hasReachedStandby = standby === undefined || this.#isReleased() // EXPIRY-6
     return hasReachedStandby && this.#commits === 'released'
+  }
+
+  reportDelay({ standby }: QueueRecord): void {
+    if (standby !== undefined) this.#dependencies.standbyProgress.reportStall(this.#isReleased)
   }
 
   /** EXPIRY-7. Asks the commit queue, unless an answer is pending or was final. */

@@ -54,7 +54,7 @@ interface Deletion {
 
 type Step = 'awaitEmptying' | 'wait' | 'deadLetter' | 'awaitCommits' | 'delete'
 
-/** The time until a queue that `awaitsEmptying` is checked again. */
+/** The time until a queue that `awaitsEmptying`, or waits for a stalled standby site, is checked again. */
 export function emptyingCheckMs({ settings }: QueueRecord): number {
   return Math.max(settings.expiresMs ?? 0, WAIT_MS)
 }
@@ -138,6 +138,12 @@ export class LosslessExpiry {
   /** EXPIRY-6, EXPIRY-7. A check that a message has outdated runs to its end, so that an outage seals the queue only once. */
   #deleteAfterCheck(): void {
     const { record, machine } = this.#queue
+    if (this.#dependencies.standbyProgress.isStalledFor(record)) {
+      this.#check = undefined
+      this.#times.setLease(record.uid, emptyingCheckMs(record))
+      return
+    }
+
     const isOutdated = this.#check?.queueIndex !== machine.lastIndex
     if (this.#check === undefined || (isOutdated && this.#check.hasPassed(record))) {
       this.#check = new DeletionCheck(machine.lastIndex, this.#dependencies)
@@ -152,6 +158,7 @@ export class LosslessExpiry {
 
     this.#checkSteps += 1
     const isBrief = this.#checkSteps <= CHECK_STEPS_MAX
+    if (!isBrief) this.#check.reportDelay(record)
     if (isBrief && !awaitsEmptying(record)) this.#phase = 'lastBatch' // EXPIRY-2
     this.#times.setLease(record.uid, isBrief ? CHECK_STEP_MS : WAIT_MS)
   }
