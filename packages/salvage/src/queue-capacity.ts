@@ -1,5 +1,5 @@
 /**
- * CAPACITY-1 A saved message is sent only if its queue is within its length limits with it. Otherwise the queue would drop a
+ * BACKFILL-1 A saved message is sent only if its queue is within its length limits with it. Otherwise the queue would drop a
  * newer message, or dead-letter the saved one at every attempt. A client's publish that arrives after the measurement has
  * the effect that it would have had just after republishing.
  */

@@ -80,7 +80,7 @@ class Attempt {
   #wake: () => void = () => {}
   #savedAtMs: number
   #savedPassed = 0
-  /** The queue whose lock this attempt has taken (CAPACITY-2). */
+  /** The queue whose lock this attempt has taken (BACKFILL-2). */
   #locked: QueueRecord | undefined = undefined
   #measured: { readonly capacity: QueueCapacity; readonly untilMs: number } | undefined = undefined
 
@@ -175,7 +175,7 @@ class Attempt {
     return undefined
   }
 
-  /** CAPACITY-1. Returns the reason if the message must wait. */
+  /** BACKFILL-1. Returns the reason if the message must wait. */
   async #takeCapacity(queue: QueueRecord, bodyBytes: number): Promise<string | undefined> {
     const measured = this.#locked === queue ? this.#measured : undefined
     const isUsable =

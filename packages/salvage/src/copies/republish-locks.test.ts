@@ -19,7 +19,7 @@ function twoNodes(flags = [WARREN_0_5.name]) {
   return { one, two, time }
 }
 
-test('only one node at a time holds the lock of a queue (CAPACITY-2)', async () => {
+test('only one node at a time holds the lock of a queue (BACKFILL-2)', async () => {
   const { one, two } = twoNodes()
 
   expect(await one.whileHeld(QUEUE, () => two.whileHeld(QUEUE, async () => 'sent'))).toBe(NOT_LOCKED)

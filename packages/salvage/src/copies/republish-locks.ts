@@ -1,5 +1,5 @@
 /**
- * CAPACITY-2 Only one node at a time republishes to a queue or stream with a limit, so that two nodes do not count on the same
+ * BACKFILL-2 Only one node at a time republishes to a queue or stream with a limit, so that two nodes do not count on the same
  * free space. The queue's leader grants the lock. Until `WARREN_0_5` is enabled, there is none.
  */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'

@@ -79,7 +79,7 @@ describe('a promoted queue whose replica has more messages than its limit (RECEI
   })
 })
 
-describe('a queue with a length limit (CAPACITY-1)', () => {
+describe('a queue with a length limit (BACKFILL-1)', () => {
   async function fullQueue(table) {
     const parts = await withQueue(table)
     const { scenario, east, west } = parts
@@ -278,7 +278,7 @@ describe('after a partition', () => {
     return { scenario, cluster, winner }
   }
 
-  test('a full queue loses no message of either side (CAPACITY-1)', async () => {
+  test('a full queue loses no message of either side (BACKFILL-1)', async () => {
     const { scenario, cluster, winner } = await merged({ 'x-max-length': 3 }, bodies('old', 3), bodies('new', 3))
 
     const first = await scenario.consume(winner, 'q')

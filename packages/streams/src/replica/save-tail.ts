@@ -105,6 +105,7 @@ class TailSaver {
     return {
       offset,
       index,
+      isRemoved,
       incarnation: this.#node.incarnation,
       checksum: envelopeChecksum(chunks, 0, this.#node.crc32),
     }

@@ -73,10 +73,10 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'promoted-queue-never-regains-its-limit': ['this.count -= 1', '', 'QUEUE-14'],
   }),
   ...faultsIn('kept', `${SALVAGE}/republish-file.ts`, LIMITS_TEST, {
-    'old-messages-displace-newer-ones': ['if (!capacity.fits(queue, bodyBytes)) return QUEUE_FULL', '', 'CAPACITY-1'],
+    'old-messages-displace-newer-ones': ['if (!capacity.fits(queue, bodyBytes)) return QUEUE_FULL', '', 'BACKFILL-1'],
   }),
   ...faultsIn('kept', `${SALVAGE}/copies/republish-locks.ts`, `${SALVAGE}/copies/republish-locks.test.ts`, {
-    'two-nodes-take-the-same-space': ['!== node) return false', '!== node) return true', 'CAPACITY-2'],
+    'two-nodes-take-the-same-space': ['!== node) return false', '!== node) return true', 'BACKFILL-2'],
   }),
   ...faultsIn('kept', `${SALVAGE}/file-attempts.ts`, LIMITS_TEST, {
     'deleted-queue-returns': ['if (this.staysDeleted(tracked))', 'if (false)', 'DECISION-4'],
