@@ -237,10 +237,10 @@ export class ChunkIntake {
     const permitted = this.keyWatches.filter(from, batch, chunk) // WATCH-1
     if (permitted === undefined) return
     const { uid, log } = this.#leader
-    const firstOffset = log.endOffset + this.#records
+    const firstOffset = nextOffsetOf(log) + this.#records
     this.#addPart(permitted.batch, permitted.chunk)
 
-    const endOffset = log.endOffset + this.#records
+    const endOffset = nextOffsetOf(log) + this.#records
     if (endOffset === firstOffset) return
     const name = republishedState(uid)
     this.#addTracking([
