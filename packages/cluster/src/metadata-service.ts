@@ -250,7 +250,7 @@ export class MetadataService implements MetadataAccess {
       if (started.ok) {
         this.#standing.caughtUp()
         this.#watch.settled()
-        this.#watch.beat() // The standby members must compare the current log before the data lanes open (DIVERGED-3).
+        this.#watch.beat() // The standby members must compare the current log before the data lanes open (DIVERGENCE-3).
       }
       done(started)
     })
@@ -462,7 +462,7 @@ export class MetadataService implements MetadataAccess {
     this.#watch.beat()
   }
 
-  /** DIVERGED-4 */
+  /** DIVERGENCE-4 */
   #divergedFrom(leader: NodeId, name: NodeName): void {
     const { self, isStandby, isReplaying, isInOtherCluster, hasLeader } = this.#host
     // The node's site is known only when its log has been replayed. The next heartbeat repeats the call.
@@ -506,7 +506,7 @@ export class MetadataService implements MetadataAccess {
   #sendRaftMessage(message: Message): void {
     if (isWithheld(this.#host, message)) return
 
-    // A peer must compare its log with that of a new leader before it accepts any entry (DIVERGED-3).
+    // A peer must compare its log with that of a new leader before it accepts any entry (DIVERGENCE-3).
     if (this.isLeader && this.#describedTerm < this.#replica.node.term) {
       this.#describedTerm = this.#replica.node.term
       this.#watch.beat()

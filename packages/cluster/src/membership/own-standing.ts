@@ -107,6 +107,6 @@ export class OwnStanding {
 
 /**
  * `down`: the node was unreachable for too long. `removed`: it is no longer a member. `siteChanged`: another site has
- * become the primary one, so the node must restart in its new role. `diverged`: see DIVERGED-4.
+ * become the primary one, so the node must restart in its new role. `diverged`: see DIVERGENCE-4.
  */
 export type DeclaredDown = 'down' | 'removed' | 'siteChanged' | 'diverged'

@@ -18,7 +18,7 @@ import { nonMemberQuestion } from '../protocol/request-type.ts'
 export type StartRefusal =
   /** `remote` reports that this node is not a member of its cluster. The node must be reset and join again. */
   | { readonly kind: 'inconsistentCluster'; readonly remote: NodeName }
-  /** The log of the Raft leader `remote` has diverged from this node's (DIVERGED-4). */
+  /** The log of the Raft leader `remote` has diverged from this node's (DIVERGENCE-4). */
   | { readonly kind: 'diverged'; readonly remote: NodeName }
   /** No majority of the disc nodes responded in time. `tried` lists the members that were dialled. */
   | { readonly kind: 'timeout'; readonly tried: readonly NodeName[] }

@@ -24,7 +24,7 @@ test.each([
   ['a committed term that the leader lacks', true, log(10, FIRST, SECOND), leader(5, FIRST, THIRD)],
   ['a repeated term, even if uncommitted', true, log(9, FIRST, SECOND), log(9, FIRST, REPEATED)],
   ['a copy from before the upgrade', true, log(25, SECOND), log(25, THIRD)],
-])('DIVERGED-1: %s has diverged: %s', (_, expected, one, other) => {
+])('DIVERGENCE-1: %s has diverged: %s', (_, expected, one, other) => {
   expect(haveDiverged(one, other, true)).toBe(expected)
   expect(haveDiverged(other, one, true), 'seen from the other node').toBe(expected)
 })
@@ -40,7 +40,7 @@ test.each([
   ['a node that has yet to receive the fork', false, log(40, FIRST), { ...log(15, FIRST, SECOND), isWhole: false }],
   ['a fork that no list has', false, log(40, FIRST), log(40, THIRD)],
   ['a restore before the fork', true, log(40, FIRST), log(40, FIRST, SECOND, FORK)],
-])('DIVERGED-2: across lineages, %s has diverged: %s', (_, expected, one, other) => {
+])('DIVERGENCE-2: across lineages, %s has diverged: %s', (_, expected, one, other) => {
   expect(haveDiverged(one, other, false)).toBe(expected)
   expect(haveDiverged(other, one, false), 'seen from the other node').toBe(expected)
 })

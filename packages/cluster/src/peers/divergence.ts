@@ -2,12 +2,12 @@
  * Detects that two Raft logs have different committed entries (decision 0077). That happens when a majority of the voters
  * is restored from older copies: it uses terms and indexes again, so Raft takes different entries for the same.
  *
- * DIVERGED-1 Two logs have diverged if only one has the start of a term, at an index that both have committed. A leader
+ * DIVERGENCE-1 Two logs have diverged if only one has the start of a term, at an index that both have committed. A leader
  * counts as having committed everything, unless the other node has a later term (Raft §5.4).
- * DIVERGED-2 Logs of different lineages are compared only up to their fork.
- * DIVERGED-3 A diverged peer counts as unreachable, and only heartbeats pass between the two nodes. Neither changes the
+ * DIVERGENCE-2 Logs of different lineages are compared only up to their fork.
+ * DIVERGENCE-3 A diverged peer counts as unreachable, and only heartbeats pass between the two nodes. Neither changes the
  * other's metadata or messages, because the same uid may name different queues.
- * DIVERGED-4 A primary node that has diverged from a leader stops, unless it already serves under another leader. A
+ * DIVERGENCE-4 A primary node that has diverged from a leader stops, unless it already serves under another leader. A
  * standby member keeps running, because its site may have to be promoted.
  */
 import type { TermStart } from '@warren/model'
@@ -25,7 +25,7 @@ export function haveDiverged(own: LogHistory, theirs: LogHistory, isSameLineage:
   const differAt = Math.min(...unshared.map(({ index }) => index))
 
   if (!isSameLineage) {
-    // DIVERGED-2. The fork is known only if both lists reach from before it to after it.
+    // DIVERGENCE-2. The fork is known only if both lists reach from before it to after it.
     if (shared === undefined || !own.isWhole || !theirs.isWhole) return false
     const forks = unshared.flatMap(({ forkedAfter }) => forkedAfter ?? [])
     return differAt <= Math.min(own.commitIndex, theirs.commitIndex, ...forks)
@@ -40,7 +40,7 @@ function isSame(one: TermStart, other: TermStart): boolean {
   return one.id === other.id && one.index === other.index
 }
 
-/** DIVERGED-1. The index up to which `other` must have the committed entries of `one`. */
+/** DIVERGENCE-1. The index up to which `other` must have the committed entries of `one`. */
 function committedInBoth(one: LogHistory, other: LogHistory): number {
   return other.isLeader && other.term >= one.term ? one.commitIndex : Math.min(one.commitIndex, other.commitIndex)
 }

@@ -195,7 +195,7 @@ export class PeerWatch {
   }
 
   #onMessage(peer: NodeId, message: ControlMessage): void {
-    if (message.kind !== 'heartbeat' && this.#diverged.has(peer)) return // DIVERGED-3
+    if (message.kind !== 'heartbeat' && this.#diverged.has(peer)) return // DIVERGENCE-3
     switch (message.kind) {
       case 'raft':
         // The sender is identified by the authenticated stream, not by the message's own claim.
@@ -255,7 +255,7 @@ export class PeerWatch {
     return own !== undefined && haveDiverged(own, history, lineage === this.#options.lineage())
   }
 
-  /** DIVERGED-3 */
+  /** DIVERGENCE-3 */
   #handleDiverged(id: NodeId, heartbeat: Heartbeat): void {
     const { log, onVitals, onDivergedLeader } = this.#options
     const { name, history } = heartbeat

@@ -1,6 +1,6 @@
 /**
  * The data lanes of a standby member. A lane is up only once a heartbeat of its peer has been accepted, and so the two
- * logs have been compared (DIVERGED-3). A primary node needs no such check, because it starts only under a leader.
+ * logs have been compared (DIVERGENCE-3). A primary node needs no such check, because it starts only under a leader.
  */
 import type { NodeId } from '@warren/kernel'
 import type { DataLaneListener, DataLanes } from '../interfaces/lane.ts'

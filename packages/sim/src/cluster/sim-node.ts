@@ -121,7 +121,7 @@ export class SimNode {
       if (text === 'application stop step failed' && !JSON.stringify(fields).includes(INJECTED_FAILURE))
         world.abort(`${text}: ${JSON.stringify(fields)}`)
       if (!world.hasRestoredNodes && RESTORE_REPORT.test(`${text} ${JSON.stringify(fields)}`))
-        world.abort(`DIVERGED-1, RESTORED-1: ${name} reports a restore that has not happened: ${text}`)
+        world.abort(`DIVERGENCE-1, RESTORED-1: ${name} reports a restore that has not happened: ${text}`)
     }
     this.#log = { ...SILENT_LOG, warn: note, error, scope: () => this.#log }
   }

@@ -39,7 +39,7 @@ describe('a restored primary site', () => {
   test.each([
     [1, 'has restarted'],
     [3, 'has kept running'],
-  ])('of %i nodes that %s since the copy leaves the standby intact (DIVERGED-3)', async (size, since) => {
+  ])('of %i nodes that %s since the copy leaves the standby intact (DIVERGENCE-3)', async (size, since) => {
     const scenario = await Scenario.withSites(size)
     const { cluster, east, west } = scenario
     const restores = east.map((node) => snapshot(scenario, node))
@@ -68,7 +68,7 @@ describe('a restored primary site', () => {
     for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual(ALL_MESSAGES)
 
     await startAll(scenario, east)
-    expect(east[0].refusal, 'DIVERGED-2').toMatchObject({ kind: 'diverged' })
+    expect(east[0].refusal, 'DIVERGENCE-2').toMatchObject({ kind: 'diverged' })
   })
 
   test('can forget its running standby, and gets a new one', async () => {
@@ -86,7 +86,7 @@ describe('a restored primary site', () => {
   })
 })
 
-test('a node with newer data than a restored majority stops, and does not start again (DIVERGED-4)', async () => {
+test('a node with newer data than a restored majority stops, and does not start again (DIVERGENCE-4)', async () => {
   const scenario = await Scenario.withSites(3)
   const { cluster, east } = scenario
   const [newest, ...older] = east
@@ -178,7 +178,7 @@ test.each(SEEDS)(
     await cluster.pass(2_000)
     const isReported = lagOf(serving[0]).obstacle?.mismatch === 'diverged'
     for (const node of isReported ? serving : [...serving, ...west]) {
-      expect(queuesOf(node), `DIVERGED-1: ${node.id}`).toEqual(queuesOf(serving[0]))
+      expect(queuesOf(node), `DIVERGENCE-1: ${node.id}`).toEqual(queuesOf(serving[0]))
     }
   },
 )

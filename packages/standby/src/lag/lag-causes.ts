@@ -28,7 +28,7 @@ export function withKnownCause(lag: StandbyLag, view: View): StandbyLag {
     const nodes = otherSite.filter(({ id }) => cluster.mismatch(id) === mismatch).map(({ name }) => name)
     if (nodes.length === 0) continue
 
-    // DIVERGED-3. A lag that was measured in another history says nothing about this one.
+    // DIVERGENCE-3. A lag that was measured in another history says nothing about this one.
     const known = mismatch === 'diverged' ? { ...lag, ageMs: undefined, confirmedBeforeMs: undefined } : lag
     return { ...known, obstacle: { kind: 'mismatch', mismatch, nodes } }
   }

@@ -6,16 +6,20 @@ const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
 
 export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('history', 'packages/cluster/src/consensus/log-history.ts', RESTORED, {
-    'terms-have-one-id': ['TERM_IDS = 2 ** 32', 'TERM_IDS = 1', 'DIVERGED-1'],
+    'terms-have-one-id': ['TERM_IDS = 2 ** 32', 'TERM_IDS = 1', 'DIVERGENCE-1'],
   }),
   ...faultsIn('history', 'packages/cluster/src/peers/divergence.ts', PROMOTED, {
-    'a-promotion-counts-as-a-restore': [', ...forks)', ')', 'DIVERGED-2'],
+    'a-promotion-counts-as-a-restore': [', ...forks)', ')', 'DIVERGENCE-2'],
   }),
   ...faultsIn('history', 'packages/cluster/src/peers/peer-watch.ts', RESTORED, {
-    'diverged-entries-are-accepted': ["'heartbeat' && this.#diverged.has(peer)", "'heartbeat' && false", 'DIVERGED-3'],
+    'diverged-entries-are-accepted': [
+      "'heartbeat' && this.#diverged.has(peer)",
+      "'heartbeat' && false",
+      'DIVERGENCE-3',
+    ],
   }),
   ...faultsIn('history', 'packages/cluster/src/metadata-service.ts', RESTORED, {
-    'diverged-messages-are-accepted': ['new ComparedLanes(lanes, this.#watch)', 'lanes', 'DIVERGED-3'],
+    'diverged-messages-are-accepted': ['new ComparedLanes(lanes, this.#watch)', 'lanes', 'DIVERGENCE-3'],
   }),
   ...faultsIn('history', 'packages/server/src/lifecycle/application-runner.ts', RESTORED, {
     'restarts-end-the-refusal': ['identity.now.incarnation - 1', 'identity.now.incarnation', 'RESTORED-2'],
