@@ -18,9 +18,9 @@ import {
   type Timers,
 } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
+import type { RestoredNode } from './history/restored-node.ts'
 import type { Identity } from './identity-file.ts'
 import type { IdentityStore, LeftHistory } from './identity-store.ts'
-import type { RestoredNode } from './restored-node.ts'
 import { promoteSite } from './standby/promote-site.ts'
 import type { ApplicationCore, ApplicationRefusal, CoreOptions } from './start-order.ts'
 import { sleep } from './waits.ts'

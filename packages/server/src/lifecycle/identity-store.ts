@@ -4,8 +4,8 @@ import type { MetadataService, Peer, Superseded } from '@warren/cluster'
 import { type Disk, DiskFullError, type Incarnation, type NodeId, type QueueUid, retryWhileFull } from '@warren/kernel'
 import { FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { type PartedMirror, rememberHistory } from '@warren/salvage'
+import { rememberDefinitions } from './history/lost-definitions.ts'
 import { type Identity, writeIdentity } from './identity-file.ts'
-import { rememberDefinitions } from './lost-definitions.ts'
 
 export interface IdentityFiles {
   readonly disk: Disk
