@@ -91,8 +91,8 @@ export class StreamRestore {
   /** A stream whose messages were removed is not empty, because their offsets cannot be used again. */
   get target(): RestoreTarget {
     const isClaimed = this.#service.intake.tracking.states.has(this.#name)
-    const { endOffset, tracking } = this.#service.leader.log
-    return { messages: countOffsets(0, endOffset, gapsOf(tracking)), bytes: 0, isClaimed }
+    const { leader, intake } = this.#service
+    return { messages: countOffsets(0, leader.log.endOffset, gapsOf(intake.tracking)), bytes: 0, isClaimed }
   }
 
   /** Resolves once the chunks are committed. Undefined if the stream has other messages and `mayAppend` is false. */
