@@ -5,6 +5,7 @@
  * SIM-FORM-1 After each of these, all nodes serve in one cluster, and every replicated queue has all its replicas in sync.
  * SIM-FORM-2 A node whose configuration says that it has peers never accepts clients in a second cluster.
  * SIM-FORM-3 No confirmed message is lost, if each node that the cluster has not replaced gets its disk back.
+ * SIM-FORM-4 Only the first node forms a cluster, and a second cluster stops once the former one runs.
  */
 import { longstr } from '@warren/codec'
 import { type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
@@ -54,6 +55,7 @@ export class FormationRun {
   async #runWorkload(): Promise<{ readonly [name: string]: number }> {
     const world = this.#world
     for (const host of FIRST_HOSTS) this.#add(host)
+    this.#cluster.check = () => this.#checkFounder()
     await this.#start(this.#inOrder())
     await this.#declareReplicatedQueues()
     if (!MAY_BE_ALONE.includes(this.mode)) this.#cluster.check = () => this.#checkOneCluster()
@@ -127,6 +129,7 @@ export class FormationRun {
 
   async #wipeFirstNodeWhileAllAreDown(): Promise<void> {
     const first = present(this.#deployment.nodes[0])
+    await this.#stop([first])
     for (const node of this.#deployment.nodes) node.crash()
     const { disk } = first
     first.mount()
@@ -165,6 +168,7 @@ export class FormationRun {
     )
     this.#counts[hasJoined(node) ? 'replaced' : 'remounted'] += 1
     if (hasJoined(node)) return
+    if (node.isServing) this.#world.fail(`SIM-FORM-4: ${node.id} still runs a second cluster`)
 
     node.crash()
     node.mount(disk)
@@ -208,6 +212,11 @@ export class FormationRun {
         nodes.every((node) => acceptsClients(node) && node.service?.status().voters.length === nodes.length)
       )
     })
+  }
+
+  #checkFounder(): void {
+    for (const { id, identity } of this.#deployment.nodes.slice(1))
+      if (identity.formedAtMs !== undefined) this.#world.fail(`SIM-FORM-4: ${id} has formed a cluster`)
   }
 
   #checkOneCluster(): void {
