@@ -2,8 +2,22 @@ import { SalvageRun } from '@warren/sim'
 import { expect, test } from 'vitest'
 import { holdSeeds, seedsFrom } from './seeds.ts'
 
+function seedsWith(count: number, matches: (plan: SalvageRun['plan']) => boolean): number[] {
+  return [...seedsFrom(50_000, 100)].filter((seed) => matches(new SalvageRun(seed).plan)).slice(0, count)
+}
+
+test('limits, retention and compaction lose no message of either side', async () => {
+  await holdSeeds(
+    seedsWith(8, ({ hasWork }) => !hasWork),
+    (seed) => new SalvageRun(seed).run(),
+  )
+})
+
 test('nothing that either side of a partition confirmed is lost', async () => {
-  await holdSeeds(seedsFrom(50_000, 4), (seed) => new SalvageRun(seed).run())
+  await holdSeeds(
+    seedsWith(5, ({ hasWork }) => hasWork),
+    (seed) => new SalvageRun(seed).run(),
+  )
 })
 
 test('a seed is a whole partition: it comes out the same each time', async () => {

@@ -8,8 +8,29 @@ function seedsWith(count: number, matches: (plan: StandbyRun['plan']) => boolean
   return seeds
 }
 
-const isOnly = (kind: string, { episodes }) => episodes.length === 1 && episodes[0].kind === kind
+const isOnly = (kind: string, { hasWork, episodes }) => hasWork && episodes.length === 1 && episodes[0].kind === kind
 
+/** Seeds with a full loss probe, and one matching episode. */
+const probeSeeds = (count: number, matches) =>
+  seedsWith(
+    count,
+    ({ hasWork, coversAllVhosts, episodes }) =>
+      !hasWork && coversAllVhosts && episodes.length === 1 && matches(episodes[0]),
+  )
+
+const DRY_RUNS = probeSeeds(
+  1,
+  ({ kind, faults, isCancelled }) => kind === 'switchover' && faults === 'none' && !isCancelled,
+)
+const REMOVALS = [
+  ...probeSeeds(4, ({ node }) => node === 'primary'),
+  ...probeSeeds(1, ({ node }) => node === 'newPrimary'),
+  ...probeSeeds(2, ({ lostNode }) => lostNode !== undefined),
+]
+const RETURNS = [
+  ...probeSeeds(5, ({ primary, savedMessages }) => primary === 'cutOff' && savedMessages === 'republish'),
+  ...probeSeeds(2, ({ primary, savedMessages }) => primary === 'cutOff' && savedMessages === 'discard'),
+]
 const SWITCHOVERS = seedsWith(4, (plan) => isOnly('switchover', plan) && !plan.episodes[0].isCancelled)
 const OUTAGES = seedsWith(2, (plan) => isOnly('outage', plan))
 /** Work is lost between two queues only if their leaders reach the standby site differently. */
@@ -21,7 +42,19 @@ const LATE_DISASTERS = seedsWith(
   12,
   (plan) => isOnly('disaster', plan) && plan.episodes[0].link === 'carriesSwitchover',
 )
-const STORIES = seedsWith(6, ({ episodes }) => episodes.length > 1)
+const STORIES = seedsWith(6, ({ hasWork, episodes }) => hasWork && episodes.length > 1)
+
+test.each(DRY_RUNS)('a switchover deletes only what its dry run has named: seed %i', async (seed) => {
+  expect((await new StandbyRun(seed).run())['switchovers']).toBe(1)
+})
+
+test.each(RETURNS)('limits, retention and compaction lose no message of either site: seed %i', async (seed) => {
+  expect((await new StandbyRun(seed).run())['promotions']).toBe(1)
+})
+
+test.each(REMOVALS)('removing a node loses no message that another node has: seed %i', async (seed) => {
+  expect((await new StandbyRun(seed).run())['removals']).toBe(1)
+})
 
 test.each(SWITCHOVERS)('a switchover loses nothing: seed %i', async (seed) => {
   expect((await new StandbyRun(seed).run())['switchovers']).toBe(1)

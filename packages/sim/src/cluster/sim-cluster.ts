@@ -148,7 +148,7 @@ export class SimCluster {
   forget({ id }: SimNode, done: () => void): void {
     this.metadata.request((service, answered) =>
       service.forget(id, () => {
-        const isGone = this.metadata.committed.member(id) === undefined
+        const isGone = this.newestMetadata.member(id) === undefined
         if (isGone && this.nodes.delete(id)) done()
         answered(isGone)
       }),

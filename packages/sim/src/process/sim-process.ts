@@ -116,6 +116,11 @@ export class SimProcess implements Clock, Timers {
     this.#rate = rate
   }
 
+  /** Sets the wall clock to the true time, as NTP does. */
+  synchroniseClock(): void {
+    this.#wallOffsetMs = this.#world.nowMs - this.nowMs()
+  }
+
   /** Monotonic time only jumps forward (a suspend); wall time either way. */
   jumpClock(ms: number): void {
     if (ms > 0) this.#anchorLocalMs += ms

@@ -24,6 +24,8 @@ interface SalvageClientsOptions {
   readonly isOver: () => boolean
   readonly takeChance: number
   readonly publishMsMax?: number
+  /** While this holds, most publishes are skipped, because they take most of a seed's time. */
+  readonly isSlow?: () => boolean
 }
 
 type Awaited = { readonly queue: string; readonly id: string; left: number; isFailed: boolean }
@@ -72,7 +74,8 @@ export class SalvageClients implements ConfirmParts {
   }
 
   #publish(): void {
-    const { world, ledger, host, side } = this.#options
+    const { world, ledger, host, side, isSlow } = this.#options
+    if (isSlow?.() === true && world.chance(0.9)) return
     const record = this.#anyQueue()
     if (record === undefined || this.#gate?.isShut === true) return
     for (let burst = world.chance(0.2) ? 12 : 1; burst > 0; burst -= 1) {
@@ -113,7 +116,7 @@ export class SalvageClients implements ConfirmParts {
 
   #anyQueue(): QueueRecord | undefined {
     const { world, host } = this.#options
-    return world.pick([...host.metadata().queues()].filter(({ name }) => name !== STREAM_NAME))
+    return world.pick([...host.metadata().queues()].filter(({ vhost, name }) => vhost === '/' && name !== STREAM_NAME))
   }
 
   #act(everyMsMax: number, run: () => void): void {
@@ -130,7 +133,7 @@ export class SalvageClients implements ConfirmParts {
 export function watchRepublishing({ directory: { dispatcher } }: SimBroker, ledger: SalvageLedger): void {
   const publish = dispatcher.publish.bind(dispatcher)
   dispatcher.publish = (targets, count, message, tracker, seqNo) => {
-    // The probes that follow the workload have vhosts of their own.
+    // The probes have vhosts of their own.
     const queue = targets[0]?.record.vhost === '/' ? targets[0].record.name : undefined
     if (tracker === undefined || tracker instanceof SalvageClients || queue === undefined)
       return publish(targets, count, message, tracker, seqNo)

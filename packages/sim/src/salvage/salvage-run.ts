@@ -2,18 +2,22 @@
  * One seed of partitions under `autoheal`. Both sides serve clients, and one wins. The losing nodes join it and
  * republish the messages that only they hold, under crashes, refusals and alarms. At the end no salvaged message may be
  * left, and the queues are drained. The queues are classic, mirrored or quorum queues, and a stream has named
- * publishers (`SalvageStream`).
+ * publishers (`SalvageStream`). A `LossProbe` takes part in the last partition. Some runs have only the probe.
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueName, VhostName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, isStream } from '@warren/model'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import { LossProbe } from '../losses/loss-probe.ts'
+import { KIND_COUNT } from '../losses/probe-queues.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { SalvageClients, watchRepublishing } from './salvage-clients.ts'
 import { SalvageLedger, type SideName } from './salvage-ledger.ts'
-import { SalvageStream } from './salvage-stream.ts'
+import { keepRepublishing, redundantNodes, removeNode } from './salvage-operator.ts'
+import { isRepublished, SalvageStream } from './salvage-stream.ts'
 import { takeAll } from './take-all.ts'
 
 const OLD_FLAGS = ['policies', 'mirrored_queues', 'forced_lineage']
@@ -28,41 +32,77 @@ const FAULTS_MS_MAX = 20_000
 const CLIENTS_LINGER_MS = 2_000
 /** A multiple of the longest pause between two attempts to republish. */
 const SALVAGE_MS_MAX = 1_200_000
+/** Without faults, republishing has reached the limits of the queues after this time. */
+const REPUBLISH_MS = 1_500
+/** About the time until the nodes notice that a partition has healed. */
+const BUSY_MS = 500
+
+interface SalvagePlan {
+  /** An old version has neither streams nor quorum queues, and gets no loss probe. */
+  readonly isOldVersion: boolean
+  /** Whether clients use other queues than those of the loss probe. */
+  readonly hasWork: boolean
+  readonly salvage: 'republish' | 'keep'
+  /** No faults but the cut. */
+  readonly isOrderly: boolean
+  /** Whether the last partition lasts for a day. */
+  readonly lastsDay: boolean
+  /** Whether a node that has no message alone fails for good after the merge. */
+  readonly removesNode: boolean
+}
+
+function drawPlan(world: World): SalvagePlan {
+  const hasWork = world.chance(0.5)
+  const isOldVersion = hasWork && world.chance(0.2)
+  const removesNode = !hasWork && world.chance(0.4)
+  return {
+    isOldVersion,
+    hasWork,
+    salvage: !hasWork && world.chance(0.4) ? 'keep' : 'republish',
+    isOrderly: removesNode || world.chance(0.3),
+    lastsDay: !removesNode && world.chance(0.25),
+    removesNode,
+  }
+}
 
 interface SalvageRunReport {
   readonly [name: string]: number
 }
 
 export class SalvageRun {
+  readonly plan: SalvagePlan
   readonly #world: World
   readonly #cluster: SimCluster
   readonly #ledger: SalvageLedger
   readonly #names: readonly QueueName[]
-  readonly #flags: readonly string[]
-  /** Undefined with the feature flags of an old version, which has neither streams nor quorum queues. */
+  readonly #probe: LossProbe | undefined
   readonly #stream: SalvageStream | undefined
   readonly #takeChance: number
-  /** No faults but the cut. */
-  readonly #isOrderly: boolean
   /** The side of each node. A node keeps it after the cut has healed, until its next start. */
   readonly #sides = new Map<NodeId, SideName>()
   #round = 0
+  /** Clients publish at their full rate around each cut and merge, and slowly while the run only waits. */
+  #busyUntilMs = 0
   /** A partition began before the messages of the previous one were republished. */
   #haveRoundsOverlapped = false
   #isCut = false
   #isOver = false
-  readonly #counts = { forks: 0, kept: 0, crashes: 0, deletions: 0 }
+  readonly #counts = { forks: 0, kept: 0, crashes: 0, deletions: 0, removals: 0 }
 
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
+    this.plan = drawPlan(world)
+    const { isOldVersion, hasWork, salvage } = this.plan
     this.#world = world
-    this.#cluster = new SimCluster(world, AUTOHEAL_SETTINGS)
+    this.#cluster = new SimCluster(world, { ...AUTOHEAL_SETTINGS, salvage })
     this.#ledger = new SalvageLedger(world)
-    this.#names = Array.from({ length: 1 + world.random.below(4) }, (_, number) => `q${number}` as QueueName)
-    this.#flags = world.chance(0.8) ? FEATURE_FLAG_NAMES : OLD_FLAGS
-    this.#stream = this.#flags === OLD_FLAGS ? undefined : new SalvageStream(world, this.#cluster)
+    this.#names = Array.from(
+      { length: hasWork ? 1 + world.random.below(4) : 0 },
+      (_, number) => `q${number}` as QueueName,
+    )
+    this.#probe = isOldVersion ? undefined : new LossProbe(world, this.#cluster, hasWork ? 2 : KIND_COUNT, 1)
+    this.#stream = isOldVersion || !hasWork ? undefined : new SalvageStream(world, this.#cluster)
     this.#takeChance = world.pick([0, 0.2, 0.8]) ?? 0
-    this.#isOrderly = world.chance(0.3)
   }
 
   run(): Promise<SalvageRunReport> {
@@ -71,24 +111,34 @@ export class SalvageRun {
 
   async #runWorkload(): Promise<SalvageRunReport> {
     const [world, cluster] = [this.#world, this.#cluster]
-    const size = world.pick([2, 2, 3, 3, 4, 5])
-    await cluster.form({ featureFlags: this.#flags, onServing: (host) => this.#serve(host) }, size)
+    const { isOldVersion, hasWork, salvage, removesNode } = this.plan
+    world.note('plan', this.plan)
+    const size = world.pick(removesNode ? [3, 4, 5] : [2, 2, 3, 3, 4, 5])
+    const featureFlags = isOldVersion ? OLD_FLAGS : FEATURE_FLAG_NAMES
+    await cluster.form({ featureFlags, onServing: (host) => this.#serve(host) }, size)
     this.#stream?.declare()
     await this.#declareMissing()
     this.#stream?.startPublishers(() => this.#isOver)
-    await cluster.pass(world.between(300, 1_500))
-    const rounds = world.chance(0.3) ? 2 : 1
-    while (this.#round < rounds) await this.#partition()
+    const rounds = hasWork && world.chance(0.3) ? 2 : 1
+    while (this.#round < rounds) await this.#partition(this.#round === rounds - 1 ? this.#probe : undefined)
     await cluster.poll('all nodes serve', SERVE_MS_MAX, () => cluster.areServing())
     await this.#declareMissing()
     const startMs = world.nowMs
     world.schedule(CLIENTS_LINGER_MS, () => {
       this.#isOver = true
     })
+    if (salvage === 'keep') keepRepublishing(world, cluster)
+    await cluster.poll(
+      'republishing has begun',
+      SERVE_MS_MAX,
+      () => world.nowMs > startMs + REPUBLISH_MS || this.#isAllPublished(),
+    )
+    await this.#probe?.makeCapacity(this.#nodes)
     await cluster.poll('all salvaged messages are republished', SALVAGE_MS_MAX, () => this.#isAllPublished())
     const recoveryMs = world.nowMs - startMs
     this.#isOver = true
-    await cluster.pass(2_000)
+    if (hasWork) await cluster.pass(2_000)
+    await this.#probe?.finish(this.#nodes, { cause: 'SIM-LOSS-1, SIM-LOSS-2: the merge and republishing' })
     await this.#drain()
     await this.#stream?.check()
     const { published, confirmed, failed, given, again } = this.#ledger
@@ -97,9 +147,14 @@ export class SalvageRun {
     return { seed: world.seed, events: world.ran, ...world.dormancy, rounds, ...counts, checkedAfterFork, recoveryMs }
   }
 
+  get #nodes(): readonly SimNode[] {
+    return [...this.#cluster.nodes.values()]
+  }
+
   #serve(host: SimBroker): void {
     if (!this.#isCut) this.#sides.set(host.id, `all ${this.#round}`)
     for (const { messages } of host.salvager?.facts() ?? []) this.#counts.kept += messages
+    if (!this.plan.hasWork) return
     watchRepublishing(host, this.#ledger)
     new SalvageClients(host.nextName('p'), {
       world: this.#world,
@@ -108,6 +163,7 @@ export class SalvageRun {
       takeChance: this.#takeChance,
       side: () => this.#sideOf(host),
       isOver: () => this.#isOver,
+      isSlow: () => this.#world.nowMs > this.#busyUntilMs,
     })
   }
 
@@ -129,7 +185,7 @@ export class SalvageRun {
     const { metadata } = this.#cluster
     const sync = { 'ha-sync-mode': world.chance(0.8) ? 'automatic' : 'manual' }
     const mirroring = world.pick([{ 'ha-mode': 'all' }, { 'ha-mode': 'all' }, { 'ha-mode': 'exactly', 'ha-params': 2 }])
-    const isQuorum = this.#flags !== OLD_FLAGS && world.chance(0.35)
+    const isQuorum = !this.plan.isOldVersion && world.chance(0.35)
     if (!isQuorum && world.chance(0.8)) {
       metadata.propose({
         kind: 'setPolicy',
@@ -149,9 +205,11 @@ export class SalvageRun {
   }
 
   /** Cuts the cluster, lets both sides continue, heals it, and starts salvage under faults. */
-  async #partition(): Promise<void> {
+  async #partition(probe: LossProbe | undefined): Promise<void> {
     const [world, cluster] = [this.#world, this.#cluster]
     await cluster.poll('all nodes serve', SERVE_MS_MAX, () => cluster.areServing())
+    await probe?.start(this.#nodes)
+    await this.#work(world.between(100, 600))
     const ids = [...cluster.nodes.keys()]
     const drawn = ids.filter(() => world.chance(0.5))
     const part = drawn.length === 0 || drawn.length === ids.length ? [cluster.pickNode()] : drawn
@@ -167,18 +225,40 @@ export class SalvageRun {
     cluster.isolate(part)
     const areFaultsEarly = world.chance(EARLY_FAULTS_CHANCE)
     if (!areFaultsEarly) await cluster.poll('both sides serve', SERVE_MS_MAX, () => this.#haveForked())
+    // After a crash, a side may fork and merge again. Its duplicates would make the probe's publishes exceed a limit.
+    const left = this.#nodes.filter(({ id }) => !part.includes(id))
+    const right = this.#nodes.filter(({ id }) => part.includes(id))
+    if (!areFaultsEarly) for (const [name, side] of Object.entries({ left, right })) await probe?.useSide(name, side)
     const faults = this.#faultsUntil(world.nowMs + FAULTS_MS_MAX)
     await cluster.pass((areFaultsEarly ? GO_ALONE_MS : 0) + world.between(300, 2_500))
     if (world.chance(0.15)) this.#deleteOnOneSide()
-    await cluster.pass(world.between(100, 800))
+    if (this.plan.lastsDay) probe?.skipDay()
+    await this.#work(world.between(100, 800))
     const haveBothConfirmed = [...this.#sides.values()].every((side) => this.#ledger.confirmingSides.has(side))
     if (haveBothConfirmed && (!areFaultsEarly || this.#haveForked())) this.#counts.forks += 1
+    const redundant = this.plan.removesNode ? [left, right].flatMap(redundantNodes) : []
     world.note('heal')
     this.#isCut = false
     cluster.network.healAll()
     await cluster.poll('the sides have merged', SERVE_MS_MAX, () => cluster.areServing())
-    await cluster.pass(world.between(0, 3_000))
+    await this.#removeOneOf(redundant)
+    await this.#work(0)
+    await cluster.pass(world.between(0, this.plan.isOrderly ? 1_000 : 3_000))
     faults.isOver = true
+  }
+
+  /** Lets clients publish at their full rate for this time, and during the start of the next step. */
+  async #work(ms: number): Promise<void> {
+    this.#busyUntilMs = this.#world.nowMs + ms + BUSY_MS
+    await this.#cluster.pass(ms)
+  }
+
+  /** The node's saved messages may still wait, or be partly republished. */
+  async #removeOneOf(candidates: readonly SimNode[]): Promise<void> {
+    const node = this.#world.pick(redundantNodes(this.#nodes).filter((each) => candidates.includes(each)))
+    if (node === undefined) return
+    this.#counts.removals += 1
+    await removeNode(this.#cluster, node)
   }
 
   /** Whether all nodes serve, and no two sides share a lineage. A crash may keep a side from continuing alone. */
@@ -193,7 +273,7 @@ export class SalvageRun {
   #deleteOnOneSide(): void {
     const { hosts } = this.#cluster
     const host = this.#world.pick(hosts.filter(({ service }) => service.isLeader))
-    const queue = this.#world.pick([...(host?.metadata().queues() ?? [])].filter((each) => !isStream(each)))
+    const queue = this.#world.pick([...(host?.metadata().queues(VHOST) ?? [])].filter((each) => !isStream(each)))
     if (host === undefined || queue === undefined || !this.#haveForked()) return
     const side = this.#sideOf(host)
     this.#counts.deletions += 1
@@ -206,7 +286,7 @@ export class SalvageRun {
   /** Nodes crash and come back, publishes are refused, alarms block. */
   #faultsUntil(endMs: number): { isOver: boolean } {
     const [world, cluster] = [this.#world, this.#cluster]
-    const faults = { isOver: this.#isOrderly }
+    const faults = { isOver: this.plan.isOrderly }
     const next = (): void => {
       if (faults.isOver || world.nowMs > endMs) return
       const node = world.pick([...cluster.nodes.values()])
@@ -233,15 +313,15 @@ export class SalvageRun {
   }
 
   #isAllPublished(): boolean {
-    for (const { application } of this.#cluster.nodes.values())
-      if (application?.salvager?.facts().length !== 0) return false
-    return this.#stream?.isRepublished ?? true
+    return this.#nodes.every(
+      ({ application }) => application?.salvager?.facts().length === 0 && isRepublished(application),
+    )
   }
 
   async #drain(): Promise<void> {
     const isOrdered = (side: SideName): boolean =>
-      this.#isOrderly || !this.#haveRoundsOverlapped || side.endsWith(` ${this.#round}`)
-    for (const record of this.#cluster.newestMetadata.queues()) {
+      this.plan.isOrderly || !this.#haveRoundsOverlapped || side.endsWith(` ${this.#round}`)
+    for (const record of this.#cluster.newestMetadata.queues(VHOST)) {
       if (isStream(record)) continue
       const local = this.#cluster.nodes.get(record.leader)?.application?.directory.localQueue(record.uid)
       if (local === undefined) throw this.#world.fail(`${record.leader} does not lead queue ${record.name}`)

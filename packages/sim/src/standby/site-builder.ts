@@ -16,6 +16,8 @@ export class SiteBuilder {
   readonly #siteCheck: SiteCheck
   readonly #safety: ClusterSafety
   readonly #onStandby: (host: SimBroker) => void
+  /** Otherwise the clocks differ by minutes, and the times in dry runs promise little. */
+  readonly #hasSynchronisedClocks: boolean
   /** By the id of the node. */
   readonly #watches = new Map<string, RaftWatch>()
 
@@ -33,6 +35,7 @@ export class SiteBuilder {
     this.#siteCheck = siteCheck
     this.#safety = safety
     this.#onStandby = onStandby
+    this.#hasSynchronisedClocks = world.chance(0.7)
     cluster.control.onSend = (from, _to, message) => {
       const sender = this.#watches.get(from)
       if (sender === undefined) return
@@ -43,16 +46,18 @@ export class SiteBuilder {
 
   /** The nodes are named after their site: `e1`, `e2`. Resolves once all of them have started. */
   async add(site: string, roles: readonly MemberRole[]): Promise<void> {
-    for (const [index, role] of roles.entries()) this.#start(`${site[0]}${index + 1}`, site, role)
+    const before = [...this.#watches.keys()].filter((name) => name[0] === site[0]).length
+    for (const [index, role] of roles.entries()) this.#start(`${site[0]}${before + index + 1}`, site, role)
     await this.#cluster.poll(`the site ${site} has joined`, 60_000, () => this.#cluster.areServing())
   }
 
   /** Allows these nodes to begin a lineage until `promote` has ended. */
-  async whilePromoting(nodes: readonly SimNode[], promote: () => Promise<void>): Promise<void> {
+  async whilePromoting<Report>(nodes: readonly SimNode[], promote: () => Promise<Report>): Promise<Report> {
     const watches = nodes.flatMap(({ id }) => this.#watches.get(id) ?? [])
     for (const watch of watches) watch.isPromoting = true
-    await promote()
+    const report = await promote()
     for (const watch of watches) watch.isPromoting = false
+    return report
   }
 
   #start(name: string, site: string, role: MemberRole): void {
@@ -76,6 +81,7 @@ export class SiteBuilder {
     })
     this.#watches.set(name, watch)
     this.#sites.add(node, site)
+    if (this.#hasSynchronisedClocks) node.process.synchroniseClock()
     node.start()
   }
 }

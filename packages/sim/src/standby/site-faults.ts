@@ -74,6 +74,17 @@ export class SiteFaults {
     this.#add('disaster', this.#sites.primary, 0, () => {})
   }
 
+  /** The node fails for good. */
+  breakNode(node: SimNode): void {
+    this.#add(`break ${node.id}`, [node], 0, () => {})
+    node.break()
+  }
+
+  /** Call it before time is skipped, which every node experiences as a stall. */
+  suspendAll(): void {
+    this.#add('suspension', this.#sites.all, 0, () => {})
+  }
+
   /** Takes the whole standby site away, in one of three ways. */
   loseStandby(lengthMs: number): void {
     const way = this.#world.random.below(3)

@@ -4,9 +4,12 @@
  * SIM-STANDBY-15 A promotion is refused while the primary site answers, and without force.
  * SIM-STANDBY-16 The lag recovers once the faults have ended.
  */
-import type { PromotionRequest, PromotionResult } from '@warren/cluster'
+import type { ForgetError, PromotionReport, PromotionRequest, PromotionResult } from '@warren/cluster'
+import type { Result } from '@warren/kernel'
+import { previewRemoval, type RemovalPreview } from '@warren/model'
 import type { SavedList } from '@warren/salvage'
 import { promoteSite } from '@warren/server/lifecycle'
+import type { SwitchoverPlan } from '@warren/standby'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -17,9 +20,14 @@ import type { Sites } from './scenario/sites.ts'
 const COMMAND_MS_MAX = 20_000
 /** Includes a round that times out. */
 const CATCH_UP_MS_MAX = 10_000
+/** A node repeats a failed comparison of a stream, and a search for capacity in it, after 30 seconds. */
+const SALVAGE_MS_MAX = COMMAND_MS_MAX + 30_000
 const RETRY_MS = 100
 /** The target of the lag under load. */
 const LAG_MS_MAX = 2_000
+/** Without faults, republishing has reached the limits of the queues after this time. */
+const REPUBLISH_MS = 1_500
+const DRY_RUN: PromotionRequest = { isForced: false, isDryRun: true }
 const FORCED: PromotionRequest = { isForced: true, isDryRun: false }
 
 export class SiteOperator {
@@ -31,6 +39,7 @@ export class SiteOperator {
     refusedPromotions: 0,
     withoutLag: 0,
     saved: 0,
+    removals: 0,
   }
   readonly #world: World
   readonly #cluster: SimCluster
@@ -60,9 +69,23 @@ export class SiteOperator {
     }
   }
 
-  async awaitShortLag(): Promise<void> {
+  get copiedUntilMs(): number {
+    return this.#copiedUntilMs
+  }
+
+  awaitShortLag(): Promise<void> {
+    return this.#awaitLag(() => this.#world.nowMs - LAG_MS_MAX)
+  }
+
+  /** Waits until the standby site has every message that is confirmed now. */
+  awaitCopy(): Promise<void> {
+    const { nowMs } = this.#world
+    return this.#awaitLag(() => nowMs)
+  }
+
+  async #awaitLag(wantedMs: () => number): Promise<void> {
     const world = this.#world
-    for (const deadlineMs = world.nowMs + CATCH_UP_MS_MAX; world.nowMs - this.#copiedUntilMs > LAG_MS_MAX; ) {
+    for (const deadlineMs = world.nowMs + CATCH_UP_MS_MAX; this.#copiedUntilMs < wantedMs(); ) {
       await this.#cluster.pass(RETRY_MS)
       if (world.nowMs < deadlineMs) continue
       const lags = this.#sites.running(this.#sites.primary).map(({ standby }) => standby?.status().lag)
@@ -73,6 +96,10 @@ export class SiteOperator {
   /** Whether the primary site's metadata shows a switchover. */
   get phase(): 'copying' | 'paused' | undefined {
     return this.#sites.running(this.#sites.primary)[0]?.metadata().sites.switchover?.phase
+  }
+
+  planSwitchover(): Promise<SwitchoverPlan | undefined> {
+    return this.#ask(this.#sites.all, ({ standby }) => standby?.planSwitchover({ isForced: false }))
   }
 
   /** Asks any node once. The command may be refused, or be lost with its node. */
@@ -94,8 +121,11 @@ export class SiteOperator {
     if (result?.error.kind === 'primaryAnswers') this.counts.refusedPromotions += 1
   }
 
-  /** Repeats the command until these nodes are the primary site. A switchover may achieve that first. */
-  async promote(nodes: readonly SimNode[]): Promise<void> {
+  /**
+   * Repeats the command until these nodes are the primary site, and returns the report of its last dry run. There is
+   * none if a switchover achieves that first.
+   */
+  async promote(nodes: readonly SimNode[]): Promise<PromotionReport | undefined> {
     const [world, sites] = [this.#world, this.#sites]
     const isPrimary = (): boolean =>
       nodes.some((node) => sites.isPrimary(node)) &&
@@ -105,10 +135,42 @@ export class SiteOperator {
     if (unforced?.ok === true && unforced.value.kind === 'promoted')
       world.fail('SIM-STANDBY-15: a promotion was accepted without force')
 
+    let report: PromotionReport | undefined
     for (const deadlineMs = world.nowMs + COMMAND_MS_MAX; !isPrimary(); await this.#cluster.pass(RETRY_MS)) {
       if (world.nowMs > deadlineMs) world.fail('the standby site cannot be promoted')
-      await this.#promote(FORCED, nodes, isPrimary)
+      const dryRun = await this.#promote(DRY_RUN, nodes, isPrimary)
+      if (dryRun?.ok === true && dryRun.value.kind === 'dryRun') report = dryRun.value.report
+      if (report !== undefined) await this.#promote(FORCED, nodes, isPrimary)
     }
+    return report
+  }
+
+  /** The dry run of `forget`. Call it while the primary site serves. */
+  async previewRemoval({ id }: SimNode): Promise<RemovalPreview> {
+    const result = await this.#ask(this.#sites.primary, (host) => previewRemoval(host.metadata(), id, async () => {}))
+    return result?.ok === true
+      ? result.value
+      : this.#world.fail(`no dry run of removing ${id}: ${JSON.stringify(result)}`)
+  }
+
+  /** Removes a node that has failed for good. */
+  async forget(node: SimNode): Promise<void> {
+    const [world, sites] = [this.#world, this.#sites]
+    const wasStandby = !sites.isPrimary(node)
+    for (const deadlineMs = world.nowMs + COMMAND_MS_MAX; ; await this.#cluster.pass(RETRY_MS)) {
+      const result = await this.#ask(
+        sites.primary,
+        ({ service }) => new Promise<Result<undefined, ForgetError>>((resolve) => service.forget(node.id, resolve)),
+      )
+      world.note('forget', node.id, result)
+      if (result?.ok === true || result?.error.kind === 'notMember') break
+      if (world.nowMs > deadlineMs) world.fail(`${node.id} cannot be removed: ${JSON.stringify(result)}`)
+    }
+
+    this.counts.removals += 1
+    sites.remove(node)
+    this.#cluster.nodes.delete(node.id)
+    if (wasStandby) this.#copiedUntilMs = Number.NEGATIVE_INFINITY
   }
 
   /** Waits until every node has compared its messages with the new site's, and returns the number that are listed. */
@@ -124,19 +186,29 @@ export class SiteOperator {
     return count
   }
 
-  async resolveSavedMessages(command: 'republish' | 'discard'): Promise<void> {
+  dryRun(command: 'republish' | 'discard'): Promise<SavedList> {
+    return this.#repeat(`the dry run to ${command} is complete`, command, () => true, { isDryRun: true })
+  }
+
+  /** `makeCapacity` is called when only messages should be left that do not fit into their queues. */
+  async resolveSavedMessages(command: 'republish' | 'discard', makeCapacity: () => Promise<void>): Promise<void> {
+    const isEmpty = ({ entries }: SavedList): boolean => entries.length === 0
     await this.#repeat(`the nodes take the command to ${command}`, command, () => true)
-    await this.#repeat('no saved message is left', 'list', ({ entries }) => entries.length === 0)
+    const untilMs = this.#world.nowMs + REPUBLISH_MS
+    await this.#repeat('the command has taken effect', 'list', (list) => isEmpty(list) || this.#world.nowMs > untilMs)
+    await makeCapacity()
+    await this.#repeat('no saved message is left', 'list', isEmpty)
   }
 
   async #repeat(
     what: string,
     command: 'list' | 'republish' | 'discard',
     isDone: (list: SavedList) => boolean,
+    options = { isDryRun: false },
   ): Promise<SavedList> {
-    const deadlineMs = this.#world.nowMs + COMMAND_MS_MAX
+    const deadlineMs = this.#world.nowMs + SALVAGE_MS_MAX
     for (;;) {
-      const result = await this.#ask(this.#sites.all, ({ savedMessages }) => savedMessages?.[command]({}))
+      const result = await this.#ask(this.#sites.all, ({ savedMessages }) => savedMessages?.[command]({}, options))
       const list = result?.ok === true ? result.value : undefined
       if (list?.unanswered.length === 0 && isDone(list)) {
         this.#world.note(
@@ -147,7 +219,7 @@ export class SiteOperator {
         return list
       }
       if (this.#world.nowMs > deadlineMs)
-        this.#world.fail(`not within ${COMMAND_MS_MAX} ms: ${what}: ${JSON.stringify(result)}`)
+        this.#world.fail(`not within ${SALVAGE_MS_MAX} ms: ${what}: ${JSON.stringify(result)}`)
       await this.#cluster.pass(RETRY_MS)
     }
   }

@@ -2,14 +2,17 @@
  * One seed of the standby workload: two sites of real nodes, whose clients pass work through chains of queues. A run is
  * a few episodes: outages of the standby site, switchovers, and disasters with a promotion and the old site's return.
  * An audit then lets the work finish, and collects the results. The rules are in `checks/` and `site-operator.ts`.
+ * Loss probes (`site-losses.ts`) run beside the work. Many runs have only them, and may also remove a node.
  *
  * SIM-STANDBY-17 The old site stops serving once it reaches the promoted one.
  */
+import type { PromotionReport } from '@warren/cluster'
 import { assertNever } from '@warren/kernel'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { LOSS_VHOST } from '../losses/probe-queues.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { AnswerCheck } from './checks/answer-check.ts'
@@ -17,21 +20,25 @@ import { DeliveryCheck } from './checks/delivery-check.ts'
 import { OffsetCheck } from './checks/offset-check.ts'
 import { Receipts } from './checks/receipts.ts'
 import { SiteCheck } from './checks/site-check.ts'
+import { startSwitchoverCheck } from './checks/switchover-check.ts'
 import { WorkLedger } from './checks/work-ledger.ts'
 import { Applications } from './clients/applications.ts'
 import type { ClientContext } from './clients/client-context.ts'
+import { NodeRemovals } from './node-removals.ts'
 import { SiteHistory, type Tenure } from './scenario/site-history.ts'
 import { SITE_NAMES, Sites } from './scenario/sites.ts'
 import {
   type Disaster,
   drawStandbyPlan,
   type Episode,
+  type Outage,
   type StandbyPlan,
   type Switchover,
 } from './scenario/standby-plan.ts'
 import { declareQueues, STREAMS } from './scenario/work-plan.ts'
 import { SiteBuilder } from './site-builder.ts'
 import { SiteFaults } from './site-faults.ts'
+import { OLD_SITE, SiteLosses } from './site-losses.ts'
 import { SiteOperator } from './site-operator.ts'
 
 const TICK_MS_MAX = 80
@@ -59,6 +66,8 @@ export class StandbyRun {
   readonly #operator: SiteOperator
   readonly #siteCheck: SiteCheck
   readonly #builder: SiteBuilder
+  readonly #losses: SiteLosses
+  readonly #removals: NodeRemovals
   readonly #receipts = new Receipts()
   readonly #context: ClientContext
   readonly #applications: Applications
@@ -81,6 +90,16 @@ export class StandbyRun {
     this.#operator = new SiteOperator(world, cluster, sites, history)
     this.#siteCheck = new SiteCheck(world, cluster, sites, history)
     this.#builder = new SiteBuilder(world, cluster, sites, this.#siteCheck, (host) => this.#standbyStarted(host))
+    this.#losses = new SiteLosses(world, cluster, sites, plan.hasWork)
+    this.#removals = new NodeRemovals({
+      world,
+      cluster,
+      sites,
+      builder: this.#builder,
+      faults: this.#faults,
+      operator: this.#operator,
+      losses: this.#losses,
+    })
     this.#context = {
       world,
       history,
@@ -109,6 +128,7 @@ export class StandbyRun {
     await this.#audit()
     await this.#operator.awaitShortLag()
     const recoveryMs = world.nowMs - healedMs
+    await this.#losses.finish('SIM-LOSS-1: at the end')
     await cluster.checkStoredTotals()
     this.#applications.end()
     this.#history.failures.open(world.nowMs) // The probes break lanes, while delayed messages can still reach the workers.
@@ -130,16 +150,14 @@ export class StandbyRun {
   }
 
   async #setUp(): Promise<void> {
-    const [world, cluster, { roles, hasBacklog, coversAllVhosts }] = [this.#world, this.#cluster, this.plan]
+    const [world, cluster, { roles, hasWork, hasBacklog, coversAllVhosts }] = [this.#world, this.#cluster, this.plan]
     await this.#builder.add(SITE_NAMES[0], roles[0])
     if (!hasBacklog) await this.#builder.add(SITE_NAMES[1], roles[1])
-    if (!coversAllVhosts) cluster.metadata.propose({ kind: 'setStandbyVhosts', vhosts: [VHOST] })
-    declareQueues(
-      world,
-      cluster.metadata,
-      this.#sites.primary.map(({ id }) => id),
-    )
-    await cluster.settle('all nodes know the queues')
+    const vhosts = world.chance(0.7) ? [VHOST, LOSS_VHOST] : [VHOST]
+    if (!coversAllVhosts) cluster.metadata.propose({ kind: 'setStandbyVhosts', vhosts })
+    const leaders = this.#sites.primary.map(({ id }) => id)
+    if (hasWork) declareQueues(world, cluster.metadata, leaders)
+    await this.#losses.ensureProbe()
 
     world.repeat(
       TICK_MS_MAX,
@@ -165,7 +183,7 @@ export class StandbyRun {
     this.#siteCheck.check()
     this.#context.answers.check()
     this.#operator.readLag()
-    this.#applications.act()
+    if (this.plan.hasWork) this.#applications.act()
   }
 
   #standbyStarted(host: SimBroker): void {
@@ -189,10 +207,11 @@ export class StandbyRun {
 
   async #play(episode: Episode): Promise<void> {
     this.#world.note('episode', episode)
+    await this.#losses.ensureProbe()
     this.#context.activity = 'work'
     switch (episode.kind) {
       case 'outage':
-        await this.#loseStandby()
+        await this.#loseStandby(episode)
         break
       case 'switchover':
         await this.#switchOver(episode)
@@ -200,18 +219,30 @@ export class StandbyRun {
       case 'disaster':
         await this.#survive(episode)
         break
+      case 'removal':
+        await this.#removals.play(episode)
+        await this.#recover()
+        await this.#losses.checkSometimes('SIM-LOSS-1, SIM-LOSS-2: the removal of a node')
+        break
       default:
         assertNever(episode)
     }
   }
 
-  async #loseStandby(): Promise<void> {
+  async #loseStandby({ lastsDay }: Outage): Promise<void> {
     const lengthMs = this.#world.between(300, 2_500)
     this.#faults.loseStandby(lengthMs)
     this.#faults.begin('standby')
-    await this.#work(lengthMs)
+    await this.#losses.probe.publish(this.#sites.primary)
+    await this.#work(lastsDay ? lengthMs / 2 : lengthMs)
+    if (lastsDay) this.#skipDay()
     await this.#recover()
     await this.#operator.awaitShortLag()
+  }
+
+  #skipDay(): void {
+    this.#faults.suspendAll()
+    this.#losses.probe.skipDay()
   }
 
   async #switchOver({ faults, isCancelled }: Switchover): Promise<void> {
@@ -219,6 +250,10 @@ export class StandbyRun {
     const before = this.#history.current
     const hasEnded = (): boolean => this.#history.current !== before
     await operator.awaitShortLag()
+    const checkDeletions =
+      faults === 'none' && !isCancelled
+        ? await startSwitchoverCheck(world, cluster, this.#sites.primary, () => operator.planSwitchover())
+        : undefined
     await operator.beginSwitchover()
 
     // The faults begin in any phase, and one crash meets the change of roles itself.
@@ -238,26 +273,42 @@ export class StandbyRun {
       () => hasEnded() || (cluster.isSettled() && operator.phase === undefined),
     )
     await this.#recover()
+    checkDeletions?.()
+    await this.#losses.checkSometimes('SIM-LOSS-2: the dry run of the switchover')
   }
 
   async #survive(disaster: Disaster): Promise<void> {
     const world = this.#world
     if (world.chance(0.3)) await this.#promoteInVain()
     const [oldSite, newSite] = [this.#sites.primary, this.#sites.standby]
+    const { probe } = this.#losses
+    probe.startWorker(oldSite)
     await this.#leadUpTo(disaster)
+    probe.stopWorker()
 
     world.note('disaster', disaster.primary)
     const reconnect = this.#sites.cut(this.#sites.link)
     this.#faults.strikeSite()
     this.#faults.heal()
+    if (disaster.primary === 'cutOff' || world.chance(0.7)) await probe.useSide(OLD_SITE, oldSite)
+    const lostNode = disaster.lostNode && this.#removals.loseNode(disaster.lostNode.site)
     if (disaster.primary === 'dead') for (const node of oldSite) node.crash()
     await this.#work(world.between(0, 300))
 
-    await this.#promote(newSite, disaster)
-    await this.#audit()
+    this.#losses.promoted(await this.#promote(newSite, disaster))
+    const awaitedNode = disaster.lostNode?.removal === 'after' ? lostNode : undefined
+    if (lostNode !== undefined && awaitedNode === undefined) await this.#operator.forget(lostNode)
+    if (disaster.lastsDay) this.#skipDay()
+    if (awaitedNode === undefined) await this.#audit()
+    await this.#losses.usePromotedSite()
 
     reconnect()
     await this.#bringBack(oldSite, disaster)
+    if (awaitedNode !== undefined) {
+      await this.#cluster.pass(world.between(0, 2 * STEP_DOWN_MS_MAX))
+      await this.#operator.forget(awaitedNode)
+    }
+    await this.#recover()
     await this.#resolveSavedMessages(disaster)
   }
 
@@ -268,13 +319,14 @@ export class StandbyRun {
     await this.#operator.promoteInVain()
   }
 
-  async #promote(newSite: readonly SimNode[], { laterFaults }: Disaster): Promise<void> {
+  async #promote(newSite: readonly SimNode[], { laterFaults }: Disaster): Promise<PromotionReport | undefined> {
     this.#faults.begin(laterFaults === 'none' ? 'none' : 'standby')
-    await this.#builder.whilePromoting(newSite, () => this.#operator.promote(newSite))
+    const dryRun = await this.#builder.whilePromoting(newSite, () => this.#operator.promote(newSite))
 
     this.#faults.begin(laterFaults)
     await this.#cluster.pass(this.#world.between(100, 900))
     this.#faults.heal()
+    return dryRun
   }
 
   /** The link works again. Clients use the old site for as long as it accepts them. */
@@ -293,23 +345,25 @@ export class StandbyRun {
 
     this.#faults.begin(laterFaults)
     if (laterFaults !== 'none') await cluster.pass(world.between(0, 1_500))
-    await this.#recover()
   }
 
   async #resolveSavedMessages({ laterFaults, savedMessages }: Disaster): Promise<void> {
     const [world, operator, faults] = [this.#world, this.#operator, this.#faults]
     const { promotion } = this.#history.current
     await operator.awaitSavedMessages()
+    const dryRun = await operator.dryRun(savedMessages)
     if (promotion !== undefined && savedMessages === 'republish') promotion.republishedAtMs = world.nowMs
 
     faults.begin(laterFaults)
     const crash = world.schedule(world.between(0, 600), () => faults.crashAny())
     const healing = world.schedule(world.between(300, 1_000), () => faults.heal())
-    await operator.resolveSavedMessages(savedMessages)
+    await operator.resolveSavedMessages(savedMessages, () => this.#losses.probe.makeCapacity(this.#sites.primary))
     for (const event of [crash, healing]) event.run = undefined
 
     this.#context.ledger.resolveStranded(savedMessages === 'republish' ? 'republished' : 'discarded')
     await this.#recover()
+    if (savedMessages === 'discard') await this.#losses.discarded(dryRun)
+    else await this.#losses.finish('SIM-LOSS-1, SIM-LOSS-2: the return of the old site and republishing')
   }
 
   /** The work and the faults before a disaster. The link often fails for some nodes before it fails for all. */
@@ -342,6 +396,7 @@ export class StandbyRun {
   async #audit(): Promise<void> {
     const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#context]
     await cluster.poll('the primary site is ready', RECOVERY_MS_MAX, () => this.#sites.isPrimarySettled())
+    if (!this.plan.hasWork) return
     world.note('audit')
     this.#context.activity = 'audit'
 

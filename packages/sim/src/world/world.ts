@@ -88,6 +88,12 @@ export class World {
     })
   }
 
+  /** Lets time pass without events, as if all machines were suspended. The overdue events then run in their order. */
+  skip(ms: number): void {
+    this.note('skip', ms)
+    this.#nowMs += ms
+  }
+
   /** Notes an event for the failure report. `details` must not change afterwards. */
   note(what: string, ...details: readonly unknown[]): void {
     this.#trace.add(this.#nowMs, what, details)
@@ -153,7 +159,7 @@ export class World {
     const event = this.#events.peek()
     if (event === undefined || event.atMs > untilMs) return 'none'
     this.#events.pop()
-    this.#nowMs = event.atMs
+    this.#nowMs = Math.max(this.#nowMs, event.atMs) // An event is overdue after `skip`.
     if (event.run === undefined) return 'cancelled'
     this.#ran += 1
     try {

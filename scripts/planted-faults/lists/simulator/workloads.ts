@@ -9,6 +9,7 @@ import { SWITCHOVER_FAULTS } from '../operations/switchover.ts'
 import { STANDBY_REPLICA_FAULTS } from '../queues/standby-replicas.ts'
 import { STANDBY_STREAM_FAULTS } from '../standby/streams.ts'
 import { STREAM_FAULTS } from '../streams.ts'
+import { LOSS_RULE_FAULTS } from './loss-rules.ts'
 import { SERVICE_RULE_FAULTS } from './service-rules.ts'
 
 const STANDBY_FAULTS = [...STANDBY_REPLICA_FAULTS, ...STANDBY_STREAM_FAULTS, ...SWITCHOVER_FAULTS]
@@ -29,6 +30,7 @@ function onlyIn(workload: string, file: string, patches: Parameters<typeof fault
 
 export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...SERVICE_RULE_FAULTS,
+  ...LOSS_RULE_FAULTS,
   alsoIn('metadata', 'cluster/sends-raft-messages-before-the-sync'),
   alsoIn('mirror', 'mirror/confirms-without-the-sync-set'),
   alsoIn('quorum', 'mirror/acknowledges-before-the-sync'),

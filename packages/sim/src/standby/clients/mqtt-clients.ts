@@ -16,6 +16,8 @@ import type { ClientContext } from './client-context.ts'
 const TOPIC = 'sensor/value'
 const HOP = { queue: MQTT_SESSION }
 const RETAIN_FLAG = 1
+/** By default, the session would expire in an absence of a day. */
+const CONFIG = { ...DEFAULT_MQTT_CONFIG, sessionExpirySecondsMax: 7 * 86_400 }
 
 /** A connection to one node, which has ended once `link` is undefined. */
 interface Connection {
@@ -122,7 +124,7 @@ export class MqttClients {
 
   #connect(host: SimBroker, clientId: string, isClean: boolean, receive: Receive): Connection {
     const connection: Connection = { host, link: undefined }
-    const site = { host, links: new Set<MqttLink>(), config: DEFAULT_MQTT_CONFIG }
+    const site = { host, links: new Set<MqttLink>(), config: CONFIG }
     const link: MqttLink = new MqttLink(this.#context.world, site, {
       received: (type, flags, body) => {
         if (type === CONNACK && body[1] !== 0) close(connection)

@@ -1,4 +1,5 @@
 /** The nodes of the two sites, and the link between them. */
+import type { Clock } from '@warren/kernel'
 import { COMMIT_QUEUE } from '@warren/model'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -14,6 +15,8 @@ export class Sites {
   readonly #network: SimNetwork
   readonly #history: SiteHistory
   readonly #sites = new Map<SimNode, string>()
+  /** Includes the clocks of removed nodes. */
+  readonly #clocks: Clock[] = []
   /** By `from>to`: the number of faults that cut the direction now. */
   readonly #cuts = new Map<string, number>()
 
@@ -41,6 +44,17 @@ export class Sites {
 
   add(node: SimNode, site: string): void {
     this.#sites.set(node, site)
+    this.#clocks.push(node.process)
+  }
+
+  remove(node: SimNode): void {
+    this.#sites.delete(node)
+  }
+
+  /** The earliest true time at which the wall clock of any node showed `wallMs`. Minus infinity if that is unknown. */
+  earliestTimeOf(wallMs: number | undefined): number {
+    const ageMs = Math.max(...this.#clocks.map((clock) => clock.wallMs())) - (wallMs ?? Number.NEGATIVE_INFINITY)
+    return this.#history.now(this.#history.current).atMs - ageMs
   }
 
   siteOf(node: SimNode): string | undefined {

@@ -9,6 +9,7 @@ export type FaultScope = 'none' | 'standby' | 'both'
 /** The standby site is away or in trouble, while the primary site has no fault. */
 export interface Outage {
   readonly kind: 'outage'
+  readonly lastsDay: boolean
 }
 
 export interface Switchover {
@@ -29,9 +30,19 @@ export interface Disaster {
   /** The faults from the promotion until the old site's messages are republished. */
   readonly laterFaults: FaultScope
   readonly savedMessages: 'republish' | 'discard'
+  /** Whether the old site returns only after a day. */
+  readonly lastsDay: boolean
+  /** A node that never returns. The operator removes it before or after the old site's return. */
+  readonly lostNode?: { readonly site: 'old' | 'new'; readonly removal: 'before' | 'after' }
 }
 
-export type Episode = Outage | Switchover | Disaster
+/** A node fails for good, and is removed. A `newPrimary` fails just after a switchover to its site. */
+export interface Removal {
+  readonly kind: 'removal'
+  readonly node: 'primary' | 'standby' | 'newPrimary'
+}
+
+export type Episode = Outage | Switchover | Disaster | Removal
 
 export interface StandbyPlan {
   /** The roles of the nodes of the site that is the primary at first, and of the other one. */
@@ -39,6 +50,8 @@ export interface StandbyPlan {
   readonly partitionHandling: PartitionHandling
   /** One way. */
   readonly latencyMs: number
+  /** Whether clients pass work through the queues. Otherwise there are only the loss probes, and nodes may be removed. */
+  readonly hasWork: boolean
   readonly coversAllVhosts: boolean
   /** Whether the queues have a backlog when the standby site joins. The first episode then meets the first copy. */
   readonly hasBacklog: boolean
@@ -59,24 +72,44 @@ const SITES: readonly (readonly MemberRole[])[] = [
   ['disc', 'disc', 'ram'],
 ]
 
+/** These keep their quorum without their ram node, or else without any one node. */
+const REDUNDANT_SITES: typeof SITES = [
+  ['disc', 'ram'],
+  ['disc', 'disc', 'disc'],
+  ['disc', 'disc', 'disc'],
+]
+
 export function drawStandbyPlan(world: World): StandbyPlan {
-  const roles = [world.pick(SITES) ?? [], world.pick(SITES) ?? []] as const
+  const hasWork = world.chance(0.4)
+  const episodes = drawEpisodes(world, hasWork)
+  const shrinking = shrinkingSite(episodes)
+  const drawSite = (site: number) => world.pick(site === shrinking ? REDUNDANT_SITES : SITES) ?? []
+  const roles = [drawSite(0), drawSite(1)] as const
   // By default the nodes of a pair continue alone, which gives up guarantees that have nothing to do with the standby.
-  const hasPair = roles.some((site) => site.filter((role) => role === 'disc').length === 2)
+  const hasPair = shrinking !== undefined || roles.some((site) => site.filter((role) => role === 'disc').length === 2)
   return {
     roles,
     partitionHandling: { kind: hasPair || world.chance(0.3) ? 'pauseMinority' : 'auto' },
     latencyMs: world.pick([0, 5, 40]) ?? 0,
-    coversAllVhosts: world.chance(0.6),
+    hasWork,
+    coversAllVhosts: shrinking !== undefined || world.chance(0.6),
     hasBacklog: world.chance(0.4),
     isStandbyDiskTight: world.chance(0.25),
-    episodes: drawEpisodes(world),
+    episodes,
   }
 }
 
-function drawEpisodes(world: World): readonly Episode[] {
+/** The position of the site that must continue with one node less. Only the first episode removes a node. */
+function shrinkingSite([first]: readonly Episode[]): number | undefined {
+  if (first?.kind === 'removal') return { primary: 0, newPrimary: 1, standby: undefined }[first.node]
+  return first?.kind === 'disaster' && first.lostNode !== undefined
+    ? { old: 0, new: 1 }[first.lostNode.site]
+    : undefined
+}
+
+function drawEpisodes(world: World, hasWork: boolean): readonly Episode[] {
   const scope = (): FaultScope => world.pick<FaultScope>(['none', 'standby', 'both', 'both']) ?? 'none'
-  const outage = (): Outage => ({ kind: 'outage' })
+  const outage = (): Outage => ({ kind: 'outage', lastsDay: world.chance(0.3) })
   const switchover = (): Switchover => ({ kind: 'switchover', faults: scope(), isCancelled: world.chance(0.2) })
   const disaster = (): Disaster => ({
     kind: 'disaster',
@@ -85,6 +118,16 @@ function drawEpisodes(world: World): readonly Episode[] {
     link: world.chance(0.12) ? 'carriesSwitchover' : world.chance(0.7) ? 'failsInParts' : 'works',
     laterFaults: world.chance(0.6) ? 'none' : scope(),
     savedMessages: world.chance(0.8) ? 'republish' : 'discard',
+    lastsDay: world.chance(0.25),
+  })
+  const removal = (node: Removal['node']) => (): Removal => ({ kind: 'removal', node })
+  const lastingDisaster = (): Disaster => ({
+    ...disaster(),
+    faults: 'none',
+    primary: 'dead',
+    link: 'works',
+    laterFaults: 'none',
+    lostNode: { site: world.chance(0.5) ? 'old' : 'new', removal: world.chance(0.5) ? 'before' : 'after' },
   })
 
   const stories = [
@@ -104,5 +147,19 @@ function drawEpisodes(world: World): readonly Episode[] {
     [switchover],
     [switchover, switchover],
   ]
-  return (world.pick(stories) ?? []).map((draw) => draw())
+  const storiesWithRemovals = [
+    [removal('primary')],
+    [removal('primary')],
+    [removal('primary'), disaster],
+    [removal('primary'), switchover],
+    [removal('standby'), disaster],
+    [removal('newPrimary')],
+    [removal('newPrimary')],
+    [lastingDisaster],
+    [lastingDisaster],
+    [lastingDisaster],
+  ]
+  return (world.pick<readonly (() => Episode)[]>(hasWork ? stories : [...stories, ...storiesWithRemovals]) ?? []).map(
+    (draw) => draw(),
+  )
 }

@@ -8,7 +8,7 @@ import type { World } from '../../world/world.ts'
 /** The standby site of some seeds does not copy this vhost. */
 const OTHER_VHOST = 'other' as VhostName
 /** Longer than any run. */
-const FOREVER_MS = 3_600_000
+const FOREVER_MS = 7 * 86_400_000
 const DELAY_MS_MAX = 600
 
 /**
