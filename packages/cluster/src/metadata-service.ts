@@ -335,8 +335,8 @@ export class MetadataService implements MetadataAccess {
     this.barrier((error) => done(error ?? (this.metadata.apart.length > 0 ? PARTITIONED : undefined)))
   }
 
-  onEvents(listener: EventsListener): Unsubscribe {
-    return this.#replica.onEvents(listener)
+  onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe {
+    return this.#replica.onEvents(listener, onNoEvents)
   }
 
   onRestored(listener: (metadata: Metadata) => void): Unsubscribe {

@@ -81,8 +81,10 @@ export class MetadataCopy {
     return this.#appliedIndex
   }
 
-  onEvents(listener: EventsListener): Unsubscribe {
-    return subscribe(this.#eventListeners, listener)
+  onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe {
+    return subscribe(this.#eventListeners, (events, index) =>
+      events.length > 0 ? listener(events, index) : onNoEvents?.(),
+    )
   }
 
   onRestored(listener: (metadata: Metadata) => void): Unsubscribe {
@@ -118,7 +120,7 @@ export class MetadataCopy {
     }
     const applied = this.#metadata.apply(entry.index, proposal.value)
     const { events } = applied
-    if (events.length > 0) for (const listener of this.#eventListeners) listener(events, entry.index)
+    for (const listener of this.#eventListeners) listener(events, entry.index)
     this.#becomeWhole()
     return { proposal: proposal.value, applied }
   }

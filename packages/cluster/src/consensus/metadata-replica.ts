@@ -294,8 +294,8 @@ export class MetadataReplica {
     this.#flushSoon()
   }
 
-  onEvents(listener: EventsListener): Unsubscribe {
-    return this.#copy.onEvents(listener)
+  onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe {
+    return this.#copy.onEvents(listener, onNoEvents)
   }
 
   onRestored(listener: (metadata: Metadata) => void): Unsubscribe {

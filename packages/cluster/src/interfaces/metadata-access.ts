@@ -113,8 +113,11 @@ export interface MetadataAccess {
    * it do so. Its copy of the queue must then count for no confirm (DRIVER-8). Cheap.
    */
   isStored(uid: QueueUid): boolean
-  /** Listeners are called once per command, in apply order, right after the replica has changed. */
-  onEvents(listener: EventsListener): Unsubscribe
+  /**
+   * Listeners are called once per command, in apply order, right after the replica has changed. For a command without
+   * events, `onNoEvents` is called instead. A caller that waits for an `appliedIndex` needs both.
+   */
+  onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe
   /** Listeners are called when a snapshot has replaced the replica. They must rebuild all derived state. */
   onRestored(listener: (metadata: Metadata) => void): Unsubscribe
   /**

@@ -214,13 +214,20 @@ export class QueueParts {
     this.streams.reconcile()
 
     this.#unsubscribe.push(
-      this.#metadata.onEvents((events) => {
-        this.standby.onEvents(events)
-        this.roles.onEvents(events)
-        this.streams.onEvents(events)
-        this.stored.onEvents(events)
-        this.links.metadataAdvanced()
-      }),
+      this.#metadata.onEvents(
+        (events) => {
+          this.standby.onEvents(events)
+          this.roles.onEvents(events)
+          this.streams.onEvents(events)
+          this.stored.onEvents(events)
+          this.links.metadataAdvanced()
+        },
+        () => {
+          // Marks and parked records can wait for the index of any command.
+          this.standby.replicas.answerMarks()
+          this.links.metadataAdvanced()
+        },
+      ),
       this.#metadata.onRestored(() => {
         this.standby.reconcile()
         this.streams.reconcile()
