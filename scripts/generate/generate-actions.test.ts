@@ -138,7 +138,6 @@ const COMMANDS = {
   [ONLY_PRINTING]: 'change_queue cluster route',
   'a choice among the actions of @warren/migration, by its first argument': 'migrate',
   "no command: ctl's own question to a node whose application may be stopped": 'formation_state',
-  'an option of forget_cluster_node, which an older node must refuse': 'forget_cluster_node_dry_run',
 }
 
 function listed(byReason: Readonly<Record<string, string>>, separator: RegExp): string[] {

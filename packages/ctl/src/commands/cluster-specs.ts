@@ -65,7 +65,7 @@ export const CLUSTER_SPECS = inSection('Cluster', [
       { flags: '--force', text: "accepts the loss of a queue's last copy in the standby site" },
       DATA_DIRECTORY,
     ],
-    requestName: ({ options }) => (options['dry-run'] === true ? 'forget_cluster_node_dry_run' : 'forget_cluster_node'),
+    extraArguments: ({ options }) => (options['dry-run'] === true ? ['--dry-run'] : []),
     check: ({ options }) =>
       options['dry-run'] === true && options['offline'] === true
         ? badArgument('--dry-run cannot be combined with --offline.')

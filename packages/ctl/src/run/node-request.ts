@@ -87,7 +87,8 @@ const TIMEOUT_SECONDS_MAX = 2_000_000
 
 export function toRequest(invocation: Invocation, password: string | undefined, run: CtlRun): ControlRequest {
   const { spec, options, columns, timeoutSeconds } = invocation
-  const given = spec.name === 'stop' ? [] : completeNodes(invocation, run)
+  const given =
+    spec.name === 'stop' ? [] : [...completeNodes(invocation, run), ...(spec.extraArguments?.(invocation) ?? [])]
   const hasVhost = spec.coversAllVhosts !== true || invocation.hasVhost === true
   return {
     command: spec.requestName?.(invocation) ?? spec.name,

@@ -91,6 +91,8 @@ export interface CommandSpec {
   readonly aliases?: readonly string[]
   /** The command name that is sent to the node, if it differs from `name`. */
   readonly requestName?: (invocation: Invocation) => string
+  /** Further arguments for the node. They make an older node refuse an option that it must not ignore. */
+  readonly extraArguments?: (invocation: Invocation) => readonly string[]
   readonly section: HelpSection
   readonly summary: string
   /** Options and arguments as in RabbitMQ's usage lines, without the general options before the command. */

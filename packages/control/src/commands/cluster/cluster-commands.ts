@@ -38,7 +38,7 @@ import {
 } from '../../adapter/command.ts'
 import { badArgument, EXIT_BAD_DATA, EXIT_SOFTWARE, EXIT_USAGE, refused, wrongState } from '../../adapter/failures.ts'
 import { alarmFact, listenerFact, quorumLossWarnings } from '../node/node-commands.ts'
-import { forget, forgetDryRun } from './forget-node.ts'
+import { forget } from './forget-node.ts'
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {
   cluster_status: { needs: 'running', arguments: 0, run: clusterStatus },
@@ -56,9 +56,7 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
     },
   }),
   // This command has its own error for a stopped application.
-  forget_cluster_node: { needs: 'anything', arguments: 1, run: forget },
-  // An older node would ignore an option of `forget_cluster_node`, and remove the member.
-  forget_cluster_node_dry_run: { needs: 'running', arguments: 1, run: forgetDryRun },
+  forget_cluster_node: { needs: 'anything', run: forget },
   await_online_nodes: { needs: 'running', arguments: 1, run: awaitOnlineNodes },
   rotate_cookie: { needs: 'running', arguments: 0, run: rotateCookie },
   promote_standby: { needs: 'anything', arguments: 0, run: promote },

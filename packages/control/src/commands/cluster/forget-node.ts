@@ -11,18 +11,29 @@ import {
   standbyWarnings,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { type AppContext, type CommandContext, CommandRefusal, DONE, flagOption } from '../../adapter/command.ts'
-import { type Failure, notClusterNode, onlyDiscNode, refused } from '../../adapter/failures.ts'
+import {
+  type AppContext,
+  type CommandContext,
+  CommandRefusal,
+  DONE,
+  exactArguments,
+  flagOption,
+} from '../../adapter/command.ts'
+import { type Failure, notClusterNode, onlyDiscNode, refused, wrongState } from '../../adapter/failures.ts'
 import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.ts'
 
 interface Removal extends RemovalPreview {
   readonly member: MemberRecord
 }
 
-export async function forget(context: CommandContext, text: string): Promise<ControlReply> {
+export async function forget(context: CommandContext): Promise<ControlReply> {
   const { node, request, log, emitRow } = context
+  // ctl repeats --dry-run as an argument, which an older node refuses. It would ignore the option, and remove the member.
+  const isDryRun = flagOption(request, 'dry-run')
+  const [text = ''] = exactArguments(request, isDryRun ? 2 : 1)
   const name = withoutPort(text)
   const app = node.app()
+  if (isDryRun) return app === undefined ? wrongState('running') : dryRun({ ...context, app }, name)
   if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
   if (flagOption(request, 'offline')) return onlineWithOfflineFlag()
 
@@ -50,9 +61,9 @@ export async function forget(context: CommandContext, text: string): Promise<Con
 }
 
 /** The member may still be running, so that an operator can ask before stopping it. */
-export async function forgetDryRun(context: AppContext, text: string): Promise<ControlReply> {
+async function dryRun(context: AppContext, nodeName: string): Promise<ControlReply> {
   const { app, emitRow } = context
-  const { member, deleted, deletedExchanges, incomplete } = await announce(context, withoutPort(text))
+  const { member, deleted, deletedExchanges, incomplete } = await announce(context, nodeName)
   if (app.metadata.evaluate({ kind: 'removeMember', id: member.id })?.ok === false) return onlyDiscNode()
 
   const warnings = [

@@ -38,6 +38,11 @@ test('forget_cluster_node takes out the member of that name', async () => {
   expect(node.running.forgotten).toEqual([IDS.b, IDS.b])
 })
 
+test('a dry run of forget_cluster_node removes nothing', async () => {
+  expect(await reply('forget_cluster_node', ['rabbit@b', '--dry-run'], { 'dry-run': true })).toEqual({ kind: 'ok' })
+  expect(node.running.forgotten).toEqual([])
+})
+
 test('forget_cluster_node of a node that is no member, or runs', async () => {
   expect(await reply('forget_cluster_node', ['rabbit@c'])).toEqual(
     refusal(69, "Error:\n{:not_a_cluster_node, 'The node selected is not in the cluster.'}"),
