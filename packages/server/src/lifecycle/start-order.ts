@@ -53,6 +53,7 @@ import { divergedText, findRestoredNode, type RestoredNode } from './history/res
 import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
 import { startStandby } from './standby/node-standby.ts'
+import { isRepublishingBlocked } from './standby/republish-alarms.ts'
 import { nextTurn, sleep } from './waits.ts'
 
 /** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
@@ -209,7 +210,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
     registry,
     mode: options.salvage,
     metadata,
-    isBlocked: (vhost) => broker.isBlocked(vhost), // Only the broker's streams ask.
+    isBlocked: (vhost) => isRepublishingBlocked(metadata, broker, vhost), // Only the broker's streams ask.
     timers,
     log: log.scope('queue'),
   })
@@ -399,7 +400,7 @@ async function startSalvage(
     mode: salvage,
     registry,
     metadata,
-    port: new DirectorySalvagePort(broker.directory, (vhost) => broker.isBlocked(vhost)),
+    port: new DirectorySalvagePort(broker.directory, (vhost) => isRepublishingBlocked(metadata, broker, vhost)),
     log: log.scope('queue'),
     clock,
     timers,
