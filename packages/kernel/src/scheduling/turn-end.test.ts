@@ -5,7 +5,10 @@ import { ITERATIONS_PER_TURN_MAX, TurnEnd } from './turn-end.ts'
 function turnEndsWith(clients, iterationMs = 0) {
   const immediates = []
   let iteration = 1
-  const turnEnd = new TurnEnd({ soon: (callback) => immediates.push(callback) }, { nowMs: () => iteration * iterationMs })
+  const turnEnd = new TurnEnd(
+    { soon: (callback) => immediates.push(callback) },
+    { nowMs: () => iteration * iterationMs },
+  )
   const ends = []
   const endTurn = () => {
     ends.push(iteration)
