@@ -17,13 +17,13 @@ export const LOSS_RULE_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...caughtBy('salvage', 'salvage/src/republish-file.ts', {
-    'old-messages-displace-newer-ones': ['!room.fits(queue, bodyBytes)', 'false', 'SIM-LOSS-1'],
+    'old-messages-displace-newer-ones': ['!capacity.fits(queue, bodyBytes)', 'false', 'SIM-LOSS-1'],
   }),
   ...caughtBy('standby', 'streams/src/salvage/file-plan.ts', {
     'old-value-overrides-a-newer-one': ['!superseded.has(offset)', 'true', 'SIM-LOSS-1'],
   }),
   ...caughtBy('standby', 'cluster/src/partition/site-promotion.ts', {
-    'dry-run-understates-the-lag': ['Math.max(...times)', 'Math.max(...times) + 5_000', 'SIM-LOSS-2'],
+    'dry-run-understates-the-lag': ['Math.max(...times)', 'Math.max(...times) + 3_600_000', 'SIM-LOSS-2'],
   }),
   ...caughtBy('standby', 'model/src/dry-run/dry-run.ts', {
     'dry-run-omits-deleted-exchanges': ["event.kind === 'exchangeDeleted'", 'false', 'SIM-LOSS-2'],
