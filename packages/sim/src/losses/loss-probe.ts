@@ -103,10 +103,13 @@ export class LossProbe {
     await this.#publish(side, nodes, queues)
   }
 
-  /** Lets a day pass in one step. */
+  /** Lets a day pass in one step. A starting node is off for that day, or else its start would time out. */
   skipDay(): void {
     this.ledger.allowLoss(({ queue }) => expiresWithinDay(queue))
+    const starting = [...this.#cluster.nodes.values()].filter(({ process, isRunning }) => process.isAlive && !isRunning)
+    for (const node of starting) node.crash()
     this.#world.skip(DAY_MS)
+    for (const node of starting) node.start()
   }
 
   /**
