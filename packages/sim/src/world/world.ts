@@ -37,6 +37,8 @@ export class World {
   readonly #events = new EventHeap()
   readonly #trace: Trace
   #nowMs = 0
+  /** When the running event was due. It is before the present only after `skip`. */
+  #runningAtMs: number | undefined = undefined
   #scheduled = 0
   #ran = 0
   #aborted: { readonly cause: unknown } | undefined = undefined
@@ -74,7 +76,9 @@ export class World {
   schedule(delayMs: number, run: () => void): Event {
     assert(delayMs >= 0, 'time does not go back')
     this.#scheduled += 1
-    const event = { atMs: this.#nowMs + delayMs, sequence: this.#scheduled, run }
+    // The inputs that waited for a stopped process must precede the later ones, also if those are overdue.
+    const atMs = delayMs === 0 ? (this.#runningAtMs ?? this.#nowMs) : this.#nowMs + delayMs
+    const event = { atMs, sequence: this.#scheduled, run }
     this.#events.push(event)
     return event
   }
@@ -162,11 +166,13 @@ export class World {
     this.#nowMs = Math.max(this.#nowMs, event.atMs) // An event is overdue after `skip`.
     if (event.run === undefined) return 'cancelled'
     this.#ran += 1
+    this.#runningAtMs = event.atMs
     try {
       event.run()
     } catch (error) {
       this.#failFor(error)
     }
+    this.#runningAtMs = undefined
     return 'ran'
   }
 
