@@ -37,8 +37,8 @@ export class World {
   readonly #events = new EventHeap()
   readonly #trace: Trace
   #nowMs = 0
-  /** When the running event was due. It is before the present only after `skip`. */
-  #runningAtMs: number | undefined = undefined
+  /** The time up to which the events have run. It is before the present only after `skip`. */
+  #reachedMs = 0
   #scheduled = 0
   #ran = 0
   #aborted: { readonly cause: unknown } | undefined = undefined
@@ -77,7 +77,7 @@ export class World {
     assert(delayMs >= 0, 'time does not go back')
     this.#scheduled += 1
     // The inputs that waited for a stopped process must precede the later ones, also if those are overdue.
-    const atMs = delayMs === 0 ? (this.#runningAtMs ?? this.#nowMs) : this.#nowMs + delayMs
+    const atMs = delayMs === 0 ? this.#reachedMs : this.#nowMs + delayMs
     const event = { atMs, sequence: this.#scheduled, run }
     this.#events.push(event)
     return event
@@ -106,7 +106,7 @@ export class World {
   /** Runs events until `untilMs` or until `isDone` holds after an event. Returns true in the second case. */
   run(untilMs: number, isDone: () => boolean = () => false): boolean {
     while (this.#step(untilMs) !== 'none') if (isDone()) return true
-    this.#nowMs = Math.max(this.#nowMs, untilMs)
+    this.#advanceTo(untilMs)
     return false
   }
 
@@ -124,7 +124,7 @@ export class World {
       }
       if (isDone()) return true
     }
-    this.#nowMs = Math.max(this.#nowMs, untilMs)
+    this.#advanceTo(untilMs)
     return false
   }
 
@@ -163,17 +163,20 @@ export class World {
     const event = this.#events.peek()
     if (event === undefined || event.atMs > untilMs) return 'none'
     this.#events.pop()
-    this.#nowMs = Math.max(this.#nowMs, event.atMs) // An event is overdue after `skip`.
+    this.#advanceTo(event.atMs)
     if (event.run === undefined) return 'cancelled'
     this.#ran += 1
-    this.#runningAtMs = event.atMs
     try {
       event.run()
     } catch (error) {
       this.#failFor(error)
     }
-    this.#runningAtMs = undefined
     return 'ran'
+  }
+
+  #advanceTo(timeMs: number): void {
+    this.#reachedMs = Math.max(this.#reachedMs, timeMs)
+    this.#nowMs = Math.max(this.#nowMs, timeMs)
   }
 
   #failFor(cause: unknown): never {
