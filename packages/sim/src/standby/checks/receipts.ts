@@ -68,12 +68,13 @@ export class Receipts {
   #stored(host: SimBroker, uid: QueueUid, record: string): void {
     const log = host.messageLog
     const id = MESSAGE_ID.exec(record)?.[0]
-    const queue = host.metadata().queueByUid(uid)?.name
+    const { name: queue, standby } = host.metadata().queueByUid(uid) ?? {}
     // These queues hold a second copy of an MQTT message, and the parts of commits that may never be decided.
     if (id === undefined || queue === MQTT_RETAINED_QUEUE || queue === COMMIT_QUEUE) return
 
     this.counts.copied += 1
-    if (!this.has(id)) this.#receipts.set(id, { log, sequence: log.appendedSequence })
+    // After a switchover a queue can have further standby replicas (SITE-7), but a promotion continues with this one.
+    if (standby === host.id && !this.has(id)) this.#receipts.set(id, { log, sequence: log.appendedSequence })
     const hasGap = log.notesOf(uid).get(NOTES.standbyReceived)?.includes(' ') !== true // RECEIVED-1
     if (hasGap) this.#behindGaps.add(id)
   }
