@@ -67,7 +67,10 @@ export async function runStandbyDrill(print: (line: string) => void): Promise<St
   const log = (line: string): void => print(`${String(seconds()).padStart(4)} s  ${line}`)
 
   await using cleanup = new AsyncDisposableStack()
-  const operator = new PageOperator({ 'east-1': 'warren1', 'west-1': `warren${EAST_NODES + 1}` }, log)
+  const operator = new PageOperator(
+    { 'east-1': 'warren1', 'east-3': 'warren3', 'west-1': `warren${EAST_NODES + 1}` },
+    log,
+  )
   const cluster = await startNodes(operator)
   cleanup.defer(() => cluster.close())
   const east: Site = [cluster.node(1), ...cluster.nodes.slice(1, EAST_NODES)]
@@ -97,6 +100,7 @@ async function play(drill: Drill): Promise<number> {
   const { load, operator } = drill
   for (const flow of load.flows) flow.drain()
   await load.receives('every confirmed message', () => true)
+  await removePrimaryNode(drill)
   assert.deepEqual(operator.untyped, [], 'the drill runs every command of the page')
   return republished
 }
@@ -242,6 +246,14 @@ async function switchBack({ east, west, load, operator, log }: Drill): Promise<v
   assert.deepEqual([...after].slice(0, before.size), [...before], 'the offsets match')
   const missing = missingInStream(load, after, (message, flow) => !isLater(message, flow))
   assert.deepEqual(missing, [], `the stream '${STREAM}' has every confirmed message`)
+  await operator.repeat(east[0], 'ctl check_standby_lag')
+}
+
+async function removePrimaryNode({ cluster, east, operator, log }: Drill): Promise<void> {
+  log('== a primary node is lost and removed')
+  await cluster.node(3).kill()
+  await operator.repeat(east[0], 'ctl forget_cluster_node rabbit@east-3 --dry-run')
+  await operator.repeat(east[0], 'ctl forget_cluster_node rabbit@east-3')
   await operator.repeat(east[0], 'ctl check_standby_lag')
 }
 
