@@ -20,7 +20,7 @@ export const STANDBY_STREAM_FAULTS: readonly PlantedFault[] = [
     rules: ['STANDBY-STREAM-2'],
     file: `${STREAMS}/leader/stream-leader.ts`,
     original: 'Math.min(this.log.syncedIndex,',
-    faulty: 'Math.min(this.#standby?.syncedIndex ?? this.log.syncedIndex,',
+    faulty: 'Math.min(this.#standbys[0]?.syncedIndex ?? this.log.syncedIndex,',
   },
   {
     ...FEED,
