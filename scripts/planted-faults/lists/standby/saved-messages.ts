@@ -98,7 +98,11 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'log-is-discarded-after-a-partial-save': ["outcome === 'interrupted'", 'false', 'TAIL-1'],
   }),
   ...faultsIn('kept', `${STREAMS}/replica/save-tail.ts`, SPACE_TEST, {
-    'move-cuts-off-unsaved-chunks': ['cutOff({ index: from }', 'cutOff({ index: from - 1 }', 'TAIL-2'],
+    'move-cuts-off-unsaved-chunks': [
+      'cutOff({ index: from }',
+      'cutOff({ index: Math.floor((firstIndex + from) / 2) }',
+      'TAIL-2',
+    ],
   }),
   ...faultsIn('kept', `${SALVAGE}/move-messages.ts`, SPACE_TEST, {
     'move-frees-no-space': ['await messageLog.freeSegments(segmentId)', '', 'SAVE-4'],
