@@ -9,7 +9,7 @@
 import { MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
 import { isDelayQueue, isExpiryLossless, isStream, QUEUE_TYPES, type QueueRecord, WARREN_0_4 } from '@warren/model'
 import type { Lease } from '../memory/lease.ts'
-import { type MemoryRefusal, memoryRefusalText } from '../memory/memory-uses.ts'
+import { type MemoryRefusal, memoryRefusalText } from '../memory-uses.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import { withBuffer } from '../transactional-exchange/with-buffer.ts'
 import {

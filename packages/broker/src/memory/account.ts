@@ -8,8 +8,8 @@
  */
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import type { FlowGate } from '../flow-gate.ts'
+import { byUse, MEMORY_USE_NAMES, type MemoryRefusal, type MemoryUse } from '../memory-uses.ts'
 import { Lease, type Lessor } from './lease.ts'
-import { byUse, MEMORY_USE_NAMES, type MemoryRefusal, type MemoryUse } from './memory-uses.ts'
 import type { NodeMemory } from './node-memory.ts'
 import type { VhostMemory } from './vhost-memory.ts'
 

@@ -5,7 +5,7 @@
  * LEASE-1 A refused growth changes nothing, and shrinking is never refused.
  * LEASE-2 Only the first release has an effect. A released lease stays empty, so a late callback charges nothing.
  */
-import { isPaced, type MemoryRefusal, type MemoryUse } from './memory-uses.ts'
+import { isPaced, type MemoryRefusal, type MemoryUse } from '../memory-uses.ts'
 
 /** The side of an account that only its leases see. */
 export interface Lessor {

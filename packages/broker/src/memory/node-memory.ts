@@ -6,8 +6,6 @@
  */
 import type { Timers, VhostName } from '@warren/kernel'
 import { FlowGate } from '../flow-gate.ts'
-import { Account, type CacheHolder } from './account.ts'
-import type { Lease } from './lease.ts'
 import {
   byUse,
   COMMON_SHARE,
@@ -17,7 +15,9 @@ import {
   type MemoryUse,
   SCARCE_FACTOR,
   TRAFFIC_USES,
-} from './memory-uses.ts'
+} from '../memory-uses.ts'
+import { Account, type CacheHolder } from './account.ts'
+import type { Lease } from './lease.ts'
 import { VhostMemory } from './vhost-memory.ts'
 
 const MIB = 1024 * 1024

@@ -1,8 +1,8 @@
 /** The leases of a service that holds memory of one use for many vhosts: one from the account of each vhost. */
 import type { VhostName } from '@warren/kernel'
+import type { MemoryUse } from '../memory-uses.ts'
 import type { Account } from './account.ts'
 import type { Lease } from './lease.ts'
-import type { MemoryUse } from './memory-uses.ts'
 
 export class VhostLeases {
   readonly #account: Account

@@ -1,6 +1,6 @@
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { memoryRefusalText } from './memory-uses.ts'
+import { memoryRefusalText } from '../memory-uses.ts'
 import { NodeMemory } from './node-memory.ts'
 
 function open(...vhosts) {

@@ -10,8 +10,8 @@
  *   scarce, because subscriptions take memory without a publish.
  */
 import type { VhostName } from '@warren/kernel'
+import { byUse, type MemoryUse } from '../memory-uses.ts'
 import { Account } from './account.ts'
-import { byUse, type MemoryUse } from './memory-uses.ts'
 import type { NodeMemory } from './node-memory.ts'
 
 /** A vhost that holds nothing of a share may exceed it by this fraction. */

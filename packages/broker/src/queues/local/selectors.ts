@@ -16,7 +16,7 @@ import type { Selector } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Account, CacheHolder } from '../../memory/account.ts'
 import type { Lease } from '../../memory/lease.ts'
-import { memoryRefusalText } from '../../memory/memory-uses.ts'
+import { memoryRefusalText } from '../../memory-uses.ts'
 import type { Turn } from '../../turn.ts'
 
 /** A new message is examined by each selector that waits, which takes a few milliseconds at this limit. */
