@@ -165,7 +165,8 @@ test('back names what RabbitMQ cannot do, and finish refuses while a message is 
     if (message !== false) channel.nack(message)
     await channel.checkQueue('mails')
   })
-  expect((await warnings({ goal: 'there' }))['mails']).toMatch(/message groups.*delayed retry.*delivery limit/)
+  const { mails } = await warnings({ goal: 'there' })
+  for (const feature of ['message groups', 'delayed retry', 'delivery limit']) expect(mails).toContain(feature)
   for (const _time of ['first', 'repeated'])
     expect((await ask('PUT', '/migration', { address, goal: 'there' })).status).toBe(200)
   expect((await ask('GET', '/queues/%2F/mails', undefined, { broker: old })).value['arguments']).not.toHaveProperty(
