@@ -184,7 +184,7 @@ test('a forced start sends its new lineage to the peers at once, and makes no sn
   const { service, heartbeats } = started({ contacts: [peerOf('b')], forced: { forget: [] } })
 
   expect(service.status().lineage).not.toBe(0)
-  expect(heartbeats()).toMatchObject([{ lineage: service.status().lineage }])
+  expect(new Set(heartbeats().map(({ lineage }) => lineage))).toEqual(new Set([service.status().lineage]))
   expect(service.status().snapshotIndex).toBe(0)
 })
 

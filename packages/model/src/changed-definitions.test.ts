@@ -51,13 +51,14 @@ test('the pauses and parameters of a deleted vhost are not merged', () => {
   expect(metadata.recentDefinitions()).toMatchObject([{ command: { kind: 'deleteVhost' } }])
 })
 
-test('a single disc node records no changes for a merge, even with a standby site', () => {
+test('a single disc node records changes for a merge only once it has a standby site', () => {
   const replica = currentCluster([hare])
-  replica.do(addStandby(wren))
-
-  replica.declareQueue('q')
-
+  replica.declareQueue('alone')
   expect(replica.metadata.recentDefinitions()).toEqual([])
+
+  replica.do(addStandby(wren))
+  replica.declareQueue('q')
+  expect(replica.metadata.recentDefinitions()).toHaveLength(1)
 })
 
 test('a password that a merge has replaced is remembered', () => {

@@ -119,6 +119,9 @@ export class SteppedCluster {
       node.start()
       await this.#awaitStart(node, peers)
     }
+    // Raft's time stands still afterwards, so a control lane that is still being dialled would never open.
+    const reachesAll = ({ metadata }: SteppedNode) => names.every((name) => metadata.reachable(name as NodeId))
+    await this.#runUntil('the nodes reach each other', () => names.every((name) => reachesAll(this.node(name))))
     await this.quiet()
     for (const { logLines } of this.nodes) logLines.length = 0
   }
