@@ -40,7 +40,7 @@ import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
-import { mustRestoreFirst, needsRestore, restoring } from '../state/sites/standby-restore.ts'
+import { needsRestore, restoring, wouldEmptyFormerReplicas } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
@@ -258,10 +258,8 @@ function loseLeader(target: Change, queue: QueueRecord, end: NodeEnd): void {
   const { index, state } = target
   if (queue.isRestoring === true) return // RESORT-2
   const successor = successorOf(state, queue, end)
-  if (successor !== undefined) {
-    const promoted = promote(state, queue, { successor, index })
-    if (mustRestoreFirst(queue, successor)) target.replaceQueue({ ...promoted, state: 'down', isRestoring: true })
-    else target.replaceQueue(place(state, promoted, index))
+  if (successor !== undefined && !wouldEmptyFormerReplicas(queue, successor)) {
+    target.replaceQueue(place(state, promote(state, queue, { successor, index }), index))
   } else if (queue.durable) {
     if (end !== 'restarted') target.replaceQueue({ ...queue, state: 'down' })
   } else if (end === 'unreachable' && !queue.name.startsWith(MQTT_NODE_PREFIX)) {

@@ -142,12 +142,15 @@ test('the former replicas are the mirrors after switching back, and end with the
   expect(replica.queue('quorum')).toMatchObject({ leader: hare, mirrors: [mole, vole], standby: wren })
 })
 
-test('an empty mirror that a policy promotes just after a switchover restores the queue first (SITE-7)', () => {
+test('just after a switchover, a queue waits for its leader rather than promote an empty mirror (SITE-7)', () => {
   const policy = setPolicy('ha', 'eager', { 'ha-mode': 'all', 'ha-promote-on-failure': 'always' })
   const replica = twoSites([policy, declareQueue('eager'), addStandby(lark)])
   switchOver(replica)
   replica.do(nodeDown(wren, 1))
 
+  expect(replica.queue('eager')).toMatchObject({ leader: wren, state: 'down' })
+
+  replica.do(remove(wren))
   expect(replica.queue('eager')).toMatchObject({ leader: lark, state: 'down', isRestoring: true })
 })
 

@@ -51,7 +51,7 @@ function inheritedMirror(state: MetadataState, { standby, parted, mirrors }: Que
 }
 
 /** SITE-7. A mirror that a policy promotes before it has caught up after a switchover would empty the former replicas. */
-export function mustRestoreFirst(queue: QueueRecord, successor: NodeId): boolean {
+export function wouldEmptyFormerReplicas(queue: QueueRecord, successor: NodeId): boolean {
   return (queue.extraStandbys?.diskCount ?? 0) > 0 && !completeReplicas(queue).includes(successor)
 }
 
