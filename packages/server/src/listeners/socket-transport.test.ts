@@ -92,3 +92,25 @@ test('reading continues only when the fence has released every chunk of the conn
   transport.releaseReading()
   expect(transport.hasHeldInput).toBe(false)
 })
+
+test('only a limited number of paused TLS sockets delay the report of their close', () => {
+  const closeMany = () => {
+    let reported = 0
+    const transports = Array.from({ length: 200 }, () => {
+      const transport = new SocketTransport({ pause: () => {}, destroyed: true }, {}, { tls: {} }, () => {})
+      transport.loggedIn()
+      transport.pauseReading()
+      transport.socketClosed(undefined, () => {
+        reported += 1
+      })
+      return transport
+    })
+    for (const transport of transports) transport.resumeReading()
+    return transports.length - reported
+  }
+
+  const held = closeMany()
+  expect(held).toBeGreaterThan(0)
+  expect(held).toBeLessThanOrEqual(128)
+  expect(closeMany(), 'released closes no longer count').toBe(held)
+})

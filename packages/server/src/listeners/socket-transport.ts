@@ -7,6 +7,8 @@ import type { Fence } from '../lifecycle/fence.ts'
 
 /** A socket passes all that it has buffered on in one step, so it gets only this much of a large message at a time. */
 const GATHERED_BYTES_MAX = 4_194_304
+/** Neither `max_connections` nor a memory share counts a connection whose close is held. A reported one counts as input. */
+const HELD_CLOSES_MAX = 128
 
 /** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
 interface ClientSocket {
@@ -24,6 +26,8 @@ interface ClientSocket {
 }
 
 export class SocketTransport implements Transport {
+  /** Of all listeners in this process. */
+  static #heldCloseCount = 0
   readonly facts: TransportFacts
   readonly loggedIn: () => void
   httpCredentials: Credentials | undefined = undefined
@@ -161,13 +165,15 @@ export class SocketTransport implements Transport {
       report()
       return
     }
+    if (this.#heldClose === undefined) SocketTransport.#heldCloseCount += 1
     this.#heldClose = report
   }
 
   /** As with plain TCP, the protocol learns of the end of a TLS socket only when it reads again. */
   get #delaysClose(): boolean {
     const { tls, isWebSocket } = this.facts
-    return this.hasHeldInput || (this.#isPaused && tls !== undefined && isWebSocket !== true)
+    const isPausedTls = this.#isPaused && tls !== undefined && isWebSocket !== true
+    return this.hasHeldInput || (isPausedTls && SocketTransport.#heldCloseCount < HELD_CLOSES_MAX)
   }
 
   /** Like a socket's own event, the report never comes during a call from the protocol. */
@@ -175,6 +181,7 @@ export class SocketTransport implements Transport {
     const report = this.#heldClose
     if (report === undefined) return
     this.#heldClose = undefined
+    SocketTransport.#heldCloseCount -= 1
     setImmediate(report)
   }
 
