@@ -77,6 +77,8 @@ export class OpenConnection implements SessionHost {
   /** The SASL mechanisms that this client may use. */
   readonly mechanisms: readonly string[]
   session: OpenSession | undefined = undefined
+  /** The remaining input ends with the protocol's close (FINISH-1). */
+  hasOrderlyEnd = false
   /** For authentication backends. MQTT sets it before it authenticates. */
   mqtt: Attempt['mqtt'] = undefined
   readonly #broker: BrokerContext
@@ -283,7 +285,8 @@ export class OpenConnection implements SessionHost {
     const { session } = this
     if (session === undefined || session.alarmReason === undefined) return true
     const bytes = this.account.bytesOf('input') - this.#transportInput.bytes + session.blockedBytes
-    if (!this.#broker.alarms.takeExemption(session.vhost, bytes)) return false
+    const memberCount = [...this.#broker.metadata.metadata.members()].length
+    if (!this.#broker.alarms.takeExemption(session.vhost, bytes, memberCount)) return false
 
     session.isExemptFromAlarms = true
     this.sink.alarmsChanged?.()

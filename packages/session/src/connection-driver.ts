@@ -144,6 +144,7 @@ export class ConnectionDriver {
   setDeadline(waitMs: number | undefined): void {
     this.#refuse = undefined
     this.#finishing = undefined
+    this.client.hasOrderlyEnd = false
     this.#liveness.setHeartbeats(0, 0)
     this.#liveness.setDeadline(waitMs === undefined ? undefined : this.#services.clock.nowMs() + waitMs)
   }
@@ -159,6 +160,7 @@ export class ConnectionDriver {
     const { clock, config } = this.#services
     this.#refuse = undefined
     this.#finishing = { end, finishedWaits: this.client.inputFacts().finishedWaits }
+    this.client.hasOrderlyEnd = end === 'orderly'
     this.#liveness.ignoreSilence()
     this.#liveness.setDeadline(clock.nowMs() + config.closeTimeoutMs)
     this.client.reading.releaseAll()

@@ -244,3 +244,20 @@ test('without memory for input, closed connections pass each alarm up to a limit
   await sendAndClose()
   expect(await bodies()).toHaveLength(1)
 })
+
+test('a closed publisher that prolongs a memory alarm passes it, and loses nothing (GUARD-4, FINISH-3)', async () => {
+  const { cluster, broker, client, bodies } = await open()
+  broker.memory.setLimit('input', 10 * 1024 ** 2)
+  const otherInput = broker.memory.open().lease('input')
+  otherInput.grow(5 * 1024 ** 2)
+  broker.setAlarm('memory', true)
+
+  client.bytes(Buffer.concat([publishFrames(1, 'q', Buffer.alloc(1024 ** 2)), methodFrame(0, CLOSE)]))
+  client.vanish()
+  await cluster.pass(3_000)
+  expect(await bodies()).toHaveLength(0)
+  await cluster.pass(4_000)
+
+  expect(await bodies()).toHaveLength(1)
+  expect(broker.connectionCount).toBe(1)
+})

@@ -11,7 +11,7 @@ export type AlarmKind = 'memory' | 'disk'
 const KINDS = ['memory', 'disk'] as const
 /** The input that may pass one alarm (FINISH-3). A vhost's limit exceeds the socket buffers of a connection. */
 const VHOST_EXEMPT_BYTES_MAX = 16 * 1024 ** 2
-/** Less than the default `disk_free_limit`. */
+/** Less than the lowest effective `disk_free_limit`, which exceeds one segment of the message log. */
 const NODE_EXEMPT_BYTES_MAX = 2 * VHOST_EXEMPT_BYTES_MAX
 
 export class Alarms {
@@ -38,10 +38,12 @@ export class Alarms {
   }
 
   /** Counts input that is processed despite an alarm. Returns false, and counts nothing, if it exceeds the limits. */
-  takeExemption(vhost: string, bytes: number): boolean {
+  takeExemption(vhost: string, bytes: number, memberCount: number): boolean {
+    // The input of all members can reach the same disk.
+    const nodeBytesMax = NODE_EXEMPT_BYTES_MAX / (this.has('disk') ? Math.max(memberCount, 1) : 1)
     const vhostBytes = (this.#exemptBytes.get(vhost) ?? 0) + bytes
     const nodeBytes = [...this.#exemptBytes.values()].reduce((sum, each) => sum + each, bytes)
-    if (vhostBytes > VHOST_EXEMPT_BYTES_MAX || nodeBytes > NODE_EXEMPT_BYTES_MAX) return false
+    if (vhostBytes > VHOST_EXEMPT_BYTES_MAX || nodeBytes > nodeBytesMax) return false
     this.#exemptBytes.set(vhost, vhostBytes)
     return true
   }

@@ -39,6 +39,8 @@ export interface GuardedConnection {
   readonly reading: Reading
   readonly session: { readonly isBlocked: boolean } | undefined
   readonly sink: { readonly output: Backpressure; forceClose(reason: string): void }
+  readonly hasOrderlyEnd: boolean
+  passAlarm(): boolean
   destroy(): void
 }
 
@@ -200,6 +202,7 @@ export class MemoryGuard {
     for (const connection of holders.sort((left, right) => bytesOf(right) - bytesOf(left))) {
       if (excessBytes <= 0) return
       excessBytes -= bytesOf(connection)
+      if (connection.hasOrderlyEnd && connection.passAlarm()) continue // FINISH-3
       this.#refuseInput(connection, 'its incomplete message prolongs a memory alarm')
     }
   }
