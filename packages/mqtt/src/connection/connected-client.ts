@@ -57,6 +57,8 @@ export interface ClientHost extends Pick<MqttSink, 'finishBeforeTakeover' | 'ope
   readonly output: Output
   /** Sends CONNACK. */
   accepted(isSessionPresent: boolean): void
+  /** DISCONNECT waits for an alarm. Reading continues, so that the end of the socket is noticed (FINISH-3). */
+  disconnectDelayed(): void
   /** The client has sent DISCONNECT. */
   disconnected(reasonCode: number): void
   /** Ends the connection. */
@@ -278,6 +280,7 @@ export class ConnectedClient implements MqttSink, Recipient {
       if (reason === Reason.success) this.session.discardWill()
       this.#connectionSession.holdInputUntilAlarmsEnd()
       this.#connectionSession.whenAlarmsEnd(() => this.#closeForClient(reason))
+      this.#host.disconnectDelayed()
       return
     }
     this.session.close(reason !== Reason.success, this.#finalExpirySeconds)

@@ -10,7 +10,8 @@
  * MQTTCONN-6 A takeover waits for the packets that precede a DISCONNECT. Without a DISCONNECT it waits only for the
  * read-ahead.
  * MQTTCONN-7 If a rate limit or an alarm prolongs that wait, CONNACK is sent before the session opens, so that the client
- * does not time out. Its packets and its will still take effect only after those of its earlier connections.
+ * does not time out. Its packets still take effect only after those of its earlier connections. A client with a will
+ * gets no early CONNACK, because the will is registered only when the session opens (MQTTCONN-4).
  */
 import { EMPTY_TABLE } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'
@@ -96,6 +97,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** The input since the last tick and in the period before it, which shows a client in the middle of a burst. */
   #recentBytes = 0
   #earlierBytes = 0
+  /** This node has delayed the input at or since the takeover, so a burst may be a backlog instead of live traffic. */
+  #wasInputDelayed = false
 
   constructor(shared: SharedState, broker: Broker, transport: Transport) {
     const { config } = shared
@@ -110,14 +113,18 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
 
   receive(chunk: Buffer, length: number): void {
     const readAhead = this.#takeover?.readAhead
-    if (readAhead?.hasEnded === true) return // Reading can no longer be paused, so nothing more is buffered.
+    // Reading can no longer be paused, so nothing more is buffered.
+    if (readAhead?.hasEnded === true || this.#client?.isDisconnecting === true) return
 
     this.#recentBytes += length
     this.#driver.received(length)
     this.#intake.receive(chunk, length)
     this.#driver.pauseIfOutputIsFull()
     this.#connection.inputHandled(length)
-    readAhead?.received(this.#isInBurst)
+    if (readAhead === undefined) return
+
+    this.#wasInputDelayed ||= this.#intake.isPaused && this.#intake.pendingBytes >= BURST_BYTES_MIN
+    readAhead.received(this.#wasInputDelayed && this.#isInBurst)
   }
 
   transportClosed(error?: Error): void {
@@ -132,8 +139,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** MQTTCONN-6 */
   finishBeforeTakeover(abandon: () => void): boolean {
     const { reading, account, isBlocked } = this.#connection
-    const isHeld = this.#transport.hasHeldInput === true
-    const mayHaveInput = this.#isInBurst || isBlocked || isHeld || reading.isPaused || this.#intake.pendingBytes > 0
+    this.#wasInputDelayed = isBlocked || reading.isPaused || this.#transport.hasHeldInput === true
+    const mayHaveInput = this.#isInBurst || this.#wasInputDelayed || this.#intake.pendingBytes > 0
     // Only memory limits the connections of a client that does not wait for CONNACK.
     const isAdmitted = this.#reportedPresent !== undefined || !account.isFull('input')
     if (!mayHaveInput || !isAdmitted) return false
@@ -189,6 +196,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     this.#state = 'running'
     this.#connection.announce(true)
     this.#broker.services.log.info('connection opened', this.#names())
+  }
+
+  disconnectDelayed(): void {
+    if (this.#state === 'running') this.#driver.finishInput('orderly')
   }
 
   disconnected(reasonCode: number): void {
@@ -315,6 +326,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
 
   /** MQTTCONN-7. Without memory for more input, the missing CONNACK is the only backpressure on the client. */
   #isConnackDue(waitedMs: number): boolean {
+    if (this.#terms?.will !== undefined) return false
     const isLimited = this.#session?.throttle.isLimited === true || this.#session?.alarmReason !== undefined
     return isLimited && waitedMs >= CONNACK_DELAY_MS && !this.#connection.account.isFull('input')
   }

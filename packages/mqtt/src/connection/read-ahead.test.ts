@@ -152,10 +152,12 @@ test.each([
   async (count, isTakenOver) => {
     const { world, cluster, first } = await start()
 
+    cluster.node().broker.setAlarm('disk', true)
     for (let round = 0; round < count && !first.isClosed; round += 1) {
       first.publish('other', Buffer.alloc(10_000))
       if (round === 0) world.attempt(GATEWAY)
       await cluster.pass(100)
+      if (round === 0) cluster.node().broker.setAlarm('disk', false)
     }
 
     expect(first.isClosed).toBe(isTakenOver)
@@ -176,4 +178,46 @@ test('a client that keeps sending without a DISCONNECT is taken over', async () 
   await first.expectClosed(TAKEN_OVER)
   expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
   expect(await subscriber.messages()).toContain('t will')
+})
+
+test('a busy publisher without a backlog is taken over after a second', async () => {
+  const { world, cluster, first } = await start()
+
+  for (let round = 0; round < 15 && !first.isClosed; round += 1) {
+    first.publish('other', Buffer.alloc(10_000))
+    if (round === 1) world.attempt(GATEWAY)
+    await cluster.pass(100)
+  }
+
+  expect(first.isClosed).toBe(true)
+})
+
+test('a client with a will gets CONNACK only once the will is registered (MQTTCONN-7)', async () => {
+  const { world, cluster, subscriber, first } = await start()
+  await limitRate(cluster)
+
+  first.send(...readings(SLOW_BATCH), DISCONNECT)
+  const second = world.attempt({ ...GATEWAY, will: { topic: 't', payload: 'second will', qos: 0 } })
+  await cluster.pass(3_000)
+  expect(await second.all()).toEqual([])
+  await cluster.pass(2 * SLOW_BATCH_MS)
+  expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
+  await second.vanish()
+
+  expect(await subscriber.messages()).toEqual([...texts(SLOW_BATCH), 't second will'])
+})
+
+test('a subscriber that has disconnected finishes despite an alarm without a successor too (FINISH-3)', async () => {
+  const { world, cluster, subscriber } = await start()
+  const worker = await world.subscriber('in')
+  cluster.node().broker.setAlarm('disk', true)
+
+  worker.send(...readings(3), DISCONNECT)
+  await cluster.pass(100)
+  expect(worker.transport.isPaused, 'the end of the socket is noticed').toBe(false)
+  worker.publish('t', 'after DISCONNECT')
+  await worker.vanish()
+  await cluster.pass(1_000)
+
+  expect(await subscriber.messages()).toEqual(texts(3))
 })

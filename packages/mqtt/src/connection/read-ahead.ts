@@ -9,7 +9,7 @@ import type { Transport } from '@warren/session'
 const ROUND_MS = 10
 /** Longer than the round trip after which a client's system sends the next part of its buffer. */
 const SILENT_ROUNDS_MAX = 25
-/** For a client that sends little, and so has no backlog. */
+/** For a client that has no backlog, because it sends little or the node keeps up with it. */
 const TRICKLE_ROUNDS_MAX = 100
 /** Well below the 30 s that client libraries wait for CONNACK. */
 const ROUNDS_MAX = 1_000
@@ -43,8 +43,8 @@ export class ReadAhead {
     return this.#timer === undefined
   }
 
-  received(isInBurst: boolean): void {
-    const lastRound = Math.min(this.#rounds + SILENT_ROUNDS_MAX, isInBurst ? ROUNDS_MAX : TRICKLE_ROUNDS_MAX)
+  received(hasBacklog: boolean): void {
+    const lastRound = Math.min(this.#rounds + SILENT_ROUNDS_MAX, hasBacklog ? ROUNDS_MAX : TRICKLE_ROUNDS_MAX)
     this.#lastRound = Math.max(this.#lastRound, lastRound)
     this.#setPaused(!this.hasEnded && this.#host.isFull())
   }
