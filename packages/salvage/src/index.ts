@@ -25,6 +25,7 @@ export {
   salvageTarget,
   sumSharedLimits,
 } from './history/lost-history.ts'
+export { isDeclaredAfterFork, type LostName } from './history/lost-names.ts'
 export { parseObject } from './history/parse-object.ts'
 export { DirectorySalvagePort } from './salvage-port.ts'
 export { salvagePeers } from './salvage-question.ts'

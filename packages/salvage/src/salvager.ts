@@ -17,7 +17,7 @@
  * SALVAGE-7 The files of one queue and lost history are republished in order, except that a damaged one delays no other.
  */
 import { answerPeers } from '@warren/cluster'
-import { errorMessage, fail, type NodeId, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
+import { errorMessage, fail, grouped, type NodeId, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import type { CopySource } from './copies/copy-registry.ts'
 import { answerToOlderMirror } from './copies/older-peers.ts'
@@ -36,6 +36,7 @@ import { copyOf } from './files/file-copy.ts'
 import { DamagedSalvageFileError } from './files/salvage-file.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
+import { isDeclaredAfterFork, NAME_REQUEST } from './history/lost-names.ts'
 import { QUEUE_FULL } from './queue-capacity.ts'
 import {
   answerPromoted,
@@ -70,7 +71,7 @@ export class Salvager implements CopySource {
   readonly #tracked = new Set<TrackedFile>()
   readonly #byTitle = new Map<string, TrackedFile>()
   /** The files by vhost and queue name. */
-  readonly #byQueue = new Map<string, TrackedFile[]>()
+  #byQueue = new Map<string, TrackedFile[]>()
   /** The queues that this node led, by the lineage of the lost history. */
   readonly #led: ReadonlyMap<number, Found['led'][number]>
   readonly hasUnreadable: boolean
@@ -93,6 +94,8 @@ export class Salvager implements CopySource {
     this.hasUnreadable = found.unreadable.length > 0
     for (const entry of found.entries) this.#add(entry)
     const { metadata } = options
+    const names = new Map(found.led.flatMap((history) => history.names ?? []).map((name) => [name.uid, name]))
+    answerPeers(metadata, NAME_REQUEST, ({ uid }, answer) => answer(ok({ found: names.get(uid) })))
     answerPeers(metadata, SALVAGE_REQUEST, (question, answer, from) => this.#answer(from, question, answer))
     this.#unsubscribe = metadata.onEvents((events) => {
       if (this.#byQueue.size > 0) for (const event of events) this.#onEvent(event)
@@ -305,6 +308,10 @@ export class Salvager implements CopySource {
     let outcome: Outcome
     try {
       outcome = await this.#files.attempt(tracked)
+      if (outcome.kind !== 'done' && this.#awaitsName(tracked)) {
+        await this.#findName(tracked.entry.facts.uid)
+        if (outcome.kind === 'kept') outcome = { kind: 'waiting', reason: '' }
+      }
     } catch (error) {
       this.#options.log.error('salvage: republishing failed: retrying later', {
         ...shown(tracked),
@@ -321,6 +328,25 @@ export class Salvager implements CopySource {
     else if (this.#files.decisionOn(tracked) !== decision) tracked.dueAtMs = this.#nowMs() + WAIT_MS_MIN
     else if (outcome.kind === 'kept') tracked.dueAtMs = Number.POSITIVE_INFINITY
     else this.#retryLater(tracked, outcome.reason)
+  }
+
+  #awaitsName({ entry: { facts } }: TrackedFile): boolean {
+    return facts.queue === '' && isDeclaredAfterFork(this.#options.metadata.metadata, facts.uid)
+  }
+
+  /** Names all files of the queue at once, to keep their order (SALVAGE-7). A restarted node asks again. */
+  async #findName(uid: QueueUid): Promise<void> {
+    const found = await this.#options.registry.findName(uid)
+    if (found === undefined) return
+
+    const { vhost, name: queue, isUnchanged, limits } = found
+    for (const tracked of this.#tracked) {
+      const { title, facts } = tracked.entry
+      if (facts.uid !== uid || facts.queue !== '') continue
+      tracked.entry = { title, facts: { ...facts, vhost, queue, isUnchanged, limits } }
+      tracked.waitMs = WAIT_MS_MIN
+    }
+    this.#byQueue = grouped([...this.#tracked], ({ entry: { facts } }) => keyOf(facts.vhost, facts.queue))
   }
 
   /** SALVAGE-4. The file stays, and each further failure doubles the wait. */

@@ -137,7 +137,7 @@ test('the files of an incomplete attempt are deleted, and those of an earlier pa
   const crash = vi.spyOn(SalvageStore.prototype, 'addLed').mockRejectedValue(new Error('crash'))
   await expect(start().finally(() => crash.mockRestore())).rejects.toThrow('crash')
   expect(await savedQueues()).toEqual([MADE, DELETED])
-  await start({ mayBeDeclaredLater: () => false })
+  await start({ mayBeDeclaredLater: () => false, includes: () => true })
   expect(await savedQueues()).toEqual([MADE])
 })
 

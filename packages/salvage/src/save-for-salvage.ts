@@ -41,6 +41,7 @@ import {
   salvageTarget,
   writeHistory,
 } from './history/lost-history.ts'
+import { isDeclaredAfterFork, lostNamesOf } from './history/lost-names.ts'
 import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
 import { endAtPromotion, lostQueuesOf } from './history/standby-history.ts'
@@ -110,7 +111,7 @@ async function saveQueues(
   const prefix = prefixOf(history)
   const copy = async (): Promise<void> => {
     for (const save of saves) await copyQueue(dependencies, prefix, save)
-    await store.addLed(history.lineage, led)
+    await store.addLed(history.lineage, led, lostNamesOf(history, options.metadata))
   }
   const tryWriting = async (write: () => Promise<void>): Promise<boolean> => {
     try {
@@ -175,7 +176,8 @@ async function planQueues(
       dropped.push({ uid, from: 0 })
       continue
     }
-    if (isUnknown && !metadata.mayBeDeclaredLater(uid)) continue
+    const mayBeLastCopy = isUnknown && queue.indexes.length > 0 && isDeclaredAfterFork(metadata, uid)
+    if (isUnknown && !mayBeLastCopy && !metadata.mayBeDeclaredLater(uid)) continue
 
     const end = endOf(history, lost) ?? (role && found && endAtPromotion(history, metadata, found, self))
     const promoted = promotedQueues?.get(uid)

@@ -118,6 +118,7 @@ export class SalvageNode {
           member: (id: NodeId) => (this.members.has(id) ? { id, name: id } : undefined),
           queue: (_vhost: VhostName, name: QueueName) => this.queues.get(name),
           queueByUid: (uid: QueueUid) => [...this.queues.values()].find((queue) => queue.uid === uid),
+          mayBeDeclaredLater: () => true,
         } as unknown as SalvagerOptions['metadata']['metadata'], // Salvage calls no other method.
         handle: (_name, handler) => {
           this.handler = handler

@@ -264,7 +264,7 @@ export class StreamDirectory implements StreamPlugin {
     const { uid, record } = replica
     if (this.#hasReplica(record) || this.#leaving.has(uid) || !leadership.isAnnounced) return
     if (record === undefined) {
-      const name = diverged.nameOf(uid)
+      const name = diverged.nameOf(uid) ?? diverged.placeholderFor(uid, metadata.metadata)
       if (name !== undefined) this.#release(hosted, (isUnneeded) => replica.save(name, 0, isUnneeded))
       else if (!metadata.metadata.mayBeDeclaredLater(uid)) this.#release(hosted)
     } else if (network.isOpen(record.leader) && !(record.state === 'down' && diverged.isMarked(uid))) {

@@ -24,6 +24,7 @@ import {
   type Timers,
 } from '@warren/kernel'
 import { WARREN_0_4, WARREN_0_5 } from '@warren/model'
+import { type LostName, NAME_REQUEST } from '../history/lost-names.ts'
 import { DecisionFile } from './decision-file.ts'
 import { copiesOfOlderLeader, type OlderPeers } from './older-peers.ts'
 import { RepublishLocks } from './republish-locks.ts'
@@ -196,6 +197,15 @@ export class CopyRegistry {
 
     const copies = answers.flatMap((answer) => answer ?? [])
     return { copies, unanswered: nodes.filter((_, at) => answers[at] === undefined) }
+  }
+
+  /** Asks the members for the name of a copy that was saved without one. */
+  async findName(uid: QueueUid): Promise<LostName | undefined> {
+    const { metadata } = this.#options.metadata
+    if (!metadata.featureFlags.has(WARREN_0_5.name)) return undefined
+    const answers = Array.from(metadata.allMembers(), ({ id }) => this.#request(id, NAME_REQUEST, { uid }))
+    const names = (await Promise.all(answers)).flatMap((answer) => answer?.found ?? [])
+    return names.sort((one, other) => other.end.index - one.end.index)[0]
   }
 
   /** The one place that decides which replica republishes a message. */

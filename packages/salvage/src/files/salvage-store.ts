@@ -7,6 +7,7 @@
  */
 import type { Disk, NodeId } from '@warren/kernel'
 import { isCount } from '../copies/runs.ts'
+import { isLostName, type LostName } from '../history/lost-names.ts'
 import { parseObject } from '../history/parse-object.ts'
 import { parseSalvageFileFacts, type SalvageFileFacts, salvageFileFactsText } from './salvage-file-facts.ts'
 
@@ -27,6 +28,8 @@ interface LedHistory {
   readonly uids: readonly number[]
   /** By uid, the nodes that may have had more messages of the queue than this node. */
   readonly mayHaveMore?: { readonly [uid: string]: readonly NodeId[] }
+  /** The queues and streams of all nodes that were declared after the fork. */
+  readonly names?: readonly LostName[]
 }
 
 export class SalvageStore {
@@ -123,14 +126,21 @@ export class SalvageStore {
   }
 
   /** Records that this node led these queues in a lost history, each with the nodes that may have had more messages. */
-  async addLed(lineage: number, queues: ReadonlyMap<number, readonly NodeId[]>): Promise<void> {
+  async addLed(
+    lineage: number,
+    queues: ReadonlyMap<number, readonly NodeId[]>,
+    lostNames: readonly LostName[] = [],
+  ): Promise<void> {
     const known = await this.led()
     const before = known.find((history) => history.lineage === lineage)
     const others = known.filter((history) => history.lineage !== lineage)
     const uids = [...new Set([...(before?.uids ?? []), ...queues.keys()])]
     const shared = [...queues].filter(([, nodes]) => nodes.length > 0)
     const mayHaveMore = { ...before?.mayHaveMore, ...Object.fromEntries(shared) }
-    const histories = [...others, { lineage, uids, mayHaveMore }].slice(-HISTORIES_MAX)
+    const names = [...new Map([...(before?.names ?? []), ...lostNames].map((name) => [name.uid, name])).values()]
+    const histories = [...others, { lineage, uids, mayHaveMore, ...(names.length > 0 && { names }) }].slice(
+      -HISTORIES_MAX,
+    )
     await this.#disk.replaceFile(LED, Buffer.from(JSON.stringify({ histories })))
   }
 }
@@ -142,7 +152,8 @@ function parseLed(bytes: Uint8Array): readonly LedHistory[] {
 }
 
 function isLedHistory(value: unknown): value is LedHistory {
-  const { lineage, uids, mayHaveMore = {} } = (value ?? {}) as { readonly [key: string]: unknown }
+  const { lineage, uids, mayHaveMore = {}, names = [] } = (value ?? {}) as { readonly [key: string]: unknown }
   const areNodes = typeof mayHaveMore === 'object' && Object.values(mayHaveMore ?? {}).every(Array.isArray)
-  return isCount(lineage) && Array.isArray(uids) && uids.every(isCount) && areNodes
+  const areNames = Array.isArray(names) && names.every(isLostName)
+  return isCount(lineage) && Array.isArray(uids) && uids.every(isCount) && areNodes && areNames
 }

@@ -297,3 +297,41 @@ test('a second promotion before the new copy is complete repeats no kept message
   const expected = [...bodies('shared', 20), ...bodies('lost', 5)]
   for (const queue of QUEUES) expect(await scenario.consume(east[0], queue), queue).toEqual(expected)
 })
+
+test.each(['before', 'after'])(
+  'a ram node that restarts %s the disc node keeps the queues and streams that were declared after the fork',
+  async (order) => {
+    const scenario = await Scenario.withSites(1)
+    const { east, west, cluster } = scenario
+    const hooks = { ...scenario.mqtt.hooks, onRefused: () => {} }
+    const ram = cluster.add('r', { hooks, role: 'ram', seed: () => east[0].peer, site: 'east' })
+    ram.start()
+    await cluster.settle('the ram node has joined')
+    await cluster.pass(3_000)
+    const tables = {
+      'new classic': {},
+      'new quorum': TYPES.quorum,
+      'new replicated stream': TYPES.stream,
+      'new stream': { ...TYPES.stream, 'x-initial-cluster-size': 1 },
+    }
+    await scenario.loseEast(async () => {
+      for (const [queue, table] of Object.entries(tables)) {
+        await scenario.declare(ram, queue, table)
+        await scenario.publish(ram, queue, bodies('new', 3))
+      }
+      ram.crash()
+    })
+
+    for (const node of order === 'before' ? [ram, east[0]] : [east[0], ram]) await scenario.bringBack([node])
+    if (order === 'after') {
+      ram.crash() // The node must ask for the names again.
+      await scenario.bringBack([ram])
+    }
+    const queues = Object.keys(tables)
+    expect(await scenario.listed(west[0])).toEqual([...ALL_KEPT, ...queues.map((queue) => `${queue} 3 kept`)].sort())
+
+    await scenario.republish(west[0])
+    for (const queue of queues) expect(await scenario.consume(west[0], queue), queue).toEqual(bodies('new', 3))
+    await cluster.poll('all copies are deleted', WAIT_MS, () => scenario.savedCount() === 0)
+  },
+)

@@ -11,9 +11,10 @@
  */
 
 import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, chunkFirstIndex } from '@warren/codec'
-import type { Disk, QueueUid } from '@warren/kernel'
+import type { Disk, QueueName, QueueUid, VhostName } from '@warren/kernel'
+import type { Metadata } from '@warren/model'
 import type { QueueIdentity } from '@warren/salvage'
-import { isContents, parseObject, readLostHistory } from '@warren/salvage'
+import { isContents, isDeclaredAfterFork, parseObject, readLostHistory } from '@warren/salvage'
 import { SavedSets, type SavedStream, summaryOf } from './saved-sets.ts'
 
 const DIRECTORY = 'kept-aside-streams'
@@ -27,7 +28,12 @@ const HEADER_BYTES = 8_192
 export type StreamName = QueueIdentity & Pick<SavedStream, 'hadTarget'>
 
 /** The name is absent if the lost history did not have the stream. `isMoving`: see `beginMove`. */
-type Mark = Pick<StreamName, 'uid'> & Partial<Omit<SavedStream, 'fork' | 'summary'>> & { isMoving?: boolean }
+type Mark = Pick<StreamName, 'uid'> &
+  Partial<Omit<SavedStream, 'fork' | 'summary'>> & {
+    isMoving?: boolean
+    /** The lost history is incomplete, so the absence of a name does not prove that the stream was deleted. */
+    mayBeOmitted?: boolean
+  }
 
 export class DivergedStreams {
   readonly sets = new SavedSets()
@@ -62,7 +68,8 @@ export class DivergedStreams {
       const earlier = diverged.#marks.get(uid)
       if (earlier?.isMoving === true) continue // The rest of the log belongs to the files of that history.
       const sites = earlier?.sites ?? { promotions, wasStandby }
-      diverged.#marks.set(uid, { ...(lost.get(uid) ?? earlier ?? { uid }), sites })
+      const unnamed = history.isComplete ? { uid } : { uid, mayBeOmitted: true }
+      diverged.#marks.set(uid, { ...(lost.get(uid) ?? earlier ?? unnamed), sites })
     }
     await diverged.#writeMarks() // DIVERGED-1
     return diverged
@@ -76,6 +83,12 @@ export class DivergedStreams {
   nameOf(uid: QueueUid): StreamName | undefined {
     const { vhost, name, isUnchanged } = this.#marks.get(uid) ?? {}
     return vhost === undefined || name === undefined ? undefined : { uid, vhost, name, isUnchanged }
+  }
+
+  /** The empty name under which a log is saved if neither history can name its stream, and it may be the last copy. */
+  placeholderFor(uid: QueueUid, winner: Metadata): StreamName | undefined {
+    const mayBeLastCopy = this.#marks.get(uid)?.mayBeOmitted === true && isDeclaredAfterFork(winner, uid)
+    return mayBeLastCopy ? { uid, vhost: '' as VhostName, name: '' as QueueName } : undefined
   }
 
   /** The marked logs of known streams whose lost chunks may not have been saved yet. */
@@ -172,7 +185,8 @@ export class DivergedStreams {
     const bytes = Buffer.from(read.buffer, read.byteOffset, read.length)
     const lineEnd = bytes.indexOf(LINE_FEED)
     const stream = versioned(file, bytes.subarray(0, Math.max(0, lineEnd))) as unknown as SavedStream // Written by `save`.
-    return { stream, chunks: bytes.subarray(lineEnd + 1) }
+    const named = stream.name === '' ? this.sets.setOf(file)?.stream : undefined
+    return { stream: { ...stream, ...named, summary: stream.summary }, chunks: bytes.subarray(lineEnd + 1) }
   }
 
   async remove(file: string): Promise<void> {

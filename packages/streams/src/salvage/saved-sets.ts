@@ -5,6 +5,7 @@ import {
   type Contents,
   type Declaration,
   type DropLimits,
+  type LostName,
   type LostSites,
   type QueueIdentity,
   runsWithout,
@@ -57,7 +58,7 @@ export function summaryOf(chunks: Buffer): FileSummary {
 
 export class SavedSet {
   readonly id: string
-  readonly stream: SavedStream
+  stream: SavedStream
   /** Includes the files that have been removed since the node started. */
   readonly contents: Record<string, Contents[string]> = {}
   /** Where the surviving log begins to differ: see `follow`. */
@@ -78,6 +79,15 @@ export class SavedSet {
   follow({ stream: { fork } }: SavedSet): void {
     const isLater = (fork?.incarnation ?? 0) > (this.stream.fork?.incarnation ?? 0)
     if (isLater && (fork?.index ?? 0) < (this.fork?.index ?? 0)) this.fork = fork
+  }
+
+  get isUnnamed(): boolean {
+    return this.stream.name === ''
+  }
+
+  /** The files keep their headers, so a restarted node asks for the name again. */
+  setName({ vhost, name, isUnchanged, end, limits }: LostName): void {
+    this.stream = { ...this.stream, vhost, name, isUnchanged, lost: { end, limits } }
   }
 
   /** In the order of the log. */

@@ -32,6 +32,7 @@ const TICK_MS = 1_000
 const WAIT_TICKS_MAX = 60
 /** The most copies that are settled at once. Each takes a round trip, perhaps between two sites. */
 const CHECKS_MAX = 32
+const NO_NAME = 'the name of the stream is unknown'
 const NO_STREAM = 'there is no such stream: republishing declares it again'
 
 export interface SavedStreamsOptions {
@@ -122,7 +123,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     const set = this.#options.diverged.sets.setOf(file)
     if (set === undefined) return this.#options.mode === 'keep' ? undefined : 'all' // The attempt reports the damage.
     const decision = this.#decisionOn(set)
-    if (decision === 'discard' || this.#isKept(set)) return undefined
+    if (decision === 'discard' || this.#isKept(set) || set.isUnnamed) return undefined
 
     const progress = this.#progressOf(set)
     const permit = decision === undefined ? 'all' : progress.share
@@ -176,6 +177,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     const copy = { ...describe(set), published, isDamaged: set.isDamaged, isTargetDeleted: this.#isDeleted(set) }
     if (this.#options.diverged.isSaving(copy.uid))
       return { ...copy, state: 'comparing', reason: 'the log is being saved' }
+    if (set.isUnnamed) return { ...copy, state: this.#isKept(set) ? 'kept' : 'waiting', reason: NO_NAME }
     if (!this.#isKept(set) && !this.#staysDeleted(set))
       return { ...copy, state: reason === '' ? 'publishing' : 'waiting', reason: reason ?? '' }
 
@@ -198,7 +200,7 @@ export class SavedStreams implements CopySource, RepublishGate {
 
     const due: SavedSet[] = []
     for (const set of diverged.sets.all()) {
-      const isShared = registry.isEnabled && (this.#isKept(set) || this.#decisionOn(set) !== undefined)
+      const isShared = registry.isEnabled && (set.isUnnamed || this.#isKept(set) || this.#decisionOn(set) !== undefined)
       if (!isShared || diverged.isSaving(set.stream.uid)) continue
       const progress = this.#progressOf(set)
       progress.ticksLeft -= 1
@@ -231,6 +233,8 @@ export class SavedStreams implements CopySource, RepublishGate {
   /** Deletes a copy that is discarded or resolved, and finds the share of one that is to be republished. */
   async #settle(set: SavedSet, progress: Progress): Promise<void> {
     const { diverged, registry, metadata, log } = this.#options
+    const found = set.isUnnamed ? await registry.findName(set.stream.uid) : undefined
+    if (found !== undefined) set.setName(found)
     const decision = this.#decisionOn(set)
 
     // The share stays as it is, because the stream stores the entries of one history only in order (REPUBLISH-3).
@@ -244,7 +248,7 @@ export class SavedStreams implements CopySource, RepublishGate {
       log.info('salvage: deleted saved stream messages that were discarded, or republished by another node', fields)
       return
     }
-    if (decision === undefined) return
+    if (decision === undefined || set.isUnnamed) return // Only the name shows which copies have the same messages.
 
     if (this.#staysDeleted(set)) {
       progress.reason = TARGET_DELETED // DECISION-4
