@@ -61,8 +61,8 @@ test.each([
 
 /** A stream with `endOffset` messages of its own. */
 function setUp(endOffset = 0) {
-  const log = { endOffset }
   const tracking = { sequences: new Map(), offsets: new Map(), states: new Map() }
+  const log = { endOffset, tracking }
   const appended: { offset: number; timeMs: number; records: number; tracked: unknown[][] }[] = []
   const intake = { tracking, whenCommitted: (committed: () => void) => committed() }
   const appendRestored = (builder: ChunkBuilder, offset: number, timeMs: number): void => {
@@ -95,7 +95,15 @@ test('a stream with other messages is appended to only on request, with new offs
   expect([await restore.write(CHUNKS, false), appended]).toEqual([undefined, []])
   expect(await restore.write(CHUNKS.slice(0, 1), true)).toEqual({ skipped: 0, isMoved: true })
   expect(await restore.write(CHUNKS.slice(0, 1), false)).toEqual({ skipped: 2, isMoved: true })
-  expect(appended).toEqual([{ offset: 0, timeMs: 1000, records: 2, tracked: [progress('12 moved')] }])
+  expect(appended).toEqual([{ offset: 4, timeMs: 1000, records: 2, tracked: [progress('12 moved')] }])
+})
+
+test('messages that are appended after a promotion skip the offsets of the lost ones (OFFSETGAP-1)', async () => {
+  const { restore, tracking, appended } = setUp(4)
+  tracking.states.set('amq.offset-floor', '1000')
+  await restore.write(CHUNKS, true)
+  expect(appended.map(({ offset }) => offset)).toEqual([1000, 1002])
+  expect(restore.target.messages).toBe(9)
 })
 
 test('a moved stream gets no stored offsets, even if its end happens to be that of the backup', async () => {

@@ -23,7 +23,7 @@ import {
 } from '@warren/codec'
 import { INTERNAL_STREAM_STATES } from '@warren/model'
 import type { LeaderService } from '@warren/streams'
-import { GROUP_STATE_PREFIX, gapsOf } from '@warren/streams'
+import { GROUP_STATE_PREFIX, gapEntry, gapsOf, nextOffsetOf } from '@warren/streams'
 import { z } from 'zod'
 import { listOf, parseBoundedJson } from '../format/bounded-json.ts'
 import type { RestoreTarget } from './queue-restore.ts'
@@ -107,7 +107,9 @@ export class StreamRestore {
       skipped -= chunkRecords(chunk)
       for (const entry = new EntryCursor().open(chunk); entry.next(); ) this.#builder.copyEntry(entry)
       this.#track(`${chunkEndOffset(chunk)} ${isMoved ? 'moved' : 'same'}`)
-      leader.appendRestored(this.#builder, isMoved ? 0 : chunkFirstOffset(chunk), chunkTimeMs(chunk))
+      const offset = isMoved ? nextOffsetOf(leader.log) : chunkFirstOffset(chunk) // OFFSETGAP-1
+      if (isMoved && offset > leader.log.endOffset) this.#builder.track(gapEntry(leader.log))
+      leader.appendRestored(this.#builder, offset, chunkTimeMs(chunk))
     }
     await this.#committed()
     return { skipped, isMoved }

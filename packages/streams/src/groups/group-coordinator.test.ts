@@ -251,6 +251,14 @@ describe('progress', () => {
     ])
   })
 
+  test('the offsets that a promotion has skipped in a compacted stream are not missed (OFFSETGAP-2)', () => {
+    const leader = held()
+    leader.host.record.settings.stream.compactionKey = 'key'
+    leader.host.firstOffset = 20
+    leader.host.committed.gaps = [[8, 18]]
+    expect(leader.report('a', member(1, { generation: 1, ...at(5) }))).toEqual(['a1 grant 2 at 20/5/5'])
+  })
+
   test('a grant stores no position for a new group of a compacted stream', () => {
     const leader = new Leader()
     leader.host.record.settings.stream.compactionKey = 'key'

@@ -237,9 +237,10 @@ export class GroupCoordinator implements StreamCoordinator {
 
   /** A member cannot tell the gaps that retention leaves in a compacted stream from those that compaction leaves. */
   #countMissedIfCompacted(group: string): void {
-    const { firstOffset, record } = this.#host
-    const removed = firstOffset - (this.#store.position(group) ?? firstOffset)
-    if (removed <= 0 || record.settings.stream?.compactionKey === undefined) return
+    const { firstOffset, record, committed } = this.#host
+    const position = this.#store.position(group) ?? firstOffset
+    if (position >= firstOffset || record.settings.stream?.compactionKey === undefined) return
+    const removed = countOffsets(position, firstOffset, committed.gaps)
     this.#store.write(group, { missed: this.#store.state(group).missed + removed }, firstOffset)
   }
 
