@@ -117,6 +117,10 @@ export const MISMATCH_TEXTS: Readonly<Record<PeerMismatch, string>> = {
   diverged: 'the metadata has diverged, because nodes were restored from an older copy',
 }
 
+/** A failed handshake does not prove which server has responded. */
+const OTHER_SERVER_ADVICE =
+  "If those nodes are down and another server has their address, block that address in the standby nodes' firewalls."
+
 /** Describes a refusal for the operator. */
 export function promotionRefusalText(refusal: PromotionRefusal): string {
   switch (refusal.kind) {
@@ -124,7 +128,8 @@ export function promotionRefusalText(refusal: PromotionRefusal): string {
       return 'This node belongs to the primary site. Run the command on a node of the standby site.'
     case 'primaryAnswers':
       if (refusal.mismatch !== undefined) {
-        return `The primary site still responds (${refusal.nodes.join(', ')}) and may be serving clients, but ${MISMATCH_TEXTS[refusal.mismatch]}. Correct that, or stop every node of that site first.`
+        const advice = refusal.mismatch === 'diverged' ? '' : ` ${OTHER_SERVER_ADVICE}`
+        return `The primary site still responds (${refusal.nodes.join(', ')}) and may be serving clients, but ${MISMATCH_TEXTS[refusal.mismatch]}. Correct that, or stop every node of that site first.${advice}`
       }
       return `The primary site is still running (${refusal.nodes.join(', ')}). Use a switchover, which loses nothing, or stop every node of that site first.`
     case 'noDiscNode':
