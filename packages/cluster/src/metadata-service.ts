@@ -19,7 +19,7 @@
  * - A partition: proposals and barriers on the minority side fail at their deadline.
  */
 
-import { fail, type Lineage, type Log, type NodeId, type NodeName, type QueueUid, type Result } from '@warren/kernel'
+import { fail, type Lineage, type Log, type NodeId, type QueueUid, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import type { Message } from '@warren/raft'
 import { clusterStatus } from './cluster-status.ts'
@@ -29,7 +29,7 @@ import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import { acknowledgesUnstored, fullDisk, isWithheld } from './host/full-disk.ts'
 import { LocalVitals } from './host/local-vitals.ts'
-import type { Peer, PeerMismatch, PeerVitals } from './interfaces/control.ts'
+import type { Heartbeat, Peer, PeerMismatch, PeerVitals } from './interfaces/control.ts'
 import type { DataLanes } from './interfaces/lane.ts'
 import {
   type BarrierDone,
@@ -170,7 +170,7 @@ export class MetadataService implements MetadataAccess {
       lineage: () => this.#replica.lineage,
       ownVitals: () => this.#vitals.current(),
       history: () => logHistoryOf(this.#replica.node, this.#replica),
-      onDivergedLeader: (leader, name) => this.#divergedFrom(leader, name),
+      onDivergedLeader: (leader, heartbeat) => this.#divergedFrom(leader, heartbeat),
     })
   }
 
@@ -463,15 +463,16 @@ export class MetadataService implements MetadataAccess {
   }
 
   /** DIVERGENCE-4 */
-  #divergedFrom(leader: NodeId, name: NodeName): void {
+  #divergedFrom(leader: NodeId, heartbeat: Heartbeat): void {
     const { self, isStandby, isReplaying, isInOtherCluster, hasLeader } = this.#host
     // The node's site is known only when its log has been replayed. The next heartbeat repeats the call.
     if (isReplaying() || isStandby(self.id) || isInOtherCluster(leader)) return
     if (this.#standing.isAnnounced && hasLeader()) return
+    if (this.#promotions.leadOf(heartbeat) < 0) return // That leader is outranked, and serves no client (PROMOTE-1).
 
     this.#standing.leaves()
     if (this.#startUp === undefined) this.#standing.declareDown('diverged')
-    else this.#startUp.refuse({ kind: 'diverged', remote: name })
+    else this.#startUp.refuse({ kind: 'diverged', remote: heartbeat.name })
   }
 
   /** PROMOTE-8 */

@@ -8,7 +8,7 @@
  * DIVERGENCE-3 A diverged peer counts as unreachable, and only heartbeats pass between the two nodes. Neither changes the
  * other's metadata or messages, because the same uid may name different queues.
  * DIVERGENCE-4 A primary node that has diverged from a leader stops, unless it already serves under another leader. A
- * standby member keeps running, because its site may have to be promoted.
+ * standby member keeps running, because its site may have to be promoted. A leader with fewer promotions stops no node.
  */
 import type { TermStart } from '@warren/model'
 import type { LogHistory } from '../interfaces/control.ts'

@@ -5,7 +5,7 @@ import { YIELD } from '../protocol/partition-messages.ts'
 import { PeerWatch } from './peer-watch.ts'
 
 /** The watch of `a`, which has a heartbeat from `b` and none from `c`. */
-function watching() {
+function watching(overrides = {}) {
   const node = new ScriptedNode()
   const { self, time, log, vitals } = node
   const sent = []
@@ -24,6 +24,7 @@ function watching() {
     history: () => undefined,
     ownVitals: () => vitals,
     ...callbacks,
+    ...overrides,
   })
   const heartbeat = (id, fields) =>
     lanes.listener.onMessage(id, { kind: 'heartbeat', ...peerOf(id), ...vitals, incarnation: 1, ...fields })
@@ -98,6 +99,29 @@ test.each([
   heartbeat('x', fields)
 
   expect(dialled().includes('x')).toBe(expected)
+})
+
+test.each([
+  [true, 'diverged'],
+  [false, undefined],
+])('a divergence outlasts a missing history, and a blank log only on a standby member: %s', (isStandby, ifBlank) => {
+  const logOf = (id) => ({ starts: [{ term: 1, index: 1, id }], commitIndex: 1, term: 1, isWhole: true })
+  const history = vi.fn(() => logOf(1))
+  const { watch, heartbeat, node } = watching({ history })
+  heartbeat('b', { history: logOf(2) })
+  heartbeat('b')
+  expect(watch.mismatch('b')).toBe('diverged')
+
+  history.mockReturnValueOnce(undefined)
+  heartbeat('b', { history: logOf(2) })
+  expect(watch.mismatch('b')).toBe('diverged')
+
+  vi.spyOn(node.metadata, 'member').mockReturnValueOnce({ isStandby })
+  heartbeat('b', { history: { ...logOf(2), starts: [] } })
+  expect(watch.mismatch('b')).toBe(ifBlank)
+
+  heartbeat('b', { history: logOf(1) })
+  expect(watch.isReachable('b')).toBe(true)
 })
 
 test('a learned contact is dialled until it expires', () => {

@@ -9,7 +9,6 @@ import {
   type Lineage,
   type Log,
   type NodeId,
-  type NodeName,
   type Timers,
 } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -55,7 +54,7 @@ interface PeerWatchOptions {
   readonly ownVitals: () => PeerVitals
   readonly history: () => LogHistory | undefined
   /** Called with each heartbeat of a Raft leader whose log has diverged from this node's. */
-  readonly onDivergedLeader: (leader: NodeId, name: NodeName) => void
+  readonly onDivergedLeader: (leader: NodeId, heartbeat: Heartbeat) => void
 }
 
 const MISSED_HEARTBEATS_MAX = 4
@@ -230,7 +229,7 @@ export class PeerWatch {
       history: _history,
       ...vitals
     } = heartbeat
-    if (this.#hasDiverged(heartbeat)) {
+    if (this.#hasDiverged(id, heartbeat)) {
       this.#handleDiverged(id, heartbeat)
       return
     }
@@ -249,10 +248,17 @@ export class PeerWatch {
     if (before?.reachableNodes.some((node) => !reachableNodes.includes(node))) this.#options.onLoss()
   }
 
-  #hasDiverged({ history, lineage }: Heartbeat): boolean {
-    if (history === undefined) return false
-    const own = this.#options.history()
-    return own !== undefined && haveDiverged(own, history, lineage === this.#options.lineage())
+  /** The earlier verdict stands while the logs cannot be compared. */
+  #hasDiverged(id: NodeId, { history, lineage }: Heartbeat): boolean {
+    const own = history && this.#options.history()
+    if (history === undefined || own === undefined) return this.#diverged.has(id)
+
+    if (history.starts.length === 0 && this.#diverged.has(id)) {
+      // A primary node must accept a blank peer, which may need its log. A standby member sends no log.
+      const { metadata, self } = this.#options
+      return metadata().member(self.id)?.isStandby === true
+    }
+    return haveDiverged(own, history, lineage === this.#options.lineage())
   }
 
   /** DIVERGENCE-3 */
@@ -270,7 +276,7 @@ export class PeerWatch {
     }
 
     onVitals(heartbeat) // A promotion of the peer's site must still stop this node from serving clients.
-    if (history?.isLeader === true) onDivergedLeader(id, name)
+    if (history?.isLeader === true) onDivergedLeader(id, heartbeat)
   }
 
   /** Called when a peer changes its lineage, which can make it reachable or unreachable. */
