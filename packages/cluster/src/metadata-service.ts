@@ -61,6 +61,7 @@ import type { PromotionRequest, PromotionResult } from './protocol/promotion-mes
 import { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
 import { ComparedLanes } from './sites/compared-lanes.ts'
+import { IdleLogMarker } from './sites/idle-log-marker.ts'
 import { StandbyMember } from './sites/standby-member.ts'
 import { Ticker } from './ticker.ts'
 
@@ -84,6 +85,7 @@ export class MetadataService implements MetadataAccess {
   readonly #membershipCheck: MembershipCheck
   readonly #standing: OwnStanding
   readonly #standby: StandbyMember
+  readonly #idleLog: IdleLogMarker
   readonly #partition: PartitionMonitor
   readonly #isolation: IsolationDetector
   readonly #ticker: Ticker
@@ -136,6 +138,7 @@ export class MetadataService implements MetadataAccess {
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
+    this.#idleLog = new IdleLogMarker(this.#host)
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
@@ -542,6 +545,7 @@ export class MetadataService implements MetadataAccess {
     if (!this.#standing.isAnnounced) return
     this.#absences.proposeOwnReturn()
     this.#labels.publish()
+    this.#idleLog.tick(nowMs)
     this.#rebuilder.tick(nowMs, this.isLeader)
   }
 

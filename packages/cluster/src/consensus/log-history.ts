@@ -6,11 +6,15 @@ import type { LogHistory } from '../interfaces/control.ts'
 
 const TERM_IDS = 2 ** 32
 
-/** The data of an elected leader's first entry. Every version skips the command, because sequences start at 1. */
-export function electedTermData({ id, term, lastIndex }: RaftNode, random: Random): Uint8Array {
-  const termStart = { term, index: lastIndex + 1, id: random.below(TERM_IDS) }
+/** The data of an elected leader's first entry. */
+export function electedTermData(node: RaftNode, random: Random): Uint8Array {
+  return skippedEntryData(node, { term: node.term, index: node.lastIndex + 1, id: random.below(TERM_IDS) })
+}
+
+/** Every version skips this entry's command, because sequences start at 1. */
+export function skippedEntryData({ id }: RaftNode, termStart?: TermStart): Uint8Array {
   const command = { kind: 'nodeDown', node: id as NodeId, incarnation: 0 as Incarnation } as const
-  return encodeProposal({ proposer: '', sequence: 0, floor: 0, command, termStart })
+  return encodeProposal({ proposer: '', sequence: 0, floor: 0, command, ...(termStart && { termStart }) })
 }
 
 /** For the term that `forceConfiguration` is about to begin after the entry `lastKept`. */

@@ -71,6 +71,42 @@ describe('a restored primary site', () => {
     expect(east[0].refusal, 'DIVERGENCE-2').toMatchObject({ kind: 'diverged' })
   })
 
+  test('is detected if only messages have changed since the copy (DIVERGENCE-5)', async () => {
+    const scenario = await Scenario.withSites(1)
+    const { cluster, east, west } = scenario
+    await cluster.poll('the definitions settle', WAIT_MS, () => east[0].metadata.recentChanges.count === 0)
+    await cluster.pass(1_000)
+    const restore = snapshot(scenario, east[0])
+    await scenario.publishToAll(east[0], bodies('newer', 5))
+    await cluster.pass(61_000)
+    expect(lagOf(east[0]).ageMs).toBeLessThan(5_000)
+
+    restore()
+    await restart(scenario, east)
+    expect(lagOf(west[0]).obstacle).toMatchObject({ mismatch: 'diverged' })
+
+    east[0].crash()
+    await scenario.promote(west)
+    for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual(ALL_MESSAGES)
+  })
+
+  test('does not stop the nodes of the promoted site (DIVERGENCE-4)', async () => {
+    const scenario = await Scenario.withSites(1, 3)
+    const { cluster, east, west } = scenario
+    const restore = snapshot(scenario, east[0])
+    await addNewerData(scenario)
+    restore()
+    await restart(scenario, east)
+    cluster.cutSites()
+    await scenario.promote(west)
+    cluster.network.healAll()
+    await cluster.pass(5_000)
+
+    await restart(scenario, west)
+    for (const node of west) expect(node.isServing, node.id).toBe(true)
+    expect(east[0].isServing).toBe(false)
+  })
+
   test('can forget its running standby, and gets a new one', async () => {
     const scenario = await Scenario.withSites(1)
     const { cluster, east, west } = scenario
