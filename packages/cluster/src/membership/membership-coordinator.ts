@@ -34,7 +34,12 @@ import {
 } from '../protocol/membership-messages.ts'
 import { REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
 import { answerPeers, encodeJson, type RequestType } from '../protocol/request-type.ts'
-import { MemberReplacement, replacementAdvice, replacementRecord } from '../replicas/member-replacement.ts'
+import {
+  MemberReplacement,
+  nameConflictAdvice,
+  replacementAdvice,
+  replacementRecord,
+} from '../replicas/member-replacement.ts'
 import { mayFollow } from './follow-lineage.ts'
 import {
   checkJoin,
@@ -128,8 +133,10 @@ export class MembershipCoordinator {
       if (refusal === 'member')
         return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#joinDetails(id) })
       // A node from the other side of a partition has not lost its data, so it replaces no member.
-      if (refusal !== undefined && joined !== undefined)
-        return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
+      if (refusal?.kind === 'inconsistentCluster' && joined !== undefined) {
+        const advice = metadata.includes(joined) ? {} : { advice: nameConflictAdvice(name) }
+        return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: { ...refusal, ...advice } })
+      }
       if (joined !== undefined && metadata.includes(joined)) {
         const forgotten = { kind: 'inconsistentCluster', thinks: name, clusteredWith: self.name } as const
         return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: forgotten })
@@ -175,11 +182,11 @@ export class MembershipCoordinator {
       const isOtherNode = (id === self.id || canReach(id)) && member.clusterPort !== question.clusterPort
       return isOtherNode ? refuse(reason) : unavailable(answer, reason)
     }
+    const stays = this.#host.staysWithout(id)
+    if (!hasQuorumWithout(node.configuration, id, stays)) return 'again'
     const obstacle = this.#replacement.obstacle(member, question)
     if (obstacle?.kind === 'refuse') return refuse(replacementAdvice(name, obstacle.reason))
     if (obstacle?.kind === 'wait') return unavailable(answer, replacementAdvice(name, obstacle.reason))
-    const stays = this.#host.staysWithout(id)
-    if (!hasQuorumWithout(node.configuration, id, stays)) return 'again'
 
     const record = replacementRecord(name)
     if (metadata.parameter(record) === undefined) {

@@ -98,7 +98,7 @@ export class OwnStanding {
   declareDown(reason: DeclaredDown): void {
     if (!this.isStarted || this.#isStopping) return
     this.#state = 'declaredDown'
-    this.#isRemoved = reason === 'removed' || reason === 'diverged'
+    this.#isRemoved = reason === 'removed' || reason === 'nameTaken' || reason === 'diverged'
     const { incarnation } = this.#options.self
     if (reason !== 'siteChanged') this.#options.log.error('this node was declared down', { reason, incarnation })
     for (const listener of this.#listeners) listener(reason)
@@ -107,6 +107,7 @@ export class OwnStanding {
 
 /**
  * `down`: the node was unreachable for too long. `removed`: it is no longer a member. `siteChanged`: another site has
- * become the primary one, so the node must restart in its new role. `diverged`: see DIVERGENCE-4.
+ * become the primary one, so the node must restart in its new role. `diverged`: see DIVERGENCE-4. `nameTaken`: the
+ * winning side of a partition has another member of its name.
  */
-export type DeclaredDown = 'down' | 'removed' | 'siteChanged' | 'diverged'
+export type DeclaredDown = 'down' | 'removed' | 'nameTaken' | 'siteChanged' | 'diverged'

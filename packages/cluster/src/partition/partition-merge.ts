@@ -60,7 +60,7 @@ export interface PartitionMergeEvents {
   /** Called once when the node must stop, discard its Raft state and start in another lineage. */
   superseded(by: Superseded): void
   /** Called when the other side has removed this node or refuses to admit it. */
-  expelled(by: NodeName): void
+  expelled(by: NodeName, isNameTaken?: boolean): void
 }
 
 const ROUND_MS = 500
@@ -422,7 +422,7 @@ export class PartitionMerge {
       }
       this.#isOver = true
       host.log.warn('the other side of a partition refused this node: stopping', { ...answer.refusal })
-      this.#events.expelled(asked.name)
+      this.#events.expelled(asked.name, 'advice' in answer.refusal)
     })
   }
 

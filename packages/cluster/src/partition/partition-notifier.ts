@@ -59,11 +59,11 @@ export class PartitionNotifier implements PartitionEvents {
     this.#tell({ kind: 'outranked', knownPromotions })
   }
 
-  expelled(by: NodeName): void {
+  expelled(by: NodeName, isNameTaken = false): void {
     const { standing, startUp } = this.#options
     const starting = startUp()
     if (starting !== undefined) starting.refuse({ kind: 'inconsistentCluster', remote: by })
-    else standing.declareDown('removed')
+    else standing.declareDown(isNameTaken ? 'nameTaken' : 'removed')
   }
 
   #tell(event: PartitionEvent): void {

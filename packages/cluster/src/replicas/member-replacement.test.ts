@@ -1,5 +1,5 @@
 import { FEATURE_FLAG_NAMES, possibleSplitRecord, WARREN_0_5 } from '@warren/model'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { ScriptedNode } from '../../test-support/scripted-node.ts'
 import { TestCluster } from '../../test-support/test-cluster.ts'
 import { MemberReplacement } from './member-replacement.ts'
@@ -78,8 +78,59 @@ test.each([
   ['is down during a switchover', {}, { sites: { switchover: {} } }, 'wait'],
   ['was cut off when this lineage began', {}, { apart: ['c'] }, 'refuse'],
   ['may have started a lineage', {}, { parameter: () => possibleSplitRecord(MEMBER) }, 'refuse'],
+  ['has returned from a partition', { incarnation: 2 }, { parameter: () => possibleSplitRecord(MEMBER) }, 'refuse'],
+  ['may have saved messages at a promotion', {}, { sites: { promotions: 1 } }, 'refuse'],
+  ['is down while another member is cut off', {}, { apart: ['b'] }, 'wait'],
 ])('WIPED-3: the member %s', (_, member, changes, kind) => {
   const metadata = { sites: {}, apart: [], lineages: [], queues: () => [], ...changes }
   const replacement = new MemberReplacement(new ScriptedNode({ metadata }).host)
   expect(replacement.obstacle({ ...MEMBER, ...member }, {})?.kind).toBe(kind)
+})
+
+test('WIPED-3: no member is replaced while another lineage is running', () => {
+  const node = new ScriptedNode({ metadata: { sites: {}, apart: [], lineages: [] } })
+  node.facts.isPartitioned = true
+  expect(new MemberReplacement(node.host).obstacle(MEMBER, {}).kind).toBe('wait')
+})
+
+test('WIPED-2: a replacement waits for an unsynchronised mirror, and scans the queues only once meanwhile', () => {
+  const replicas = { leader: 'a', mirrors: ['b', 'c'], syncSet: ['a'], parted: [] }
+  const queue = { uid: 1, durable: true, state: 'running', settings: { type: 'classic' }, ...replicas }
+  const metadata = { sites: {}, apart: [], lineages: [], queues: vi.fn(() => [queue]), queueByUid: () => queue }
+  const replacement = new MemberReplacement(new ScriptedNode({ metadata, members: { c: { running: false } } }).host)
+  expect(replacement.obstacle(MEMBER, {}).kind).toBe('wait')
+  replacement.tick()
+  expect(replacement.obstacle(MEMBER, {}).reason).toContain('sync_queue')
+  expect(metadata.queues).toHaveBeenCalledOnce()
+
+  queue.syncSet.push('b')
+  expect(replacement.obstacle(MEMBER, {})).toBeUndefined()
+})
+
+test('a node that replaced a member on the losing side stops, and can be started in isolation', () => {
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
+  const [a, b, c, d, e] = cluster.running('a', 'b', 'c', 'd', 'e')
+  cluster.restarts = true
+  const wiped = Object.assign(cluster.add('c'), { id: 'blank' })
+  c.stop()
+  cluster.run(1000)
+  const cutOff = ({ id }) => {
+    cluster.network.cut(a.id, id)
+    cluster.network.cut(id, a.id)
+  }
+  for (const node of [b, d, e]) cutOff(node)
+  a.connections = 100
+  cluster.run(15_000)
+  expect(wiped.join(b).ok).toBe(true)
+  cutOff(wiped)
+  wiped.start()
+  cluster.run(3000)
+  cluster.network.heal()
+  cluster.until(() => wiped.partition.includes('nameTaken'), 'the node is refused')
+  wiped.crash()
+
+  const { incarnation } = wiped
+  cluster.network.isolate(wiped.id)
+  wiped.startOver({ forget: [] })
+  cluster.until(() => wiped.service.metadata.member(wiped.id)?.incarnation > incarnation, 'the node runs alone')
 })

@@ -5,11 +5,14 @@
  * WIPED-1 The old member is removed, and the node then joins under a new id. It inherits no vote and no place in a sync
  * set, and the old disk is refused if it returns.
  * WIPED-2 Each durable queue of the old member must have a reachable leader on another node. A quorum queue or stream must
- * also have its majority, because the removal makes its group smaller.
- * WIPED-3 A member that may have the messages of another lineage or site is never replaced.
+ * also have its majority, because the removal makes its group smaller. A classic queue's running mirrors must be in sync,
+ * because the new node's mirror may stay empty until an operator synchronises it.
+ * WIPED-3 A member that may have the messages of another lineage or site is never replaced. Only its own disk records
+ * whether it still has messages saved for republishing, so this also applies after its return. No member is replaced
+ * during a known partition, because the other side would refuse the new node.
  * WIPED-4 The replacement is recorded before the removal, so that any later leader restores the member's replicas.
  */
-import type { NodeId, NodeName } from '@warren/kernel'
+import type { NodeId, NodeName, QueueUid } from '@warren/kernel'
 import {
   DEFAULT_SITE,
   isBelowMinimum,
@@ -42,6 +45,8 @@ export class MemberReplacement {
   readonly #host: ClusterHost
   /** The members that have run beside this node since its start. A forced start does not record the absent members. */
   readonly #companions = new Set<NodeId>()
+  /** The queue that last prevented each member's replacement. The joining node may retry for days. */
+  readonly #blockingQueues = new Map<NodeId, QueueUid>()
 
   constructor(host: ClusterHost) {
     this.#host = host
@@ -51,18 +56,24 @@ export class MemberReplacement {
     const { metadata, canReach } = this.#host
     for (const { id, running } of metadata.members()) if (running && canReach(id)) this.#companions.add(id)
     for (const id of this.#companions) if (metadata.member(id) === undefined) this.#companions.delete(id)
+    for (const id of this.#blockingQueues.keys())
+      if (metadata.member(id)?.running !== false) this.#blockingQueues.delete(id)
   }
 
-  /** `member` must be down. O(queues). */
+  /** `member` must be down. O(queues), or O(1) while the same queue is the obstacle. */
   obstacle(member: MemberRecord, { site = DEFAULT_SITE }: JoinQuestion): ReplacementObstacle | undefined {
-    const { featureFlags, sites } = this.#host.metadata
+    const { featureFlags, sites, apart } = this.#host.metadata
     if (!featureFlags.has(WARREN_0_5.name))
       return { kind: 'refuse', reason: `the feature flag ${WARREN_0_5.name} is disabled` }
     if (member.isStandby || member.site !== site)
       return { kind: 'refuse', reason: 'only nodes of the primary site are replaced automatically' } // WIPED-3
     if (sites.switchover !== undefined) return { kind: 'wait', reason: 'a switchover is in progress' }
     if (this.#mayHaveOtherLineage(member))
-      return { kind: 'refuse', reason: 'it may have messages from a partition, or from before a forced start' }
+      return {
+        kind: 'refuse',
+        reason: 'it may have messages from a partition, or from before a promotion or a forced start',
+      }
+    if (apart.length > 0 || this.#host.isPartitioned()) return { kind: 'wait', reason: 'a partition has not healed' }
     return this.#queueObstacle(member.id)
   }
 
@@ -70,25 +81,41 @@ export class MemberReplacement {
   #mayHaveOtherLineage(member: MemberRecord): boolean {
     const { metadata } = this.#host
     if (member.incarnation === 0) return false // The member has never started.
-    const split = possibleSplitRecord(member)
-    if (metadata.parameter(split)?.value === split.value || metadata.apart.includes(member.id)) return true
+    if (metadata.sites.promotions > 0 || metadata.apart.includes(member.id)) return true
+    if (metadata.parameter(possibleSplitRecord(member)) !== undefined) return true
     return metadata.lineages.length > 0 && !this.#companions.has(member.id)
   }
 
   /** WIPED-2 */
   #queueObstacle(node: NodeId): ReplacementObstacle | undefined {
-    let unavailable: QueueRecord | undefined
-    for (const queue of this.#host.metadata.queues()) {
-      const { durable, leader, mirrors, parted } = queue
-      if (!durable || !(leader === node || mirrors.includes(node) || parted.includes(node))) continue
-      if (leader === node && mirrors.length === 0)
-        return {
-          kind: 'refuse',
-          reason: `it has the only replica of ${nameOf(queue)}${queue.standby === undefined ? '' : ' in the primary site'}`,
-        }
-      if (!this.#isAvailable(queue)) unavailable ??= queue
+    const { metadata } = this.#host
+    const uid = this.#blockingQueues.get(node)
+    const blocking = uid === undefined ? undefined : metadata.queueByUid(uid)
+    let found = blocking && this.#obstacleOf(blocking, node)
+    if (found !== undefined) return found
+
+    for (const queue of metadata.queues()) {
+      const obstacle = this.#obstacleOf(queue, node)
+      if (obstacle === undefined) continue
+      this.#blockingQueues.set(node, queue.uid)
+      if (obstacle.kind === 'refuse') return obstacle
+      found = obstacle
     }
-    return unavailable && { kind: 'wait', reason: `${nameOf(unavailable)} has too few running replicas in sync` }
+    return found
+  }
+
+  #obstacleOf(queue: QueueRecord, node: NodeId): ReplacementObstacle | undefined {
+    const { durable, leader, mirrors, parted, syncSet, standby } = queue
+    if (!durable || !(leader === node || mirrors.includes(node) || parted.includes(node))) return undefined
+    if (leader === node && mirrors.length === 0) {
+      const where = standby === undefined ? '' : ' in the primary site'
+      return { kind: 'refuse', reason: `it has the only replica of ${nameOf(queue)}${where}` }
+    }
+    if (!this.#isAvailable(queue))
+      return { kind: 'wait', reason: `${nameOf(queue)} has too few running replicas in sync` }
+    if (!needsMajority(queue) && mirrors.some((mirror) => this.#host.runs(mirror) && !syncSet.includes(mirror)))
+      return { kind: 'wait', reason: `${nameOf(queue)} has an unsynchronised mirror (run sync_queue to continue)` }
+    return undefined
   }
 
   #isAvailable(queue: QueueRecord): boolean {
@@ -106,5 +133,14 @@ export function replacementAdvice(name: string, reason: string): string {
   return (
     `The cluster still has a member named ${name}, and ${reason}. Start this node with that member's data directory. ` +
     `If that is lost, run 'forget_cluster_node ${name}' on a running member, which deletes the messages that only ${name} had.`
+  )
+}
+
+/** The text for an operator whose node has joined the losing side under a name that the winning side has too. */
+export function nameConflictAdvice(name: string): string {
+  return (
+    `Do not reset this node: it may have the only copy of confirmed messages. The winning side has another member named ${name}. ` +
+    `After a site promotion, if that member's data is lost, run 'forget_cluster_node ${name}' in the promoted site, then start_app. ` +
+    'Otherwise block the cluster traffic of this node, run force_boot and start_app, and move its messages before a reset.'
   )
 }

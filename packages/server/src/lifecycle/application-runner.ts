@@ -248,6 +248,14 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
       void this.stop()
       return
     }
+    if (reason === 'nameTaken') {
+      log.error('the winning side of a partition has another member of this name: stopping the application', {
+        node,
+        warning: 'do not reset this node before its messages are recovered: see the advice in the preceding refusal',
+      })
+      void this.stop()
+      return
+    }
     if (reason === 'diverged') {
       log.error('the cluster was restored from an older copy without this node: stopping the application', {
         node,

@@ -141,7 +141,7 @@ export class NodeDiscovery {
   #form(onWait: (waitsFor: string) => void, signal: AbortSignal): Promise<Result<void, StartRefusal>> {
     const host = this.#host
     return this.#dependencies.membership.form(host.config.nodeType, async (join) => {
-      const outcome = await formCluster({ ...host, onWait, join }, signal)
+      const outcome = await formCluster({ ...host, onWait, join, hasGivenWay: this.#rivals.length > 0 }, signal)
       return outcome.ok ? ok({ ...outcome.value, formedAtMs: host.clock.wallMs() }) : outcome
     })
   }

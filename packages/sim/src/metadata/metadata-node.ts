@@ -370,7 +370,8 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     service.onRestored((metadata) => safety.applied(this, service.status().appliedIndex, metadata))
     service.onDeclaredDown((reason) => {
       // The application stops by itself first.
-      if (reason === 'removed') this.node.stopApp(async () => this.#later(() => this.retire()))
+      if (reason === 'removed' || reason === 'nameTaken')
+        this.node.stopApp(async () => this.#later(() => this.retire()))
     })
     service.onPartition((event) => {
       this.#world.note(this.name, event.kind)

@@ -155,3 +155,11 @@ test('FORMATION-2: a node that has found a cluster forms no other while that is 
   joins = [fail({ kind: 'timeout' }), ok({ kind: 'joined', members: [], lineage: 7 })]
   expect(await form()).toMatchObject(ok({ kind: 'joined' }))
 })
+
+test('a node that has given way waits until the member of its name is forgotten (SEPARATE-4)', async () => {
+  probes = [MEMBER, MEMBER]
+  const joined = ok({ kind: 'joined', members: [], lineage: 7 })
+  joins = [fail({ kind: 'joinRefused', refusal: { kind: 'inconsistentCluster' } }), joined]
+  expect(await form(A, 'disc', {}, { hasGivenWay: true })).toEqual(joined)
+  expect(waits).toEqual([expect.stringContaining('forget_cluster_node rabbit@a')])
+})

@@ -13,6 +13,8 @@ export interface FormationHost {
   readonly log: Log
   readonly clock: Clock
   readonly timers: Timers
+  /** SEPARATE-4. Such a node waits while its name is taken, because a new process might not find the cluster again. */
+  readonly hasGivenWay?: boolean
   /** Called with the reason after each attempt that ends in waiting. */
   readonly onWait?: (waitsFor: string) => void
   discover(): Promise<Result<readonly NodeName[], string>>
@@ -159,6 +161,10 @@ async function joinThrough(
     if (joined.ok) return ok({ ...joined.value, kind: 'joined' })
     if (joined.error.kind === 'joinRefused') {
       const { refusal } = joined.error
+      if (refusal.kind === 'inconsistentCluster' && host.hasGivenWay === true) {
+        const advice = refusal.advice ?? `Run 'forget_cluster_node ${host.self}' on a running member.`
+        return waiting.say(`an operator: ${advice} This node then joins without a restart`, [])
+      }
       if (refusal.kind === 'inconsistentCluster') return fail({ ...refusal, kind: 'nameTaken' })
       if (refusal.kind === 'siteRefused') return fail({ kind: 'bootFailed', text: refusal.text })
       const text = `{incompatible_feature_flags,"this version does not know: ${refusal.missing.join(', ')}"}`

@@ -36,7 +36,7 @@ const ROUND_MS = 1_000
 const ROUNDS_PER_DISCOVERY = 5
 const ADVICE =
   "To join that cluster, which deletes this node's data, run stop_app, reset and start_app. " +
-  'To use that data first, restart this node without cluster_formation settings'
+  'To use that data first, restart the process, without cluster_formation settings if it has any'
 
 function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {
   return own.formedAtMs !== undefined && own.contacts.length === 0
