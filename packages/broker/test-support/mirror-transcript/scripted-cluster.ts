@@ -33,6 +33,7 @@ export class ScriptedCluster {
     this.cluster = cluster
     cluster.shared.onCommitted((command, _events, outcome) => {
       if (command.kind === 'settleDefinitions') return // The Raft leader's own upkeep.
+      if (command.kind === 'nodeDown' && command.incarnation === 0) return // The first entry of a Raft term.
       const subject = 'node' in command ? `${command.kind} ${command.node}` : command.kind
       const queue = cluster.shared.committed.queue(VHOST, QUEUE)
       if (!outcome.ok) this.lines.push(`commit ${subject}: refused (${outcome.error.kind})`)

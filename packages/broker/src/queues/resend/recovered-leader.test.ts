@@ -1,6 +1,6 @@
 /** A leader that comes back from its disk knows which of the publishes that are sent again it has. */
 import type { Incarnation, NodeId, PolicyName } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
+import type { Command } from '@warren/model'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
 
@@ -8,21 +8,21 @@ const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
 interface Restart {
   readonly name: string
-  /** Whether it opens only when its new start is known; else it hears of that, and so of the end of the one before. */
-  readonly isAnnounced: boolean
+  /** Whether the end of the previous incarnation is committed before the start, instead of with the announcement. */
+  readonly wasDeclaredDown: boolean
   /** Whether the queue loses its policy meanwhile. */
   readonly isCleared: boolean
 }
 
 const RESTARTS: readonly Restart[] = [
-  { name: 'that was announced', isAnnounced: true, isCleared: false },
-  { name: 'that is announced', isAnnounced: false, isCleared: false },
-  { name: 'that is announced when nothing mirrors the queue any more', isAnnounced: false, isCleared: true },
+  { name: 'after the node was declared down', wasDeclaredDown: true, isCleared: false },
+  { name: 'that is announced', wasDeclaredDown: false, isCleared: false },
+  { name: 'that is announced when nothing mirrors the queue any more', wasDeclaredDown: false, isCleared: true },
 ]
 
 test.each(RESTARTS)(
   'of a start $name: what it has is confirmed, what it may have had is nacked, what comes then is taken in',
-  async ({ isCleared, isAnnounced }) => {
+  async ({ isCleared, wasDeclaredDown }) => {
     const cluster = await QueueCluster.open('a', 'b', 'c')
     const uid = await cluster.declare('q', 'a')
     cluster.network.port(b).hold(a) // Only the leader is in sync: what it has on disk is all there is.
@@ -50,9 +50,7 @@ test.each(RESTARTS)(
     for (const other of [b, c]) cluster.network.break(a, other)
     directory.close()
     await messageLog.close()
-    const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
-    const up = { kind: 'nodeUp', node: a, incarnation: 2 as Incarnation, ...host } as const
-    if (isAnnounced) cluster.shared.commit(up)
+    if (wasDeclaredDown) cluster.shared.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
     await cluster.quiet()
     expect(tracker.state).toBe('ww')
 
@@ -60,7 +58,7 @@ test.each(RESTARTS)(
     cluster.network.connect(a, c)
     await cluster.quiet()
     if (isCleared) cluster.shared.commit({ kind: 'clearPolicy', vhost: VHOST, name: 'ha' as PolicyName })
-    if (!isAnnounced) cluster.shared.announce(a)
+    cluster.shared.announce(a)
     await cluster.quiet()
     expect(tracker.state).toBe('an')
     cluster.publish('c', [cluster.handle('c', uid)], 'three', { tracker })
