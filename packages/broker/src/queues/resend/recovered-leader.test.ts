@@ -8,21 +8,21 @@ const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
 interface Restart {
   readonly name: string
-  /** Whether the end of the previous incarnation is committed before the start, instead of with the announcement. */
-  readonly wasDeclaredDown: boolean
+  /** Whether the new incarnation is announced before the lane to the publisher's node opens. */
+  readonly isAnnounced: boolean
   /** Whether the queue loses its policy meanwhile. */
   readonly isCleared: boolean
 }
 
 const RESTARTS: readonly Restart[] = [
-  { name: 'after the node was declared down', wasDeclaredDown: true, isCleared: false },
-  { name: 'that is announced', wasDeclaredDown: false, isCleared: false },
-  { name: 'that is announced when nothing mirrors the queue any more', wasDeclaredDown: false, isCleared: true },
+  { name: 'that was announced', isAnnounced: true, isCleared: false },
+  { name: 'that is announced', isAnnounced: false, isCleared: false },
+  { name: 'that is announced when nothing mirrors the queue any more', isAnnounced: false, isCleared: true },
 ]
 
 test.each(RESTARTS)(
   'of a start $name: what it has is confirmed, what it may have had is nacked, what comes then is taken in',
-  async ({ isCleared, wasDeclaredDown }) => {
+  async ({ isCleared, isAnnounced }) => {
     const cluster = await QueueCluster.open('a', 'b', 'c')
     const uid = await cluster.declare('q', 'a')
     cluster.network.port(b).hold(a) // Only the leader is in sync: what it has on disk is all there is.
@@ -50,15 +50,16 @@ test.each(RESTARTS)(
     for (const other of [b, c]) cluster.network.break(a, other)
     directory.close()
     await messageLog.close()
-    if (wasDeclaredDown) cluster.shared.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
     await cluster.quiet()
     expect(tracker.state).toBe('ww')
 
     await cluster.boot(a, disk, 2)
+    if (isAnnounced) cluster.shared.announce(a)
+    await cluster.quiet()
     cluster.network.connect(a, c)
     await cluster.quiet()
     if (isCleared) cluster.shared.commit({ kind: 'clearPolicy', vhost: VHOST, name: 'ha' as PolicyName })
-    cluster.shared.announce(a)
+    if (!isAnnounced) cluster.shared.announce(a)
     await cluster.quiet()
     expect(tracker.state).toBe('an')
     cluster.publish('c', [cluster.handle('c', uid)], 'three', { tracker })
