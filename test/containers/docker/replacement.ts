@@ -1,6 +1,6 @@
 // Uses the image as Compose files and Dockerfiles for RabbitMQ's image do.
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { passed } from '../programs.ts'
 import {
@@ -107,7 +107,11 @@ async function checkOtherUser(engine: Engine, folder: string): Promise<void> {
 /** The reservation is no limit. The backlog is larger than the container's memory. */
 async function checkSmallContainer(engine: Engine): Promise<void> {
   const memory = ['--memory', '256m', '--memory-swap', '256m', '--memory-reservation', '64m']
-  await startContainer(engine, 'small', ...memory, IMAGE)
+  // The engine's folder may be on tmpfs, whose files would count as the container's memory.
+  const onDisk = mkdtempSync('/var/tmp/warren-small-')
+  process.once('exit', () => rmSync(onDisk, { recursive: true, force: true }))
+  const volume = ['--volume', `${join(onDisk, 'mnesia')}:/var/lib/rabbitmq/mnesia`]
+  await startContainer(engine, 'small', ...memory, ...volume, IMAGE)
   const status = async () => JSON.parse(await engine.docker('exec', 'small', 'ctl', 'status', '--formatter', 'json'))
   assert.equal((await status()).vm_memory_high_watermark_limit, Math.floor(0.7 * 256 * MIB))
 
