@@ -40,7 +40,7 @@ import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
-import { needsRestore, restoring, wouldEmptyFormerReplicas } from '../state/sites/standby-restore.ts'
+import { needsRestore, needsRestoreAfterTakeOver, restoring, wouldEmptyFormerReplicas } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
@@ -147,7 +147,9 @@ export function takeOver(target: Change, node: NodeId): void {
     const isInPart = queue.syncSet.includes(node) || queue.parted.includes(node)
     if (queue.leader === node || queue.state !== 'down' || !isInPart) continue
     const promoted = promote(state, queue, { successor: node, index })
-    target.replaceQueue({ ...promoted, syncSet: [node], state: 'down' }) // The queue runs after the node's `nodeUp`.
+    const isRestoring = needsRestoreAfterTakeOver(state, queue, node) || queue.isRestoring
+    // The queue runs after the node's `nodeUp`, or after its restore.
+    target.replaceQueue({ ...promoted, syncSet: [node], state: 'down', isRestoring })
   }
 }
 

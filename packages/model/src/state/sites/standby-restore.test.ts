@@ -100,6 +100,14 @@ test.each([mole, vole])('a forced start of %s restores the queues of the forgott
   expect(replica.queue('classic')).toMatchObject({ leader: node, isRestoring: true })
 })
 
+test.each([
+  [mole, true],
+  [vole, undefined],
+])('a forced start of %s restores a queue only if its replica was not in sync (RESORT-8)', (node, isRestoring) => {
+  const replica = twoSites([nodeDown(mole, 1), startLineage(node, { takesOver: true }), currentNodeUp(node, 2)])
+  expect(replica.queue('quorum')).toMatchObject({ leader: node, isRestoring, state: isRestoring ? 'down' : 'running' })
+})
+
 test('a node of the old site is a source only once it has returned from a promotion', () => {
   const replica = twoSites([startLineage(wren, { promotesSite: true })])
   expect(standbySourcesOf(replica.metadata, replica.queue('classic'))).toEqual([])

@@ -5,6 +5,7 @@
  * a leader in the primary site, and is restoring.
  * RESORT-2 A restoring queue stays down, whichever nodes start or stop, until its leader reports that it has the standby
  * site's messages on disk. No session can therefore make a standby replica drop a message that the leader lacks.
+ * RESORT-8 A queue is also restoring if a forced start gives it a leader that was not in sync.
  */
 import { type NodeId, present } from '@warren/kernel'
 import { WARREN_0_5 } from '../../schema/feature-flags.ts'
@@ -16,8 +17,16 @@ import { nodeFor } from './standby-placement.ts'
 
 /** RESORT-1. `left` is the queue without the replica of its leader, which is being removed. */
 export function needsRestore(state: MetadataState, left: QueueRecord): boolean {
-  const hasCopy = left.standby !== undefined && state.featureFlags.has(WARREN_0_5.name)
-  return hasCopy && completeReplicas(left).length === 0 && state.memberIds('primary').length > 1
+  return hasStandbyCopy(state, left) && completeReplicas(left).length === 0 && state.memberIds('primary').length > 1
+}
+
+/** RESORT-8 */
+export function needsRestoreAfterTakeOver(state: MetadataState, queue: QueueRecord, node: NodeId): boolean {
+  return hasStandbyCopy(state, queue) && !completeReplicas(queue).includes(node)
+}
+
+function hasStandbyCopy(state: MetadataState, queue: QueueRecord): boolean {
+  return queue.standby !== undefined && state.featureFlags.has(WARREN_0_5.name)
 }
 
 /**
