@@ -9,7 +9,8 @@
  * SIM-MQTT-5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would
  * evade SIM-MQTT-2.
  * SIM-MQTT-6 A clean session receives every acknowledged message that was published while it was subscribed, unless it
- * ends.
+ * ends. The exception is a node behind a rejecting firewall that does not have the subscription's bindings yet
+ * (guarantees.md, "Unreachable nodes").
  * SIM-MQTT-7 A message is routed, and delivered, exactly if a filter matches it.
  * SIM-MQTT-8 The will of a connection does not arrive after a message of the same client's next connection. A leader
  * may deliver that message before it is safe, and then fail. The message must then be delivered again, after the will.
@@ -32,8 +33,8 @@ export class MqttLedger {
   /** Both hold `receiver payload`. */
   readonly #owed = new Set<string>()
   readonly #received = new Set<string>()
-  /** The subscribed clean sessions, each with the payloads that were published since. */
-  readonly #listeners = new Map<string, Set<string>>()
+  /** The subscribed clean sessions, each with the metadata index at its SUBACK and the payloads published since. */
+  readonly #listeners = new Map<string, { readonly index: number; readonly payloads: Set<string> }>()
   /**
    * The numbers of the connections, in the order in which brokers read their CONNECT. A node that is cut off or frozen
    * can read an abandoned one after the next, and no broker can tell that from a new connection.
@@ -65,18 +66,20 @@ export class MqttLedger {
     this.#lastRepeatable = payload
   }
 
-  published(message: Message): void {
+  /** `outdatedIndex` is the applied index of a node that may route the message although it was declared down. */
+  published(message: Message, outdatedIndex = Number.POSITIVE_INFINITY): void {
     this.#published.set(message.payload, message)
-    if (!isShared(message.topic)) for (const payloads of this.#listeners.values()) payloads.add(message.payload)
+    if (isShared(message.topic)) return
+    for (const { index, payloads } of this.#listeners.values()) if (index <= outdatedIndex) payloads.add(message.payload)
   }
 
   /** The clean session has received its SUBACK. */
-  listening(listener: string): void {
-    this.#listeners.set(listener, new Set())
+  listening(listener: string, index: number): void {
+    this.#listeners.set(listener, { index, payloads: new Set() })
   }
 
   left(listener: string): void {
-    for (const payload of this.#listeners.get(listener) ?? []) this.#owed.delete(`${listener} ${payload}`)
+    for (const payload of this.#listeners.get(listener)?.payloads ?? []) this.#owed.delete(`${listener} ${payload}`)
     this.#listeners.delete(listener)
   }
 
@@ -111,7 +114,7 @@ export class MqttLedger {
 
   acknowledged({ topic, payload, retain }: Message): void {
     if (topic === UNMATCHED_TOPIC || topic === STATUS_TOPIC) return
-    const listeners = [...this.#listeners].filter(([, payloads]) => payloads.has(payload)).map(([name]) => name)
+    const listeners = [...this.#listeners].filter(([, { payloads }]) => payloads.has(payload)).map(([name]) => name)
     this.counts.owedToClean += listeners.length
     this.counts.acknowledged += 1
     if (retain) this.retained.set(topic, Number(payload))

@@ -6,6 +6,7 @@
 
 import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
@@ -148,7 +149,7 @@ export class MqttRun {
       clientId,
       isClean: true,
       filters: FILTERS,
-      subscribed: () => this.#ledger.listening(clientId),
+      subscribed: () => this.#ledger.listening(clientId, this.#cluster.newestMetadata.appliedIndex),
       disconnected: () => this.#ledger.left(clientId),
       delivered: (message) => this.#ledger.delivered(clientId, message),
     })
@@ -177,9 +178,10 @@ export class MqttRun {
     const world = this.#world
     const host = this.#sites.pick()?.host
     host?.process.run(() => {
+      world.note('burst', host.id, 'applied', host.metadata().appliedIndex)
       for (let i = 0; i < BURST_MESSAGES && host.takesRequests; i += 1) {
         const key = world.pick(['data.foreign.value', 'hosts.10.0.set', 'data.foreign.other']) ?? ''
-        const message = this.#message(key.replaceAll('.', '/'), 1, false)
+        const message = this.#message(key.replaceAll('.', '/'), 1, false, [host])
         const isRouted = publishByKey(host, key, message.payload, () => this.#ledger.acknowledged(message))
         if (isRouted === key.endsWith('other')) world.fail(`SIM-MQTT-7: ${key} was ${isRouted ? '' : 'not '}routed`)
       }
@@ -222,11 +224,18 @@ export class MqttRun {
     device.publish(this.#message(topic, 2, true))
   }
 
-  #message(topic: string, qos: number, retain: boolean): Message {
+  /** `hosts` are the nodes that may route the message. A device repeats a publish through any node. */
+  #message(topic: string, qos: number, retain: boolean, hosts = this.#cluster.hosts): Message {
     this.#lastPayload += 1
     const message = { topic, payload: String(this.#lastPayload), qos, retain }
-    this.#ledger.published(message)
+    const outdated = hosts.filter((host) => this.#isFalselyDown(host)).map((host) => host.metadata().appliedIndex)
+    this.#ledger.published(message, Math.min(...outdated))
     return message
+  }
+
+  /** The cluster no longer waits for such a node to apply a change, although its lease has not ended. */
+  #isFalselyDown({ id, falselyDownUntilMs }: SimBroker): boolean {
+    return this.#world.nowMs < falselyDownUntilMs && this.#cluster.newestMetadata.member(id)?.running === false
   }
 
   #beginFaults(): void {
