@@ -96,6 +96,8 @@ describe('the comparison of two sides', () => {
     ['the node has changed its lineage', { replica: { lineage: 6 } }, STRONGER],
     ['the peer has joined this side', {}, { ...THEIRS, lineage: 5 }],
     ['the other side has no leader', {}, { ...STRONGER, leader: null }],
+    ['the other one of two voters has left this leader behind (LINEAGE-2)', voters('ac'), THEIRS],
+    ['this leader has lost its majority', { peers: { b: DOWN } }, THEIRS],
   ])('has no loser if %s', (_, change, answer) => {
     const { node, merge, tick } = split()
     tick()

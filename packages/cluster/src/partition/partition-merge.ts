@@ -252,6 +252,8 @@ export class PartitionMerge {
     const ours = this.#ownSide()
     // There is nothing to decide within one lineage, and the members of a leaderless side join by themselves.
     if (theirs.lineage === ours.lineage || theirs.leader === null) return
+    // A leader without a majority is about to step down and join, which it could not if the other side were yielding.
+    if (!reachesMajority(host)) return
     // Sides that cannot be merged stay as they are, whichever has more clients later.
     if (theirs.apartFrom?.includes(ours.lineage) === true) {
       this.#continueSeparately(theirs.lineage)
