@@ -173,8 +173,20 @@ export function readStatus(reader: ByteReader): QueueError | undefined {
     case 9:
       return readMemoryRefusal(reader)
     default:
-      return { kind: 'unavailable', text: reader.longstr() }
+      return unavailable(reader.longstr())
   }
+}
+
+/** Version 0.4.0 sends a memory refusal only as this text. */
+const OLD_MEMORY_REFUSAL =
+  /^the node's memory for open (queue|replica)s \((\d+) bytes\) is used up(?: for vhost '(.*)')?;/s
+
+function unavailable(text: string): QueueError {
+  const [, useName, max, vhost] = OLD_MEMORY_REFUSAL.exec(text) ?? []
+  const use = MEMORY_USE_NAMES.find((name) => name === useName)
+  if (use === undefined) return { kind: 'unavailable', text }
+  const memory = { kind: 'memoryLimit', use, max: Number(max), ...(vhost === undefined ? {} : { vhost }) } as const
+  return { kind: 'unavailable', text, memory }
 }
 
 function readMemoryRefusal(reader: ByteReader): QueueError {
