@@ -150,7 +150,10 @@ test('the former replicas are the mirrors after switching back, and end with the
   expect(replica.queue('quorum')).toMatchObject({ leader: hare, mirrors: [mole, vole], standby: wren })
 })
 
-test('just after a switchover, a queue waits for its leader rather than promote an empty mirror (SITE-7)', () => {
+test.each([
+  ['returns', currentNodeUp(wren, 2), { leader: wren, state: 'running' }, false],
+  ['is removed', remove(wren), { leader: lark, state: 'down' }, true],
+])('just after a switchover, a queue waits until its leader %s (SITE-7)', (_, command, expected, isRestoring) => {
   const policy = setPolicy('ha', 'eager', { 'ha-mode': 'all', 'ha-promote-on-failure': 'always' })
   const replica = twoSites([policy, declareQueue('eager'), addStandby(lark)])
   switchOver(replica)
@@ -158,8 +161,9 @@ test('just after a switchover, a queue waits for its leader rather than promote 
 
   expect(replica.queue('eager')).toMatchObject({ leader: wren, state: 'down' })
 
-  replica.do(remove(wren))
-  expect(replica.queue('eager')).toMatchObject({ leader: lark, state: 'down', isRestoring: true })
+  replica.do(command)
+  expect(replica.queue('eager')).toMatchObject(expected)
+  expect(replica.queue('eager').isRestoring === true).toBe(isRestoring)
 })
 
 test('after a promotion, a queue whose leader is removed waits for its other former standby replica', () => {
