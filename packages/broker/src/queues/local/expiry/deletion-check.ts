@@ -23,7 +23,7 @@ export class StandbyProgress {
     if (!isReleased()) this.#hasResumed = isReleased
   }
 
-  /** Whether a check of the queue would be in vain. */
+  /** Whether a check of the queue would wait for the stalled standby site. */
   isStalledFor({ standby }: QueueRecord): boolean {
     return standby !== undefined && !this.#hasResumed()
   }
