@@ -70,7 +70,8 @@ export class MqttLedger {
   published(message: Message, outdatedIndex = Number.POSITIVE_INFINITY): void {
     this.#published.set(message.payload, message)
     if (isShared(message.topic)) return
-    for (const { index, payloads } of this.#listeners.values()) if (index <= outdatedIndex) payloads.add(message.payload)
+    for (const { index, payloads } of this.#listeners.values())
+      if (index <= outdatedIndex) payloads.add(message.payload)
   }
 
   /** The clean session has received its SUBACK. */
