@@ -13,6 +13,8 @@ import { stepsFor } from './steps.ts'
 const LOGS = '.warren/ci'
 /** A clone does not show which commits were pushed together, so those of this period count as one change. */
 const CHANGE_HOURS = 4
+/** CI services truncate long output, so this many lines of each failed step are repeated before the summary. */
+const FAILURE_LINES = 60
 
 // The launcher has put its own Node.js first. The steps must start npm on the machine's, as a user does.
 process.env['PATH'] = (process.env['PATH'] ?? '')
@@ -56,11 +58,10 @@ async function run(plan: Plan): Promise<void> {
   const preparationSeconds = elapsedSeconds()
 
   const execute = async (step: Step): Promise<boolean> => {
-    const logFile = join(LOGS, `${step.name}.log`)
+    const logFile = logFileOf(step.name)
     console.log(`== ${step.name}: started at ${elapsedSeconds()} s: ${step.command.join(' ')} > ${logFile}`)
     const isOk = await executeStep(step, environmentOf(step), logFile)
-    // The simulator's averages are thousands of lines.
-    console.log(readFileSync(logFile, 'utf8').replace(/^.* a run\n/gm, ''))
+    console.log(outputOf(step.name))
     console.log(`== ${step.name}: ${isOk ? 'ok' : 'FAILED'} at ${elapsedSeconds()} s`)
     return isOk
   }
@@ -75,6 +76,11 @@ function summarize(outcomes: readonly Outcome[], preparationSeconds: number): vo
   const failed = namesOf('FAILED')
   const deferred = namesOf('deferred')
 
+  for (const name of failed) {
+    console.log(`\n== ${name}: the end of its output`)
+    console.log(outputOf(name).split('\n').slice(-FAILURE_LINES).join('\n'))
+  }
+
   console.log('\n== summary')
   printRow('installation', 'ok', preparationSeconds)
   for (const { step, result, seconds } of outcomes) if (result !== 'deferred') printRow(step.name, result, seconds)
@@ -84,6 +90,15 @@ function summarize(outcomes: readonly Outcome[], preparationSeconds: number): vo
   if (failed.length > 0) console.log(`To repeat the failed steps: .ci/run ${failed.join(' ')}`)
   console.log(`${namesOf('ok').length} passed, ${failed.length} failed, ${deferred.length} skipped`)
   if (failed.length > 0) process.exitCode = 1
+}
+
+function logFileOf(stepName: string): string {
+  return join(LOGS, `${stepName}.log`)
+}
+
+/** Omits the simulator's averages, which are thousands of lines. */
+function outputOf(stepName: string): string {
+  return readFileSync(logFileOf(stepName), 'utf8').replace(/^.* a run\n/gm, '')
 }
 
 function changedFiles(): string[] {

@@ -7,7 +7,7 @@ type JobStep = Omit<Step, 'job'>
 
 const SEEDS_PER_COMMIT = 20
 /** One seed of every workload. */
-const SEED_SECONDS = 60
+const SEED_SECONDS = 75
 /** Shards of a few minutes let the rotation fill the remaining time. */
 const PROCESS_SHARDS = 6
 const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node-24.js']
@@ -62,7 +62,7 @@ function simulatorSteps(firstSeed: number): JobStep[] {
       usesPackageBundle: false,
     })
   return [
-    slowTests('fixed-seeds', '--project simulator', { seconds: 600, when: 'always' }),
+    slowTests('fixed-seeds', '--project simulator', { seconds: 480, when: 'always' }),
     { ...newSeeds('new-seeds-1', 0, 3), when: 'always' },
     { ...newSeeds('new-seeds-2', 3, 3), when: 'always' },
     newSeeds('new-seeds-3', 6, 7),
@@ -105,9 +105,9 @@ function packageSteps(): JobStep[] {
   const nodeRelease = ['node', 'scripts/bootstrap.js', 'scripts/node-release/check.ts']
   return [
     { name: 'node-release', command: nodeRelease, seconds: 5, cores: 1, when: 'always' },
-    soak('installed', { seconds: 150, when: PACKAGE_FILES, usesPackageBundle: false }),
+    soak('installed', { seconds: 190, when: PACKAGE_FILES, usesPackageBundle: false }),
     soak('node-versions', {
-      seconds: 180,
+      seconds: 250,
       when: [...PACKAGE_FILES, 'scripts/bootstrap.js'],
       needs: ['micromamba'],
       usesPackageBundle: false,
@@ -115,7 +115,7 @@ function packageSteps(): JobStep[] {
     soak('frameworks', { seconds: 240, when: ['test/frameworks/'], needs: ['debian'] }),
     slowTests('browser', '--project browser', {
       ...WITH_NODES,
-      seconds: 270,
+      seconds: 380,
       when: ['packages/console/', 'test/browser/'],
     }),
   ]
@@ -123,7 +123,7 @@ function packageSteps(): JobStep[] {
 
 function deploymentSteps(): JobStep[] {
   return [
-    soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 900, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
+    soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
     soak('service', { seconds: 750, when: SERVICE_FILES, needs: ['debian'] }),
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
@@ -140,7 +140,7 @@ function soakSteps(): JobStep[] {
     soak('churn 150', { seconds: 200 }),
     soak('memory 45', { seconds: 90 }),
     soak('tenants 90', { seconds: 120 }),
-    soak('moves 12', { seconds: 60 }),
+    soak('moves 12', { seconds: 90 }),
     soak('mirrored 5', { seconds: 90 }),
   ]
 }
