@@ -8,7 +8,7 @@ import { UNITS_PER_MS } from './work-units.ts'
 /** A shorter lap is not checked. The operating system gives the core to another process for longer than this. */
 const CHECKED_LAP_MS = 0.15
 /** Idle time since the last check looks like waiting, so a long lap is undercharged by at most this much. */
-const CHECK_AGE_MS_MAX = 2
+const CHECK_AGE_MS_MAX = 10
 /** Limits the error with a clock that has no CPU time. */
 const ELAPSED_MS_MAX = 1_000
 
