@@ -15,6 +15,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   streams: ['./streams/main.ts', 'stream publishing and replay, and their effect on a queue, beside RabbitMQ'],
   'stream-scale': ['./streams/scale.ts', 'a large stream and many idle partitions on one node'],
   sizing: ['./sizing.ts', 'CPU time per message on each node, with local and forwarded clients, replicas and TLS'],
+  capacity: ['./capacity.ts', "the estimated capacity of several nodes as a multiple of one node's"],
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   steps: ['./steps.ts', 'event loop delay while a large message is copied or encoded'],
@@ -36,6 +37,7 @@ const AS_INSTALLED = [
   'scale',
   'protocols',
   'sizing',
+  'capacity',
   'standby',
 ]
 

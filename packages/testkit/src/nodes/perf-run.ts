@@ -19,6 +19,8 @@ interface PerfRun {
   /** Resolves once the load has run for a second, or has ended. */
   readonly started: Promise<unknown>
   readonly processId: number | undefined
+  /** Resolves with the deliveries per second at the next report, or with undefined if the run ends first. */
+  nextRate(): Promise<number | undefined>
   /** Ends a run that has no time or message limit. */
   stop(): void
 }
@@ -40,5 +42,10 @@ export function runPerf(flags: readonly string[], authority?: string): PerfRun {
     })
   })
   const started = Promise.race([once(child.stdout, 'data'), once(child, 'close')])
-  return { done, started, processId: child.pid, stop: () => child.kill('SIGINT') }
+  const nextRate = async (): Promise<number | undefined> => {
+    await Promise.race([once(child.stdout, 'data'), done])
+    const report = JSON.parse(output.trimEnd().split('\n').at(-1) ?? '') as { kind: string; deliverRate: number }
+    return report.kind === 'second' ? report.deliverRate : undefined
+  }
+  return { done, started, nextRate, processId: child.pid, stop: () => child.kill('SIGINT') }
 }

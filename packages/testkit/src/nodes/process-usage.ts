@@ -11,6 +11,11 @@ export function processorMs(processIds: readonly (number | undefined)[]): number
   return processIds.reduce((sum: number, id) => sum + (id === undefined ? 0 : ticks(id)), 0) * MS_PER_TICK
 }
 
+/** The CPU time of a running process's main thread. The first field of `schedstat` is in nanoseconds. */
+export function mainThreadMs(processId: number | undefined): number {
+  return Number.parseInt(readFileSync(`/proc/${processId}/task/${processId}/schedstat`, 'latin1'), 10) / 1_000_000
+}
+
 /** The CPU time of the child processes of this one that have exited. */
 export function childrenProcessorMs(): number {
   return ticks(process.pid, CHILDREN_TIMES) * MS_PER_TICK
