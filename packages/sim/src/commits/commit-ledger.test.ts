@@ -115,3 +115,18 @@ test('a split may not repeat a message that was removed before the cut', () => {
   ledger.cutAtMs = 1
   expect(() => ledger.checkAll()).toThrow('ATOMIC-2')
 })
+
+test.each([
+  ['ATOMIC-2', (ledger, message) => ledger.left(message.id)],
+  ['ATOMIC-6', (ledger, message) => ledger.checkDelivery(message, 1)],
+])("a split may not undo a successful commit in the winner's own queue (%s)", (rule, repeat) => {
+  const { ledger, deliver, acknowledge } = setUp()
+  Object.assign(ledger, { hasSplit: true, cutAtMs: 0 })
+  const message = deliver()
+  ledger.ended(acknowledge(message), 'committed')
+  repeat(ledger, message)
+
+  expect(() => ledger.checkAll()).not.toThrow()
+  ledger.winnerQueues = ['q']
+  expect(() => ledger.checkAll()).toThrow(rule)
+})

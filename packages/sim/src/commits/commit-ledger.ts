@@ -12,9 +12,9 @@
  * ATOMIC-6 A message that a successful commit has settled is not delivered to a worker that subscribes afterwards. A
  * subscription during a leader change is exempt, because it may reach the former leader.
  *
- * If both nodes of a pair have continued alone, a message that existed during the partition may exist twice, and its
- * commit may be partial if the outcome is unknown. A successful commit must still be whole, and a rollback must still
- * leave nothing.
+ * If both nodes of a pair have continued alone, a message that existed during the partition may exist twice, unless only
+ * the winner has its queue. A commit of such a message may be partial if the outcome is unknown. A successful commit must
+ * still be whole, and a rollback must still leave nothing.
  *
  * A commit that only acknowledges may be partial if its outcome is unknown and two nodes have failed soon after it.
  * It may be unstored if a disk was full while it ran.
@@ -53,11 +53,15 @@ export class CommitLedger {
   /** Both nodes of a pair may have served at the same time. */
   hasSplit = false
   hasMerged = false
+  /** The queues without a replica on a node that has lost the partition. */
+  winnerQueues: readonly string[] = []
   /** When the partition of a pair began. */
   cutAtMs = Number.POSITIVE_INFINITY
   readonly #world: World
   readonly #failures: FailureHistory
   readonly #messages = new Map<string, SimMessage>()
+  /** The deliveries that break ATOMIC-6 unless the outcome of the partition allows them. */
+  readonly #repeats = new Map<SimMessage, string>()
 
   constructor(world: World, failures: FailureHistory) {
     this.#world = world
@@ -115,27 +119,30 @@ export class CommitLedger {
   /** ATOMIC-6 */
   checkDelivery(message: SimMessage, subscribedAtMs: number): void {
     const { id, consumers } = message
-    if (this.#world.nowMs >= this.cutAtMs && this.#isExposedToPartition(message)) return
-
     const isBinding = (commit: SimCommit): boolean =>
       commit.outcome === 'committed' && commit.endedAtMs < subscribedAtMs && !this.#mayBeUnstored(commit)
     const commit = consumers.find(isBinding)
     if (commit === undefined || this.#failures.had('leaderChange', subscribedAtMs, subscribedAtMs)) return
-    this.#world.fail(`ATOMIC-6: message ${id} is delivered again after commit ${commit.id}`)
+
+    const problem = `ATOMIC-6: message ${id} is delivered again after commit ${commit.id}`
+    if (this.#world.nowMs >= this.cutAtMs && this.#isExposedToPartition(message)) this.#repeats.set(message, problem)
+    else this.#world.fail(problem)
   }
 
   /** The message is in its queue at the end. */
   left(body: string): void {
     const message = this.delivered(body)
-    if (message.isLeft && this.#isExact(message))
+    if (message.isLeft && !this.#mayRepeat(message))
       this.#world.fail(`ATOMIC-4: message ${message.id} is in its queue twice`)
     message.isLeft = true
     this.counts.left += 1
   }
 
   checkAll(): void {
+    for (const [message, problem] of this.#repeats) if (!this.#mayRepeat(message)) this.#world.fail(problem)
+
     for (const message of this.#messages.values()) {
-      const problem = lossOf(message) ?? (this.#isExact(message) ? this.#inexactnessOf(message) : undefined)
+      const problem = lossOf(message) ?? this.#partialEffectOf(message) ?? this.#repeatOf(message)
       if (problem === undefined) continue
       const consumers = message.consumers.map(({ id, outcome }) => `${id} ${outcome}`)
       this.#world.fail(`${problem}: message ${message.id} (${message.origin.outcome}), acknowledged by [${consumers}]`)
@@ -146,6 +153,10 @@ export class CommitLedger {
     return !this.hasSplit || !this.#isExposedToPartition(message)
   }
 
+  #mayRepeat(message: SimMessage): boolean {
+    return !this.#isExact(message) && !this.winnerQueues.includes(message.queue)
+  }
+
   /** False for a message that was published after the merge, or removed before the cut. A stream removes no message. */
   #isExposedToPartition({ queue, origin, consumers }: SimMessage): boolean {
     const precedesCut = ({ outcome, endedAtMs }: SimCommit): boolean =>
@@ -154,18 +165,25 @@ export class CommitLedger {
     return !origin.followsMerge && !wasRemoved
   }
 
-  #inexactnessOf(message: SimMessage): string | undefined {
+  #partialEffectOf(message: SimMessage): string | undefined {
+    if (!this.#isExact(message)) return undefined
     const { origin, consumers, isDelivered, isLeft } = message
-    const effective = consumers.filter(hasEffect)
-    const publishing = effective.filter(({ published }) => published.length > 0)
-    const acknowledgesTwice = ({ acknowledged }: SimCommit): boolean =>
-      acknowledged.indexOf(message) !== acknowledged.lastIndexOf(message)
-    const mayBeGone =
-      effective.length > 0 || consumers.some((each) => this.#mayHaveApplied(each)) || mayBeUndone(origin)
-    const mustBeGone = effective.some((each) => !this.#mayBeUnstored(each))
+    const mayBeGone = consumers.some((each) => hasEffect(each) || this.#mayHaveApplied(each)) || mayBeUndone(origin)
 
     if (isDelivered && !isLeft && !mayBeGone) return 'ATOMIC-3: removed by a partial commit'
     if (!isDelivered && hasEffect(origin)) return 'ATOMIC-2: missing from a commit'
+    return undefined
+  }
+
+  #repeatOf(message: SimMessage): string | undefined {
+    if (this.#mayRepeat(message)) return undefined
+    const { consumers, isLeft } = message
+    const effective = consumers.filter(this.#isExact(message) ? hasEffect : ({ outcome }) => outcome === 'committed')
+    const publishing = effective.filter(({ published }) => published.length > 0)
+    const acknowledgesTwice = ({ acknowledged }: SimCommit): boolean =>
+      acknowledged.indexOf(message) !== acknowledged.lastIndexOf(message)
+    const mustBeGone = effective.some((each) => !this.#mayBeUnstored(each))
+
     if (isLeft && mustBeGone) return 'ATOMIC-2: left after its acknowledgement'
     if (publishing.length > 1) return 'ATOMIC-4: consumed twice'
     if (publishing.some(acknowledgesTwice)) return 'ATOMIC-5: consumed twice by one commit'

@@ -6,7 +6,8 @@ import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
 import type { World } from '../world/world.ts'
 
-export const QUEUES = ['classic', 'limited', 'mirrored', 'quorum']
+export const UNREPLICATED = ['classic', 'limited']
+export const QUEUES = [...UNREPLICATED, 'mirrored', 'quorum']
 /** The workers consume this super stream as one group, so its messages follow the same rules as those of a queue. */
 export const GROUPED = 'grouped' as ExchangeName
 const PARTITIONS = [`${GROUPED}-0`, `${GROUPED}-1`]

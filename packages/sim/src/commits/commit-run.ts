@@ -28,6 +28,7 @@ import {
   STREAMS,
   TARGETS,
   TRIO_TARGETS,
+  UNREPLICATED,
 } from './commit-plan.ts'
 import { StallAndOutage } from './stall-and-outage.ts'
 
@@ -149,8 +150,18 @@ export class CommitRun {
     await cluster.heal()
     this.#isPartitioned = false
     this.#ledger.hasMerged = true
+    this.#ledger.winnerQueues = this.#winnerQueues()
     await cluster.pass(world.between(0, LEAD_IN_MS))
     for (const [host, client] of burst) this.#leave(host, client)
+  }
+
+  /** The winner is the node that has started every surviving lineage. After several partitions there may be none. */
+  #winnerQueues(): readonly string[] {
+    const metadata = this.#cluster.newestMetadata
+    return UNREPLICATED.filter((name) => {
+      const leader = metadata.queue(VHOST, name as QueueName)?.leader
+      return metadata.lineages.every(({ node }) => node === leader)
+    })
   }
 
   /**
