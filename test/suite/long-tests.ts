@@ -144,6 +144,7 @@ export const LONG: readonly string[] = [
   'packages/mqtt/src/cluster.test.ts',
   'packages/mqtt/src/codec/codec.property.test.ts',
   'packages/mqtt/src/connection/connection.test.ts',
+  'packages/mqtt/src/connection/delayed-opening.test.ts',
   'packages/mqtt/src/grants.test.ts',
   'packages/mqtt/src/long-topics.test.ts',
   'packages/mqtt/src/memory.test.ts',

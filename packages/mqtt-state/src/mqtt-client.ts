@@ -87,6 +87,7 @@ export class MqttClient implements MqttSession, ClientContext {
   #queue: QueueRecord | undefined = undefined
   #source: QueueSource | undefined = undefined
   #importedSource: QueueSource | undefined = undefined
+  #requestedWill: MqttWill | undefined = undefined
   #will: Will | undefined = undefined
   /** `takenOver`: closed because another connection has the client id. */
   #state: 'open' | 'closed' | 'takenOver' = 'open'
@@ -164,11 +165,12 @@ export class MqttClient implements MqttSession, ClientContext {
       const mayStore = this.expirySeconds === 0 || this.permissions.toUseQueue(sessionQueueName(this.clientId)).ok
       return { ok: refusal === undefined && mayStore, refusal, mayStore }
     }
+    this.#requestedWill = will
     this.session.grants.hold(this, [], (error) => this.end(error))
     this.session.holdInput((resume) => {
       const takeOver = (): void =>
         this.node.takeOver(this, cleanStart, () =>
-          openSession(this, cleanStart ? 'discard' : 'resume', (claimed) => this.#begin(claimed, will, resume)),
+          openSession(this, cleanStart ? 'discard' : 'resume', (claimed) => this.#begin(claimed, resume)),
         )
       const decided = ({ refusal, mayStore }: ReturnType<typeof check>): void => {
         const error = refusal ?? (will && this.#willRefusal(will))
@@ -269,9 +271,18 @@ export class MqttClient implements MqttSession, ClientContext {
     this.node.disconnects.record(this.key, entry)
   }
 
+  get mayAcceptEarly(): boolean {
+    return this.isOpen && (this.#requestedWill === undefined || !this.node.wills.isUnderWay(this.key))
+  }
+
+  acceptedEarly(): void {
+    this.#registerWill() // WILL-8
+  }
+
   discardWill(): void {
     const { wills } = this.node
     if (this.#will !== undefined && wills.of(this.key) === this.#will) wills.discard(this.key)
+    this.#will = undefined
   }
 
   close(publishesWill: boolean, expirySeconds: number = this.expirySeconds): void {
@@ -333,21 +344,19 @@ export class MqttClient implements MqttSession, ClientContext {
       this.end({ kind: 'longTopic', flag })
   }
 
-  #begin(claimed: ClaimedSession | undefined, will: MqttWill | undefined, resume: () => void): void {
-    const { node, space } = this
+  #registerWill(): void {
+    if (this.#requestedWill === undefined) return
+    const { content, delaySeconds } = this.#requestedWill
+    const { space, session, connectedMs } = this
+    const delayMs = 1000 * Math.min(delaySeconds, this.expirySeconds)
+    this.#will = { space, content, delayMs, principal: session.principal, connectedMs }
+    this.node.wills.connected(this.key, this.#will, session.grants)
+  }
+
+  #begin(claimed: ClaimedSession | undefined, resume: () => void): void {
     this.lacksQueue = claimed === undefined && this.expirySeconds > 0 && this.mayStoreSession
     this.#createParts(claimed, () => {
-      if (will !== undefined) {
-        const delayMs = 1000 * Math.min(will.delaySeconds, this.expirySeconds)
-        this.#will = {
-          space,
-          content: will.content,
-          delayMs,
-          principal: this.session.principal,
-          connectedMs: this.connectedMs,
-        }
-        node.wills.connected(this.key, this.#will, this.session.grants)
-      }
+      this.#registerWill()
       this.#isAccepted = true
       this.sink.opened(claimed?.isPresent === true)
       this.#resume(claimed)
@@ -415,7 +424,11 @@ export class MqttClient implements MqttSession, ClientContext {
       this.permissions.checkPublish(first.content, (decision) =>
         decision.ok ? publisher.publish(this.space, decision.value.content, next, first) : next(),
       )
-    } else if (will === undefined || wills.of(this.key) !== will) done()
+      return
+    }
+
+    if (will !== undefined && publishesWill) wills.restore(this.key, will, this.session.grants)
+    if (will === undefined || wills.of(this.key) !== will) done()
     else if (publishesWill) wills.disconnected(this.key, 1000 * this.expirySeconds, done)
     else {
       wills.discard(this.key)

@@ -36,9 +36,11 @@ const TICK_MS = 1_000
 const SWEEP_TICKS = 30
 /** A will that a full queue keeps rejecting must not keep its client from connecting, and is discarded then. */
 const EVICTION_MS_MAX = 2_000
-/** A takeover asks a finishing connection's node again after a delay that doubles within this range. */
+/** A takeover asks a finishing connection's node again after a delay that grows within this range. */
 const RETRY_MS_MIN = 2
 const RETRY_MS_MAX = 250
+/** The last delay adds at most a quarter to the wait. */
+const RETRY_GROWTH = 1.25
 
 export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'dropped' | 'slowClientsClosed'>> {
   readonly backlogBytes: number
@@ -112,12 +114,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
     this.willFences = new WillFences(broker.account, broker.clock)
     broker.directory.extensionHook.listener = this.willFences
-    this.wills = new Wills(
-      broker,
-      this.publisher,
-      this.willFences,
-      (key) => this.#clients.get(key)?.isConnected === true,
-    )
+    this.wills = new Wills(broker, this.publisher, this.willFences, (key) => this.#holdsClientId(key))
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
       this.#answerTakeover(takeover, takeover.isRepeated ? undefined : this.#clients.get(takeover.key), done),
     )
@@ -185,6 +182,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const [, second] = metadata.metadata.members()
     const ticket = this.#finishing.nextTicket(nodeId, clock.wallMs())
     client.ticket = ticket
+    client.connectedMs = connectedMs // For the will of an early CONNACK.
     const takeover: Takeover = { key, endsSession, ticket, ...(second && { connectedMs }) }
     this.#evictEverywhere(takeover, { earlier, successor: client }, (answered, isConfirmed) => {
       client.ticket = undefined
@@ -227,6 +225,11 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     this.wills.stop()
   }
 
+  #holdsClientId(key: string): boolean {
+    const client = this.#clients.get(key)
+    return client?.isConnected === true && !this.#finishing.has(client)
+  }
+
   /** `done` receives the other nodes that have answered, and whether all confirm that no will of the client is under way. */
   #evictEverywhere(
     takeover: Takeover,
@@ -263,7 +266,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     successor.sink.openingDelayed(() => !endsSession && sessionQueues(successor).length > 0)
 
     const repeat = (): void => {
-      if (successor.isOpen) ask(Math.min(2 * retryMs, RETRY_MS_MAX))
+      if (successor.isOpen) ask(Math.min(Math.ceil(RETRY_GROWTH * retryMs), RETRY_MS_MAX))
     }
     const predecessor = ticket && this.#finishing.predecessor(key, ticket)
     if (predecessor === undefined) this.broker.timers.after(retryMs, repeat)

@@ -78,6 +78,7 @@ function fakeServices({ broker, time }: FakeNode, state) {
       connected: (key, will) => wills.set(key, will),
       of: (key) => wills.get(key),
       discard: (key) => wills.delete(key),
+      restore: () => {},
       disconnected: vi.fn((_key, _delayMs, done) => done()),
     },
     disconnects: { record: vi.fn() },

@@ -222,7 +222,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     name: 'mqtt/publishes-a-late-copy-of-a-will',
     rules: ['WILL-1'],
     file: 'packages/mqtt-state/src/cluster/wills.ts',
-    original: 'this.#own.has(key) || isReplaced',
+    original: 'isReplaced || !this.#mayAdopt(key, will)',
     faulty: 'false',
     test: 'packages/mqtt/src/cluster.test.ts',
   },

@@ -15,6 +15,8 @@
  * it.
  * WILL-7 A node that was declared unreachable forgets its wills and copies, as a restart would. Its backup publishes the
  * wills even if the node has returned by then, and the nodes whose backup it was send their copies again.
+ * WILL-8 A connection that is accepted before an earlier one has processed its input (MQTTCONN-7) displaces that one's
+ * will, so a node failure publishes only one of them. Either connection restores its will if it ends without DISCONNECT.
  */
 
 import { type Principal, UNRESTRICTED } from '@warren/auth'
@@ -73,6 +75,9 @@ export class Wills {
   readonly #rechecks = new Map<string, { readonly atMs: number; check(): void }>()
   /** The number of wills that are under way, by client. A will that was discarded meanwhile still counts. */
   readonly #underWay = new Map<string, number>()
+  readonly #isConnectedLocally: (key: string) => boolean
+  /** WILL-8 */
+  #displaced = new WeakSet<Will>()
 
   constructor(
     broker: BrokerContext,
@@ -83,6 +88,7 @@ export class Wills {
     this.#broker = broker
     this.#publisher = publisher
     this.#fences = fences
+    this.#isConnectedLocally = isConnected
     this.#isConnected = new BatchedRequest(broker, { name: 'mqtt.connected', batchMax: 256 }, (key, done) =>
       done(isConnected(key)),
     )
@@ -117,9 +123,16 @@ export class Wills {
         setPermitted(decision.ok)
       })
 
+    const other = this.of(key)
+    if (other !== undefined) this.#displaced.add(other)
     this.discard(key)
     this.#own.set(key, own)
     check()
+  }
+
+  /** WILL-8. Does nothing unless the will was displaced, or if a later connection is already served (WILL-5). */
+  restore(key: string, will: Will, grants: Grants): void {
+    if (this.#displaced.has(will) && !this.#isConnectedLocally(key)) this.connected(key, will, grants)
   }
 
   /** A later connection of the client replaces the will. */
@@ -145,6 +158,7 @@ export class Wills {
   /** WILL-7 */
   abandon(): void {
     for (const key of this.#own.keys()) this.discard(key)
+    this.#displaced = new WeakSet()
     this.#copies.abandon()
   }
 
@@ -192,7 +206,7 @@ export class Wills {
     this.#copies.takeOrphans((key, will) => {
       // WILL-1, for a copy that has arrived after the takeover.
       const isReplaced = this.#fences.latestMs(key) > (will.connectedMs ?? Number.POSITIVE_INFINITY)
-      if (this.#own.has(key) || isReplaced) return
+      if (isReplaced || !this.#mayAdopt(key, will)) return
 
       this.connected(key, adopted(will))
       this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
@@ -217,6 +231,14 @@ export class Wills {
   stop(): void {
     for (const { timer } of this.#own.values()) timer?.cancel()
     this.#copies.stop()
+  }
+
+  /** WILL-8. A copy displaces only the will of an earlier connection that still processes its input. */
+  #mayAdopt(key: string, { connectedMs = 0 }: CopiedWill): boolean {
+    const own = this.#own.get(key)
+    if (own === undefined) return true
+    const isFinishing = own.timer === undefined && own.whenPublished === undefined && !this.#isConnectedLocally(key)
+    return isFinishing && (own.will.connectedMs ?? connectedMs) < connectedMs
   }
 
   #publish(key: string, done: () => void): void {

@@ -131,6 +131,10 @@ export interface MqttSession {
   outputDrained(): void
   /** Records why the connection ended, for operators. Call it at most once. */
   disconnected(reason: string): void
+  /** False while a will of the client is being published, which `acceptedEarly` would cancel. */
+  readonly mayAcceptEarly: boolean
+  /** CONNACK was sent before `MqttSink.opened`, so the will applies from now on. */
+  acceptedEarly(): void
   /** The will is never published, however the connection ends. */
   discardWill(): void
   /** Idempotent. Call it before `ClientConnection.close`. `expirySeconds` replaces the interval of the CONNECT. */

@@ -5,7 +5,7 @@
  */
 import type { InputBuffer } from '@warren/session'
 import { MqttError, malformed, Reason } from './mqtt-error.ts'
-import { DISCONNECT } from './packet-types.ts'
+import { DISCONNECT, PINGREQ } from './packet-types.ts'
 
 export interface PacketHandler {
   /** `first` is the packet's first byte. The bytes from `start` to `end` follow its fixed header, until the call returns. */
@@ -17,6 +17,7 @@ export interface PacketHandler {
 }
 
 const INCOMPLETE = -1
+const PINGREQ_BYTES = 2
 
 export class PacketIntake {
   /** The limit of a whole packet, fixed header included. */
@@ -24,6 +25,8 @@ export class PacketIntake {
   readonly #handler: PacketHandler
   readonly #pending: InputBuffer
   #holds = 0
+  /** The waiting packets that `takePendingPings` has examined. */
+  #scannedBytes = 0
   #isSplitting = false
   #isStopped = false
 
@@ -44,18 +47,22 @@ export class PacketIntake {
   /** Whether a packet that waits is DISCONNECT. The packets are validated only when they are handled. O(packets). */
   hasPendingDisconnect(): boolean {
     const { buffer, start, end } = this.#pending
-    for (let at = start; at < end; ) {
-      if (buffer[at] === DISCONNECT) return true
-      let bodyBytes = 0
-      at += 1
-      for (let shift = 0, byte = 0x80; byte >= 0x80 && shift <= 21 && at < end; shift += 7) {
-        byte = buffer[at] as number // at < end.
-        bodyBytes |= (byte & 0x7f) << shift
-        at += 1
-      }
-      at += bodyBytes
-    }
+    for (let at = start; at < end; at = packetEnd(buffer, at, end)) if (buffer[at] === DISCONNECT) return true
     return false
+  }
+
+  /** Counts the waiting PINGREQ packets that no earlier call has counted. The handler never gets those. */
+  takePendingPings(): number {
+    const { buffer, start, end } = this.#pending
+    let count = 0
+    let at = start + this.#scannedBytes
+    for (let next = packetEnd(buffer, at, end); next <= end; next = packetEnd(buffer, at, end)) {
+      if (buffer[at] === DISCONNECT) break
+      if (buffer[at] === PINGREQ && next - at === PINGREQ_BYTES) count += 1
+      at = next
+    }
+    this.#scannedBytes = at - start
+    return count
   }
 
   receive(chunk: Buffer, length: number): void {
@@ -127,7 +134,24 @@ export class PacketIntake {
     if (bytes > this.packetBytesMax)
       throw new MqttError(Reason.packetTooLarge, `the packet has ${bytes} bytes; the limit is ${this.packetBytesMax}`)
     if (bytes > end - start) return INCOMPLETE
+    if (this.#scannedBytes > 0) {
+      this.#scannedBytes -= bytes
+      if (buffer[start] === PINGREQ && bytes === PINGREQ_BYTES) return start + bytes
+    }
     this.#handler.packet(buffer[start] as number, buffer, body, start + bytes)
     return start + bytes
   }
+}
+
+/** The offset after the packet at `start`, without validation. It is above `end` if the packet is incomplete. */
+function packetEnd(buffer: Buffer, start: number, end: number): number {
+  let body = start + 1
+  let bodyBytes = 0
+  for (let shift = 0, byte = 0x80; byte >= 0x80 && shift <= 21; shift += 7) {
+    if (body >= end) return end + 1
+    byte = buffer[body] as number // body < end.
+    bodyBytes |= (byte & 0x7f) << shift
+    body += 1
+  }
+  return body + bodyBytes
 }

@@ -9,9 +9,8 @@
  * MQTTCONN-5 While the broker does not read, the keep-alive does not close the connection.
  * MQTTCONN-6 A takeover waits for the packets that precede a DISCONNECT. Without a DISCONNECT it waits only for the
  * read-ahead.
- * MQTTCONN-7 If a rate limit or an alarm prolongs that wait, CONNACK is sent before the session opens, so that the client
- * does not time out. Its packets still take effect only after those of its earlier connections. A client with a will
- * gets no early CONNACK, because the will is registered only when the session opens (MQTTCONN-4).
+ * MQTTCONN-7 If that wait is long, the client gets CONNACK and PINGRESP before its session opens, so that it does not
+ * time out. Its will applies from CONNACK on. Its other packets take effect only after those of its earlier connections.
  */
 import { EMPTY_TABLE } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'
@@ -36,9 +35,10 @@ import { CONNECT, PUBLISH, TYPE_MASK, type Version } from '../codec/packet-types
 import { NO_PROPERTIES, type Properties } from '../codec/properties.ts'
 import { encodeConnack, encodeDisconnect } from '../codec/server-packets.ts'
 import { type ClientHost, ConnectedClient } from './connected-client.ts'
+import { DelayedOpening } from './delayed-opening.ts'
 import { chooseClientId, chooseLogin } from './login.ts'
 import type { MqttConfig } from './mqtt-config.ts'
-import { ReadAhead } from './read-ahead.ts'
+import { ReadAhead, SOCKET_BUFFER_BYTES } from './read-ahead.ts'
 import { toMqttError } from './session-errors.ts'
 import { SharedState } from './shared-state.ts'
 import {
@@ -57,12 +57,8 @@ const LINGER_MS = 3_000
 const HEARTBEATS_PER_KEEP_ALIVE = 0.75
 /** After this much input within a second, more can be on its way although all that has arrived is processed. */
 const BURST_BYTES_MIN = 8_192
-/** The unprocessed input of a read-ahead: more than the socket buffers of both sides hold with the defaults of Linux. */
-const READ_AHEAD_BYTES_MAX = 16 * 1024 ** 2
-/** The same while the node's memory for input is used up: one read. */
+/** The unprocessed input of a read-ahead while the node's memory for input is used up: one read. */
 const READ_AHEAD_BYTES_MIN = 262_144
-/** MQTTCONN-7. The wait also slows down a client that reconnects in a loop. */
-const CONNACK_DELAY_MS = 1_000
 const NAMES = { name: 'mqtt', metricsLabel: 'mqtt', isExemptFromChannelRules: true } as const
 
 export function mqttProtocol(config: MqttConfig): Protocol {
@@ -91,12 +87,14 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** Set once a takeover waits for this connection. `abandon` ends the connection, so that the takeover proceeds. */
   #takeover: { readonly readAhead: ReadAhead; readonly abandon: () => void } | undefined = undefined
   /** Set while the session waits for an earlier connection of the client. */
-  #delay: { readonly sinceMs: number; readonly isPresent: () => boolean } | undefined = undefined
+  #delay: DelayedOpening | undefined = undefined
   /** The Session Present flag of CONNACK. Undefined until that is sent. */
   #reportedPresent: boolean | undefined = undefined
   /** The input since the last tick and in the period before it, which shows a client in the middle of a burst. */
   #recentBytes = 0
   #earlierBytes = 0
+  /** The time of the last input, or of an early CONNACK, to which the client may respond. */
+  #activeAtMs = 0
   /** This node has delayed the input at or since the takeover, so a burst may be a backlog instead of live traffic. */
   #wasInputDelayed = false
 
@@ -117,14 +115,16 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     if (readAhead?.hasEnded === true || this.#client?.isDisconnecting === true) return
 
     this.#recentBytes += length
+    this.#activeAtMs = this.#broker.services.clock.nowMs()
     this.#driver.received(length)
     this.#intake.receive(chunk, length)
+    this.#delay?.received()
     this.#driver.pauseIfOutputIsFull()
     this.#connection.inputHandled(length)
     if (readAhead === undefined) return
 
     this.#wasInputDelayed ||= this.#intake.isPaused && this.#intake.pendingBytes >= BURST_BYTES_MIN
-    readAhead.received(this.#wasInputDelayed && this.#isInBurst)
+    readAhead.received(length, this.#wasInputDelayed && this.#isInBurst)
   }
 
   transportClosed(error?: Error): void {
@@ -139,8 +139,11 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** MQTTCONN-6 */
   finishBeforeTakeover(abandon: () => void): boolean {
     const { reading, account, isBlocked } = this.#connection
-    this.#wasInputDelayed = isBlocked || reading.isPaused || this.#transport.hasHeldInput === true
-    const mayHaveInput = this.#isInBurst || this.#wasInputDelayed || this.#intake.pendingBytes > 0
+    this.#wasInputDelayed =
+      isBlocked || reading.isPaused || this.awaitsPredecessor || this.#transport.hasHeldInput === true
+    // A half-open connection can have stopped in the middle of a packet.
+    const isCutOff = this.#isMidPacket && this.#recentBytes + this.#earlierBytes === 0
+    const mayHaveInput = this.#isInBurst || this.#wasInputDelayed || (this.#intake.pendingBytes > 0 && !isCutOff)
     // Only memory limits the connections of a client that does not wait for CONNACK.
     const isAdmitted = this.#reportedPresent !== undefined || !account.isFull('input')
     if (!mayHaveInput || !isAdmitted) return false
@@ -148,8 +151,12 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const readAhead = new ReadAhead({
       timers: this.#broker.services.timers,
       transport: this.#transport,
-      isFull: () => this.#intake.pendingBytes > (account.isFull('input') ? READ_AHEAD_BYTES_MIN : READ_AHEAD_BYTES_MAX),
-      awaitsAlarm: () => this.#connection.isBlocked && !this.isConsuming,
+      isFull: () => this.#intake.pendingBytes > (account.isFull('input') ? READ_AHEAD_BYTES_MIN : SOCKET_BUFFER_BYTES),
+      silentMs: this.#broker.services.clock.nowMs() - this.#activeAtMs,
+      pendingBytes: this.#intake.pendingBytes,
+      isMidPacket: () => this.#isMidPacket,
+      isBlocked: () => this.#connection.isBlocked,
+      isConsuming: () => this.isConsuming,
       ended: () => (this.#hasDisconnect() ? this.#driver.finishInput('orderly') : abandon()),
     })
     this.#takeover = { readAhead, abandon }
@@ -159,7 +166,14 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   }
 
   openingDelayed(isPresent: () => boolean): void {
-    this.#delay ??= { sinceMs: this.#broker.services.clock.nowMs(), isPresent }
+    if (this.#state !== 'opening') return
+    this.#delay ??= new DelayedOpening({
+      timers: this.#broker.services.timers,
+      reading: this.#connection.reading,
+      intake: this.#intake,
+      output: this.output,
+      sendConnack: () => this.#sendEarlyConnack(isPresent()),
+    })
   }
 
   get hasSuccessor(): boolean {
@@ -186,7 +200,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   }
 
   accepted(isSessionPresent: boolean): void {
-    this.#delay = undefined
+    this.#endDelay()
     if (this.#reportedPresent === true && !isSessionPresent && !this.#hasDisconnect()) {
       // Only another CONNACK makes the client subscribe again.
       this.failed(new MqttError(Reason.unspecifiedError, "the session has ended with the client's earlier connection"))
@@ -266,10 +280,11 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   }
 
   tick(nowMs: number, stallMs: number): boolean {
-    this.#earlierBytes = this.#recentBytes
-    this.#recentBytes = 0
-    if (this.#delay !== undefined && this.#isConnackDue(nowMs - this.#delay.sinceMs))
-      this.#sendConnack(this.#delay.isPresent())
+    const { isPaused } = this.#connection.reading
+    if (!isPaused) {
+      this.#earlierBytes = this.#recentBytes
+      this.#recentBytes = 0
+    }
 
     if (this.#hasSendTimedOut(nowMs)) {
       this.failed(
@@ -278,7 +293,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       this.#transport.destroy()
       return true
     }
-    const outcome = this.#driver.check(nowMs, stallMs)
+    const outcome = this.#driver.check(nowMs, stallMs, isPaused || this.awaitsPredecessor)
     if (outcome === 'peerDead')
       this.failed(new MqttError(Reason.keepAliveTimeout, 'no packet within one and a half keep-alive periods'))
     else if (outcome !== 'deadlinePassed') return outcome === 'refused'
@@ -320,15 +335,28 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     return this.#recentBytes + this.#earlierBytes >= BURST_BYTES_MIN
   }
 
+  get #isMidPacket(): boolean {
+    return this.#intake.pendingBytes > 0 && !this.#intake.isPaused
+  }
+
   #hasDisconnect(): boolean {
     return this.#client?.isDisconnecting === true || this.#intake.hasPendingDisconnect()
   }
 
   /** MQTTCONN-7. Without memory for more input, the missing CONNACK is the only backpressure on the client. */
-  #isConnackDue(waitedMs: number): boolean {
-    if (this.#terms?.will !== undefined) return false
-    const isLimited = this.#session?.throttle.isLimited === true || this.#session?.alarmReason !== undefined
-    return isLimited && waitedMs >= CONNACK_DELAY_MS && !this.#connection.account.isFull('input')
+  #sendEarlyConnack(isSessionPresent: boolean): boolean {
+    const session = this.#client?.session
+    if (this.#connection.account.isFull('input') || session?.mayAcceptEarly !== true) return false
+
+    this.#sendConnack(isSessionPresent)
+    if (this.#state === 'opening') session.acceptedEarly()
+    this.#activeAtMs = this.#broker.services.clock.nowMs()
+    return true
+  }
+
+  #endDelay(): void {
+    this.#delay?.end()
+    this.#delay = undefined
   }
 
   /** Does nothing if the client has had its CONNACK. */
@@ -402,7 +430,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** Ends all input, output and session activity (MQTTCONN-2, MQTTCONN-4). */
   #stop(): void {
     this.#state = 'closing'
-    this.#delay = undefined
+    this.#endDelay()
     this.#takeover?.readAhead.cancel()
     this.#intake.stop()
     this.output.close()

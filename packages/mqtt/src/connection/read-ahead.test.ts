@@ -1,5 +1,5 @@
 /** A takeover of a connection whose input is not processed yet (MQTTCONN-6). */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { limitRate, SLOW_BATCH, SLOW_BATCH_MS } from '../../../amqp/test-support/limit-rate.ts'
 import { MqttWorld } from '../../test-support/test-client.ts'
 
@@ -192,19 +192,58 @@ test('a busy publisher without a backlog is taken over after a second', async ()
   expect(first.isClosed).toBe(true)
 })
 
-test('a client with a will gets CONNACK only once the will is registered (MQTTCONN-7)', async () => {
+const HALF_PACKET = [0x30, 100, 0]
+
+test.each(
+  ['a', 'b'].flatMap((node) => [
+    ['is idle', node, 0, 0, (first) => first.publish('other', 'reading')],
+    ['has stopped within a packet', node, 0, 2_100, (first) => first.bytes(HALF_PACKET)],
+    ['has stopped after a burst', node, 50, 300, (first) => first.publish('other', Buffer.alloc(10_000))],
+  ]),
+)('a connection that %s is taken over through node %s within %i ms', async (_, node, waitMs, silentMs, send) => {
+  const { world, cluster, first } = await start()
+  send(first)
+  await cluster.quiet()
+  await cluster.pass(silentMs)
+
+  const second = world.attempt({ ...GATEWAY, node })
+  await cluster.quiet()
+  for (let ms = 0; ms < waitMs; ms += 2) await cluster.pass(2)
+
+  expect(await second.all()).toMatchObject([{ cmd: 'connack', code: 0 }])
+  expect(first.isClosed).toBe(true)
+})
+
+test('the read-ahead follows a backlog behind a slow link', async () => {
   const { world, cluster, subscriber, first } = await start()
+  const batch = Buffer.concat([...readings(100), DISCONNECT].map((packet) => first.encode(packet)))
+
+  for (let at = 0; at < batch.length; at += 23) {
+    first.bytes(batch.subarray(at, at + 23))
+    if (at === 0) world.attempt(GATEWAY)
+    await cluster.pass(100)
+  }
+
+  expect(await subscriber.messages()).toEqual(texts(100))
+})
+
+test('without memory for the read-ahead, input waits in its socket for a rate limit', async () => {
+  const { world, cluster, subscriber } = await start()
+  const connect = vi.spyOn(cluster.node().broker, 'connect')
+  const first = await world.connect({ clientId: 'device' })
+  vi.spyOn(connect.mock.results[0].value.account, 'isFull').mockImplementation((use) => use === 'input')
   await limitRate(cluster)
 
-  first.send(...readings(SLOW_BATCH), DISCONNECT)
-  const second = world.attempt({ ...GATEWAY, will: { topic: 't', payload: 'second will', qos: 0 } })
+  first.send(...readings(SLOW_BATCH))
+  world.attempt({ clientId: 'device' })
+  await cluster.pass(100)
+  first.publish('other', Buffer.alloc(300_000))
+  expect(first.transport.isPaused).toBe(true)
+  for (let ms = 0; first.transport.isPaused && ms < 2 * SLOW_BATCH_MS; ms += 100) await cluster.pass(100)
+  first.send(DISCONNECT)
   await cluster.pass(3_000)
-  expect(await second.all()).toEqual([])
-  await cluster.pass(2 * SLOW_BATCH_MS)
-  expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
-  await second.vanish()
 
-  expect(await subscriber.messages()).toEqual([...texts(SLOW_BATCH), 't second will'])
+  expect(await subscriber.messages()).toEqual(texts(SLOW_BATCH))
 })
 
 test('a subscriber that has disconnected finishes despite an alarm without a successor too (FINISH-3)', async () => {
