@@ -77,6 +77,21 @@ describe('destinations', () => {
     expect(await bodies(await subscribe('/topic/a,b'))).toEqual(['Invalid destination'])
   })
 
+  describe.each([
+    ['a,b', ['a,b', 'a', 'b', '*', '#', '>']],
+    ['a, b', ['a, b', 'b']],
+    ['a,a', ['a,a', 'a']],
+    ['a,', ['a,', 'a']],
+    ['a.x,b.y', ['a.x,b.y', 'a.*.*', '*.x,b.*', 'a.*,b.*', 'a.x,b.>', 'b.>']],
+  ])('ACTIVEMQ-4: a message to the topic list %j', (sent, subscriptions) => {
+    test.each(subscriptions)('reaches a subscriber of %j, unless one of the clients is refused', async (subscribed) => {
+      const { sender, subscribe } = await start()
+      const client = await subscribe(`/topic/${subscribed}`)
+      const refusals = await bodies(sender.send('SEND', { destination: `/topic/${sent}` }, 'm'))
+      expect([['m'], ['Invalid destination']]).toContainEqual([...refusals, ...(await bodies(client))])
+    })
+  })
+
   test('an encoded comma is part of the routing key', async () => {
     const { send, subscribe } = await start()
     const [whole, part] = [await subscribe('/exchange/amq.topic/a,b'), await subscribe('/topic/a')]
