@@ -33,6 +33,9 @@ export interface TransportFacts {
   /** The broker's end of the connection. */
   readonly host: string
   readonly port: number
+  /** With `reverse_dns_lookups`: the names of both addresses, for lists only. */
+  readonly peerHostName?: HostName
+  readonly hostName?: HostName
   /** Absent on a plain connection. */
   readonly tls?: TlsFacts
   /** What a load balancer that ends the client's TLS has reported. It is only listed, and authenticates nobody. */
@@ -40,6 +43,11 @@ export interface TransportFacts {
   readonly isWebSocket?: true
   /** The plugin whose listener accepted the connection. Absent on the AMQP ports. */
   readonly plugin?: string
+}
+
+/** `name` is the address until a reverse lookup succeeds. */
+export interface HostName {
+  readonly name: string
 }
 
 export type ConnectionState =

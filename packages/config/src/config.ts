@@ -1,10 +1,12 @@
 /** The configuration of a node, assembled from the values of all settings. */
+
 import { resolve } from 'node:path'
 import type { AuthMechanism } from '@warren/auth'
 import type { PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import type { StaticShovel } from '@warren/shovel'
+import { zoneOf } from './cluster/failure-domain-settings.ts'
 import {
   type FORMATION_SETTINGS,
   type FormationConfig,
@@ -13,6 +15,8 @@ import {
 } from './cluster/formation-settings.ts'
 import { type INTER_NODE_TLS_SETTINGS, interNodeTlsOf } from './cluster/inter-node-tls.ts'
 import { type PARTITION_SETTINGS, partitionHandlingOf } from './cluster/partition-settings.ts'
+import { type LogConfig, logConfigOf } from './logging/log-outputs.ts'
+import type { LOG_SETTINGS } from './logging/log-settings.ts'
 import { type BackendConfig, backendsOf, uses } from './login/backend-settings.ts'
 import { type HTTP_BACKEND_SETTINGS, type HttpBackendConfig, httpBackendOf } from './login/http-settings.ts'
 import { type LDAP_SETTINGS, type LdapConfig, ldapOf } from './login/ldap-settings.ts'
@@ -30,10 +34,10 @@ import {
   type ProtocolConfigs,
   protocolsOf,
 } from './protocols/protocol-settings.ts'
+import { type SocketOptions, socketOptionsOf } from './protocols/socket-settings.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
 import { type LINK_TLS_SETTINGS, linkTlsOf } from './settings/link-settings.ts'
-import type { LOG_SETTINGS } from './logging/log-settings.ts'
 import { checkPasswordRules } from './settings/password-settings.ts'
 import { type RESOURCE_SETTINGS, type ResourceLimits, resourceLimitsOf } from './settings/resource-settings.ts'
 import { type TRACING_SETTINGS, type TracingConfig, tracingOf } from './settings/tracing-settings.ts'
@@ -75,10 +79,10 @@ type Derived =
   | keyof typeof LDAP_SETTINGS
   | 'unauthenticatedMax'
   | 'unauthenticatedPerAddressMax'
-  | Exclude<keyof typeof LOG_SETTINGS, 'logLevel' | 'logFormat' | 'auditDirectory'>
+  | Exclude<keyof typeof LOG_SETTINGS, 'logFormat' | 'auditDirectory'>
   | Exclude<keyof typeof PARTITION_SETTINGS, 'salvage'>
 
-export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts, PluginState {
+export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts, LogConfig, PluginState {
   readonly nodeName: NodeName
   /** The operator gave the name; it was not derived from the host name. */
   readonly isNodeNamed: boolean
@@ -122,8 +126,9 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly interNodeTls: TlsFiles | undefined
   readonly httpAnswers: HttpAnswers
   readonly partitionHandling: PartitionHandling
-  /** The log categories that have their own level. */
-  readonly scopeLevels: Readonly<Record<string, SettingValues['logLevel']>>
+  /** The text of `motd_file`. */
+  readonly motd: string | undefined
+  readonly amqpSocket: SocketOptions
   /** Undefined: no collector is configured. */
   readonly tracing: TracingConfig | undefined
   /** Settings that were ignored or adjusted, one sentence each, for the log. */
@@ -157,8 +162,11 @@ interface Dependencies extends PluginState {
   readonly bitnamiRefusal: string | undefined
   readonly configFiles: readonly string[]
   readonly staticShovels: readonly StaticShovel[]
-  /** The given keys that match no setting. */
+  /** The given keys that match no setting, or whose values are ignored. */
   readonly ignoredKeys: readonly string[]
+  readonly readText: NonNullable<TlsDependencies['readText']>
+  /** The default of `log.dir`. Undefined outside the image. */
+  readonly imageLogDirectory: string | undefined
   /** The AMQP TLS port that environment variables ask for. It replaces the default plain listener. */
   readonly tlsPort: number | undefined
   /** The HTTPS port that environment variables ask for. */
@@ -173,14 +181,15 @@ const GUEST = 'guest'
 
 /** Adds conflicts between settings to `findings`. */
 export function assembleConfig(values: SettingValues, dependencies: Dependencies, findings: Findings): Config {
-  const { workingDirectory, ownHost, configFiles } = dependencies
+  const { workingDirectory, ownHost, configFiles, ignoredKeys, readText } = dependencies
   const { problems, warnings } = findings
   const nodeName = nodeNameOf(values, ownHost)
   const amqpListeners = listeners(values, dependencies)
   const absolute = (path: string): string => resolve(workingDirectory, path)
   const dataDirectory = absolute(dataDirectoryOf(values, ownHost))
   const { defaultConfigure: configure, defaultWrite: write, defaultRead: read } = values
-  const ports = portsOf(values, dependencies, { absolute, problems, warnings })
+  const defaultDirectory = dependencies.imageLogDirectory ?? resolve(dataDirectory, 'log')
+  const ports = portsOf(values, dependencies, { absolute, readText, problems, warnings })
   const backends = backendsOf(values, problems)
   const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems, warnings })
   checkPasswordRules(values, problems)
@@ -212,9 +221,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     singleSignOn: singleSignOnOf(values, { oauth2, takesTokens: uses(backends, 'oauth2'), problems, warnings }),
     authMechanisms,
     certificateName: certificateNameOf(values),
-    pidFile: values.pidFile === undefined ? undefined : absolute(values.pidFile),
-    auditDirectory: values.auditDirectory === undefined ? undefined : absolute(values.auditDirectory),
-    definitionsFile: values.definitionsFile === undefined ? undefined : absolute(values.definitionsFile),
+    ...optionalPathsOf(values, absolute),
     defaultUserTags: Object.freeze(namesOf(values.defaultUserTags) ?? ['administrator']),
     defaultPermissions: Object.freeze({ configure, write, read }),
     targetClusterSize: values.targetSizeHint ?? 1,
@@ -223,13 +230,14 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     interNodeTls: interNodeTlsOf(values, absolute, problems),
     ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),
-    httpLogDirectory: values.httpLogDirectory === undefined ? undefined : absolute(values.httpLogDirectory),
     partitionHandling: partitionHandlingOf(values, problems),
-    scopeLevels: Object.freeze(scopeLevelsOf(values)),
+    ...logConfigOf(values, { ...findings, absolute, nodeName, ignoredKeys, defaultDirectory }),
+    motd: readText('motd_file', values.motdFile)?.trim(),
+    zone: zoneOf(values, warnings),
     tracing: tracingOf(values, { absolute, problems, warnings }),
     vhostDefaults: vhostDefaultsOf(values, findings),
     hasEventExchange: dependencies.plugins.includes('rabbitmq_event_exchange'),
-    linkTls: linkTlsOf(values, dependencies.ignoredKeys, { absolute, problems, warnings }),
+    linkTls: linkTlsOf(values, ignoredKeys, { absolute, problems, warnings }),
     staticShovels: dependencies.staticShovels,
     warnings,
   })
@@ -240,6 +248,16 @@ function checkExternal(authMechanisms: readonly string[], asksCertificate: boole
     warnings.push(
       'auth_mechanisms: EXTERNAL cannot authenticate any client without listeners.ssl and ssl_options.verify = verify_peer',
     )
+  }
+}
+
+function optionalPathsOf(values: SettingValues, absolute: (path: string) => string) {
+  const ifGiven = (path: string | undefined): string | undefined => (path === undefined ? undefined : absolute(path))
+  return {
+    pidFile: ifGiven(values.pidFile),
+    auditDirectory: ifGiven(values.auditDirectory),
+    definitionsFile: ifGiven(values.definitionsFile),
+    httpLogDirectory: ifGiven(values.accessLogDirectory ?? values.httpLogDirectory),
   }
 }
 
@@ -263,6 +281,7 @@ function portsOf(values: SettingValues, dependencies: Dependencies, tls: TlsDepe
     pluginsFile,
     pluginRefusals,
     pluginListeners,
+    amqpSocket: socketOptionsOf('amqp', values),
     protocols: protocolsOf(values),
     certificateClientId: certificateClientIdOf(values),
   }
@@ -304,15 +323,4 @@ function clusterPortBeside(amqpListeners: readonly Address[], problems: string[]
 /** The members that are set to true, or undefined if none was given. */
 function namesOf(members: ReadonlyMap<string, boolean> | undefined): string[] | undefined {
   return members === undefined ? undefined : [...members].filter(([, isIn]) => isIn).map(([name]) => name)
-}
-
-function scopeLevelsOf(values: SettingValues): Config['scopeLevels'] {
-  const levels = {
-    connection: values.logLevelOfConnections,
-    channel: values.logLevelOfChannels,
-    queue: values.logLevelOfQueues,
-  }
-  return Object.fromEntries(
-    Object.entries(levels).flatMap(([scope, level]) => (level === undefined ? [] : [[scope, level]])),
-  )
 }

@@ -62,10 +62,20 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     described[setting] = listeners.map(({ address }) => showAddress(address))
   if (config.clusterName !== undefined) described['cluster_name'] = config.clusterName
   Object.assign(described, describeFormation(config), describeInterNodeTls(config), ...describePorts(config))
-  Object.assign(described, describeFailureDomains(config))
+  Object.assign(described, describeFailureDomains(config), describeLogOutputs(config))
   for (const [key, isPermitted] of Object.entries(describeDeprecatedFeatures(config)))
     if (!isPermitted) described[key] = false
   return Object.fromEntries(Object.entries(described).sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+function describeLogOutputs(config: Config): Record<string, Json> {
+  const described: Record<string, Json> = {}
+  for (const output of config.logOutputs) {
+    if (output.kind === 'file')
+      described[output.scope === undefined ? 'log.file' : `log.${output.scope}.file`] = output.path
+    if (output.kind === 'syslog') described['log.syslog'] = showAddress(output.server)
+  }
+  return described
 }
 
 function describeFailureDomains(config: Config): Record<string, Json> {

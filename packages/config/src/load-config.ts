@@ -41,6 +41,7 @@ interface ConfigRefusal {
 }
 
 const PLUGINS_FILE = 'enabled_plugins'
+const IMAGE_LOG_DIRECTORY = '/var/log/rabbitmq'
 
 const EXIT_USAGE = 64
 const EXIT_CONFIG = 78
@@ -106,7 +107,9 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
     memoryBytes,
     configFiles,
     staticShovels,
-    ignoredKeys: reader.ignored.map(({ key }) => key),
+    ignoredKeys: [...reader.ignored.map(({ key }) => key), ...reader.unusableKeys],
+    readText: textReader(sources, warnings),
+    imageLogDirectory: volume && IMAGE_LOG_DIRECTORY,
     ...findPlugins(variables.plugins, located.plugins, dataDirectoryOf(values, ownHost), sources, findings),
     pluginRefusals,
     volume: {
@@ -121,6 +124,17 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   reportUnsupported(reader.ignored, config, findings, pluginRefusals)
   Object.freeze(warnings)
   return config
+}
+
+/** Reads the files without which a node can still start. */
+function textReader({ readFile, workingDirectory }: FileSources, warnings: string[]) {
+  return (key: string, file: string | undefined): string | undefined => {
+    if (file === undefined) return undefined
+    const content = readFile(resolve(workingDirectory, file))
+    if (content.ok) return content.value
+    warnings.push(`${key} is ignored: ${file} cannot be read: ${content.error}`)
+    return undefined
+  }
 }
 
 /** The volume supplies the paths that the operator has not given. */

@@ -9,20 +9,21 @@ import { FORMATION_SETTINGS } from './cluster/formation-settings.ts'
 import { INTER_NODE_TLS_SETTINGS } from './cluster/inter-node-tls.ts'
 import { PARTITION_SETTINGS } from './cluster/partition-settings.ts'
 import { SITE_SETTINGS } from './cluster/site-settings.ts'
+import { LOG_SETTINGS } from './logging/log-settings.ts'
 import { BACKEND_SETTINGS } from './login/backend-settings.ts'
 import { HTTP_BACKEND_SETTINGS } from './login/http-settings.ts'
 import { LDAP_SETTINGS } from './login/ldap-settings.ts'
 import { LOGIN_SETTINGS } from './login/login-settings.ts'
 import { OAUTH2_SETTINGS } from './login/oauth2-settings.ts'
 import { SINGLE_SIGN_ON_SETTINGS } from './login/single-sign-on-settings.ts'
-import { PLUGIN_LISTENER_SETTINGS, socketSettings } from './protocols/plugin-listeners.ts'
+import { PLUGIN_LISTENER_SETTINGS } from './protocols/plugin-listeners.ts'
 import { CLIENT_PROTOCOL_SETTINGS } from './protocols/protocol-settings.ts'
 import { FIRST_BOOT_SETTINGS } from './settings/first-boot-settings.ts'
 import { HTTP_ANSWER_SETTINGS } from './settings/http-answer-settings.ts'
 import { HTTP_CONNECTION_SETTINGS } from './settings/http-connection-settings.ts'
+import { LABEL_SETTINGS } from './settings/label-settings.ts'
 import { LIMIT_SETTINGS } from './settings/limit-settings.ts'
 import { LINK_SETTINGS } from './settings/link-settings.ts'
-import { LOG_SETTINGS } from './logging/log-settings.ts'
 import { MANAGEMENT_SETTINGS } from './settings/management-settings.ts'
 import { PASSWORD_SETTINGS } from './settings/password-settings.ts'
 import { RESOURCE_SETTINGS } from './settings/resource-settings.ts'
@@ -31,7 +32,7 @@ import { VHOST_DEFAULT_SETTINGS } from './settings/vhost-default-settings.ts'
 import { TLS_PORT_SETTINGS } from './tls/tls-ports.ts'
 import { HOST, LISTENER } from './values/address.ts'
 import { binaryByteCount, byteCount, duration } from './values/amount.ts'
-import { family, optional, prefixed, single } from './values/setting.ts'
+import { family, optional, single } from './values/setting.ts'
 import { BOOLEAN, nodeName, oneOf, PORT, strict, text, wholeNumber, withWords } from './values/setting-type.ts'
 import { RABBITMQ_VERSION, RELEASE } from './values/version.ts'
 
@@ -73,6 +74,7 @@ export function settingsTable(ownHost: string) {
     ...INTER_NODE_TLS_SETTINGS,
     ...RESOURCE_SETTINGS,
     ...LINK_SETTINGS,
+    ...LABEL_SETTINGS,
     ...LOG_SETTINGS,
     ...TRACING_SETTINGS,
   }
@@ -138,7 +140,6 @@ function identitySettings(ownHost: string) {
 }
 
 const LISTENER_SETTINGS = {
-  ...prefixed('amqp', socketSettings('tcp_listen_options', 'AMQP')),
   amqpPort: optional({
     type: PORT,
     defaultText: '5672, or the ports in listeners.tcp',
@@ -165,6 +166,13 @@ const LISTENER_SETTINGS = {
     type: BOOLEAN,
     default: false,
     text: 'Whether AMQP connections start with a PROXY protocol header (version 1 or 2) from a load balancer. If so, connections without the header are refused.',
+  }),
+  resolvesHostNames: single({
+    key: 'reverse_dns_lookups',
+    type: BOOLEAN,
+    default: false,
+    isLenient: true,
+    text: 'Whether lists of connections show host names in `host` and `peer_host`.',
   }),
   clusterPort: optional({
     key: 'distribution.listener.port_range.min',
@@ -233,6 +241,13 @@ const PROTOCOL_SETTINGS = {
     type: strict(byteCount(65_536, 1e12, '50MB')),
     default: 50_000_000,
     text: 'Maximum bytes per second at which a node sends a standby node the messages of queues and streams that it lacks. New messages are not limited.',
+  }),
+  mirrorSyncBytesPerSecond: single({
+    key: 'mirroring_sync_max_throughput',
+    type: byteCount(0, 1e12, '50MB'),
+    default: 0,
+    isLenient: true,
+    text: 'Maximum bytes per second at which a classic queue synchronises a mirror, unless confirms wait for that mirror; 0 means no limit.',
   }),
   defaultQueueType: single<QueueType>({
     key: 'default_queue_type',

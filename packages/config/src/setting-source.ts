@@ -34,6 +34,8 @@ export class SettingReader {
   readonly #decrypt: (value: string) => Result<string, string>
   /** RabbitMQ's settings that Warren does not implement. */
   readonly ignored: ConfigEntry[] = []
+  /** The keys of the lenient settings whose values were unusable. */
+  readonly unusableKeys: string[] = []
 
   constructor(table: SettingsTable, findings: Findings, decrypt: (value: string) => Result<string, string>) {
     this.#settings = Object.entries<AnySetting>(table)
@@ -93,7 +95,11 @@ export class SettingReader {
     const match = this.#match(key)
     // A group such as `management.listener` must not be dropped because one item in it is malformed.
     if (entry.isUntranslatable && (match !== undefined || this.#isGroup(key))) {
-      problems.push(`${place}: ${erlangName}: this form of the value is not supported. See ${key} in CONFIG.md`)
+      this.#refuse(
+        match,
+        key,
+        `${place}: ${erlangName}: this form of the value is not supported. See ${key} in CONFIG.md`,
+      )
       return
     }
     if (match === undefined) {
@@ -110,13 +116,21 @@ export class SettingReader {
     else if (setting.acceptsBareKey) this.#take(match, `${place}: ${key} = `, value, key)
     else {
       const form = `${key}.<${setting.memberName}> = ${setting.type.example}`
-      problems.push(`${place}: ${key} = ${shown(value)}: this key only accepts none. Expected ${form}`)
+      this.#refuse(match, key, `${place}: ${key} = ${shown(value)}: this key only accepts none. Expected ${form}`)
+    }
+  }
+
+  #refuse(match: Match | undefined, key: string, problem: string): void {
+    if (match?.setting.isLenient !== true) this.#findings.problems.push(problem)
+    else {
+      this.#findings.warnings.push(`${problem}. The setting is ignored`)
+      this.unusableKeys.push(key)
     }
   }
 
   #isGroup(key: string): boolean {
     if (key === 'tcp_listen_options') return false // Earlier releases started with raw socket options in it.
-    return [...this.#byKey.keys()].some((known) => known.startsWith(`${key}.`))
+    return [...this.#byKey].some(([known, [, { isLenient }]]) => isLenient !== true && known.startsWith(`${key}.`))
   }
 
   /** The setting with this key, or else the family with the longest matching prefix. */
@@ -132,12 +146,12 @@ export class SettingReader {
   /** `label` starts a message about the value. `key` is absent for variables and flags. */
   #take(match: Match, label: string, written: string, key = ''): void {
     const { setting, member } = match
-    const { problems, warnings } = this.#findings
+    const { warnings } = this.#findings
     const isSecret = (setting.kind === 'single' && setting.isSecret === true) || SECRET_KEY.test(key)
     const subject = label + (isSecret ? '<secret>' : shown(written))
     const plain = isSecret ? this.#decrypt(written) : undefined
     if (plain?.ok === false || written.includes('\uFFFD')) {
-      problems.push(`${subject}: ${plain?.ok === false ? plain.error : 'the value is not valid UTF-8'}`)
+      this.#refuse(match, key, `${subject}: ${plain?.ok === false ? plain.error : 'the value is not valid UTF-8'}`)
       return
     }
     const text = plain?.value ?? written
@@ -149,7 +163,9 @@ export class SettingReader {
       this.#store(match, nearest)
       warnings.push(`${subject}: ${parsed.error}; using ${nearest}`)
     } else {
-      problems.push(
+      this.#refuse(
+        match,
+        key,
         `${subject}: ${parsed.error}. Expected ${type.right}${unitSuffix(setting)}, for example ${type.example}`,
       )
     }

@@ -110,28 +110,6 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'leave messages without the values that consumers expect, and let publishers set them',
   },
   {
-    key: /^mqtt\.tcp_listen_options\.(?:sndbuf|recbuf|tos|priority|dontroute|linger\.on|fd|port)$/,
-    settings:
-      '`sndbuf`, `recbuf`, `tos`, `priority`, `dontroute`, `linger.on`, `fd` and `port` in `mqtt.tcp_listen_options`',
-    consequence: "leave the operating system's default for this socket option. Remove the key to accept that default",
-  },
-  {
-    key: /^web_mqtt\.ws_opts\.compress$/,
-    settings: '`web_mqtt.ws_opts.compress = true`',
-    consequence: 'send WebSocket messages uncompressed. Remove the key to accept that',
-  },
-  {
-    key: /^web_mqtt\.cowboy_opts\.max_empty_lines$/,
-    settings: '`web_mqtt.cowboy_opts.max_empty_lines`',
-    consequence: 'accept any number of empty lines before an upgrade request. Remove the key to accept them',
-  },
-  {
-    key: /^web_mqtt\.ssl\.secure_renegotiate$/,
-    applies: isInUse,
-    settings: '`web_mqtt.ssl.secure_renegotiate = false`',
-    consequence: 'refuse clients that renegotiate insecurely. Remove the key to refuse them',
-  },
-  {
     key: /^mqtt\.retained_message_store\.max_|^stream\.(?:initial_frame_max|max_\w+)$/,
     harmless: /^infinity$/,
     settings: 'the limits that RabbitMQ 4.3 adds to MQTT and streams, unless they are listed under Keys',
@@ -152,6 +130,8 @@ export function reportUnsupported(
   /** By the name of each setting: what the node does instead, if that is noticeable. */
   const names = new Map<string, string | undefined>()
   for (const { key, value, place, erlangName = key } of ignored) {
+    if (key === 'inet_dist_listen_min' && Number(value) <= config.clusterPort) continue
+    if (key === 'inet_dist_listen_max' && Number(value) >= config.clusterPort) continue
     const hazard = HAZARDS.find(
       (one) => one.key.test(key) && one.harmless?.test(value) !== true && one.applies?.(config, key, value) !== false,
     )
@@ -160,7 +140,8 @@ export function reportUnsupported(
     const plugin = `rabbitmq_${key.split('.')[0]}`
     if (problem !== undefined && !isOff(plugin, config)) findings.problems.push(problem)
     else {
-      names.set(name, DIFFERENCES.find((one) => one.key.test(key) && one.harmless?.test(value) !== true)?.instead)
+      const difference = DIFFERENCES.find((one) => one.key.test(key))
+      if (difference?.harmless?.test(value) !== true) names.set(name, difference?.instead)
       if (problem !== undefined) pluginRefusals.set(plugin, problem)
     }
   }

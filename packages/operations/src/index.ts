@@ -26,6 +26,7 @@ export type * from './node/node-control.ts'
 export type * from './node/node-reports.ts'
 export { siteRefusal } from './node/site-refusal.ts'
 export * from './node/taken-messages.ts'
+export { CLUSTER_TAGS, clusterTagsOf, isClusterTags } from './parameters/cluster-tags.ts'
 export {
   isOwnConsumer,
   MIGRATION_CONSUMER_PRIORITY,

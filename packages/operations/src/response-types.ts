@@ -172,6 +172,8 @@ export type Overview = Versions &
   Fields<'product_name' | 'product_version' | 'management_version' | 'crypto_lib_version', string> &
   Fields<'cluster_name' | 'node' | 'default_queue_type' | 'rates_mode', string> &
   Fields<'disable_stats' | 'enable_queue_totals' | 'is_op_policy_updating_enabled', boolean> & {
+    readonly cluster_tags?: Json
+    readonly node_tags?: Readonly<Record<string, string>>
     readonly sample_retention_policies?: Readonly<Record<'global' | 'basic' | 'detailed', readonly number[]>>
     readonly exchange_types?: readonly Extension[]
     readonly contexts?: readonly WebContext[]
@@ -236,6 +238,7 @@ export type FederationLink = Pick<ListedLink, 'id' | 'vhost' | 'node' | 'upstrea
 
 export type Identity = { readonly name: string; readonly tags: readonly string[] }
 export type OAuthSettings = Fields<'oauth_enabled' | 'enable_uaa' | 'oauth_disable_basic_auth', boolean> &
+  Fields<'oauth_label', string> &
   Fields<`uaa_${'client_id' | 'location'}` | `oauth_${'client_id' | 'provider_url' | 'scopes'}`, string>
 
 type Feature = Readonly<Record<'name' | 'desc' | 'doc_url' | 'state' | 'provided_by', string>>

@@ -200,6 +200,7 @@ function createQueues(
     log,
     unsyncedBytesMax: options.config.unsyncedBytesMax,
     dormantAfterMs: options.config.dormantAfterMs,
+    mirrorSyncBytesPerSecond: options.config.mirrorSyncBytesPerSecond,
     standbySyncBytesPerSecond: options.config.standbySyncBytesPerSecond,
     ...(options.watchEndings && { watchEndings: options.watchEndings }),
     transactions: { transactionAdmissionOf: (uid) => transactions.of(uid), tick: () => transactions.tick() },
@@ -248,7 +249,7 @@ function notifiers(
   directory: QueueDirectory,
 ): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
   const dependencies = { ...options, directory, log: options.log.scope('channel') }
-  const events = new EventExchange(dependencies)
+  const events = new EventExchange({ ...dependencies, usesAnnotations: options.config.annotatesEvents === true })
   return {
     firehose: new Firehose(dependencies),
     events,

@@ -74,7 +74,7 @@ const FROM_4: readonly Deviation[] = [
   },
   { why: 'whoami has only the name and the tags', at: /^body\.is_internal_user$/ },
   { why: 'there is no ANONYMOUS mechanism', at: /\.auth_mechanisms\[(?:\]\.name|ANONYMOUS\])/ },
-  { why: 'clusters and nodes have no tags', at: /^body\.(?:(?:cluster|node)_tags|global_parameters\[cluster_tags\])$/ },
+  { why: 'a cluster without tags has no parameter for them', at: /^body\.global_parameters\[cluster_tags\]$/ },
   { why: 'the version of OpenSSL is shown only in the overview', request: /^GET \/nodes/, at: /\.crypto_lib_version$/ },
   { why: 'more messages stay in memory', at: /^body\.(?:message\w+_ram|message_stats\.disk_reads)$/ },
   {

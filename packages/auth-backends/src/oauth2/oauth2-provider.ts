@@ -71,6 +71,7 @@ export class Oauth2Provider implements IdentityProvider {
       oauth_enabled: true,
       oauth_client_id: clientId,
       oauth_provider_url: config.provider,
+      ...(config.label ? { oauth_label: config.label } : {}),
       oauth_scopes: config.scopes,
       oauth_disable_basic_auth: config.hidesPasswordForm,
     })

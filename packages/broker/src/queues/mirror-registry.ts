@@ -79,6 +79,7 @@ interface MirrorRegistryOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
+  readonly mirrorSyncBytesPerSecond?: number | undefined
   readonly publisher: LocalPublisher
   readonly extensionHook: ExtensionHook
   readonly localQueue: (uid: QueueUid) => LocalQueue | undefined
@@ -121,6 +122,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       messageLog: options.messageLog,
       clock: options.clock,
       timers: options.timers,
+      syncBytesPerSecond: options.mirrorSyncBytesPerSecond,
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.metadata.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.metadata.member(node)?.incarnation ?? 0,

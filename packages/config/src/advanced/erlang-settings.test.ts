@@ -57,7 +57,7 @@ const SPELLINGS: readonly (readonly [string, Readonly<Record<string, string>>, s
       log: '[{console,[{enabled,true},{level,error},{formatter,{rabbit_logger_json_fmt,#{}}}]},{file,[{file,false}]},{categories,[{queue,[{level,debug}]}]}]',
       definitions: '[{import_backend,rabbit_definitions_import_local_filesystem},{local_path,"/d.json"}]',
     },
-    'log.console.level = error\nlog.console.formatter = json\nlog.queue.level = debug\nload_definitions = /d.json',
+    'log.console.level = error\nlog.console.formatter = json\nlog.file = false\nlog.queue.level = debug\nload_definitions = /d.json',
   ],
   [
     'rabbit',

@@ -72,6 +72,14 @@ const RENAMES: readonly (readonly [RegExp, string])[] = [
   [/^(default_policies\.operator\.(?:\\\.|[^.])+)\.(ha_\w+|queue_version)$/, '$1.classic_queues.$2'],
   [/^log\.categories$/, 'log'],
   [/^log\.(console|syslog|exchange|journald)\.enabled$|^log\.(file)\.file$/, 'log.$1$2'],
+  [/^log_root$/, 'log.dir'],
+  [/^(log\.\w+)\.(?:date|rotate_on_date)$/, '$1.rotation.date'],
+  [/^(log\.\w+)\.(?:size|max_no_bytes)$/, '$1.rotation.size'],
+  [/^(log\.\w+)\.(?:count|max_no_files)$/, '$1.rotation.count'],
+  [/^(log\.\w+)\.compress(?:_on_rotate)?$/, '$1.rotation.compress'],
+  [/^syslog\.app_name$/, 'log.syslog.identity'],
+  [/^syslog\.(?:dest_)?(host|port|facility|protocol)$/, 'log.syslog.$1'],
+  [/^quorum_queue_member_placement_tag$/, 'quorum_queue.member_placement_tag'],
   [/^log_levels\.(\w+)$/, 'log.$1.level'],
   [/^kernel\.net_ticktime$/, 'net_ticktime'],
   [/^kernel\.inet_dist_listen_(min|max)$/, 'distribution.listener.port_range.$1'],
@@ -114,11 +122,13 @@ const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
   [/^cluster_formation\.classic_config\.nodes$/, clusterNodes],
   [/^cluster_partition_handling$/, partitionHandling],
   [
-    /^log\.console\.formatter$/,
+    /^log\.(?:console|file|syslog)\.formatter$/,
     (key, value) => [[key, /json/.test(String(tupleOf(value)?.[0])) ? 'json' : 'plaintext']],
   ],
   [/^prometheus\.tcp$/, (key, value) => whenEmpty(value, [`${key}.port`, 'none'])],
-  [/\.(?:ip|interface)$/, (key, value) => scalar(key, address(value))],
+  [/^log\.syslog\.protocol$/, (_, value) => fields('log.syslog', tupleOf(value), ['protocol', 'transport'])],
+  [/tcp_listen_options\.linger$/, (key, value) => fields(key, tupleOf(value), ['on', 'timeout'])],
+  [/\.(?:ip|interface|syslog\.host)$/, (key, value) => scalar(key, address(value))],
   [
     /\.ciphers$/,
     (key, value) => (typeof value === 'string' ? numbered(key, value.split(':')) : each(key, value, cipher)),
@@ -133,7 +143,7 @@ const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
 
 /** Keys for which the atoms `none` and `undefined` mean "not set". */
 const OPTIONAL =
-  /(?:^|\.)(?:load_definitions|http_log_dir|(?:csp|hsts)\.policy|path_prefix|dn_lookup_(?:attribute|base)|group_lookup_base|user_bind_pattern|total_memory_available_override_value)$/
+  /(?:^|\.)(?:load_definitions|(?:http|access)_log_dir|motd_file|(?:csp|hsts)\.policy|path_prefix|dn_lookup_(?:attribute|base)|group_lookup_base|user_bind_pattern|total_memory_available_override_value)$/
 
 /** False if every setting of the application is ignored, whatever its value. */
 export function readsApplication(application: string): boolean {
@@ -150,7 +160,7 @@ export function translateErlangSetting({ place, application, name, value }: Erla
     const isFlattened = `${key}.` === prefix
     if (isTopLevel && !isFlattened) overrides.push(key)
     const pairs = CONVERTERS.find(([pattern]) => pattern.test(key))?.[1](key, term) ?? plainValue(key, term)
-    const properties = pairs === undefined ? propertiesOf(term) : []
+    const properties = pairs === undefined ? propertiesOf(withNamedRawOptions(key, term)) : []
     for (const pair of pairs ?? []) entries.push({ key: pair[0], value: pair[1], place, erlangName })
     for (const [inner, item] of properties ?? [])
       visit(`${key}.${escaped(inner)}`, `${erlangName}.${inner}`, item, isFlattened)
@@ -158,6 +168,12 @@ export function translateErlangSetting({ place, application, name, value }: Erla
   }
   visit(prefix + name, `${application}.${name}`, value, true)
   return { entries, overrides }
+}
+
+/** `{raw, Level, Option, Value}` is not a property. As the flag `raw`, it is reported and the other options apply. */
+function withNamedRawOptions(key: string, term: ErlangTerm): ErlangTerm {
+  if (!key.endsWith('tcp_listen_options') || !isList(term)) return term
+  return term.map((option) => (tupleOf(option)?.[0] === 'raw' ? 'raw' : option))
 }
 
 function renamed(key: string): string {

@@ -1,8 +1,8 @@
 /** The zone and machine of a node, and the automatic rebuilding of replicas. */
 import { fail, ok } from '@warren/kernel'
 import { duration } from '../values/amount.ts'
-import { optional, single } from '../values/setting.ts'
-import { BOOLEAN, type SettingType, wholeNumber, withWords } from '../values/setting-type.ts'
+import { type FamilyValue, optional, single, type ValuesOf } from '../values/setting.ts'
+import { BOOLEAN, type SettingType, text, wholeNumber, withWords } from '../values/setting-type.ts'
 
 /** The longest name of a Kubernetes node, and of a host in DNS. */
 const LABEL_LENGTH_MAX = 253
@@ -29,6 +29,12 @@ export const FAILURE_DOMAIN_SETTINGS = {
     flag: '--zone <name>',
     environment: ['WARREN_ZONE'],
   }),
+  placementTag: optional({
+    key: 'quorum_queue.member_placement_tag',
+    type: text('the name of a node tag', 'az'),
+    isLenient: true,
+    text: 'The tag in `node_tags` whose value is the zone of this node, unless `node.zone` is set.',
+  }),
   machine: optional({
     key: 'node.machine',
     type: label('host-1'),
@@ -54,4 +60,22 @@ export const FAILURE_DOMAIN_SETTINGS = {
     type: wholeNumber(1, 255, 3),
     text: 'The number of replicas to which every quorum queue grows when nodes are available. Set the same value on all nodes.',
   }),
+}
+
+export function zoneOf(
+  {
+    zone,
+    placementTag,
+    nodeTags,
+  }: ValuesOf<typeof FAILURE_DOMAIN_SETTINGS> & { readonly nodeTags: FamilyValue<string> },
+  warnings: string[],
+): string | undefined {
+  if (zone !== undefined || placementTag === undefined) return zone
+  const { type } = FAILURE_DOMAIN_SETTINGS.zone
+  const tagged = type.parse(nodeTags?.get(placementTag) ?? '')
+  if (tagged.ok) return tagged.value
+  warnings.push(
+    `quorum_queue.member_placement_tag: this node has no zone. Set node_tags.${placementTag} to ${type.right}`,
+  )
+  return undefined
 }

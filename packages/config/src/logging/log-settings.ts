@@ -1,20 +1,19 @@
-/** Log levels, log format and the audit log. */
-import { optional, single } from '../values/setting.ts'
-import { oneOf, text } from '../values/setting-type.ts'
+/** The settings of the log and of the audit log. */
+import { lenient, optional, prefixed, single } from '../values/setting.ts'
+import { BOOLEAN, oneOf, text } from '../values/setting-type.ts'
+import { rotationSettings } from './log-rotation.ts'
+import { LOG_FORMATS, LOG_LEVELS, outputSettings, styleSettings } from './log-style.ts'
+import { SYSLOG_SETTINGS } from './syslog-settings.ts'
 
-const LOG_LEVELS = {
-  debug: 'debug',
-  info: 'info',
-  notice: 'info',
-  warning: 'warn',
-  warn: 'warn',
-  error: 'error',
-  critical: 'error',
-  alert: 'error',
-  emergency: 'error',
-  none: 'silent',
+/** The log scope for each of RabbitMQ's categories that has one. */
+export const CATEGORY_SCOPES = {
+  connection: 'connection',
+  channel: 'channel',
+  queue: 'queue',
+  federation: 'federation',
+  ra: 'raft',
 } as const
-const LOG_FORMATS = { text: 'text', plaintext: 'text', json: 'json' } as const
+export type LogCategory = keyof typeof CATEGORY_SCOPES
 
 export const LOG_SETTINGS = {
   auditDirectory: optional({
@@ -23,11 +22,11 @@ export const LOG_SETTINGS = {
     defaultText: 'no audit log',
     text: 'Directory for the audit log of logins and changes, with user, address and action as JSON lines in one file per day.',
   }),
-  logLevel: single({
+  logLevel: optional({
     key: 'log.console.level',
     type: oneOf(LOG_LEVELS, 'info'),
-    default: 'info' as const,
-    text: 'Minimum level of the events that are logged.',
+    defaultText: 'the value of log.default.level',
+    text: 'Minimum level of the events that are logged to the console.',
     flag: '--log-level <level>',
     environment: ['WARREN_LOG_LEVEL', 'RABBITMQ_LOG'],
   }),
@@ -39,16 +38,69 @@ export const LOG_SETTINGS = {
     flag: '--log-format <format>',
     environment: ['WARREN_LOG_FORMAT'],
   }),
-  logLevelOfConnections: levelOf('connection'),
-  logLevelOfChannels: levelOf('channel'),
-  logLevelOfQueues: levelOf('queue'),
+  ...categorySettings('connection'),
+  ...categorySettings('channel'),
+  ...categorySettings('queue'),
+  ...lenient({
+    ...categorySettings('federation'),
+    ...categorySettings('ra'),
+    defaultLogLevel: single({
+      key: 'log.default.level',
+      type: oneOf(LOG_LEVELS, 'info'),
+      default: 'info' as const,
+      text: 'Minimum level for the outputs that have no level of their own.',
+    }),
+    hasConsoleLog: single({
+      key: 'log.console',
+      type: BOOLEAN,
+      default: true,
+      text: 'Whether the node logs to the console.',
+    }),
+    logStream: single<'stdout' | 'stderr'>({
+      key: 'log.console.stdio',
+      type: oneOf({ stdout: 'stdout', stderr: 'stderr' }, 'stderr'),
+      default: 'stdout',
+      text: 'The stream of the console log.',
+    }),
+    ...styleSettings('log', 'log.console'),
+    logDirectory: optional({
+      key: 'log.dir',
+      type: text('a directory', '/var/log/warren'),
+      defaultText: 'log in the data directory; in the image, /var/log/rabbitmq',
+      text: 'Directory of the log files.',
+      environment: ['RABBITMQ_LOG_BASE'],
+    }),
+    logFile: optional({
+      key: 'log.file',
+      type: text('a file name, or false', 'warren.log'),
+      defaultText:
+        "none; the node name with .log if the file's directory, level, formatter or rotation is set, or if the console and syslog are off",
+      text: 'The log file, relative to `log.dir`. `-` stands for the console. Lines that cannot be written go to the console. `log.file.level` and `log.file.formatter.*` work like those of the console. `log.default.rotation.*` and the `rotation.*` of a category work like `log.file.rotation.*`.',
+      environment: ['RABBITMQ_LOGS'],
+    }),
+    ...outputSettings('fileLog', 'log.file'),
+    ...rotationSettings('fileLog', 'log.file'),
+    ...rotationSettings('defaultLog', 'log.default'),
+    ...SYSLOG_SETTINGS,
+  }),
 }
 
-function levelOf(category: 'connection' | 'channel' | 'queue') {
-  return optional({
-    key: `log.${category}.level`,
-    type: oneOf(LOG_LEVELS, 'warn'),
-    defaultText: 'the value of log.console.level',
-    text: `Log level of the \`${category}\` category.`,
+function categorySettings<Category extends LogCategory>(category: Category) {
+  const scope = CATEGORY_SCOPES[category]
+  return prefixed(category, {
+    LogLevel: optional({
+      key: `log.${category}.level`,
+      type: oneOf(LOG_LEVELS, 'warn'),
+      defaultText: 'the level of each output',
+      text: `Log level of the \`${scope}\` scope.`,
+    }),
+    ...lenient({
+      LogFile: optional({
+        key: `log.${category}.file`,
+        type: text('a file name', `${category}.log`),
+        text: `File for the events of the \`${scope}\` scope, which the other outputs then omit.`,
+      }),
+      ...rotationSettings('Log', `log.${category}`),
+    }),
   })
 }

@@ -58,7 +58,9 @@ export class KeyGroup {
         const names = [...(this.family(option)?.keys() ?? [])]
         return [field, new Map(names.map((name) => [name, this.get(`${option}.${name}`, type)]))]
       }
-      const given = [option, ...others].map((each) => this.get(each, type))
+      const isUnusable = (each: string): boolean =>
+        setting.isLenient === true && !type.parse(this.#options.get(each) ?? '').ok
+      const given = [option, ...others].map((each) => (isUnusable(each) ? undefined : this.get(each, type)))
       return [field, given.find((value) => value !== undefined) ?? setting.default]
     })
     return Object.fromEntries(entries) as ValuesOf<Settings> // Each value was parsed by the type of its own setting.

@@ -9,7 +9,7 @@ import { ADDRESS, ANY, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from '.
 
 const RESOURCES = 'management.oauth_resource_servers'
 const RESOURCE_OPTION =
-  /^[^.]+\.(?:id|disabled|oauth_(?:client_id|client_secret|provider_url|metadata_url|scopes|(?:authorization|token)_endpoint_params\..+))$/
+  /^[^.]+\.(?:id|label|disabled|oauth_(?:client_id|client_secret|provider_url|metadata_url|scopes|(?:authorization|token)_endpoint_params\..+))$/
 const PARAMETER = text('a text', 'rabbitmq')
 
 export const SINGLE_SIGN_ON_SETTINGS = {
@@ -76,12 +76,14 @@ export const SINGLE_SIGN_ON_SETTINGS = {
     ignores: (member) => !RESOURCE_OPTION.test(member),
     memberName: 'name.option',
     type: ANY,
-    text: 'Options for one resource server: `id`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',
+    text: 'Options for one resource server: `id`, `label`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',
   }),
 }
 
 export interface SingleSignOnConfig {
   readonly clientId: string
+  /** Names the provider on the sign-in page. */
+  readonly label?: string | undefined
   readonly clientSecret: string | undefined
   readonly provider: string
   readonly metadata: string
@@ -125,6 +127,7 @@ export function singleSignOnOf(
   const parameters = options.family('oauth_authorization_endpoint_params') ?? values.signOnParameters ?? []
   return Object.freeze({
     clientId,
+    label: options.get('label', ANY),
     clientSecret: options.get('oauth_client_secret', ANY) ?? values.signOnClientSecret,
     provider,
     metadata: options.get('oauth_metadata_url', ADDRESS) ?? values.signOnMetadata ?? providerMetadata,

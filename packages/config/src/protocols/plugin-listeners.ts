@@ -1,4 +1,5 @@
 /** The listeners of STOMP, MQTT, the stream protocol and AMQP 1.0 over WebSocket. All of them are off by default. */
+
 import { fail, ok } from '@warren/kernel'
 import { HEADER_VALUE } from '../settings/http-answer-settings.ts'
 import { type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from '../tls/tls-options.ts'
@@ -6,6 +7,7 @@ import { type Address, HOST, LISTENER, LISTENER_OR_NONE } from '../values/addres
 import { byteCount, duration } from '../values/amount.ts'
 import { family, optional, prefixed, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, PORT, type SettingType, strict, text, wholeNumber, withWords } from '../values/setting-type.ts'
+import { SEND_TIMEOUT_SETTINGS, type SocketOptions, socketOptionsOf, socketSettings } from './socket-settings.ts'
 
 const MIB = 1024 ** 2
 /** The maximum is the largest packet of MQTT, and the default is the size limit of a message in RabbitMQ 4. */
@@ -62,10 +64,7 @@ export interface PluginListener {
   /** The listener uses `ssl_options`. */
   readonly usesClientTls: boolean
   readonly isProxied: boolean
-  /** Whether its sockets use TCP keepalive. */
-  readonly keepsAlive: boolean
-  /** Whether its sockets use Nagle's algorithm. */
-  readonly delaysWrites: boolean
+  readonly socket: SocketOptions
   /** The limit on the connections of all listeners of the plugin. */
   readonly connectionsMax: number | undefined
   readonly webSocket: WebSocketConfig | undefined
@@ -96,23 +95,6 @@ function commonSettings(key: string, title: string) {
 
 function portFlag(key: string) {
   return { flag: `--${key.replace('_', '-')}-port <port>`, environment: [`WARREN_${key.toUpperCase()}_PORT`] }
-}
-
-export function socketSettings(key: string, title: string) {
-  return {
-    KeepsAlive: single({
-      key: `${key}.keepalive`,
-      type: BOOLEAN,
-      default: false,
-      text: `Whether ${title} connections use TCP keepalive, with the intervals of the operating system.`,
-    }),
-    HasNoDelay: single({
-      key: `${key}.nodelay`,
-      type: BOOLEAN,
-      default: true,
-      text: `Whether ${title} connections send small packets at once, without Nagle's algorithm.`,
-    }),
-  }
 }
 
 function tcpSettings<Name extends TcpPlugin>(key: Name) {
@@ -224,6 +206,8 @@ function requestSettings<Name extends WebPlugin>(name: Name) {
 }
 
 export const PLUGIN_LISTENER_SETTINGS = {
+  ...prefixed('amqp', socketSettings('tcp_listen_options', 'AMQP')),
+  ...SEND_TIMEOUT_SETTINGS,
   ...tcpSettings('stomp'),
   ...tcpSettings('mqtt'),
   ...tcpSettings('stream'),
@@ -265,8 +249,7 @@ function tcpListenersOf(key: TcpPlugin, values: ListenerValues): readonly Plugin
     setting: `${key}.listeners.${usesClientTls ? 'ssl' : 'tcp'}`,
     usesClientTls,
     isProxied: values[`${key}IsProxied`],
-    keepsAlive: values[`${key}KeepsAlive`],
-    delaysWrites: !values[`${key}HasNoDelay`],
+    socket: socketOptionsOf(key, values),
     connectionsMax: values[`${key}ConnectionsMax`],
     webSocket: undefined,
   })
@@ -297,8 +280,7 @@ function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: T
     setting: `${key}.${tls === undefined ? 'tcp' : 'ssl'}.port`,
     usesClientTls: false,
     isProxied: values[`${name}IsProxied`],
-    keepsAlive: false,
-    delaysWrites: false,
+    socket: {},
     connectionsMax: values[`${name}ConnectionsMax`],
     webSocket: {
       path: values[`${name}Path`],

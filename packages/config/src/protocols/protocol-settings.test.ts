@@ -22,8 +22,6 @@ test.each([
 
 test.each([
   'mqtt.retained_message_store = store_of_a_plugin',
-  'mqtt.tcp_listen_options.sndbuf = 4096',
-  'mqtt.tcp_listen_options.linger.on = true',
   'mqtt.message_interceptors.incoming.other.enabled = true',
   'message_interceptors.incoming.other.overwrite = true',
 ])('%s prevents the start by name', (line) => {

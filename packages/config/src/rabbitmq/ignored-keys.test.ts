@@ -12,6 +12,7 @@ const WITHOUT_DIFFERENCE: Record<string, readonly RegExp[]> = {
   'tunes the Erlang VM or its processes': [
     /^(?:background_gc_|sysmon_handler\.|erlang\.|socket_writer\.|credentials_obfuscation\.|channel_interceptor\.)/,
     /^(?:hipe_compile|default_worker_pool_size|memory_monitor_interval|cluster_keepalive_interval|collect_statistics)$/,
+    /^log\.(?:error_logger_format_depth|summarize_process_state)$/,
     /(?:delegate_count|db_cache_multiplier|cache_module|use_file_handle_cache|vhost_restart_strategy)$/,
     /tcp_listen_options\.(?:buffer|delay_send|exit_on_close|\w+_watermark|send_timeout_close)$/,
     /\.(?:backlog|inactivity_timeout|shutdown_timeout|bypass_pem_cache|log_alert|log_level)$/,
@@ -30,10 +31,10 @@ const WITHOUT_DIFFERENCE: Record<string, readonly RegExp[]> = {
     /^(?:stream\.ssl_cert_login|amqp1_0\.protocol_strict_mode|deprecated_features\.permit\.\$)$/,
     // The list of known keys has every TLS option in every group.
     /(?:ssl_options|ssl_opts|https|^web_\w+\.ssl)\.(?:compress|\w+_timeout|ip|port|listener|max_\w+|peer_verification)$/,
-    /\.(?:sni|reuse_session|ssl\.listener)$/,
+    /\.(?:sni|hostname_verification|reuse_session|ssl\.listener)$/,
   ],
   'tunes a TLS handshake, or applies only to a TLS server': [
-    /^(?:auth_\w+|amqp\d*_client)\..*\.(?:fail_if_no_peer_cert|honor_\w+|client_renegotiation|reuse_sessions)$/,
+    /^(?:auth_\w+|amqp\d*_client|log\.syslog)\..*\.(?:dhfile|fail_if_no_peer_cert|honor_\w+|client_renegotiation|reuse_sessions)$/,
     /\.honor_ecc_order$/,
   ],
   'only empties a group': [/(?:ssl_options|ssl_opts|tcp_listen_options)$/],
@@ -88,3 +89,38 @@ test.each(['{verify_fun, {m, f}}', '{crl_check, true}', "{versions, ['tlsv1.1']}
     expect(linkTls.amqp091.ok).toBe(true)
   },
 )
+
+test.each([
+  'log.file.rotation.date = daily',
+  'log.syslog.port = high',
+  'node_tags = x',
+  'motd_file = /missing',
+  'tcp_listen_options.tos = 999',
+  'mqtt.tcp_listen_options.sndbuf = 4096',
+  'quorum_queue.member_placement_tag = absent',
+  'inet_dist_listen_min = 30000',
+  'ssl_options.dhfile = /etc/rabbitmq/rabbitmq.conf',
+])('%s is named in a warning, and does not prevent the start', (line) => {
+  const listeners = 'mqtt.listeners.ssl.1 = 8883\nssl_options.certfile = /a.pem\n'
+  expect(warnings(listeners + line)).toEqual([expect.stringContaining(line.split(' ')[0])])
+})
+
+test.each([
+  ['node_tags.az = west\nquorum_queue.member_placement_tag = az', { zone: 'west' }],
+  ['node.zone = east\nnode_tags.az = west\nquorum_queue.member_placement_tag = az', { zone: 'east' }],
+  ['http_dispatch.access_log_dir = a\nmanagement.http_log_dir = b', { httpLogDirectory: '/srv/a' }],
+  ['tcp_listen_options.send_timeout = 500', { amqpSocket: { resets: true, sendTimeoutMs: 500 } }],
+  ['tcp_listen_options.linger.on = false', { amqpSocket: { resets: false } }],
+  ['deprecated_features.permit.management_metrics_collection = false', { httpAnswers: { recordsHistory: false } }],
+  ['auth_ldap.ssl_options.hostname_verification = none', { ldap: { tls: { refusesWildcards: true } } }],
+  ['inet_dist_listen_min = 25672\nssl_options.secure_renegotiate = true', { clusterPort: 25_672 }],
+])('%j applies without a warning', (file, expected) => {
+  expect(config(file)).toMatchObject({ ...expected, warnings: [] })
+})
+
+test('a raw socket option does not hide the other options', () => {
+  const options = '[binary, {raw, 6, 4, <<0, 0, 0, 9>>}, {keepalive, true}, {linger, {true, 5}}]'
+  const given = config(advanced(`{rabbit, [{tcp_listen_options, ${options}}]}`))
+  expect(given.amqpSocket).toMatchObject({ keepsAlive: true, resets: false })
+  expect(given.warnings).toContainEqual(expect.stringContaining('tcp_listen_options.raw'))
+})

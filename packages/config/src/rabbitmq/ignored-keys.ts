@@ -19,45 +19,30 @@ const OFF = /^(?:false|off)$/i
 /** The first match applies. */
 export const DIFFERENCES: readonly Difference[] = [
   {
-    key: /^log\.|^auth_ldap\.log$/,
-    settings: 'other `log.*` keys, `auth_ldap.log`',
-    instead: 'The node logs only to standard output, as log.console.level and log.console.formatter specify',
+    key: /^log\.journald\b/,
+    settings: '`log.journald`',
+    instead: 'Under systemd, the journal receives the console log',
   },
   {
-    key: /^http_dispatch\.access_log_dir$/,
-    settings: '`http_dispatch.access_log_dir`',
-    instead: 'The access log needs management.http_log_dir',
+    key: /^log\.exchange\b/,
+    settings: '`log.exchange`',
+    instead: 'The log is not published to an exchange. Use log.syslog or ctl log_tail_stream',
+  },
+  {
+    key: /^log\.console\.(?:use_colors|color_esc_seqs)\b/,
+    settings: '`log.console.use_colors`, `color_esc_seqs`',
+    instead: 'The log has no colours',
+  },
+  {
+    key: /^log\.(?:mirroring|upgrade|user)\.|^auth_ldap\.log$/,
+    harmless: OFF,
+    settings: 'the log categories `mirroring`, `upgrade` and `user`, `auth_ldap.log`',
+    instead: 'These events have no log scope of their own',
   },
   {
     key: /^(?:raft|stream)\.data_dir$/,
     settings: '`raft.data_dir`, `stream.data_dir`',
     instead: 'All data is in the data directory, which must have the space for it',
-  },
-  {
-    key: /^reverse_dns_lookups$/,
-    settings: '`reverse_dns_lookups`',
-    instead: 'Connections are shown with IP addresses',
-  },
-  {
-    key: /^(?:cluster_tags|node_tags|product)\.|^motd_file$|^management\.oauth_resource_servers\..*\.label$/,
-    settings: '`cluster_tags.*`, `node_tags.*`, `product.*`, `motd_file`, a sign-in `label`',
-    instead: 'The node does not show these texts',
-  },
-  {
-    key: /^quorum_queue\.member_placement_tag$/,
-    settings: '`quorum_queue.member_placement_tag`',
-    instead: 'Replicas are spread by the zone and machine of each node',
-  },
-  {
-    key: /\.auto_remove$/,
-    settings: '`auto_remove = false` of quorum queues',
-    instead: 'A node that is removed from the cluster loses its replicas',
-  },
-  {
-    key: /^mirroring_sync_max_throughput$/,
-    harmless: /^0$/,
-    settings: '`mirroring_sync_max_throughput`',
-    instead: 'Mirrors are synchronised without this rate limit',
   },
   {
     key: /^consumer_disconnected_timeout$|^raft\.adaptive_failure_detector\./,
@@ -80,11 +65,6 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'Memory use is the resident set size',
   },
   {
-    key: /^event_exchange\.protocol$/,
-    settings: '`event_exchange.protocol`',
-    instead: 'Events are AMQP 0-9-1 messages, with their fields in the headers',
-  },
-  {
     key: /^amqp1_0\.convert_/,
     harmless: ON,
     settings: '`amqp1_0.convert_*`',
@@ -103,8 +83,8 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'Clients do not receive the reason that the backend gives for a refusal',
   },
   {
-    key: /^collect_statistics_interval$|^management\.sample_retention_policies\b|\.management_metrics_collection$|\.filter_aggregated_queue_metrics_pattern$/,
-    settings: 'intervals, retention and filters of statistics',
+    key: /^management\.sample_retention_policies\b|\.filter_aggregated_queue_metrics_pattern$/,
+    settings: 'retention and filters of statistics',
     instead: 'Statistics cover all queues, at fixed intervals. management.disable_stats turns their history off',
   },
   {
@@ -118,41 +98,19 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'An upgrade request is limited to 32 KiB and by handshake_timeout',
   },
   {
-    key: /tcp_listen_options\.(?:sndbuf|recbuf|tos|priority|dontroute|linger\.\w+|fd|port)$/,
-    settings: 'socket options such as `sndbuf`, `recbuf` and `tos`',
-    instead: 'Sockets have the defaults of the operating system',
+    key: /tcp_listen_options\.(?:sndbuf|recbuf|priority|dontroute|raw|fd|port)$/,
+    settings: 'socket options such as `sndbuf`, `recbuf` and `priority`',
+    instead: 'Node.js cannot set these options, so sockets have the defaults of the operating system',
   },
   {
-    key: /tcp_listen_options\.send_timeout$/,
-    harmless: /^infinity$/,
-    settings: '`send_timeout`, except for MQTT',
-    instead: 'A slow reader is not disconnected after this time',
-  },
-  {
-    key: /^tcp_listen_options$/,
-    settings: '`tcp_listen_options` with raw options',
-    instead: 'The whole list is ignored. Remove its raw options',
-  },
-  {
-    key: /\.(?:cert|key\.\w+)$/,
-    settings: 'the TLS options `cert` and `key.*`',
-    instead: 'Certificates and keys are read only from certfile and keyfile',
-  },
-  {
-    key: /\.(?:dh|dhfile)$/,
-    settings: 'the TLS options `dh` and `dhfile`',
-    instead: 'TLS does not use these Diffie-Hellman parameters',
+    key: /\.(?:cert|dh|key\.\w+)$/,
+    settings: 'the TLS options `cert`, `dh` and `key.*`',
+    instead: 'Certificates, keys and Diffie-Hellman parameters are read only from certfile, keyfile and dhfile',
   },
   {
     key: /\.secure_renegotiate$/,
     harmless: ON,
     settings: '`secure_renegotiate = false`',
     instead: 'Insecure TLS renegotiation is refused',
-  },
-  {
-    key: /\.hostname_verification$/,
-    harmless: /^wildcard$/,
-    settings: '`hostname_verification = none`',
-    instead: 'With verify_peer, the host name is verified, and wildcard certificates are accepted',
   },
 ]

@@ -35,10 +35,8 @@ describe('keys of rabbitmq.conf', () => {
   })
 
   test('a known key with a value that asks for something else is named', () => {
-    expect(
-      warnings('log.file = /var/log/rabbit.log\nsocket_writer.gc_threshold = 1\nreverse_dns_lookups = False'),
-    ).toEqual([
-      expect.stringContaining('log.file. The node logs only to standard output'),
+    expect(warnings('log.journald = true\nsocket_writer.gc_threshold = 1\nreverse_dns_lookups = False')).toEqual([
+      expect.stringContaining('log.journald. Under systemd'),
       'RabbitMQ settings without effect on Warren: socket_writer.gc_threshold',
     ])
   })

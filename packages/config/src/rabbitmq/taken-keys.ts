@@ -1,4 +1,5 @@
 /** Keys that ask for behaviour that a node has anyway. They are accepted without a warning. */
+import { TCP_GROUPS } from './key-list.ts'
 
 /** The values that qualify, by key. `*` is any value, and `$` in a key is any name. */
 export const TAKEN_KEYS: Readonly<Record<string, string>> = {
@@ -31,38 +32,35 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'definitions.import_backend': 'local local_filesystem rabbit_definitions_import_local_filesystem',
   'deprecated_features.permit.$': 'true',
   'distribution.listener.port_range.max': '*',
-  'event_exchange.protocol': 'amqp_0_9_1',
   hipe_compile: 'false',
-  'log.console': 'true',
-  'log.console.stdio': 'stdout',
-  'log.console.use_colors': 'false',
+  'log.console.use_colors': 'false off',
   'log.exchange': 'false',
-  'log.file': 'false',
   'log.journald': 'false',
-  'log.syslog': 'false',
+  // Every event is one line.
+  ...inGroups('log.console log.file log.syslog', { 'formatter.single_line': '*' }),
+  'log.syslog.multiline_mode': '*',
+  // Statistics are read when they are requested, so they are never older than this interval.
+  collect_statistics_interval: '*',
 
   'management.tcp.inactivity_timeout': '*',
   'management.tcp.shutdown_timeout': '*',
   'mqtt.retained_message_store_dets_sync_interval': '*',
   'num_acceptors.ssl': '*',
   'num_acceptors.tcp': '*',
-  'product.name': 'RabbitMQ',
-  'quorum_queue.continuous_membership_reconciliation.auto_remove': 'true',
+  // RabbitMQ's forget_cluster_node also removes the replicas of the node with either value.
+  'quorum_queue.continuous_membership_reconciliation.auto_remove': '*',
   'quorum_queue.continuous_membership_reconciliation.interval': '*',
   'quorum_queue.continuous_membership_reconciliation.trigger_interval': '*',
-  reverse_dns_lookups: 'false',
   ssl_options: 'none',
   tcp_listen_options: 'none',
   'tcp_listen_options.backlog': '*',
-  'tcp_listen_options.linger.on': 'true',
-  'tcp_listen_options.linger.timeout': '0',
   vm_memory_calculation_strategy: 'rss',
   ...inGroups('mqtt stomp stream', {
     'num_acceptors.$': '*',
     tcp_listen_options: 'none',
     'tcp_listen_options.backlog': '*',
   }),
-  ...inGroups('mqtt.tcp_listen_options', {
+  ...inGroups(TCP_GROUPS, {
     // These tune the Erlang VM's socket driver, and change nothing that a client or the network can observe.
     buffer: '*',
     delay_send: '*',
@@ -74,10 +72,7 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
     // RabbitMQ closes the connection after a send timeout with either value.
     send_timeout_close: '*',
     dontroute: 'false',
-    'linger.on': 'false',
-    'linger.timeout': '*',
     priority: '0',
-    tos: '0',
   }),
   ...inGroups('web_mqtt', {
     // A connection has one request, which is its upgrade.

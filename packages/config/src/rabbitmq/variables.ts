@@ -34,12 +34,14 @@ const SUPPORTED = names(`CONFIG_FILE CONFIG_FILES ADVANCED_CONFIG_FILE NODENAME 
 DIST_PORT DEFAULT_USER DEFAULT_PASS DEFAULT_VHOST DEFAULT_USER_FILE DEFAULT_PASS_FILE ENABLED_PLUGINS_FILE ERLANG_COOKIE
 COOKIE_FILE LOG MANAGEMENT_SSL_CACERTFILE MANAGEMENT_SSL_CERTFILE MANAGEMENT_SSL_DEPTH
 MANAGEMENT_SSL_FAIL_IF_NO_PEER_CERT MANAGEMENT_SSL_KEYFILE MANAGEMENT_SSL_VERIFY SSL_CACERTFILE SSL_CERTFILE SSL_DEPTH
-SSL_FAIL_IF_NO_PEER_CERT SSL_KEYFILE SSL_VERIFY PID_FILE KEEP_PID_FILE_ON_EXIT SERVER_ADDITIONAL_ERL_ARGS
+SSL_FAIL_IF_NO_PEER_CERT SSL_KEYFILE SSL_VERIFY KEEP_PID_FILE_ON_EXIT SERVER_ADDITIONAL_ERL_ARGS
 SERVER_ERL_ARGS SERVER_START_ARGS ENABLED_PLUGINS VM_MEMORY_HIGH_WATERMARK`)
+/** Also supported. A node works without them, and earlier releases ignored them, so they never prevent the start. */
+const LENIENT = names('PID_FILE LOGS LOG_BASE MOTD_FILE PRODUCT_NAME PRODUCT_VERSION')
 const WITHOUT_EFFECT = names(`ALLOW_INPUT BASE CTL_DIST_PORT_MAX CTL_DIST_PORT_MIN CTL_ERL_ARGS DBG DEFAULT_ALLOC_ARGS
 DISTRIBUTION_BUFFER_SIZE FEATURE_FLAGS FEATURE_FLAGS_FILE HIPE_COMPILE IGNORE_SIGINT
-IO_THREAD_POOL_SIZE LOG_BASE LOG_FF_REGISTRY MAX_NUMBER_OF_ATOMS MAX_NUMBER_OF_PROCESSES MAX_OPEN_FILES MNESIA_BASE
-MNESIA_DIR MOTD_FILE PLUGINS_DIR PLUGINS_EXPAND_DIR PRODUCT_NAME PRODUCT_VERSION QUORUM_DIR SCHEDULER_BIND_TYPE
+IO_THREAD_POOL_SIZE LOG_FF_REGISTRY MAX_NUMBER_OF_ATOMS MAX_NUMBER_OF_PROCESSES MAX_OPEN_FILES MNESIA_BASE
+MNESIA_DIR PLUGINS_DIR PLUGINS_EXPAND_DIR QUORUM_DIR SCHEDULER_BIND_TYPE
 SCHEDULER_BUSY_WAIT_THRESHOLD SERVER_CODE_PATH STREAM_DIR`)
 /** These place the data directory only together with `WARREN_VOLUME`. */
 const IN_VOLUME = names('MNESIA_BASE MNESIA_DIR')
@@ -59,7 +61,8 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined, fi
   const log = environment['RABBITMQ_LOG']?.split(',') ?? []
   const ignored = WITHOUT_EFFECT.filter((name) => isSet(name) && !(isSet('WARREN_VOLUME') && IN_VOLUME.includes(name)))
   if (log.length > 1) ignored.push('RABBITMQ_LOG (except for its level)')
-  if ((environment['RABBITMQ_LOGS'] ?? '-') !== '-') ignored.push('RABBITMQ_LOGS')
+  const logsElsewhere = /^(?:syslog|exchange):/.test(environment['RABBITMQ_LOGS'] ?? '')
+  if (logsElsewhere) ignored.push('RABBITMQ_LOGS')
   if (ignored.length > 0) findings.warnings.push(`RabbitMQ variables without effect on Warren: ${ignored.join(', ')}`)
   const isTls = TLS.some(isSet)
   const port = PORT.parse(environment['RABBITMQ_NODE_PORT'] ?? '')
@@ -67,6 +70,7 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined, fi
     environment: {
       ...environment,
       RABBITMQ_LOG: log.find((part) => !/[=+-]/.test(part)),
+      RABBITMQ_LOGS: logsElsewhere ? undefined : environment['RABBITMQ_LOGS'],
       RABBITMQ_NODE_PORT: isTls ? undefined : environment['RABBITMQ_NODE_PORT'],
     },
     plugins: environment['RABBITMQ_ENABLED_PLUGINS']?.match(/\w+/g) ?? undefined,
@@ -103,15 +107,14 @@ function withConfEnvFile(sources: Sources, path: string | undefined, { problems,
   const hasReference = (name: string): boolean => new RegExp(`^[^#\\n]*\\b${name}\\s*=[^#\\n]*\\$`, 'm').test(file.text) // The name is a known variable.
   for (const [name, value] of values) {
     const prefixed = name.startsWith(PREFIX) ? name : `${PREFIX}${name}`
-    const isSupported = SUPPORTED.includes(prefixed)
+    const isSupported = SUPPORTED.includes(prefixed) || LENIENT.includes(prefixed)
     const placesData = IN_VOLUME.includes(prefixed) && (environment['WARREN_VOLUME'] ?? '') !== ''
     if ((environment[prefixed] ?? '') !== '' || !(isSupported || WITHOUT_EFFECT.includes(prefixed))) continue
-    if (value === '' && isSupported && prefixed !== 'RABBITMQ_PID_FILE' && hasReference(name))
+    if (value === '' && isSupported && !LENIENT.includes(prefixed) && hasReference(name))
       problems.push(`${path}: ${name} refers to an unset or empty variable`)
     else if (value !== undefined || !(isSupported || placesData)) all[prefixed] = value ?? name
     else {
-      // A node works without its PID file, and earlier releases ignored the variable.
-      const list = prefixed === 'RABBITMQ_PID_FILE' ? warnings : problems
+      const list = LENIENT.includes(prefixed) ? warnings : problems
       list.push(`${path}: ${name} needs a shell. Write the value itself, or set ${prefixed} in the environment`)
     }
   }

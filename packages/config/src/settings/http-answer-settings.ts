@@ -93,6 +93,13 @@ export const HTTP_ANSWER_SETTINGS = {
     default: false,
     text: 'Whether the node skips recording chart history in the background. Current figures and rates remain available.',
   }),
+  permitsMetricsCollection: single({
+    key: 'deprecated_features.permit.management_metrics_collection',
+    type: BOOLEAN,
+    default: true,
+    isLenient: true,
+    text: '`false` turns off the recording of chart history.',
+  }),
   httpRatesMode: single({
     key: 'management.rates_mode',
     type: oneOf({ none: 'none', basic: 'basic', detailed: 'detailed' }, 'none'),
@@ -104,6 +111,12 @@ export const HTTP_ANSWER_SETTINGS = {
     type: BOOLEAN,
     default: false,
     text: 'Whether queue lists keep their message counts when `management.disable_stats` is on.',
+  }),
+  accessLogDirectory: optional({
+    key: 'http_dispatch.access_log_dir',
+    type: text('a directory', '/var/log/warren/http'),
+    isLenient: true,
+    text: 'Overrides `management.http_log_dir`.',
   }),
   httpLogDirectory: optional({
     key: 'management.http_log_dir',
@@ -132,7 +145,11 @@ export function httpAnswersOf(values: Omit<ValuesOf<typeof HTTP_ANSWER_SETTINGS>
   return {
     pathPrefix: httpPathPrefix,
     sessionMs: values.httpSessionMinutes * 60_000,
-    recordsHistory: !isHttpWithoutStatistics && !values.isMetricsCollectorDisabled && values.httpRatesMode !== 'none',
+    recordsHistory:
+      values.permitsMetricsCollection &&
+      !isHttpWithoutStatistics &&
+      !values.isMetricsCollectorDisabled &&
+      values.httpRatesMode !== 'none',
     cors: { origins: [...(httpOrigins?.values() ?? [])], maxAgeSeconds: httpOriginSeconds },
     securityHeaders: Object.fromEntries(headers.filter(([, value]) => value !== '')),
     presets: {

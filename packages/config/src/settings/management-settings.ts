@@ -2,7 +2,7 @@
 
 import { type Address, HOST, LISTENER_OR_NONE } from '../values/address.ts'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
-import { BOOLEAN, PORT, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
+import { BOOLEAN, oneOf, PORT, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 import { URL_PATH } from './http-answer-settings.ts'
 
 /** `none` disables the listener. */
@@ -97,6 +97,13 @@ export const MANAGEMENT_SETTINGS = {
     type: BOOLEAN,
     default: false,
     text: 'Whether a start skips the import if the cluster last imported the same definitions. Changes made since, such as a deleted user, then survive the restart.',
+  }),
+  eventProtocol: single({
+    key: 'event_exchange.protocol',
+    type: oneOf({ amqp_0_9_1: 'amqp_0_9_1', amqp_1_0: 'amqp_1_0' }, 'amqp_1_0'),
+    default: 'amqp_0_9_1',
+    isLenient: true,
+    text: 'With `amqp_1_0`, the fields of an event are message annotations such as `x-opt-peer-host`.',
   }),
   eventExchangeVhost: optional({
     key: 'event_exchange.vhost',

@@ -1,5 +1,5 @@
 /** TLS for connections from the node to another service: the trusted CAs and the node's client certificate. */
-import { family, optional, type Prefixed, prefixed, single, type ValuesOf } from '../values/setting.ts'
+import { family, lenient, optional, type Prefixed, prefixed, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, text, wholeNumber } from '../values/setting-type.ts'
 import {
   ciphersOf,
@@ -21,6 +21,7 @@ export interface OutgoingTls extends Pick<TlsConfig, 'minVersion' | 'maxVersion'
   readonly keyFile: string | undefined
   readonly password: string | undefined
   readonly verifies: boolean
+  readonly refusesWildcards?: boolean
   /** For SNI and for checking the certificate. Undefined means the host name; `none` sends no name. */
   readonly serverName: string | undefined
   /** The maximum number of intermediate CAs. */
@@ -29,7 +30,18 @@ export interface OutgoingTls extends Pick<TlsConfig, 'minVersion' | 'maxVersion'
 
 /** The settings below `key`, as fields whose names begin with `name`. */
 export function outgoingTlsSettings<Name extends string>(name: Name, key: string) {
-  return prefixed(name, { ...fileSettings(key), ...verificationSettings(key) })
+  return prefixed(name, { ...fileSettings(key), ...verificationSettings(key), ...hostNameSettings(key) })
+}
+
+function hostNameSettings(key: string) {
+  return lenient({
+    Wildcards: single({
+      key: `${key}.hostname_verification`,
+      type: oneOf({ wildcard: 'wildcard', none: 'none' }, 'wildcard'),
+      default: 'wildcard',
+      text: 'With `none`, wildcard certificates are rejected. As in RabbitMQ, the host name is verified with either value.',
+    }),
+  })
 }
 
 function fileSettings(key: string) {
@@ -114,7 +126,9 @@ function verificationSettings(key: string) {
   }
 }
 
-type Options = ValuesOf<ReturnType<typeof fileSettings> & ReturnType<typeof verificationSettings>>
+type Options = ValuesOf<
+  ReturnType<typeof fileSettings> & ReturnType<typeof verificationSettings> & ReturnType<typeof hostNameSettings>
+>
 
 /** `name` and `key` are those that `outgoingTlsSettings` was given. */
 export function outgoingTlsOf<Name extends string>(
@@ -137,6 +151,7 @@ export function outgoingTlsOf<Name extends string>(
     keyFile: file('KeyFile') ?? certFile,
     password: option('Password'),
     verifies,
+    refusesWildcards: option('Wildcards') === 'none',
     serverName: option('ServerName') === 'disable' ? 'none' : option('ServerName'), // Erlang's word for it.
     depth: option('Depth'),
     ...versionsOf(key, [...(option('Versions')?.values() ?? [])], dependencies),

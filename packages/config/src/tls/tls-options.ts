@@ -1,6 +1,7 @@
 /** The TLS options of listeners. `ssl_options.*`, `management.ssl.*` and the other groups have the same options. */
 
-import { getCiphers } from 'node:tls'
+import { createSecureContext, getCiphers } from 'node:tls'
+import { errorMessage } from '@warren/kernel'
 import { type FamilyValue, family, optional, prefixed, type Setting, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, text, wholeNumber } from '../values/setting-type.ts'
 
@@ -67,6 +68,8 @@ export interface TlsConfig {
   /** OpenSSL names in order of preference. Undefined means Node's defaults. */
   readonly ciphers: readonly string[] | undefined
   readonly honorsCipherOrder: boolean
+  /** PEM. The DHE cipher suites need them. */
+  readonly dhParameters?: string | undefined
   readonly refusesRenegotiation?: boolean
   readonly refusesResumption?: boolean
   /** Files and directories. If absent or empty, revocation is not checked. */
@@ -112,6 +115,12 @@ function fileSettings(named: (option: string) => Named) {
       type: file('server-key'),
       defaultText: 'the certificate file',
       text: 'The private key (PEM) of the server certificate.',
+    }),
+    DhFile: optional({
+      ...named('dhfile'),
+      type: file('dh'),
+      isLenient: true,
+      text: 'The Diffie-Hellman parameters (PEM), without which the DHE cipher suites are unavailable.',
     }),
     Password: optional({
       ...named('password'),
@@ -213,6 +222,8 @@ function handshakeSettings(named: (option: string) => Named) {
 export interface TlsDependencies {
   /** Resolves a relative path. */
   readonly absolute: (file: string) => string
+  /** Reads the file that `key` names, or adds a warning. Only listeners need it. */
+  readonly readText?: (key: string, file: string | undefined) => string | undefined
   readonly problems: string[]
   readonly warnings: string[]
 }
@@ -250,6 +261,7 @@ export function tlsOf<Group extends TlsGroup>(
     ...versionsOf(key, [...(values[`${group}Versions`]?.values() ?? [])], dependencies),
     ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies),
     honorsCipherOrder: values[`${group}HonorsCipherOrder`],
+    dhParameters: dhParametersOf(`${key}.dhfile`, values[`${group}DhFile`], dependencies),
     refusesRenegotiation: !values[`${group}Renegotiation`],
     refusesResumption: !values[`${group}Resumption`],
     revocationLists: asksCertificate
@@ -257,6 +269,24 @@ export function tlsOf<Group extends TlsGroup>(
       : [],
     hosts: hostsOf(key, values[`${group}Hosts`] ?? new Map(), dependencies),
   })
+}
+
+/** A listener is safe without the DHE cipher suites, so an unusable file does not prevent the start. */
+function dhParametersOf(
+  key: string,
+  file: string | undefined,
+  { readText, warnings }: TlsDependencies,
+): string | undefined {
+  const dhparam = readText?.(key, file)
+  if (dhparam === undefined) return undefined
+  try {
+    if (!dhparam.includes('DH PARAMETERS-----')) throw new Error('the file has no DH parameters in PEM format')
+    createSecureContext({ dhparam })
+    return dhparam
+  } catch (error) {
+    warnings.push(`${key} is ignored: ${file}: ${errorMessage(error)}`)
+    return undefined
+  }
 }
 
 export function revocationListsOf(

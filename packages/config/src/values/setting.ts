@@ -19,6 +19,8 @@ export interface Setting<T> {
   readonly environment?: readonly string[]
   /** The value may be encrypted, and is never shown in a message. */
   readonly isSecret?: true
+  /** Earlier releases ignored the key, so an unusable value causes a warning and does not prevent the start. */
+  readonly isLenient?: true
   /** The reference page omits this setting, because the option of the same name under this prefix describes it. */
   readonly sameAs?: string
 }
@@ -39,6 +41,8 @@ export interface Family<Member> {
   readonly acceptsBareKey?: true
   readonly defaultText?: string
   readonly text: string
+  /** See `Setting.isLenient`. */
+  readonly isLenient?: true
   /** See `Setting.sameAs`. */
   readonly sameAs?: string
 }
@@ -61,6 +65,12 @@ export function prefixed<Name extends string, Fields extends object>(
 ): Prefixed<Name, Fields> {
   const settings = Object.entries(fields).map(([field, setting]) => [`${name}${field}`, setting])
   return Object.fromEntries(settings) as Prefixed<Name, Fields>
+}
+
+/** The same settings, each with `isLenient`. */
+export function lenient<Fields extends Record<string, object>>(fields: Fields): Fields {
+  const settings = Object.entries(fields).map(([field, setting]) => [field, { ...setting, isLenient: true }])
+  return Object.fromEntries(settings) as Fields
 }
 
 export function optional<T>(setting: Omit<Setting<T>, 'kind' | 'default'>): Setting<T | undefined> {

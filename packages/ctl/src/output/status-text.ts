@@ -65,6 +65,7 @@ function runtimeLines(facts: Facts): string[] {
     `Node name: ${factText(facts, 'node_name')}`,
     `Node.js version: ${factText(facts, 'runtime_version')}`,
     `Cluster heartbeat timeout (net_ticktime): ${factText(facts, 'net_ticktime')}`,
+    ...Object.entries(factsBelow(facts, 'tags')).map(([name, value]) => `Tag ${name}: ${value}`),
   ]
 }
 

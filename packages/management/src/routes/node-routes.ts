@@ -3,6 +3,7 @@
 import { type Json, type Metadata, needsMajority, type QueueRecord, routingProperties } from '@warren/model'
 import {
   actionErrorText,
+  clusterTagsOf,
   clusterTotals,
   enableFeatureFlag,
   followRoute,
@@ -197,11 +198,13 @@ async function overview(call: Call): Promise<Reply> {
     rates_mode: 'basic',
     sample_retention_policies: { global: [600, 3600, 86400], basic: [600, 3600], detailed: [600] },
     exchange_types: EXCHANGE_TYPES,
-    product_version: snapshot.version,
-    product_name: 'Warren',
+    product_version: snapshot.product?.version ?? snapshot.version,
+    product_name: snapshot.product?.name ?? 'Warren',
     ...versionsJson(snapshot),
     crypto_lib_version: `OpenSSL ${process.versions['openssl']}`,
     cluster_name: app.metadata.clusterName,
+    cluster_tags: clusterTagsOf(app.metadata),
+    node_tags: snapshot.tags ?? {},
     default_queue_type: node.settings.defaultQueueType,
     // The overview includes its statistics regardless, because they are cheap.
     disable_stats: call.query.get('disable_stats') === 'true',

@@ -136,6 +136,10 @@ export type NodeSnapshot = {
   readonly configFiles: readonly string[]
   /** `<stdout>` for standard output. */
   readonly logFiles: readonly string[]
+  /** `node_tags`. Absent from older nodes. */
+  readonly tags?: Readonly<Record<string, string>>
+  /** The product as the operator has named it. Absent from older nodes. */
+  readonly product?: { readonly name: string; readonly version: string }
   readonly alarms: readonly LocalAlarm[]
   /** When each alarm was raised, in milliseconds since 1970. Absent from older nodes. */
   readonly alarmsSinceMs?: Readonly<Record<string, number>>

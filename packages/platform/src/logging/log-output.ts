@@ -7,7 +7,7 @@
 import { constants, fstatSync, openSync, writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
-const STANDARD_OUTPUT = 1
+const DESCRIPTORS = { stdout: 1, stderr: 2 }
 const WAITING_BYTES_MAX = 1_048_576
 const AGAIN_MS = 25
 /** How long an exiting process waits for a slow reader. */
@@ -25,7 +25,7 @@ export class LogOutput {
   #timer: NodeJS.Timeout | undefined = undefined
 
   /** `onDropped` receives the number of dropped lines once the output accepts data again. */
-  constructor(onDropped: (lines: number) => void, file = openStandardOutput()) {
+  constructor(onDropped: (lines: number) => void, file: number) {
     this.#file = file
     this.#onDropped = onDropped
     process.on('exit', () => this.#end())
@@ -90,17 +90,18 @@ function isFull(error: unknown): boolean {
  * Returns a non-blocking descriptor. A pipe or terminal is opened again, because other processes such as the shell may
  * share the inherited descriptor. A regular file never blocks.
  */
-function openStandardOutput(): number {
-  if (fstatSync(STANDARD_OUTPUT).isFile()) return STANDARD_OUTPUT
+export function openConsole(stream: keyof typeof DESCRIPTORS): number {
+  const inherited = DESCRIPTORS[stream]
+  if (fstatSync(inherited).isFile()) return inherited
   // /dev/tty is the fallback: after `su`, another user's terminal cannot be opened through /proc, and macOS has no
   // /proc.
-  for (const path of ['/proc/self/fd/1', ...(isatty(STANDARD_OUTPUT) ? ['/dev/tty'] : [])]) {
+  for (const path of [`/proc/self/fd/${inherited}`, ...(isatty(inherited) ? ['/dev/tty'] : [])]) {
     try {
       return openSync(path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY)
     } catch {
       // A socket, such as the one that systemd provides, cannot be opened by path.
     }
   }
-  void process.stdout // Creating the stream makes a socket or pipe non-blocking.
-  return STANDARD_OUTPUT
+  void process[stream] // Creating the stream makes a socket or pipe non-blocking.
+  return inherited
 }

@@ -1,26 +1,14 @@
-/** kernel's `Log`: one line per event, as text (`time level scope text key=value`) or, with pino, as JSON. */
-import { createRequire } from 'node:module'
-import { inspect } from 'node:util'
-import { escapeControls, type Log, type LogFields, redact } from '@warren/kernel'
-import type * as Pino from 'pino'
-import { LogOutput } from './log-output.ts'
-
-export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
-export type LogFormat = 'text' | 'json'
-
-export interface LogSink {
-  write(line: string): void
-}
+/** kernel's `Log`: filters events by level and scope, and writes each as one line to its outputs. */
+import type { LogLevel, LogOutputConfig, LogStyle } from '@warren/config'
+import { type Log, type LogFields, redact } from '@warren/kernel'
+import type { EventLevel } from './log-format.ts'
+import { type LogSink, type LogTarget, openTargets } from './log-targets.ts'
 
 /** The part of the log that can be read and changed at run time. */
 export class LogControl {
-  /** The lowest level that is logged. */
-  level: LogLevel
+  /** The level that an operator has set. It replaces the level of every output. */
+  level: LogLevel | undefined = undefined
   readonly recent = new RecentLines()
-
-  constructor(level: LogLevel) {
-    this.level = level
-  }
 }
 
 /** The names of the nodes that this process knows, by id. */
@@ -51,10 +39,11 @@ export class NodeNames {
 }
 
 interface LogOptions {
-  /** A fixed level. Use `control` for one that may change. */
+  /** If absent, the only output is the console, with `level` and `format`. */
+  readonly outputs?: readonly LogOutputConfig[]
   readonly level?: LogLevel
+  readonly format?: LogStyle['format']
   readonly control?: LogControl
-  readonly format: LogFormat
   /** The levels of scopes that have their own. */
   readonly scopeLevels?: Readonly<Record<string, LogLevel>>
   /** Fields that every line carries; the node's name. */
@@ -71,92 +60,56 @@ const NAMES_MAX = 1000
 /** Fields that hold the line itself: an event's own fields of these names get a trailing underscore. */
 const RESERVED = new Set(['time', 'level', 'scope', 'text'])
 
-type EventLevel = Exclude<LogLevel, 'silent'>
-/** Formats and writes the events of one scope. */
-type WriteEvent = (level: EventLevel, text: string, fields: LogFields) => void
-
 export function openLog(options: LogOptions): Log {
-  const sink =
-    options.sink ??
-    new LogOutput((lines) =>
-      writerOf('')('warn', 'log lines were dropped because the log output was blocked', { lines }),
-    )
-  const { format, base = {}, control = new LogControl(options.level ?? 'info') } = options
-  const target: LogSink = {
-    write(raw) {
-      const line = escapeControls(raw) // JSON leaves DEL and the C1 control characters as they are.
-      control.recent.add(line)
-      sink.write(line)
-    },
-  }
-  const writerOf = format === 'json' ? jsonWriters(base, target) : textWriters(base, target)
-  return new ScopedLog({ scopeLevels: {}, names: new NodeNames(), ...options, control, writerOf, scope: '' })
-}
-
-function jsonWriters(base: LogFields, target: LogSink): (scope: string) => WriteEvent {
-  // Loaded late, because the text format does not need it.
-  const { pino, stdTimeFunctions } = createRequire(import.meta.url)('pino') as typeof Pino
-  const root = pino(
-    {
-      level: 'debug', // ScopedLog filters, because the level can change.
-      base: null, // Merged with the event's fields, because pino would write a name that both have twice.
-      timestamp: stdTimeFunctions.isoTime,
-      messageKey: 'text',
-      formatters: { level: (label) => ({ level: label }) },
-    },
-    target,
-  )
-  return (scope) => {
-    const logger = scope === '' ? root : root.child({ scope })
-    return (level, text, fields) => logger[level]({ ...base, ...fields }, text)
-  }
-}
-
-/** The scope is `-` where none was given. */
-function textWriters(base: LogFields, target: LogSink): (scope: string) => WriteEvent {
-  return (scope) => (level, text, fields) => {
-    let line = `${new Date().toISOString()} ${level.padEnd(5)} ${scope || '-'} ${showText(text)}`
-    const all = Object.assign({}, base, fields)
-    for (const name in all) if (all[name] !== undefined) line += ` ${name}=${showValue(all[name])}`
-    target.write(`${line}\n`)
-  }
+  const { level = 'info', format = 'text', base = {}, control = new LogControl() } = options
+  const targets = openTargets(options.outputs ?? [{ kind: 'stdout', level, style: { format } }], base, options.sink)
+  return new ScopedLog({ scopeLevels: {}, names: new NodeNames(), ...options, base, control, targets, scope: '' })
 }
 
 const WEIGHTS: { readonly [level in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3, silent: 4 }
 
-interface ScopedLogOptions extends Required<Pick<LogOptions, 'scopeLevels' | 'names' | 'control'>> {
+interface ScopedLogOptions extends Required<Pick<LogOptions, 'scopeLevels' | 'names' | 'control' | 'base'>> {
   readonly scope: string
-  readonly writerOf: (scope: string) => WriteEvent
+  readonly targets: readonly LogTarget[]
 }
 
 class ScopedLog implements Log {
-  readonly #write: WriteEvent
+  readonly #targets: readonly LogTarget[]
   readonly #options: ScopedLogOptions
 
   constructor(options: ScopedLogOptions) {
-    this.#write = options.writerOf(options.scope)
+    const own = options.targets.filter(({ scope }) => scope === options.scope)
+    this.#targets = own.length > 0 ? own : options.targets.filter(({ scope }) => scope === undefined)
     this.#options = options
   }
 
   debug(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('debug')) this.#write('debug', text, this.#plain(fields))
+    this.#write('debug', text, fields)
   }
   info(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('info')) this.#write('info', text, this.#plain(fields))
+    this.#write('info', text, fields)
   }
   warn(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('warn')) this.#write('warn', text, this.#plain(fields))
+    this.#write('warn', text, fields)
   }
   error(text: string, fields?: LogFields): void {
-    if (this.#isEnabled('error')) this.#write('error', text, this.#plain(fields))
+    this.#write('error', text, fields)
   }
   scope(name: string): Log {
     return new ScopedLog({ ...this.#options, scope: name })
   }
 
-  #isEnabled(level: LogLevel): boolean {
-    const { scopeLevels, scope, control } = this.#options
-    return WEIGHTS[level] >= WEIGHTS[scopeLevels[scope] ?? control.level]
+  #write(level: EventLevel, text: string, fields: LogFields | undefined): void {
+    const { scopeLevels, scope, control, base } = this.#options
+    let plain: LogFields | undefined
+    let line: string | undefined
+    for (const target of this.#targets) {
+      if (WEIGHTS[level] < WEIGHTS[scopeLevels[scope] ?? control.level ?? target.level]) continue
+      plain ??= { ...base, ...this.#plain(fields) }
+      line = target.format(level, scope, text, plain)
+      target.sink.write(line, level)
+    }
+    if (line !== undefined) control.recent.add(line)
   }
 
   #plain(fields: LogFields = {}): Record<string, unknown> {
@@ -176,21 +129,6 @@ function plainValue(value: unknown): unknown {
   if (!(value instanceof Error)) return value
   const cause = value.cause === undefined ? '' : `: ${String(plainValue(value.cause))}`
   return `${redact(value.message)}${cause}`
-}
-
-/** Bare when it is one word, else as JSON: a value can neither break the line nor be taken for another field. */
-function showValue(value: unknown): string {
-  const isWord = typeof value === 'string' && /^[^\s"=\p{Cc}]+$/u.test(value)
-  if (isWord) return value
-  try {
-    return JSON.stringify(value)
-  } catch {
-    return JSON.stringify(inspect(value, { breakLength: Number.POSITIVE_INFINITY })) // It has a cycle or a bigint.
-  }
-}
-
-function showText(text: string): string {
-  return /\p{Cc}/u.test(text) ? JSON.stringify(text) : text
 }
 
 const LINES_MAX = 2_000

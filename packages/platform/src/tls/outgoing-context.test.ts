@@ -13,7 +13,10 @@ import { HttpClient } from '../http/http-client.ts'
 const LIMITS = { timeoutMs: 20_000, bodyBytesMax: 100 }
 const authority = new Authority()
 authority.issue('between', { isAuthority: true })
-authority.issue('server', { issuer: 'between', alternativeNames: 'DNS:auth.example.org,IP:127.0.0.1' })
+authority.issue('server', {
+  issuer: 'between',
+  alternativeNames: 'DNS:auth.example.org,DNS:*.any.example.org,IP:127.0.0.1',
+})
 const read = (name: string): string => readFileSync(authority.file(name), 'utf8')
 const server = createServer(
   {
@@ -55,6 +58,18 @@ test.each([
 ])('with %s a request for %s ends with: %s', async (line, path, expected) => {
   const client = new HttpClient(tlsOf(`cacertfile = ${authority.file('ca')}`, line), LIMITS)
   expect(await client.request(url + path).then(({ text }) => text, String)).toContain(expected)
+  client.close()
+})
+
+test.each([
+  ['wildcard', 'a.any.example.org', 'allow'],
+  ['none', 'a.any.example.org', 'only by a wildcard'],
+  ['none', 'auth.example.org', 'allow'],
+  ['none', 'other.example.org', 'does not match'],
+])('with hostname_verification = %s, the name %s ends with: %s', async (mode, name, expected) => {
+  const tls = tlsOf(`cacertfile = ${authority.file('ca')}`, `hostname_verification = ${mode}`, `sni = ${name}`)
+  const client = new HttpClient(tls, LIMITS)
+  expect(await client.request(url).then(({ text }) => text, String)).toContain(expected)
   client.close()
 })
 

@@ -1,5 +1,7 @@
 /** Builds Node's TLS client options for a connection to another service from the configured files. */
+import { X509Certificate } from 'node:crypto'
 import { Agent, type AgentOptions } from 'node:https'
+import { isIP } from 'node:net'
 import {
   type ConnectionOptions,
   checkServerIdentity,
@@ -58,8 +60,13 @@ export function outgoingContext(tls: OutgoingTls): OutgoingContext {
     checkServerIdentity(host, certificate) {
       // Node passes the whole chain, although the declared type is that of a single certificate.
       const count = intermediateCount(certificate as DetailedPeerCertificate)
-      if (count <= depth) return checkServerIdentity(host, certificate)
-      return new Error(`the certificate chain has ${count} intermediate CAs, but depth is ${depth}`)
+      if (count > depth) return new Error(`the certificate chain has ${count} intermediate CAs, but depth is ${depth}`)
+
+      const mismatch = checkServerIdentity(host, certificate)
+      if (mismatch !== undefined || tls.refusesWildcards !== true || isIP(host) !== 0) return mismatch
+      if (new X509Certificate(certificate.raw).checkHost(host.replace(/\.$/, ''), { wildcards: false }) !== undefined)
+        return undefined
+      return new Error(`the certificate matches ${host} only by a wildcard: set hostname_verification = wildcard`)
     },
   }
 }

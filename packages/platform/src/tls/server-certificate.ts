@@ -57,6 +57,7 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       minVersion: config.minVersion,
       maxVersion: config.maxVersion,
       honorCipherOrder: config.honorsCipherOrder,
+      ...(config.dhParameters === undefined ? {} : { dhparam: config.dhParameters }),
       ...(secureOptions === 0 ? {} : { secureOptions }),
       ...(revoked.value.length === 0 ? {} : { crl: [...revoked.value] }),
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),

@@ -7,7 +7,7 @@ import type { TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { nameLine } from '@warren/rpc'
-import { RepeatedLines } from '../logging/repeated-lines.ts'
+import { RepeatedLines } from '../repeated-lines.ts'
 import type { CertificateReloader } from './certificate-reloader.ts'
 import { intermediateCount } from './trust.ts'
 

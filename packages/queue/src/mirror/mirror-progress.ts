@@ -190,10 +190,10 @@ export class MirrorProgress {
     return index
   }
 
-  /** Pauses the fill until the mirror confirms this slice. */
-  sliceSent(nowMs: number): void {
+  /** Pauses the fill until the mirror confirms this slice, and at least for `intervalMs`. */
+  sliceSent(nowMs: number, intervalMs = 0): void {
     this.#owesSlice = true
-    this.#pace.sent(nowMs)
+    this.#pace.sent(nowMs, intervalMs)
   }
 
   /** Records that all missing messages were sent. */

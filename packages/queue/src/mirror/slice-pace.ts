@@ -19,10 +19,13 @@ const SHORT_MS = 4
 const PAUSE_FACTOR = 3
 /** Limits the pause that follows a stall of the mirror. */
 const PAUSE_MS_MAX = 50
+/** The longest delay of a timer. */
+const INTERVAL_MS_MAX = 2 ** 31 - 1
 
 export class SlicePace {
   #bytes = BYTES_MIN
   #sentAtMs = 0
+  #intervalMs = 0
   /** The shortest time that a slice has taken, from the last slice of the smallest size on. */
   #latencyMs = 0
 
@@ -31,7 +34,9 @@ export class SlicePace {
     return this.#bytes
   }
 
-  sent(nowMs: number): void {
+  /** `intervalMs` is the time that a rate limit demands between this slice and the next. */
+  sent(nowMs: number, intervalMs = 0): void {
+    this.#intervalMs = Math.min(intervalMs, INTERVAL_MS_MAX)
     this.#sentAtMs = nowMs
   }
 
@@ -42,6 +47,6 @@ export class SlicePace {
     const addedMs = tookMs - this.#latencyMs
     if (addedMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)
     else if (addedMs < SHORT_MS) this.#bytes = Math.min(BYTES_MAX, this.#bytes * 2)
-    return Math.min(PAUSE_MS_MAX, tookMs * PAUSE_FACTOR)
+    return Math.max(this.#intervalMs - tookMs, Math.min(PAUSE_MS_MAX, tookMs * PAUSE_FACTOR))
   }
 }

@@ -37,6 +37,7 @@ import {
 } from '../lifecycle/start-order.ts'
 import { type NodeShovels, startShovels } from '../links/node-shovels.ts'
 import { ClientListeners } from '../listeners/client-listeners.ts'
+import { HostNames } from '../listeners/options/host-names.ts'
 import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
@@ -247,6 +248,7 @@ function createListeners(options: ApplicationOptions, broker: Broker, fence: Fen
     broker,
     fence,
     log: log.scope('connection'),
+    hostNames: config.resolvesHostNames ? new HostNames() : undefined,
     preLoginLimiter: new PreLoginLimiter(config.preLoginLimits),
     proxyTimeoutMs: config.isProxied ? config.handshakeTimeoutMs : undefined,
   })

@@ -47,8 +47,7 @@ export class ListenerTable {
   constructor(config: Config, certificates: ClientCertificates) {
     this.#config = config
     this.#certificates = certificates
-    const socket = { keepsAlive: config.amqpKeepsAlive, delaysWrites: !config.amqpHasNoDelay, resets: true }
-    const amqp = { protocol: AMQP_0_9_1, amqp10: this.#protocol('amqp10'), ...socket }
+    const amqp = { protocol: AMQP_0_9_1, amqp10: this.#protocol('amqp10'), ...config.amqpSocket }
     const tls = this.#tls(config.clientTls)
     this.#amqpRows = [
       ...config.amqpListeners.map((address) => ({ ...amqp, address, setting: '--amqp-port' })),
@@ -63,7 +62,7 @@ export class ListenerTable {
   }
 
   #pluginRow(listener: PluginListener): ListenerSpec {
-    const { plugin, address, setting, webSocket, isProxied, keepsAlive, delaysWrites, connectionsMax } = listener
+    const { plugin, address, setting, webSocket, isProxied, socket, connectionsMax } = listener
     const protocol = this.#protocol(listener.protocol)
     if (connectionsMax !== undefined && !this.#counts.has(plugin))
       this.#counts.set(plugin, { max: connectionsMax, open: 0 })
@@ -72,8 +71,7 @@ export class ListenerTable {
       plugin,
       address,
       setting,
-      keepsAlive,
-      delaysWrites,
+      ...socket,
       tls: this.#tls(listener.usesClientTls ? this.#config.clientTls : webSocket?.tls),
       proxyTimeoutMs: isProxied ? this.#config.handshakeTimeoutMs : undefined,
       connections: this.#counts.get(plugin),

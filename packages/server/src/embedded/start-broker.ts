@@ -132,8 +132,8 @@ async function startNode(
   const { name, directory } = place
   const config = embeddedConfig(options, place)
   const names = new NodeNames()
-  const logControl = new LogControl(config.logLevel)
-  const log = openLog({ names, control: logControl, format: config.logFormat, base: { node: name }, sink: OUTPUT })
+  const logControl = new LogControl()
+  const log = openLog({ names, control: logControl, level: config.logLevel, format: config.logFormat, base: { node: name }, sink: OUTPUT })
   const loopMonitor = new LoopMonitor(log)
   const files = options.directory === undefined ? inMemory() : await onDisk(directory, log)
   const dependencies = { config, cookie, tls: undefined, log, logControl, names, loopMonitor, onEnd: () => undefined }

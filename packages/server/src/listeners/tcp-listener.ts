@@ -2,13 +2,15 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { TlsFacts, TransportFacts } from '@warren/broker'
-import type { Address } from '@warren/config'
+import type { Address, SocketOptions } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import type { ListenerSnapshot } from '@warren/operations'
 import { acceptedSocket, RepeatedLines } from '@warren/platform'
 import type { Broker, Protocol, ProtocolConnection } from '@warren/session'
 import type { Fence } from '../lifecycle/fence.ts'
 import { HeaderSwitch } from './header-switch.ts'
+import type { HostNames } from './options/host-names.ts'
+import { enforceSendTimeout } from './options/send-timeout.ts'
 import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
@@ -31,12 +33,14 @@ export interface ListenerDependencies {
   readonly log: Log
   readonly fence: Fence
   readonly preLoginLimiter: PreLoginLimiter
+  /** Absent without `reverse_dns_lookups`. */
+  readonly hostNames?: HostNames | undefined
   /** The time limit for the PROXY header; undefined if the PROXY protocol is off. */
   readonly proxyTimeoutMs: number | undefined
 }
 
 /** One row of the node's listener table. */
-export interface ListenerSpec {
+export interface ListenerSpec extends SocketOptions {
   readonly protocol: Protocol
   readonly address: Address
   /** Undefined for plain TCP. */
@@ -50,10 +54,6 @@ export interface ListenerSpec {
   readonly plugin?: string
   /** If present, it replaces the value in `ListenerDependencies`. */
   readonly proxyTimeoutMs?: number | undefined
-  readonly keepsAlive?: boolean
-  readonly delaysWrites?: boolean
-  /** A client that has logged in, and does not take part in the close, gets a TCP reset. */
-  readonly resets?: boolean
   readonly connections?: ConnectionCount | undefined
 }
 
@@ -161,6 +161,7 @@ export class TcpListener {
       this.#refuse(accepted, own, `max_connections of ${this.spec.plugin} reached`)
       return
     }
+    if (this.spec.typeOfService) this.#setTypeOfService(accepted, own, this.spec.typeOfService)
     // Accepting faster than clients log in would exceed the limits for unauthenticated connections.
     if (preLoginLimiter.isFarBelowLimits) broker.turn.scheduler.turnEnd.extend()
 
@@ -181,6 +182,18 @@ export class TcpListener {
       },
       refused: (reason) => this.#refusals.warn('connection refused', `${own.peerHost}:${own.peerPort}`, reason),
     })
+  }
+
+  #setTypeOfService(
+    socket: Socket & { setTypeOfService?(value: number): unknown },
+    own: Endpoints,
+    value: number,
+  ): void {
+    try {
+      socket.setTypeOfService?.(value)
+    } catch (error) {
+      this.#refusals.warn('socket option tos not applied', `${own.peerHost}:${own.peerPort}`, String(error))
+    }
   }
 
   /** Returns false at the plugin's connection limit. */
@@ -296,8 +309,10 @@ export class TcpListener {
 
   #facts(endpoints: Endpoints, tls: TlsFacts | undefined): TransportFacts {
     const { plugin, webSocket } = this.spec
+    const { hostNames } = this.#dependencies
     return Object.freeze({
       ...endpoints,
+      ...(hostNames && { peerHostName: hostNames.of(endpoints.peerHost), hostName: hostNames.of(endpoints.host) }),
       ...(tls === undefined ? {} : { tls }),
       ...(plugin === undefined ? {} : { plugin }),
       ...(webSocket === undefined ? {} : { isWebSocket: true as const }),
@@ -306,8 +321,9 @@ export class TcpListener {
 
   #serve(client: Client, transport: SocketTransport, socket: Socket): void {
     const { broker } = this.#dependencies
-    const { protocol, amqp10 } = this.spec
+    const { protocol, amqp10, sendTimeoutMs } = this.spec
     transport.outputProgress = () => acceptedBytesOf(socket)
+    if (sendTimeoutMs !== undefined) enforceSendTimeout(socket, sendTimeoutMs, transport.outputProgress)
     client.transport = transport
     client.connection = protocol.accept(transport, broker)
     if (amqp10 === undefined) return

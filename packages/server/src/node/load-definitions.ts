@@ -1,4 +1,4 @@
-/** Creates what the configuration asks for during a start: the event exchange and the definitions (`load_definitions`). */
+/** Creates what the configuration asks for during a start: cluster tags, the event exchange and definitions. */
 import { createHash } from 'node:crypto'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,6 +9,8 @@ import { IMPORTED_DEFINITIONS } from '@warren/model'
 import {
   type AppControl,
   actionErrorText,
+  CLUSTER_TAGS,
+  clusterTagsOf,
   enableEvents,
   type ImportOptions,
   type ImportPlace,
@@ -45,6 +47,7 @@ export async function applyConfiguredTopology(
 ): Promise<PendingDefinitions | undefined> {
   const { app } = place
   const { config, log } = options
+  await storeClusterTags(app, options)
   if (config.hasEventExchange) {
     // First, because the definitions may bind queues to it.
     const vhost = config.eventExchangeVhost ?? config.defaultVhost
@@ -78,6 +81,14 @@ export async function applyConfiguredTopology(
   if (skipsUnchangedDefinitions || imported !== undefined)
     await app.propose({ kind: 'setParameter', ...IMPORTED, value })
   return undefined
+}
+
+async function storeClusterTags(app: ImportPlace['app'], { config, log }: LoadOptions): Promise<void> {
+  if (config.clusterTags === undefined) return
+  const value = JSON.stringify(Object.fromEntries(config.clusterTags))
+  if (value === JSON.stringify(clusterTagsOf(app.metadata))) return
+  const stored = await app.propose({ kind: 'setParameter', ...CLUSTER_TAGS, value })
+  if (!stored.ok) log.warn('cluster tags not stored', { reason: actionErrorText(stored.error) })
 }
 
 /**

@@ -77,7 +77,7 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
     environment: {},
     loopMonitor: new LoopMonitor(SILENT_LOG),
     otherListeners: [],
-    settings: new RunningSettings(config, new LogControl('silent')),
+    settings: new RunningSettings(config, new LogControl()),
     cookie: { hash: '', invent: () => '', take: () => undefined },
     wipe: async () => {
       removals.push(runtime.appState)

@@ -58,11 +58,11 @@ class VolumeInUseError extends StartError {}
  */
 export async function runNode(config: Config, reload: () => Config | undefined): Promise<void> {
   const names = new NodeNames()
-  const logControl = new LogControl(config.logLevel)
+  const logControl = new LogControl()
   const log = openLog({
     names,
     control: logControl,
-    format: config.logFormat,
+    outputs: config.logOutputs,
     scopeLevels: config.scopeLevels,
     base: { node: config.nodeName },
   })
@@ -193,6 +193,7 @@ function cookieOf(
 function logStart(config: Config, log: Log): void {
   const { pid, version } = process
   log.info('warren starts', { version: VERSION, data: config.dataDirectory, process: pid, runtime: version })
+  if (config.motd) log.info('message of the day', { message: config.motd })
   for (const what of config.warnings) log.warn('configuration warning', { what })
   logScarceMemory(config, log)
 }

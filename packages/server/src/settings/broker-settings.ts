@@ -19,6 +19,8 @@ export function brokerConfig(config: Config): BrokerConfig {
     defaultQueueType: config.defaultQueueType,
     consumerTimeoutMs: config.consumerTimeoutMs,
     dormantAfterMs: config.dormantAfterMs ?? Number.POSITIVE_INFINITY,
+    mirrorSyncBytesPerSecond: config.mirrorSyncBytesPerSecond || undefined,
+    annotatesEvents: config.eventProtocol === 'amqp_1_0',
     standbySyncBytesPerSecond: config.standbySyncBytesPerSecond,
     ...reportedAs(config.reportedVersion),
     ownVersion: VERSION,

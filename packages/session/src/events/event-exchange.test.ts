@@ -8,8 +8,8 @@ const PARAMETER = { component: EVENT_EXCHANGE_PARAMETER, vhost: '/' as never, na
 const LOWEST_PRIORITY = [{ name: 'x-priority', value: { type: 'signedint', value: -1 } }] as const
 
 /** Two nodes, and a consumer on node b of the events that match `pattern`. */
-async function watch(pattern: string) {
-  const cluster = await BrokerCluster.open(['a', 'b'])
+async function watch(pattern: string, config = {}) {
+  const cluster = await BrokerCluster.open(['a', 'b'], config)
   await cluster.commit({ kind: 'enableFeatureFlag', name: 'rabbitmq_4_definitions' })
   await cluster.commit({ kind: 'setParameter', ...PARAMETER, value: 'true' })
   const watcher = await cluster.open('b')
@@ -37,6 +37,12 @@ test('a metadata change is reported once, although every node applies it', async
     { key: 'queue.created', headers: { name: 'orders', vhost: '/', type: 'rabbit_classic_queue' } },
     { key: 'queue.deleted', headers: { name: 'orders', vhost: '/' } },
   ])
+})
+
+test('for AMQP 1.0, the fields of an event have the names of message annotations', async () => {
+  const { cluster, events } = await watch('connection.created', { annotatesEvents: true })
+  await cluster.open('a')
+  expect(await events()).toMatchObject([{ headers: { 'x-opt-user': 'guest', 'x-opt-auth-mechanism': 'PLAIN' } }])
 })
 
 test('events carry no parameter value and always fit the smallest frame', async () => {

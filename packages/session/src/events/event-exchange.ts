@@ -17,6 +17,7 @@ interface EventExchangeOptions extends DeferredPublisherOptions {
   readonly nodeName: string
   readonly incarnation: number
   readonly clock: Clock
+  readonly usesAnnotations: boolean
 }
 
 interface EventChannel {
@@ -170,15 +171,23 @@ export class EventExchange {
 
   #encode(routingKey: string, headers: PlainTable): Buffer {
     const nowMs = Math.floor(this.#options.clock.wallMs())
+    const fields = { timestamp_in_ms: nowMs, ...headers }
     const properties = {
       deliveryMode: PERSISTENT,
       timestamp: Math.floor(nowMs / 1000),
-      headers: plainToTable({ timestamp_in_ms: nowMs, ...headers }),
+      headers: plainToTable(this.#options.usesAnnotations ? asAnnotations(fields) : fields),
     }
     const writer = new ByteWriter(EVENT_BYTES_MAX / 4)
     encodeContent({ exchange: EVENT_EXCHANGE, routingKey, properties, body: NO_BODY }, writer)
     return writer.buffer.subarray(0, writer.length)
   }
+}
+
+/** An AMQP 1.0 consumer receives the headers that begin with `x-` as message annotations. */
+function asAnnotations(fields: PlainTable): PlainTable {
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [`x-opt-${name.replaceAll('_', '-')}`, value]),
+  )
 }
 
 /** Keeps names and scalars; drops tables, lists and long texts. */

@@ -68,6 +68,10 @@ export interface BrokerConfig {
   readonly dormantAfterMs: number
   /** The limit for the missing messages that this node sends to each standby member. */
   readonly standbySyncBytesPerSecond: number
+  /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
+  readonly mirrorSyncBytesPerSecond?: number | undefined
+  /** The fields of an event are AMQP 1.0 message annotations. */
+  readonly annotatesEvents?: boolean
   /** Absent unless one of them is on. */
   readonly incomingInterceptors?: IncomingInterceptors | undefined
   /** Deliveries get the annotation `x-opt-rabbitmq-sent-time`. */

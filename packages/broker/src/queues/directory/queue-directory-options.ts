@@ -36,6 +36,8 @@ export interface QueueDirectoryOptions {
   readonly dormantAfterMs: number
   /** The limit for the missing messages that this node sends to each standby member. If absent, there is none. */
   readonly standbySyncBytesPerSecond?: number
+  /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
+  readonly mirrorSyncBytesPerSecond?: number | undefined
   readonly watchEndings?: WatchEndings
   /** If absent, no queue is traced. */
   readonly tracer?: Tracer | undefined

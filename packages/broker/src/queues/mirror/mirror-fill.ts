@@ -23,7 +23,7 @@ interface SyncSource extends MirrorHeader {
 
 /**
  * Sends one slice, and returns whether another may follow in the next turn. `arrived` is called when a paged-out
- * message that stopped the slice has been read.
+ * message that stopped the slice has been read. `bytesPerSecond` does not apply to a mirror that confirms wait for.
  */
 export function fillSlice(
   queue: SyncSource,
@@ -33,10 +33,12 @@ export function fillSlice(
   isAwaited: boolean,
   nowMs: number,
   arrived: () => void,
+  bytesPerSecond = Number.POSITIVE_INFINITY,
 ): boolean {
   const { writer } = lane
   const bytes = isAwaited ? SLICE_BYTES : progress.sliceBytes
   let left = bytes
+  let sentBytes = 0
   let isInMemory = true
   while (left > 0 && !lane.isCongested) {
     const index = progress.nextMissing() as LogIndex | undefined
@@ -60,10 +62,11 @@ export function fillSlice(
     const { buffer, recordStart, contentEnd } = messageLog.located
     writeMirrorMessage(writer, queue, index, MIRROR_FILL, buffer, recordStart, contentEnd)
     left -= contentEnd - recordStart
+    sentBytes += contentEnd - recordStart
   }
   if (isAwaited) return isInMemory && !lane.isCongested // A congested lane resumes it when writable.
   if (left === bytes) return false
-  progress.sliceSent(nowMs)
+  progress.sliceSent(nowMs, (1000 * sentBytes) / bytesPerSecond)
   writeMirrorSliceEnd(writer, queue, false)
   return false
 }

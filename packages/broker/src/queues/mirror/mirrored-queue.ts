@@ -45,6 +45,8 @@ export interface MirrorLeaderHost {
   readonly messageLog: MessageLog
   readonly clock: Clock
   readonly timers: Timers
+  /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
+  readonly syncBytesPerSecond?: number | undefined
   /** Undefined while the lane is closed. */
   lane(node: NodeId): MirrorLane | undefined
   readonly isRunning: (node: NodeId) => boolean

@@ -7,6 +7,7 @@
  */
 
 import { assert, type LogIndex, type NodeId, present } from '@warren/kernel'
+import { needsMajority } from '@warren/model'
 import { type MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import { sureNote } from '../deduplication/remembered-ids.ts'
 import { NOTES, type Note } from '../notes/note-kinds.ts'
@@ -205,7 +206,8 @@ export class ReplicationSessions {
     assert(this.#settled.size === 0, 'MIRROR-3: the settlements precede each slice')
     const { messageLog, clock, mark } = this.#host
     const isAwaited = this.#syncSet.isAwaited(node)
-    const hasNextSlice = fillSlice(this.#queue, progress, lane, messageLog, isAwaited, clock.nowMs(), mark)
+    const rate = needsMajority(this.#queue.record) ? undefined : this.#host.syncBytesPerSecond
+    const hasNextSlice = fillSlice(this.#queue, progress, lane, messageLog, isAwaited, clock.nowMs(), mark, rate)
     if (hasNextSlice) mark()
     lane.mark()
   }

@@ -54,7 +54,7 @@ export function SignInPage({ isAgain }: { readonly isAgain: boolean }): JSX.Elem
         {error === '' ? null : <Notice tone="bad" title={error} />}
         {provider == null ? null : (
           <button type="button" class="main-action" disabled={isBusy} onClick={() => void redirect()}>
-            Sign in with {provider.host}
+            Sign in with {provider.name}
           </button>
         )}
         {asksName ? (

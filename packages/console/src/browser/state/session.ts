@@ -35,7 +35,8 @@ export async function signIn(username: string, password: string): Promise<void> 
 
 /** An OAuth 2 identity provider. */
 export interface Provider {
-  readonly host: string
+  /** The configured label, or else the host. */
+  readonly name: string
   /** Whether password sign-in is disabled. */
   readonly isAlone: boolean
 }
@@ -44,12 +45,13 @@ export interface Provider {
 export async function providerOf(): Promise<Provider | undefined> {
   const facts = await callApi<{
     readonly oauth_enabled?: boolean
+    readonly oauth_label?: string
     readonly oauth_provider_url?: string
     readonly oauth_disable_basic_auth?: boolean
   }>('api/auth')
   if (facts.oauth_enabled !== true) return undefined
   const host = new URL(facts.oauth_provider_url ?? location.href).host
-  return { host, isAlone: facts.oauth_disable_basic_auth === true }
+  return { name: facts.oauth_label ?? host, isAlone: facts.oauth_disable_basic_auth === true }
 }
 
 /** Redirects to the identity provider. Rejects with ApiError. */

@@ -19,6 +19,7 @@ import {
   deletionCause,
   type ForceRefusal,
   incompleteText,
+  isClusterTags,
   type JoinRefusal,
   logDeletedQueues,
   type NodeControl,
@@ -427,7 +428,7 @@ export function describeLocalData(metadata: Metadata, node: NodeControl): readon
   const inAllVhosts = <Item>(list: (vhost: (typeof vhosts)[number]) => Iterable<Item>): Item[] =>
     vhosts.flatMap((vhost) => [...list(vhost)])
   const exchanges = inAllVhosts((vhost) => metadata.exchanges(vhost))
-  const parameters = [...metadata.parameters()].filter(({ component }) => !NOT_DATA.has(component))
+  const parameters = [...metadata.parameters()].filter((one) => !NOT_DATA.has(one.component) && !isClusterTags(one))
   const counts: readonly (readonly [count: number, one: string, many: string])[] = [
     [metadata.queueCount, 'queue', 'queues'],
     [exchanges.filter(({ name }) => name !== '' && !isReservedName(name)).length, 'exchange', 'exchanges'],

@@ -109,10 +109,11 @@ async function status({ node, app }: AppContext): Promise<ControlReply> {
     node_name: snapshot.name,
     os: snapshot.operatingSystem,
     pid: snapshot.osProcessId,
-    product_name: 'Warren',
-    product_version: snapshot.version,
+    product_name: snapshot.product?.name ?? 'Warren',
+    product_version: snapshot.product?.version ?? snapshot.version,
     rabbitmq_version: snapshot.rabbitmqVersion,
     runtime_version: snapshot.runtimeVersion,
+    ...(Object.keys(snapshot.tags ?? {}).length > 0 ? { tags: { ...snapshot.tags } } : {}),
     totals: {
       connection_count: snapshot.connectionCount,
       queue_count: app.metadata.queueCount,
@@ -222,6 +223,7 @@ async function streamLog({ node, request, emitRow }: CommandContext): Promise<Co
   return DONE
 }
 
-async function logLocation({ node }: CommandContext): Promise<ControlReply> {
-  return done({ lines: [...node.snapshot().logFiles] })
+async function logLocation({ node, request }: CommandContext): Promise<ControlReply> {
+  const { logFiles } = node.snapshot()
+  return done({ lines: request.options['all'] === true ? logFiles : logFiles.slice(0, 1) })
 }

@@ -23,7 +23,7 @@ export const DIAGNOSTIC_SPECS = inSection(MONITORING, [
     name: 'log_location',
     summary: 'Shows the log location of the node',
     usage: '[--all|-a]',
-    options: [{ flags: '-a, --all', text: 'lists all locations; Warren has only one' }],
+    options: [{ flags: '-a, --all', text: 'lists all locations, not only the first' }],
     needs: 'node',
     banner: ({ node }) => `Log file location(s) on node ${node} ...`,
     result: { kind: 'facts', text: lines },

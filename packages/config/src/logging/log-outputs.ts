@@ -1,0 +1,105 @@
+/** Derives the outputs of the log from its settings. */
+import { resolve } from 'node:path'
+import type { TlsDependencies } from '../tls/tls-options.ts'
+import type { ValuesOf } from '../values/setting.ts'
+import type { LogRotation } from './log-rotation.ts'
+import { CATEGORY_SCOPES, type LOG_SETTINGS, type LogCategory } from './log-settings.ts'
+import { type LogLevel, type LogStyle, styleOf } from './log-style.ts'
+import { type SyslogConfig, syslogOf } from './syslog-settings.ts'
+
+type Destination =
+  | { readonly kind: 'stdout' | 'stderr' }
+  | { readonly kind: 'file'; readonly path: string; readonly rotation: LogRotation }
+  | { readonly kind: 'syslog'; readonly server: SyslogConfig }
+
+export type LogOutputConfig = Destination & {
+  readonly level: LogLevel
+  readonly style: LogStyle
+  /** The output has only the events of this scope, and no other output has them. */
+  readonly scope?: string
+}
+
+export interface LogConfig {
+  /** The level of the console. */
+  readonly logLevel: LogLevel
+  /** The scopes that have their own level. */
+  readonly scopeLevels: Readonly<Record<string, LogLevel>>
+  /** At least one output has no `scope`. */
+  readonly logOutputs: readonly LogOutputConfig[]
+}
+
+interface Dependencies extends TlsDependencies {
+  readonly nodeName: string
+  readonly defaultDirectory: string
+  readonly ignoredKeys: readonly string[]
+}
+
+type Values = ValuesOf<typeof LOG_SETTINGS>
+
+const CATEGORIES = Object.keys(CATEGORY_SCOPES) as LogCategory[]
+/** The file names that stand for the console. */
+const CONSOLES: ReadonlyMap<string | undefined, 'stdout' | 'stderr'> = new Map([
+  ['-', 'stdout'],
+  ['/dev/stdout', 'stdout'],
+  ['-stderr', 'stderr'],
+  ['/dev/stderr', 'stderr'],
+])
+
+export function logConfigOf(values: Values, dependencies: Dependencies): LogConfig {
+  const { defaultLogLevel } = values
+  const logLevel = values.logLevel ?? defaultLogLevel
+  const directory = dependencies.absolute(values.logDirectory ?? dependencies.defaultDirectory)
+  const file = (name: string, group: 'file' | LogCategory): LogOutputConfig => {
+    const common = { level: values.fileLogLevel ?? defaultLogLevel, style: styleOf('fileLog', values) }
+    return { kind: 'file', path: resolve(directory, name), rotation: rotationOf(group, values), ...common }
+  }
+
+  const outputs: LogOutputConfig[] = []
+  const mainFile = values.logFile ?? (impliesFile(values) ? `${dependencies.nodeName}.log` : undefined)
+  if (isFile(mainFile)) outputs.push(file(mainFile, 'file'))
+  const server = syslogOf(values, dependencies.ignoredKeys, dependencies)
+  if (server !== undefined) {
+    const style = { ...styleOf('syslog', values), template: values.syslogTemplate ?? '$msg' }
+    outputs.push({ kind: 'syslog', server, level: values.syslogLevel ?? defaultLogLevel, style })
+  }
+
+  const needsConsole = values.hasConsoleLog || CONSOLES.has(mainFile)
+  if (!needsConsole && outputs.length === 0)
+    dependencies.warnings.push(
+      'log.console = false is ignored, because the log has no other output. To log nothing, set log.console.level = none',
+    )
+  if (needsConsole || outputs.length === 0)
+    outputs.push({ kind: CONSOLES.get(mainFile) ?? values.logStream, level: logLevel, style: styleOf('log', values) })
+
+  const scopeLevels: Record<string, LogLevel> = {}
+  for (const category of CATEGORIES) {
+    const [scope, level, name] = [
+      CATEGORY_SCOPES[category],
+      values[`${category}LogLevel`],
+      values[`${category}LogFile`],
+    ]
+    if (level !== undefined) scopeLevels[scope] = level
+    if (isFile(name)) outputs.push({ ...file(name, category), scope })
+  }
+  return { logLevel, scopeLevels: Object.freeze(scopeLevels), logOutputs: Object.freeze(outputs) }
+}
+
+function isFile(name: string | undefined): name is string {
+  return name !== undefined && name.toLowerCase() !== 'false' && !CONSOLES.has(name)
+}
+
+/** RabbitMQ has a log file by default. A node has one only if the configuration relies on that file. */
+function impliesFile(values: Values): boolean {
+  const { schedule, bytesMax } = rotationOf('file', values)
+  const isDescribed = (values.logDirectory ?? values.fileLogLevel ?? values.fileLogFormat ?? schedule) !== undefined
+  return isDescribed || bytesMax > 0 || !(values.hasConsoleLog || values.hasSyslog)
+}
+
+function rotationOf(group: 'file' | LogCategory, values: Values): LogRotation {
+  return {
+    schedule: values[`${group}LogSchedule`] ?? values.defaultLogSchedule ?? values.fileLogSchedule,
+    bytesMax: values[`${group}LogBytesMax`] ?? values.defaultLogBytesMax ?? values.fileLogBytesMax ?? 0,
+    count: values[`${group}LogCount`] ?? values.defaultLogCount ?? values.fileLogCount ?? 0,
+    compresses: values[`${group}LogCompresses`] ?? values.defaultLogCompresses ?? values.fileLogCompresses ?? false,
+  }
+}
