@@ -15,7 +15,8 @@ export function configOf(lines: readonly string[]): Config {
     hostName: 'hare',
     homeDirectory: '/home/op',
     workingDirectory: '/',
-    readFile: (path) => (path === '/warren.conf' ? ok(lines.join('\n')) : fail('ENOENT: no such file')),
+    readFile: (path) =>
+      path === '/warren.conf' ? ok(lines.join('\n')) : { ...fail('ENOENT: no such file'), code: 'ENOENT' },
   })
   if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
   if (loaded.value.kind !== 'config') throw new Error(loaded.value.kind)

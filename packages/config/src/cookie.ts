@@ -1,8 +1,10 @@
 /** The Erlang cookie: the shared secret of a cluster, stored in the same file as RabbitMQ's. */
+
 import { randomInt, randomUUID } from 'node:crypto'
 import { closeSync, fstatSync, linkSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import { errorCode } from './file/file-system.ts'
 
 const COOKIE_BYTES_MAX = 255
 const NEW_COOKIE_LETTERS = 20
@@ -105,8 +107,4 @@ function checkCookie(source: string, cookie: string): Result<Buffer, string> {
 /** Twenty random capital letters, like the cookies that Erlang generates. */
 export function newCookie(): string {
   return Array.from({ length: NEW_COOKIE_LETTERS }, () => String.fromCharCode(65 + randomInt(26))).join('')
-}
-
-function errorCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error ? String(error.code) : undefined
 }

@@ -15,7 +15,10 @@ function load({ argv = [], environment = {}, file, ...rest }: Given) {
     hostName: 'hare.example.org',
     homeDirectory: '/home/op',
     workingDirectory: '/srv',
-    readFile: (path) => (path === '/srv/warren.conf' && file !== undefined ? ok(file) : fail('ENOENT: no such file')),
+    readFile: (path) =>
+      path === '/srv/warren.conf' && file !== undefined
+        ? ok(file)
+        : { ...fail('ENOENT: no such file'), code: 'ENOENT' },
     ...rest,
   })
 }

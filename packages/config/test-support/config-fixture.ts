@@ -1,6 +1,7 @@
 /** Loads a configuration from files in memory, for tests. */
 import { basename, dirname } from 'node:path'
-import { fail, ok, type Result } from '@warren/kernel'
+import { fail, ok } from '@warren/kernel'
+import type { FileResult } from '../src/file/file-system.ts'
 import { type Config, loadConfig } from '../src/load-config.ts'
 
 export interface Given {
@@ -16,9 +17,9 @@ export const ADVANCED = '/etc/rabbitmq/advanced.config'
 /** A string is the text of `rabbitmq.conf`. */
 export function load(given: Given | string): ReturnType<typeof loadConfig> {
   const { files = {}, environment = {}, argv }: Given = typeof given === 'string' ? { files: { [MAIN]: given } } : given
-  const readFile = (path: string): Result<string, string> => {
+  const readFile = (path: string): FileResult<string> => {
     const file = files[path] ?? new Error('ENOENT: no such file')
-    return typeof file === 'string' ? ok(file) : fail(file.message)
+    return typeof file === 'string' ? ok(file) : { ...fail(file.message), code: file.message.split(':')[0] }
   }
   return loadConfig({
     argv: argv ?? (files[MAIN] === undefined ? [] : ['--config', MAIN]),
@@ -31,7 +32,8 @@ export function load(given: Given | string): ReturnType<typeof loadConfig> {
     listDirectory(directory) {
       const names = Object.keys(files).flatMap((path) => (dirname(path) === directory ? [basename(path)] : []))
       const entry = readFile(directory)
-      return names.length > 0 ? ok(names) : fail(entry.ok ? 'ENOTDIR: not a directory' : entry.error)
+      if (names.length > 0) return ok(names)
+      return entry.ok ? { ...fail('ENOTDIR: not a directory'), code: 'ENOTDIR' } : entry
     },
   })
 }

@@ -19,14 +19,20 @@ async function reply(
   return (await run(command, args, extra)).reply
 }
 const refusal = (exitCode: number, text: string): ControlReply => ({ kind: 'error', exitCode, text })
-const NEEDS_RUNNING = refusal(
-  64,
-  "Error: this command requires the 'rabbit' app to be running on the target node. Start it with 'rabbitmqctl start_app'.",
-)
-const NEEDS_STOPPED = refusal(
-  64,
-  "Error: this command requires the 'rabbit' app to be stopped on the target node. Stop it with 'rabbitmqctl stop_app'.",
-)
+const NEEDS_RUNNING = {
+  ...refusal(
+    64,
+    "Error: this command requires the 'rabbit' app to be running on the target node. Start it with 'rabbitmqctl start_app'.",
+  ),
+  reason: 'wrongState',
+}
+const NEEDS_STOPPED = {
+  ...refusal(
+    64,
+    "Error: this command requires the 'rabbit' app to be stopped on the target node. Stop it with 'rabbitmqctl stop_app'.",
+  ),
+  reason: 'wrongState',
+}
 
 test.each(
   'status cluster_status set_policy clear_policy list_policies list_queues list_exchanges list_bindings list_connections list_channels list_consumers list_vhosts list_users list_permissions list_user_permissions add_user delete_user change_password authenticate_user set_user_tags set_permissions clear_permissions add_vhost delete_vhost set_cluster_name delete_queue purge_queue close_connection close_all_connections'.split(
@@ -57,6 +63,7 @@ test('what needs the application is told what its start waits for', async () => 
   for (const command of ['status', 'cluster_status']) {
     expect(await reply(command)).toMatchObject({
       exitCode: 64,
+      reason: 'starting',
       text: expect.stringMatching(/\nIt is being started, waiting for .*: start rabbit@b$/),
     })
   }
@@ -91,7 +98,7 @@ test('ctl is told when the preconditions hold, if it asks', async () => {
 
 test('an unknown command, also one that every object has, is refused with 64', async () => {
   expect(await reply('frobnicate')).toMatchObject({ exitCode: 64, text: "\nCommand 'frobnicate' not found. \n" })
-  expect(await reply('toString')).toMatchObject({ exitCode: 64 })
+  expect(await reply('toString')).toMatchObject({ exitCode: 64, reason: 'unknownCommand' })
 })
 
 test('a fault of a command is logged and answered without its stack', async () => {
@@ -115,7 +122,10 @@ test.each([
   ['set_cluster_name', [], 'not enough'],
   ['close_connection', ['x'], 'not enough'],
 ])('%s with %j is misuse', async (command, args, text) => {
-  expect(await reply(command, args)).toEqual(refusal(64, `Error (argument validation): ${text} arguments.`))
+  expect(await reply(command, args)).toEqual({
+    ...refusal(64, `Error (argument validation): ${text} arguments.`),
+    reason: 'invalidArguments',
+  })
 })
 
 test('names that are empty or too long are refused with 65', async () => {

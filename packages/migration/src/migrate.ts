@@ -42,7 +42,7 @@ import {
 } from './state/migration-record.ts'
 import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
 import { copiedStreams, streamWarnings } from './streams/migrated-streams.ts'
-import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
+import { verifyMigration } from './verify-migration.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
 type StartedMigration = Direction & { readonly plan: MigrationPlan; readonly queues: number }
@@ -197,10 +197,9 @@ export async function finishMigration(
   const proof = isForced ? undefined : await verifyMigration(place)
   if (proof?.ok === false) return fail(`${proof.error}\n${FORCE_HINT}`)
   // Verifying can take 30 seconds, in which messages or clients may have reached the source broker.
-  const { missing = [], left = [], unknown = [] } = proof?.value ?? {}
+  const { missing = [], left = [], unknown = [], uncounted_delayed: uncounted = [] } = proof?.value ?? {}
   if (missing.length + left.length > 0) return fail([...missing, ...left, FORCE_HINT].join('\n'))
   // Once the shovels are gone, a delayed message that becomes due stays on RabbitMQ.
-  const uncounted = unknown.filter((text) => text.startsWith(DELAYED_MESSAGES))
   if (uncounted.length > 0 && !ignoresUncountedDelayed)
     return fail([...uncounted.map((text) => `could not verify ${text}`), UNCOUNTED_HINT, FORCE_HINT].join('\n'))
   const queues = carriedQueues(app.metadata).length + copiedStreams(record).length
@@ -221,7 +220,7 @@ export async function finishMigration(
 function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefined): number | null {
   if (proof?.ok !== true || proof.value.missing.length > 0) return null
   // Uncounted delayed messages were never moved, so they do not affect the count of moved messages.
-  if (proof.value.unknown.some((text) => !text.startsWith(DELAYED_MESSAGES))) return null
+  if (proof.value.unknown.length > proof.value.uncounted_delayed.length) return null
   return proof.value.totals.moved_to_warren + proof.value.totals.moved_to_rabbitmq
 }
 

@@ -101,8 +101,9 @@ export const finishStep = defineAction({
   input: z.object({ force: FLAG, 'ignore-uncounted-delayed': FLAG }),
   permission,
   async run(context, { force: isForced, 'ignore-uncounted-delayed': ignoresUncountedDelayed }) {
+    if (migrationOf(context.app.metadata) === undefined) return refusal('missing', NO_MIGRATION)
     const finished = await finishMigration(context, { isForced, ignoresUncountedDelayed })
-    return finished.ok ? finished : refusal(finished.error === NO_MIGRATION ? 'missing' : 'conflict', finished.error)
+    return finished.ok ? finished : refusal('conflict', finished.error)
   },
   route: { ...ROUTE, at: 'DELETE /migration' },
 })

@@ -71,10 +71,11 @@ export type MigrationProof = Pick<MigrationStatus, 'from' | 'target' | 'goal' | 
   readonly missing: readonly string[]
   /** The checks that could not be made, with the reasons. */
   readonly unknown: readonly string[]
+  /** The entries of `unknown` that are about the delayed-message plugin. */
+  readonly uncounted_delayed: readonly string[]
 }
 
-/** Begins each entry of `unknown` that is about the delayed-message plugin. */
-export const DELAYED_MESSAGES = 'messages in delayed-message exchanges'
+const DELAYED_MESSAGES = 'messages in delayed-message exchanges'
 const NO_SAMPLES: SoughtSamples = { sought: 0, found: 0, missing: 0 }
 const SIDES: Readonly<Record<Side, string>> = { here: 'Warren', there: 'RabbitMQ' }
 /** By the side that a shovel moves messages to. */
@@ -96,6 +97,7 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
   const missing: string[] = []
   const queues = rows.map((row) => verifiedQueue(row, { sums, samples, arrivals, fetched: fetched.value }, missing))
   const total = (name: (typeof NUMBERS)[number]): number => queues.reduce((sum, queue) => sum + queue[name], 0)
+  const uncounted = goal === 'here' ? await uncountedDelays(rabbitmq) : []
   return ok({
     from,
     ...directionOf(goal),
@@ -124,8 +126,9 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
           ({ vhost, name, problem }) =>
             `messages of queue "${name}" in vhost "${vhost}": its shovel has failed: ${problem}`,
         ),
-      ...(goal === 'here' ? await uncountedDelays(rabbitmq) : []),
+      ...uncounted,
     ],
+    uncounted_delayed: uncounted,
   })
 }
 

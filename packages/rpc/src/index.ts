@@ -1,5 +1,5 @@
 export { Cookie } from './auth/cookie.ts'
-export type { ControlHandler, ControlReply, ControlRequest, Json } from './control/control-handler.ts'
+export type { ControlHandler, ControlReply, ControlRequest, Json, UsageReason } from './control/control-handler.ts'
 export { DataChannel } from './control/data-channel.ts'
 export { PeerEndpoint } from './peer-endpoint.ts'
 export { decodePem, readCertificates, readPrivateKey } from './tls/pem-files.ts'

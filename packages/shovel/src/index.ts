@@ -1,6 +1,6 @@
 export { SHOVEL } from '@warren/model'
 export type { TlsWishes } from './addresses/broker-address.ts'
-export { type BrokerAddress, parseBrokerAddress, shownAddress } from './addresses/broker-address.ts'
+export { addressErrorKind, type BrokerAddress, parseBrokerAddress, shownAddress } from './addresses/broker-address.ts'
 export { SPARE_DELIVERIES } from './amqp10/inspecting-source.ts'
 export { type BodySample, fingerprint } from './carrying/tally.ts'
 export type { ByteStream, Dialer, StreamOwner } from './client/byte-stream.ts'

@@ -150,7 +150,7 @@ function defaultConfig({ loadConfig }: VersionModules, node: number): Config {
     homeDirectory: undefined,
     workingDirectory: '/',
     memoryBytes: MEMORY_BYTES,
-    readFile: (file) => (file === CONFIG_FILE ? ok('') : fail('ENOENT: there is no such file')),
+    readFile: (file) => (file === CONFIG_FILE ? ok('') : { ...fail('ENOENT: there is no such file'), code: 'ENOENT' }),
   })
   if (!loaded.ok || loaded.value.kind !== 'config') throw new Error(`invalid configuration: ${JSON.stringify(loaded)}`)
   return loaded.value.config

@@ -111,7 +111,7 @@ export class Oauth2Provider implements IdentityProvider {
     try {
       return await redeem(sendsOrigin)
     } catch (error) {
-      if (!errorMessage(error).includes(sendsOrigin ? ORIGIN_FORBIDDEN : ORIGIN_REQUIRED)) throw error
+      if (!hasCodeInEntraText(error, sendsOrigin ? ORIGIN_FORBIDDEN : ORIGIN_REQUIRED)) throw error
       this.#sendsOrigin = !sendsOrigin
       return redeem(!sendsOrigin)
     }
@@ -163,4 +163,9 @@ export class Oauth2Provider implements IdentityProvider {
     const { access_token: token, expires_in: seconds = 0, refresh_token: renewal } = response
     return { token, endsAtMs: seconds > 0 ? this.#clock.wallMs() + seconds * 1_000 : undefined, renewal, origin }
   }
+}
+
+/** Microsoft Entra ID gives its own code in the description of an OAuth 2 error. */
+function hasCodeInEntraText(error: unknown, code: string): boolean {
+  return errorMessage(error).includes(code)
 }

@@ -55,9 +55,8 @@ export function joinCluster(
   const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
   const type = joinRequestFor(question)
   options.lanes.ask(options.seed, { ...nonMemberQuestion(type, question), expectedId: options.seed.id }, (response) => {
-    const isUnknownRequest =
-      !response.ok && response.error.kind === 'refused' && response.error.text.includes(type.name)
-    if (isUnknownRequest && type !== JOIN) return done(fail({ kind: 'joinRefused', refusal: SITES_UNSUPPORTED }))
+    if (!response.ok && type !== JOIN && isUnknownInOlderNodeText(response.error, type.name))
+      return done(fail({ kind: 'joinRefused', refusal: SITES_UNSUPPORTED }))
     if (!response.ok) return done(response)
     const answer = JOIN.answer.decode(response.value.payload)
     if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
@@ -71,6 +70,11 @@ export function joinCluster(
         return done(fail({ kind: 'unavailable', text: answer.value.text }))
     }
   })
+}
+
+/** A release without sites reports an unknown request only by naming it in the text of a refusal. */
+function isUnknownInOlderNodeText(error: AskError, request: string): boolean {
+  return error.kind === 'refused' && error.text.includes(request)
 }
 
 export type LeaveError =

@@ -20,6 +20,8 @@ export class AmqpError extends Error {
   readonly code: ReplyCode
   /** The reply text as sent, at most 255 bytes: `NOT_FOUND - no queue 'q' in vhost '/'`. */
   readonly text: string
+  /** The text without the name of the reply code. */
+  readonly explanation: string | undefined
   readonly classId: number
   readonly methodId: number
 
@@ -30,6 +32,7 @@ export class AmqpError extends Error {
     this.scope = options.scope ?? replyScope(code)
     this.code = code
     this.text = text
+    this.explanation = explanation && text.slice(replyText(code, '').length) // It is cut like the text.
     this.classId = options.classId ?? 0
     this.methodId = options.methodId ?? 0
   }
@@ -45,12 +48,6 @@ export class AmqpError extends Error {
     if (this.scope === 'connection') return this
     const { classId, methodId, cause } = this
     return new AmqpError(this.code, this.explanation, { scope: 'connection', classId, methodId, cause })
-  }
-
-  /** The text without the name of the reply code. */
-  get explanation(): string | undefined {
-    const prefix = `${replyName(this.code)} - `
-    return this.text.startsWith(prefix) ? this.text.slice(prefix.length) : undefined
   }
 }
 

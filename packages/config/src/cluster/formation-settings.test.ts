@@ -103,7 +103,7 @@ test('a name without an ordinal may not form a cluster, and other backends are r
 })
 
 function configOf(environment, files) {
-  const readFile = (file) => (file in files ? ok(files[file]) : fail('ENOENT'))
+  const readFile = (file) => (file in files ? ok(files[file]) : { ...fail('ENOENT'), code: 'ENOENT' })
   return loadConfig({ ...SOURCES, environment, argv: ['--config', '/main.conf'], readFile }).value.config
 }
 const K8S = 'cluster_formation.peer_discovery_backend = k8s'

@@ -15,7 +15,7 @@ function load(file: string, environment: Readonly<Record<string, string>> = {}, 
     hostName: 'hare',
     homeDirectory: '/home/op',
     workingDirectory: '/srv',
-    readFile: (path) => (path === '/srv/warren.conf' ? ok(file) : fail('ENOENT')),
+    readFile: (path) => (path === '/srv/warren.conf' ? ok(file) : { ...fail('ENOENT'), code: 'ENOENT' }),
   })
   if (!loaded.ok) return { problems: loaded.error.problems, exitCode: loaded.error.exitCode }
   return { config: loaded.value.kind === 'config' ? loaded.value.config : undefined }

@@ -97,7 +97,7 @@ export function readOptionalFile(
   if (file === undefined) return undefined
   const content = readFile(resolve(workingDirectory, file))
   if (content.ok) return { file, text: content.value }
-  if (!isAbsent(content.error)) problems.push(`${file}: cannot be read: ${content.error}`)
+  if (!isAbsent(content)) problems.push(`${file}: cannot be read: ${content.error}`)
   return undefined
 }
 
@@ -108,7 +108,7 @@ export function matchingFiles(pattern: string, sources: FileSources, problems: s
   const directory = isPattern ? dirname(pattern) : pattern
   const names = sources.listDirectory?.(resolve(sources.workingDirectory, directory))
   if (names?.ok !== true) {
-    if (isPattern && names !== undefined && !isAbsent(names.error))
+    if (isPattern && names !== undefined && !isAbsent(names))
       problems.push(`${directory}: cannot be read: ${names.error}`)
     return isPattern ? [] : [pattern]
   }

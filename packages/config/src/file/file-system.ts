@@ -2,11 +2,13 @@
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { decodeText, errorMessage, fail, ok, type Result } from '@warren/kernel'
 
-/** A failure is the system's message, which starts with the error code: `ENOENT: no such file or directory`. */
+/** A failure has the text for the operator, and the system's error code if there is one. */
+export type FileResult<Value> = Result<Value, string> & { readonly code?: string | undefined }
+
 export interface FileSystem {
-  readonly readFile: (file: string) => Result<string, string>
+  readonly readFile: (file: string) => FileResult<string>
   /** The names of the files in a directory, without its subdirectories. */
-  readonly listDirectory?: (directory: string) => Result<readonly string[], string>
+  readonly listDirectory?: (directory: string) => FileResult<readonly string[]>
 }
 
 /** RabbitMQ's fully commented example file has 40 kB. */
@@ -15,8 +17,8 @@ export const FILE_BYTES_MAX = 1024 ** 2
 const LATIN_1 = /^(?:.*\r?\n)?%.{0,200}coding\s*[:=]\s*latin-?1/i
 
 /** True if the error means that the path does not exist. After any other error, the file may hold settings. */
-export function isAbsent(error: string): boolean {
-  return /^(?:ENOENT|ENOTDIR)\b/.test(error)
+export function isAbsent({ code }: FileResult<unknown>): boolean {
+  return code === 'ENOENT' || code === 'ENOTDIR'
 }
 
 export const FILES: FileSystem = {
@@ -59,10 +61,14 @@ function readBounded(file: string): Buffer {
   }
 }
 
-function attempt<T>(action: () => T): Result<T, string> {
+function attempt<T>(action: () => T): FileResult<T> {
   try {
     return ok(action())
   } catch (error) {
-    return fail(errorMessage(error))
+    return { ...fail(errorMessage(error)), code: errorCode(error) }
   }
+}
+
+export function errorCode(error: unknown): string | undefined {
+  return error instanceof Error && 'code' in error ? String(error.code) : undefined
 }

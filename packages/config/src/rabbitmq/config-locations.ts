@@ -5,7 +5,7 @@
 import { basename, dirname, join, resolve } from 'node:path'
 import { isList, readErlangTerm } from '../erlang/erlang-terms.ts'
 import type { ConfigFile, FileSources } from '../file/config-files.ts'
-import { isAbsent } from '../file/file-system.ts'
+import { type FileResult, isAbsent } from '../file/file-system.ts'
 import type { Findings } from '../values/setting.ts'
 import { BUILT_IN_PLUGINS, EVENT_EXCHANGE_PLUGIN, PROTOCOL_PLUGINS } from './built-in-plugins.ts'
 import { configDirectories, fileIn } from './config-directory.ts'
@@ -32,15 +32,12 @@ const IMAGE_DEFAULTS = '10-defaults.conf'
 export function findConfigFiles(given: string | undefined, sources: FileSources): ConfigLocations {
   const warnings: string[] = []
   const variable = (name: string): string | undefined => sources.environment[name] || undefined
-  const errorOf = (file: string): string => {
-    const content = sources.readFile(resolve(sources.workingDirectory, file))
-    return content.ok ? '' : content.error
-  }
-  const exists = (file: string): boolean => !isAbsent(errorOf(file))
+  const read = (file: string): FileResult<string> => sources.readFile(resolve(sources.workingDirectory, file))
+  const exists = (file: string): boolean => !isAbsent(read(file))
   /** The path may leave out the extension. A directory is the last choice: reading it refuses the start. */
   const completed = (file: string, extensions: readonly string[]): string | undefined => {
     const existing = extensions.map((extension) => file + extension).filter(exists)
-    const [first, ...ignored] = existing.filter((one) => !errorOf(one).startsWith('EISDIR'))
+    const [first, ...ignored] = existing.filter((one) => read(one).code !== 'EISDIR')
     for (const other of ignored) warnings.push(`${other} is ignored, because ${first} exists`)
     return first ?? existing[0]
   }

@@ -4,7 +4,7 @@ import type { Log } from '@warren/kernel'
 import { NAME_BYTES_MAX } from '@warren/model'
 import type { AppControl, NodeControl } from '@warren/operations'
 import type { ControlReply, ControlRequest, DataChannel, Json } from '@warren/rpc'
-import { badArgument, type Failure, usage, wrongState } from './failures.ts'
+import { badArgument, type Failure, invalidOption, usage, wrongState } from './failures.ts'
 
 export interface CommandContext {
   readonly node: NodeControl
@@ -92,7 +92,7 @@ export function allowOptions(request: ControlRequest, allowed: readonly string[]
   const unknown = Object.keys(request.options).find(
     (name) => !allowed.includes(name) && !GENERAL_OPTIONS.includes(name),
   )
-  if (unknown !== undefined) throw new CommandRefusal(usage(`Invalid options for this command:\n--${unknown} : `))
+  if (unknown !== undefined) throw new CommandRefusal(invalidOption(unknown))
 }
 
 export function vhostOption(request: ControlRequest): string {
@@ -103,7 +103,7 @@ export function vhostOption(request: ControlRequest): string {
 export function flagOption(request: ControlRequest, name: string): boolean {
   const value = request.options[name] ?? false
   if (typeof value === 'boolean') return value
-  throw new CommandRefusal(usage(`Invalid options for this command:\n--${name} : ${value}`))
+  throw new CommandRefusal(invalidOption(name, value))
 }
 
 export function textOption(request: ControlRequest, name: string): string | undefined {
@@ -116,7 +116,7 @@ export function numberOption(request: ControlRequest, name: string): number | un
   const value = request.options[name]
   if (value === undefined) return undefined
   const number = Number(value)
-  if (!(number >= 0)) throw new CommandRefusal(usage(`Invalid options for this command:\n--${name} : ${value}`))
+  if (!(number >= 0)) throw new CommandRefusal(invalidOption(name, value))
   return Math.min(number, Number.MAX_SAFE_INTEGER) // JSON has no infinity.
 }
 

@@ -2,7 +2,7 @@
 import { type AnyAction, type CommandDeclaration, fieldType, type Parse } from '@warren/operations'
 import type { ControlRequest } from '@warren/rpc'
 import { allowOptions, CommandRefusal, flagOption, numberOption, textOption, vhostOption } from './command.ts'
-import { changeRefused, usage } from './failures.ts'
+import { changeRefused, invalidOption, usage } from './failures.ts'
 
 /** Throws CommandRefusal if the request has too few or too many arguments, or an option that must not be ignored. */
 export function checkRequest(action: AnyAction, command: CommandDeclaration, request: ControlRequest): void {
@@ -59,5 +59,5 @@ function parsed(text: string, parse: Parse | undefined): unknown {
 function integerOption(name: string, text: string): number {
   const number = /^-?\d+$/.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(number)) return number
-  throw new CommandRefusal(usage(`Invalid options for this command:\n--${name} : ${text}`))
+  throw new CommandRefusal(invalidOption(name, text))
 }

@@ -1,7 +1,7 @@
 /** The error texts and exit codes of ctl commands. They follow the command line of RabbitMQ 3.10. */
 import { domainErrorText } from '@warren/model'
 import type { ActionError } from '@warren/operations'
-import type { ControlReply } from '@warren/rpc'
+import type { ControlReply, UsageReason } from '@warren/rpc'
 
 export type Failure = Extract<ControlReply, { kind: 'error' }>
 
@@ -12,10 +12,14 @@ export const EXIT_UNAVAILABLE = 69
 export const EXIT_SOFTWARE = 70
 const EXIT_TIMEOUT = 75
 
-const OTHER_STATE = {
-  running: "to be running on the target node. Start it with 'rabbitmqctl start_app'.",
-  stopped: "to be stopped on the target node. Stop it with 'rabbitmqctl stop_app'.",
+const STATE_ADVICE = {
+  running: "Start it with 'rabbitmqctl start_app'.",
+  stopped: "Stop it with 'rabbitmqctl stop_app'.",
 } as const
+
+function misuse(reason: UsageReason, text: string): Failure {
+  return { ...failure(EXIT_USAGE, text), reason }
+}
 
 export function failure(exitCode: number, text: string): Failure {
   return { kind: 'error', exitCode, text }
@@ -52,18 +56,23 @@ export function unsupportedName(kind: 'invalidHead' | 'invalidHost'): Failure {
 
 /** `awaited` describes the nodes that a start in progress is waiting for. */
 export function wrongState(needed: 'running' | 'stopped', awaited?: string): Failure {
-  const text = `Error: this command requires the 'rabbit' app ${OTHER_STATE[needed]}`
-  if (awaited === undefined) return failure(EXIT_USAGE, text)
+  const text = `Error: this command requires the 'rabbit' app to be ${needed} on the target node.`
+  const advised = `${text} ${STATE_ADVICE[needed]}`
+  if (awaited === undefined) return misuse('wrongState', advised)
   // The advice to run 'start_app' does not apply to a node that is starting.
-  return failure(EXIT_USAGE, `${text.replace(/ Start it .*/, '')}\nIt is being started, ${awaited}`)
+  return misuse('starting', `${needed === 'running' ? text : advised}\nIt is being started, ${awaited}`)
 }
 
 export function processRuns(): Failure {
-  return failure(EXIT_USAGE, 'Error: this command requires the target node to be stopped.')
+  return misuse('wrongState', 'Error: this command requires the target node to be stopped.')
 }
 
 export function usage(text: string): Failure {
-  return failure(EXIT_USAGE, `Error (argument validation): ${text}`)
+  return misuse('invalidArguments', `Error (argument validation): ${text}`)
+}
+
+export function invalidOption(name: string, value: unknown = ''): Failure {
+  return { ...usage(`Invalid options for this command:\n--${name} : ${value}`), reason: 'invalidOptions' }
 }
 
 export function badArgument(text: string): Failure {
@@ -71,7 +80,7 @@ export function badArgument(text: string): Failure {
 }
 
 export function unknownCommand(command: string): Failure {
-  return failure(EXIT_USAGE, `\nCommand '${command}' not found. \n`)
+  return misuse('unknownCommand', `\nCommand '${command}' not found. \n`)
 }
 
 export function internalError(): Failure {

@@ -1,4 +1,5 @@
 /** Connects the data channel of `backup` and `restore` to a file on this machine. */
+
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
@@ -12,7 +13,8 @@ import type { Output } from '../output/terminal-safe.ts'
 import type { CtlRun } from '../run/ctl-run.ts'
 import { commandFailed } from '../run/node-request.ts'
 import type { Invocation } from '../spec/command-spec.ts'
-import { EXIT_BAD_DATA, EXIT_UNAVAILABLE, EXIT_USAGE } from '../spec/exit-code.ts'
+import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
+import { usageReasonOf } from '../spec/usage-reason.ts'
 import { BackupFileWriter, BadBackupFile, BLOCK_BYTES_MAX, decompressBlock, readBlocks } from './backup-file.ts'
 import { type BackupOutput, openOutput } from './backup-output.ts'
 import { RateLimit } from './rate-limit.ts'
@@ -185,12 +187,12 @@ function explained(outcome: Extract<Outcome, { ok: false }>, command: string, ad
       `Error:\nthe ${command} failed: the connection to the node was lost. ${advice}`,
     )
   }
-  if (error.kind !== 'commandFailed' || error.exitCode !== EXIT_USAGE) return outcome
-  if (error.text.includes('Invalid options'))
+  const reason = usageReasonOf(error)
+  if (reason === 'invalidOptions')
     return commandFailed(
       EXIT_UNAVAILABLE,
       `Error:\nthe node runs a version without these options of ${command}. Upgrade it first.`,
     )
-  if (!error.text.includes('not found')) return outcome
+  if (reason !== 'unknownCommand') return outcome
   return commandFailed(EXIT_UNAVAILABLE, `Error:\nthe node runs a version without ${command}. Upgrade all nodes first.`)
 }

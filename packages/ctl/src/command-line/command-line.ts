@@ -236,7 +236,7 @@ function toInvocation(
 function misuse(error: CommanderError, argv: readonly string[], program?: Program): Misuse {
   const spec = namedCommand(argv, program)
   const invalid = (text: string): Misuse => ({ kind: 'invalid', exitCode: EXIT_USAGE, text, spec })
-  const [, first = '', second = ''] = /'([^']*)'(?: argument '([^']*)')?/.exec(error.message) ?? []
+  const { subject, value, nearest } = detailsInCommanderText(error)
   switch (error.code) {
     case 'commander.missingArgument':
       return invalid('not enough arguments.')
@@ -245,16 +245,22 @@ function misuse(error: CommanderError, argv: readonly string[], program?: Progra
     case 'commander.unknownOption':
     case 'commander.optionMissingArgument':
     case 'commander.invalidArgument':
-      return invalid(`Invalid options for this command:\n${first.split(/[ ,]/)[0]} : ${second}`)
+      return invalid(`Invalid options for this command:\n${subject.split(/[ ,]/)[0]} : ${value}`)
     case 'commander.unknownCommand':
-      return {
-        kind: 'unknownCommand',
-        command: first,
-        nearest: /Did you mean (?:one of )?(\w+)/.exec(error.message)?.[1],
-      }
+      return { kind: 'unknownCommand', command: subject, nearest }
     default:
       return { kind: 'noCommand' }
   }
+}
+
+/** Commander names the option or command, its value and a suggestion only in the text of its error. */
+function detailsInCommanderText({ message }: CommanderError): {
+  subject: string
+  value: string
+  nearest: string | undefined
+} {
+  const [, subject = '', value = ''] = /'([^']*)'(?: argument '([^']*)')?/.exec(message) ?? []
+  return { subject, value, nearest: /Did you mean (?:one of )?(\w+)/.exec(message)?.[1] }
 }
 
 /** The command that the words name, for its usage line. */

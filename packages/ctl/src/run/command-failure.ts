@@ -1,4 +1,5 @@
 /** Prints the failure of a command or of its command line. */
+
 import { assertNever } from '@warren/kernel'
 import type { ControlFailure } from '@warren/rpc/client'
 import type { Misuse } from '../command-line/command-line.ts'
@@ -7,6 +8,7 @@ import { insteadOf } from '../commands/absent-commands.ts'
 import { type CtlProcess, diagnosticsText } from '../output/diagnostics.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_SOFTWARE, EXIT_TIMEOUT, EXIT_UNAVAILABLE, EXIT_USAGE } from '../spec/exit-code.ts'
+import { usageReasonOf } from '../spec/usage-reason.ts'
 import type { CtlRun } from './ctl-run.ts'
 import { limitSeconds } from './node-request.ts'
 
@@ -31,10 +33,10 @@ export async function showFailure(
       const isJson = invocation.formatter === 'json' && spec.hasJsonErrors === true && isAccepted
       const message = failure.text.replace(/^Error:\n/, '')
       output.writeError(`${isJson ? JSON.stringify({ message, node, result: 'error' }) : failure.text}\n`)
-      const isMisuse = !isAccepted || /^Error (?:\(argument validation\)|this command requires)/.test(failure.text)
-      // A second line explains that the application is starting, so the usage line would not help.
-      const isExplained = /^Error: this command requires .*\n./.test(failure.text)
-      if (isMisuse && !isExplained && failure.exitCode === EXIT_USAGE)
+      const reason = usageReasonOf(failure)
+      const isMisuse = !isAccepted || (reason !== undefined && reason !== 'unknownCommand')
+      // The usage line would not help while the application is starting.
+      if (isMisuse && reason !== 'starting' && failure.exitCode === EXIT_USAGE)
         output.writeError(usageTail(invocation.argv, spec, output.style, run.program))
       return failure.exitCode
     }

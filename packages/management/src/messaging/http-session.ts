@@ -38,9 +38,12 @@ export class BrokerRefusal extends Error {
   override readonly name = 'BrokerRefusal'
   readonly code: number
   readonly kind: SessionError['kind'] | undefined
+  /** The text without the name of the reply code. */
+  readonly explanation: string
 
-  constructor(code: number, text: string, kind?: SessionError['kind']) {
+  constructor(code: number, text: string, kind?: SessionError['kind'], explanation = text) {
     super(text)
+    this.explanation = explanation
     this.code = code
     this.kind = kind
   }
@@ -254,9 +257,9 @@ export class HttpSession {
   #refused(error: SessionError): void {
     if (error.kind === 'internal')
       this.#log.error('connection crashed', { connection: this.#connection.name, error: error.cause })
-    const { code, text } = toAmqpError(error)
+    const { code, text, explanation } = toAmqpError(error)
     this.#channel?.abort()
-    this.#failure ??= new BrokerRefusal(code, text, error.kind)
+    this.#failure ??= new BrokerRefusal(code, text, error.kind, explanation)
     this.notify()
   }
 
@@ -310,9 +313,8 @@ export function openSession({ app, caller: { user, peerHost }, vhost }: Call): P
 }
 
 /** For declarations, deletions and bindings, whose responses omit the name of the reply code. */
-export function definitionRefused({ code, message }: BrokerRefusal): HttpError {
-  const reason = message.replace(/^[A-Z_]+ - /, '')
+export function definitionRefused({ code, message, explanation }: BrokerRefusal): HttpError {
   if (code === ReplyCode.connectionForced) return unavailable(message)
   if (code === ReplyCode.accessRefused) return notAuthorised('Access refused.')
-  return code === ReplyCode.notFound ? missing(reason) : badRequest(reason)
+  return code === ReplyCode.notFound ? missing(explanation) : badRequest(explanation)
 }

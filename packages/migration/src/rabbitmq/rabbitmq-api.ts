@@ -186,8 +186,7 @@ export class RabbitmqApi {
   /** Undefined if this release cannot list them: its plugin answers, but lacks the route. */
   async tracking({ vhost, name }: NamedQueue): Promise<Result<RabbitmqTracking | undefined, string>> {
     const answer = await this.#ask(`/stream/${[vhost, name].map(encodeURIComponent).join('/')}/tracking`)
-    if (!answer.ok && answer.error.endsWith(NOT_FOUND) && (await this.#ask('/stream/publishers')).ok)
-      return ok(undefined)
+    if (answer.status === 404 && (await this.#ask('/stream/publishers')).ok) return ok(undefined)
     if (!answer.ok)
       return fail(`cannot read the stored offsets (is rabbitmq_stream_management enabled?): ${answer.error}`)
     const { offsets, writers } = isJsonObject(answer.value) ? answer.value : {}
@@ -244,7 +243,7 @@ export class RabbitmqApi {
   async #ask(
     path: string,
     request: { readonly method?: string; readonly body?: string } = {},
-  ): Promise<Result<Json, string>> {
+  ): Promise<Result<Json, string> & { readonly status?: number }> {
     const { shown, user, password } = this.address
     const headers = {
       authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`,
@@ -253,13 +252,14 @@ export class RabbitmqApi {
     try {
       const { status, text } = await this.#client.request(`${shown}/api${path}`, { ...request, headers })
       if (status >= 200 && status < 300) return ok(text === '' ? null : (parseTrustedJson(text) as Json))
-      return fail(`${shown}: ${this.#refusal(status, text)}`)
+      return { ...fail(`${shown}: ${this.#refusalInRabbitmqText(status, text)}`), status }
     } catch (error) {
       return fail(`${shown}: ${reasonOf(error)}`)
     }
   }
 
-  #refusal(status: number, text: string): string {
+  /** RabbitMQ distinguishes the causes of one status only in the text of its response. */
+  #refusalInRabbitmqText(status: number, text: string): string {
     const { user } = this.address
     if (status === 401 && !/not_authorised.*(?:tag|administrator|monitor)/i.test(text))
       return `login failed for user "${user}": the user name or password is wrong, or the user has no management tag`

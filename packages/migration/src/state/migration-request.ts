@@ -3,7 +3,7 @@ import type { Principal } from '@warren/auth'
 import { fail, ok, type Result } from '@warren/kernel'
 import { compilePattern } from '@warren/model'
 import type { ImportOptions } from '@warren/operations'
-import { parseBrokerAddress } from '@warren/shovel'
+import { addressErrorKind, parseBrokerAddress } from '@warren/shovel'
 import type { Amqp10Choice, MigrationRecord, QueueRule, Side } from './migration-record.ts'
 
 export interface MigrationRequest extends Pick<ImportOptions, 'refusalOf'> {
@@ -70,7 +70,7 @@ export function amqpAddressProblem(addresses: readonly string[]): string | undef
     const parsed = parseBrokerAddress(address)
     const isHostRight = parsed.ok && parsed.value.host !== undefined && !/^[^/]*\/\/[^/?#]*[/?#][^?]*@/.test(address)
     if (isHostRight) continue
-    const kind = parsed.ok ? 'no_host' : (/" not a valid URI: \{+(\w+)/.exec(parsed.error)?.[1] ?? 'malformed')
+    const kind = addressErrorKind(address) ?? 'no_host'
     return `address ${index + 1} is invalid (${kind}): use amqp://USER:PASSWORD@HOST:PORT with the password percent-encoded`
   }
   return undefined

@@ -27,7 +27,7 @@ import {
 } from './definition-document.ts'
 import type { ImportOptions, ImportPlace } from './definition-fields.ts'
 import { translatePolicy } from './rabbitmq-policy.ts'
-import { isMisspelling, unknownFieldWarnings } from './unknown-fields.ts'
+import { unknownFieldWarnings } from './unknown-fields.ts'
 
 export type { ImportOptions, ImportPlace }
 
@@ -95,7 +95,7 @@ export async function importDefinitions(
   const prepared = prepareImport(place.app.metadata, document, given)
   const problem = await firstInvalid(place, prepared)
   // A misspelt field or section is often the cause of an error elsewhere.
-  const misspelling = prepared.warnings.find(isMisspelling)
+  const { misspelling } = prepared
   const failWith = (error: ImportError): Result<never, ImportError> =>
     fail(misspelling === undefined ? error : { ...error, text: `${error.text} (warning: ${misspelling})` })
   if (problem !== undefined) return failWith(problem)
@@ -180,6 +180,8 @@ export interface PreparedImport {
   readonly sections: ReadonlyMap<Section, readonly JsonObject[]>
   readonly options: ImportOptions
   readonly warnings: readonly string[]
+  /** The first of the warnings that is about a misspelt name. */
+  readonly misspelling: string | undefined
 }
 
 /** An import into one vhost skips these sections, as in RabbitMQ. */
@@ -193,7 +195,9 @@ const CLUSTER_SECTIONS: readonly Section[] = [
 
 /** The steps that concern the file as a whole, before its objects are imported or compared. */
 export function prepareImport(metadata: Metadata, document: JsonObject, options: ImportOptions): PreparedImport {
-  const warnings = unknownFieldWarnings(document)
+  const unknown = unknownFieldWarnings(document)
+  const warnings = unknown.map(({ text }) => text)
+  const misspelling = unknown.find(({ isMisspelling }) => isMisspelling)?.text
   const sections = new Map(SECTIONS.map((section) => [section, sectionOf(document, section)]))
   for (const section of options.vhost === undefined ? [] : CLUSTER_SECTIONS) {
     if (sections.get(section)?.length !== 0) warnings.push(`"${section}" is skipped in an import into one vhost`)
@@ -216,7 +220,7 @@ export function prepareImport(metadata: Metadata, document: JsonObject, options:
     isFromRabbitmq: version !== undefined,
     predatesStrictPriorities: predatesStrictPriorities(document),
   }
-  return { sections, options: { ...options, ...origin }, warnings }
+  return { sections, misspelling, options: { ...options, ...origin }, warnings }
 }
 
 function translate(

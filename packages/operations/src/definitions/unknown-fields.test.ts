@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { unknownFieldWarnings } from './unknown-fields.ts'
 
+const warningTexts = (document) => unknownFieldWarnings(document).map(({ text }) => text)
+
 test.each([
   [{ bindings: [{ routingKey: 'a' }] }, 'unknown field "routingKey" is ignored. Did you mean "routing_key"?'],
   [{ queues: [{ 'auto-delete': true }] }, 'Did you mean "auto_delete"?'],
@@ -17,7 +19,7 @@ test.each([
   [{ topicPermissions: [{}] }, 'unknown section. Did you mean "topic_permissions"?'],
   [{ queue: { name: 'q' } }, 'unknown section. Did you mean "queues"?'],
 ])('%j gets a warning', (document, text) => {
-  expect(unknownFieldWarnings(document)).toEqual([expect.stringContaining(text)])
+  expect(warningTexts(document)).toEqual([expect.stringContaining(text)])
 })
 
 test('comments, the arguments of applications and the further fields of exports get no warning', () => {
@@ -29,12 +31,12 @@ test('comments, the arguments of applications and the further fields of exports 
     queues: [{ type: 'quorum', '//': '', arguments: { 'x-queue-type': 'quorum', 'x-team': 'billing' } }],
     bindings: [{ arguments: { 'x-match': 'all', batch: 1, match: 'final' } }],
   }
-  expect(unknownFieldWarnings(document)).toEqual([])
+  expect(warningTexts(document)).toEqual([])
 })
 
 test('a mistake that many objects share gets one warning', () => {
   const bindings = Array.from({ length: 500 }, () => ({ source: 'in', destination: 'q', routingKey: 'a' }))
-  expect(unknownFieldWarnings({ bindings })).toEqual([expect.stringMatching(/^binding from 'in'.*also in 499 more/)])
+  expect(warningTexts({ bindings })).toEqual([expect.stringMatching(/^binding from 'in'.*also in 499 more/)])
 })
 
 test.each([
@@ -45,7 +47,7 @@ test.each([
   { parameters: [{ component: 'shovel', value: { 'src-queue': 'q' } }] },
   { bindings: [{ arguments: { 'x-marsh': 1 } }] },
 ])('%j gets no warning', (document) => {
-  expect(unknownFieldWarnings(document)).toEqual([])
+  expect(warningTexts(document)).toEqual([])
 })
 
 test.each([
@@ -61,13 +63,13 @@ test.each([
     `queue 'q': unknown argument "x-mesage-tl" has no effect. Did you mean "x-message-ttl"?`,
   ],
 ])('%j gets one warning', (document, warning) => {
-  expect(unknownFieldWarnings(document)).toEqual([warning])
+  expect(warningTexts(document)).toEqual([warning])
 })
 
 test('generated keys cause a limited number of short warnings', () => {
   const keys = Array.from({ length: 1001 }, (_, at) => [String(at).padEnd(200, 'k'), 1])
 
-  const warnings = unknownFieldWarnings({ users: [Object.fromEntries(keys)] })
+  const warnings = warningTexts({ users: [Object.fromEntries(keys)] })
 
   expect(warnings).toHaveLength(1000)
   expect(warnings[0].length).toBeLessThan(200)

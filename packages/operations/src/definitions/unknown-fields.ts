@@ -33,20 +33,24 @@ const ARGUMENTS: { readonly [section in Section]?: readonly string[] } = {
   exchanges: EXCHANGE_ARGUMENTS,
   bindings: ['x-match', PARTITION_ORDER_ARGUMENT],
 }
-const SUGGESTION = '. Did you mean'
 const ARGUMENT_EDITS_MAX = 2
 /** Bounds the time that a file with generated keys takes, and the length of a warning. */
 const DISTINCT_KEYS_MAX = 1_000
 const KEY_LENGTH_MAX = 64
 
+interface FieldWarning {
+  readonly text: string
+  readonly isMisspelling: boolean
+}
+
 interface Ignored {
   /** Names the first object and the field. Undefined if the field gets no warning. */
-  readonly text: string | undefined
+  readonly warning: FieldWarning | undefined
   others: number
 }
 
 /** One warning for each field name of a section, however many objects have it. */
-export function unknownFieldWarnings(document: JsonObject): string[] {
+export function unknownFieldWarnings(document: JsonObject): FieldWarning[] {
   const warnings = Object.entries(document)
     .slice(0, DISTINCT_KEYS_MAX)
     .flatMap(([key, value]) => sectionWarning(key, value) ?? [])
@@ -60,15 +64,17 @@ export function unknownFieldWarnings(document: JsonObject): string[] {
           const earlier = found.get(id)
           if (earlier !== undefined) earlier.others += 1
           else if (found.size < DISTINCT_KEYS_MAX) {
-            const text = part === 'arguments' ? argumentText(section, key, known) : fieldText(part, key, known)
-            found.set(id, { text: text && `${definitionLabel(section, item, index)}: ${text}`, others: 0 })
+            const one = part === 'arguments' ? argumentWarning(section, key, known) : fieldWarning(part, key, known)
+            const warning = one && { ...one, text: `${definitionLabel(section, item, index)}: ${one.text}` }
+            found.set(id, { warning, others: 0 })
           }
         }
       }
     }
   }
-  for (const { text, others } of found.values()) {
-    if (text !== undefined) warnings.push(others === 0 ? text : `${text} (also in ${others} more)`)
+  for (const { warning, others } of found.values()) {
+    if (warning === undefined) continue
+    warnings.push(others === 0 ? warning : { ...warning, text: `${warning.text} (also in ${others} more)` })
   }
   return warnings
 }
@@ -78,10 +84,6 @@ export function misspellingOf(key: string, item: JsonObject): string | undefined
   const known = Object.values(FIELDS).flat()
   const keys = Object.keys(item).slice(0, DISTINCT_KEYS_MAX)
   return keys.find((each) => !known.includes(each) && intended(each, [key]) !== undefined)
-}
-
-export function isMisspelling(warning: string): boolean {
-  return warning.includes(SUGGESTION)
 }
 
 type Part = readonly [name: string, fields: Json, known: readonly string[]]
@@ -97,27 +99,27 @@ function partsOf(section: Section, item: JsonObject): readonly Part[] {
 }
 
 /** Exports have further texts and objects that describe their origin. */
-function sectionWarning(key: string, value: Json): string | undefined {
+function sectionWarning(key: string, value: Json): FieldWarning | undefined {
   const isKnown = SECTIONS.includes(key as Section) || OTHER_LISTS.includes(key)
   if (isKnown || typeof value !== 'object' || value === null || Object.keys(value).length === 0) return undefined
   const meant = intended(key, SECTIONS)
   if (meant === undefined && !Array.isArray(value)) return undefined
-  return `${shown(key)} is skipped: unknown section${suggestion(meant)}`
+  return warningOf(`${shown(key)} is skipped: unknown section`, meant)
 }
 
-function fieldText(part: string, key: string, known: readonly string[]): string | undefined {
+function fieldWarning(part: string, key: string, known: readonly string[]): FieldWarning | undefined {
   if (/^(?:[_#/$]*comments?|[#/]+)(?![a-z])/i.test(key)) return undefined // JSON has no other way to write a comment.
-  return `unknown field ${shown(key)}${part && ` in "${part}"`} is ignored${suggestion(intended(key, known))}`
+  return warningOf(`unknown field ${shown(key)}${part && ` in "${part}"`} is ignored`, intended(key, known))
 }
 
 /** The other arguments of a binding are the names of headers, so one without `x-` may well be meant. */
-function argumentText(section: Section, key: string, known: readonly string[]): string | undefined {
+function argumentWarning(section: Section, key: string, known: readonly string[]): FieldWarning | undefined {
   const isBinding = section === 'bindings'
   if (isBinding && !/^x[-_]?m|^x[-_]?s/i.test(key)) return undefined
   const editsMax = isBinding ? 1 : ARGUMENT_EDITS_MAX
   const meant =
     intended(key, known, editsMax) ?? intended(`x-${key}`, known, 0) ?? intended(key.replace(/^x-/, ''), known, 0)
-  return meant && `unknown argument ${shown(key)} has no effect${suggestion(meant)}`
+  return meant === undefined ? undefined : warningOf(`unknown argument ${shown(key)} has no effect`, meant)
 }
 
 /** Case and separators are ignored. */
@@ -128,8 +130,11 @@ function intended(key: string, known: readonly string[], editsMax?: number): str
   return nearest && known[candidates.indexOf(nearest)]
 }
 
-function suggestion(meant: string | undefined): string {
-  return meant === undefined ? '' : `${SUGGESTION} "${meant}"?`
+function warningOf(problem: string, meant: string | undefined): FieldWarning {
+  return {
+    text: meant === undefined ? problem : `${problem}. Did you mean "${meant}"?`,
+    isMisspelling: meant !== undefined,
+  }
 }
 
 function shown(key: string): string {

@@ -2,7 +2,7 @@
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { Cookie } from '../auth/cookie.ts'
 import { type DialError, dial } from '../connect/dial.ts'
-import type { ControlRequest, Json } from '../control/control-handler.ts'
+import type { ControlRequest, Json, UsageReason } from '../control/control-handler.ts'
 import { DataChannel } from '../control/data-channel.ts'
 import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
@@ -13,6 +13,7 @@ import { status } from '../wire/grpc-status.ts'
 interface CommandFailed {
   readonly kind: 'commandFailed'
   readonly exitCode: number
+  readonly reason?: UsageReason
   readonly text: string
 }
 
@@ -129,7 +130,7 @@ function receive(
       return
     case 'reply':
       if (frame.reply.kind === 'ok') finish(ok(frame.reply.value))
-      else finish(fail({ kind: 'commandFailed', exitCode: frame.reply.exitCode, text: frame.reply.text }))
+      else finish(fail({ ...frame.reply, kind: 'commandFailed' }))
       return
     default:
       finish(fail({ kind: 'connectionLost', text: 'the node sent an invalid response' }))

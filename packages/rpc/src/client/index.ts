@@ -1,5 +1,5 @@
 export { Cookie } from '../auth/cookie.ts'
-export type { ControlRequest, Json } from '../control/control-handler.ts'
+export type { ControlRequest, Json, UsageReason } from '../control/control-handler.ts'
 export type { DataChannel } from '../control/data-channel.ts'
 export { readTlsFiles, type TlsFiles } from '../tls/tls-files.ts'
 export { TlsIdentity } from '../tls/tls-identity.ts'

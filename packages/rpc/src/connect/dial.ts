@@ -146,13 +146,17 @@ function dialErrorOf(end: StreamEnd, tls: TlsIdentity | undefined): DialError {
     case status.INTERNAL:
       return { kind: 'notWarren', text }
     case status.UNAVAILABLE:
-      if (text === NOT_RUNNING_TEXT) return { kind: 'notRunning', text }
-      if (text.includes('ECONNREFUSED')) return { kind: 'refused', text }
-      if (/name resolution failed|ENOTFOUND|EAI_AGAIN/i.test(text)) return { kind: 'unknownHost', text }
-      return { kind: 'noAnswer', text }
+      return { kind: causeInGrpcText(text), text }
     default:
       return { kind: 'noAnswer', text }
   }
+}
+
+/** gRPC has one status for all of these causes. grpc-js and released nodes name the cause only in its text. */
+function causeInGrpcText(text: string): 'notRunning' | 'refused' | 'unknownHost' | 'noAnswer' {
+  if (text === NOT_RUNNING_TEXT) return 'notRunning'
+  if (text.includes('ECONNREFUSED')) return 'refused'
+  return /name resolution failed|ENOTFOUND|EAI_AGAIN/i.test(text) ? 'unknownHost' : 'noAnswer'
 }
 
 /** Older versions report only their protocol version, without the advice. */

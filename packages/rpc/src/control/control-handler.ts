@@ -4,7 +4,11 @@ import type { DataChannel } from './data-channel.ts'
 
 export type ControlReply =
   | { readonly kind: 'ok'; readonly value?: Json }
-  | { readonly kind: 'error'; readonly exitCode: number; readonly text: string }
+  | { readonly kind: 'error'; readonly exitCode: number; readonly text: string; readonly reason?: UsageReason }
+
+/** The kinds of usage errors that ctl treats differently. */
+export const USAGE_REASONS = ['invalidArguments', 'invalidOptions', 'unknownCommand', 'wrongState', 'starting'] as const
+export type UsageReason = (typeof USAGE_REASONS)[number]
 
 export interface ControlHandler {
   /** Rows are sent as they are emitted, and the reply ends the command. A rejection becomes an internal error. */

@@ -2,7 +2,7 @@
 
 import { assertNever } from '@warren/kernel'
 import { warren } from '../generated/control.js'
-import type { ControlReply, ControlRequest, Json } from './control-handler.ts'
+import { type ControlReply, type ControlRequest, type Json, USAGE_REASONS } from './control-handler.ts'
 import type { DataFrame } from './data-channel.ts'
 
 export type ExecuteFrame =
@@ -49,7 +49,8 @@ function toWire(frame: ExecuteFrame): warren.control.ControlFrame.$Properties {
     }
     case 'reply': {
       const { reply } = frame
-      if (reply.kind === 'error') return { reply: { error: { exitCode: reply.exitCode, text: reply.text } } }
+      if (reply.kind === 'error')
+        return { reply: { error: { exitCode: reply.exitCode, text: reply.text, reason: reply.reason ?? null } } }
       return { reply: { ok: reply.value === undefined ? '' : JSON.stringify(reply.value) } }
     }
     case 'data':
@@ -80,8 +81,12 @@ function fromWire(frame: warren.control.ControlFrame.$Shape): ExecuteFrame | und
       return { kind: 'rows', values: [frame.row, ...(frame.moreRows ?? [])].map((row) => JSON.parse(row) as Json) }
     case 'reply': {
       const { error, ok } = frame.reply
+      const reason = USAGE_REASONS.find((known) => known === error?.reason)
       if (error)
-        return { kind: 'reply', reply: { kind: 'error', exitCode: error.exitCode ?? 1, text: error.text ?? '' } }
+        return {
+          kind: 'reply',
+          reply: { kind: 'error', exitCode: error.exitCode ?? 1, text: error.text ?? '', ...(reason && { reason }) },
+        }
       return { kind: 'reply', reply: ok ? { kind: 'ok', value: JSON.parse(ok) as Json } : { kind: 'ok' } }
     }
     case 'data':

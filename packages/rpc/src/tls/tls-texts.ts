@@ -47,6 +47,7 @@ const DIAL_TEXTS: readonly (readonly [RegExp, (said: string) => string])[] = [
 
 /**
  * Explains a dial that failed because of TLS, or returns undefined. `own` is undefined if this side does not use TLS.
+ * This reads the status text, because grpc-js passes OpenSSL's errors on in no other form.
  */
 export function tlsDialText(
   end: { readonly code: number; readonly text: string },

@@ -133,7 +133,13 @@ async function startNode(
   const config = embeddedConfig(options, place)
   const names = new NodeNames()
   const logControl = new LogControl()
-  const log = openLog({ names, control: logControl, level: config.logLevel, format: config.logFormat, base: { node: name }, sink: OUTPUT })
+  const log = openLog({
+    names,
+    control: logControl,
+    outputs: config.logOutputs,
+    base: { node: name },
+    sink: OUTPUT,
+  })
   const loopMonitor = new LoopMonitor(log)
   const files = options.directory === undefined ? inMemory() : await onDisk(directory, log)
   const dependencies = { config, cookie, tls: undefined, log, logControl, names, loopMonitor, onEnd: () => undefined }
@@ -242,7 +248,8 @@ function embeddedConfig(
     homeDirectory: undefined,
     workingDirectory: '/',
     memoryBytes: memoryBytes(),
-    readFile: (file) => (file.endsWith(FILE) ? ok(lines.join('')) : fail('ENOENT: there is no such file')),
+    readFile: (file) =>
+      file.endsWith(FILE) ? ok(lines.join('')) : { ...fail('ENOENT: there is no such file'), code: 'ENOENT' },
   })
   if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
   if (loaded.value.kind !== 'config') throw new Error('the settings did not produce a configuration')

@@ -75,10 +75,13 @@ function tlsOptions(host: string, wishes: TlsWishes, configured: LinkTls): Conne
   })
 }
 
+/** The codes with which OpenSSL and Node.js reject a certificate. */
+const CERTIFICATE_CODES = /CERT|^UNABLE_TO_(?:VERIFY_LEAF_SIGNATURE|GET_CRL)$|^INVALID_(?:CA|PURPOSE)$/
+
 function reasonOf({ code = '', message }: NodeJS.ErrnoException, { shown, tls }: BrokerAddress): string {
   const known = NETWORK_ERRORS[code]
   if (known !== undefined) return `${shown}: ${known}`
-  return tls !== undefined && tls.verifies !== false && /certificate|altnames/i.test(message)
+  return tls !== undefined && tls.verifies !== false && CERTIFICATE_CODES.test(code)
     ? `${shown}: ${message} (cacertfile=FILE in the address sets the trusted CA)`
     : `${shown}: ${message}`
 }

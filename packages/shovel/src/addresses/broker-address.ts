@@ -55,7 +55,14 @@ const MILLISECONDS = /^\d{1,9}$/
 const HEX_BYTE = /^[0-9a-fA-F]{2}$/
 
 /** A parse error. Its message is the Erlang term in RabbitMQ's error text. */
-class Refusal extends Error {}
+class Refusal extends Error {
+  readonly kind: string
+
+  constructor(kind: string, details?: string) {
+    super(details === undefined ? kind : `{${kind},${details}}`)
+    this.kind = kind
+  }
+}
 
 /**
  * Fails with the text of RabbitMQ's validation error. If the address may contain a password, the error has only the
@@ -66,10 +73,19 @@ export function parseBrokerAddress(text: string, vhostWithout = '/'): Result<Bro
     return ok(parse(text, vhostWithout))
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
-    const [address, reason] = CREDENTIALS.test(text)
-      ? [maskedAddress(text), /\w+/.exec(error.message)?.[0] ?? 'malformed']
-      : [text, error.message]
+    const [address, reason] = CREDENTIALS.test(text) ? [maskedAddress(text), error.kind] : [text, error.message]
     return fail(`"${address}" not a valid URI: {${reason},"${address}"}`)
+  }
+}
+
+/** The kind of error, such as `invalid_vhost`, which quotes no part of the address. Undefined for a valid address. */
+export function addressErrorKind(text: string): string | undefined {
+  try {
+    parse(text, '/')
+    return undefined
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    return error.kind
   }
 }
 
@@ -89,8 +105,8 @@ function maskedAddress(text: string, marker = ''): string {
 
 function parse(text: string, vhostWithout: string): BrokerAddress {
   const scheme = /^([a-zA-Z][a-zA-Z0-9+.-]*):/.exec(text)?.[1]?.toLowerCase()
-  if (scheme === undefined) throw new Refusal('{unable_to_parse_uri,no_scheme}')
-  if (scheme !== 'amqp' && scheme !== 'amqps') throw new Refusal(`{unexpected_uri_scheme,"${scheme}"}`)
+  if (scheme === undefined) throw new Refusal('unable_to_parse_uri', 'no_scheme')
+  if (scheme !== 'amqp' && scheme !== 'amqps') throw new Refusal('unexpected_uri_scheme', `"${scheme}"`)
   const rest = text.slice(scheme.length + 1).replace(/^\/\//, '')
   const { userInfo, host = '', port, path, query = '' } = PARTS.exec(rest)?.groups ?? {}
   const number = portOf(port, scheme === 'amqps' ? TLS_PORT : PORT)
@@ -147,14 +163,14 @@ function ignoredOption(
 function portOf(text: string | undefined, usual: number): number {
   if (text === undefined) return usual
   const port = /^\d+$/.test(text) ? Number(text) : 0
-  if (port === 0 || port > PORT_MAX) throw new Refusal(`{port_out_of_range,${text === '' ? '""' : text}}`)
+  if (port === 0 || port > PORT_MAX) throw new Refusal('port_out_of_range', text === '' ? '""' : text)
   return port
 }
 
 /** Returns undefined for an empty path or a single slash. */
 function vhostOf(path: string | undefined): string | undefined {
   const rest = path?.slice(1) ?? ''
-  if (rest.includes('/')) throw new Refusal(`{invalid_vhost,"${rest}"}`)
+  if (rest.includes('/')) throw new Refusal('invalid_vhost', `"${rest}"`)
   return rest === '' ? undefined : decoded(rest)
 }
 
@@ -178,9 +194,9 @@ function decoded(text: string): string {
   bytes.push(Buffer.from(parts[0] ?? ''))
   for (const part of parts.slice(1)) {
     const code = part.slice(0, 2)
-    if (code.length < 2) throw new Refusal(`{unterminated_entity,['%'${code === '' ? '' : `,${code.charCodeAt(0)}`}]}`)
+    if (code.length < 2) throw new Refusal('unterminated_entity', `['%'${code === '' ? '' : `,${code.charCodeAt(0)}`}]`)
     // The misspelling is RabbitMQ's.
-    if (!HEX_BYTE.test(code)) throw new Refusal(`{invalid_entitiy,['%',${code.charCodeAt(0)},${code.charCodeAt(1)}]}`)
+    if (!HEX_BYTE.test(code)) throw new Refusal('invalid_entitiy', `['%',${code.charCodeAt(0)},${code.charCodeAt(1)}]`)
     bytes.push(Buffer.from([Number.parseInt(code, 16)]), Buffer.from(part.slice(2)))
   }
   return Buffer.concat(bytes).toString()
@@ -240,7 +256,7 @@ function readOptions(query: string, hasTls: boolean): AddressOptions {
   const options = new Map(pairs)
   const given = `[${pairs.map(([name, value]) => `{"${name}","${value}"}`).join(',')}]`
   const wrong = (name: string, why: string, kind = 'invalid_amqp_params_parameter'): Error =>
-    new Refusal(`{${kind},${name},"${options.get(name)}",${given},${why}}`)
+    new Refusal(kind, `${name},"${options.get(name)}",${given},${why}`)
   for (const name of NUMBERS) {
     const value = options.get(name)
     if (value !== undefined && !/^\d+$/.test(value)) throw wrong(name, `{not_an_integer,"${value}"}`)
@@ -251,7 +267,7 @@ function readOptions(query: string, hasTls: boolean): AddressOptions {
   }
   const asked = pairs.flatMap(([name, value]) => (name === 'auth_mechanism' ? value.split(':').slice(-1) : []))
   const mechanisms = asked.length === 0 ? DEFAULT_MECHANISMS : asked.flatMap((name) => MECHANISMS.get(name) ?? [])
-  if (mechanisms.length === 0) throw new Refusal(`{unknown_mechanism,"${asked[0]}"}`)
+  if (mechanisms.length === 0) throw new Refusal('unknown_mechanism', `"${asked[0]}"`)
   return {
     given: options,
     mechanisms,

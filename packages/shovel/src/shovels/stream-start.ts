@@ -141,8 +141,12 @@ export async function probeStream(probe: Probe): Promise<boolean> {
     isOpen = true
   } catch (error) {
     connections.drop(connection)
-    // RabbitMQ refuses with the same code if a stream has no running replica on the node.
-    if (!(error instanceof Refused && (error.isLocked || error.message.includes(STREAM_OFFSET)))) throw error
+    if (!(error instanceof Refused && (error.isLocked || refusesOffsetInBrokerText(error)))) throw error
   }
   return isOpen
+}
+
+/** Only the reply text shows this: RabbitMQ uses the same code if a stream has no running replica on the node. */
+function refusesOffsetInBrokerText({ message }: Refused): boolean {
+  return message.includes(STREAM_OFFSET)
 }

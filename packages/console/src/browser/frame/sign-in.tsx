@@ -83,11 +83,15 @@ function NameAndPassword(): JSX.Element {
   )
 }
 
+/** By `reason`, which is a fixed value and the only code that a refusal has in RabbitMQ's HTTP API. */
+const SIGN_IN_TEXTS: Readonly<Record<string, string>> = {
+  'Login failed': 'Incorrect username or password.',
+  'Not management user':
+    'This user has no access to the console. The tag “management”, “policymaker”, “monitoring” or “administrator” is required.',
+  'User can only log in via localhost': 'This user can only sign in from localhost.',
+}
+
 function signInErrorText(error: unknown): string {
   if (!(error instanceof ApiError) || error.status !== 401) return reasonOf(error)
-  if (error.message === 'Login failed') return 'Incorrect username or password.'
-  if (error.message === 'Not management user')
-    return 'This user has no access to the console. The tag “management”, “policymaker”, “monitoring” or “administrator” is required.'
-  if (error.message.includes('localhost')) return 'This user can only sign in from localhost.'
-  return error.message
+  return SIGN_IN_TEXTS[error.message] ?? error.message
 }

@@ -109,9 +109,10 @@ test('force_boot is for a node whose application does not run', async () => {
 
 test('rename_cluster_node is for a node whose process is down', async () => {
   node.appState = 'stopped'
-  expect(await reply('rename_cluster_node', ['rabbit@a', 'hop@a'])).toEqual(
-    refusal(64, 'Error: this command requires the target node to be stopped.'),
-  )
+  expect(await reply('rename_cluster_node', ['rabbit@a', 'hop@a'])).toEqual({
+    ...refusal(64, 'Error: this command requires the target node to be stopped.'),
+    reason: 'wrongState',
+  })
 })
 
 test('update_cluster_nodes', async () => {

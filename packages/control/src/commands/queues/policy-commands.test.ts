@@ -73,9 +73,10 @@ describe('set_policy', () => {
     expect(await reply('set_policy', ['p', '^q', '{"expires":1}'], { vhost: 'v1' })).toEqual(
       refusal(65, "Virtual host 'v1' does not exist"),
     )
-    expect(await reply('set_policy', ['p', '^q', '{}'], { options: { priority: '1.5' } })).toEqual(
-      refusal(64, 'Error (argument validation): Invalid options for this command:\n--priority : 1.5'),
-    )
+    expect(await reply('set_policy', ['p', '^q', '{}'], { options: { priority: '1.5' } })).toEqual({
+      ...refusal(64, 'Error (argument validation): Invalid options for this command:\n--priority : 1.5'),
+      reason: 'invalidOptions',
+    })
     expect(await reply('set_policy', ['p', '^q'])).toMatchObject({ exitCode: 64 })
   })
 
