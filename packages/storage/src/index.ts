@@ -2,6 +2,7 @@
 export type { Crc32 } from './block.ts'
 export { CorruptLogError } from './corrupt-log-error.ts'
 export type { LogVerification } from './log-verification.ts'
+export type { LossWatcher } from './message-log-options.ts'
 export type { DamagedMessage, DamageOccasion } from './messages/damage/damaged-messages.ts'
 export { MessageLog } from './messages/message-log.ts'
 export { SEGMENT_BYTES } from './messages/recovery/log-recovery.ts'

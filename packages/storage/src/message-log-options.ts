@@ -4,6 +4,17 @@ import type { Pause } from './pause.ts'
 
 export type TakeContent = (message: MessageRef, source: Buffer, start: number, end: number) => void
 
+/** For a user of the log that can get lost entries again. */
+export interface LossWatcher {
+  /** While this is false, the log neither reports a loss nor records its segments. */
+  readonly isActive: () => boolean
+  /**
+   * Called during recovery if the log is new, or has lost entries that it cannot identify. The evidence stays on disk until
+   * the promise resolves, so an interrupted recovery reports the loss again.
+   */
+  readonly report: () => Promise<void>
+}
+
 export interface MessageLogOptions {
   readonly disk: Disk
   readonly crc32: Crc32
@@ -30,6 +41,7 @@ export interface MessageLogOptions {
   readonly takeContent?: TakeContent
   /** Unix time in ms. Becomes the arrival time of format 1 messages when they are first recovered. */
   readonly nowMs?: number
+  readonly lossWatcher?: LossWatcher
   /** Called at most once, after an I/O failure. Nothing becomes durable afterwards, so the node must stop. */
   onFailure(error: Error): void
 }

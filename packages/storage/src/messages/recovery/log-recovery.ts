@@ -40,6 +40,7 @@ const PAGE_BYTES = 1024 * 1024
 /** The uid for notes about the log itself. No queue has this uid. */
 export const LOG_UID = 0 as QueueUid
 const READ_FORMAT_1 = 'format 1 was read at'
+const REPORTED_DAMAGE = 'reported damage'
 
 export interface OpenedLog {
   readonly files: SegmentFiles
@@ -70,6 +71,7 @@ export async function openLog(options: MessageLogOptions): Promise<OpenedLog> {
     segmentBytes: options.segmentBytes ?? SEGMENT_BYTES,
     hasSummaries: Number.isFinite(options.memoryBytes ?? Number.POSITIVE_INFINITY),
     pause: options.pause,
+    recordsRange: options.lossWatcher?.isActive,
   })
   const pages = new PageStore(options.pageBytes ?? PAGE_BYTES)
   try {
@@ -110,6 +112,7 @@ class LogRecovery {
     const { nodeId = '', crc32 } = this.#options
     const segments = await findSegments({ files: this.#files, nodeId, crc32, log: this.#log })
     await this.#scanSegments(segments)
+    const lossNotes = await this.#reportLoss(segments)
     const used = await this.#dropUnwritten(segments)
     const newest = used[used.length - 1]
     const isNewestOld = newest?.layout !== ENTRY_LAYOUT
@@ -144,7 +147,25 @@ class LogRecovery {
     const skipped = appendSegment.durableBlocks === 0 ? (this.#afterDamage?.blocks ?? 0) : 0
     const blockSequence = this.#scan.blockSequence + skipped
     const opened = { files, pages, queues, notes, blockSequence, segments: used, appendSegment }
-    return { ...loaded, ...opened, newNotes: isNew ? [[READ_FORMAT_1, String(readFormat1AtMs)]] : [] }
+    return {
+      ...loaded,
+      ...opened,
+      newNotes: isNew ? [[READ_FORMAT_1, String(readFormat1AtMs)], ...lossNotes] : lossNotes,
+    }
+  }
+
+  /** Damage stays until its segment is retired. The returned note keeps later starts from reporting it again. */
+  async #reportLoss(segments: readonly Segment[]): Promise<OpenedLog['newNotes']> {
+    const { lossWatcher } = this.#options
+    if (lossWatcher?.isActive() !== true) return []
+
+    const { unreadable, notes } = this.#scan
+    const damage = JSON.stringify([unreadable.reduce((sum, { bytes }) => sum + bytes, 0), unreadable.at(-1)])
+    const hasNewDamage = unreadable.length > 0 && notes.of(LOG_UID).get(REPORTED_DAMAGE) !== damage
+    const [oldest, newest] = [segments[0], segments.at(-1)]
+    const lacksFiles = oldest === undefined || newest === undefined || this.#files.range.exceeds(oldest.id, newest.id)
+    if (hasNewDamage || lacksFiles) await lossWatcher.report()
+    return hasNewDamage ? [[REPORTED_DAMAGE, damage]] : []
   }
 
   async #scanSegments(segments: readonly Segment[]): Promise<void> {
@@ -200,6 +221,7 @@ class LogRecovery {
       await assertNoLaterBlock(await this.#reader.read(segment), segment.end, this.#pause)
       if (segment.durableBlocks > 0) await this.#writeLastBlockAgain(segment)
     }
+    await this.#files.range.limitTo(used[0]?.id ?? 1, used.at(-1)?.id ?? 0) // SEGMENTRANGE-1
     for (const segment of segments.slice(used.length).reverse()) {
       if (segment.file !== undefined) await this.#files.retire(segment.file)
     }

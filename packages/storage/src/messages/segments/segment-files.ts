@@ -10,6 +10,7 @@ import { type Disk, type DiskFile, DiskFullError, type Log, UnreadableError } fr
 import type { BlockOwner, Crc32 } from '../../block.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, ownerOf } from '../../file-header.ts'
 import { NO_PAUSE, type Pause } from '../../pause.ts'
+import { SegmentRange } from '../range/segment-range.ts'
 import { type Segment, segmentOf } from './segment.ts'
 import { type ReadSummary, readSummary, SegmentSummary } from './segment-summary.ts'
 
@@ -42,6 +43,8 @@ interface SegmentFilesOptions {
   /** Whether summaries are written and read. Messages recovered from a summary start paged out. */
   readonly hasSummaries: boolean
   readonly pause?: Pause | undefined
+  /** Whether the range of the segments is recorded. Default: never. */
+  readonly recordsRange?: (() => boolean) | undefined
 }
 
 export class SegmentFiles {
@@ -60,12 +63,14 @@ export class SegmentFiles {
   #removing: Promise<void> | undefined = undefined
   #nextFileNumber = 1
   #bytes = 0
+  readonly range: SegmentRange
   readonly segmentBytes: number
   /** For the checksums of huge entries that are written to these files or read from them. */
   readonly pause: Pause
 
   constructor(options: SegmentFilesOptions) {
     this.#disk = options.disk
+    this.range = new SegmentRange(options.disk, options.recordsRange ?? (() => false))
     this.#crc32 = options.crc32
     this.#nodeId = options.nodeId
     this.#salt = options.salt
@@ -88,6 +93,7 @@ export class SegmentFiles {
   async list(): Promise<readonly string[]> {
     const all = await this.#disk.list()
     this.listed = all
+    this.range.found(all)
     this.#summaries = new Set(all.filter((name) => SUMMARY_NAME.test(name)))
     const names = all.filter((name) => FILE_NAME.test(name))
     for (const name of names) {
@@ -193,6 +199,7 @@ export class SegmentFiles {
       await write(handle, [encodeFileHeader('segment', header, this.#crc32)], 0)
       await sync(handle)
       await this.#disk.syncDirectory()
+      this.range.created(id)
     } catch (error) {
       // The header may be on disk. The retry must use the same file, because two files must not hold one segment.
       if (error instanceof DiskFullError) this.#spares.push(file)
@@ -284,8 +291,13 @@ export class SegmentFiles {
     await this.#keepOrRemove(file)
   }
 
-  /** Call about once a second. Removes spare files when no segment has been created for a while. */
+  /** Call about once a second. Records new segments, and removes spare files when none has been created for a while. */
   maintain(onFailure: (error: Error) => void): void {
+    this.range.store().catch((cause: unknown) => {
+      if (!(cause instanceof DiskFullError))
+        onFailure(new Error('recording the message log segments failed', { cause }))
+    })
+
     this.#idleCalls += 1
     const file = this.#idleCalls > IDLE_CALLS && this.#removing === undefined ? this.#spares.pop() : undefined
     if (file === undefined) return
@@ -302,6 +314,7 @@ export class SegmentFiles {
 
   async close(): Promise<void> {
     await this.#removing
+    await this.range.idle()
     for (const file of this.#spares) await this.closeFile(file)
   }
 

@@ -133,6 +133,7 @@ export class SegmentRetirement {
 
   async #retire(segments: readonly Segment[]): Promise<void> {
     try {
+      await this.#options.files.range.limitTo((segments.at(-1)?.id ?? 0) + 1) // SEGMENTRANGE-1
       for (const segment of segments) {
         if (segment.file === undefined) continue
         if (segment.summarizing !== undefined) {

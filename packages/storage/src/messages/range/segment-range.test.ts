@@ -1,0 +1,55 @@
+import { expect, test, vi } from 'vitest'
+import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
+import { append, flush, maintain, openTestLog, segmentName, settle } from '../../../test-support/messages/test-log.ts'
+
+const open = (disk, report = async () => {}, isActive = true) =>
+  openTestLog(disk, { lossWatcher: { isActive: () => isActive, report } })
+
+/** One message in each of three segments. */
+async function filled(use = async () => {}) {
+  const { log, disk } = await open(new RecordingDisk())
+  const positions = [1, 2, 3].map((index) => append(log, index, 5000))
+  await maintain(log, 3)
+  await use(log, positions)
+  await log.close()
+  return disk
+}
+
+async function reportsLoss(disk) {
+  const report = vi.fn(async () => {})
+  const { log } = await open(disk, report)
+  await flush(log)
+  await log.close()
+  return report.mock.calls.length > 0
+}
+
+test.each([
+  ['the oldest file', ({ files }) => files.delete(segmentName(1))],
+  ['the newest files', ({ files }) => [3, 4].map((id) => files.delete(segmentName(id)))],
+  ['all files', ({ files }) => files.clear()],
+  ['the blocks of a file', ({ files }) => files.get(segmentName(2)).fill(0, 512)],
+])('the loss of %s is reported until a report has succeeded (RESORT-9)', async (_, lose) => {
+  const disk = await filled()
+  lose(disk)
+
+  await expect(open(disk, () => Promise.reject(new Error('no quorum')))).rejects.toThrow('no quorum')
+  expect(await reportsLoss(disk), 'the second start').toBe(true)
+  expect(await reportsLoss(disk), 'the third start').toBe(false)
+})
+
+test('retired and unwritten segments are no loss (SEGMENTRANGE-1)', async () => {
+  const disk = await filled(async (log, [first]) => {
+    settle(log, 1)
+    log.release(first)
+    await maintain(log, 3)
+  })
+
+  expect([...disk.files.keys()]).toContainEqual(expect.stringMatching(/^segments-2-/))
+  for (const start of ['first', 'second']) expect(await reportsLoss(disk), start).toBe(false)
+})
+
+test('a log that is no longer watched removes its record', async () => {
+  const disk = await filled()
+  await open(disk, undefined, false)
+  expect([...disk.files.keys()].filter((name) => name.endsWith('.range'))).toEqual([])
+})
