@@ -8,7 +8,7 @@
 
 import type { CommitPoint, ReplicaLogFacts } from '@warren/broker'
 import { errorMessage, type QueueUid } from '@warren/kernel'
-import { isStandbyOf, type QueueRecord } from '@warren/model'
+import { historyPointOf, isStandbyOf, type QueueRecord } from '@warren/model'
 import { isSameQueue, salvageTarget } from '@warren/salvage'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { LogSummary, Open } from '../protocol/stream-messages.ts'
@@ -168,13 +168,27 @@ export class LocalReplica {
     const isOutdated = log.mayMissDeletions && common < leader.commitIndex
     if (common >= log.endIndex && !isOutdated) return
     // A leader lacks committed chunks only if it has lost data. Below its first index, it may just not know their epochs.
-    const isLost = common < log.commitIndex && common >= leader.firstIndex
+    const isLost = this.#hasCommittedFrom(log, common) && common >= leader.firstIndex
     const salvaged = isLost || this.#node.diverged.isMarked(this.uid) ? this.record : undefined
     const saved = salvaged === undefined ? needsNoSaving(common) : await this.save(salvaged, common, isWanted)
     await this.#distrustIfDamaged(log)
     const isWhole = isOutdated || common < log.commitIndex || common < log.firstIndex
     if (isWhole) await this.prepareToDiscard(isWanted)
     if (isWanted()) await this.#discard(log, saved, isWhole)
+  }
+
+  /**
+   * A restart forgets the commit index, but a standby replica receives only committed chunks (STANDBY-STREAM-1). Only the
+   * end of a log that it has had since before the sites changed their roles can be uncommitted.
+   */
+  #hasCommittedFrom(log: StreamLog, index: number): boolean {
+    const { nodeId, metadata, released } = this.#node
+    if (index < log.commitIndex) return true
+    if (index >= log.endIndex || !isStandbyOf(this.record, nodeId)) return false
+
+    const raftIndexOf = (begunAt = 0): number => historyPointOf(begunAt as QueueUid).index // Both have the same encoding.
+    const wasFed = raftIndexOf(log.epochs.at(-1)?.epoch) >= raftIndexOf(metadata.metadata.sites.lastChange?.begunAt)
+    return wasFed || index === 0 || index < released.indexIn(this.uid, log)
   }
 
   /** Damage may hide an epoch that the leader has too, and then the chunks that are removed next may be confirmed. */
