@@ -27,6 +27,7 @@ const REMOVALS = [
   ...probeSeeds(1, ({ node }) => node === 'newPrimary'),
   ...probeSeeds(2, ({ lostNode }) => lostNode !== undefined),
 ]
+const LOG_LOSSES = probeSeeds(2, ({ node }) => node === 'logFiles')
 const RETURNS = [
   ...probeSeeds(5, ({ primary, savedMessages }) => primary === 'cutOff' && savedMessages === 'republish'),
   ...probeSeeds(2, ({ primary, savedMessages }) => primary === 'cutOff' && savedMessages === 'discard'),
@@ -55,6 +56,13 @@ test.each(RETURNS)('limits, retention and compaction lose no message of either s
 test.each(REMOVALS)('removing a node loses no message that another node has: seed %i', async (seed) => {
   expect((await new StandbyRun(seed).run())['removals']).toBe(1)
 })
+
+test.each(LOG_LOSSES)(
+  'a node without its message log loses no message that the standby site has: seed %i',
+  async (seed) => {
+    expect((await new StandbyRun(seed).run())['removals']).toBe(0)
+  },
+)
 
 test.each(SWITCHOVERS)('a switchover loses nothing: seed %i', async (seed) => {
   expect((await new StandbyRun(seed).run())['switchovers']).toBe(1)

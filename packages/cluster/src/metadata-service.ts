@@ -120,7 +120,7 @@ export class MetadataService implements MetadataAccess {
       ownVitals: () => this.#vitals.current(),
       isDiskFull: (node) => this.#isDiskFull(node),
       startOwnLineage: (lineage, apart) => this.#startOwnLineage(lineage, { forgotten: [], apart }),
-      promoteSite: (lineage) => this.#promote(lineage),
+      promoteSite: (lineage, unreachable) => this.#promote(lineage, unreachable),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
       isSeparate: (lineage) => this.#partition.isSeparate(lineage),
@@ -479,11 +479,12 @@ export class MetadataService implements MetadataAccess {
   }
 
   /** PROMOTE-8 */
-  #promote(lineage: Lineage): void {
+  #promote(lineage: Lineage, unreachable: readonly NodeId[]): void {
     const { isOutranked, known } = this.#promotions
     this.#startOwnLineage(lineage, {
       forgotten: [],
       promotesSite: true,
+      unreachable,
       ...(isOutranked && { knownPromotions: known }),
     })
   }

@@ -98,6 +98,7 @@ export class ScriptedNode {
     members: () => Object.values(this.members).filter(({ isStandby }) => !isStandby),
     standbyMembers: () => Object.values(this.members).filter(({ isStandby }) => isStandby),
     queues: () => [],
+    dryRun: () => [],
     queuesNotAlone: () => this.metadata.queues(),
     includes: ({ lineage }) => lineage === 0 || lineage === this.metadata.lineage,
     parameter: () => undefined,

@@ -54,6 +54,7 @@ import {
   decideFinishRestore,
   decideInvalidateStandbyLag,
   decideRebalanceStandby,
+  decideReportLogLoss,
   decideSetStandbyVhosts,
   decideStandbyUp,
 } from './apply/site.ts'
@@ -125,6 +126,7 @@ const DECIDERS: Deciders = {
   setStandbyVhosts: decideSetStandbyVhosts,
   rebalanceStandby: decideRebalanceStandby,
   finishRebalance: decideFinishRebalance,
+  reportLogLoss: decideReportLogLoss,
   finishRestore: decideFinishRestore,
   invalidateStandbyLag: decideInvalidateStandbyLag,
   beginSwitchover: decideBeginSwitchover,

@@ -114,6 +114,7 @@ const ESTIMATES: Estimates = {
   standbyUp: null,
   rebalanceStandby: null,
   finishRebalance: null,
+  reportLogLoss: null,
   finishRestore: null,
   invalidateStandbyLag: null,
   beginSwitchover: null,

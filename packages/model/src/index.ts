@@ -25,6 +25,7 @@ export type { DefinitionGrowth } from './definition-growth.ts'
 export { needsDiskSpace } from './disk-space.ts'
 export * from './domain-error-text.ts'
 export * from './dry-run/previews.ts'
+export { type PromotionLosses, promotionLosses } from './dry-run/promotion-losses.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
 export { commonEpoch } from './history/common-epoch.ts'
@@ -106,7 +107,14 @@ export {
 export * from './schema/record.ts'
 export { replicaCount, replicasWanted } from './schema/replica-count.ts'
 export * from './schema/sites/site.ts'
-export { isStandbyOf, settledStandbysOf, standbySourcesOf, standbysOf } from './standby/standby-replicas.ts'
+export {
+  isRestoreSource,
+  isStandbyOf,
+  promotedReplicasOf,
+  settledStandbysOf,
+  standbySourcesOf,
+  standbysOf,
+} from './standby/standby-replicas.ts'
 export { proposerName } from './state/proposer-sessions.ts'
 export { gain as spreadGain, hasLabels } from './state/spread.ts'
 export type { Access } from './users/access-control.ts'

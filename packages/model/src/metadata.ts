@@ -30,7 +30,7 @@ import { connectionClosedCommand, newQueue } from './apply/queue.ts'
 import { changedDefinitionsOf } from './changed-definitions.ts'
 import { decide } from './decide.ts'
 import { type DefinitionGrowth, definitionGrowth } from './definition-growth.ts'
-import { type DryRunPart, type DryRunScript, dryRun } from './dry-run/dry-run.ts'
+import { type DryRunPart, type DryRunScript, dryRun, dryRunFor } from './dry-run/dry-run.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
@@ -172,8 +172,8 @@ export class Metadata {
   }
 
   /** The effects that commands about members and sites would have, in parts of a few milliseconds. Nothing changes. */
-  dryRun(script: DryRunScript): Iterable<DryRunPart> {
-    return dryRun(this.#state, script, decide)
+  dryRun(script: DryRunScript, only?: readonly QueueRecord[]): Iterable<DryRunPart> {
+    return only === undefined ? dryRun(this.#state, script, decide) : dryRunFor(this.#state, only, script, decide)
   }
 
   snapshot(): Uint8Array {

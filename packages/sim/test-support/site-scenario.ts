@@ -14,6 +14,9 @@ export const QUEUES = Object.keys(TYPES)
 export const bodies = (prefix, count) => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
 export class Scenario {
+  /** Each forces the next start of a node of the east. */
+  forcedStarts = []
+
   constructor(settings, seed = 1) {
     this.world = new World(seed)
     this.cluster = new SimCluster(this.world, settings)
@@ -24,7 +27,8 @@ export class Scenario {
   static async withSites(primaries = 3, standbys = 1, seed = 1) {
     const scenario = new Scenario({ ...DEFAULT_SETTINGS, hasOneHistory: false }, seed)
     const { cluster } = scenario
-    await cluster.form({ ...scenario.mqtt.hooks, onRefused: () => {} }, primaries, 'east')
+    const prepare = async () => scenario.forcedStarts.shift()
+    await cluster.form({ ...scenario.mqtt.hooks, onRefused: () => {}, prepare }, primaries, 'east')
     scenario.east = cluster.nodesOf('east')
     scenario.west = await cluster.addStandby(standbys, 'west')
     for (const queue of QUEUES) await scenario.declare(scenario.east[0], queue, TYPES[queue])

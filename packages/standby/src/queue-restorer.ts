@@ -6,8 +6,8 @@
  * replicas are used if they are reachable.
  */
 import type { StandbyStore } from '@warren/broker'
-import { errorMessage, type QueueUid, type Timer } from '@warren/kernel'
-import { type MetadataEvent, type QueueRecord, standbySourcesOf } from '@warren/model'
+import { errorMessage, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
+import { type MetadataEvent, promotedReplicasOf, type QueueRecord, standbySourcesOf } from '@warren/model'
 import type { Dependencies } from './interfaces/dependencies.ts'
 
 /** Each has at most 2 MiB in transit. A small queue needs two round trips, so 300 a second are restored at 50 ms. */
@@ -78,16 +78,18 @@ export class QueueRestorer {
   async #restore(record: QueueRecord): Promise<void> {
     const { cluster, stores, log } = this.#options
     const { uid, epoch, vhost, name: queue } = record
-    const sources = standbySourcesOf(cluster.metadata, record).filter(
-      (node) => node === record.standby || cluster.reachable(node),
-    ) // RESORT-6
+    const isPromotion = record.restoreCause?.kind === 'promotion'
+    const isUsable = (node: NodeId): boolean => node === record.standby || cluster.reachable(node) // RESORT-6
+    const sources = isPromotion
+      ? promotedReplicasOf(record)
+      : standbySourcesOf(cluster.metadata, record).filter(isUsable)
     for (const store of stores) await store.restore(record, sources)
     if (this.#restoring(uid)?.epoch !== epoch) return
 
     await new Promise((resolve) => cluster.propose({ kind: 'finishRestore', uid, epoch }, resolve))
-    if (cluster.metadata.queueByUid(uid)?.state !== 'running') return
+    if (isPromotion || cluster.metadata.queueByUid(uid)?.state !== 'running') return
     if (sources.length > 0) log.warn('queue restored from the standby site', { vhost, queue })
-    else log.warn('no standby replica is available: the queue continues without its messages', { vhost, queue })
+    else log.warn('no standby replica is available: the queue continues without the lost messages', { vhost, queue })
   }
 
   #failed({ uid, vhost, name: queue }: QueueRecord, error: unknown): void {

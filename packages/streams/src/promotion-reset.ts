@@ -77,7 +77,7 @@ export async function resetPositions(
   const deleted = entries.filter((entry) => isDeletedOffset(entry, log.tracking)).map(({ name }) => name)
   const builder = new ChunkBuilder()
   for (const entry of [NO_CHANGE, ...entries]) builder.track(entry)
-  if (skipsOffsets(metadata)) builder.track(offsetFloorEntry(log, metadata.sites.promotions)) // OFFSETGAP-1
+  if (skipsOffsets(metadata)) builder.track(offsetFloorEntry(log, metadata.sites, 'promotion')) // OFFSETGAP-1
   log.append(builder, epochIdOf(record))
 
   const offsets = entries.filter(({ kind }) => kind === 'offset').length

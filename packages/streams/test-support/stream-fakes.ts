@@ -141,7 +141,7 @@ export function fakeNode() {
     metadata: {
       propose: (command, done) => proposals.push({ ...command, done }),
       isStored: () => true,
-      metadata: { member: (node) => ({ running: !stopped.has(node) }) },
+      metadata: { sites: {}, member: (node) => ({ running: !stopped.has(node) }) },
     },
   }
 }

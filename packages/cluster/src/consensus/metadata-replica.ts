@@ -82,7 +82,7 @@ interface MetadataReplicaOptions {
  * Why a node starts a lineage alone: an operator forced it and removes the `forgotten` members, or a partition
  * separated it from the `apart` members, which may continue in another lineage.
  */
-export type LineageStart = Pick<StartLineage, 'forgotten' | 'takesOver' | 'promotesSite' | 'knownPromotions' | 'apart'>
+export type LineageStart = Omit<StartLineage, 'kind' | 'lineage' | 'node'>
 
 const STOPPING_TEXT = 'this node is stopping'
 const RETRY_MS = 100

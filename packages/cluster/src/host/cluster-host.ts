@@ -30,7 +30,7 @@ interface HostParts {
   /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
   startOwnLineage(lineage: Lineage, apart: readonly NodeIncarnation[]): void
   /** Like `startOwnLineage`, and makes this node's site the primary site. Unsafe unless `SitePromotion` has decided it. */
-  promoteSite(lineage: Lineage): void
+  promoteSite(lineage: Lineage, unreachable: readonly NodeId[]): void
   /** Whether this incarnation of the node has announced a planned stop. */
   isStopping(node: NodeId, incarnation: number): boolean
   /** Whether this lineage is about to be abandoned, so that no node may join it. */

@@ -121,41 +121,20 @@ test('a forwarded request is not forwarded again', () => {
 })
 
 describe('the report of a promotion', () => {
-  const queues = () => [
-    { name: 'copied', vhost: '/', durable: true, leader: 'b', standby: 'a' },
-    { name: 'down', vhost: '/', durable: true, leader: 'b', standby: 'b' },
-    { name: 'late', vhost: 'other', durable: true, leader: 'a', standby: 'a' },
-    { name: 'uncovered', vhost: 'other', durable: true, leader: 'a' },
-    { name: 'transient', vhost: '/', durable: false, leader: 'a' },
-  ]
-
   test.each([
-    [
-      'without a switchover',
-      { lastChange: { isPlanned: true } },
-      { downQueueCount: 1, emptyQueues: [{ name: 'uncovered' }], isSwitchedOver: false },
-    ],
-    [
-      'while other vhosts are being copied',
-      { vhosts: ['/'], switchover: { phase: 'copying' } },
-      { emptyQueueCount: 2 },
-    ],
-    ['in a switchover that had all vhosts covered', { switchover: { phase: 'copying' } }, { emptyQueueCount: 1 }],
-    ['in the pause of a switchover', { vhosts: ['/'], switchover: { phase: 'paused' } }, { emptyQueueCount: 1 }],
-    [
-      'after a switchover',
-      { primary: 'west', lastChange: { isPlanned: true } },
-      { downQueueCount: 2, isSwitchedOver: true },
-    ],
-    ['of a former primary site', { primary: 'west' }, { emptyQueueCount: 0, isSwitchedOver: false }],
-  ])('counts the affected queues %s', (_, sites, report) => {
-    expect(standbySite({ sites, metadata: { queues } }).request()).toMatchObject([{ report }])
+    [{ lastChange: { isPlanned: true } }, false],
+    [{ primary: 'west', lastChange: { isPlanned: true } }, true],
+    [{ primary: 'west' }, false],
+  ])('says whether the sites %j have switched over', (sites, isSwitchedOver) => {
+    expect(standbySite({ sites }).request()).toMatchObject([{ report: { isSwitchedOver } }])
   })
 
-  test('names at most 100 empty queues', () => {
-    const [{ report }] = standbySite({ metadata: { queues: () => Array(101).fill(queues()[3]) } }).request()
+  test('counts the down and empty queues of the dry run, and names at most 100', () => {
+    const before = { name: 'uncovered', vhost: 'other', durable: true, leader: 'c' }
+    const dryRun = () => [{ queues: [{ before, after: { leader: 'b', state: 'down' } }] }]
+    const [{ report }] = standbySite({ metadata: { queues: () => Array(101).fill(before), dryRun } }).request()
 
-    expect(report.emptyQueueCount).toBe(101)
+    expect(report).toMatchObject({ downQueueCount: 101, emptyQueueCount: 101 })
     expect(report.emptyQueues).toHaveLength(100)
   })
 

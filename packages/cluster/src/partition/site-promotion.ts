@@ -16,7 +16,7 @@
  * crash the next start applies it. The other nodes follow as in partition-merge.ts.
  */
 import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
-import { drawLineage, historyPointOf, type Metadata } from '@warren/model'
+import { drawLineage, historyPointOf, type MemberRecord, type Metadata, promotionLosses } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { MEMBERSHIP } from '../protocol/membership-messages.ts'
@@ -107,7 +107,10 @@ export class SitePromotion {
       this.#standing() !== 'standby' || [...views.values()].some((view) => view.standing === 'changing')
     if (isChanging) return unavailable('the primary site is changing')
 
-    const report = reportOf(host, views)
+    const unreachable = [...host.metadata.allMembers()].filter(
+      ({ id, site }) => site === host.ownSite() && !views.has(id),
+    )
+    const report = reportOf(host, views, unreachable)
     if (isDryRun) return ok({ kind: 'dryRun', report })
     if (!isForced) return fail({ kind: 'notForced', report })
 
@@ -118,7 +121,7 @@ export class SitePromotion {
       to: lineage,
       ...figures,
     })
-    host.promoteSite(lineage)
+    host.promoteSite(lineage, idsOf(unreachable))
     return ok({ kind: 'promoted', report })
   }
 
@@ -243,10 +246,18 @@ function isBehind(one: SiteView, other: SiteView): boolean {
   return hasShorterLog({ ...one.position, name: one.name }, { ...other.position, name: other.name })
 }
 
+function idsOf(members: readonly MemberRecord[]): readonly NodeId[] {
+  return members.map(({ id }) => id)
+}
+
 /** O(queues). */
-function reportOf({ metadata, ownSite, self }: ClusterHost, views: Views): PromotionReport {
+function reportOf(
+  { metadata, ownSite, self }: ClusterHost,
+  views: Views,
+  unreachable: readonly MemberRecord[],
+): PromotionReport {
   const site = ownSite()
-  const unreachable = [...metadata.allMembers()].filter((member) => member.site === site && !views.has(member.id))
+  const { down, empty } = promotionLosses(metadata, self.id, idsOf(unreachable))
   const { assignedAt, primary, lastChange } = metadata.sites
   const times = [...views.values()].flatMap(({ lag }) => (lag?.assignedAt === assignedAt ? lag.confirmedBeforeMs : []))
   return {
@@ -256,7 +267,9 @@ function reportOf({ metadata, ownSite, self }: ClusterHost, views: Views): Promo
     isSwitchedOver: primary === site && lastChange?.isPlanned === true,
     isFormerPrimary: primary !== site && isUnchangedSinceSwitchover(metadata.sites),
     unreachableNodes: unreachable.map(({ name }) => name),
-    ...queuesOf(metadata, site, new Set(unreachable.map(({ id }) => id))),
+    downQueueCount: down.length,
+    emptyQueueCount: empty.length,
+    emptyQueues: empty.slice(0, NAMED_QUEUES_MAX).map(({ vhost, name }) => ({ vhost, name })),
   }
 }
 
@@ -264,30 +277,4 @@ function reportOf({ metadata, ownSite, self }: ClusterHost, views: Views): Promo
 function isUnchangedSinceSwitchover({ lastChange, assignedAt }: Metadata['sites']): boolean {
   if (lastChange === undefined || lastChange.isPromoted) return false
   return historyPointOf(lastChange.begunAt as QueueUid).index === assignedAt // It is encoded as a queue's uid is.
-}
-
-function queuesOf(
-  metadata: Metadata,
-  site: string,
-  unreachable: ReadonlySet<NodeId>,
-): Pick<PromotionReport, 'downQueueCount' | 'emptyQueueCount' | 'emptyQueues'> {
-  const { primary, vhosts, switchover } = metadata.sites
-  const isPrimary = primary === site
-  // A switchover gives every queue a standby replica at once, but has copied the other vhosts only by its pause.
-  const copiedVhosts = switchover?.phase === 'copying' && vhosts !== undefined ? new Set(vhosts) : undefined
-  const emptyQueues: PromotionReport['emptyQueues'][number][] = []
-  let downQueueCount = 0
-  let emptyQueueCount = 0
-
-  for (const { vhost, name, durable, leader, standby } of metadata.queues()) {
-    if (!durable) continue
-    const holder = isPrimary ? leader : standby
-    if (holder !== undefined && unreachable.has(holder)) downQueueCount += 1
-
-    const isCopied = holder !== undefined && (copiedVhosts?.has(vhost) ?? true)
-    if (isCopied) continue
-    emptyQueueCount += 1
-    if (emptyQueues.length < NAMED_QUEUES_MAX) emptyQueues.push({ vhost, name })
-  }
-  return { downQueueCount, emptyQueueCount, emptyQueues }
 }

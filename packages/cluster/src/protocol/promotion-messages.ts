@@ -38,7 +38,7 @@ export interface PromotionReport {
   readonly isFormerPrimary?: boolean
   /** The nodes of the site that did not respond. */
   readonly unreachableNodes: readonly NodeName[]
-  /** The number of queues whose only copy in the site is on an unreachable node. They are down until it returns. */
+  /** The number of queues whose new leader is an unreachable node. They are down until it returns. */
   readonly downQueueCount: number
   /** The number of durable queues that the site has not copied, because their vhosts are not covered. */
   readonly emptyQueueCount: number

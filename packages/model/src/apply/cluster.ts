@@ -4,6 +4,7 @@ import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from 
 import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION, WARREN_0_4 } from '../schema/feature-flags.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { partedBefore } from '../state/parted.ts'
+import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
@@ -68,7 +69,8 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
 
     const promotions = Math.max(state.sites.promotions, knownPromotions) + 1 // PROMOTE-8
     if (promotesSite === true) target.replaceSites({ ...state.sites, promotions })
-    if (starter.isStandby && promotesSite === true) changePrimarySite(target, starter.site, 'forced')
+    if (starter.isStandby && promotesSite === true)
+      changePrimarySite(target, starter.site, 'forced', command.unreachable)
     else cancelSwitchover(target) // SITE-6
 
     const isOrdered = state.featureFlags.has(REPLICA_SUCCESSION.name)
@@ -79,5 +81,6 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
       if (member !== undefined && id !== node) expelMember(target, member)
     }
     if (isOrdered && takesOver === true) takeOver(target, node)
+    if (takesOver === true) countStreamRestores(target)
   })
 }

@@ -11,6 +11,7 @@ import { DEFAULT_SITE } from '../schema/sites/site.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { assignStandbys, reassignStandbys } from '../state/sites/standby-placement.ts'
+import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { leaveQueues, takeDown } from './node.ts'
 import { cancelSwitchover } from './site.ts'
@@ -81,6 +82,7 @@ export function decideRemoveMember(state: MetadataState, command: RemoveMember):
 export function expelMember(target: Change, member: MemberRecord): void {
   if (member.running || member.mayReturn) takeDown(target, member, 'stopped')
   leaveQueues(target, member.id)
+  countStreamRestores(target)
   target.removeMember(target.state.members.get(member.id) ?? member)
   target.state.proposers.forget(member.id, Number.POSITIVE_INFINITY)
   if (!member.isStandby) return

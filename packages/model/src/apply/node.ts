@@ -40,7 +40,12 @@ import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
-import { needsRestore, needsRestoreAfterTakeOver, restoring, wouldEmptyFormerReplicas } from '../state/sites/standby-restore.ts'
+import {
+  needsRestore,
+  needsRestoreAfterTakeOver,
+  restoring,
+  wouldEmptyFormerReplicas,
+} from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
@@ -232,7 +237,7 @@ function replaceRemovedLeader(target: Change, queue: QueueRecord, left: QueueRec
   const { syncSet, parted, formerGroupSize } = left
   const promoted = promote(
     state,
-    { ...queue, syncSet, parted, formerGroupSize, isRestoring: undefined },
+    { ...queue, syncSet, parted, formerGroupSize, isRestoring: undefined, restoreCause: undefined },
     { successor: nextLeader, index: target.index },
   )
   const inherited = { ...promoted, mirrors: without(promoted.mirrors, queue.leader) }

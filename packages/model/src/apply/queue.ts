@@ -254,6 +254,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     standby: standbyFor(state, { vhost, name, durable: isDurable(command) }),
     extraStandbys: undefined,
     isRestoring: undefined,
+    restoreCause: undefined,
     state: 'running',
     former: command.former && {
       ...command.former,

@@ -23,6 +23,7 @@ import type {
   CancelReason,
   FinishRebalance,
   FinishRestore,
+  ReportLogLoss,
   SetStandbyVhosts,
   StandbyUp,
   Switchover,
@@ -39,6 +40,7 @@ import {
   nodeFor,
   reassignStandbys,
 } from '../state/sites/standby-placement.ts'
+import { afterLogLoss, afterPromotion } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { resume, takeAllDown, takeDown } from './node.ts'
 
@@ -57,6 +59,7 @@ export function decideStandbyUp(state: MetadataState, command: StandbyUp): Decis
     const announced = { incarnation, host, clusterPort, amqpPort, version, featureFlags }
     target.replaceMember('memberChanged', { ...member, ...announced, returns: 0, hasMissedPromotion: undefined })
     state.proposers.forget(member.id, incarnation)
+    if (member.hasMissedPromotion === true) target.replaceSites({ ...state.sites, lostStreamsBefore: target.index })
   })
 }
 
@@ -101,8 +104,27 @@ export function decideFinishRestore(state: MetadataState, { uid, epoch }: Finish
   if (queue?.isRestoring !== true || queue.epoch !== epoch || !state.isRunning(queue.leader)) return keep()
 
   const keepsStandby = isCovered(state, queue) || (queue.extraStandbys?.diskCount ?? 0) > 0
-  const restored = { ...(keepsStandby ? queue : withStandbys(queue, [])), isRestoring: undefined }
+  const restored = {
+    ...(keepsStandby ? queue : withStandbys(queue, [])),
+    isRestoring: undefined,
+    restoreCause: undefined,
+  }
   return change((target) => target.replaceQueue(resume(state, restored, target.index)))
+}
+
+/** RESORT-9 */
+export function decideReportLogLoss(state: MetadataState, { node, incarnation }: ReportLogLoss): Decision {
+  const member = state.members.get(node)
+  if (member === undefined) return refuse({ kind: 'noSuchMember', node })
+  if (member.isStandby || incarnation <= member.incarnation) return keep()
+
+  return change((target) => {
+    if (member.running || member.mayReturn) takeDown(target, member, 'failed')
+    for (const queue of state.queuesNotAlone()) {
+      const changed = afterLogLoss(state, queue, node, target.index)
+      if (changed !== queue) target.replaceQueue(changed)
+    }
+  })
 }
 
 export function decideInvalidateStandbyLag(state: MetadataState): Decision {
@@ -158,7 +180,12 @@ export function completeSwitchover(target: Change): void {
 }
 
 /** SITE-4. `site` must be the standby site. */
-export function changePrimarySite(target: Change, site: string, mode: 'planned' | 'forced'): void {
+export function changePrimarySite(
+  target: Change,
+  site: string,
+  mode: 'planned' | 'forced',
+  unreachable: readonly NodeId[] = [],
+): void {
   const { state, index } = target
   const keepsCopies = state.featureFlags.has(WARREN_0_5.name)
   for (const member of keepsCopies ? [...state.members.values()] : []) {
@@ -185,13 +212,15 @@ export function changePrimarySite(target: Change, site: string, mode: 'planned' 
     switchover: undefined,
     rebalanceBegunAt: undefined,
     lastChange,
+    ...(keepsCopies && mode === 'forced' && { lostStreamsBefore: Number.MAX_SAFE_INTEGER }),
   })
 
   const primaries = state.memberIds('primary')
   for (const queue of state.queuesWhere(() => true)) {
-    const moved = inNewSite(state, queue, primaries, index)
-    const keepsDisks = keepsCopies && mode === 'planned'
-    target.putQueue(state.shared.record(keepsDisks ? withFormerReplicas(state, queue, moved) : moved))
+    let moved = inNewSite(state, queue, primaries, index)
+    if (keepsCopies && mode === 'planned') moved = withFormerReplicas(state, queue, moved)
+    if (keepsCopies && mode === 'forced') moved = afterPromotion(queue, moved, unreachable)
+    target.putQueue(state.shared.record(moved))
   }
 }
 
@@ -215,6 +244,7 @@ function inNewSite(state: MetadataState, queue: QueueRecord, primaries: readonly
     standby: isCovered(state, queue) ? queue.leader : undefined,
     extraStandbys: undefined,
     isRestoring: undefined,
+    restoreCause: undefined,
     mirrors: settledStandbysOf(queue).slice(1), // SITE-7: these replicas keep their messages.
     mirrorsChangedAt: index,
     syncSet: [leader],

@@ -1,14 +1,13 @@
 /** The losses of removing a member and of changing the primary site, as a dry run of their commands finds them. */
-import { fail, type Incarnation, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
-import type { Command } from '../schema/command.ts'
+import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import type { DomainError } from '../schema/domain-error.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, replicasMin } from '../schema/quorum.ts'
 import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
 import { settledStandbysOf } from '../standby/standby-replicas.ts'
-import type { MetadataState } from '../state/state.ts'
 import type { DryRunPart, DryRunScript } from './dry-run.ts'
+import { promotion, switchover } from './site-scripts.ts'
 
 interface Metadata {
   dryRun(script: DryRunScript): Iterable<DryRunPart>
@@ -96,34 +95,5 @@ export function previewPromotion(
   node: NodeId,
   nextSlice: NextSlice,
 ): Promise<Result<SiteChangePreview, DomainError>> {
-  function* promotion(copy: MetadataState): Iterable<Command> {
-    const lineage = (copy.lineage === 1 ? 2 : 1) as Lineage // Any other lineage has the same effects.
-    yield { kind: 'startLineage', lineage, node, forgotten: [], promotesSite: true }
-    yield* startsOfPrimaryNodes(copy)
-  }
-  return preview(metadata, promotion, SITE_CHANGE_TESTS, nextSlice)
-}
-
-function* switchover(copy: MetadataState): Iterable<Command> {
-  yield { kind: 'beginSwitchover' }
-  const begunAt = copy.sites.switchover?.begunAt ?? 0
-  yield { kind: 'advanceSwitchover', begunAt, step: 'pause' }
-
-  // The leader of an auto-delete queue may propose this when the pause has disconnected the last consumer.
-  for (const { vhost, name, epoch, state } of copy.queuesWhere(({ known }) => known.autoDelete && known.durable)) {
-    if (state === 'running') yield { kind: 'deleteQueue', vhost, name, epoch, force: false }
-  }
-
-  yield { kind: 'advanceSwitchover', begunAt, step: 'finish' }
-  yield* startsOfPrimaryNodes(copy)
-}
-
-function* startsOfPrimaryNodes(copy: MetadataState): Iterable<Command> {
-  const featureFlags = [...copy.featureFlags]
-  for (const member of [...copy.members.values()]) {
-    if (member.isStandby || member.running) continue
-    const { id: node, host, clusterPort, amqpPort, version } = member
-    const incarnation = (member.incarnation + 1) as Incarnation
-    yield { kind: 'nodeUp', node, incarnation, host, clusterPort, amqpPort, version, featureFlags, reachableNodes: [] }
-  }
+  return preview(metadata, (copy) => promotion(copy, node, []), SITE_CHANGE_TESTS, nextSlice)
 }

@@ -228,6 +228,7 @@ const READERS: Readers = {
       ...(takesOver ? { takesOver } : {}),
       ...(promotesSite === true ? { promotesSite } : {}),
       ...(knownPromotions === 0 ? {} : { knownPromotions }),
+      ...(message.unreachable.length === 0 ? {} : { unreachable: message.unreachable as NodeId[] }),
       ...readApart(apart),
     }
   },
@@ -243,6 +244,10 @@ const READERS: Readers = {
     const { begunAt } = embedded<'FinishRebalance'>(command.finishRebalance)
     return { kind: 'finishRebalance', begunAt: wireInteger(begunAt) }
   },
+  reportLogLoss: (command) => ({
+    kind: 'reportLogLoss',
+    ...readNode(embedded<'NodeIncarnation'>(command.reportLogLoss)),
+  }),
   finishRestore(command) {
     const { uid, epoch } = embedded<'FinishRestore'>(command.finishRestore)
     return { kind: 'finishRestore', uid: wireInteger(uid) as QueueUid, epoch: wireInteger(epoch) as Epoch }

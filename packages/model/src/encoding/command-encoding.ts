@@ -42,8 +42,8 @@ const WRITERS: Writers = {
   nodeReturned: (command) => ({ nodeReturned: command }),
   setDraining: (command) => ({ setDraining: command }),
   setFailureDomain: ({ node, zone = null, machine = null }) => ({ setFailureDomain: { node, zone, machine } }),
-  startLineage: ({ forgotten, apart = [], ...command }) => ({
-    startLineage: { ...command, forgotten: [...forgotten], apart: [...apart] },
+  startLineage: ({ forgotten, apart = [], unreachable = [], ...command }) => ({
+    startLineage: { ...command, forgotten: [...forgotten], apart: [...apart], unreachable: [...unreachable] },
   }),
   renameMember: (command) => ({ renameMember: command }),
   growSyncSet: (command) => ({ growSyncSet: command }),
@@ -70,6 +70,7 @@ const WRITERS: Writers = {
   standbyUp: (command) => ({ standbyUp: { ...command, featureFlags: [...command.featureFlags] } }),
   setStandbyVhosts: ({ vhosts }) => ({ setStandbyVhosts: writeStandbyVhosts(vhosts) }),
   finishRebalance: (command) => ({ finishRebalance: command }),
+  reportLogLoss: (command) => ({ reportLogLoss: command }),
   finishRestore: (command) => ({ finishRestore: command }),
   invalidateStandbyLag: () => ({ invalidateStandbyLag: {} }),
   rebalanceStandby: () => ({ rebalanceStandby: {} }),

@@ -41,6 +41,7 @@ import type {
 } from '../schema/record.ts'
 import { DEFAULT_SITE } from '../schema/sites/site.ts'
 import type { MetadataState } from '../state/state.ts'
+import { readRestoreCause, writeRestoreCause } from './site-encoding.ts'
 import { bytesToTable, embedded, MalformedError, type Read, tableToBytes, type Written, wireInteger } from './wire.ts'
 
 export function writeMember(member: MemberRecord): Written<'Member'> {
@@ -135,6 +136,7 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     standby: queue.standby ?? null,
     extraStandbys: queue.extraStandbys === undefined ? null : writeExtraStandbys(queue.extraStandbys),
     isRestoring: queue.isRestoring ?? null,
+    restoreCause: queue.restoreCause === undefined ? null : writeRestoreCause(queue.restoreCause),
     down: queue.state === 'down',
     policy: queue.policy ?? null,
     operatorPolicy: queue.operatorPolicy ?? null,
@@ -205,6 +207,8 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
         ? undefined
         : readExtraStandbys(embedded<'ExtraStandbys'>(message.extraStandbys), state),
     isRestoring: message.isRestoring === true ? true : undefined,
+    restoreCause:
+      message.restoreCause == null ? undefined : readRestoreCause(embedded<'RestoreCause'>(message.restoreCause)),
     state: message.down ? 'down' : 'running',
     former: message.former == null ? undefined : readFormer(embedded<'FormerQueue'>(message.former)),
     move: message.move == null ? undefined : readMove(embedded<'ReplicaMove'>(message.move), state),

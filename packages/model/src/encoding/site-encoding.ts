@@ -1,5 +1,6 @@
 /** Converts the state of the sites, and their commands, to and from protobuf messages. */
-import type { VhostName } from '@warren/kernel'
+import type { NodeId, VhostName } from '@warren/kernel'
+import type { RestoreCause } from '../schema/record.ts'
 import {
   type AdvanceSwitchover,
   type BeginSwitchover,
@@ -18,6 +19,8 @@ export function writeSites(sites: SitesRecord): Written<'Sites'> {
     vhosts: writeStandbyVhosts(vhosts),
     assignedAt,
     rebalanceBegunAt: sites.rebalanceBegunAt ?? null,
+    streamRestores: sites.streamRestores ?? null,
+    lostStreamsBefore: sites.lostStreamsBefore ?? null,
     switchoverBegunAt: switchover?.begunAt ?? null,
     isPaused: switchover?.phase === 'paused',
     isForced: switchover?.isForced === true,
@@ -49,6 +52,8 @@ export function readSites(message: Read<'Sites'>): SitesRecord {
     vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(message.vhosts)),
     assignedAt: wireInteger(message.assignedAt),
     ...(message.rebalanceBegunAt != null && { rebalanceBegunAt: wireInteger(message.rebalanceBegunAt) }),
+    ...(message.streamRestores != null && { streamRestores: wireInteger(message.streamRestores) }),
+    ...(message.lostStreamsBefore != null && { lostStreamsBefore: wireInteger(message.lostStreamsBefore) }),
     switchover: switchoverBegunAt == null ? undefined : { begunAt: wireInteger(switchoverBegunAt), phase, isForced },
     cancelled:
       cancelledBegunAt == null
@@ -64,6 +69,14 @@ export function writeStandbyVhosts(vhosts: readonly VhostName[] | undefined): Wr
 
 export function readStandbyVhosts({ isSelection, names }: Read<'StandbyVhosts'>): readonly VhostName[] | undefined {
   return isSelection ? (names as VhostName[]) : undefined
+}
+
+export function writeRestoreCause(cause: RestoreCause): Written<'RestoreCause'> {
+  return { isLogLoss: cause.kind === 'logLoss', replicas: cause.kind === 'promotion' ? [...cause.replicas] : [] }
+}
+
+export function readRestoreCause({ isLogLoss, replicas }: Read<'RestoreCause'>): RestoreCause {
+  return isLogLoss ? { kind: 'logLoss' } : { kind: 'promotion', replicas: replicas as NodeId[] }
 }
 
 export function readAdvanceSwitchover(message: Read<'AdvanceSwitchover'>): AdvanceSwitchover {

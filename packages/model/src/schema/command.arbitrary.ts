@@ -262,6 +262,7 @@ const siteCommands: fc.Arbitrary<Command>[] = [
     vhosts: fc.option(fc.array(vhosts, { maxLength: 2 }), { nil: undefined }),
   }),
   fc.record({ kind: fc.constant('finishRebalance' as const), begunAt: uids }),
+  fc.record({ kind: fc.constant('reportLogLoss' as const), node: nodes, incarnation: fc.integer({ min: 1, max: 4 }) }),
   fc.record({ kind: fc.constant('finishRestore' as const), uid: uids, epoch: fc.integer({ min: 1, max: 4 }) }),
   fc.constantFrom<Command>({ kind: 'rebalanceStandby' }, { kind: 'invalidateStandbyLag' }, { kind: 'beginSwitchover' }),
   fc.record({
@@ -277,6 +278,7 @@ const siteCommands: fc.Arbitrary<Command>[] = [
       forgotten: [],
       promotesSite: true,
       ...(lineage % 3 === 0 && { knownPromotions: lineage / 3 }),
+      ...(lineage % 4 === 0 && { unreachable: [hare] }),
     }),
   ),
 ]

@@ -335,6 +335,8 @@ export interface StartLineage {
   readonly promotesSite?: true
   /** Only with `promotesSite`: the promotions that the node knows of, if they are more than its history has. */
   readonly knownPromotions?: number
+  /** Only with `promotesSite`: the members of the site that did not respond (RESORT-10). */
+  readonly unreachable?: readonly NodeId[]
   /** The disc members that may continue in another lineage, with their incarnations. */
   readonly apart?: readonly NodeIncarnation[]
 }

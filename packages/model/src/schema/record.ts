@@ -235,6 +235,8 @@ export interface QueueRecord {
   readonly extraStandbys: ExtraStandbys | undefined
   /** The queue is down until its leader has fetched the standby site's copy. See state/sites/standby-restore.ts. */
   readonly isRestoring: true | undefined
+  /** Only with `isRestoring`. Undefined if an operator's command has left the queue without a complete replica. */
+  readonly restoreCause: RestoreCause | undefined
   /** `down`: its leader's node is not running and no synchronised mirror could take over. */
   readonly state: 'running' | 'down'
   /** Undefined if the queue was never changed in place. */
@@ -253,6 +255,11 @@ export interface QueueRecord {
   /** Undefined for other types, and for a quorum queue that is unchanged since before the flag `warren_0.4.0`. */
   readonly quorumDefaults: QuorumDefaults | undefined
 }
+
+/** See RESORT-9 and RESORT-10. `replicas` are the other former standby replicas, which are now in the primary site. */
+export type RestoreCause =
+  | { readonly kind: 'logLoss' }
+  | { readonly kind: 'promotion'; readonly replicas: readonly NodeId[] }
 
 export interface ExtraStandbys {
   readonly nodes: readonly NodeId[]

@@ -30,3 +30,14 @@ export function standbySourcesOf(
   if (queue.standby === undefined || !cluster.featureFlags.has(WARREN_0_5.name)) return []
   return standbysOf(queue).filter((node) => cluster.member(node)?.hasMissedPromotion !== true)
 }
+
+/** RESORT-10. The former standby replicas that the leader of a promoted queue waits for, without removed members. */
+export function promotedReplicasOf({ restoreCause, leader, mirrors, parted }: QueueRecord): readonly NodeId[] {
+  if (restoreCause?.kind !== 'promotion') return []
+  return restoreCause.replicas.filter((node) => node !== leader && (mirrors.includes(node) || parted.includes(node)))
+}
+
+/** Whether the queue's leader may fetch from this node's replica. */
+export function isRestoreSource(queue: QueueRecord | undefined, node: NodeId): boolean {
+  return queue !== undefined && (isStandbyOf(queue, node) || promotedReplicasOf(queue).includes(node))
+}

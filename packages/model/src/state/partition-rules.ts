@@ -63,6 +63,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
 
   bootstrap: 'transient',
   finishRebalance: 'transient',
+  reportLogLoss: 'transient',
   finishRestore: 'transient',
   invalidateStandbyLag: 'transient',
   startLineage: 'transient',

@@ -84,6 +84,7 @@ const LIMITS: Limits = {
   standbyUp: null,
   rebalanceStandby: null,
   finishRebalance: null,
+  reportLogLoss: null,
   finishRestore: null,
   invalidateStandbyLag: null,
   beginSwitchover: null,

@@ -9,6 +9,7 @@ import {
   type MemberRecord,
   type Metadata,
   previewRemoval,
+  promotedReplicasOf,
   type QueueRecord,
   type RemovalPreview,
   standbySourcesOf,
@@ -69,7 +70,7 @@ export function standbyWarnings(
   confirmedBeforeMs?: number,
 ): readonly string[] {
   const sourceOf = (queue: QueueRecord): string | undefined =>
-    standbySourcesOf(metadata, queue).map((node) => metadata.member(node)?.name)[0]
+    [...promotedReplicasOf(queue), ...standbySourcesOf(metadata, queue)].map((node) => metadata.member(node)?.name)[0]
   const warnings = restored.map((queue) => {
     const source = sourceOf(queue)
     return source === undefined

@@ -32,7 +32,7 @@ export type PromotionFacts = {
     /** The site has every message that was confirmed before this Unix time in milliseconds. Null if that is unknown. */
     readonly confirmed_before: number | null
     readonly unreachable_nodes: readonly string[]
-    /** The queues whose only copy is on an unreachable node. */
+    /** The queues whose new leader is an unreachable node. */
     readonly queues_down: number
     /** The durable queues that continue empty, because their vhosts are not covered. */
     readonly queues_empty: number

@@ -54,6 +54,7 @@ import { openFence, PartitionHandler, type PausableListeners } from './partition
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
 import { startStandby } from './standby/node-standby.ts'
 import { isRepublishingBlocked } from './standby/republish-alarms.ts'
+import { watchLogLoss } from './standby/start-restores.ts'
 import { nextTurn, sleep } from './waits.ts'
 
 /** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
@@ -353,6 +354,7 @@ async function openMessageLog(
     pause: () => nextTurn(timers),
     takeContent,
     nowMs: clock.wallMs(),
+    lossWatcher: watchLogLoss(service, self, log),
     onFailure,
   })
   onStop('message log', () => opened.log.close())

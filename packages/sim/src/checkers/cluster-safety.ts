@@ -31,6 +31,8 @@ export interface WatchedNode {
 }
 
 export class ClusterSafety {
+  /** The members that each promotion has reported as unreachable. */
+  readonly unreachableAtPromotion = new Map<Lineage, readonly string[]>()
   readonly tree: LineageTree
   readonly metadata: MetadataSafety
   /** How often a node with a full disk has applied an entry that it had not stored. */
@@ -138,7 +140,8 @@ export class ClusterSafety {
       if (entry.kind !== 'configuration' || entry.data.length === 0) continue
       const proposal = decodeProposal(entry.data)
       if (!proposal.ok || proposal.value.command.kind !== 'startLineage') continue
-      const { lineage, takesOver } = proposal.value.command
+      const { lineage, takesOver, unreachable } = proposal.value.command
+      if (unreachable !== undefined) this.unreachableAtPromotion.set(lineage, unreachable)
       if (!this.tree.has(lineage)) this.follows(node, lineage)
       if (lineage !== this.lineageOf(node) || this.tree.makerOf(lineage, entry.index) === lineage) continue
       const terms = new Map<number, number>()

@@ -50,7 +50,7 @@ test('the queues of a forgotten node continue with the copies of the standby sit
 
   const { uid, leader } = recordOf(scenario, 'single')
   const { log } = nodeOf(scenario, leader).application.directory.streams.leaderService(uid).leader
-  expect(log.endOffset, 'OFFSETGAP-1').toBe(10 ** 12 + 1)
+  expect(log.endOffset, 'OFFSETGAP-1').toBe(5 * 10 ** 11 + 1)
 
   // The standby site follows the restored queues.
   await scenario.cluster.pass(3_000)

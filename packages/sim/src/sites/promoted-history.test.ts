@@ -88,20 +88,51 @@ test('a consumer that resumes after the lost messages receives all new ones (OFF
   const { cluster, east, west } = scenario
   await scenario.declare(east[0], 'empty', TYPES.stream)
   await cluster.pass(2_000)
-  await scenario.loseEast(() => scenario.publish(east[0], 'empty', bodies('lost', 5)))
+  await scenario.loseEast(async () => {
+    for (const stream of ['later', 'merged']) await scenario.declare(east[0], stream, TYPES.stream)
+    for (const stream of ['empty', 'later', 'merged']) await scenario.publish(east[0], stream, bodies('lost', 5))
+  })
   await scenario.declare(west[0], 'later', TYPES.stream)
   for (const stream of ['stream', 'empty', 'later']) await scenario.publish(west[0], stream, bodies('new', 2))
 
   const resumed = (node, stream, offset) => offsetsRead(scenario, node, stream, { 'x-stream-offset': offset })
   for (const node of west) expect(await resumed(node, 'stream', 25)).toEqual([STEP, STEP + 1])
   expect(await resumed(west[0], 'empty', 5), 'a stream of which the standby had nothing').toEqual([STEP, STEP + 1])
-  expect(await resumed(west[0], 'later', 0), 'a stream of the promoted site').toEqual([0, 1])
+  expect(await resumed(west[0], 'later', 5), 'a stream that the standby never knew (OFFSETGAP-4)').toEqual([
+    STEP,
+    STEP + 1,
+  ])
 
   await scenario.bringBack(east)
+  await scenario.declare(west[0], 'fresh', TYPES.stream)
+  for (const stream of ['merged', 'fresh']) await scenario.publish(west[0], stream, ['new'])
+  expect(await resumed(west[0], 'merged', 5), 'a stream that has returned with the old site').toEqual([STEP])
+  expect(await resumed(west[0], 'fresh', 0), 'a stream that no lost site can have had').toEqual([0])
   for (const node of west) node.crash()
   await scenario.promote(east)
   await scenario.publish(east[0], 'stream', ['newest'])
   expect(await resumed(east[0], 'stream', 19), 'after a second promotion').toEqual([19, STEP, STEP + 1, 2 * STEP])
+})
+
+test('a promotion skips the offsets of a restore whose messages the standby has not received (OFFSETGAP-3)', async () => {
+  const scenario = await Scenario.withSites()
+  const { cluster, east, west } = scenario
+  await scenario.declare(east[0], 'single', { ...TYPES.stream, 'x-initial-cluster-size': 1 })
+  await scenario.publish(east[0], 'single', ['first'])
+  await cluster.pass(3_000)
+  east[0].break()
+  cluster.forget(east[0], () => {})
+  const isRestored = ({ leader, state }) => leader !== east[0].id && state === 'running'
+  await cluster.until('the stream is restored', WAIT_MS, () => isRestored(cluster.newestMetadata.queue('/', 'single')))
+  cluster.cutSites()
+  await cluster.pass(500)
+  await scenario.publish(east[1], 'single', ['lost'])
+  const [, lost] = await offsetsRead(scenario, east[1], 'single', { 'x-stream-offset': 0 })
+
+  for (const node of east) node.crash()
+  await scenario.promote(west)
+  await scenario.publish(west[0], 'single', ['new'])
+  expect(await offsetsRead(scenario, west[0], 'single', { 'x-stream-offset': lost + 1 })).toEqual([lost + STEP])
 })
 
 test('the skipped offsets count neither as messages, nor as lag, nor as missed (OFFSETGAP-2)', async () => {

@@ -41,6 +41,8 @@ export class NodeRemovals {
         return this.#replaceStandbyNode()
       case 'newPrimary':
         return this.#removeAfterSwitchover()
+      case 'logFiles':
+        return this.#removeLogFiles()
       default:
         return assertNever(node)
     }
@@ -78,6 +80,24 @@ export class NodeRemovals {
     losses.probe.ledger.allowLoss(
       ({ queue, confirmedMs }) => names.includes(queue.name) && confirmedMs >= copiedUntilMs,
     )
+  }
+
+  /** RESORT-9. The standby site has every message, so none may be lost, whichever nodes restart with that node. */
+  async #removeLogFiles(): Promise<void> {
+    const { world, cluster, sites, faults, operator, losses } = this.#dependencies
+    await losses.probe.publish(sites.primary)
+    const publishedMs = world.nowMs
+    await cluster.poll(
+      'the standby site has the messages',
+      SWITCHOVER_MS_MAX,
+      () => operator.copiedUntilMs > publishedMs,
+    )
+
+    const node = present(world.pick(sites.primary), 'a site has nodes')
+    const stopped = world.chance(0.5) ? sites.primary : [node]
+    for (const each of stopped) faults.breakNode(each)
+    node.disk.lose('messages')
+    for (const each of stopped) each.startForCommand(async () => each.startApp())
   }
 
   async #replaceStandbyNode(): Promise<void> {

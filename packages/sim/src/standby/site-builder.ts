@@ -14,7 +14,7 @@ export class SiteBuilder {
   readonly #cluster: SimCluster
   readonly #sites: Sites
   readonly #siteCheck: SiteCheck
-  readonly #safety: ClusterSafety
+  readonly safety: ClusterSafety
   readonly #onStandby: (host: SimBroker) => void
   /** Otherwise the clocks differ by minutes, and the times in dry runs promise little. */
   readonly #hasSynchronisedClocks: boolean
@@ -33,7 +33,7 @@ export class SiteBuilder {
     this.#cluster = cluster
     this.#sites = sites
     this.#siteCheck = siteCheck
-    this.#safety = safety
+    this.safety = safety
     this.#onStandby = onStandby
     this.#hasSynchronisedClocks = world.chance(0.7)
     cluster.control.onSend = (from, _to, message) => {
@@ -61,7 +61,7 @@ export class SiteBuilder {
   }
 
   #start(name: string, site: string, role: MemberRole): void {
-    const watch = new RaftWatch(name, this.#safety, () => node)
+    const watch = new RaftWatch(name, this.safety, () => node)
     const seed = () => this.#world.pick(this.#sites.all.filter(({ isServing }) => isServing))?.peer
     const node: SimNode = this.#cluster.add(name, {
       role,

@@ -8,6 +8,7 @@
  */
 import type { PromotionReport } from '@warren/cluster'
 import { assertNever } from '@warren/kernel'
+import type { Metadata } from '@warren/model'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -111,7 +112,7 @@ export class StandbyRun {
       rate: 'low',
     }
     this.#applications = new Applications(sites, this.#context)
-    history.onTenure = (tenure) => this.#primaryChanged(tenure)
+    history.onTenure = (tenure, metadata) => this.#primaryChanged(tenure, metadata)
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
@@ -192,7 +193,7 @@ export class StandbyRun {
     host.directory.standby.replicas.capacity.resources = () => TIGHT_DISK
   }
 
-  #primaryChanged({ promotion }: Tenure): void {
+  #primaryChanged({ promotion }: Tenure, metadata: Metadata): void {
     const { counts } = this.#operator
     this.#faults.rolesChanged()
     if (promotion === undefined) counts.switchovers += 1
@@ -200,7 +201,8 @@ export class StandbyRun {
       counts.promotions += 1
       if (promotion.completesSwitchover) counts.completingPromotions += 1
       if (promotion.copiedUntilMs < 0) counts.withoutLag += 1
-      this.#context.ledger.promoted(promotion, ({ id }) => this.#receipts.has(id))
+      const unreachable = this.#builder.safety.unreachableAtPromotion.get(metadata.lineage) ?? []
+      this.#context.ledger.promoted(promotion, ({ id }) => this.#receipts.has(id, metadata, unreachable))
     }
     this.#receipts.clear()
   }

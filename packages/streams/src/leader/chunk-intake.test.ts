@@ -25,6 +25,9 @@ function setUp() {
   const leader = {
     record: { vhost: '/' },
     log,
+    get nextOffset() {
+      return log.endOffset
+    },
     flush: vi.fn(),
     whenCommitted: (committed) => waiting.push({ committed, chunks: chunks.length }),
     append(builder) {

@@ -31,7 +31,6 @@ import { KeyWatches } from '../salvage/key-watches.ts'
 import { ID_BYTES, type IdRun, idRun, idRunsEntry, lastId } from '../salvage/publisher-ids.ts'
 import { republishedState, withRun } from '../salvage/republished-runs.ts'
 import { SalvagedIds } from '../salvage/salvaged-ids.ts'
-import { nextOffsetOf } from './offset-gaps.ts'
 import { PublisherFence } from './publisher-fence.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
@@ -236,11 +235,11 @@ export class ChunkIntake {
   #addWatched(from: NodeId, batch: Batch, chunk: Buffer): void {
     const permitted = this.keyWatches.filter(from, batch, chunk) // WATCH-1
     if (permitted === undefined) return
-    const { uid, log } = this.#leader
-    const firstOffset = nextOffsetOf(log) + this.#records
+    const { uid } = this.#leader
+    const firstOffset = this.#leader.nextOffset + this.#records
     this.#addPart(permitted.batch, permitted.chunk)
 
-    const endOffset = nextOffsetOf(log) + this.#records
+    const endOffset = this.#leader.nextOffset + this.#records
     if (endOffset === firstOffset) return
     const name = republishedState(uid)
     this.#addTracking([
@@ -260,7 +259,7 @@ export class ChunkIntake {
       duplicates = isSalvaged ? this.#salvaged.takeSalvaged(batch) : this.#salvaged.takeOwn(batch)
       if (duplicates === chunkEntries(chunk)) return
       if (lastId(ids) > sequence) this.#ids.set(publisher, lastId(ids))
-      const firstOffset = nextOffsetOf(this.#leader.log) + this.#records
+      const firstOffset = this.#leader.nextOffset + this.#records
       this.#idRuns.push(idRun(publisher, firstOffset, ids.subarray(duplicates * ID_BYTES)))
     }
     this.#parts.push({ chunk, duplicates })

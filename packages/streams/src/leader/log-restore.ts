@@ -7,8 +7,8 @@
  */
 
 import { ChunkBuilder } from '@warren/codec'
-import { fail, type NodeId, ok } from '@warren/kernel'
-import { isStandbyOf, type QueueRecord } from '@warren/model'
+import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { historyPointOf, isRestoreSource, type Metadata, type QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import { type LogShape, NO_BYTES, type RestoreQuestion, shapeOf } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
@@ -33,7 +33,7 @@ interface SourceLog extends LogShape {
 export function answerRestore(node: StreamNode, replica: LocalReplica, question: RestoreQuestion, reply: Reply): void {
   const refuse = (text: string): void => reply(fail({ kind: 'unavailable', text }))
   const answer = async (): Promise<void> => {
-    if (!isStandbyOf(replica.record, node.nodeId)) return refuse('the node has no standby replica')
+    if (!isRestoreSource(replica.record, node.nodeId)) return refuse('the node has no standby replica')
     const log = await replica.open()
     if (question.kind === 'restoreShape') return reply(ok(shapeOf(log)))
     if (question.fromIndex < log.firstIndex) return reply(ok<BatchKind>('base'), (await log.base()).bytes)
@@ -97,14 +97,17 @@ export class LogRestore {
     const logs: SourceLog[] = []
     for (const node of sources) logs.push({ ...(await this.#ask<LogShape>(node, { kind: 'restoreShape' }))[0], node })
 
-    const [longest, ...others] = logs.sort((one, other) => other.endIndex - one.endIndex)
+    const isPromotion = this.#record.restoreCause?.kind === 'promotion'
+    const candidates = isPromotion ? inNewestEpoch(this.#node.metadata.metadata, log, logs) : logs
+    const [longest, ...others] = candidates.sort((one, other) => other.endIndex - one.endIndex)
     if (longest !== undefined)
       await this.#copy(
         log,
         longest,
         others.filter((other) => isPrefix(other, longest)),
       )
-    await this.#skipUsedOffsets(log)
+    if (!isPromotion) await this.#skipUsedOffsets(log) // After a promotion, the chunk of PROMOTED-1 has the floor.
+    await this.#sync(log)
   }
 
   async #copy(log: StreamLog, longest: SourceLog, others: readonly SourceLog[]): Promise<void> {
@@ -148,10 +151,9 @@ export class LogRestore {
     this.#ensureWanted()
     if (log.epochs.at(-1)?.epoch !== epoch) {
       const builder = new ChunkBuilder()
-      builder.track(offsetFloorEntry(log, this.#node.metadata.metadata.sites.promotions + 1))
+      builder.track(offsetFloorEntry(log, this.#node.metadata.metadata.sites, 'restore'))
       log.append(builder, epoch)
     }
-    await this.#sync(log)
   }
 
   async #ask<Value>(source: NodeId, question: RestoreQuestion): Promise<readonly [Value, Buffer]> {
@@ -176,6 +178,16 @@ export class LogRestore {
   #ensureWanted(): void {
     if (!this.#isWanted()) throw new Error('the restore has ended')
   }
+}
+
+/** RESORT-10. A log that ends in an earlier epoch is behind, even if it is longer. Epochs of a lost history do not count. */
+function inNewestEpoch(metadata: Metadata, own: StreamLog, logs: readonly SourceLog[]): SourceLog[] {
+  const lastBegunAt = ({ epochs }: Pick<LogShape, 'epochs'>): number => {
+    const starts = epochs.map(({ epoch }) => historyPointOf(epoch as QueueUid)) // Both have the same encoding.
+    return starts.findLast((start) => metadata.includes(start))?.index ?? 0
+  }
+  const newest = Math.max(...[own, ...logs].map(lastBegunAt))
+  return logs.filter((log) => lastBegunAt(log) === newest)
 }
 
 /** A former replica of the primary site can end with chunks that were never committed. */

@@ -5,24 +5,42 @@
  * OFFSETGAP-1 Before such a replica leads, it stores a floor above every offset that the former leader can have used. The
  * next message gets that offset. Until then the log's end stays the offset after its last message.
  * OFFSETGAP-2 The chunk that skips to the floor records the gap, so that counts of messages and lags can leave it out.
+ * OFFSETGAP-3 A log may have missed earlier floors, so each floor also exceeds those of all promotions and restores that the
+ * metadata has counted. A promotion takes one more step, for a restore that the promoted site's metadata has missed.
+ * OFFSETGAP-4 Until the old site has returned from a promotion, a new stream may replace one that only that site knew. Its
+ * first message therefore skips to the floor too.
  */
 import { mergeRanges, type OffsetRange } from '@warren/broker'
 import type { TrackingEntry } from '@warren/codec'
-import { INTERNAL_STREAM_STATES } from '@warren/model'
+import { historyPointOf, INTERNAL_STREAM_STATES, type Metadata, type QueueRecord } from '@warren/model'
 import type { StreamLog, StreamTracking } from '@warren/storage'
 
-/** Every gap is at least half of this: 58 days at 100,000 messages a second. Offsets have space for 4,500 steps. */
-const OFFSET_STEP = 10 ** 12
+/** Every gap is at least half of this: 29 days at 100,000 messages a second. Offsets have space for 9,000 steps. */
+const OFFSET_STEP = 5 * 10 ** 11
+const STEPS = { restore: 1, promotion: 2 } as const
 /** Each commit point carries the gaps. An older gap counts as messages until retention has passed it. */
 const GAPS_MAX = 64
 const { offsetFloor: FLOOR, offsetGaps: GAPS } = INTERNAL_STREAM_STATES
 
 type LogEnd = Pick<StreamLog, 'endOffset' | 'tracking'>
 
-/** OFFSETGAP-1. `promotions` is the cluster's count, which also covers a promotion that this log has missed. */
-export function offsetFloorEntry(log: LogEnd, promotions: number): TrackingEntry {
-  const step = Math.max(promotions, Math.round(nextOffsetOf(log) / OFFSET_STEP) + 1)
+/** OFFSETGAP-1 */
+export function offsetFloorEntry(log: LogEnd, sites: Metadata['sites'], cause: keyof typeof STEPS): TrackingEntry {
+  const step = Math.max(stepOf(sites), Math.round(nextOffsetOf(log) / OFFSET_STEP) + STEPS[cause])
   return { kind: 'state', name: FLOOR, value: String(step * OFFSET_STEP) }
+}
+
+/** OFFSETGAP-4. The offset of a stream's first message, unless its log has a floor. */
+export function firstOffsetOf(metadata: Metadata, { uid }: QueueRecord): number {
+  const { lostStreamsBefore } = metadata.sites
+  if (lostStreamsBefore === undefined) return 0 // No site was ever promoted.
+  const isOldNodeAway = [...metadata.standbyMembers()].some(({ hasMissedPromotion }) => hasMissedPromotion)
+  return isOldNodeAway || historyPointOf(uid).index < lostStreamsBefore ? stepOf(metadata.sites) * OFFSET_STEP : 0
+}
+
+/** OFFSETGAP-3 */
+function stepOf({ promotions, streamRestores = 0 }: Metadata['sites']): number {
+  return promotions * STEPS.promotion + streamRestores * STEPS.restore
 }
 
 /** The offset of the next message. */
@@ -32,8 +50,8 @@ export function nextOffsetOf({ endOffset, tracking }: LogEnd): number {
 }
 
 /** OFFSETGAP-2. The entry for the chunk that skips to the floor. */
-export function gapEntry(log: LogEnd): TrackingEntry {
-  const gaps = [...(gapsOf(log.tracking) ?? []), [log.endOffset, nextOffsetOf(log)]].slice(-GAPS_MAX)
+export function gapEntry(log: LogEnd, floor = nextOffsetOf(log)): TrackingEntry {
+  const gaps = [...(gapsOf(log.tracking) ?? []), [log.endOffset, floor]].slice(-GAPS_MAX)
   return { kind: 'state', name: GAPS, value: gaps.map((gap) => gap.join('-')).join(' ') }
 }
 

@@ -39,7 +39,7 @@ import type { StreamNode } from '../replica/stream-node.ts'
 import { PreparedParts } from '../standby/prepared-parts.ts'
 import type { StandbyMarks } from '../standby/standby-marks.ts'
 import { DamageRescue } from './damage-rescue.ts'
-import { gapEntry, gapsOf, nextOffsetOf } from './offset-gaps.ts'
+import { firstOffsetOf, gapEntry, gapsOf, nextOffsetOf } from './offset-gaps.ts'
 import { type CatchUpTurns, ReplicaFeed } from './replica-feed.ts'
 import { StandbyFeed } from './standby-feed.ts'
 
@@ -67,6 +67,7 @@ export class StreamLeader {
   readonly #node: StreamNode
   readonly #options: LeaderOptions
   readonly #epochId: number
+  readonly #firstOffset: number
   readonly #feeds = new Map<NodeId, ReplicaFeed>()
   readonly #changes: SyncSetChanges
   readonly #rescue: DamageRescue
@@ -87,6 +88,7 @@ export class StreamLeader {
     this.uid = record.uid
     this.epoch = record.epoch
     this.#epochId = epochIdOf(record)
+    this.#firstOffset = firstOffsetOf(node.metadata.metadata, record)
     this.#changes = new SyncSetChanges(this, proposeWith(node.metadata), () => this.#advance())
     this.#rescue = new DamageRescue(node, this, this.#feeds)
 
@@ -107,6 +109,12 @@ export class StreamLeader {
   /** For `SyncSetChanges`: the index up to which the node's replica is synced. The local log is awaited separately. */
   reachedBy(node: NodeId): number {
     return node === this.record.leader ? Number.POSITIVE_INFINITY : (this.#feeds.get(node)?.acknowledged ?? 0)
+  }
+
+  /** The offset of the next message (OFFSETGAP-1, OFFSETGAP-4). */
+  get nextOffset(): number {
+    const offset = nextOffsetOf(this.log)
+    return offset === 0 ? this.#firstOffset : offset
   }
 
   /** STREAM-9. The replicas of an empty log create their files before they report. */
@@ -148,9 +156,9 @@ export class StreamLeader {
 
   /** Seals the builder's content as the next chunk. Call `flush` after the last chunk of the turn. */
   append(builder: ChunkBuilder): void {
-    if (builder.records > 0 && nextOffsetOf(this.log) > this.log.endOffset) {
-      builder.track(gapEntry(this.log)) // OFFSETGAP-2
-      this.appendRestored(builder, nextOffsetOf(this.log), Math.floor(this.#node.clock.wallMs()))
+    if (builder.records > 0 && this.nextOffset > this.log.endOffset) {
+      builder.track(gapEntry(this.log, this.nextOffset)) // OFFSETGAP-2
+      this.appendRestored(builder, this.nextOffset, Math.floor(this.#node.clock.wallMs()))
       return
     }
 

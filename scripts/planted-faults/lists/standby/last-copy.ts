@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const MODEL_TEST = 'packages/model/src/state/sites/standby-restore.test.ts'
 const NODES_TEST = 'packages/sim/src/sites/last-copy.test.ts'
+const LEADER_TEST = 'packages/sim/src/sites/incomplete-leader.test.ts'
 const DAMAGE_TEST = 'packages/sim/src/sites/damaged-standby.test.ts'
 const PLAN_TEST = 'packages/standby/src/switchover/switchover-plan.test.ts'
 
@@ -19,6 +20,11 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('model/src/apply/site.ts', MODEL_TEST, {
     'switchover-drops-former-mirrors': ["keepsCopies && mode === 'planned'", 'false', 'SITE-7'],
   }),
+  ...faultsOf('model/src/state/sites/standby-restore.ts', LEADER_TEST, {
+    'forced-leader-restores-nothing': ['!completeReplicas(queue).includes(node)', 'false', 'RESORT-8'],
+    'log-loss-restores-nothing': ['!complete.includes(node)', 'true', 'RESORT-9'],
+    'promotion-uses-one-replica': ['replicas.length === 0', 'true', 'RESORT-10'],
+  }),
   ...faultsOf('model/src/state/placement.ts', MODEL_TEST, {
     'listed-nodes-leave-no-mirror': ['if (isOfThisSite ||', 'if (true ||', 'PLACE-13'],
   }),
@@ -27,7 +33,7 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsOf('broker/src/queues/standby/fetching/replica-restore.ts', NODES_TEST, {
     'restore-ends-after-one-answer': ['wanted = rest', 'wanted = rest.without(rest)', 'RESORT-3'],
-    'restore-omits-the-notes': ['await this.#replaceNotes(furthest)', '{}', 'RESORT-3'],
+    'restore-omits-the-notes': ['await this.#takeNotes(furthest)', '{}', 'RESORT-3'],
   }),
   ...faultsOf('streams/src/leader/log-restore.ts', NODES_TEST, {
     'stream-restore-ends-after-one-batch': ['while (log.endIndex < longest', 'if (log.endIndex < longest', 'RESORT-5'],

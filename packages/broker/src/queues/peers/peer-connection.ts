@@ -82,8 +82,8 @@ export interface MirrorRecords extends LocatesReplicated {
 
 /** Handles the records between a primary node and a standby member. */
 export interface StandbyRecords extends Omit<MirrorRecords, keyof LocatesReplicated> {
-  /** True if the peer's replication sessions concern standby replicas, and not mirrors. */
-  handlesSessionsOf(peer: NodeId): boolean
+  /** True if this record of a replication session concerns a standby replica or a restore, and not a mirror. */
+  handlesSessionsOf(peer: NodeId, buffer: Buffer, start: number): boolean
 }
 
 export class PeerConnection implements PeerLaneListener, TurnMember {
@@ -179,7 +179,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const { mirrors, standby } = this.#options
     const { peer } = this.lane
     if (isMirrorKind(kind))
-      return (standby.handlesSessionsOf(peer) ? standby : mirrors).record(peer, kind, buffer, start, end)
+      return (standby.handlesSessionsOf(peer, buffer, start) ? standby : mirrors).record(peer, kind, buffer, start, end)
     if (isStandbyKind(kind)) return standby.record(peer, kind, buffer, start, end)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {

@@ -66,8 +66,8 @@ export class QueueStandby implements StandbyRecords, StandbyStore {
   }
 
   /** Hot. */
-  handlesSessionsOf(peer: NodeId): boolean {
-    return this.replicas.isStandby || this.feeds.feedOf(peer) !== undefined
+  handlesSessionsOf(peer: NodeId, buffer: Buffer, start: number): boolean {
+    return this.replicas.isStandby || this.feeds.feedOf(peer) !== undefined || this.#client.awaits(peer, buffer, start)
   }
 
   record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean {

@@ -12,7 +12,7 @@
  */
 import { readU32, readU64 } from '@warren/codec'
 import { type Clock, type Epoch, type LogIndex, type NodeId, present, type QueueUid, WORK } from '@warren/kernel'
-import { isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { isRestoreSource, isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { readProducerNote } from '@warren/queue'
 import type { LogVerification, MessageLog } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
@@ -142,11 +142,11 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     return present(replicas.awake(copy.uid), 'a copy is forgotten before its replica is dropped')
   }
 
-  /** This node's standby replica of the queue, also if it has had no session since the start. */
+  /** This node's replica for a leader's fetch, also if it has had no session since the start. */
   find(uid: QueueUid): Replica | undefined {
     const { nodeId, metadata, registry } = this.#options
     const record = metadata.metadata.queueByUid(uid)
-    if (record === undefined || !isStandbyOf(record, nodeId) || isStream(record)) return undefined
+    if (record === undefined || !isRestoreSource(record, nodeId) || isStream(record)) return undefined
 
     const copy = this.#copies.get(uid)
     return copy === undefined ? registry().hold(record) : this.replicaOf(copy)

@@ -69,6 +69,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'invalidateStandbyLag',
   'finishRebalance',
   'finishRestore',
+  'reportLogLoss',
   'growSyncSet',
   'shrinkSyncSet',
   'startLineage',

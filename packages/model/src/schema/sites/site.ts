@@ -18,6 +18,13 @@ export interface SitesRecord {
   readonly assignedAt: number
   /** The Raft index of the latest `rebalanceStandby`, until its replicas have moved. */
   readonly rebalanceBegunAt?: number | undefined
+  /** The number of commands that have begun the restore of a stream (OFFSETGAP-3). */
+  readonly streamRestores?: number
+  /**
+   * A stream that was declared before this Raft index may replace one that only a lost site had (OFFSETGAP-4). It is the
+   * index of that site's latest return, or the largest integer if no node has returned.
+   */
+  readonly lostStreamsBefore?: number
   /** The planned switchover that is in progress. */
   readonly switchover: Switchover | undefined
   /** The latest switchover, if it was cancelled. */
@@ -109,6 +116,13 @@ export interface FinishRestore {
   readonly epoch: Epoch
 }
 
+/** Proposed by a starting node whose message log has lost data, before it announces this incarnation (RESORT-9). */
+export interface ReportLogLoss {
+  readonly kind: 'reportLogLoss'
+  readonly node: NodeId
+  readonly incarnation: Incarnation
+}
+
 /** Proposed by a standby member before it discards a replica, which then needs a first copy again (`assignedAt`). */
 export interface InvalidateStandbyLag {
   readonly kind: 'invalidateStandbyLag'
@@ -139,6 +153,7 @@ export type SiteCommand =
   | RebalanceStandby
   | FinishRebalance
   | FinishRestore
+  | ReportLogLoss
   | InvalidateStandbyLag
   | BeginSwitchover
   | AdvanceSwitchover

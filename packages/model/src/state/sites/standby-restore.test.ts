@@ -108,6 +108,20 @@ test.each([
   expect(replica.queue('quorum')).toMatchObject({ leader: node, isRestoring, state: isRestoring ? 'down' : 'running' })
 })
 
+test('after a log loss, a queue waits for a complete replica, and is restored only without one (RESORT-9)', () => {
+  const losesLog = (node) => ({ kind: 'reportLogLoss', node, incarnation: 2 })
+  const replica = twoSites([nodeDown(vole, 1), nodeDown(mole, 1), losesLog(hare), currentNodeUp(hare, 2)])
+  expect(replica.queue('classic')).toMatchObject({ leader: hare, state: 'down', isRestoring: true })
+  expect(replica.queue('quorum')).toMatchObject({ leader: mole, state: 'down', isRestoring: undefined })
+
+  replica.do(losesLog(mole))
+  expect(replica.queue('quorum')).toMatchObject({ leader: mole, restoreCause: { kind: 'logLoss' } })
+  expect([...Metadata.restore(replica.metadata.snapshot()).queues()]).toEqual([...replica.metadata.queues()])
+
+  replica.do(losesLog(hare))
+  expect(replica.metadata.member(hare).running, 'a late report is ignored').toBe(true)
+})
+
 test('a node of the old site is a source only once it has returned from a promotion', () => {
   const replica = twoSites([startLineage(wren, { promotesSite: true })])
   expect(standbySourcesOf(replica.metadata, replica.queue('classic'))).toEqual([])

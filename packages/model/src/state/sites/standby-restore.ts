@@ -6,17 +6,25 @@
  * RESORT-2 A restoring queue stays down, whichever nodes start or stop, until its leader reports that it has the standby
  * site's messages on disk. No session can therefore make a standby replica drop a message that the leader lacks.
  * RESORT-8 A queue is also restoring if a forced start gives it a leader that was not in sync.
+ * RESORT-9 A replica whose message log has lost data no longer counts as complete. Its queue waits for another complete
+ * replica, and is restoring if there is none. A stream has a log of its own, and its replicas save what a leader lacks.
+ * RESORT-10 A promoted queue with several standby replicas is restoring until its leader has the messages of all of them.
+ * It does not wait for a further replica whose node was unreachable at the promotion.
  */
 import { type NodeId, present } from '@warren/kernel'
 import { WARREN_0_5 } from '../../schema/feature-flags.ts'
+import { isStream } from '../../schema/queue-types.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
-import { nextEpoch, without } from '../placement.ts'
+import { promotedReplicasOf, standbysOf } from '../../standby/standby-replicas.ts'
+import type { Change } from '../change.ts'
+import { nextEpoch, promote, without } from '../placement.ts'
 import type { MetadataState } from '../state.ts'
 import { nodeFor } from './standby-placement.ts'
 
 /** RESORT-1. `left` is the queue without the replica of its leader, which is being removed. */
 export function needsRestore(state: MetadataState, left: QueueRecord): boolean {
+  if (promotedReplicasOf(left).length > 0) return true
   return hasStandbyCopy(state, left) && completeReplicas(left).length === 0 && state.memberIds('primary').length > 1
 }
 
@@ -40,7 +48,8 @@ export function restoring(
   index: number,
 ): QueueRecord {
   const isUseful = bestReplica !== undefined && (state.isRunning(bestReplica) || left.parted.includes(bestReplica))
-  const leader = inheritedMirror(state, left) ?? (isUseful ? bestReplica : emptyLeader(state, left, index))
+  const [promoted] = promotedReplicasOf(left) // RESORT-10
+  const leader = promoted ?? inheritedMirror(state, left) ?? (isUseful ? bestReplica : emptyLeader(state, left, index))
   return {
     ...left,
     ...nextEpoch(state, left, { successor: leader, index }),
@@ -50,7 +59,46 @@ export function restoring(
     state: 'down',
     move: undefined,
     isRestoring: true,
+    restoreCause: promoted === undefined ? undefined : left.restoreCause,
   }
+}
+
+/** RESORT-9. `node` must not be running. Returns the same record if the loss does not affect the queue. */
+export function afterLogLoss(state: MetadataState, queue: QueueRecord, node: NodeId, index: number): QueueRecord {
+  const complete = completeReplicas(queue)
+  if (queue.standby === undefined || queue.isRestoring === true || isStream(queue) || !complete.includes(node))
+    return queue
+
+  const [successor] = without(complete, node)
+  if (successor === undefined) {
+    const epochs = nextEpoch(state, queue, { successor: node, index })
+    return { ...queue, ...epochs, mirrorsChangedAt: index, isRestoring: true, restoreCause: { kind: 'logLoss' } }
+  }
+
+  const others = without(queue.syncSet, node)
+  const led = queue.leader === node ? promote(state, queue, { successor, index }) : queue
+  const syncSet = others.length > 0 ? others : [successor]
+  return { ...led, state: queue.state, syncSet, quorum: without(queue.quorum, node), mirrorsChangedAt: index }
+}
+
+/** RESORT-10. `moved` is the queue `before` in the promoted site. */
+export function afterPromotion(before: QueueRecord, moved: QueueRecord, unreachable: readonly NodeId[]): QueueRecord {
+  const replicas = standbysOf(before).filter((node) => node !== moved.leader && !unreachable.includes(node))
+  if (replicas.length === 0) return moved
+
+  // The target of a rebalance is no mirror. As a parted replica, it keeps its messages until the queue runs.
+  const parted = replicas.filter((node) => !moved.mirrors.includes(node))
+  return { ...moved, parted, isRestoring: true, restoreCause: { kind: 'promotion', replicas } }
+}
+
+/** OFFSETGAP-3. Call it after a step that may have begun restores. */
+export function countStreamRestores(target: Change): void {
+  const { state, index } = target
+  if (state.standbySite === undefined) return
+  const hasBegun = (queue: QueueRecord): boolean =>
+    queue.isRestoring === true && queue.mirrorsChangedAt === index && isStream(queue)
+  if (!state.queuesNotAlone().some(hasBegun)) return
+  target.replaceSites({ ...state.sites, streamRestores: (state.sites.streamRestores ?? 0) + 1 })
 }
 
 /** While the old site is away after a promotion, the oldest mirror may be a former standby replica with the only copy. */

@@ -4,6 +4,7 @@ import { type Clock, type Disk, errorMessage, type Log, type QueueUid, type Time
 import type { Salvager } from '@warren/salvage'
 import type { Broker } from '@warren/session'
 import { type PausableClients, type Readiness, Standby } from '@warren/standby'
+import { awaitPromotedQueues } from './start-restores.ts'
 
 const OPEN_AGAIN_MS = 1000
 const CLOSE_TEXT = 'the cluster is switching over to its other site'
@@ -26,10 +27,10 @@ interface NodeStandbyOptions {
   readonly log: Log
 }
 
-export function startStandby(options: NodeStandbyOptions): Promise<Standby> {
+export async function startStandby(options: NodeStandbyOptions): Promise<Standby> {
   const { self, metadata, broker, salvager, disk, clock, timers, log } = options
   const { scheduler } = broker.turn
-  return Standby.start({
+  const standby = await Standby.start({
     self: self.id,
     incarnation: self.incarnation,
     isStandby: metadata.isStandby,
@@ -46,6 +47,8 @@ export function startStandby(options: NodeStandbyOptions): Promise<Standby> {
     messageCount: (uid) => messageCount(broker, metadata, uid),
     nextSlice: () => scheduler.nextSlice(scheduler.broker),
   })
+  await awaitPromotedQueues(metadata, options)
+  return standby
 }
 
 async function readiness({ metadata, broker, clientListeners }: NodeStandbyOptions): Promise<Readiness> {

@@ -1,8 +1,8 @@
 /** Observes which messages of queues the standby members have on their disks, for SIM-STANDBY-2 and SIM-STANDBY-6. */
 import { NOTES } from '@warren/broker'
 import { readU64 } from '@warren/codec'
-import type { QueueUid } from '@warren/kernel'
-import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE } from '@warren/model'
+import type { NodeId, QueueUid } from '@warren/kernel'
+import { COMMIT_QUEUE, type Metadata, MQTT_RETAINED_QUEUE } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 
@@ -10,6 +10,8 @@ import type { SimBroker } from '../../cluster/sim-broker.ts'
 const MESSAGE_ID = /r\d+m\d+/
 
 interface Receipt {
+  readonly node: NodeId
+  readonly uid: QueueUid
   /** The log of a crashed node keeps the sequence that it had reported as durable. */
   readonly log: MessageLog
   readonly sequence: number
@@ -18,7 +20,7 @@ interface Receipt {
 export class Receipts {
   readonly counts = { copied: 0, deferred: 0, drops: 0 }
   /** By the id of the message. */
-  readonly #receipts = new Map<string, Receipt>()
+  readonly #receipts = new Map<string, readonly Receipt[]>()
   readonly #behindGaps = new Set<string>()
 
   /** Call it when the node has started as a standby member. */
@@ -50,9 +52,16 @@ export class Receipts {
     }
   }
 
-  has(id: string): boolean {
-    const receipt = this.#receipts.get(id)
-    return receipt !== undefined && receipt.sequence <= receipt.log.durableSequence
+  /**
+   * Whether a standby replica had the message on disk at the promotion that led to `metadata`. A replica on an `unreachable`
+   * member counts only if the queue waits for it as its leader (RESORT-10).
+   */
+  has(id: string, metadata: Metadata, unreachable: readonly string[]): boolean {
+    const isAvailable = ({ node, uid }: Receipt): boolean =>
+      !unreachable.includes(node) || metadata.queueByUid(uid)?.leader === node
+    return (this.#receipts.get(id) ?? []).some(
+      (receipt) => receipt.sequence <= receipt.log.durableSequence && isAvailable(receipt),
+    )
   }
 
   /** Whether the standby replica may have lacked an earlier message of the queue while it had this one. */
@@ -68,22 +77,23 @@ export class Receipts {
   #stored(host: SimBroker, uid: QueueUid, record: string): void {
     const log = host.messageLog
     const id = MESSAGE_ID.exec(record)?.[0]
-    const { name: queue, standby } = host.metadata().queueByUid(uid) ?? {}
+    const queue = host.metadata().queueByUid(uid)?.name
     // These queues hold a second copy of an MQTT message, and the parts of commits that may never be decided.
     if (id === undefined || queue === MQTT_RETAINED_QUEUE || queue === COMMIT_QUEUE) return
 
     this.counts.copied += 1
-    // After a switchover a queue can have further standby replicas (SITE-7), but a promotion continues with this one.
-    if (standby === host.id && !this.has(id)) this.#receipts.set(id, { log, sequence: log.appendedSequence })
+    const receipt = { node: host.id, uid, log, sequence: log.appendedSequence }
+    this.#receipts.set(id, [...(this.#receipts.get(id) ?? []), receipt])
     const hasGap = log.notesOf(uid).get(NOTES.standbyReceived)?.includes(' ') !== true // RECEIVED-1
     if (hasGap) this.#behindGaps.add(id)
   }
 
   #forgetUnprotected(log: MessageLog): void {
     this.counts.drops += 1
-    for (const [id, receipt] of this.#receipts) {
-      if (receipt.log !== log) continue
-      this.#receipts.delete(id)
+    for (const [id, receipts] of this.#receipts) {
+      const others = receipts.filter((receipt) => receipt.log !== log)
+      if (others.length === receipts.length) continue
+      this.#receipts.set(id, others)
       this.#behindGaps.add(id)
     }
   }

@@ -60,7 +60,7 @@ export class SiteHistory {
   lastFaultMs = Number.NEGATIVE_INFINITY
   current: Tenure
   /** Called when a node first applies a change of the primary site. */
-  onTenure: (tenure: Tenure) => void = () => {}
+  onTenure: (tenure: Tenure, metadata: Metadata) => void = () => {}
   /** Returns the lag that the operator was shown in the tenure that ends, as in `Promotion`. */
   takeReportedLag: () => number = () => Number.NEGATIVE_INFINITY
   readonly #world: World
@@ -75,7 +75,8 @@ export class SiteHistory {
   }
 
   /** The tenure that a node's metadata shows. Must be called with each state that a node applies. */
-  tenureOf({ sites }: Metadata): Tenure {
+  tenureOf(metadata: Metadata): Tenure {
+    const { sites } = metadata
     const key = keyOf(sites.lastChange)
     const known = this.#tenures.get(key)
     if (known !== undefined) return known
@@ -91,7 +92,7 @@ export class SiteHistory {
     this.#tenures.set(key, tenure)
     this.current = tenure
     this.transitions.open(this.#world.nowMs)
-    this.onTenure(tenure)
+    this.onTenure(tenure, metadata)
     return tenure
   }
 

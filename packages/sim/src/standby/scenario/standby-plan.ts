@@ -39,7 +39,8 @@ export interface Disaster {
 /** A node fails for good, and is removed. A `newPrimary` fails just after a switchover to its site. */
 export interface Removal {
   readonly kind: 'removal'
-  readonly node: 'primary' | 'standby' | 'newPrimary'
+  /** `logFiles`: a primary node stays a member, and only its message log is removed. */
+  readonly node: 'primary' | 'standby' | 'newPrimary' | 'logFiles'
 }
 
 export type Episode = Outage | Switchover | Disaster | Removal
@@ -101,7 +102,7 @@ export function drawStandbyPlan(world: World): StandbyPlan {
 
 /** The position of the site that must continue with one node less. Only the first episode removes a node. */
 function shrinkingSite([first]: readonly Episode[]): number | undefined {
-  if (first?.kind === 'removal') return { primary: 0, newPrimary: 1, standby: undefined }[first.node]
+  if (first?.kind === 'removal') return { primary: 0, newPrimary: 1, standby: undefined, logFiles: 0 }[first.node]
   return first?.kind === 'disaster' && first.lostNode !== undefined
     ? { old: 0, new: 1 }[first.lostNode.site]
     : undefined
@@ -149,7 +150,7 @@ function drawEpisodes(world: World, hasWork: boolean): readonly Episode[] {
   ]
   const storiesWithRemovals = [
     [removal('primary')],
-    [removal('primary')],
+    [removal('logFiles')],
     [removal('primary'), disaster],
     [removal('primary'), switchover],
     [removal('standby'), disaster],

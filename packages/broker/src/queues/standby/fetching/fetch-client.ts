@@ -69,6 +69,12 @@ export class FetchClient {
     return answer && wanted.without(new IndexRuns(Float64Array.of(0), Float64Array.of(answer.index + 1)))
   }
 
+  /** Hot. Whether a fetch is open for the record's queue and epoch. After a promotion, a primary node answers it. */
+  awaits(from: NodeId, buffer: Buffer, start: number): boolean {
+    const open = this.#open.get(from)
+    return open !== undefined && open.get(readU64(buffer, start) as QueueUid)?.epoch === readU32(buffer, start + 8)
+  }
+
   /** Hot. Returns false if the record is no part of an answer. */
   receive(from: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean {
     const uid = readU64(buffer, start) as QueueUid

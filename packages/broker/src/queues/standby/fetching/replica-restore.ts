@@ -3,7 +3,7 @@
  *
  * RESORT-3 The queue gets every message that this node or a standby replica has, under its old index, and so in its old
  * order. It gets the notes of the replica that has followed it furthest, but never of one that a rebalance still fills.
- * RESORT-4 Every message counts as delivered, and the queue claims no promoted index, because neither is known.
+ * RESORT-4 Every message counts as delivered. Only a promoted queue claims a promoted index: the highest of its replicas.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, EPOCH_INDEXES, type Log, type NodeId, type Timers } from '@warren/kernel'
@@ -14,7 +14,7 @@ import type { Turn } from '../../../turn.ts'
 import type { Replica } from '../../mirror/replica.ts'
 import { NOTES, type Note } from '../../notes/note-kinds.ts'
 import { inMirrorTime, requeueNotesPerSlice } from '../../notes/return-notes.ts'
-import { hasLengthLimit, siteChangeText } from '../../notes/standby-notes.ts'
+import { hasLengthLimit, readReceived, receivedAtSiteChange, siteChangeText } from '../../notes/standby-notes.ts'
 import { clockLeadMs } from '../../wire/standby-codec.ts'
 import type { FetchAnswer, FetchClient } from './fetch-client.ts'
 
@@ -54,19 +54,45 @@ export class ReplicaRestore {
     const copies: ListedCopy[] = []
     for (const source of sources) copies.push(await this.#list(source))
 
+    if (this.#record.restoreCause?.kind === 'promotion') await this.#mergePromoted(copies)
+    else await this.#restore(copies)
+    this.#logMissing(copies)
+
+    const { notes, lastIndex } = this.#replica()
+    if (hasLengthLimit(this.#record.settings)) notes.set(NOTES.exempt, String(lastIndex)) // RECEIVED-3
+    await this.#sync()
+  }
+
+  async #restore(copies: readonly ListedCopy[]): Promise<void> {
     // RESORT-3. The notes come first, because the fetched messages raise the last index by which they are chosen.
     const settled = copies.filter(({ source }) => source !== this.#record.extraStandbys?.movingTo)
     const [furthest] = settled.sort((one, other) => other.index - one.index)
-    if (furthest !== undefined && furthest.index >= this.#replica().lastIndex) await this.#replaceNotes(furthest)
+    if (furthest !== undefined) await this.#takeNotes(furthest)
     for (const copy of copies) await this.#copyMessages(copy)
-    this.#logMissing(copies)
+    this.#noteSiteChange(0, 0) // RESORT-4
+  }
 
-    // RESORT-4. The note of a site change also has new mirrors synchronised without an operator's command.
+  /** RESORT-10. The notes stay, because all standby replicas have been released alike. */
+  async #mergePromoted(copies: readonly ListedCopy[]): Promise<void> {
+    // RECEIVED-1. The own index is fixed first, because each fetched message would raise it, even beyond a hole.
+    const begunAt = this.#dependencies.metadata.metadata.sites.lastChange?.begunAt ?? 0
     const { notes, lastIndex } = this.#replica()
+    let receivedIndex = Math.max(readReceived(notes, lastIndex).index, receivedAtSiteChange(notes, begunAt))
+    this.#noteSiteChange(begunAt, receivedIndex)
+
+    for (const copy of copies) await this.#copyMessages(copy)
+    const stored = this.#replica().storedRuns()
+    for (const copy of copies.filter(({ runs }) => runs.without(stored).size === 0)) {
+      receivedIndex = Math.max(receivedIndex, readReceived(new Map(copy.notes), copy.index).index)
+    }
+    this.#noteSiteChange(begunAt, receivedIndex)
+  }
+
+  /** RECEIVED-2. The note also has new mirrors synchronised without an operator's command. */
+  #noteSiteChange(begunAt: number, receivedIndex: number): void {
+    const { notes } = this.#replica()
+    notes.set(NOTES.siteChange, siteChangeText(begunAt, receivedIndex, this.#record.epoch + 1))
     notes.set(NOTES.standbyReceived, '')
-    notes.set(NOTES.siteChange, siteChangeText(0, 0, this.#record.epoch + 1))
-    if (hasLengthLimit(this.#record.settings)) notes.set(NOTES.exempt, String(lastIndex)) // RECEIVED-3
-    await this.#sync()
   }
 
   async #list(source: NodeId): Promise<ListedCopy> {
@@ -99,13 +125,27 @@ export class ReplicaRestore {
     }
   }
 
-  async #replaceNotes({ notes, index, aheadMs }: ListedCopy): Promise<void> {
-    const { turn } = this.#dependencies
-    const removals = this.#replica()
-      .notes.all()
+  /** RESORT-3 */
+  #noteChanges({ notes, index }: ListedCopy): readonly Note[] {
+    const { notes: own, lastIndex } = this.#replica()
+    const copied = notes.filter(isRestoredNote)
+
+    // RESORT-9. The log may have lost any note, but those that remain are the newest unless it has lost its end.
+    if (this.#record.restoreCause?.kind === 'logLoss') {
+      return index > lastIndex ? copied : copied.filter(([key]) => own.get(key) === undefined)
+    }
+    if (index < lastIndex) return []
+    const removals = own
+      .all()
       .filter(isRestoredNote)
       .map(([key]): Note => [key, ''])
-    const changes = [...removals, ...notes.filter(isRestoredNote)]
+    return [...removals, ...copied]
+  }
+
+  async #takeNotes(copy: ListedCopy): Promise<void> {
+    const { turn } = this.#dependencies
+    const { index, aheadMs } = copy
+    const changes = this.#noteChanges(copy)
     const sliceNotes = requeueNotesPerSlice(turn)
     for (let from = 0; from < changes.length; from += sliceNotes) {
       await turn.scheduler.nextSlice(turn.scheduler.broker)

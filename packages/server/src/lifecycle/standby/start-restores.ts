@@ -1,0 +1,49 @@
+/** The steps of a node's start that concern the restores of its queues (decision 0074). */
+import type { LocalMember, MetadataService, ProposeOutcome } from '@warren/cluster'
+import type { Clock, Log, Timers } from '@warren/kernel'
+import { completeReplicas, type QueueRecord, WARREN_0_5 } from '@warren/model'
+import type { LossWatcher } from '@warren/storage'
+
+/** As many as for the announcement of the start. */
+const REPORT_ATTEMPTS = 6
+/** Enough for the other nodes to restart, and for a repeated fetch. A longer restore must not delay the other queues. */
+const PROMOTED_WAIT_MS = 3_000
+const POLL_MS = 50
+
+/** RESORT-9. The start fails unless the cluster has recorded the loss. */
+export function watchLogLoss(service: MetadataService, { id: node, incarnation }: LocalMember, log: Log): LossWatcher {
+  const isActive = (): boolean =>
+    service.metadata.featureFlags.has(WARREN_0_5.name) && [...service.metadata.standbyMembers()].length > 0
+  const isAffected = (queue: QueueRecord): boolean =>
+    queue.standby !== undefined && completeReplicas(queue).includes(node)
+
+  async function report(): Promise<void> {
+    if (!service.metadata.queuesNotAlone().some(isAffected)) return
+    log.error('message log has lost data: recovering its queues from their other replicas or the standby site')
+
+    let text = ''
+    for (let attempt = 0; attempt < REPORT_ATTEMPTS; attempt += 1) {
+      const outcome = await new Promise<ProposeOutcome>((resolve) =>
+        service.propose({ kind: 'reportLogLoss', node, incarnation }, resolve),
+      )
+      if (outcome.ok) return
+      text = outcome.error.kind === 'unavailable' ? outcome.error.text : outcome.error.kind
+    }
+    throw new Error(`cannot report the message log's data loss to the cluster: ${text}`)
+  }
+  return { isActive, report }
+}
+
+/** RESORT-10. Waits briefly for the promoted queues, so that the first clients do not find them down. */
+export async function awaitPromotedQueues(
+  service: MetadataService,
+  { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
+): Promise<void> {
+  if (service.isStandby || service.metadata.sites.promotions === 0) return
+  const pause = (): Promise<void> => new Promise((resolve) => timers.after(POLL_MS, resolve))
+  const deadlineMs = clock.nowMs() + PROMOTED_WAIT_MS
+  for (const { uid } of service.metadata.queuesNotAlone()) {
+    const isPending = (): boolean => service.metadata.queueByUid(uid)?.restoreCause?.kind === 'promotion'
+    while (isPending() && clock.nowMs() < deadlineMs) await pause()
+  }
+}
