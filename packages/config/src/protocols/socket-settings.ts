@@ -43,7 +43,7 @@ export function socketSettings(key: string, title: string) {
       TypeOfService: optional({
         key: `${key}.tos`,
         type: TYPE_OF_SERVICE,
-        text: 'The type of service (DSCP and ECN bits) of outgoing IP packets.',
+        text: 'The type of service (DSCP and ECN bits) of outgoing IP packets. For IPv4 clients, the listener needs an IPv4 address such as `0.0.0.0`.',
       }),
       Lingers: single({
         key: `${key}.linger.on`,

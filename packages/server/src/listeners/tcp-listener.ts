@@ -123,6 +123,12 @@ export class TcpListener {
         resolve()
       })
     })
+
+    // On a dual-stack socket, Node.js sets only the traffic class of IPv6.
+    if (spec.typeOfService && (spec.address.host ?? '::') === '::')
+      dependencies.log.warn('socket option tos needs a listener address such as 0.0.0.0 for IPv4 clients', {
+        port: listener.port,
+      })
     return listener
   }
 
