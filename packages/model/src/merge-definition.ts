@@ -317,7 +317,7 @@ function isChangedHere({ recent }: MetadataState, command: Command, seen: readon
  * A queue or vhost that the losing side deleted survives if the winning side may be using it. Only queues that have
  * been down, waiting for a node of the losing side, are deleted.
  */
-function isInUse(state: MetadataState, command: Command, side: MergeDefinition['side']): boolean {
+export function isInUse(state: MetadataState, command: Command, side: MergeDefinition['side']): boolean {
   const isUsed = (queue: QueueRecord | undefined): boolean => queue !== undefined && !waitsFor(state, queue, side)
   if (command.kind === 'deleteQueue') return isUsed(state.queue(command.vhost, command.name))
   if (command.kind !== 'deleteVhost') return false

@@ -68,9 +68,10 @@ function decodeLostDefinitions(bytes: Uint8Array): Result<LostDefinitions, strin
 }
 
 function isMergeOrigin(json: unknown): json is MergeOrigin {
-  const { lineages, appliedIndex, formerPasswords } = (json ?? {}) as Partial<MergeOrigin>
+  const { lineages, appliedIndex, formerPasswords, vhostDeletions = [] } = (json ?? {}) as Partial<MergeOrigin>
   const arePasswords = Array.isArray(formerPasswords) && formerPasswords.every((user) => Array.isArray(user?.[1]))
-  return areLineages(lineages) && Number.isInteger(appliedIndex) && arePasswords
+  const areDeletions = Array.isArray(vhostDeletions) && vhostDeletions.every((each) => typeof each?.id === 'string')
+  return areLineages(lineages) && Number.isInteger(appliedIndex) && arePasswords && areDeletions
 }
 
 interface MergeOptions {
@@ -99,7 +100,7 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
     log.warn('both sides of a partition changed a user: only the access that both allow remains', {
       count: overriding.length,
       changes: overriding.slice(0, LOGGED_MAX).map(({ command }) => describe(command)),
-      help: 'check the tags and permissions of these users',
+      help: 'check the tags and permissions of these users; deleting a virtual host also revokes its permissions',
     })
   }
   if (skipped.length > 0) {
@@ -175,7 +176,8 @@ function proposeAll(
 }
 
 /** The command itself is not logged: it may contain a password hash or the credentials of a shovel. */
-function describe(command: Command): { readonly kind: string; readonly name: string } {
+function describe(command: Command): { readonly kind: string; readonly name: string; readonly vhost?: string } {
+  if (command.kind === 'clearPermissions') return { kind: command.kind, name: command.user, vhost: command.vhost }
   const user = 'user' in command ? command.user : undefined
   return { kind: command.kind, name: ('name' in command ? command.name : user) ?? '' }
 }

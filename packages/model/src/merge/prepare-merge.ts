@@ -10,9 +10,11 @@
 
 import { forkIndex, type LineageStart } from '../history/lineage.ts'
 import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recreated-users.ts'
+import { isInUse } from '../merge-definition.ts'
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
+import { revocationsInVhost, type VhostDeletion, vhostDeletionsOf } from './deleted-vhosts.ts'
 import { mayHarmQueues } from './promoted-site.ts'
 import { withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
 import { asRevocation, grantsToReplacement, liftsRestriction } from './revoked-access.ts'
@@ -26,11 +28,13 @@ export interface MergeOrigin {
   readonly promotions?: number
   /** For each recently changed user, the password hashes that were replaced. */
   readonly formerPasswords: readonly (readonly [user: string, hashes: readonly string[]])[]
+  /** Absent if there are none. Older versions omit it. */
+  readonly vhostDeletions?: readonly VhostDeletion[]
 }
 
 export interface PreparedMerge {
   readonly proposed: readonly MergeDefinition[]
-  /** The part of `proposed` that overrides the winning side (MERGE-2). */
+  /** The part of `proposed` that overrides the winning side (MERGE-2, MERGE-5). */
   readonly revocations: readonly MergeDefinition[]
   /** The definitions that may be new to the winning side, but cannot be merged safely (MERGE-1, MERGE-3). */
   readonly skipped: readonly MergeDefinition[]
@@ -41,7 +45,9 @@ export function mergeOriginOf({ lineages, recent, sites }: MetadataState, applie
     hashes !== undefined && 'name' in command ? [[command.name, hashes] as const] : [],
   )
   const starts = lineages.map(({ lineage, since }) => ({ lineage, since }))
-  return { lineages: starts, appliedIndex, promotions: sites.promotions, formerPasswords }
+  const vhostDeletions = vhostDeletionsOf(recent)
+  const origin = { lineages: starts, appliedIndex, promotions: sites.promotions, formerPasswords }
+  return vhostDeletions.length === 0 ? origin : { ...origin, vhostDeletions }
 }
 
 /** `origin` is undefined if an older version saved the definitions. */
@@ -80,6 +86,15 @@ export function prepareMerge(
     if (revocation !== undefined) revocations.push(revocation)
     if (revocation !== undefined || isSafe) proposed.push(revocation ?? merged)
     else if (!recent.hasLastChangeOf(merged)) skipped.push(merged)
+
+    if (command.kind !== 'deleteVhost' && command.kind !== 'addVhost') continue
+    const isVhostKept =
+      !isSafe || isConflict || isInUse(state, { kind: 'deleteVhost', name: command.name }, merged.side)
+    const losingSide = { definitions, fork, vhostDeletions: origin?.vhostDeletions ?? [] }
+    for (const cleared of isVhostKept ? revocationsInVhost(state, merged, losingSide) : []) {
+      revocations.push(cleared)
+      proposed.push(cleared)
+    }
   }
   return { proposed, revocations, skipped }
 }

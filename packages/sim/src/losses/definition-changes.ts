@@ -1,10 +1,10 @@
 /**
- * Changes of users, permissions and bindings on the sides of a fork. No two of them concern the same object.
+ * Changes of users, permissions, vhosts and bindings on the sides of a fork. No two of them concern the same object.
  *
  * SIM-LOSS-3 Once the sides have merged, the confirmed changes of each side hold, so revoked access stays revoked.
  */
 import { EMPTY_TABLE } from '@warren/codec'
-import type { ExchangeName, RoutingKey, UserName } from '@warren/kernel'
+import type { ExchangeName, RoutingKey, UserName, VhostName } from '@warren/kernel'
 import type { BindingRecord, Command, Metadata } from '@warren/model'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { World } from '../world/world.ts'
@@ -50,13 +50,14 @@ export class DefinitionChanges {
   }
 }
 
-export function permissionFor(user: UserName): Command {
-  return { kind: 'setPermissions', user, vhost: LOSS_VHOST, configure: '.*', write: '.*', read: '.*' }
+export function permissionFor(user: UserName, vhost = LOSS_VHOST): Command {
+  return { kind: 'setPermissions', user, vhost, configure: '.*', write: '.*', read: '.*' }
 }
 
 function revocations(suffix: number): readonly Change[] {
   const userName = (role: string): UserName => `${role}${suffix}` as UserName
   const [leaver, app, reader] = [userName('leaver'), userName('app'), userName('reader')]
+  const [tenant, closed] = [userName('tenant'), `closed${suffix}` as VhostName]
   const add = (name: UserName): Command => ({ kind: 'addUser', name, passwordHash: 'leaked', tags: [] })
   return [
     {
@@ -73,6 +74,15 @@ function revocations(suffix: number): readonly Change[] {
       setUp: [add(reader), permissionFor(reader)],
       command: { kind: 'clearPermissions', user: reader, vhost: LOSS_VHOST },
       holds: (metadata) => metadata.permission(reader, LOSS_VHOST) === undefined,
+    },
+    {
+      setUp: [
+        add(tenant),
+        { kind: 'addVhost', name: closed, description: '', tags: [] },
+        permissionFor(tenant, closed),
+      ],
+      command: { kind: 'deleteVhost', name: closed },
+      holds: (metadata) => metadata.permission(tenant, closed) === undefined, // MERGE-5
     },
   ]
 }

@@ -38,6 +38,18 @@ test.each([1, 3])('the revocations and definitions of %i lost nodes return with 
   await cluster.poll('the changes are discarded', SETTLED_MS, () => west[0].metadata.recentChanges.count === 0)
 })
 
+test('a vhost that only the old site deleted keeps its messages, but not its permissions (MERGE-5)', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west } = scenario
+  const permission = west[0].metadata.permission('guest', '/')
+  await scenario.loseEast(() => scenario.propose(east[0], { kind: 'deleteVhost', name: '/' }))
+  await scenario.bringBack(east)
+  expect(west[0].metadata.permission('guest', '/')).toBeUndefined()
+
+  await scenario.propose(west[0], { kind: 'setPermissions', ...permission })
+  expect(await scenario.consume(west[0], 'quorum')).toEqual(bodies('shared', 20))
+})
+
 test('the promoted site keeps its changes while an old node is slow to merge (LEARNER-6)', async () => {
   const scenario = await Scenario.withSites(1)
   const { east, west } = scenario
