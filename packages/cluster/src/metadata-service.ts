@@ -61,7 +61,7 @@ import type { PromotionRequest, PromotionResult } from './protocol/promotion-mes
 import { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
 import { ComparedLanes } from './sites/compared-lanes.ts'
-import { IdleLogMarker } from './sites/idle-log-marker.ts'
+import { appendLogMarker } from './sites/log-marker.ts'
 import { StandbyMember } from './sites/standby-member.ts'
 import { Ticker } from './ticker.ts'
 
@@ -85,7 +85,6 @@ export class MetadataService implements MetadataAccess {
   readonly #membershipCheck: MembershipCheck
   readonly #standing: OwnStanding
   readonly #standby: StandbyMember
-  readonly #idleLog: IdleLogMarker
   readonly #partition: PartitionMonitor
   readonly #isolation: IsolationDetector
   readonly #ticker: Ticker
@@ -138,11 +137,14 @@ export class MetadataService implements MetadataAccess {
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
-    this.#idleLog = new IdleLogMarker(this.#host)
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
-    this.#standby = new StandbyMember(this.#host, () => this.#replica.failPending(CUT_OFF_TEXT))
+    this.#standby = new StandbyMember(this.#host, {
+      onCutOff: () => this.#replica.failPending(CUT_OFF_TEXT),
+      checkStart: options.checkStandbyStart,
+      onRestored: () => this.#standing.declareDown('down'),
+    })
     this.#partitionNotifier = new PartitionNotifier({
       standing: this.#standing,
       startUp: () => this.#startUp,
@@ -306,6 +308,11 @@ export class MetadataService implements MetadataAccess {
       this.#filter(at + 1, next, then, max)
     if (filter === undefined) this.#replica.propose(command, done, countMax)
     else filter(command, done, { metadata: this.metadata, propose })
+  }
+
+  /** See `appendLogMarker`. */
+  markLog(): boolean {
+    return this.#state === 'started' && appendLogMarker(this.#host)
   }
 
   barrier(done: BarrierDone): void {
@@ -546,7 +553,6 @@ export class MetadataService implements MetadataAccess {
     if (!this.#standing.isAnnounced) return
     this.#absences.proposeOwnReturn()
     this.#labels.publish()
-    this.#idleLog.tick(nowMs)
     this.#rebuilder.tick(nowMs, this.isLeader)
   }
 

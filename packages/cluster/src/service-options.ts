@@ -9,6 +9,7 @@ import type { PartitionHandling } from './partition/partition-handling.ts'
 import type { PromotionCounts } from './peers/promotion-count.ts'
 import type { ReadLag } from './protocol/promotion-messages.ts'
 import type { RebuildSettings } from './replicas/replica-rebuilder.ts'
+import type { CheckStart } from './sites/standby-member.ts'
 
 /**
  * Intercepts a command before it is proposed. A filter calls `next.propose`, or calls `done` asynchronously. `countMax`
@@ -47,6 +48,8 @@ export interface MetadataServiceOptions {
   readonly forced?: { readonly forget: readonly NodeId[] }
   /** The node has left a lineage, and must compare its data with current metadata. A standby member then waits for it. */
   readonly hasLostHistory?: boolean
+  /** LEARNER-7. Default: no check. */
+  readonly checkStandbyStart?: CheckStart
   /** Enforce this node's configuration, in this order. */
   readonly proposalFilters?: readonly ProposalFilter[]
   /** Supplies the application's part of each heartbeat. */

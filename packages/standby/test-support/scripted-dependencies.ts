@@ -27,6 +27,7 @@ export function scriptedDependencies(sites = {}) {
     metadata,
     isLeader: true,
     leaderId: 'a',
+    markLog: () => true,
     reachable: () => true,
     status: () => ({ term: 1 }),
     handle: (_name, handler) => handlers.push(handler),

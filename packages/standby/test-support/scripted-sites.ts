@@ -12,6 +12,7 @@ const STEP_MS = 50
 class ScriptedSource {
   marks = []
   gaps = 0
+  writeCount = 0
   behindCount = 0
   pendingBytes = 0
   /** Undefined for a source that never reports. */
@@ -157,6 +158,7 @@ class ScriptedNode {
 
   status = () => ({ term: this.sites.term })
   reachable = (id) => id === this.id || !(this.isCutOff || this.sites[id].isCutOff)
+  markLog = () => true
   mismatch = () => undefined
   vitals = (id) => ({ alarms: this.sites[id].alarms ?? [] })
   handle = (name, handler) => this.handlers.set(name, handler)

@@ -55,6 +55,7 @@ const NOTHING_BEHIND = { gaps: 0, behindCount: 0, pendingBytes: 0 }
 export const NO_STREAMS: StreamPlugin = {
   crc32: absent,
   standby: {
+    writeCount: 0,
     mark: (_mark, done) => done({ ...NOTHING_BEHIND, isClean: true }),
     reportNow: () => ({ ...NOTHING_BEHIND, isClean: false }),
     watchRelease: () => () => false,

@@ -29,6 +29,8 @@ export interface MarkReport {
 
 /** The queues of a node are one source, and its streams another. */
 export interface StandbySource {
+  /** Increases when a covered queue or stream gets a message. */
+  readonly writeCount: number
   /** Calls `done` at most once. A source that still waits for a standby member drops the call at its next mark. */
   mark(mark: Mark, done: (report: MarkReport) => void): void
   /** The report of a round that cannot be awaited any longer. It is never clean. */

@@ -6,7 +6,7 @@ import { StandbyMember } from './standby-member.ts'
 function standby(...changes) {
   const node = new ScriptedNode(FOLLOWER, { self: { incarnation: 2 }, members: { a: STANDBY } }, ...changes)
   const cutOff = vi.fn()
-  const member = new StandbyMember(node.host, cutOff)
+  const member = new StandbyMember(node.host, { onCutOff: cutOff })
   const tick = (ms) => member.tick(node.after(ms))
   tick(0)
   return { node, member, cutOff, tick }

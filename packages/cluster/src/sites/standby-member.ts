@@ -11,6 +11,8 @@
  * (membership/own-standing.ts).
  * LEARNER-6 A member that has left another lineage records its start only after it has merged its definitions. Until
  * then, the Raft leader keeps the changes that the merge must be compared with.
+ * LEARNER-7 Its own log cannot show that its data directory was restored (RESTORED-1). So it records its start only after
+ * it has repeated that check with current metadata.
  */
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -19,18 +21,31 @@ import type { ClusterHost } from '../host/cluster-host.ts'
 const CUT_OFF_MS = 2000
 const ANNOUNCE_AGAIN_MS = 2000
 
+/** Checks this start against the current metadata. `failed`: the result could not be stored. */
+export type CheckStart = (done: (result: 'passed' | 'restored' | 'failed') => void) => void
+
+interface StandbyMemberOptions {
+  readonly checkStart?: CheckStart | undefined
+  onCutOff(): void
+  /** The application must restart. */
+  onRestored(): void
+}
+
 export class StandbyMember {
   /** LEARNER-6 */
   isMerging = false
   readonly #host: ClusterHost
-  readonly #onCutOff: () => void
+  readonly #options: StandbyMemberOptions
+  /** Undefined once the check has passed. */
+  #checkStart: CheckStart | undefined
   #ledAtMs: number | undefined = undefined
   #isCutOff = false
   #announceAtMs = 0
 
-  constructor(host: ClusterHost, onCutOff: () => void) {
+  constructor(host: ClusterHost, options: StandbyMemberOptions) {
     this.#host = host
-    this.#onCutOff = onCutOff
+    this.#options = options
+    this.#checkStart = options.checkStart
   }
 
   /** Whether no leader has been reachable for a while. Proposals and read barriers then fail at once. */
@@ -43,7 +58,20 @@ export class StandbyMember {
     const hasLeader = this.#host.hasLeader()
     if (hasLeader || this.#ledAtMs === undefined) this.#ledAtMs = nowMs
     this.#setCutOff(nowMs - this.#ledAtMs >= CUT_OFF_MS)
-    if (hasLeader && !this.isMerging && nowMs >= this.#announceAtMs) this.#announce()
+    if (!hasLeader || this.isMerging || nowMs < this.#announceAtMs) return
+    if (this.#checkStart === undefined) this.#announce()
+    else this.#check(this.#checkStart)
+  }
+
+  /** LEARNER-7 */
+  #check(checkStart: CheckStart): void {
+    const checked: Parameters<CheckStart>[0] = (result) => {
+      if (result === 'passed') this.#checkStart = undefined
+      if (result === 'restored') this.#options.onRestored()
+      else this.#announceAtMs = result === 'passed' ? 0 : this.#host.clock.nowMs() + ANNOUNCE_AGAIN_MS
+    }
+    this.#announceAtMs = Number.POSITIVE_INFINITY
+    this.#host.barrier((error) => (error === undefined ? checkStart(checked) : checked('failed')))
   }
 
   #setCutOff(isCutOff: boolean): void {
@@ -56,7 +84,7 @@ export class StandbyMember {
     }
 
     log.warn('the primary site is unreachable or has no metadata quorum: this standby node receives no changes')
-    this.#onCutOff()
+    this.#options.onCutOff()
   }
 
   /** Proposes `standbyUp` until the metadata has this incarnation. */

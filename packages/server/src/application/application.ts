@@ -63,6 +63,7 @@ type NodeOption =
   | 'contacts'
   | 'lineage'
   | 'forced'
+  | 'startRecord'
   | 'disk'
   | 'control'
   | 'data'

@@ -10,7 +10,6 @@ import {
   type Disk,
   DiskFullError,
   fail,
-  type Incarnation,
   type Log,
   ok,
   type Result,
@@ -51,7 +50,7 @@ type AppLife<App, Control> =
 
 export type StartOptions = Pick<
   CoreOptions,
-  'contacts' | 'lineage' | 'promotions' | 'forced' | 'onMetadata' | 'onFailure'
+  'contacts' | 'lineage' | 'promotions' | 'forced' | 'startRecord' | 'onMetadata' | 'onFailure'
 >
 
 interface RunnerOptions<App, Control> extends Pick<CoreOptions, 'describeError'> {
@@ -175,6 +174,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
       lineage: identity.lineage,
       promotions: { promotions: identity.promotions, knownPromotions: identity.knownPromotions },
       forced: prepared.value,
+      startRecord: options.identity.startRecord(),
       onFailure: (error) => this.#failed(error),
       onMetadata: (service) => this.#watch(service, state),
     })
@@ -190,15 +190,13 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
   async #startRestored(restored: RestoredNode, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
     const { identity, log } = this.#options
     if (restored.refusalText !== undefined) {
-      // This start is not counted, or a supervisor's restarts would soon pass the recorded incarnation.
-      await identity.keep({ ...identity.now, incarnation: (identity.now.incarnation - 1) as Incarnation })
       return this.#notStarted({ kind: 'diverged', text: restored.refusalText }, stopAsked)
     }
 
     log.error('data directory restored from an older copy: queues without another replica lack their newer messages', {
       node: identity.now.name,
     })
-    await identity.keep({ ...identity.now, incarnation: restored.unusedIncarnation })
+    await identity.keep({ ...identity.now, incarnation: restored.unusedIncarnation, unannounced: undefined })
     return stopAsked.aborted ? this.#notStarted({ kind: 'stopped' }, stopAsked) : this.#start()
   }
 

@@ -12,6 +12,8 @@ export interface Identity {
   readonly role: MemberRole
   /** The incarnation of the last start. Each start increments it. */
   readonly incarnation: Incarnation
+  /** The latest starts, which have not been announced (RESTORED-1). Void if an older version has started after `last`. */
+  readonly unannounced?: { readonly first: Incarnation; readonly last: Incarnation } | undefined
   /** The other members as last known. They are dialled before the metadata is available. */
   readonly contacts: readonly Peer[]
   /** No other member is a disc node. */

@@ -5,6 +5,7 @@ import { type Disk, DiskFullError, type Incarnation, type NodeId, type QueueUid,
 import { FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { type PartedMirror, rememberHistory } from '@warren/salvage'
 import { rememberDefinitions } from './history/lost-definitions.ts'
+import type { StartRecord } from './history/restored-node.ts'
 import { type Identity, writeIdentity } from './identity-file.ts'
 
 export interface IdentityFiles {
@@ -64,8 +65,20 @@ export class IdentityStore {
   async boot(): Promise<Identity> {
     await this.#wipe()
     await this.#forgetRaft()
-    await this.keep({ ...this.#now, incarnation: (this.#now.incarnation + 1) as Incarnation })
+    const { incarnation: previous, unannounced } = this.#now
+    const incarnation = (previous + 1) as Incarnation
+    const first = unannounced?.last === previous ? unannounced.first : incarnation
+    await this.keep({ ...this.#now, incarnation, unannounced: { first, last: incarnation } })
     return this.#now
+  }
+
+  /** RESTORED-1, for the start that `boot` has just counted. */
+  startRecord(): StartRecord {
+    const { incarnation, unannounced } = this.#now
+    return {
+      firstUnannounced: unannounced?.first ?? incarnation,
+      storeAnnouncement: () => this.keep({ ...this.#now, unannounced: undefined }),
+    }
   }
 
   /** Leaves the current lineage, with its Raft state, for the one that won. */

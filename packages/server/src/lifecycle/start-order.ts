@@ -49,7 +49,13 @@ import { MessageLog } from '@warren/storage'
 import { openStreamStorage, SavedStreams, type StreamOptions } from '@warren/streams'
 import type { Fence } from './fence.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
-import { divergedText, findRestoredNode, type RestoredNode } from './history/restored-node.ts'
+import {
+  checkStandbyStart,
+  divergedText,
+  findRestoredNode,
+  type RestoredNode,
+  type StartRecord,
+} from './history/restored-node.ts'
 import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
 import { startStandby } from './standby/node-standby.ts'
@@ -74,6 +80,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly promotions?: PromotionCounts
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
   readonly forced: { readonly forget: readonly NodeId[] } | undefined
+  readonly startRecord: StartRecord
   readonly control: ControlLanes
   readonly data: DataLanes
   readonly clock: Clock
@@ -257,7 +264,7 @@ async function startMetadata(
   const { self, contacts, control, clock, timers, random, log, lineage, forced, cluster, heartbeatMs, onFailure } =
     options
   const hasLostHistory = (await readLostHistory(options.disk)) !== undefined
-  const service = new MetadataService({
+  const service: MetadataService = new MetadataService({
     ...cluster,
     settings: { ...cluster.settings, heartbeatMs },
     self,
@@ -273,6 +280,7 @@ async function startMetadata(
     ...(lineage === undefined ? {} : { lineage }),
     ...(forced === undefined ? {} : { forced }),
     hasLostHistory,
+    checkStandbyStart: (done) => checkStandbyStart(service.metadata, options, done),
     promotions: options.promotions,
     readLag: (done) => void readStoredLag(options.disk, log).then(done, onFailure),
     vitals,
@@ -291,7 +299,8 @@ async function startMetadata(
   })
   waiting.cancel()
   if (started.ok) {
-    const restored = findRestoredNode(service.metadata, self)
+    const restored = findRestoredNode(service.metadata, self, options.startRecord)
+    if (restored === undefined && !service.isStandby) await options.startRecord.storeAnnouncement()
     return restored === undefined ? ok(service) : fail(restored)
   }
   switch (started.error.kind) {

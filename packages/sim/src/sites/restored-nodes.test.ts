@@ -71,24 +71,31 @@ describe('a restored primary site', () => {
     expect(east[0].refusal, 'DIVERGENCE-2').toMatchObject({ kind: 'diverged' })
   })
 
-  test('is detected if only messages have changed since the copy (DIVERGENCE-5)', async () => {
-    const scenario = await Scenario.withSites(1)
-    const { cluster, east, west } = scenario
-    await cluster.poll('the definitions settle', WAIT_MS, () => east[0].metadata.recentChanges.count === 0)
-    await cluster.pass(1_000)
-    const restore = snapshot(scenario, east[0])
-    await scenario.publishToAll(east[0], bodies('newer', 5))
-    await cluster.pass(61_000)
-    expect(lagOf(east[0]).ageMs).toBeLessThan(5_000)
+  test.each(['classic', 'stream'])(
+    'is detected if it lacks only the last messages of a %s queue (DIVERGENCE-5)',
+    async (queue) => {
+      const scenario = await Scenario.withSites(1)
+      const { cluster, east, west } = scenario
+      await cluster.poll('the definitions settle', WAIT_MS, () => east[0].metadata.recentChanges.count === 0)
+      await cluster.pass(1_000)
+      const { appliedIndex } = east[0].service.status()
+      await cluster.pass(1_000)
+      expect(east[0].service.status().appliedIndex, 'an idle site appends no entry').toBe(appliedIndex)
+      const restore = snapshot(scenario, east[0])
+      await scenario.publish(east[0], queue, bodies('newer', 5))
+      const { world } = scenario
+      const confirmedMs = world.nowMs
+      await cluster.poll('the lag covers them', WAIT_MS, () => world.nowMs - lagOf(east[0]).ageMs >= confirmedMs)
 
-    restore()
-    await restart(scenario, east)
-    expect(lagOf(west[0]).obstacle).toMatchObject({ mismatch: 'diverged' })
+      restore()
+      await restart(scenario, east)
+      expect(lagOf(west[0]).obstacle).toMatchObject({ mismatch: 'diverged' })
 
-    east[0].crash()
-    await scenario.promote(west)
-    for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual(ALL_MESSAGES)
-  })
+      east[0].crash()
+      await scenario.promote(west)
+      expect(await scenario.consume(west[0], queue)).toEqual(ALL_MESSAGES)
+    },
+  )
 
   test('does not stop the nodes of the promoted site (DIVERGENCE-4)', async () => {
     const scenario = await Scenario.withSites(1, 3)
@@ -157,6 +164,40 @@ describe('a single restored node', () => {
     for (const _ of [1, 2]) await restart(scenario, [leader])
 
     expect(leader.refusal?.text).toMatch(/restored from an older copy.*'classic'/)
+  })
+
+  test('is detected after interrupted starts (RESTORED-1)', async () => {
+    const scenario = await Scenario.withSites(3)
+    const { cluster } = scenario
+    const [leader] = scenario.east
+    const restore = snapshot(scenario, leader)
+    await restart(scenario, [leader])
+    await addNewerData(scenario)
+
+    restore()
+    cluster.isolate([leader.id])
+    for (const _ of [1, 2]) {
+      leader.start()
+      await cluster.pass(2_000)
+      leader.crash()
+    }
+    cluster.network.healAll()
+    await restart(scenario, [leader])
+
+    expect(leader.refusal?.text).toMatch(/restored from an older copy.*'classic'/)
+  })
+
+  test('does not use its last incarnation again as a standby member (LEARNER-7)', async () => {
+    const scenario = await Scenario.withSites(1)
+    const [standby] = scenario.west
+    const restore = snapshot(scenario, standby)
+    await restart(scenario, [standby])
+    const { incarnation } = standby
+
+    restore()
+    await restart(scenario, [standby])
+
+    expect(scenario.east[0].metadata.member(standby.id).incarnation).toBeGreaterThan(incarnation)
   })
 
   test('catches up if it leads no such queue (RESTORED-1)', async () => {

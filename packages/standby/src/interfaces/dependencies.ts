@@ -5,7 +5,7 @@ import type { Clock, Incarnation, Log, NodeId, Timers } from '@warren/kernel'
 export interface Dependencies {
   readonly self: NodeId
   readonly incarnation: Incarnation
-  readonly cluster: MetadataAccess & Pick<MetadataService, 'mismatch' | 'vitals'>
+  readonly cluster: MetadataAccess & Pick<MetadataService, 'markLog' | 'mismatch' | 'vitals'>
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log

@@ -87,9 +87,13 @@ export class MarkResponder {
 
       const combined = combine(reports)
       const isClean = combined.isClean && combined.gaps === gapsAtMark // MARK-3
-      this.#end(ok({ ...combined, ...atMark, isClean, lastRound: round }))
+      this.#end(ok({ ...combined, ...atMark, isClean, lastRound: round, writeCount: this.#writeCount }))
     }
     for (const source of sources) source.mark({ round, mayRelease, releasedRound }, reported)
+  }
+
+  get #writeCount(): number {
+    return this.#options.sources.reduce((sum, { writeCount }) => sum + writeCount, 0)
   }
 
   #reportNow(): MarkReport {
@@ -97,7 +101,8 @@ export class MarkResponder {
   }
 
   #uncleanAnswer(): MarkAnswer {
-    return { ...this.#reportNow(), isClean: false, lastRound: this.#lastRound, isPaused: false, isSalvaging: false }
+    const counts = { lastRound: this.#lastRound, writeCount: this.#writeCount }
+    return { ...this.#reportNow(), ...counts, isClean: false, isPaused: false, isSalvaging: false }
   }
 
   /** Answers the pending request, if there is one. */

@@ -5,6 +5,8 @@
  * knows every node and queue that had confirmed a message by that time, also if this node was deposed unnoticed.
  * ROUND-5 A round is clean only if every running node gave a clean answer, no covered queue is down, no other side of a
  * partition may exist, and the view of the cluster has not changed meanwhile.
+ * DIVERGENCE-5 A round that finds new messages appends a Raft entry. A primary site that is restored from a snapshot
+ * without those messages also lacks that entry, so the standby site can tell the restore from a crash.
  *
  * A new Raft leader begins a new series. A lost request or answer ends the series, and the next one releases the same
  * changes together with later ones.
@@ -53,6 +55,8 @@ export class RoundRunner {
   readonly #options: RoundRunnerOptions
   readonly #series = new RoundSeries()
   #lastRound = 0
+  /** The nodes' write counts at the last entry of DIVERGENCE-5. */
+  #markedWrites = ''
   #timer: Timer | undefined = undefined
   #isStopped = false
 
@@ -121,6 +125,8 @@ export class RoundRunner {
     // A node that has followed another lineage may have seen higher numbers than those of this term.
     this.#lastRound = Math.max(this.#lastRound, ...answers.map(({ lastRound }) => lastRound))
 
+    this.#markNewMessages(round)
+
     const obstacle = this.#whyNotClean(round, answers)
     if (obstacle === undefined) {
       const { startedAtMs, startedAtWallMs } = round
@@ -138,6 +144,17 @@ export class RoundRunner {
       pendingBytes: combine(answers).pendingBytes,
       obstacle: complete === undefined ? (obstacle ?? { kind: 'changing' }) : undefined,
     })
+  }
+
+  /** DIVERGENCE-5. An unreachable standby site gets no messages, so one entry at its return covers them all. */
+  #markNewMessages({ answers }: Round): void {
+    const { cluster } = this.#options
+    const writes = answers.map((answer) => answer?.writeCount).join()
+    const hasStandby = [...cluster.metadata.standbyMembers()].some(({ id }) => cluster.reachable(id))
+    if (writes === this.#markedWrites || !hasStandby) return
+
+    const isMarked = cluster.markLog()
+    if (isMarked) this.#markedWrites = writes
   }
 
   /** ROUND-5. Of several reasons, returns the one that an operator should address first. */

@@ -38,6 +38,7 @@ interface OpenMark {
 }
 
 export class StandbyMarks implements StandbySource {
+  writeCount = 0
   readonly #windows = new Map<NodeId, StandbyWindow>()
   /** The covered streams that this node leads, even if their logs are not open, each with its standby members. */
   readonly #led = new Map<QueueUid, readonly NodeId[]>()
@@ -96,6 +97,7 @@ export class StandbyMarks implements StandbySource {
 
   /** The stream has new committed chunks. */
   changed(stream: MarkedStream): void {
+    this.writeCount += 1
     this.#unsettled.add(stream)
   }
 

@@ -21,8 +21,14 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('history', 'packages/cluster/src/metadata-service.ts', RESTORED, {
     'diverged-messages-are-accepted': ['new ComparedLanes(lanes, this.#watch)', 'lanes', 'DIVERGENCE-3'],
   }),
-  ...faultsIn('history', 'packages/server/src/lifecycle/application-runner.ts', RESTORED, {
-    'restarts-end-the-refusal': ['identity.now.incarnation - 1', 'identity.now.incarnation', 'RESTORED-2'],
+  ...faultsIn('history', 'packages/standby/src/rounds/round-runner.ts', RESTORED, {
+    'messages-leave-no-marker': ['cluster.markLog()', 'true', 'DIVERGENCE-5'],
+  }),
+  ...faultsIn('history', 'packages/server/src/lifecycle/identity-store.ts', RESTORED, {
+    'restarts-end-the-refusal': ['unannounced?.last === previous', 'false', 'RESTORED-2'],
+  }),
+  ...faultsIn('history', 'packages/cluster/src/sites/standby-member.ts', RESTORED, {
+    'restored-standby-continues': ['this.#options.onRestored()', 'return', 'LEARNER-7'],
   }),
   ...faultsIn('history', 'packages/cluster/src/membership/leader-duties.ts', PROMOTED, {
     'changes-are-forgotten-without-the-standby': ['index, this.#sharedWithStandby(member))', 'index)', 'MERGE-4'],

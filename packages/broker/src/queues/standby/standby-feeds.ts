@@ -62,6 +62,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   /** Tests and the simulator lower it. */
   waitingBytesMax = WAITING_BYTES_MAX
   copiesAll = false
+  writeCount = 0
   readonly #options: StandbyFeedsOptions
   readonly #feeds = new Map<NodeId, MemberFeed>()
   #gaps = 0
@@ -89,6 +90,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
 
   message(record: QueueRecord, index: LogIndex, isLogged: boolean, source: Buffer, start: number, end: number): void {
     if (!(isLogged || this.copiesAll)) return // QUEUEFEED-2
+    this.writeCount += 1
     this.feedOf(record.standby)?.message(record, index, source, start, end)
     if (record.extraStandbys === undefined) return
     for (const node of record.extraStandbys.nodes) this.feedOf(node)?.message(record, index, source, start, end)

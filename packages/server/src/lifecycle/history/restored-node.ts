@@ -1,13 +1,13 @@
 /**
  * Recognises a data directory that was restored from an older copy while the cluster kept its newer data (decision 0077).
  *
- * RESTORED-1 A node counts each start in its data directory before it announces the start. So if the metadata already has
- * that incarnation, the directory is older than the node's last start.
+ * RESTORED-1 Before a node announces a start, it records that in its data directory. So if the metadata has a later
+ * incarnation, the directory is older than the node's last start. Interrupted and refused starts do not change that.
  * RESTORED-2 Such a node does not start while it would lead a queue that has another replica, because that replica would
  * discard its newer messages. Its other replicas are compared with their leaders, as after any restart.
  */
 import type { LocalMember } from '@warren/cluster'
-import type { Incarnation, NodeName } from '@warren/kernel'
+import { DiskFullError, type Incarnation, type NodeName } from '@warren/kernel'
 import { completeReplicas, type Metadata } from '@warren/model'
 
 /** Peers ignore an incarnation below one that they have seen, and the metadata omits the starts that have failed. */
@@ -21,10 +21,22 @@ export interface RestoredNode {
   readonly refusalText: string | undefined
 }
 
+/** The data directory's part of RESTORED-1. */
+export interface StartRecord {
+  /** The node has announced neither this incarnation nor a later one. */
+  readonly firstUnannounced: Incarnation
+  /** Must have resolved before the node announces the current start. */
+  storeAnnouncement(): Promise<void>
+}
+
 /** Must be called before the node announces its start. */
-export function findRestoredNode(metadata: Metadata, { id, name, incarnation }: LocalMember): RestoredNode | undefined {
+export function findRestoredNode(
+  metadata: Metadata,
+  { id, name, incarnation }: LocalMember,
+  { firstUnannounced }: StartRecord,
+): RestoredNode | undefined {
   const recorded = metadata.member(id)?.incarnation ?? 0
-  if (recorded < incarnation) return undefined // RESTORED-1
+  if (recorded < firstUnannounced) return undefined // RESTORED-1
 
   const endangered = [...metadata.queues()].filter((queue) => {
     const wouldLead = queue.leader === id || (queue.state === 'down' && completeReplicas(queue).includes(id))
@@ -34,7 +46,30 @@ export function findRestoredNode(metadata: Metadata, { id, name, incarnation }: 
   const refusalText =
     first &&
     `this node's data directory was restored from an older copy. Starting it would replace the newer replicas that other nodes have of ${endangered.length} of its queues, such as '${first.name}' in vhost '${first.vhost}'. Start all other nodes first. If this error remains: ${rejoinAdvice(name)}`
-  return { kind: 'restored', unusedIncarnation: (recorded + FAILED_STARTS_MAX) as Incarnation, refusalText }
+  const unusedIncarnation = (Math.max(recorded, incarnation) + FAILED_STARTS_MAX) as Incarnation
+  return { kind: 'restored', unusedIncarnation, refusalText }
+}
+
+interface StandbyStart {
+  readonly self: LocalMember
+  readonly startRecord: StartRecord
+  readonly onFailure: (error: Error) => void
+}
+
+/** LEARNER-7. `metadata` must be current. */
+export function checkStandbyStart(
+  metadata: Metadata,
+  { self, startRecord, onFailure }: StandbyStart,
+  done: (result: 'passed' | 'restored' | 'failed') => void,
+): void {
+  if (findRestoredNode(metadata, self, startRecord) !== undefined) {
+    done('restored')
+    return
+  }
+  startRecord.storeAnnouncement().then(
+    () => done('passed'),
+    (error: Error) => (error instanceof DiskFullError ? done('failed') : onFailure(error)),
+  )
 }
 
 /** DIVERGENCE-4 */
