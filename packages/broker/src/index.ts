@@ -91,6 +91,7 @@ export {
   proposeWith,
   SyncSetChanges,
 } from './queues/mirror/sync-set-changes.ts'
+export { ClearedTopics, clearedHorizon } from './queues/notes/cleared-topics.ts'
 export { preparedRecords } from './queues/notes/commit-notes.ts'
 export { type LostMessages, lostMessages } from './queues/notes/damage-notes.ts'
 export { NOTES } from './queues/notes/note-kinds.ts'

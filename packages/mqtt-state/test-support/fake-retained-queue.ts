@@ -29,7 +29,10 @@ export function retainedMessage(topic: string, body = 'x', expiresMs?: number) {
 export function fakeRetainedQueue() {
   const time = new ManualTime()
   const messages = new Map()
+  const notes = new Map()
   const queue = {
+    notes: { get: (key) => notes.get(key), startingWith: () => [] },
+    note: (key, text) => notes.set(key, text),
     record: { ...topology().queue('/', 'q') },
     admission: {},
     isClosed: false,

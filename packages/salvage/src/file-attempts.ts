@@ -4,21 +4,22 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type Clock, type Log, type NodeId, type Timers } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { MQTT_RETAINED_QUEUE, type QueueRecord, WARREN_0_5 } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { findStored, uncomparedRuns } from './compare-file.ts'
 import type { CopyRegistry } from './copies/copy-registry.ts'
 import type { PlannedLoad, RepublishPreview } from './copies/republish-preview.ts'
-import type { Contents, LocalCopy } from './copies/saved-copy.ts'
+import { type Contents, type LocalCopy, MAY_UNDO_DELETION } from './copies/saved-copy.ts'
 import { limitedTo, unpublishedCount } from './files/file-copy.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
+import { askClearedHorizon, NO_HORIZON } from './history/cleared-horizon.ts'
 import { isTargetDeleted, TARGET_DELETED } from './history/deleted-target.ts'
 import { stricterLimit } from './history/drop-limits.ts'
 import { declareAgain } from './history/lost-declaration.ts'
 import { salvageTarget } from './history/lost-history.ts'
 import { previewFile } from './preview-file.ts'
-import { QUEUE_FULL } from './queue-capacity.ts'
+import { NO_ANSWER, QUEUE_FULL } from './queue-capacity.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { type SalvagePeers, salvagePeers } from './salvage-question.ts'
@@ -83,13 +84,20 @@ export class FileAttempts {
     { entry: { title, facts } }: TrackedFile,
     share: Contents,
     planned: PlannedLoad,
+    isForced: boolean,
   ): Promise<RepublishPreview> {
     const declares = this.#isDeclarable(facts)
     const target = this.#target(facts)
     const queue = typeof target === 'string' ? undefined : target
     const obstacle = typeof target === 'string' && !declares ? target : ''
     const entry = { title, facts: limitedTo(facts, share) }
-    return { ...(await previewFile({ ...this.#options, entry, queue, obstacle, planned })), declares }
+    const horizonMs = queue === undefined ? NO_HORIZON : await askClearedHorizon(this.#options, queue)
+    const preview = await previewFile({ ...this.#options, entry, queue, obstacle, planned, horizonMs, isForced })
+
+    // A leader of an older version records no cleared topics.
+    const isUnchecked =
+      queue?.name === MQTT_RETAINED_QUEUE && !this.#options.metadata.metadata.featureFlags.has(WARREN_0_5.name)
+    return { ...preview, declares, mayRestoreKeys: preview.mayRestoreKeys || isUnchecked }
   }
 
   #isDeclarable(facts: SalvageFileFacts): boolean {
@@ -147,7 +155,17 @@ export class FileAttempts {
 
     tracked.entry = { title, facts: limitedTo(facts, duty.contents) }
     if (unpublishedCount(tracked.entry.facts) < unpublishedCount(facts)) await store.write(tracked.entry)
-    return this.#republish(tracked)
+    const horizonMs = this.#isForced(tracked) ? NO_HORIZON : await askClearedHorizon(this.#options, queue)
+    return horizonMs === undefined ? { kind: 'waiting', reason: NO_ANSWER } : this.#republish(tracked, horizonMs)
+  }
+
+  /** DECISION-5 */
+  needsForce(tracked: TrackedFile): boolean {
+    return tracked.reason === MAY_UNDO_DELETION && !this.#isForced(tracked)
+  }
+
+  #isForced({ entry }: TrackedFile): boolean {
+    return this.#options.registry.decisionOn(entry.title)?.isForced === true
   }
 
   /** A stricter limit may still drop the messages that the queue has, so a comparison would prove nothing yet. */
@@ -183,11 +201,12 @@ export class FileAttempts {
   }
 
   /** SALVAGE-1 and SALVAGE-2 are applied by `republishFile`. */
-  async #republish(tracked: TrackedFile): Promise<Outcome> {
+  async #republish(tracked: TrackedFile, horizonMs: number): Promise<Outcome> {
     const { log } = this.#options
     assert(!this.isKept(tracked), 'SALVAGE-5: a kept file is not republished')
     if (this.#host.isBehindAnother(tracked)) return { kind: 'waiting', reason: BEHIND_ANOTHER }
-    if (tracked.reason !== QUEUE_FULL) log.info('salvage: republishing started', shown(tracked))
+    if (tracked.reason !== QUEUE_FULL && !this.needsForce(tracked))
+      log.info('salvage: republishing started', shown(tracked))
     tracked.state = 'publishing'
     tracked.isDamaged = false
 
@@ -198,6 +217,7 @@ export class FileAttempts {
       locks: this.#options.registry.locks,
       entry: tracked.entry,
       window: tracked.window,
+      horizonMs,
       target: () => this.#target(tracked.entry.facts),
       isStopped: () => this.#host.isStopped() || isDiscarded(),
       advanced: (entry, published) => {

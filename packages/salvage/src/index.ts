@@ -1,7 +1,7 @@
 export { CopyRegistry, type CopySource } from './copies/copy-registry.ts'
 export { NO_EFFECTS, type PlannedLoad, type RepublishPreview } from './copies/republish-preview.ts'
 export { type Runs, runsWithout, toIndexRuns, unionOf } from './copies/runs.ts'
-export { type Contents, isContents, type LocalCopy } from './copies/saved-copy.ts'
+export { type Contents, isContents, type LocalCopy, MAY_UNDO_DELETION } from './copies/saved-copy.ts'
 export {
   type SavedEntry,
   type SavedList,

@@ -4,6 +4,7 @@ import { type QueueRecord, servedResource } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { NO_EFFECTS, type PlannedLoad, type RepublishPreview } from './copies/republish-preview.ts'
 import { toIndexRuns } from './copies/runs.ts'
+import { MAY_UNDO_DELETION } from './copies/saved-copy.ts'
 import { SalvageFileReader } from './files/salvage-file.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
 import { NO_ANSWER, needsCapacity, QUEUE_FULL, QueueCapacity } from './queue-capacity.ts'
@@ -20,14 +21,17 @@ interface PreviewOptions {
   /** The reason why all messages would wait, or empty. */
   readonly obstacle: string
   readonly planned: PlannedLoad
+  /** As `askClearedHorizon` returns it. */
+  readonly horizonMs: number | undefined
+  readonly isForced: boolean
 }
 
 export async function previewFile(options: PreviewOptions): Promise<RepublishPreview> {
-  const { store, crc32, port, clock, entry, queue, obstacle, planned } = options
+  const { store, crc32, port, clock, entry, queue, obstacle, planned, horizonMs, isForced } = options
   const { held = [], offset, formatVersion, limits } = entry.facts
   const backlog = queue !== undefined && needsCapacity(queue) ? await port.backlogOf(queue) : { messages: 0, bytes: 0 }
   const capacity = backlog && new QueueCapacity(backlog, planned)
-  const preview = { ...NO_EFFECTS, reason: capacity === undefined ? NO_ANSWER : obstacle }
+  const preview = { ...NO_EFFECTS, reason: capacity === undefined || horizonMs === undefined ? NO_ANSWER : obstacle }
 
   // In the queue of a delayed or transactional exchange, a TTL ends no message.
   const expires = servedResource(entry.facts.queue)?.kind !== 'exchange'
@@ -45,6 +49,11 @@ export async function previewFile(options: PreviewOptions): Promise<RepublishPre
       const ttlMs = message.ttlMs === NO_TTL ? queueTtlMs : Math.min(message.ttlMs, queueTtlMs)
       const isExpired = expires && message.arrivalAt(wallMs) + ttlMs <= wallMs
       if (isExpired) preview.expired += 1
+
+      // DECISION-5
+      const mayBeCleared = horizonMs !== undefined && message.arrivalAt(wallMs) <= horizonMs
+      if (mayBeCleared && isForced) preview.mayRestoreKeys = true
+      else if (mayBeCleared) preview.reason ||= MAY_UNDO_DELETION
 
       if (queue !== undefined && needsCapacity(queue) && capacity?.fits(queue, message.bodyBytes) === false)
         preview.reason = QUEUE_FULL

@@ -202,16 +202,13 @@ test.each([
 
 test.each([
   [MQTT_RETAINED_QUEUE, 'oldSite', true],
-  [MQTT_RETAINED_QUEUE, undefined, false],
+  [MQTT_RETAINED_QUEUE, undefined, true],
   ['q', 'oldSite', false],
-])(
-  'only retained messages from before a promotion are marked (RETAINED-4): %s, %s',
-  async (name, promotion, isMarked) => {
-    const attempt = Object.assign(confirming(), { target: { name, settings: {} } })
-    const publish = vi.spyOn(attempt.port, 'publish')
+])('only retained messages are marked (RETAINED-4): %s, %s', async (name, promotion, isMarked) => {
+  const attempt = Object.assign(confirming(), { target: { name, settings: {} } })
+  const publish = vi.spyOn(attempt.port, 'publish')
 
-    await attempt.begin(bodies(1), { promotion })
+  await attempt.begin(bodies(1), { promotion })
 
-    expect(publish.mock.calls[0][1].isDeadLetter).toBe(isMarked)
-  },
-)
+  expect(publish.mock.calls[0][1].isDeadLetter).toBe(isMarked)
+})

@@ -9,6 +9,7 @@ import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { NOT_LOCKED, type RepublishLocks } from './copies/republish-locks.ts'
 import { toIndexRuns } from './copies/runs.ts'
+import { MAY_UNDO_DELETION } from './copies/saved-copy.ts'
 import { type SalvagedMessage, SalvageFileReader } from './files/salvage-file.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
 import { NO_ANSWER, needsCapacity, QUEUE_FULL, QueueCapacity } from './queue-capacity.ts'
@@ -19,6 +20,8 @@ interface RepublishOptions {
   readonly entry: SalvageEntry
   /** Carried over from the previous attempt, so that messages confirmed after a refused one are not published again. */
   readonly window: SalvageWindow
+  /** DECISION-5. The attempt ends at a message that has arrived by this wall time. */
+  readonly horizonMs: number
   readonly store: SalvageStore
   readonly crc32: Crc32
   readonly port: SalvagePort
@@ -153,7 +156,8 @@ class Attempt {
   }
 
   async #send(message: SalvagedMessage): Promise<string | undefined> {
-    const { port, isStopped, target } = this.#options
+    const { port, isStopped, target, clock, horizonMs } = this.#options
+    if (message.message.arrivalAt(clock.wallMs()) <= horizonMs) return MAY_UNDO_DELETION
     const bytes = message.nextOffset - message.offset
     const hasCapacity = (): boolean => this.#window.size < WINDOW_MAX && this.#unconfirmed.hasCapacity(bytes)
     const isInTime = await this.#until(() => hasCapacity() || this.#window.failed > 0, ANSWER_TIMEOUT_MS)
@@ -167,7 +171,10 @@ class Attempt {
     const obstacle = needsCapacity(queue) ? await this.#takeCapacity(queue, message.message.bodyBytes) : undefined
     if (obstacle !== undefined) return obstacle
 
-    if (this.#entry.facts.promotion !== undefined) this.#prepareForPromotedSite(message, queue)
+    // The leader compares the arrival time with times of its own clock, which may differ.
+    const isRetained = queue.name === MQTT_RETAINED_QUEUE
+    if (isRetained || this.#entry.facts.promotion !== undefined) message.message.depart(clock.wallMs())
+    if (isRetained) message.message.markAsDeadLetter() // RETAINED-4 in `@warren/mqtt-state`
     this.#window.send(message.offset, message.nextOffset)
     this.#unconfirmed.send(message.offset, bytes, message.message, (stored, tracker, seqNo) =>
       port.publish(queue, stored, tracker, seqNo),
@@ -202,11 +209,6 @@ class Attempt {
     if (target() !== queue) return 'the queue has just been changed'
     this.#measured = { capacity: new QueueCapacity(backlog), untilMs: clock.nowMs() + CAPACITY_VALID_MS }
     return this.#measured.capacity
-  }
-
-  #prepareForPromotedSite({ message }: SalvagedMessage, queue: QueueRecord): void {
-    message.depart(this.#options.clock.wallMs()) // The clocks of the two sites may differ.
-    if (queue.name === MQTT_RETAINED_QUEUE) message.markAsDeadLetter() // RETAINED-4 in `@warren/mqtt-state`
   }
 
   /** Saves the progress in the facts file (`Salvager`, SALVAGE-2). */

@@ -1,7 +1,7 @@
 /** The services of the node that salvage uses. */
 
 import type { FlowGate, QueueDirectory } from '@warren/broker'
-import { type ConfirmParts, lostMessages, RepeatedPublish } from '@warren/broker'
+import { type ConfirmParts, clearedHorizon, lostMessages, RepeatedPublish } from '@warren/broker'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
@@ -31,6 +31,8 @@ export interface SalvagePort {
   promotedIndex(uid: QueueUid): number | undefined
   /** The messages that a queue of this node has lost to disk damage, unless an operator has dismissed them. */
   damagedRuns(uid: QueueUid): Runs
+  /** RETAINED-5. Undefined if this node does not lead the queue. */
+  clearedHorizon(uid: QueueUid): number | undefined
 }
 
 export class DirectorySalvagePort implements SalvagePort {
@@ -81,6 +83,11 @@ export class DirectorySalvagePort implements SalvagePort {
 
   promotedIndex(uid: QueueUid): number | undefined {
     return this.#directory.receivedAtSiteChange(uid)
+  }
+
+  clearedHorizon(uid: QueueUid): number | undefined {
+    const queue = this.#directory.localQueue(uid)
+    return queue && clearedHorizon(queue.notes)
   }
 
   damagedRuns(uid: QueueUid): Runs {

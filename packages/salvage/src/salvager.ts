@@ -36,6 +36,7 @@ import { copyOf } from './files/file-copy.ts'
 import { DamagedSalvageFileError } from './files/salvage-file.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
+import { serveClearedHorizon } from './history/cleared-horizon.ts'
 import { isDeclaredAfterFork, NAME_REQUEST } from './history/lost-names.ts'
 import { QUEUE_FULL } from './queue-capacity.ts'
 import {
@@ -95,6 +96,7 @@ export class Salvager implements CopySource {
     for (const entry of found.entries) this.#add(entry)
     const { metadata } = options
     const names = new Map(found.led.flatMap((history) => history.names ?? []).map((name) => [name.uid, name]))
+    serveClearedHorizon(options)
     answerPeers(metadata, NAME_REQUEST, ({ uid }, answer) => answer(ok({ found: names.get(uid) })))
     answerPeers(metadata, SALVAGE_REQUEST, (question, answer, from) => this.#answer(from, question, answer))
     this.#unsubscribe = metadata.onEvents((events) => {
@@ -157,9 +159,14 @@ export class Salvager implements CopySource {
     })
   }
 
-  async preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined> {
+  async preview(
+    id: string,
+    share: Contents,
+    planned: PlannedLoad,
+    isForced: boolean,
+  ): Promise<RepublishPreview | undefined> {
     const tracked = this.#byTitle.get(id)
-    return tracked && this.#files.preview(tracked, share, planned)
+    return tracked && this.#files.preview(tracked, share, planned, isForced)
   }
 
   wake(): void {
@@ -184,6 +191,7 @@ export class Salvager implements CopySource {
       published,
     }
     if (tracked.state === 'publishing') return { ...copy, isStarted: true, state: 'publishing', reason: '' }
+    if (this.#files.needsForce(tracked)) return { ...copy, state: 'kept', reason: tracked.reason }
     if (!this.#files.isKept(tracked) && !this.#files.staysDeleted(tracked))
       return { ...copy, state: 'waiting', reason: tracked.reason }
 

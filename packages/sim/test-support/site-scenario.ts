@@ -174,8 +174,8 @@ export class Scenario {
     return entries.map(({ queue, messages, state }) => `${queue} ${messages} ${state}`)
   }
 
-  async republish(node, selection = {}) {
-    await this.command(node, 'republish', selection)
+  async republish(node, selection = {}, options = {}) {
+    await this.command(node, 'republish', selection, options)
     for (let left = 200; (await this.command(node, 'list')).isRepublishing; left -= 1) {
       if (left === 0) throw new Error(JSON.stringify(await this.command(node, 'list')))
       await this.cluster.pass(500)

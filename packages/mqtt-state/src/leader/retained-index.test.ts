@@ -123,14 +123,14 @@ test.each([
   expect([...messages.keys()]).toEqual(kept)
 })
 
-test('a republished message is kept if the later one has been purged (RETAINED-4)', () => {
+test('a republished message is skipped if the later one has expired (RETAINED-4)', () => {
   const { index, add, catchUp, messages } = open()
-  add('a')
+  add('a', 'x', 100)
   catchUp()
-  messages.clear()
+  index.removeExpired(100)
 
   addHead(add('a'), true, 0)
   catchUp()
 
-  expect(index.lastIndexOf('a')).toBe(2)
+  expect(messages.size).toBe(0)
 })

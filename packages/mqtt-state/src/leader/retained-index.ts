@@ -5,11 +5,11 @@
  * RETAINED-1 The last message of a topic counts. One with an empty body clears the topic.
  * RETAINED-2 A message is indexed, and its predecessor removed, only once it is safe. So no failover loses both.
  * RETAINED-3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
- * RETAINED-4 A message that is republished after a promotion may be days old, so it replaces only a message that arrived
- * before it. Salvage marks it as a dead letter, which no other message of this queue is.
+ * RETAINED-4 A message that is republished after a promotion or partition may be days old, so it is skipped if its topic
+ * was set or cleared after its arrival. Salvage marks it as a dead letter, which no other message of this queue is.
  */
 
-import type { BrowsableQueue, PeekedMessage, QueueSafety } from '@warren/broker'
+import { type BrowsableQueue, ClearedTopics, type PeekedMessage, type QueueSafety } from '@warren/broker'
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
 import {
   HEAD_DEAD_LETTER,
@@ -49,6 +49,7 @@ type CaughtUp = (isCurrent: boolean) => void
 
 export class RetainedIndex {
   readonly queue: BrowsableQueue
+  readonly cleared: ClearedTopics
   /** The sum of `longTopicBytes` for the indexed topics. */
   extraBytes = 0
   readonly #directory: QueueSafety
@@ -66,6 +67,7 @@ export class RetainedIndex {
 
   constructor(queue: BrowsableQueue, directory: QueueSafety & { readonly turn: { readonly scheduler: Scheduler } }) {
     this.queue = queue
+    this.cleared = new ClearedTopics(queue)
     this.#directory = directory
     this.#scheduler = directory.turn.scheduler
   }
@@ -132,7 +134,10 @@ export class RetainedIndex {
 
   /** O(messages). */
   removeExpired(wallMs: number): void {
-    for (const facts of this.#all) if (!this.#isLive(facts, wallMs)) this.remove(facts)
+    const expired = [...this.#all].filter((facts) => !this.#isLive(facts, wallMs))
+    // RETAINED-4. An expired message has still replaced the earlier ones.
+    this.cleared.addAll(expired, ({ arrivedMs }) => arrivedMs)
+    for (const facts of expired) this.remove(facts)
   }
 
   /** An operator may have purged the queue. */
@@ -187,11 +192,12 @@ export class RetainedIndex {
 
     // RETAINED-4
     const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
-    if (isRepublished && before !== undefined && before.arrivedMs > arrivedMs && this.queue.holds(before.index)) {
+    if (isRepublished && Math.max(before?.arrivedMs ?? 0, this.cleared.timeOf(topic) ?? 0) > arrivedMs) {
       this.queue.remove(index)
       return
     }
 
+    if (bytes === 0) this.cleared.add(topic, arrivedMs)
     if (before !== undefined) this.remove(before)
     if (bytes === 0) this.queue.remove(index)
     else {

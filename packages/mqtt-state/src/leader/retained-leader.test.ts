@@ -15,6 +15,7 @@ function open() {
   const handlers = new Map()
   const metadata = {
     metadata: {
+      featureFlags: new Set(),
       vhosts: () => [{ name: '/' }, { name: 'empty' }],
       queue: (vhost) => (vhost === '/' ? { uid } : undefined),
       queueByUid: () => ({ state: 'running', leader: 'a' }),
@@ -196,4 +197,16 @@ test('a fetch of large messages returns only the first ones', () => {
   for (const topic of ['a', 'b', 'c']) add(topic, 'x'.repeat(70_000))
 
   expect(fetch(1, 2, 3)).toHaveLength(2)
+})
+
+test("an operator's deletion is recorded, and so is the time without the feature flag (RETAINED-5)", () => {
+  const { add, manage, queue, time } = open()
+  add('a')
+  time.advance(10)
+  const deletedMs = String(time.wallMs())
+
+  manage({ deletes: true })
+
+  expect(queue.notes.get('cleared a')).toBe(deletedMs)
+  expect(queue.notes.get('cleared-horizon')).toBe(deletedMs)
 })

@@ -19,7 +19,7 @@ import {
   type VhostName,
   WORK,
 } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE } from '@warren/model'
+import { MQTT_RETAINED_QUEUE, WARREN_0_5 } from '@warren/model'
 import { longTopicBytes, type RetainedFacts, RetainedIndex } from './retained-index.ts'
 
 /** The most indexes in one answer; 64 such answers take about 3 MB. */
@@ -165,6 +165,9 @@ export class RetainedLeader {
     if (known !== undefined) return known
     const index = new RetainedIndex(queue, this.#directory)
     this.#indexes.set(queue, index)
+    // RETAINED-5. The previous leader may have been of a version that records no cleared topics.
+    const { metadata, clock } = this.#dependencies
+    if (!metadata.metadata.featureFlags.has(WARREN_0_5.name)) index.cleared.raiseHorizon(clock.wallMs())
     guardAdmission(queue, (message) => this.#admits(index, message))
     return index
   }
@@ -221,7 +224,8 @@ export class RetainedLeader {
   }
 
   #manage(index: RetainedIndex, { filter, limit, deletes }: OperatorQuestion, done: Answered<RetainedList>): void {
-    const found = index.find(filter, this.#dependencies.clock.wallMs())
+    const wallMs = this.#dependencies.clock.wallMs()
+    const found = index.find(filter, wallMs)
     if (!deletes) {
       let characters = 0
       const first = found.sort((a, b) => (a.topic < b.topic ? -1 : 1)).slice(0, limit)
@@ -232,6 +236,7 @@ export class RetainedLeader {
       done({ total: found.length, messages: first.filter(fits) })
       return
     }
+    index.cleared.addAll(found, () => wallMs)
     for (const facts of found) index.remove(facts)
     this.#directory.noteSafely(index.queue, [NOTES.mqttDeleted, '1'], (isSafe) =>
       done(isSafe ? { total: found.length, messages: [] } : undefined),

@@ -1,5 +1,5 @@
 import { fail, ok } from '@warren/kernel'
-import { NO_EFFECTS } from '@warren/salvage'
+import { MAY_UNDO_DELETION, NO_EFFECTS } from '@warren/salvage'
 import { expect, test, vi } from 'vitest'
 import { failure, NO_QUORUM, OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { discardKeptMessages, listKeptMessages, republishKeptMessages } from './kept-messages.ts'
@@ -61,7 +61,7 @@ test.each([
 
   const { message } = await cluster.result(action, { all: true, dry_run: true })
 
-  expect(cluster.app.savedMessages[method]).toHaveBeenCalledWith({}, { isDryRun: true })
+  expect(cluster.app.savedMessages[method]).toHaveBeenCalledWith({}, expect.objectContaining({ isDryRun: true }))
   expect(message).toContain('nothing was changed')
 })
 
@@ -122,6 +122,18 @@ test('a wait reports each state once, and ends when the nodes that have messages
   ])
 })
 
+test('a wait fails if messages stay kept until the decision is forced (DECISION-5)', async () => {
+  const cluster = clusterWith(saved({ isRepublishing: true }))
+  cluster.app.savedMessages.list = async () => saved({ entries: [{ ...ENTRY, reason: MAY_UNDO_DELETION }] })
+  const waiter = { timeoutMs: Infinity, report: () => {} }
+
+  const outcome = await cluster.run(republishKeptMessages, { all: true, wait: true }, { waiter })
+  expect(outcome).toMatchObject(failure('conflict', '2 kept messages not republished'))
+
+  await cluster.run(republishKeptMessages, { all: true, force: true })
+  expect(cluster.app.savedMessages.republish).toHaveBeenLastCalledWith({}, { isDryRun: false, isForced: true })
+})
+
 test('kept messages can be republished through a standby node', async () => {
   const cluster = clusterWith(saved())
   cluster.app.isStandby = true
@@ -135,7 +147,7 @@ test.each([
   [{ superseded: 1 }, '1 would be skipped'],
   [{ expired: 1 }, '1 would expire'],
   [{ removesOlder: true }, 'lose its oldest messages'],
-  [{ mayRestoreKeys: true }, 'deleted keys can return'],
+  [{ mayRestoreKeys: true }, 'deleted keys or cleared topics can return'],
   [{ declares: true }, 'would be declared again'],
 ])('a dry run names the effect %j, however long the list is', async (effect, text) => {
   const harmless = Array(30).fill({ ...ENTRY, preview: NO_EFFECTS })

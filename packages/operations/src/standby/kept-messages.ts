@@ -1,7 +1,13 @@
 /** The confirmed messages that only the old site had at a promotion: list, republish and discard. */
 
 import { fail, ok } from '@warren/kernel'
-import type { SavedEntry, SavedList, SavedOutcome, SavedSelection } from '@warren/salvage'
+import {
+  MAY_UNDO_DELETION,
+  type SavedEntry,
+  type SavedList,
+  type SavedOutcome,
+  type SavedSelection,
+} from '@warren/salvage'
 import { z } from 'zod'
 import { type ActionContext, defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { parseName } from '../registry/entry-points.ts'
@@ -20,6 +26,12 @@ const SELECTION = z.object({
 const DECISION = SELECTION.extend({
   all: z.boolean().default(false).describe('Select every kept message, instead of a vhost or queue'),
   dry_run: DRY_RUN,
+})
+const REPUBLISHING = DECISION.extend({
+  force: z
+    .boolean()
+    .default(false)
+    .describe('Also republish messages whose compaction key or retained topic may have been deleted since'),
 })
 
 const QUEUE_OPTION = { flags: '--queue <queue>', text: 'only this queue or stream', parse: parseName('queue name') }
@@ -53,7 +65,7 @@ export type KeptEffects = {
   readonly expired: number
   /** The stream would exceed its size limit, and lose its oldest messages. */
   readonly removes_older: boolean
-  /** A compacted stream may have removed the deletion of a key, which would get its kept value back. */
+  /** A compaction key or retained topic that was deleted since may get its kept value back. */
   readonly may_restore_keys: boolean
   /** The queue or stream would be declared again. */
   readonly declares: boolean
@@ -105,13 +117,13 @@ export const listKeptMessages = defineAction({
 export const republishKeptMessages = defineAction({
   name: 'republishKeptMessages',
   summary: 'Republish kept messages to the ends of their queues and streams',
-  input: DECISION.extend({ wait: z.boolean().default(false) }),
+  input: REPUBLISHING.extend({ wait: z.boolean().default(false) }),
   permission: { tag: 'administrator' },
   changesMessages: 'fromEitherSite',
   async run(context, input): Promise<Outcome<KeptDecision>> {
     const { savedMessages } = context.app
-    const { dry_run: isDryRun, wait } = input
-    const decided = await decide(input, (selection) => savedMessages.republish(selection, { isDryRun }))
+    const { dry_run: isDryRun, force: isForced, wait } = input
+    const decided = await decide(input, (selection) => savedMessages.republish(selection, { isDryRun, isForced }))
     if (!decided.ok) return decided
 
     const list = decided.value
@@ -120,28 +132,32 @@ export const republishKeptMessages = defineAction({
     if (!wait || context.waiter === undefined)
       return ok(decision('republishing', list, 'will be republished in the background'))
 
-    const isDone = await pollUntilDone(context, context.waiter, () => observe(context, input, list))
-    if (isDone === undefined)
-      return unavailable('Republishing has not finished yet. Follow it with list_kept_messages.')
+    const kept = await pollUntilDone(context, context.waiter, () => observe(context, input, list))
+    if (kept === undefined) return unavailable('Republishing has not finished yet. Follow it with list_kept_messages.')
+    if (kept.length > 0) {
+      const summary = `${counted(messageCount(kept), 'kept message')} not republished, because ${MAY_UNDO_DELETION}:`
+      return refusal('conflict', [summary, ...linesOf(kept, () => [])].join('\n'))
+    }
     return ok(decision('republished', list, 'republished'))
   },
   route: {
     at: 'POST /kept-messages/republish',
     section: STANDBY_SECTION,
     responds: 'json',
-    body: { schema: DECISION.strict(), toInput: (body) => ok(body as z.input<typeof DECISION>) }, // Parsed by the schema.
+    body: { schema: REPUBLISHING.strict(), toInput: (body) => ok(body as z.input<typeof REPUBLISHING>) }, // Parsed by the schema.
   },
   commands: [
     {
       ...CHANGE_COMMAND,
       name: 'republish_kept_messages',
       summary: 'Republishes kept messages to the ends of their queues and streams',
-      usage: '--all | [--vhost <vhost>] [--queue <queue>] [--dry-run] [--wait]',
+      usage: '--all | [--vhost <vhost>] [--queue <queue>] [--dry-run] [--force] [--wait]',
       coversAllVhosts: true,
       options: [
         ALL_OPTION,
         QUEUE_OPTION,
         DRY_RUN_OPTION,
+        { flags: '--force', text: 'also republishes messages whose key or topic may have been deleted since' },
         { flags: '--wait', text: 'waits until every message is confirmed' },
       ],
     },
@@ -188,15 +204,19 @@ function selectionOf({ vhost, queue }: SavedSelection): SavedSelection {
   return { vhost: vhost ?? (queue === undefined ? undefined : '/'), queue }
 }
 
-/** A node that took the decision and no longer responds has not finished either. */
-async function observe({ node }: ActionContext, input: SavedSelection, decided: SavedList): Promise<WaitStep<true>> {
+/** Ends with the entries that need `force`. A node that took the decision and no longer responds has not finished either. */
+async function observe(
+  { node }: ActionContext,
+  input: SavedSelection,
+  decided: SavedList,
+): Promise<WaitStep<readonly SavedEntry[]>> {
   const list = await node.app()?.savedMessages.list(selectionOf(input))
   if (list?.ok !== true) return { progress: `Waiting for the application on node ${node.name} to start ...` }
 
   const { entries, unanswered, isRepublishing } = list.value
   const missing = unanswered.filter((name) => decided.entries.some((entry) => entry.node === name))
   if (missing.length > 0) return { progress: `Waiting for ${missing.join(', ')} to respond ...` }
-  if (!isRepublishing) return { value: true }
+  if (!isRepublishing) return { value: entries.filter(({ reason }) => reason === MAY_UNDO_DELETION) }
 
   const left = entries.filter(({ state }) => state !== 'kept')
   const reason = left.find((entry) => entry.reason !== '')?.reason

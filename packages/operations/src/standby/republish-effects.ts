@@ -23,8 +23,8 @@ export function effectsOf({ kind, queue, preview }: SavedEntry): readonly string
     expired > 0 && `${expired} would expire, because their TTL has passed`,
     removesOlder &&
       'the stream would exceed its max-length-bytes and lose its oldest messages, which can be republished ones',
-    mayRestoreKeys && 'deleted keys can return, because the stream may have removed their deletions since',
+    mayRestoreKeys && 'deleted keys or cleared topics can return, because their deletions may no longer be known',
     queue === MQTT_RETAINED_QUEUE &&
-      'a retained message would replace an older one or return to a cleared topic, and be skipped if there is a newer one',
+      'a retained message would replace an older one, and be skipped if its topic is known to have been set or cleared since',
   ].filter((note) => note !== false)
 }

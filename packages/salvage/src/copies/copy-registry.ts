@@ -7,6 +7,8 @@
  * same queue.
  * DECISION-3 A node deletes a copy only if it was discarded, or if resolved copies have all its messages.
  * DECISION-4 A deleted queue is declared again only by a decision that named it after its deletion.
+ * DECISION-5 If a node cannot know whether a compaction key or a retained topic was deleted after a saved message, it
+ * republishes that message, and those behind it, only by a forced decision.
  */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import {
@@ -58,7 +60,7 @@ export interface CopySource {
   /** SAVED-4 */
   finishedCopies?(uid: QueueUid): readonly SavedCopy[]
   /** The dry run of republishing `share`. Undefined if the source has no such copy. */
-  preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined>
+  preview(id: string, share: Contents, planned: PlannedLoad, isForced: boolean): Promise<RepublishPreview | undefined>
   /** Called when the source should act on the decisions. */
   wake(): void
   /** Some files cannot be attributed to a copy, so the absence of a copy does not prove that it was republished. */
@@ -282,9 +284,9 @@ export class CopyRegistry {
     return this.#request(node, PREVIEW_REQUEST, question)
   }
 
-  async #preview({ id, share, planned }: PreviewQuestion): Promise<Result<PreviewAnswer, string>> {
+  async #preview({ id, share, planned, isForced }: PreviewQuestion): Promise<Result<PreviewAnswer, string>> {
     for (const source of this.#isStopped ? [] : this.#sources) {
-      const preview = await source.preview(id, share, planned)
+      const preview = await source.preview(id, share, planned, isForced)
       if (preview !== undefined) return ok({ preview, planned })
     }
     return fail('the node no longer has the copy')
@@ -319,7 +321,11 @@ export class CopyRegistry {
         const isRepeated = earlier?.decision?.action === decision.action
         const isResolved = decision.action === 'discard'
         if (!isRepeated) records.set(copy.id, { ...this.describe(copy), decision, isResolved })
-        else if (decision.skipsDeleted === false) records.set(copy.id, { ...earlier, decision }) // DECISION-4
+        else if (decision.skipsDeleted === false)
+          records.set(copy.id, { ...earlier, decision }) // DECISION-4
+        else if (decision.isForced === true && earlier.decision !== undefined) {
+          records.set(copy.id, { ...earlier, decision: { ...earlier.decision, isForced: true } })
+        }
       }
     })
   }

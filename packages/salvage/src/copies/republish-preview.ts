@@ -14,7 +14,7 @@ export interface RepublishPreview {
   readonly expired: number
   /** A stream would exceed its size limit, and lose its oldest messages. None of them is newer than the saved ones. */
   readonly removesOlder: boolean
-  /** A compacted stream may no longer have the deletion or newer value of a key, which would get its saved value back. */
+  /** A compaction key or retained topic that was deleted or replaced since may get its saved value back. */
   readonly mayRestoreKeys: boolean
   /** The queue or stream would be declared again. */
   readonly declares: boolean
@@ -40,6 +40,8 @@ export interface PreviewQuestion {
   readonly id: string
   readonly share: Contents
   readonly planned: PlannedLoad
+  /** DECISION-5 */
+  readonly isForced: boolean
 }
 
 export interface PreviewAnswer {

@@ -29,7 +29,13 @@ export interface Decision {
   readonly nodes: readonly NodeId[]
   /** DECISION-4. Older versions omit it. */
   readonly skipsDeleted?: boolean
+  /** DECISION-5 */
+  readonly isForced?: boolean
 }
+
+/** DECISION-5. The reason of a copy that is kept until a decision is forced. */
+export const MAY_UNDO_DELETION =
+  'their keys or topics may have been deleted or replaced since: republish them with --force, or discard them'
 
 /**
  * The messages by their origin: a queue's indexes or a stream's offsets by epoch, or the ordinals in a commit's part by

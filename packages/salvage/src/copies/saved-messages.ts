@@ -8,7 +8,7 @@ import { type Clock, fail, grouped, type NodeId, ok, type Result } from '@warren
 import { WARREN_0_4 } from '@warren/model'
 import type { CopyRegistry, GatheredCopies } from './copy-registry.ts'
 import { type RepublishPreview, sumOfPreviews } from './republish-preview.ts'
-import { type Decision, type SavedCopy, type SavedState, shareOf } from './saved-copy.ts'
+import { type Decision, MAY_UNDO_DELETION, type SavedCopy, type SavedState, shareOf } from './saved-copy.ts'
 
 /** The most copies that one request decides on. */
 const DECIDED_MAX = 2_000
@@ -86,18 +86,22 @@ export class SavedMessages {
   /**
    * Resolves once the nodes have stored the decision, with the affected messages in their former state. Republishing then
    * continues in the background, also after restarts, until `list` reports that it has finished. The decision does not
-   * cover the messages that only the nodes in `unanswered` have.
+   * cover the messages that only the nodes in `unanswered` have. For `isForced`, see DECISION-5.
    */
-  republish(selection: SavedSelection, { isDryRun = false } = {}): SavedOutcome {
-    return this.#decide('republish', selection, isDryRun)
+  republish(selection: SavedSelection, { isDryRun = false, isForced = false } = {}): SavedOutcome {
+    return this.#decide('republish', selection, { isDryRun, isForced })
   }
 
   /** As `republish`. It also ends republishing that has already begun. */
   discard(selection: SavedSelection, { isDryRun = false } = {}): SavedOutcome {
-    return this.#decide('discard', selection, isDryRun)
+    return this.#decide('discard', selection, { isDryRun, isForced: false })
   }
 
-  async #decide(action: Decision['action'], { vhost, queue }: SavedSelection, isDryRun: boolean): SavedOutcome {
+  async #decide(
+    action: Decision['action'],
+    { vhost, queue }: SavedSelection,
+    { isDryRun, isForced }: { readonly isDryRun: boolean; readonly isForced: boolean },
+  ): SavedOutcome {
     const { registry, clock } = this.#options
     if (!registry.isEnabled) return FLAG_DISABLED
     const { copies, unanswered } = await registry.gather({ vhost, queue })
@@ -116,13 +120,19 @@ export class SavedMessages {
     const skipped = entries.length === 0 ? {} : { skipped: entries }
 
     if (isDryRun) {
-      const previews = action === 'republish' ? await this.#previews(decidable) : undefined
+      const previews = action === 'republish' ? await this.#previews(decidable, isForced) : undefined
       return ok({ ...this.#listOf({ copies: decidable, unanswered }, previews), ...skipped })
     }
 
     const open = decidable.filter(({ isResolved }) => !isResolved)
     const byNode = [...grouped(open, ({ node }) => node)]
-    const decision = { action, atMs: Math.floor(clock.wallMs()), nodes: byNode.map(([node]) => node), skipsDeleted }
+    const decision = {
+      action,
+      atMs: Math.floor(clock.wallMs()),
+      nodes: byNode.map(([node]) => node),
+      skipsDeleted,
+      ...(isForced && { isForced }),
+    }
     const areStored = await Promise.all(byNode.map(([node, own]) => this.#decideOn(node, own, decision)))
     const failed = byNode.filter((_, at) => areStored[at] !== true).map(([node]) => node)
 
@@ -133,7 +143,7 @@ export class SavedMessages {
     return ok({ ...list, ...skipped, isRepublishing: action === 'republish' && list.entries.length > 0 })
   }
 
-  async #previews(copies: readonly SavedCopy[]): Promise<ReadonlyMap<SavedCopy, RepublishPreview>> {
+  async #previews(copies: readonly SavedCopy[], isForced: boolean): Promise<ReadonlyMap<SavedCopy, RepublishPreview>> {
     const previews = new Map<SavedCopy, RepublishPreview>()
     const byUid = grouped(copies, ({ uid }) => uid)
 
@@ -143,7 +153,8 @@ export class SavedMessages {
       for (const copy of ofQueue) {
         const { contents: share, messages } = shareOf(copy, byUid.get(copy.uid) ?? [])
         if (copy.isResolved || messages === 0) continue
-        const answer = await this.#options.registry.previewOn(copy.node, { id: copy.id, share, planned })
+        const question = { id: copy.id, share, planned, isForced: isForced || copy.decision?.isForced === true }
+        const answer = await this.#options.registry.previewOn(copy.node, question)
         if (answer === undefined) continue
         previews.set(copy, { ...answer.preview, waiting: Math.min(answer.preview.waiting, messages) })
         planned = answer.planned
@@ -172,7 +183,10 @@ export class SavedMessages {
       const isUncounted = copy.messages === 0 && copy.state === 'comparing'
       if (messages === 0 && !isUncounted) continue
 
-      const { vhost, queue, kind, published, state, reason } = copy
+      // DECISION-5. A copy that waits behind such a kept one needs the operator too.
+      const isBlocked = copy.state === 'waiting' && copy.reason !== '' && copy.decision?.isForced !== true
+      const { state, reason } = (isBlocked && byUid.get(copy.uid)?.find(needsForce)) || copy
+      const { vhost, queue, kind, published } = copy
       const node = this.#nameOf(copy.node)
       const bytes = isUncounted ? 0 : Math.round(copy.bytes * (messages / copy.messages))
       const entry = {
@@ -202,6 +216,10 @@ export class SavedMessages {
   #nameOf(node: NodeId): string {
     return this.#options.metadata.metadata.member(node)?.name ?? node
   }
+}
+
+function needsForce({ state, reason, isResolved }: SavedCopy): boolean {
+  return state === 'kept' && reason === MAY_UNDO_DELETION && !isResolved
 }
 
 function sumOf(entry: SavedEntry, other: SavedEntry | undefined): SavedEntry {

@@ -6,6 +6,7 @@
  * displaced by the broker.
  */
 import { present, type UserName } from '@warren/kernel'
+import { MAY_UNDO_DELETION } from '@warren/salvage'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -30,6 +31,7 @@ const PUBLISH_MS_MAX = 400
 /** Without faults, this is enough to read a short stream, or to delete some of its segments. */
 const DISK_WORK_MS = 80
 const READ_MS_MAX = 20_000
+const FORCE_GAP_MS_MAX = 1_000
 
 interface Reader {
   readonly connection: ProbeConnection
@@ -45,6 +47,8 @@ export class LossProbe {
   #worker: ProbeConnection | undefined = undefined
   /** The queues that `makeCapacity` has chosen to consume. */
   readonly #consumers = new Map<ProbeQueue, ProbeConnection | undefined>()
+  #hasSkippedDay = false
+  #isFinished = false
 
   /** `number` distinguishes the probes of one run. */
   constructor(world: World, cluster: SimCluster, queueCount: number, number: number) {
@@ -109,6 +113,7 @@ export class LossProbe {
     const starting = [...this.#cluster.nodes.values()].filter(({ process, isRunning }) => process.isAlive && !isRunning)
     for (const node of starting) node.crash()
     this.#world.skip(DAY_MS)
+    this.#hasSkippedDay = true
     for (const node of starting) node.start()
   }
 
@@ -133,6 +138,22 @@ export class LossProbe {
       }
     }
     this.#world.repeat(DISK_WORK_MS, () => this.#consumers.size === 0, consume)
+
+    const force = (): void => void this.#forceOldValues(nodes).catch((error: unknown) => this.#world.abort(error))
+    if (this.#hasSkippedDay) this.#world.repeat(FORCE_GAP_MS_MAX, () => this.#isFinished, force)
+  }
+
+  /** After a day, a compacted stream may keep its saved values for the operator (NEWER-3), who has deleted no key. */
+  async #forceOldValues(nodes: readonly SimNode[]): Promise<void> {
+    const compacted = this.#queues.find(({ kind }) => kind === 'compacted')
+    const saved = this.#world.pick(servingHosts(nodes))?.savedMessages
+    if (compacted === undefined || saved === undefined) return
+
+    const selection = { vhost: LOSS_VHOST, queue: compacted.name }
+    const list = await saved.list(selection)
+    if (!list.ok || !list.value.entries.some(({ reason }) => reason === MAY_UNDO_DELETION)) return
+    this.#world.note('force', selection)
+    await saved.republish(selection, { isForced: true })
   }
 
   /** Reads all queues without acknowledging, until they have delivered the expected messages. */
@@ -154,6 +175,7 @@ export class LossProbe {
 
   /** The last check, when no saved message is left. */
   async finish(nodes: readonly SimNode[], expectation: Expectation): Promise<void> {
+    this.#isFinished = true
     this.stopWorker()
     await this.expect(nodes, expectation)
     for (const [queue, connection] of this.#consumers) {

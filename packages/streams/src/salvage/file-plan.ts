@@ -1,6 +1,7 @@
 /** Decides which entries of a saved file may be sent now (newer-messages.ts). Republishing and its dry run both ask here. */
 import type { QueueStatistics, Stream } from '@warren/broker'
 import type { EntryCursor } from '@warren/codec'
+import { MAY_UNDO_DELETION } from '@warren/salvage'
 import type { StreamTracking } from '@warren/storage'
 import type { NewerMessages } from './newer-messages.ts'
 import { ask } from './read-stream.ts'
@@ -25,6 +26,8 @@ export interface SavedFile {
   readonly file: string
   readonly chunks: Buffer
   readonly entries: readonly SavedEntry[]
+  /** DECISION-5 */
+  readonly isForced: boolean
 }
 
 /** The searches of one stream for one set of files, which continue from file to file. */
@@ -38,6 +41,8 @@ export interface FilePlan {
   readonly entries: readonly SavedEntry[]
   /** The stream exceeds its size limit with them, so retention removes messages, but no newer one. */
   readonly removesOlder: boolean
+  /** Only a forced decision has allowed the plan (NEWER-3). */
+  readonly mayRestoreKeys: boolean
 }
 
 /** Returns the reason if the file must wait. `plannedBytes` are those that a dry run would have appended so far. */
@@ -49,12 +54,20 @@ export async function planFile(searches: Searches, saved: SavedFile, plannedByte
   if (removed === undefined) return REFUSED
   if (removed === 'newer') return NO_SPACE
   const removesOlder = removed === 'older'
-  if (compactionKey === undefined) return { entries: saved.entries, removesOlder }
+  if (compactionKey === undefined) return { entries: saved.entries, removesOlder, mayRestoreKeys: false }
 
   // NEWER-2
   const superseded = await searches.newer.supersededIn(saved.file, saved.chunks, compactionKey)
   if (superseded === undefined) return REFUSED
-  return { entries: saved.entries.filter(({ offset }) => !superseded.has(offset)), removesOlder }
+  const entries = saved.entries.filter(({ offset }) => !superseded.has(offset))
+
+  // NEWER-3
+  const mayRestoreKeys = await searches.newer.mayUndoDeletion(
+    saved.chunks,
+    new Set(entries.map(({ offset }) => offset)),
+  )
+  if (mayRestoreKeys === undefined) return REFUSED
+  return mayRestoreKeys && !saved.isForced ? MAY_UNDO_DELETION : { entries, removesOlder, mayRestoreKeys }
 }
 
 /** The messages that the size limit could remove because of these entries. Undefined if the stream is unavailable. */

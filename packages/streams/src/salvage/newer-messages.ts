@@ -5,12 +5,15 @@
  * NEWER-1 Saved messages wait if `max-length-bytes` could remove a newer message because of them.
  * NEWER-2 In a compacted stream, a saved message is skipped if its key has a newer value, in the stream or in a later
  * saved message. Compaction would have removed it, had the histories not forked.
+ * NEWER-3 The search proves nothing if retention has removed a message from after the fork, or if compaction has and
+ * that message may have been a deletion. The remaining values then need a forced decision (DECISION-5).
  */
-import type { Stream } from '@warren/broker'
-import { chunkBytes, chunkEndIndex, chunkEndOffset, chunkFirstOffset, EntryCursor } from '@warren/codec'
-import type { Timers } from '@warren/kernel'
+import { countOffsets, type Stream } from '@warren/broker'
+import { chunkBytes, chunkEndIndex, chunkEndOffset, chunkFirstOffset, chunkTimeMs, EntryCursor } from '@warren/codec'
+import { type Clock, present, type Timers } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS } from '@warren/model'
-import type { StreamCompaction, StreamTracking } from '@warren/storage'
+import { DELETION_MS, type StreamCompaction, type StreamTracking } from '@warren/storage'
+import { gapsOf } from '../leader/offset-gaps.ts'
 import { compactionBy, KEY_OVERHEAD_BYTES } from '../protocol/compaction-key.ts'
 import { keyOf } from './key-watches.ts'
 import { publisherIdsOf } from './publisher-ids.ts'
@@ -20,8 +23,11 @@ import type { SavedSet } from './saved-sets.ts'
 
 /** As in a pass of compaction. The files with further keys take another search of the stream. */
 const KEY_BYTES_MAX = 33_554_432
+/** Allows for the difference between the clocks of two sites. */
+const CLOCK_MARGIN_MS = 3_600_000
 
 interface Dependencies {
+  readonly clock: Clock
   readonly timers: Timers
   /** The verified chunks of a saved file, or none if it is damaged. */
   chunksOf(file: string): Promise<Buffer>
@@ -35,6 +41,10 @@ interface KeySearch {
   /** The offset of the last saved message of each key that has no newer value. */
   readonly latest: Map<string, number>
   nextOffset: number
+  /** The offsets that the search has read, from the fork on. */
+  readCount: number
+  /** The offset after the last of them, which can be beyond `nextOffset`. */
+  readEnd: number
 }
 
 export class NewerMessages {
@@ -89,20 +99,44 @@ export class NewerMessages {
     if (this.#keys?.header !== header || !this.#keys.files.has(file))
       this.#keys = await this.#keysFrom(file, chunks, header)
     const { latest, compaction, nextOffset } = this.#keys
+    const keys = this.#keys
 
     const take = (entry: EntryCursor, formerOffset: number): void => {
       const key = keyOf(entry, compaction)
       if (key !== undefined && formerOffset > (latest.get(key) ?? 0)) latest.delete(key)
+      if (entry.offset < keys.readEnd) return
+      keys.readCount += entry.records
+      keys.readEnd = entry.offset + entry.records
     }
     const end = await this.#search(nextOffset, take, () => latest.size === 0)
     if (end === undefined) return undefined
-    this.#keys.nextOffset = end
+    keys.nextOffset = end
 
     const superseded = new Set<number>()
     forEachKey(chunks, compaction, (key, offset) => {
       if (latest.get(key) !== offset) superseded.add(offset)
     })
     return superseded
+  }
+
+  /** NEWER-3, for the `sent` offsets of the file that `supersededIn` has just checked. Undefined if the stream is unavailable. */
+  async mayUndoDeletion(chunks: Buffer, sent: ReadonlySet<number>): Promise<boolean | undefined> {
+    const { compaction, nextOffset, readCount, readEnd } = present(this.#keys, 'the keys have been searched')
+    let hasKey = false
+    forEachKey(chunks, compaction, (_key, offset) => {
+      hasKey ||= sent.has(offset)
+    })
+    if (!hasKey) return false
+
+    const tracking = await ask<StreamTracking>((done) => this.stream.tracking(done))
+    const firstOffset = await ask<number>((done) => this.stream.resolve({ kind: 'first' }, done))
+    if (tracking === undefined || firstOffset === undefined) return undefined
+    const countUpTo = (end: number): number => countOffsets(this.#fork.offset, end, gapsOf(tracking))
+    if (readCount >= countUpTo(Math.max(nextOffset, readEnd))) return false
+
+    // A deletion that compaction has removed is older than any message of the last day.
+    const isOld = chunkTimeMs(chunks) < this.#dependencies.clock.wallMs() - DELETION_MS + CLOCK_MARGIN_MS
+    return isOld || countUpTo(firstOffset) > 0
   }
 
   async #keysFrom(first: string, firstChunks: Buffer, header: string): Promise<KeySearch> {
@@ -120,7 +154,8 @@ export class NewerMessages {
         if (earlier !== undefined || addsKeys) latest.set(key, Math.max(earlier ?? 0, offset))
       })
     }
-    return { header, compaction, files, latest, nextOffset: this.#fork.offset }
+    const { offset } = this.#fork
+    return { header, compaction, files, latest, nextOffset: offset, readCount: 0, readEnd: offset }
   }
 
   /** Passes the entries after the fork to `take`. The former offset of an entry that was not republished is infinite. */

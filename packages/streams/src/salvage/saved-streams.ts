@@ -15,6 +15,7 @@ import {
   declareAgain,
   isTargetDeleted,
   type LocalCopy,
+  MAY_UNDO_DELETION,
   NO_EFFECTS,
   type PlannedLoad,
   promotionRole,
@@ -108,10 +109,17 @@ export class SavedStreams implements CopySource, RepublishGate {
     this.#republisher = republisher
   }
 
-  async preview(id: string, share: Contents, planned: PlannedLoad): Promise<RepublishPreview | undefined> {
+  async preview(
+    id: string,
+    share: Contents,
+    planned: PlannedLoad,
+    isForced: boolean,
+  ): Promise<RepublishPreview | undefined> {
     const set = this.#options.diverged.sets.all().find((each) => each.id === id)
     if (set === undefined) return undefined
-    return this.#isMissing(set) ? { ...NO_EFFECTS, declares: true } : this.#republisher?.preview(set, share, planned)
+    return this.#isMissing(set)
+      ? { ...NO_EFFECTS, declares: true }
+      : this.#republisher?.preview(set, share, planned, isForced)
   }
 
   whileLocked<Value>(stream: QueueRecord, act: () => Promise<Value>): Promise<Value | string> {
@@ -123,7 +131,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     const set = this.#options.diverged.sets.setOf(file)
     if (set === undefined) return this.#options.mode === 'keep' ? undefined : 'all' // The attempt reports the damage.
     const decision = this.#decisionOn(set)
-    if (decision === 'discard' || this.#isKept(set) || set.isUnnamed) return undefined
+    if (decision === 'discard' || this.#isKept(set) || this.#needsForce(set) || set.isUnnamed) return undefined
 
     const progress = this.#progressOf(set)
     const permit = decision === undefined ? 'all' : progress.share
@@ -132,12 +140,19 @@ export class SavedStreams implements CopySource, RepublishGate {
     return undefined
   }
 
+  isForced(file: string): boolean {
+    const set = this.#options.diverged.sets.setOf(file)
+    return set !== undefined && this.#options.registry.decisionOn(set.id)?.isForced === true
+  }
+
   report(file: string, reason: string, outcome: number | 'damaged' = 0): void {
     const set = this.#options.diverged.sets.setOf(file)
     if (set === undefined) return
     const progress = this.#progressOf(set)
-    if (reason === NO_SPACE && progress.reason !== reason) {
-      const { vhost, name: stream } = set.stream
+    const { vhost, name: stream } = set.stream
+    if (reason === MAY_UNDO_DELETION) {
+      this.#options.log.warn('salvage: messages not republished: an operator must decide', { vhost, stream, reason })
+    } else if (reason === NO_SPACE && progress.reason !== reason) {
       this.#options.log.warn('salvage: messages cannot be republished yet: retrying later', { vhost, stream, reason })
     }
     progress.reason = reason
@@ -152,6 +167,13 @@ export class SavedStreams implements CopySource, RepublishGate {
   #isKept(set: SavedSet): boolean {
     const needsOperator = this.#options.mode === 'keep' || this.#isOfOldSite(set)
     return needsOperator && this.#decisionOn(set) === undefined
+  }
+
+  /** DECISION-5 */
+  #needsForce(set: SavedSet): boolean {
+    return (
+      this.#progressOf(set).reason === MAY_UNDO_DELETION && this.#options.registry.decisionOn(set.id)?.isForced !== true
+    )
   }
 
   #isOfOldSite({ stream: { sites } }: SavedSet): boolean {
@@ -178,6 +200,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     if (this.#options.diverged.isSaving(copy.uid))
       return { ...copy, state: 'comparing', reason: 'the log is being saved' }
     if (set.isUnnamed) return { ...copy, state: this.#isKept(set) ? 'kept' : 'waiting', reason: NO_NAME }
+    if (this.#needsForce(set)) return { ...copy, state: 'kept', reason: MAY_UNDO_DELETION }
     if (!this.#isKept(set) && !this.#staysDeleted(set))
       return { ...copy, state: reason === '' ? 'publishing' : 'waiting', reason: reason ?? '' }
 
@@ -200,7 +223,8 @@ export class SavedStreams implements CopySource, RepublishGate {
 
     const due: SavedSet[] = []
     for (const set of diverged.sets.all()) {
-      const isShared = registry.isEnabled && (set.isUnnamed || this.#isKept(set) || this.#decisionOn(set) !== undefined)
+      const awaitsOperator = this.#isKept(set) || this.#needsForce(set)
+      const isShared = registry.isEnabled && (set.isUnnamed || awaitsOperator || this.#decisionOn(set) !== undefined)
       if (!isShared || diverged.isSaving(set.stream.uid)) continue
       const progress = this.#progressOf(set)
       progress.ticksLeft -= 1
@@ -238,7 +262,8 @@ export class SavedStreams implements CopySource, RepublishGate {
     const decision = this.#decisionOn(set)
 
     // The share stays as it is, because the stream stores the entries of one history only in order (REPUBLISH-3).
-    if (decision === 'republish' && progress.share !== undefined && !this.#isMissing(set)) return
+    const isSending = progress.share !== undefined && !this.#isMissing(set) && !this.#needsForce(set)
+    if (decision === 'republish' && isSending) return
 
     const duty = decision === 'discard' ? undefined : await registry.dutyFor(this.#copyOf(set))
     if (this.#isStopped || diverged.isSaving(set.stream.uid)) return

@@ -183,7 +183,7 @@ describe('a file stays on disk (DIVERGED-3)', () => {
 })
 
 describe('the gate', () => {
-  const gateOf = (permit) => ({ permitFor: () => permit, report: vi.fn() })
+  const gateOf = (permit) => ({ permitFor: () => permit, isForced: () => false, report: vi.fn() })
 
   test('selects the offsets to republish, and receives their number', async () => {
     const gate = gateOf({ 1: [[5, 2]] })

@@ -11,7 +11,7 @@
  */
 
 import type { Stream, StreamDone } from '@warren/broker'
-import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, chunkTimeMs, EntryCursor } from '@warren/codec'
+import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, EntryCursor } from '@warren/codec'
 import { type Clock, errorMessage, type Log, type Timers } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS, type Metadata, type QueueRecord, SALVAGE_DEDUPLICATION, WARREN_0_5 } from '@warren/model'
 import {
@@ -22,7 +22,6 @@ import {
   stricterLimit,
   toIndexRuns,
 } from '@warren/salvage'
-import { DELETION_MS } from '@warren/storage'
 import type { LeaderQuestion } from '../protocol/stream-messages.ts'
 import type { DivergedStreams, StreamName } from './diverged-streams.ts'
 import {
@@ -51,6 +50,8 @@ export type Permit = 'all' | Contents
 export interface RepublishGate {
   /** Undefined while the file must not be republished. */
   permitFor(file: string): Permit | undefined
+  /** DECISION-5 */
+  isForced(file: string): boolean
   /** Reports why the file waits, or an empty reason and the number of messages that have been republished. */
   report(file: string, reason: string, outcome?: number | 'damaged'): void
   /** As `RepublishLocks.whileHeld`. */
@@ -105,17 +106,17 @@ export class StreamRepublisher {
   }
 
   /** The dry run: plans each file as `#republish` does, and adds to `planned` instead of sending. */
-  async preview(set: SavedSet, permit: Permit, planned: PlannedLoad): Promise<RepublishPreview> {
+  async preview(set: SavedSet, permit: Permit, planned: PlannedLoad, isForced: boolean): Promise<RepublishPreview> {
     const stream = this.#target(set.stream)
     if (typeof stream === 'string') return { ...NO_EFFECTS, waiting: set.messages, reason: stream }
     if (!isLimited(stream)) return NO_EFFECTS
 
-    const preview = { ...NO_EFFECTS, mayRestoreKeys: await this.#mayHaveForgottenKeys(stream, set) }
+    const preview = { ...NO_EFFECTS }
     const searches = this.#newSearches(stream, set)
     for (const file of set.files()) {
       const chunks = await this.#chunksOf(file)
       const entries = this.#entriesOf(set.stream, chunks, permit)
-      const plan = preview.reason || (await planFile(searches, { file, chunks, entries }, planned.bytes))
+      const plan = preview.reason || (await planFile(searches, { file, chunks, entries, isForced }, planned.bytes))
       if (typeof plan === 'string') {
         preview.waiting += messageCountOf(entries)
         preview.reason = plan
@@ -123,19 +124,10 @@ export class StreamRepublisher {
       }
       preview.superseded += messageCountOf(entries) - messageCountOf(plan.entries)
       preview.removesOlder ||= plan.removesOlder
+      preview.mayRestoreKeys ||= plan.mayRestoreKeys
       planned.bytes += storedBytesOf(plan.entries)
     }
     return preview
-  }
-
-  /** Whether compaction or retention may have removed the newer value or deletion that NEWER-2 looks for. */
-  async #mayHaveForgottenKeys(stream: Stream, set: SavedSet): Promise<boolean> {
-    if (stream.record.settings.stream?.compactionKey === undefined) return false
-    const chunks = await this.#chunksOf(set.files()[0] ?? '')
-    if (chunks.length === 0 || chunkTimeMs(chunks) < this.#options.clock.wallMs() - DELETION_MS) return true
-
-    const firstOffset = await ask<number>((done) => stream.resolve({ kind: 'first' }, done))
-    return firstOffset === undefined || firstOffset > forkOffsetIn(stream, set)
   }
 
   async #republishAll(): Promise<void> {
@@ -188,7 +180,8 @@ export class StreamRepublisher {
     const entries = this.#entriesOf(saved, chunks, permit)
     const searches = this.#searchesFor(stream, saved, file)
     const { record } = stream // The limit may be raised during the attempt.
-    const sendFile = (): Promise<FilePlan | string> => this.#send(searches, { file, chunks, entries })
+    const isForced = gate?.isForced(file) === true
+    const sendFile = (): Promise<FilePlan | string> => this.#send(searches, { file, chunks, entries, isForced })
     const sent = await (gate !== undefined && isLimited(stream)
       ? gate.whileLocked(stream.record, sendFile)
       : sendFile())

@@ -25,6 +25,16 @@ export const LOSS_RULE_FAULTS: readonly PlantedFault[] = [
   ...caughtBy('standby', 'cluster/src/partition/site-promotion.ts', {
     'dry-run-understates-the-lag': ['Math.max(...times)', 'Math.max(...times) + 3_600_000', 'SIM-LOSS-2'],
   }),
+  ...caughtBy('salvage', 'model/src/merge/prepare-merge.ts', {
+    'merge-forgets-revocations': [
+      'const isSafe = ',
+      'const isSafe = !/User|Permissions/.test(command.kind) && ',
+      'SIM-LOSS-3',
+    ],
+  }),
+  ...caughtBy('standby', 'model/src/merge/deleted-vhosts.ts', {
+    'deleted-vhost-keeps-its-permissions': ['grantedAgain.has(user)', 'true', 'SIM-LOSS-3'],
+  }),
   ...caughtBy('standby', 'model/src/dry-run/dry-run.ts', {
     'dry-run-omits-deleted-exchanges': ["event.kind === 'exchangeDeleted'", 'false', 'SIM-LOSS-2'],
   }),

@@ -8,6 +8,7 @@ const COPIES_TEST = `${SALVAGE}/copies/saved-messages.test.ts`
 const NODES_TEST = 'packages/sim/src/sites/saved-messages.test.ts'
 const STREAMS = 'packages/streams/src'
 const LIMITS_TEST = 'packages/sim/src/sites/saved-limits.test.ts'
+const DELETIONS_TEST = 'packages/sim/src/sites/saved-deletions.test.ts'
 const SPACE_TEST = 'packages/sim/src/sites/saved-without-space.test.ts'
 
 export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
@@ -109,5 +110,21 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('kept', `${SALVAGE}/save-for-salvage.ts`, NODES_TEST, {
     'saved-messages-stay-in-the-log': ['isReported && !isCountedOn', 'false', 'SAVE-5'],
+    'unnamed-queue-is-deleted': [' && !mayBeLastCopy', ''],
+  }),
+  ...faultsIn('kept', `${STREAMS}/salvage/diverged-streams.ts`, NODES_TEST, {
+    'unnamed-stream-is-deleted': ['mayBeOmitted: true', 'mayBeOmitted: false'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/salvager.ts`, NODES_TEST, {
+    'unnamed-copy-gets-no-name': ['found: names.get(uid)', 'found: undefined'],
+  }),
+  ...faultsIn('kept', `${STREAMS}/salvage/file-plan.ts`, DELETIONS_TEST, {
+    'undoes-a-compacted-deletion': ['mayRestoreKeys && !saved.isForced', 'false', 'NEWER-3'],
+  }),
+  ...faultsIn('kept', 'packages/mqtt-state/src/leader/retained-index.ts', DELETIONS_TEST, {
+    'undoes-a-cleared-topic': ['if (bytes === 0) this.cleared.add(topic, arrivedMs)', '', 'RETAINED-4'],
+  }),
+  ...faultsIn('kept', `${SALVAGE}/republish-file.ts`, DELETIONS_TEST, {
+    'undoes-a-forgotten-topic': ['<= horizonMs', '< 0', 'RETAINED-5'],
   }),
 ]

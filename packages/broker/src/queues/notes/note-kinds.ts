@@ -71,6 +71,10 @@ const UNSYNCED_NOTES = {
   siteChange: 'site-change',
   /** The index up to which messages are exempt from the length limits, after a promotion (standby-notes.ts). */
   exempt: 'exempt',
+  /** Followed by a retained MQTT topic: the wall time at which it was cleared (cleared-topics.ts). */
+  clearedTopic: 'cleared ',
+  /** The wall time up to which topics may have been cleared without such a note (cleared-topics.ts). */
+  clearedHorizon: 'cleared-horizon',
 } as const
 
 export const NOTES = { ...SYNCED_NOTES, ...UNSYNCED_NOTES } as const

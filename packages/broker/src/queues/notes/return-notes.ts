@@ -25,10 +25,12 @@ export function returnsText(
   return untilMs === 0 ? String(returns) : delayed
 }
 
-/** The leader's note for a mirror whose clock is `aheadMs` ahead: a retry delay ends at the same moment on both. */
+/** The leader's note for a mirror whose clock is `aheadMs` ahead: its time names the same moment on both. */
 export function inMirrorTime(note: Note, aheadMs: number): Note {
   const [key, text] = note
-  if (aheadMs === 0 || !key.startsWith(NOTES.returns)) return note
+  if (aheadMs === 0 || text === '') return note
+  if (key.startsWith(NOTES.clearedTopic) || key === NOTES.clearedHorizon) return [key, String(Number(text) + aheadMs)]
+  if (!key.startsWith(NOTES.returns)) return note
   const [returns = 0, untilMs = 0, group = 0, releases, outcomes] = text.split(' ').map(Number)
   return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group, releases, outcomes)]
 }

@@ -1,0 +1,79 @@
+/**
+ * The notes that record when retained MQTT topics were cleared, so that salvage does not bring their messages back.
+ *
+ * RETAINED-5 A cleared topic has a note with its time, or that time is not after the queue's *horizon*. Saved messages
+ * from before the horizon are kept for an operator (DECISION-5).
+ */
+import { NAME_BYTES_MAX } from '@warren/model'
+import type { NotingQueue } from '../local/views/noting-queue.ts'
+import { NOTES } from './note-kinds.ts'
+
+/** The latest topics that salvage relies on. The notes take less than a megabyte with typical topics. */
+const RELIABLE_TOPICS = 1_000
+/** Clients continue to clear topics while a file is republished. */
+const TOPICS_MAX = 2 * RELIABLE_TOPICS
+
+type Queue = Pick<NotingQueue, 'notes' | 'note'>
+
+export class ClearedTopics {
+  readonly #queue: Queue
+  /** The keys of the notes, oldest first. */
+  readonly #keys: Set<string>
+
+  constructor(queue: Queue) {
+    this.#queue = queue
+    this.#keys = new Set(oldestFirst(queue.notes).map(({ key }) => key))
+  }
+
+  /** The wall time up to which the topic's messages are obsolete, if it is known. */
+  timeOf(topic: string): number | undefined {
+    const text = this.#queue.notes.get(NOTES.clearedTopic + topic)
+    return text === undefined ? undefined : Number(text)
+  }
+
+  add(topic: string, wallMs: number): void {
+    if (topic.length > NAME_BYTES_MAX) {
+      this.raiseHorizon(wallMs) // A topic can have 64 KiB.
+      return
+    }
+    const key = NOTES.clearedTopic + topic
+    this.#queue.note(key, String(Math.max(Math.ceil(wallMs), this.timeOf(topic) ?? 0)))
+    this.#keys.delete(key)
+    this.#keys.add(key)
+
+    const [oldest] = this.#keys.size > TOPICS_MAX ? this.#keys : []
+    if (oldest === undefined) return
+    this.raiseHorizon(Number(this.#queue.notes.get(oldest))) // First, because a crash can separate the two notes.
+    this.#queue.note(oldest, '')
+    this.#keys.delete(oldest)
+  }
+
+  /** The notes of a large deletion would only replace each other. */
+  addAll<Message extends { readonly topic: string }>(
+    messages: readonly Message[],
+    timeOf: (message: Message) => number,
+  ): void {
+    const omitted = messages.slice(0, -RELIABLE_TOPICS)
+    this.raiseHorizon(omitted.reduce((latest, message) => Math.max(latest, timeOf(message)), 0))
+    for (const message of messages.slice(omitted.length)) this.add(message.topic, timeOf(message))
+  }
+
+  /** Records that any topic may have been cleared up to this time. */
+  raiseHorizon(wallMs: number): void {
+    if (wallMs > storedHorizon(this.#queue.notes)) this.#queue.note(NOTES.clearedHorizon, String(Math.ceil(wallMs)))
+  }
+}
+
+/** RETAINED-5. A wall time, or 0 if all cleared topics are known. It includes the notes that may soon be replaced. */
+export function clearedHorizon(notes: Queue['notes']): number {
+  return Math.max(storedHorizon(notes), oldestFirst(notes).at(-RELIABLE_TOPICS - 1)?.wallMs ?? 0)
+}
+
+function storedHorizon(notes: Queue['notes']): number {
+  return Number(notes.get(NOTES.clearedHorizon) ?? 0)
+}
+
+function oldestFirst(notes: Queue['notes']): readonly { readonly key: string; readonly wallMs: number }[] {
+  const topics = notes.startingWith(NOTES.clearedTopic).map(([key, text]) => ({ key, wallMs: Number(text) }))
+  return topics.sort((one, other) => one.wallMs - other.wallMs)
+}
