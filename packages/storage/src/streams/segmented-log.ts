@@ -10,6 +10,7 @@ import { LogCore } from './log/log-core.ts'
 import { LogReader } from './log/log-reader.ts'
 import { EMPTY_POSITIONS, recoverLog } from './log/log-recovery.ts'
 import { LogWriter } from './log/log-writer.ts'
+import { isTailRemoved } from './log/removed-tail.ts'
 import { StateReplay } from './log/state-replay.ts'
 import type {
   EpochStart,
@@ -266,6 +267,8 @@ export class SegmentedLog implements StreamLog {
 
   async timeAt(offset: number): Promise<number | undefined> {
     const wanted = Math.max(offset, this.firstOffset)
+    const isCompacted = this.#core.settings.compaction !== undefined
+    if (isCompacted && (await isTailRemoved(this.#core, wanted, this.endOffset))) return undefined
     return (await this.#core.find((boundary) => boundary.offset > wanted)).end?.timeMs
   }
 

@@ -219,7 +219,7 @@ export class LeaderService {
     const { log, record, replica, epoch } = this.leader
     const replicas = await Promise.all([record.leader, ...record.mirrors].map((node) => this.#replicaStatus(node)))
     const firstTimeMs = await log.timeAt(log.firstOffset)
-    const lastTimeMs = firstTimeMs === undefined ? undefined : await log.timeAt(log.endOffset - 1)
+    const lastTimeMs = firstTimeMs === undefined ? undefined : ((await log.timeAt(log.endOffset - 1)) ?? log.lastTimeMs)
     return {
       epoch,
       firstOffset: log.firstOffset,

@@ -5,6 +5,10 @@ import type { Timers } from '@warren/kernel'
 
 /** Longer than any leader change takes. */
 const READ_TIMEOUT_MS = 30_000
+/** Longer than most reads take. */
+const TAIL_CHECK_MS = 500
+
+type WaitEnd = 'readable' | 'deleted' | 'timeout'
 
 interface ChunkSearch {
   take(chunks: Buffer, at: number): void
@@ -22,29 +26,42 @@ export async function readStream(
   const end = await ask<number>((done) => stream.resolve({ kind: 'next' }, done))
   if (start === undefined || end === undefined) return undefined
 
-  let wake = (_isReadable: boolean): void => {}
-  const reader = stream.openReader(start, { readable: () => wake(true), deleted: () => wake(false) })
+  let wake = (_event: WaitEnd): void => {}
+  const reader = stream.openReader(start, { readable: () => wake('readable'), deleted: () => wake('deleted') })
   try {
+    let waitedMs = 0
     while (!search.isDone() && reader.nextOffset < end) {
       const batch = reader.read()
       if (batch !== undefined) {
         for (let at = 0; at < batch.bytes.length; at += chunkBytes(batch.bytes, at)) search.take(batch.bytes, at)
         batch.release()
+        waitedMs = 0
         continue
       }
       if (reader.nextOffset >= end) break
 
-      const timer = timers.after(READ_TIMEOUT_MS, () => wake(false))
-      const isReadable = await new Promise<boolean>((resolve) => {
+      // A reader never reaches the end if compaction has removed the last messages.
+      const waitMs = stream.record.settings.stream?.compactionKey === undefined ? READ_TIMEOUT_MS : TAIL_CHECK_MS
+      const timer = timers.after(waitMs, () => wake('timeout'))
+      const event = await new Promise<WaitEnd>((resolve) => {
         wake = resolve
       })
       timer.cancel()
-      if (!isReadable) return undefined
+      if (event === 'readable') continue
+
+      waitedMs += waitMs
+      if (event === 'deleted' || waitedMs >= READ_TIMEOUT_MS) return undefined
+      if (await hasNoMessageFrom(stream, reader.nextOffset)) break
     }
   } finally {
     reader.close()
   }
   return end
+}
+
+/** False if the request fails. */
+function hasNoMessageFrom(stream: Stream, offset: number): Promise<boolean> {
+  return new Promise((resolve) => stream.timeAt(offset, (time) => resolve(time.ok && typeof time.value !== 'number')))
 }
 
 /** Resolves to undefined if the request fails. */
