@@ -13,6 +13,7 @@ export class SimDirectory {
   copy(sectorBytes: number): SimDirectory {
     const copy = new SimDirectory()
     for (const [name, inode] of this.#names) copy.set(name, new SimInode(sectorBytes, inode.contents()))
+    copy.completeSync(copy.beginSync())
     return copy
   }
 
