@@ -213,6 +213,7 @@ export const LONG: readonly string[] = [
   'packages/sim/src/sites/promoted-history.test.ts',
   'packages/sim/src/sites/promotion.test.ts',
   'packages/sim/src/sites/restored-nodes.test.ts',
+  'packages/sim/src/sites/saved-deletions.test.ts',
   'packages/sim/src/sites/saved-limits.test.ts',
   'packages/sim/src/sites/saved-messages.test.ts',
   'packages/sim/src/sites/saved-without-space.test.ts',
