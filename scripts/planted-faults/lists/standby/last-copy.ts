@@ -21,9 +21,11 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
     'switchover-drops-former-mirrors': ["keepsCopies && mode === 'planned'", 'false', 'SITE-7'],
   }),
   ...faultsOf('model/src/state/sites/standby-restore.ts', LEADER_TEST, {
-    'forced-leader-restores-nothing': ['!completeReplicas(queue).includes(node)', 'false', 'RESORT-8'],
     'log-loss-restores-nothing': ['!complete.includes(node)', 'true', 'RESORT-9'],
     'promotion-uses-one-replica': ['replicas.length === 0', 'true', 'RESORT-10'],
+  }),
+  ...faultsOf('model/src/state/sites/standby-restore.ts', MODEL_TEST, {
+    'forced-leader-restores-nothing': ['!completeReplicas(queue).includes(node)', 'false', 'RESORT-8'],
   }),
   ...faultsOf('model/src/state/placement.ts', MODEL_TEST, {
     'listed-nodes-leave-no-mirror': ['if (isOfThisSite ||', 'if (true ||', 'PLACE-13'],
