@@ -68,7 +68,7 @@ test.each(['knows', 'does not know'])(
   'force_boot of a node that %s that it is out of sync loses no message of the standby (RESORT-8)',
   async (knowledge) => {
     const scenario = await Scenario.withSites()
-    const { cluster, east } = scenario
+    const { cluster, east, west } = scenario
     const [leader, , forced] = east
     forced.crash()
     await scenario.publishToAll(leader, NEWER)
@@ -78,9 +78,12 @@ test.each(['knows', 'does not know'])(
       forced.start()
       await cluster.pass(3_000)
     }
-    for (const node of east) node.crash()
+    for (const node of [...east, ...west]) node.crash()
     scenario.forcedStarts.push({ forget: [] })
     await start(scenario, [forced])
+    if (knowledge === 'knows') expect(forced.metadata.queue('/', 'quorum').isRestoring, 'waits').toBe(true)
+    await start(scenario, west)
+
     // The queues need a majority of their replicas.
     for (const { id } of east.slice(0, 2))
       await scenario.await(new Promise((resolve) => forced.service.forget(id, resolve)))
