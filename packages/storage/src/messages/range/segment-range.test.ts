@@ -53,3 +53,9 @@ test('a log that is no longer watched removes its record', async () => {
   await open(disk, undefined, false)
   expect([...disk.files.keys()].filter((name) => name.endsWith('.range'))).toEqual([])
 })
+
+test('a start that was interrupted while it replaced an unwritten segment is no loss', async () => {
+  const disk = new RecordingDisk()
+  disk.files.set('segments-1-0.range', Buffer.alloc(0))
+  expect(await reportsLoss(disk)).toBe(false)
+})

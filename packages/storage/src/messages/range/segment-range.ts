@@ -14,6 +14,8 @@ export class SegmentRange {
   readonly #isWanted: () => boolean
   /** The files on disk. There are several only if an operator has copied one data directory over another. */
   #names: readonly string[] = []
+  /** False while a power loss could bring back an earlier record. */
+  #isSynced = true
   #oldest = 1
   #newest = 0
   #writing: Promise<void> = Promise.resolve()
@@ -26,6 +28,12 @@ export class SegmentRange {
   /** Takes the names of all files that were found at startup. */
   found(names: readonly string[]): void {
     this.#names = names.filter((name) => FILE_NAME.test(name))
+    this.#isSynced = this.#names.length === 0
+  }
+
+  /** Whether the record says that the log has no segment, as while recovery replaces one that was never written. */
+  get isEmpty(): boolean {
+    return this.#names.length > 0 && !this.exceeds(1, 0)
   }
 
   /** Whether a recorded segment lies outside of these ids. */
@@ -62,9 +70,14 @@ export class SegmentRange {
 
   async #write(): Promise<void> {
     const names = this.#isWanted() ? [`segments-${this.#oldest}-${this.#newest}.range`] : []
-    if (names.join() === this.#names.join()) return
+    if (names.join() !== this.#names.join()) await this.#replace(names)
+    if (!this.#isSynced) await this.#disk.syncDirectory()
+    this.#isSynced = true
+  }
 
+  async #replace(names: readonly string[]): Promise<void> {
     this.found(await this.#disk.list()) // An operator may have deleted the file.
+    this.#isSynced = false
     for (const name of this.#names) await this.#disk.remove(name)
     this.#names = []
     try {
@@ -73,6 +86,5 @@ export class SegmentRange {
     } catch (error) {
       if (!(error instanceof DiskFullError)) throw error // A full disk must not prevent the retirement that relieves it.
     }
-    await this.#disk.syncDirectory()
   }
 }

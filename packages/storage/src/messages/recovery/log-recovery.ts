@@ -11,7 +11,7 @@
  *   the previous segment ends with damage. The log continues there, so that later starts find the same damage.
  * - A gap in the segment ids, or an unexplained gap in the block sequence, is a `CorruptLogError`.
  */
-import type { Log, NumberMap, QueueUid } from '@warren/kernel'
+import { grouped, type Log, type NumberMap, type QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, blockSequenceAt, isBlockHeader, validBlockBytes } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
@@ -160,12 +160,21 @@ class LogRecovery {
     if (lossWatcher?.isActive() !== true) return []
 
     const { unreadable, notes } = this.#scan
-    const damage = JSON.stringify([unreadable.reduce((sum, { bytes }) => sum + bytes, 0), unreadable.at(-1)])
-    const hasNewDamage = unreadable.length > 0 && notes.of(LOG_UID).get(REPORTED_DAMAGE) !== damage
+    const damage = Array.from(
+      grouped(unreadable, ({ file }) => file),
+      ([file, stretches]) => {
+        return `${file}:${stretches[0]?.offset}:${stretches.reduce((sum, { bytes }) => sum + bytes, 0)}`
+      },
+    )
+    const reported = new Set(notes.of(LOG_UID).get(REPORTED_DAMAGE)?.split(' '))
+    const hasNewDamage = damage.some((ofFile) => !reported.has(ofFile))
+
+    const { range } = this.#files
     const [oldest, newest] = [segments[0], segments.at(-1)]
-    const lacksFiles = oldest === undefined || newest === undefined || this.#files.range.exceeds(oldest.id, newest.id)
+    const lacksFiles =
+      oldest === undefined || newest === undefined ? !range.isEmpty : range.exceeds(oldest.id, newest.id)
     if (hasNewDamage || lacksFiles) await lossWatcher.report()
-    return hasNewDamage ? [[REPORTED_DAMAGE, damage]] : []
+    return hasNewDamage ? [[REPORTED_DAMAGE, damage.join(' ')]] : []
   }
 
   async #scanSegments(segments: readonly Segment[]): Promise<void> {
