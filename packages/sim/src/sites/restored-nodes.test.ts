@@ -163,7 +163,7 @@ describe('a single restored node', () => {
     await restoreAfterRestarts(scenario, leader)
     for (const _ of [1, 2]) await restart(scenario, [leader])
 
-    expect(leader.refusal?.text).toMatch(/restored from an older copy.*'classic'/)
+    expect(leader.refusal?.text).toEqual(expect.stringMatching(/restored from an older copy.*'classic'/))
   })
 
   test('is detected after interrupted starts (RESTORED-1)', async () => {
@@ -184,7 +184,7 @@ describe('a single restored node', () => {
     cluster.network.healAll()
     await restart(scenario, [leader])
 
-    expect(leader.refusal?.text).toMatch(/restored from an older copy.*'classic'/)
+    expect(leader.refusal?.text).toEqual(expect.stringMatching(/restored from an older copy.*'classic'/))
   })
 
   test('does not use its last incarnation again as a standby member (LEARNER-7)', async () => {
