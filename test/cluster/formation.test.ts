@@ -1,5 +1,5 @@
 // A cluster made from its configuration alone, by real processes that boot at once.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clusterStatus, type LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
@@ -70,25 +70,77 @@ async function restartWiped(wiped: LocalNode): Promise<void> {
   wiped.start()
 }
 
-test('a first node that has lost its disk rejoins, unless it had the only replica of a queue', async () => {
-  const [first, second] = await listedNodes(3)
+async function withChannel({ options }: LocalNode, use) {
+  const connection = await connect(`amqp://127.0.0.1:${options.amqpPort}`)
+  try {
+    return await use(await connection.createConfirmChannel())
+  } finally {
+    await connection.close()
+  }
+}
+
+/** Publishes through a binding of the queue `local`. */
+function publish(through: LocalNode): Promise<void> {
+  return withChannel(through, (channel) => {
+    channel.publish('amq.fanout', '', Buffer.from('m'), { persistent: true })
+    return channel.waitForConfirms()
+  })
+}
+
+const count = (through: LocalNode) =>
+  withChannel(through, async (channel) => (await channel.checkQueue('local')).messageCount)
+
+async function startWithMessage(policy?: object): Promise<void> {
   for (const each of nodes) each.start()
   await Promise.all(nodes.map((each) => each.ready()))
-  await first.stop()
-  await restartWiped(first)
-  await first.ready()
-  expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
+  if (policy) await node(1).mustCtl('set_policy', 'ha', '', JSON.stringify(policy))
+  await declareQueue(node(1))
+  await withChannel(node(1), (channel) => channel.bindQueue('local', 'amq.fanout', ''))
+  await publish(node(1))
+}
 
-  await declareQueue(first)
-  await restartWiped(first)
-  expect(await first.exited()).toBe(69)
-  expect(logOf(first)).toMatch(
-    /BOOT FAILED .*inconsistent_cluster.* queue 'local' .*forget_cluster_node rabbit1@localhost/,
-  )
-  await second.mustCtl('forget_cluster_node', first.name)
-  first.start()
-  await first.ready()
-  expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
+/** Starts a stopped node without its data, and returns the function that restarts it with that data. */
+async function startUnmounted(unmounted: LocalNode): Promise<() => Promise<void>> {
+  const { folder: data } = unmounted.options
+  renameSync(data, `${data}.unmounted`)
+  unmounted.start()
+  await unmounted.ready()
+  return async () => {
+    await unmounted.stop()
+    rmSync(data, { recursive: true })
+    renameSync(`${data}.unmounted`, data)
+    unmounted.start()
+    await unmounted.ready()
+  }
+}
+
+test.each([3, 2])(
+  'one of %i nodes rejoins without its disk, whose return restores an unreplicated queue (WIPED-5)',
+  async (size) => {
+    const [first, second] = await listedNodes(size)
+    await startWithMessage()
+    await first.kill()
+    const remount = await startUnmounted(first)
+    await publish(first)
+    expect(await count(second)).toBe(1)
+
+    await remount()
+    await until('the message is republished', async () => (await count(second)) === 2)
+    expect((await clusterStatus(first)).running).toEqual(nodes.map(({ name }) => name))
+  },
+)
+
+test('an old disk restores the backlog of a pair that has promoted an empty mirror (WIPED-5)', async () => {
+  const [first, second] = await listedNodes(2)
+  await startWithMessage({ 'ha-mode': 'all', 'ha-promote-on-shutdown': 'always' })
+  await first.stop()
+  const remount = await startUnmounted(first)
+  await second.stop()
+  await startUnmounted(second)
+  expect(await count(second)).toBe(0)
+
+  await remount()
+  await until('the message is republished', async () => (await count(second)) === 1)
 })
 
 test('a first node that lost its disk while all were down refuses clients, and then rejoins (SEPARATE-4)', async () => {

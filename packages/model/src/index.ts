@@ -1,3 +1,4 @@
+export { wasReplaced } from './apply/members/replaced-members.ts'
 export * from './arguments/admittance.ts'
 export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'

@@ -14,6 +14,7 @@ import {
   type MemberRecord,
   missingFeatureFlags,
   possibleSplitRecord,
+  wasReplaced,
 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
@@ -62,6 +63,9 @@ const STALE_REPORT_MS = 6500
 const FORWARD_TIMEOUT_MS = 9000
 const JOBS_MAX = 100
 const YIELDING_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
+const REPLACED_TEXT =
+  'member replaced by a node of the same name: its unreplicated queues continue without their messages'
+const REPLACED_HELP = 'to recover those messages, start the node with its former data directory'
 const PARTITIONED_TEXT = 'membership is unknown until the partition has healed'
 
 export class MembershipCoordinator {
@@ -130,7 +134,8 @@ export class MembershipCoordinator {
       const { self, metadata } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
       const refusal = checkJoin(metadata.allMembers(), question, self.name)
-      if (refusal === 'member')
+      // WIPED-5. An entry script's `join_cluster` must not wipe the disk of a replaced member, which returns at its start.
+      if (refusal === 'member' || (id !== question.formerId && wasReplaced(metadata, question.formerId)))
         return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#joinDetails(id) })
       // A node from the other side of a partition has not lost its data, so it replaces no member.
       if (refusal?.kind === 'inconsistentCluster' && joined !== undefined) {
@@ -185,6 +190,7 @@ export class MembershipCoordinator {
     const stays = this.#host.staysWithout(id)
     if (!hasQuorumWithout(node.configuration, id, stays)) return 'again'
     const obstacle = this.#replacement.obstacle(member, question)
+    if (obstacle?.kind === 'scanning') return 'again'
     if (obstacle?.kind === 'refuse') return refuse(replacementAdvice(name, obstacle.reason))
     if (obstacle?.kind === 'wait') return unavailable(answer, replacementAdvice(name, obstacle.reason))
 
@@ -198,10 +204,10 @@ export class MembershipCoordinator {
     }
     replacing.isPending = this.#host.proposeConfiguration(
       { kind: 'remove', peer: id },
-      { kind: 'removeMember', id },
+      { kind: 'removeMember', id, isReplaced: true },
       (outcome) => {
         replacing.isPending = false
-        if (outcome.ok) log.warn('member removed: a node of its name has started without data', { node: name, id })
+        if (outcome.ok) log.warn(REPLACED_TEXT, { node: name, id, help: REPLACED_HELP })
       },
     )
     return 'again'
@@ -276,6 +282,8 @@ export class MembershipCoordinator {
       if (node.commitIndex < node.configurationIndex || metadata.lineage !== this.#host.lineage) return 'again'
       const kind = this.#kindOf(id)
       if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
+      if (wasReplaced(metadata, id) && question.isRunning !== true)
+        return unavailable(answer, 'a replaced member must join first') // WIPED-5
       const lineages = metadata.lineages.map(({ lineage, since }) => ({ lineage, since }))
       const history = { lineages, promotions: this.#host.promotions.reported.promotions }
       if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind, ...history })
@@ -326,8 +334,10 @@ export class MembershipCoordinator {
   #membership(id: NodeId, answer: (reply: Result<MembershipAnswer, string>) => void): void {
     this.#host.barrier((error) => {
       const kind = error === undefined ? this.#kindOf(id) : 'unknown'
-      const { lineage, promotions } = this.#host
-      answer(ok({ kind, members: this.#members(), ...(promotions.own > 0 && { lineage, promotions: promotions.own }) }))
+      const { lineage, promotions, metadata } = this.#host
+      const history = promotions.own > 0 && { lineage, promotions: promotions.own }
+      const mayReturn = kind === 'stranger' && wasReplaced(metadata, id)
+      answer(ok({ kind, members: this.#members(), ...history, ...(mayReturn && { wasReplaced: true }) }))
     })
   }
 

@@ -18,6 +18,8 @@ import { nonMemberQuestion } from '../protocol/request-type.ts'
 export type StartRefusal =
   /** `remote` reports that this node is not a member of its cluster. The node must be reset and join again. */
   | { readonly kind: 'inconsistentCluster'; readonly remote: NodeName }
+  /** Another node has replaced this one, which may ask `members` to accept it again (WIPED-5). */
+  | { readonly kind: 'replaced'; readonly members: readonly Peer[] }
   /** The log of the Raft leader `remote` has diverged from this node's (DIVERGENCE-4). */
   | { readonly kind: 'diverged'; readonly remote: NodeName }
   /** No majority of the disc nodes responded in time. `tried` lists the members that were dialled. */
@@ -116,6 +118,11 @@ export class StartUp {
   #handleAnswer(peer: Peer, { from, payload }: Answer): void {
     const answer = MEMBERSHIP.answer.decode(payload)
     if (!answer.ok) return
+    // Only this cluster knows the id, so any node may report this, unless its site has lost to a promotion (PROMOTE-6).
+    if (answer.value.wasReplaced === true && this.#host.promotions.leadOf(answer.value) >= 0) {
+      this.#finish(fail({ kind: 'replaced', members: answer.value.members }))
+      return
+    }
     if (from.id === peer.id) {
       // Between lineages with different promotions, `PartitionMerge` decides (PROMOTE-6).
       this.#host.promotions.learn(answer.value)

@@ -50,6 +50,8 @@ export interface MembershipQuestion {
 export interface MembershipAnswer {
   readonly kind: 'member' | 'stranger' | 'unknown'
   readonly members: readonly Peer[]
+  /** The node is no member because another has replaced it, so it may return (WIPED-5). */
+  readonly wasReplaced?: true
   /** The responder's lineage and its forced promotions. Both are absent if there are none. */
   readonly lineage?: Lineage
   readonly promotions?: number

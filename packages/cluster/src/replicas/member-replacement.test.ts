@@ -1,8 +1,9 @@
-import { FEATURE_FLAG_NAMES, possibleSplitRecord, WARREN_0_5 } from '@warren/model'
+import { FEATURE_FLAG_NAMES, possibleSplitRecord, WARREN_0_5, wasReplaced } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { ScriptedNode } from '../../test-support/scripted-node.ts'
 import { TestCluster } from '../../test-support/test-cluster.ts'
-import { MemberReplacement } from './member-replacement.ts'
+import { joinCluster } from '../membership/membership-client.ts'
+import { MemberReplacement, replacementRecord } from './member-replacement.ts'
 
 function three(options) {
   const cluster = new TestCluster(options)
@@ -10,6 +11,7 @@ function three(options) {
   const declare = (type, size = 3) => {
     const table = [
       { name: 'x-queue-type', value: { type: 'longstr', value: type } },
+      ...(type === 'stream' ? [{ name: 'x-initial-cluster-size', value: { type: 'long', value: size } }] : []),
       ...(type === 'quorum' ? [{ name: 'x-quorum-initial-group-size', value: { type: 'long', value: size } }] : []),
     ]
     const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
@@ -30,18 +32,36 @@ test.each(['quorum', 'stream'])('WIPED-1: a wiped node gets a new id, and a %s r
   wiped.start()
   cluster.until(() => queue().mirrors.includes(wiped.id), 'the replica is restored')
   expect(queue().syncSet).not.toContain(wiped.id)
-  cluster.until(() => [...a.service.metadata.parameters()].length === 0, 'the replacement has ended')
+  cluster.until(() => !a.service.metadata.parameter(replacementRecord(c.name)), 'the replacement has ended')
 
   c.startOver()
-  cluster.until(() => c.partition.includes('inconsistentCluster'), 'the old disk is refused')
+  cluster.until(() => c.partition.includes('replaced'), 'the old disk does not start as a member')
+})
+
+test.each(['classic', 'quorum'])('WIPED-1: an unreplicated %s queue continues on another node', (type) => {
+  const { cluster, a, c, wiped, declare, queue } = three()
+  declare(type, 1)
+  const before = queue()
+  c.crash()
+  expect(wiped.join(a).ok).toBe(true)
+  cluster.run(500)
+  expect(queue()).toMatchObject({ uid: before.uid, state: 'running', mirrors: [], syncSet: [queue().leader] })
+  expect(queue().epoch).toBeGreaterThan(before.epoch)
+  expect(wasReplaced(a.service.metadata, c.id)).toBe(true)
+
+  expect(c.join(a).value.kind, 'join_cluster keeps the old disk').toBe('alreadyMember')
+  const lanes = cluster.network.open(c.self, c.port)
+  joinCluster({ lanes, self: c.self, formerId: c.id, seed: a.peer }, () => {})
+  cluster.until(() => a.service.metadata.member(c.id) !== undefined, 'the old disk has returned')
+  expect(wasReplaced(a.service.metadata, c.id), 'a later removal is final').toBe(false)
 })
 
 test.each([
-  ['classic', 'joinRefused', "the only replica of queue 'q'"],
+  ['stream', 'joinRefused', "the only replica of queue 'q'"],
   ['quorum', 'unavailable', 'too few running replicas'],
 ])('WIPED-2: a member that a %s queue needs is kept, and can return', (type, kind, text) => {
   const { cluster, a, c, wiped, declare, queue } = three()
-  declare(type, 2)
+  declare(type, type === 'stream' ? 1 : 2)
   c.stop()
   const { error } = wiped.join(a)
   expect(error.kind).toBe(kind)
@@ -78,8 +98,9 @@ test.each([
   ['is down during a switchover', {}, { sites: { switchover: {} } }, 'wait'],
   ['was cut off when this lineage began', {}, { apart: ['c'] }, 'refuse'],
   ['may have started a lineage', {}, { parameter: () => possibleSplitRecord(MEMBER) }, 'refuse'],
-  ['has returned from a partition', { incarnation: 2 }, { parameter: () => possibleSplitRecord(MEMBER) }, 'refuse'],
-  ['may have saved messages at a promotion', {}, { sites: { promotions: 1 } }, 'refuse'],
+  ['has returned from a partition', { incarnation: 2 }, { parameter: () => possibleSplitRecord(MEMBER) }, undefined],
+  ['has followed a promotion', {}, { sites: { promotions: 1 } }, undefined],
+  ['has missed a promotion', { hasMissedPromotion: true }, {}, 'refuse'],
   ['is down while another member is cut off', {}, { apart: ['b'] }, 'wait'],
 ])('WIPED-3: the member %s', (_, member, changes, kind) => {
   const metadata = { sites: {}, apart: [], lineages: [], queues: () => [], ...changes }
@@ -133,4 +154,16 @@ test('a node that replaced a member on the losing side stops, and can be started
   cluster.network.isolate(wiped.id)
   wiped.startOver({ forget: [] })
   cluster.until(() => wiped.service.metadata.member(wiped.id)?.incarnation > incarnation, 'the node runs alone')
+})
+
+test('WIPED-2: many queues are scanned in slices, and again if another member fails meanwhile', () => {
+  const queues = vi.fn(() => Array(25_000).fill({ durable: false }))
+  const { host } = new ScriptedNode({ metadata: { sites: {}, apart: [], lineages: [], queues } })
+  const runs = vi.fn(() => true)
+  const replacement = new MemberReplacement({ ...host, runs })
+  const attempt = () => replacement.obstacle(MEMBER, {})?.kind
+  expect(attempt()).toBe('scanning')
+  runs.mockImplementation((id) => id !== 'b')
+  expect(Array.from({ length: 3 }, attempt)).toEqual(['scanning', 'scanning', undefined])
+  expect(queues).toHaveBeenCalledTimes(2)
 })

@@ -1,15 +1,14 @@
 /**
  * Decides whether a node that has lost its data may replace the member of its name (decision 0076). The old disk may
- * only be unmounted, so the replacement must give up nothing that only that disk has.
+ * only be unmounted, so the replacement must give up nothing that the return of that disk would not restore (WIPED-5).
  *
  * WIPED-1 The old member is removed, and the node then joins under a new id. It inherits no vote and no place in a sync
- * set, and the old disk is refused if it returns.
- * WIPED-2 Each durable queue of the old member must have a reachable leader on another node. A quorum queue or stream must
- * also have its majority, because the removal makes its group smaller. A classic queue's running mirrors must be in sync,
- * because the new node's mirror may stay empty until an operator synchronises it.
- * WIPED-3 A member that may have the messages of another lineage or site is never replaced. Only its own disk records
- * whether it still has messages saved for republishing, so this also applies after its return. No member is replaced
- * during a known partition, because the other side would refuse the new node.
+ * set. As in RabbitMQ, a queue without other replicas keeps its definition and bindings, and is empty.
+ * WIPED-2 Each other durable queue of the old member, and each stream, must have a reachable leader on another node. A
+ * quorum queue or stream must also have its majority, because the removal makes its group smaller. A classic queue's running
+ * mirrors must be in sync, because the new node's mirror may stay empty until an operator synchronises it.
+ * WIPED-3 A member that may be in another lineage or site is never replaced. No member is replaced during a known
+ * partition, because the other side would refuse the new node.
  * WIPED-4 The replacement is recorded before the removal, so that any later leader restores the member's replicas.
  */
 import type { NodeId, NodeName, QueueUid } from '@warren/kernel'
@@ -26,10 +25,21 @@ import {
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { JoinQuestion } from '../protocol/membership-messages.ts'
 
-/** `wait`: the obstacle may end without an operator. */
-export interface ReplacementObstacle {
-  readonly kind: 'wait' | 'refuse'
-  readonly reason: string
+/** A scan continues at the next attempt after this many queues, which take a few milliseconds. */
+const QUEUES_PER_ATTEMPT = 10_000
+/** A scan that no attempt has continued for this long is outdated. A joining node retries sooner. */
+const SCAN_IDLE_MS = 2_000
+
+/** `wait`: the obstacle may end without an operator. `scanning`: the next attempt continues the check. */
+export type ReplacementObstacle =
+  | { readonly kind: 'wait' | 'refuse'; readonly reason: string }
+  | { readonly kind: 'scanning' }
+
+interface Scan {
+  readonly steps: Iterator<undefined, ReplacementObstacle | undefined>
+  /** The running members. If they change, a queue that has been checked may have lost a replica. */
+  readonly running: string
+  readonly continuedAtMs: number
 }
 
 /** The parameter of WIPED-4. */
@@ -47,20 +57,22 @@ export class MemberReplacement {
   readonly #companions = new Set<NodeId>()
   /** The queue that last prevented each member's replacement. The joining node may retry for days. */
   readonly #blockingQueues = new Map<NodeId, QueueUid>()
+  readonly #scans = new Map<NodeId, Scan>()
 
   constructor(host: ClusterHost) {
     this.#host = host
   }
 
   tick(): void {
-    const { metadata, canReach } = this.#host
+    const { metadata, canReach, clock } = this.#host
+    for (const [id, scan] of this.#scans) if (clock.nowMs() - scan.continuedAtMs > SCAN_IDLE_MS) this.#scans.delete(id)
     for (const { id, running } of metadata.members()) if (running && canReach(id)) this.#companions.add(id)
     for (const id of this.#companions) if (metadata.member(id) === undefined) this.#companions.delete(id)
     for (const id of this.#blockingQueues.keys())
       if (metadata.member(id)?.running !== false) this.#blockingQueues.delete(id)
   }
 
-  /** `member` must be down. O(queues), or O(1) while the same queue is the obstacle. */
+  /** `member` must be down. Checks one slice of the queues, or only the queue that still is the obstacle. */
   obstacle(member: MemberRecord, { site = DEFAULT_SITE }: JoinQuestion): ReplacementObstacle | undefined {
     const { featureFlags, sites, apart } = this.#host.metadata
     if (!featureFlags.has(WARREN_0_5.name))
@@ -81,33 +93,53 @@ export class MemberReplacement {
   #mayHaveOtherLineage(member: MemberRecord): boolean {
     const { metadata } = this.#host
     if (member.incarnation === 0) return false // The member has never started.
-    if (metadata.sites.promotions > 0 || metadata.apart.includes(member.id)) return true
-    if (metadata.parameter(possibleSplitRecord(member)) !== undefined) return true
+    if (member.hasMissedPromotion === true || metadata.apart.includes(member.id)) return true
+    const split = possibleSplitRecord(member) // Its value changes when the member returns.
+    if (metadata.parameter(split)?.value === split.value) return true
     return metadata.lineages.length > 0 && !this.#companions.has(member.id)
   }
 
   /** WIPED-2 */
   #queueObstacle(node: NodeId): ReplacementObstacle | undefined {
-    const { metadata } = this.#host
+    const { metadata, clock, runs } = this.#host
     const uid = this.#blockingQueues.get(node)
     const blocking = uid === undefined ? undefined : metadata.queueByUid(uid)
-    let found = blocking && this.#obstacleOf(blocking, node)
-    if (found !== undefined) return found
+    const known = blocking && this.#obstacleOf(blocking, node)
+    if (known !== undefined) return known
 
-    for (const queue of metadata.queues()) {
-      const obstacle = this.#obstacleOf(queue, node)
-      if (obstacle === undefined) continue
-      this.#blockingQueues.set(node, queue.uid)
-      if (obstacle.kind === 'refuse') return obstacle
-      found = obstacle
+    const members = [...metadata.members()].filter(({ id }) => runs(id))
+    const running = members.map(({ id, incarnation, returns }) => `${id} ${incarnation} ${returns}`).join()
+    const scan = this.#scans.get(node)
+    const steps = scan?.running === running ? scan.steps : this.#scanQueues(node)
+    const step = steps.next()
+    if (step.done === true) {
+      this.#scans.delete(node)
+      return step.value
     }
-    return found
+    this.#scans.set(node, { steps, running, continuedAtMs: clock.nowMs() })
+    return { kind: 'scanning' }
+  }
+
+  *#scanQueues(node: NodeId): Scan['steps'] {
+    let visited = 0
+    for (const queue of this.#host.metadata.queues()) {
+      const obstacle = this.#obstacleOf(queue, node)
+      if (obstacle !== undefined) {
+        this.#blockingQueues.set(node, queue.uid)
+        return obstacle
+      }
+      visited += 1
+      if (visited % QUEUES_PER_ATTEMPT === 0) yield
+    }
+    return undefined
   }
 
   #obstacleOf(queue: QueueRecord, node: NodeId): ReplacementObstacle | undefined {
     const { durable, leader, mirrors, parted, syncSet, standby } = queue
     if (!durable || !(leader === node || mirrors.includes(node) || parted.includes(node))) return undefined
     if (leader === node && mirrors.length === 0) {
+      // An empty stream would reuse its offsets, and a restore from the standby site is an operator's decision.
+      if (standby === undefined && queue.settings.type !== 'stream') return undefined // WIPED-1
       const where = standby === undefined ? '' : ' in the primary site'
       return { kind: 'refuse', reason: `it has the only replica of ${nameOf(queue)}${where}` }
     }

@@ -13,6 +13,7 @@ import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { assignStandbys, reassignStandbys } from '../state/sites/standby-placement.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
+import { clearReplacement, prepareReplacement } from './members/replaced-members.ts'
 import { leaveQueues, takeDown } from './node.ts'
 import { cancelSwitchover } from './site.ts'
 
@@ -52,6 +53,7 @@ export function decideAddMember(state: MetadataState, command: AddMember): Decis
       isStandby,
       ...(state.standbySite !== undefined && { joinedAt: target.index }),
     })
+    clearReplacement(target, id)
     if (!isFirstStandby) return
 
     assignStandbys(target, 'keep')
@@ -75,7 +77,10 @@ export function decideRemoveMember(state: MetadataState, command: RemoveMember):
   const member = state.members.get(command.id)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.id })
   if (isOnlyDisc(state, member)) return refuse({ kind: 'lastDiscMember', node: member.name })
-  return change((target) => expelMember(target, member))
+  return change((target) => {
+    if (command.isReplaced) prepareReplacement(target, member.id)
+    expelMember(target, member)
+  })
 }
 
 /** Removes the member, its replicas and its proposer sessions. */

@@ -113,7 +113,8 @@ const READERS: Readers = {
     }
   },
   removeMember(command) {
-    return { kind: 'removeMember', id: embedded<'RemoveMember'>(command.removeMember).id as NodeId }
+    const { id, isReplaced } = embedded<'RemoveMember'>(command.removeMember)
+    return { kind: 'removeMember', id: id as NodeId, ...(isReplaced === true && { isReplaced }) }
   },
   setMemberRole(command) {
     const { id, ram } = embedded<'SetMemberRole'>(command.setMemberRole)

@@ -233,6 +233,8 @@ export interface AddMember {
 export interface RemoveMember {
   readonly kind: 'removeMember'
   readonly id: NodeId
+  /** A node of the same name takes the member's place: see apply/members/replaced-members.ts. Needs `WARREN_0_5`. */
+  readonly isReplaced?: true
 }
 
 export interface SetMemberRole {

@@ -367,6 +367,7 @@ export function disabledFlagOfFields(command: Command, enabled: ReadonlySet<stri
   if (hasDefaults && !enabled.has(WARREN_0_4.name)) return WARREN_0_4.name
   const listsQueues = inner.kind === 'connectionClosed' && inner.queues !== undefined
   if (listsQueues && !enabled.has(WARREN_0_4.name)) return WARREN_0_4.name
+  if (inner.kind === 'removeMember' && inner.isReplaced && !enabled.has(WARREN_0_5.name)) return WARREN_0_5.name
   if (inner.kind === 'setQueuePaused' && !enabled.has(QUEUE_MAINTENANCE.name)) return QUEUE_MAINTENANCE.name
   const flag = FLAG_OF_COMMAND.get(command.kind)
   return flag === undefined || enabled.has(flag) ? undefined : flag

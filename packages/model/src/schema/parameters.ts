@@ -39,7 +39,10 @@ export const IMPORTED_DEFINITIONS = 'imported-definitions'
 /** Global, under a member's id: its last incarnation that may have started a lineage. It is neither listed nor exported. */
 export const UNREACHABLE_MEMBER = 'unreachable-member'
 
-/** Global, under the name of a node that lost its data, until its replicas are restored. It is neither listed nor exported. */
+/**
+ * Global, under the name of a node that lost its data, until its replicas are restored. Under `ids`: the replaced members
+ * that may return. It is neither listed nor exported.
+ */
 export const REPLACED_MEMBER = 'replaced-member'
 
 /** Returns undefined if the limit is missing or unreadable, or negative as in RabbitMQ. */

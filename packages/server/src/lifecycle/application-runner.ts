@@ -17,9 +17,11 @@ import {
   type Timers,
 } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
+import { type ReplacedNode, returnToCluster } from './history/replaced-node.ts'
 import type { RestoredNode } from './history/restored-node.ts'
 import type { Identity } from './identity-file.ts'
 import type { IdentityStore, LeftHistory } from './identity-store.ts'
+import type { OwnMembership } from './own-membership.ts'
 import { promoteSite } from './standby/promote-site.ts'
 import type { ApplicationCore, ApplicationRefusal, CoreOptions } from './start-order.ts'
 import { sleep } from './waits.ts'
@@ -55,6 +57,7 @@ export type StartOptions = Pick<
 
 interface RunnerOptions<App, Control> extends Pick<CoreOptions, 'describeError'> {
   readonly identity: IdentityStore
+  readonly membership: OwnMembership
   readonly disk: Disk
   readonly clock: Clock
   readonly timers: Timers
@@ -180,10 +183,22 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     })
     if (started.ok) return this.#run(started.value, identity, state)
     if (started.error.kind === 'restored') return this.#startRestored(started.error, signal)
+    if (started.error.kind === 'replaced') return this.#startReplaced(started.error, state)
     if (started.error.kind !== 'superseded') return this.#notStarted(started.error, signal)
     await options.identity.follow(started.error, { metadata: started.error.metadata, partedOf: () => [] })
     if (signal.aborted) return this.#notStarted({ kind: 'bootFailed', text: 'the start was stopped' }, signal)
     return this.#start()
+  }
+
+  /** WIPED-5 */
+  async #startReplaced(replaced: ReplacedNode, state: Booting): Promise<Result<void, StartRefusal>> {
+    const { signal } = state.stopAsked
+    const onWait = (waitsFor: string): void => {
+      state.waitsFor = waitsFor
+    }
+    state.service = undefined
+    await returnToCluster({ ...this.#options, onWait }, replaced, signal)
+    return signal.aborted ? this.#notStarted({ kind: 'stopped' }, signal) : this.#start()
   }
 
   /** RESTORED-2 */
@@ -242,6 +257,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
       log.error('the cluster has removed this node; reset it to use it again', {
         node,
         warning: 'a reset deletes all messages on this node',
+        help: 'if a node of the same name has replaced this one, stop that node and run start_app instead',
       })
       void this.stop()
       return

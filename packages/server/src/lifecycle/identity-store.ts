@@ -83,14 +83,19 @@ export class IdentityStore {
 
   /** Leaves the current lineage, with its Raft state, for the one that won. */
   async follow({ lineage, promotions, members }: Superseded, left: LeftHistory): Promise<void> {
-    const { id: self, lineage: lost, incarnation } = this.#now
-    const sites = { promotions: this.#now.promotions, wasStandby: this.#now.isStandby }
-    await rememberHistory(this.#files.disk, { ...left, self, incarnation, sites, lineage: lost ?? FOUNDING_LINEAGE })
+    await this.rememberHistory(left)
     await rememberDefinitions(this.#files.disk, left.metadata)
     const contacts = members.filter(({ id }) => id !== this.#now.id)
     const blank = { isOnlyDisc: false, lacksMetadata: true, mustForgetRaft: true }
     await this.keep({ ...this.#now, contacts, lineage, promotions, ...blank })
     await this.#forgetRaft()
+  }
+
+  /** Makes the next start save the messages that the cluster may lack. */
+  async rememberHistory(left: LeftHistory): Promise<void> {
+    const { id: self, lineage: lost, incarnation } = this.#now
+    const sites = { promotions: this.#now.promotions, wasStandby: this.#now.isStandby }
+    await rememberHistory(this.#files.disk, { ...left, self, incarnation, sites, lineage: lost ?? FOUNDING_LINEAGE })
   }
 
   /** Stores what the next start, or a reset while the other nodes are down, must know without the metadata. */

@@ -163,6 +163,25 @@ export class OwnMembership {
     return ok(isStandby ? 'joinedAsStandby' : 'joined')
   }
 
+  /** WIPED-5. Joins with the present id and data. A failure is the reason, for the operator. */
+  async rejoin(through: readonly Peer[], signal: AbortSignal): Promise<Result<void, string>> {
+    let reason = 'no member responds'
+    for (const member of through) {
+      if (signal.aborted) break
+      const joined = await this.#askToJoin(this.#identity.now, this.#id, member)
+      if (joined.ok) {
+        const contacts = joined.value.members.filter(({ id }) => id !== this.#id)
+        await this.#identity.keep({ ...this.#identity.now, contacts })
+        return ok(undefined)
+      }
+      const refusal = joinRefusal(joined.error, member)
+      if (refusal.kind === 'inconsistentCluster') reason = refusal.advice ?? refusal.kind
+      else if (refusal.kind === 'featureFlagsMissing') reason = `unknown feature flags: ${refusal.missing.join(', ')}`
+      else if ('text' in refusal) reason = refusal.text
+    }
+    return fail(reason)
+  }
+
   /** Replaces the stored contacts with the members that `seed` lists. */
   async updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>> {
     const location = await this.#ports.locate(seed)

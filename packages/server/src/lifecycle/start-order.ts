@@ -49,6 +49,7 @@ import { MessageLog } from '@warren/storage'
 import { openStreamStorage, SavedStreams, type StreamOptions } from '@warren/streams'
 import type { Fence } from './fence.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
+import type { ReplacedNode } from './history/replaced-node.ts'
 import {
   checkStandbyStart,
   divergedText,
@@ -162,6 +163,7 @@ interface HostSteps<Opened extends Services, Listeners extends PausableListeners
 export type ApplicationRefusal =
   | StartRefusal
   | RestoredNode
+  | ReplacedNode
   /** `metadata` is the final state of the losing lineage. */
   | ({ readonly kind: 'superseded'; readonly metadata: Metadata } & Superseded)
 
@@ -308,6 +310,7 @@ async function startMetadata(
       return fail({ kind: 'diverged', text: divergedText(self.name, started.error.remote) })
     case 'inconsistentCluster':
       return fail(started.error)
+    case 'replaced':
     case 'superseded': {
       const { appliedIndex } = service.status()
       return fail({ ...started.error, metadata: endOfHistory(service.metadata, appliedIndex, source.recovery) })

@@ -255,6 +255,7 @@ export class NodeRuntime implements NodeControl {
     const { disk, log, answerPeer, onEnd } = this.#options
     return new ApplicationRunner({
       identity: this.#identity,
+      membership: this.#membership,
       disk,
       clock: NODE_CLOCK,
       timers: NODE_TIMERS,

@@ -324,6 +324,7 @@ export class SimNode {
     const membership = this.#openMembership(identity)
     const runner = new ApplicationRunner<Started, Started>({
       identity,
+      membership,
       disk,
       clock: process,
       timers: process,

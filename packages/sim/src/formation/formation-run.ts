@@ -4,7 +4,7 @@
  *
  * SIM-FORM-1 After each of these, all nodes serve in one cluster, and every replicated queue has all its replicas in sync.
  * SIM-FORM-2 A node whose configuration says that it has peers never accepts clients in a second cluster.
- * SIM-FORM-3 No confirmed message is lost, if each node that the cluster has not replaced gets its disk back.
+ * SIM-FORM-3 No confirmed message is lost, if the disk with a last copy is mounted again, even after its node's replacement.
  * SIM-FORM-4 Only the first node forms a cluster, and a second cluster stops once the former one runs.
  */
 import { longstr } from '@warren/codec'
@@ -21,6 +21,7 @@ import { Deployment, FIRST_HOSTS, SHAPES, type Shape } from './deployment.ts'
 
 const VHOST = '/' as VhostName
 const MIRRORED = 'mirrored' as QueueName
+const SINGLE = 'single' as QueueName
 const ORDERS = ['abc', 'acb', 'bac', 'bca', 'cab', 'cba']
 /** The configuration of these shapes' first node is also that of a single node. */
 const MAY_BE_ALONE: readonly Shape[] = ['seed-only', 'pods', 'join-script']
@@ -37,7 +38,7 @@ export class FormationRun {
   readonly #cluster: SimCluster
   readonly #deployment: Deployment
   readonly #ledger: SalvageLedger
-  readonly #counts = { replaced: 0, remounted: 0 }
+  readonly #counts = { replaced: 0, remounted: 0, returned: 0 }
   #isOver = false
 
   constructor(seed: number, traceEvents?: number) {
@@ -147,16 +148,39 @@ export class FormationRun {
 
   /** A rolling restart without volumes, which does not wait for the replicas. One node has a queue without replicas. */
   async #unmountDisksInTurn(): Promise<void> {
-    await this.#declare('single', 'classic')
+    const lastCopies = new Map<SimNode, SimNode['disk']>()
+    await this.#declare(SINGLE, this.#world.chance(0.7) ? 'classic' : 'quorum')
     await this.#cluster.pass(3 * PUBLISH_MS_MAX)
     for (const node of this.#inOrder()) {
       await this.#stop([node])
-      const { disk } = node
+      const { disk, id } = node
+      const hasLastCopy = this.#cluster.newestMetadata.queue(VHOST, SINGLE)?.leader === id
       node.mount()
       this.#deployment.start(node)
       await this.#remountUnlessReplaced(node, disk)
+      if (hasLastCopy && node.disk !== disk) lastCopies.set(node, disk)
     }
     await this.#settle()
+    for (const [node, disk] of lastCopies) await this.#returnDisk(node, disk)
+  }
+
+  /** WIPED-5. The node may crash during its return. The disk that it gives up may have a last copy too. */
+  async #returnDisk(node: SimNode, disk: SimNode['disk']): Promise<void> {
+    const { disk: successor, id } = node
+    const hasLastCopy = this.#cluster.newestMetadata.queue(VHOST, SINGLE)?.leader === id
+    await this.#stop([node])
+    node.mount(disk)
+    this.#deployment.start(node)
+    await this.#cluster.pass(this.#world.between(0, 1_500))
+    if (this.#world.chance(0.5)) node.crash()
+    await this.#start([node])
+    await this.#cluster.poll(
+      'the messages are republished',
+      STEP_MS_MAX,
+      () => node.application?.salvager?.facts().length === 0,
+    )
+    this.#counts.returned += 1
+    if (hasLastCopy) await this.#returnDisk(node, successor)
   }
 
   async #remountUnlessReplaced(node: SimNode, disk: SimNode['disk']): Promise<void> {
@@ -190,7 +214,12 @@ export class FormationRun {
   }
 
   #declare(name: string, type: string): Promise<void> {
-    const queue = { vhost: VHOST, name: name as QueueName, arguments: [{ name: 'x-queue-type', value: longstr(type) }] }
+    const size = {
+      name: 'x-quorum-initial-group-size',
+      value: { type: 'long', value: name === SINGLE ? 1 : 3 },
+    } as const
+    const table = [{ name: 'x-queue-type', value: longstr(type) }, ...(type === 'quorum' ? [size] : [])]
+    const queue = { vhost: VHOST, name: name as QueueName, arguments: table }
     this.#cluster.metadata.declareQueue({ ...queue, durable: true, leader: present(this.#inOrder()[0]).id })
     return this.#settle()
   }
@@ -204,9 +233,10 @@ export class FormationRun {
       for (const node of nodes) cluster.nodes.set(node.id, node)
 
       const metadata = cluster.newestMetadata
-      const replicated = [...metadata.queues()].filter(({ name }) => name !== 'single')
+      const replicated = [...metadata.queues()].filter(({ name }) => name !== SINGLE)
       if (replicated.some(({ syncSet }) => syncSet.length < FIRST_HOSTS.length)) return false
-      if ([...metadata.parameters()].some(({ component }) => component === REPLACED_MEMBER)) return false
+      if (nodes.some(({ identity: { name } }) => metadata.parameter({ component: REPLACED_MEMBER, vhost: '', name })))
+        return false
       return (
         cluster.isSettled() &&
         nodes.every((node) => acceptsClients(node) && node.service?.status().voters.length === nodes.length)

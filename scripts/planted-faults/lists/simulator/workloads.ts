@@ -44,8 +44,8 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'machine.skipTo(from.lastIndex)',
     ],
   }),
-  ...onlyIn('formation', 'packages/cluster/src/replicas/member-replacement.ts', {
-    'replaces-the-last-copy': ['return this.#queueObstacle(member.id)', 'return undefined', 'WIPED-2'],
+  ...onlyIn('formation', 'packages/server/src/lifecycle/history/replaced-node.ts', {
+    'discards-the-last-copy': ['await identity.rememberHistory({ metadata, partedOf: () => [] })', '', 'WIPED-5'],
   }),
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
     'does-not-restore-the-replicas': ['metadata.parameter(record) === undefined', 'false', 'WIPED-4'],
