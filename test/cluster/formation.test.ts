@@ -1,5 +1,5 @@
 // A cluster made from its configuration alone, by real processes that boot at once.
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clusterStatus, type LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
@@ -73,7 +73,8 @@ async function restartWiped(wiped: LocalNode): Promise<void> {
 async function withChannel({ options }: LocalNode, use) {
   const connection = await connect(`amqp://127.0.0.1:${options.amqpPort}`)
   try {
-    return await use(await connection.createConfirmChannel())
+    connection.on('error', () => {})
+    return await use((await connection.createConfirmChannel()).on('error', () => {}))
   } finally {
     await connection.close()
   }
@@ -120,6 +121,7 @@ test.each([3, 2])(
     const [first, second] = await listedNodes(size)
     await startWithMessage()
     await first.kill()
+    await until('it is down', async () => !(await clusterStatus(second)).running.includes(first.name))
     const remount = await startUnmounted(first)
     await publish(first)
     expect(await count(second)).toBe(1)
@@ -202,4 +204,62 @@ test('without peer discovery, a wiped seed is found by a node that joined it, an
   await until('it has joined', () => logOf(seed).includes('node joined a cluster'))
   await seed.ready()
   expect((await clusterStatus(seed)).running).toEqual(nodes.map(({ name }) => name))
+})
+
+test.each([
+  ['nothing else', 'node joined a cluster'],
+  ['classic', 'run stop_app, reset'],
+  ['stream', 'run stop_app, reset'],
+  ['a vhost', 'run stop_app, reset'],
+])('a wiped first node with load_definitions and %s logs "%s" (SEPARATE-4)', async (data, text) => {
+  const [first, second] = await listedNodes(
+    2,
+    'cluster_formation.discovery_retry_limit = 1',
+    'cluster_formation.target_cluster_size_hint = 1',
+  )
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready()))
+  for (const each of nodes) await each.stop()
+  const queue = { vhost: '/', durable: true, auto_delete: false }
+  const definitions = {
+    vhosts: [{ name: '/' }],
+    users: [{ name: 'guest', password: 'guest', tags: 'administrator' }],
+    permissions: [{ user: 'guest', vhost: '/', configure: '.*', write: '.*', read: '.*' }],
+    queues: ['classic', 'stream'].map((name) => ({ ...queue, name, arguments: { 'x-queue-type': name } })),
+  }
+  writeFileSync(join(folder, 'definitions.json'), JSON.stringify(definitions))
+  appendFileSync(join(folder, 'warren.conf'), `load_definitions = ${join(folder, 'definitions.json')}`)
+  await restartWiped(first)
+  await first.ready()
+  if (data === 'a vhost') await first.mustCtl('add_vhost', 'own')
+  await withChannel(first, (channel) => {
+    channel.sendToQueue(data, Buffer.from('m'), { persistent: true })
+    return channel.waitForConfirms()
+  })
+  await first.stop()
+  first.start()
+  await first.ready()
+
+  second.start()
+  await until('it gives way', () => logOf(first).includes(text))
+})
+
+test('two wiped nodes that have formed a cluster rejoin their former one (SEPARATE-7)', async () => {
+  await listedNodes(3, 'cluster_formation.discovery_retry_limit = 1')
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready()))
+  await declareQueue(node(3))
+  for (const each of nodes.slice(0, 2)) await each.stop()
+  node(3).signal('SIGSTOP')
+  for (const each of nodes.slice(0, 2)) await restartWiped(each)
+  await node(2).ready()
+
+  node(3).signal('SIGCONT')
+  for (const each of nodes)
+    await until('it has the queue', () =>
+      count(each).then(
+        () => true,
+        () => false,
+      ),
+    )
 })

@@ -395,4 +395,6 @@ export type StoredMembership = {
   readonly contacts: readonly { readonly id: NodeId; readonly name: NodeName }[]
   /** The wall time at which peer discovery made the node form a cluster. Absent once another node has joined it. */
   readonly formedAtMs?: number
+  /** The peers without which the cluster was formed, and which have never been its members. */
+  readonly absentPeers?: readonly NodeName[]
 }

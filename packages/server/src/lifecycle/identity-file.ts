@@ -32,6 +32,10 @@ export interface Identity {
   readonly formedAtMs?: number | undefined
   /** No configured peer responded at that time (FORMATION-7). It has no meaning without `formedAtMs`. */
   readonly awaitsPeer?: true | undefined
+  /** The peers without which the cluster was formed, and which have never been its members (SEPARATE-7). */
+  readonly absentPeers?: readonly NodeName[] | undefined
+  /** The hash of the definitions after a start at which all of them came from the configuration (SEPARATE-4). */
+  readonly configuredHash?: string | undefined
   /** The node that the last `join_cluster` named (SEPARATE-6). */
   readonly seed?: NodeName
   /** The name before the node last followed its host name. */

@@ -121,6 +121,7 @@ export class IdentityStore {
         promotions,
         isStandby,
         formedAtMs,
+        absentPeers: this.#now.absentPeers?.filter((absent) => members.every(({ name }) => name !== absent)),
         lacksMetadata: false,
       }
       store()

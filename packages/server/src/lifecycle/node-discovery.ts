@@ -92,8 +92,17 @@ export class NodeDiscovery {
   }
 
   get storedMembership(): StoredMembership {
-    const { contacts, formedAtMs } = this.#dependencies.identity.now
-    return { contacts: contacts.map(({ id, name }) => ({ id, name })), ...(formedAtMs !== undefined && { formedAtMs }) }
+    const { contacts, formedAtMs, absentPeers } = this.#dependencies.identity.now
+    return {
+      contacts: contacts.map(({ id, name }) => ({ id, name })),
+      ...(formedAtMs !== undefined && { formedAtMs }),
+      ...(absentPeers && { absentPeers }),
+    }
+  }
+
+  /** Whether the node is alone in a cluster that may turn out to be a second one. */
+  get isProvisional(): boolean {
+    return this.#guard.isProvisional
   }
 
   /** FORMATION-7. Call this before the application's listeners open. */
@@ -147,10 +156,13 @@ export class NodeDiscovery {
   }
 
   async #resetIfEmpty(rivals: readonly NodeName[]): Promise<boolean> {
-    const { isEmpty, membership } = this.#dependencies
+    const { isEmpty, membership, identity } = this.#dependencies
     this.#rivals = rivals
     for (const rival of rivals) this.callers.note(rival) // The configured list may not name them.
-    return (await isEmpty()) && (await membership.reset()).ok
+    if (!(await isEmpty())) return false
+    if (identity.now.contacts.length === 0) return (await membership.reset()).ok
+    await membership.forceReset() // SEPARATE-7. The other members stop too, so none could remove this node.
+    return true
   }
 
   /** A node that already has data keeps working, as it did in earlier releases. */

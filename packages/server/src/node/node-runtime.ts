@@ -9,7 +9,7 @@ import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
 import type { Config } from '@warren/config'
-import { CommandRefusal, describeLocalData, wrongState } from '@warren/control'
+import { CommandRefusal, wrongState } from '@warren/control'
 import { type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
 import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type {
@@ -57,6 +57,7 @@ import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { savedOnDisk } from '../partitions/saved-on-disk.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
+import { OwnData } from './own-data.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
 import { logStartupComplete } from './startup-log.ts'
 import { readStoredMetadata } from './stored-metadata.ts'
@@ -100,6 +101,7 @@ export class NodeRuntime implements NodeControl {
   readonly #membership: OwnMembership
   readonly #runner: ApplicationRunner<Application, RunningApp>
   readonly #discovery: NodeDiscovery
+  readonly #ownData: OwnData
   readonly #events = new EventEmitter().setMaxListeners(0)
   /** The identity under which this process has loaded the definitions. A reset or a join changes the identity. */
   #loadedAs: NodeId | undefined = undefined
@@ -114,8 +116,9 @@ export class NodeRuntime implements NodeControl {
     this.cookie = options.cookie
     this.settings = options.settings
     this.#runner = this.#createRunner()
+    this.#ownData = new OwnData({ ...options, node: this, identity: this.#identity })
     const parts = { identity: this.#identity, membership: this.#membership, runner: this.#runner }
-    const ports = { clock: NODE_CLOCK, timers: NODE_TIMERS, discoverPeers, isEmpty: () => this.#isEmpty() }
+    const ports = { clock: NODE_CLOCK, timers: NODE_TIMERS, discoverPeers, isEmpty: () => this.#ownData.isEmpty() }
     this.#discovery = new NodeDiscovery({ ...options, ...parts, ...ports })
   }
 
@@ -285,11 +288,6 @@ export class NodeRuntime implements NodeControl {
     return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))
   }
 
-  async #isEmpty(): Promise<boolean> {
-    const metadata = await readStoredMetadata(this.#options.disk, this.id, this.#options.log)
-    return metadata !== undefined && describeLocalData(metadata, this).length === 0
-  }
-
   #start(identity: Identity, options: StartOptions): ReturnType<typeof startApplication> {
     const { config, disk, interNode, log, certificates, noteLogin, onMembers } = this.#options
     onMembers(identity.contacts)
@@ -337,7 +335,10 @@ export class NodeRuntime implements NodeControl {
   /** Accepts clients, unless some definitions have to wait for more nodes. */
   async #loadAndServe(app: RunningApp, signal: AbortSignal): Promise<PendingDefinitions | undefined> {
     if (this.#loadedAs !== this.id && !app.isStandby) {
+      const imports = this.#options.config.definitionsFile !== undefined
+      if (imports && this.#discovery.isProvisional) await this.#ownData.beginImport(app.metadata)
       const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal })
+      await this.#ownData.endImport(app.metadata)
       if (pending !== undefined) return pending
       this.#loadedAs = this.id
     }

@@ -82,7 +82,8 @@ export class Deployment {
   }
 
   #stateOf(node: SimNode | undefined): PeerState {
-    if (node?.discovery === undefined) return { kind: 'silent', reason: 'refused', responds: false }
+    const reason = this.#shape === 'pods' ? 'unknownHost' : 'refused' // A pod that does not run has no DNS record.
+    if (node?.discovery === undefined) return { kind: 'silent', reason, responds: false }
     const { identity, peer: address, isRunning, discovery } = node
     const formation = formationOf(this.#shape, identity.name)
     if (isBlank(identity))

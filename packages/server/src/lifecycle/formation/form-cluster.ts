@@ -3,7 +3,7 @@ import type { JoinError, Joined, PeerAddress } from '@warren/cluster'
 import type { FormationConfig } from '@warren/config'
 import { type Clock, fail, type Log, type NodeName, ok, type Result, type Timers, withoutPort } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
-import { awaitsPeer, nextStep, type PeerState } from './formation-rules.ts'
+import { awaitsPeer, type FormationFacts, nextStep, type PeerState } from './formation-rules.ts'
 import { retryDelay } from './retry-delay.ts'
 
 export interface FormationHost {
@@ -27,7 +27,10 @@ export interface FormationHost {
 }
 
 /** `members` includes this node. */
-type Formed = { readonly kind: 'founder'; readonly awaitsPeer?: true } | (Joined & { readonly kind: 'joined' })
+type Formed = ({ readonly kind: 'founder'; readonly awaitsPeer?: true } | (Joined & { readonly kind: 'joined' })) & {
+  /** SEPARATE-7 */
+  readonly absentPeers?: readonly NodeName[]
+}
 
 interface Attempt {
   readonly attempt: number
@@ -82,9 +85,10 @@ async function attemptOnce(
   }
 
   // Looking up names that do not exist can be slow, so these nodes are asked only before a cluster would be formed.
-  if (nextStep(facts).kind === 'found') {
-    for (const [name, peer] of await probeAll(host, config.possibleNodes ?? []))
-      if (peer.kind !== 'silent' || peer.responds) peers.set(name, peer)
+  const wouldForm = nextStep(facts).kind === 'found'
+  const possible = wouldForm ? await probeAll(host, config.possibleNodes ?? []) : []
+  if (wouldForm) {
+    for (const [name, peer] of possible) if (peer.kind !== 'silent' || peer.responds) peers.set(name, peer)
     for (const [name, peer] of await probeAll(host, host.takeCallers()))
       if (peer.kind === 'member') peers.set(name, peer)
   }
@@ -102,9 +106,18 @@ async function attemptOnce(
         log.warn('formed a new cluster: some configured peers did not respond', { nodes: step.without })
       if (config.nodeType === 'ram')
         log.warn('node type ram ignored: the node that forms a cluster is a disc node', { node: self })
-      return ok({ kind: 'founder', ...(awaitsPeer(facts, config.targetSize) && { awaitsPeer: true }) })
+      return ok(asFounder({ ...facts, peers: new Map([...possible, ...peers]) }, config))
     case 'join':
-      return joinThrough(host, step.through, waiting)
+      return joinThrough(host, step.through, peers, waiting)
+  }
+}
+
+function asFounder(facts: FormationFacts, { targetSize }: FormationConfig): Formed {
+  const absentPeers = [...facts.peers].flatMap(([name, { kind }]) => (kind === 'silent' ? [name] : []))
+  return {
+    kind: 'founder',
+    ...(awaitsPeer(facts, targetSize) && { awaitsPeer: true }),
+    ...(absentPeers.length > 0 && { absentPeers }),
   }
 }
 
@@ -153,12 +166,18 @@ export function probeAll(
 async function joinThrough(
   host: FormationHost,
   through: readonly PeerAddress[],
+  peers: FormationFacts['peers'],
   waiting: WaitingLog,
 ): Promise<Result<Formed | 'wait', StartRefusal>> {
   let reason = ''
   for (const member of through) {
     const joined = await host.join(member)
-    if (joined.ok) return ok({ ...joined.value, kind: 'joined' })
+    if (joined.ok) {
+      const [absentPeers] = [...peers.values()].flatMap((peer) =>
+        peer.kind === 'member' && peer.address === member ? [peer.membership?.absentPeers] : [],
+      )
+      return ok({ ...joined.value, kind: 'joined', ...(absentPeers && { absentPeers }) })
+    }
     if (joined.error.kind === 'joinRefused') {
       const { refusal } = joined.error
       if (refusal.kind === 'inconsistentCluster' && host.hasGivenWay === true) {

@@ -63,7 +63,9 @@ type FormationStep =
 export function nextStep(facts: FormationFacts): FormationStep {
   const { self, peers, isListed, mayGrow, attempt, retryLimit } = facts
   const members = [...peers].flatMap(([name, peer]) => (peer.kind === 'member' ? [{ name, ...peer }] : []))
-  const running = members.filter((member) => member.isRunning)
+  const running = members.filter(
+    (member) => member.isRunning && !isInSecondCluster(member.name, member.membership, facts),
+  )
   if (running.length > 0) return { kind: 'join', through: running.map(({ address }) => address) }
   if (members.length > 0) return wait(`a cluster member to start: ${namesOf(members)}`)
 
@@ -89,10 +91,27 @@ export function nextStep(facts: FormationFacts): FormationStep {
   return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
 }
 
-/** FORMATION-7. Without a target size, the first pod of a StatefulSet may be its only one. */
+/** SEPARATE-7. Such a member is about to stop. */
+function isInSecondCluster(
+  name: NodeName,
+  membership: StoredMembership | undefined,
+  { peers }: FormationFacts,
+): boolean {
+  return (membership?.absentPeers ?? []).some((absent) => {
+    const peer = peers.get(absent)
+    return peer?.kind === 'member' && peer.isRunning && peer.membership?.contacts.some((one) => one.name === name)
+  })
+}
+
+/**
+ * FORMATION-7. Without a target size, the first pod of a StatefulSet may be its only one. A refused connection shows that
+ * another pod exists. A timeout does not, because the name lookup may have caused it.
+ */
 export function awaitsPeer({ peers, founder }: FormationFacts, targetSize: number | undefined): boolean {
   if ([...peers.values()].some(({ kind }) => kind !== 'silent')) return false
-  return targetSize === undefined ? founder === undefined && peers.size > 0 : targetSize > 1
+  if (targetSize !== undefined) return targetSize > 1
+  if (founder === undefined) return peers.size > 0
+  return [...peers.values()].some((peer) => peer.kind === 'silent' && peer.reason === 'refused')
 }
 
 /** FORMATION-6. A list that is unknown is assumed to name this node. */

@@ -61,3 +61,13 @@ test('SEPARATE-2: a node that gave way to a caller waits until that cluster is g
   await guard.awaitClearance(onWait, new AbortController().signal)
   expect(onWait).toHaveBeenCalledTimes(2)
 })
+
+test.each([
+  ['its running former cluster', 'rabbit@b', member([FORMER]), true],
+  ['its stopped former cluster', 'rabbit@b', member([FORMER], { isRunning: false }), false],
+  ['a node that has been its member', 'rabbit@d', member([FORMER]), false],
+  ['a new member with an outdated list', 'rabbit@b', member([FORMER, THIRD]), false],
+  ['a single node', 'rabbit@b', member([]), false],
+])('SEPARATE-7: a cluster of two meets %s', (_, name, peer, expected) => {
+  expect(givesWay({ ...OWN, contacts: [THIRD], absentPeers: ['rabbit@b'] }, name, peer)).toBe(expected)
+})

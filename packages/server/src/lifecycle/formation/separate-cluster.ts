@@ -4,16 +4,19 @@
  * another node joins it.
  *
  * SEPARATE-1 A provisional cluster gives way to a peer's cluster that has a member of this node's name, or that is
- * running and is larger or older. No other cluster gives way, so two nodes never stop each other.
+ * running and is larger or older. Only one of two clusters gives way, so they never stop each other.
  * SEPARATE-2 A node that has given way serves no client and keeps its data. It resumes only if those peers report that
  * their cluster is gone, and not when they become unreachable.
  * SEPARATE-3 A member probes the members that it cannot reach, and the listed nodes that are not members. A probed node
  * asks its callers, so it also finds a former cluster whose members it does not list.
  * SEPARATE-4 A node that has given way, and has no data of its own, resets itself and joins the other cluster.
+ * The definitions from its configuration are not its own data.
  * SEPARATE-5 One node of a pair does not start before its peer's provisional cluster has given way. That cluster would deny
  * its membership, and no third node could confirm it.
  * SEPARATE-6 Without peer discovery, a member probes only the node that it has joined, which has no script to join again.
  * If that node's process has started without data, it gives way to a cluster that has a member of its name.
+ * SEPARATE-7 Several blank nodes can form a cluster too. Each gives way to a running cluster that has another member of its
+ * name, and a peer that has been absent since the formation. A former member therefore never stops its cluster.
  */
 import { type NodeId, type NodeName, withoutPort } from '@warren/kernel'
 import type { StoredMembership } from '@warren/operations'
@@ -34,9 +37,14 @@ interface GuardHost extends Pick<FormationHost, 'log' | 'clock' | 'timers' | 'di
 const ROUND_MS = 1_000
 /** A single node may list peers that never exist, so the list is probed less often than the callers. */
 const ROUNDS_PER_DISCOVERY = 5
-const ADVICE =
-  "To join that cluster, which deletes this node's data, run stop_app, reset and start_app. " +
-  'To use that data first, restart the process, without cluster_formation settings if it has any'
+
+function adviceFor({ contacts }: OwnCluster): string {
+  const reset = contacts.length === 0 ? 'reset' : 'force_reset'
+  return (
+    `To join that cluster, which deletes this node's data, run stop_app, ${reset} and start_app. ` +
+    'To use that data first, restart the process, without cluster_formation settings if it has any'
+  )
+}
 
 function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {
   return own.formedAtMs !== undefined && own.contacts.length === 0
@@ -48,12 +56,17 @@ function runsProvisionalCluster(peer: PeerState): boolean {
   )
 }
 
-/** SEPARATE-1. */
+/** SEPARATE-1, SEPARATE-7 */
 export function givesWay(own: OwnCluster, peerName: NodeName, peer: PeerState): boolean {
-  if (!isProvisional(own) || peer.kind !== 'member' || peer.membership === undefined) return false
+  if (peer.kind !== 'member' || peer.membership === undefined) return false
   const { contacts, formedAtMs = 0 } = peer.membership
   if (contacts.some(({ id }) => id === own.id)) return false // The peer has just joined this node.
-  if (contacts.some(({ name }) => name === own.name)) return true
+  const hasNamesake = contacts.some(({ name }) => name === own.name)
+  if (!isProvisional(own)) {
+    const sharesMember = contacts.some(({ id }) => own.contacts.some((contact) => contact.id === id))
+    return hasNamesake && !sharesMember && peer.isRunning && own.absentPeers?.includes(peerName) === true
+  }
+  if (hasNamesake) return true
   if (!peer.isRunning || own.hasDiscovery === false) return false
   if (contacts.length > 0) return true
   // A node without peer discovery runs alone until a script tells it to join.
@@ -77,7 +90,8 @@ export class SeparateClusterGuard {
     const waiting = new WaitingLog({ ...this.#host, onWait })
     for (let round = 1; !signal.aborted && (await this.#isSeparate(true)); round += 1) {
       if (round === 1 && (await this.#host.resetIfEmpty([...this.#rivals]))) continue
-      waiting.say(`an operator: this node is not in the cluster of ${[...this.#rivals].join(', ')}. ${ADVICE}`, [])
+      const advice = adviceFor(this.#host.own())
+      waiting.say(`an operator: this node is not in the cluster of ${[...this.#rivals].join(', ')}. ${advice}`, [])
       await retryDelay(this.#host.timers, this.#roundMs, signal)
     }
   }
@@ -105,9 +119,16 @@ export class SeparateClusterGuard {
     onSeparate()
   }
 
+  /** SEPARATE-1 */
+  get isProvisional(): boolean {
+    return isProvisional(this.#host.own())
+  }
+
   async #isSeparate(usesDiscovery: boolean): Promise<boolean> {
     const host = this.#host
-    if (!isProvisional(host.own())) {
+    const { absentPeers = [] } = host.own()
+    const isAlone = isProvisional(host.own())
+    if (!isAlone && absentPeers.length === 0) {
       this.#rivals.clear()
       return false
     }
@@ -115,11 +136,13 @@ export class SeparateClusterGuard {
     const names = [...host.takeCallers(), ...(listed?.ok ? listed.value : []), ...this.#rivals]
     const byName = new Map(names.map((name) => [withoutPort(name), name]))
     byName.delete(host.own().name)
+    for (const name of byName.keys()) if (!isAlone && !absentPeers.includes(name)) byName.delete(name)
 
     for (const [name, peer] of await probeAll(host, [...byName.values()])) {
       const probed = byName.get(name) ?? name
       if (givesWay(host.own(), name, peer)) this.#rivals.add(probed)
-      else if (peer.kind === 'blank' || (peer.kind === 'member' && peer.isRunning)) this.#rivals.delete(probed) // SEPARATE-2
+      else if (peer.kind === 'blank' || (isAlone && peer.kind === 'member' && peer.isRunning))
+        this.#rivals.delete(probed) // SEPARATE-2
     }
     return this.#rivals.size > 0
   }

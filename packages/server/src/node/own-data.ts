@@ -1,0 +1,107 @@
+/** Tells a node's own data from what its configuration creates, and would create again after a reset (SEPARATE-4). */
+import { createHash } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { describeLocalData } from '@warren/control'
+import { type Disk, errorMessage, type Log, stringifyJson } from '@warren/kernel'
+import type { Metadata } from '@warren/model'
+import { definitionSections, type NodeControl } from '@warren/operations'
+import { fastCrc32, NODE_CLOCK, randomSalt } from '@warren/platform'
+import { MessageLog } from '@warren/storage'
+import { openStreamStorage } from '@warren/streams'
+import type { IdentityStore } from '../lifecycle/identity-store.ts'
+import { readStoredMetadata } from './stored-metadata.ts'
+
+/** Stands for any definitions. No client or operator can change them during an import, which a stop can interrupt. */
+const IMPORTING = 'importing'
+/** The logs are only read, so the size has no effect. */
+const STREAM_SETTINGS = { segmentBytes: 2 ** 29 }
+
+interface OwnDataDependencies {
+  readonly node: NodeControl
+  readonly identity: IdentityStore
+  readonly disk: Disk
+  readonly log: Log
+}
+
+export class OwnData {
+  readonly #dependencies: OwnDataDependencies
+
+  constructor(dependencies: OwnDataDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  /** Precedes the import of `load_definitions`. */
+  async beginImport(metadata: Metadata): Promise<void> {
+    await this.#store(this.#isOnlyConfigured(metadata) ? IMPORTING : undefined)
+  }
+
+  /** Must be called before the node serves, in every start, because an earlier one may have left its import unfinished. */
+  async endImport(metadata: Metadata): Promise<void> {
+    if (this.#dependencies.identity.now.configuredHash === IMPORTING) await this.#store(hashOf(metadata))
+  }
+
+  /** Only while the application is stopped. False if the data cannot be read. */
+  async isEmpty(): Promise<boolean> {
+    const { node, disk, log } = this.#dependencies
+    const metadata = await readStoredMetadata(disk, node.id, log)
+    if (metadata === undefined || !this.#isOnlyConfigured(metadata)) return false
+    try {
+      return metadata.queueCount === 0 || !(await this.#hasMessages())
+    } catch (error) {
+      log.warn('cannot read the stored messages: this node is not reset automatically', { reason: errorMessage(error) })
+      return false
+    }
+  }
+
+  #isOnlyConfigured(metadata: Metadata): boolean {
+    const { node, identity } = this.#dependencies
+    const { configuredHash } = identity.now
+    if (configuredHash === undefined) return describeLocalData(metadata, node).length === 0
+    return configuredHash === IMPORTING || configuredHash === hashOf(metadata)
+  }
+
+  async #store(configuredHash: string | undefined): Promise<void> {
+    const { identity } = this.#dependencies
+    if (identity.now.configuredHash !== configuredHash) await identity.keep({ ...identity.now, configuredHash })
+  }
+
+  async #hasMessages(): Promise<boolean> {
+    const { node, disk, log } = this.#dependencies
+    const failure = Promise.withResolvers<never>()
+    const ports = { crc32: fastCrc32, log, onFailure: failure.reject }
+    const read = async (): Promise<boolean> => {
+      const folder = await disk.subdirectory('messages')
+      const opened = await MessageLog.open({
+        ...ports,
+        disk: folder,
+        nodeId: node.id,
+        salt: randomSalt(),
+        pause: nextTurn,
+      })
+      const hasQueued = [...opened.recovered.values()].some(({ indexes }) => indexes.length > 0)
+      await opened.log.close()
+      if (hasQueued) return true
+
+      const { store, released } = await openStreamStorage({ ...ports, disk, clock: NODE_CLOCK })
+      try {
+        for (const name of store.names) if ((await store.openLog(name, STREAM_SETTINGS)).endOffset > 0) return true
+        return false
+      } finally {
+        await released.close()
+        await store.close()
+      }
+    }
+    return Promise.race([read(), failure.promise])
+  }
+}
+
+function hashOf(metadata: Metadata): string {
+  const hash = createHash('sha256')
+  for (const { name, items } of definitionSections(metadata)) {
+    for (const item of items) {
+      // A transient object does not outlast a stop.
+      if (item['durable'] !== false) hash.update(name + stringifyJson(item))
+    }
+  }
+  return hash.digest('hex')
+}
