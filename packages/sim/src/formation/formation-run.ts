@@ -158,7 +158,7 @@ export class FormationRun {
       node.mount()
       this.#deployment.start(node)
       await this.#remountUnlessReplaced(node, disk)
-      if (hasLastCopy && node.disk !== disk) lastCopies.set(node, disk)
+      if (hasLastCopy && node.id !== id) lastCopies.set(node, disk)
     }
     await this.#settle()
     for (const [node, disk] of lastCopies) await this.#returnDisk(node, disk)
@@ -166,9 +166,9 @@ export class FormationRun {
 
   /** WIPED-5. The node may crash during its return. The disk that it gives up may have a last copy too. */
   async #returnDisk(node: SimNode, disk: SimNode['disk']): Promise<void> {
+    await this.#stop([node])
     const { disk: successor, id } = node
     const hasLastCopy = this.#cluster.newestMetadata.queue(VHOST, SINGLE)?.leader === id
-    await this.#stop([node])
     node.mount(disk)
     this.#deployment.start(node)
     await this.#cluster.pass(this.#world.between(0, 1_500))
