@@ -10,7 +10,7 @@ import type { Broker, Protocol, ProtocolConnection } from '@warren/session'
 import type { Fence } from '../lifecycle/fence.ts'
 import { HeaderSwitch } from './header-switch.ts'
 import type { HostNames } from './options/host-names.ts'
-import { enforceSendTimeout } from './options/send-timeout.ts'
+import { acceptedBytesOf, enforceSendTimeout } from './options/send-timeout.ts'
 import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
@@ -373,12 +373,6 @@ export class TcpListener {
 function descriptorOf(socket: Socket): number {
   const handle: { readonly fd?: unknown } | null | undefined = Reflect.get(socket, '_handle')
   return typeof handle?.fd === 'number' ? handle.fd : -1
-}
-
-/** The output that the operating system has accepted. The socket's own count includes what is still queued. */
-function acceptedBytesOf(socket: Socket): number {
-  const handle: { bytesWritten?: number; writeQueueSize?: number } | null | undefined = Reflect.get(socket, '_handle')
-  return (handle?.bytesWritten ?? socket.bytesWritten) - (handle?.writeQueueSize ?? socket.writableLength)
 }
 
 /** Undefined if the client has already disconnected. */
