@@ -2,7 +2,7 @@
 
 import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { isJsonObject, type JsonObject, PRODUCT_NAME } from '@warren/operations'
+import { isJsonObject, type JsonObject } from '@warren/operations'
 import { HttpClient, HttpClientError, NETWORK_ERRORS } from '@warren/platform'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 import type { StreamPorts } from '../state/migration-record.ts'
@@ -120,10 +120,12 @@ export class RabbitmqApi {
       const listener = objects(listeners).find(({ protocol }) => protocol === name)
       return listener && Number(listener['port'])
     }
+    // An operator can configure the product name, but not the runtime.
+    const isWarren = String(overview.value['erlang_full_version']).startsWith('Node.js')
     return ok({
       version: String(version),
       clusterName: String(clusterName ?? ''),
-      hasNativeAmqp10: isRelease4(String(version)) || overview.value['product_name'] === PRODUCT_NAME,
+      hasNativeAmqp10: isRelease4(String(version)) || isWarren,
       user: String(who.value['name']),
       isAdministrator: tags.includes('administrator'),
       tags,

@@ -94,7 +94,7 @@ export function OverviewPage(): JSX.Element {
         )}
       </div>
       <p class="quiet">
-        Warren {overview.product_version} on {overview.erlang_full_version}; clients see RabbitMQ{' '}
+        {overview.product_name} {overview.product_version} on {overview.erlang_full_version}; clients see RabbitMQ{' '}
         {overview.rabbitmq_version}
       </p>
     </>
