@@ -181,14 +181,13 @@ const GUEST = 'guest'
 
 /** Adds conflicts between settings to `findings`. */
 export function assembleConfig(values: SettingValues, dependencies: Dependencies, findings: Findings): Config {
-  const { workingDirectory, ownHost, configFiles, ignoredKeys, readText } = dependencies
+  const { workingDirectory, ownHost, configFiles, ignoredKeys, readText, imageLogDirectory } = dependencies
   const { problems, warnings } = findings
   const nodeName = nodeNameOf(values, ownHost)
   const amqpListeners = listeners(values, dependencies)
   const absolute = (path: string): string => resolve(workingDirectory, path)
   const dataDirectory = absolute(dataDirectoryOf(values, ownHost))
   const { defaultConfigure: configure, defaultWrite: write, defaultRead: read } = values
-  const defaultDirectory = dependencies.imageLogDirectory ?? resolve(dataDirectory, 'log')
   const ports = portsOf(values, dependencies, { absolute, readText, problems, warnings })
   const backends = backendsOf(values, problems)
   const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems, warnings })
@@ -231,7 +230,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),
     partitionHandling: partitionHandlingOf(values, problems),
-    ...logConfigOf(values, { ...findings, absolute, nodeName, ignoredKeys, defaultDirectory }),
+    ...logConfigOf(values, { ...findings, absolute, nodeName, ignoredKeys, dataDirectory, imageLogDirectory }),
     motd: readText('motd_file', values.motdFile)?.trim(),
     zone: zoneOf(values, warnings),
     tracing: tracingOf(values, { absolute, problems, warnings }),

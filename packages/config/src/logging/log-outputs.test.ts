@@ -10,6 +10,9 @@ test.each([
   ['log.console = false\nlog.file = /dev/stdout', ['stdout']],
   ['log.console = false\nlog.file = false', ['stdout']],
   ['log.console = false\nlog.syslog = true', ['syslog']],
+  ['log.console = false\nlog.journald = true', ['stdout']],
+  ['log.console = false\nlog.exchange = true', ['stdout']],
+  ['log.console = false\nlog.journald = false\nlog.file = /a.log', ['/a.log']],
   ['log.connection.file = /c.log', ['stdout', '/c.log']],
   [{ environment: { RABBITMQ_LOGS: '-', RABBITMQ_LOG_BASE: '/logs' } }, ['stdout']],
   [{ environment: { RABBITMQ_LOGS: 'a.log', RABBITMQ_LOG_BASE: '/logs' } }, ['/logs/a.log', 'stdout']],
@@ -33,4 +36,13 @@ test.each([
   const { logOutputs, warnings } = config(given)
   expect(logOutputs).toMatchObject([{ kind: 'stdout' }])
   expect(warnings).toContainEqual(expect.stringContaining('log.syslog is off'))
+})
+
+test.each([
+  ['log.file.level = debug', { bytesMax: 10 * 1024 ** 2, count: 4 }],
+  ['log.file = a.log\nlog.file.rotation.size = 0', { bytesMax: 0 }],
+  ['log.file.rotation.date = $D0', { bytesMax: 0 }],
+  ['log.dir = /logs', { bytesMax: 0 }],
+])('%j has the rotation %j', (given, expected) => {
+  expect(config(given).logOutputs[0].rotation).toMatchObject(expected)
 })

@@ -1,5 +1,5 @@
 /** Derives the outputs of the log from its settings. */
-import { resolve } from 'node:path'
+import { resolve, sep } from 'node:path'
 import type { TlsDependencies } from '../tls/tls-options.ts'
 import type { ValuesOf } from '../values/setting.ts'
 import type { LogRotation } from './log-rotation.ts'
@@ -30,7 +30,9 @@ export interface LogConfig {
 
 interface Dependencies extends TlsDependencies {
   readonly nodeName: string
-  readonly defaultDirectory: string
+  readonly dataDirectory: string
+  /** The default of `log.dir`. Undefined outside the image. */
+  readonly imageLogDirectory: string | undefined
   readonly ignoredKeys: readonly string[]
 }
 
@@ -45,17 +47,28 @@ const CONSOLES: ReadonlyMap<string | undefined, 'stdout' | 'stderr'> = new Map([
   ['/dev/stderr', 'stderr'],
 ])
 
+/** 50 MiB in all, which fits even a small data volume. */
+const DEFAULT_BYTES_MAX = 10 * 1024 ** 2
+const DEFAULT_COUNT = 4
+/** The console takes the place of these outputs. */
+const MISSING_OUTPUTS = ['log.journald', 'log.exchange']
+
 export function logConfigOf(values: Values, dependencies: Dependencies): LogConfig {
   const { defaultLogLevel } = values
   const logLevel = values.logLevel ?? defaultLogLevel
-  const directory = dependencies.absolute(values.logDirectory ?? dependencies.defaultDirectory)
+  const { dataDirectory, imageLogDirectory: defaultDirectory = resolve(dataDirectory, 'log') } = dependencies
+  const directory = dependencies.absolute(values.logDirectory ?? defaultDirectory)
+  const hasConsoleLog = values.hasConsoleLog || dependencies.ignoredKeys.some((key) => MISSING_OUTPUTS.includes(key))
   const file = (name: string, group: 'file' | LogCategory): LogOutputConfig => {
     const common = { level: values.fileLogLevel ?? defaultLogLevel, style: styleOf('fileLog', values) }
-    return { kind: 'file', path: resolve(directory, name), rotation: rotationOf(group, values), ...common }
+    const path = resolve(directory, name)
+    // No logrotate watches these directories, and a full data disk blocks publishers.
+    const needsLimit = [dataDirectory, defaultDirectory].some((parent) => path.startsWith(parent + sep))
+    return { kind: 'file', path, rotation: rotationOf(group, values, needsLimit), ...common }
   }
 
   const outputs: LogOutputConfig[] = []
-  const mainFile = values.logFile ?? (impliesFile(values) ? `${dependencies.nodeName}.log` : undefined)
+  const mainFile = values.logFile ?? (impliesFile(values, hasConsoleLog) ? `${dependencies.nodeName}.log` : undefined)
   if (isFile(mainFile)) outputs.push(file(mainFile, 'file'))
   const server = syslogOf(values, dependencies.ignoredKeys, dependencies)
   if (server !== undefined) {
@@ -63,7 +76,7 @@ export function logConfigOf(values: Values, dependencies: Dependencies): LogConf
     outputs.push({ kind: 'syslog', server, level: values.syslogLevel ?? defaultLogLevel, style })
   }
 
-  const needsConsole = values.hasConsoleLog || CONSOLES.has(mainFile)
+  const needsConsole = hasConsoleLog || CONSOLES.has(mainFile)
   if (!needsConsole && outputs.length === 0)
     dependencies.warnings.push(
       'log.console = false is ignored, because the log has no other output. To log nothing, set log.console.level = none',
@@ -89,17 +102,21 @@ function isFile(name: string | undefined): name is string {
 }
 
 /** RabbitMQ has a log file by default. A node has one only if the configuration relies on that file. */
-function impliesFile(values: Values): boolean {
+function impliesFile(values: Values, hasConsoleLog: boolean): boolean {
   const { schedule, bytesMax } = rotationOf('file', values)
   const isDescribed = (values.logDirectory ?? values.fileLogLevel ?? values.fileLogFormat ?? schedule) !== undefined
-  return isDescribed || bytesMax > 0 || !(values.hasConsoleLog || values.hasSyslog)
+  return isDescribed || bytesMax > 0 || !(hasConsoleLog || values.hasSyslog)
 }
 
-function rotationOf(group: 'file' | LogCategory, values: Values): LogRotation {
+function rotationOf(group: 'file' | LogCategory, values: Values, needsLimit = false): LogRotation {
+  const schedule = values[`${group}LogSchedule`] ?? values.defaultLogSchedule ?? values.fileLogSchedule
+  const bytesMax = values[`${group}LogBytesMax`] ?? values.defaultLogBytesMax ?? values.fileLogBytesMax
+  const count = values[`${group}LogCount`] ?? values.defaultLogCount ?? values.fileLogCount
+  const usesDefaults = needsLimit && schedule === undefined && bytesMax === undefined
   return {
-    schedule: values[`${group}LogSchedule`] ?? values.defaultLogSchedule ?? values.fileLogSchedule,
-    bytesMax: values[`${group}LogBytesMax`] ?? values.defaultLogBytesMax ?? values.fileLogBytesMax ?? 0,
-    count: values[`${group}LogCount`] ?? values.defaultLogCount ?? values.fileLogCount ?? 0,
+    schedule,
+    bytesMax: bytesMax ?? (usesDefaults ? DEFAULT_BYTES_MAX : 0),
+    count: count ?? (usesDefaults ? DEFAULT_COUNT : 0),
     compresses: values[`${group}LogCompresses`] ?? values.defaultLogCompresses ?? values.fileLogCompresses ?? false,
   }
 }

@@ -56,12 +56,14 @@ export function rotationSettings<Name extends string>(name: Name, group: string)
     BytesMax: optional({
       ...named('size'),
       type: withWords(byteCount(0, Number.MAX_SAFE_INTEGER, '10MiB'), { infinity: 0 }),
+      defaultText:
+        "none; 10 MiB for a file without a rotation date in the data directory or in the image's /var/log/rabbitmq",
       text: 'Size at which the log file is rotated.',
     }),
     Count: optional({
       ...named('count'),
       type: wholeNumber(0, COUNT_MAX, 5),
-      defaultText: '0, so a rotation deletes the log',
+      defaultText: '0, so a rotation deletes the log; 4 with the default size',
       text: 'Number of rotated files to keep. The newest has the suffix `.0`.',
     }),
     Compresses: optional({

@@ -12,7 +12,7 @@ const FACILITIES = `kern user mail daemon auth syslog lpr news uucp cron authpri
 local0 local1 local2 local3 local4 local5 local6 local7`.split(/\s/)
 /** Without one of these settings, the log could reach the wrong server, or be sent unencrypted. */
 const ESSENTIAL =
-  /^log\.syslog\.(?:host|ip|port|transport|protocol|ssl_options\.(?:cacert|verify|partial_chain|crl_|versions|depth))/
+  /^log\.syslog\.(?:host|ip|port|transport|protocol|ssl_options\.(?:cacert|cert|key|verify|partial_chain|crl_|versions|depth))/
 
 const IDENTITY: SettingType<string> = {
   right: '1 to 48 ASCII characters without spaces',
@@ -44,7 +44,7 @@ export const SYSLOG_SETTINGS = {
     key: 'log.syslog.transport',
     type: oneOf({ udp: 'udp', tcp: 'tcp', tls: 'tls', ssl: 'tls' }, 'tcp'),
     default: 'udp',
-    text: 'Transport to the syslog server. While the server is unreachable, up to 1 MiB of lines wait.',
+    text: 'Transport to the syslog server. While the server is unreachable, up to 1 MiB of lines wait, and they also go to the console.',
   }),
   syslogProtocol: single<SyslogConfig['protocol']>({
     key: 'log.syslog.protocol',

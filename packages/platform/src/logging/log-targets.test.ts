@@ -137,5 +137,13 @@ test('syslog over TCP counts bytes, limits its buffer and reconnects', async () 
   expect(() => output.write('x'.repeat(2 ** 20), 'info')).toThrow('full')
   output.write('é\n', 'info')
   const [, length, message] = /^(\d+) (<30>1 .* - - é)$/.exec(String(await once(second, 'data')))
+  expect(output.isDelivering).toBe(true)
   expect(Buffer.byteLength(message)).toBe(Number(length))
+})
+
+test('lines also go to the console while syslog has no connection', () => {
+  const tls = ['syslog.transport = tls', 'syslog.ssl_options.cacertfile = /missing/ca.pem']
+  const { log, lines } = open('console = false', 'syslog = true', ...tls)
+  log.info('one')
+  expect(lines).toEqual([expect.stringContaining('log output failed'), 'one\n'])
 })

@@ -46,7 +46,7 @@ export function openTargets(
       reportedAtMs = performance.now()
       warn('log output failed', { output: logLocationOf(output), reason: errorMessage(error) })
     }
-    const sink: LogSink =
+    const sink: LogSink & { readonly isDelivering?: boolean } =
       output.kind === 'file'
         ? new LogFile(output.path, output.rotation, report)
         : new SyslogOutput(output.server, report)
@@ -55,6 +55,7 @@ export function openTargets(
       write(line, level) {
         try {
           sink.write(line, level)
+          if (sink.isDelivering === false && !isAlsoOnConsole) terminal.write(line, level)
         } catch (error) {
           report(error)
           if (!isAlsoOnConsole) terminal.write(line, level)

@@ -13,6 +13,8 @@ const WAITING_BYTES_MAX = 1_048_576
 const DATAGRAM_BYTES_MAX = 8096
 const RECONNECT_MS = 1000
 const CONNECT_TIMEOUT_MS = 10_000
+/** A host that refuses a datagram reports that within this time. */
+const REFUSAL_MS = 1000
 
 export class SyslogOutput {
   readonly #config: SyslogConfig
@@ -23,6 +25,8 @@ export class SyslogOutput {
   #waiting: Buffer[] = []
   /** Includes the bytes that the socket has not sent yet. */
   #waitingBytes = 0
+  /** The time of the first message on this connection. */
+  #firstSentAtMs: number | undefined
   #disconnect: (() => void) | undefined
   #timer: NodeJS.Timeout | undefined
 
@@ -30,6 +34,12 @@ export class SyslogOutput {
     this.#config = config
     this.#onProblem = onProblem
     this.#connect()
+  }
+
+  /** False while a line may never reach the server. */
+  get isDelivering(): boolean {
+    if (this.#firstSentAtMs === undefined) return false
+    return !this.#config.isUdp || performance.now() - this.#firstSentAtMs > REFUSAL_MS
   }
 
   /** Throws if too many lines are waiting. */
@@ -46,6 +56,7 @@ export class SyslogOutput {
     this.#disconnect?.()
     this.#disconnect = undefined
     this.#send = undefined
+    this.#firstSentAtMs = undefined
   }
 
   #header(level: EventLevel): string {
@@ -61,6 +72,7 @@ export class SyslogOutput {
   #flush(): void {
     if (this.#send === undefined) return
     for (const message of this.#waiting.splice(0)) {
+      this.#firstSentAtMs ??= performance.now()
       this.#send(message, () => {
         this.#waitingBytes -= message.length
       })
@@ -87,7 +99,12 @@ export class SyslogOutput {
         .close()
     socket.on('error', (error) => this.#failed(error))
     socket.once('connect', () =>
-      this.#connected((message, done) => socket.send(message.subarray(0, DATAGRAM_BYTES_MAX), done)),
+      this.#connected((message, done) =>
+        socket.send(message.subarray(0, DATAGRAM_BYTES_MAX), (error) => {
+          done()
+          if (error) socket.emit('error', error)
+        }),
+      ),
     )
     socket.connect(port, host)
   }
