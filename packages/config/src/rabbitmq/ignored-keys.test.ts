@@ -81,7 +81,7 @@ test.each([
   expect(() => config(advanced(terms))).not.toThrow()
 })
 
-test.each(['{verify_fun, {m, f}}', '{crl_check, true}', "{versions, ['tlsv1.1']}"])(
+test.each(['{verify_fun, {m, f}}', '{crl_check, true}', '{cert, <<48, 1>>}', "{versions, ['tlsv1.1']}"])(
   'the unsupported TLS option %s stops AMQP 1.0 shovels with TLS, but not the node',
   (option) => {
     const { linkTls } = config(advanced(`{amqp10_client, [{ssl_options, [${option}]}]}`))
@@ -123,4 +123,17 @@ test('a raw socket option does not hide the other options', () => {
   const given = config(advanced(`{rabbit, [{tcp_listen_options, ${options}}]}`))
   expect(given.amqpSocket).toMatchObject({ keepsAlive: true, resets: false })
   expect(given.warnings).toContainEqual(expect.stringContaining('tcp_listen_options.raw'))
+})
+
+const TLS_LISTENER = 'listeners.ssl.1 = 5671\nssl_options.certfile = /a.pem\n'
+
+test.each(['cert', 'key.RSAPrivateKey', 'dh'])('the inline TLS option %s is refused if it is in use', (option) => {
+  const line = `ssl_options.${option} = MIIB`
+  expect(() => config(TLS_LISTENER + line)).toThrow(`ssl_options.${option} is not supported`)
+  expect(warnings(line)).toEqual([expect.stringContaining(`ssl_options.${option}. Certificates`)])
+})
+
+test('an inline key in advanced.config is refused', () => {
+  const terms = "{amqp_client, [{ssl_options, [{key, {'RSAPrivateKey', <<48, 1>>}}]}]}"
+  expect(() => config(advanced(terms))).toThrow(/ssl_options\.key.* is not supported/)
 })

@@ -21,12 +21,12 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     key: /^log\.journald\b/,
     settings: '`log.journald`',
-    instead: 'Under systemd, the journal receives the console log',
+    instead: 'Under systemd, the journal receives the console log, which stays on',
   },
   {
     key: /^log\.exchange\b/,
     settings: '`log.exchange`',
-    instead: 'The log is not published to an exchange. Use log.syslog or ctl log_tail_stream',
+    instead: 'The log goes to the console, not to amq.rabbitmq.log. Use log.syslog or ctl log_tail_stream',
   },
   {
     key: /^log\.console\.(?:use_colors|color_esc_seqs)\b/,
@@ -37,7 +37,7 @@ export const DIFFERENCES: readonly Difference[] = [
     key: /^log\.(?:mirroring|upgrade|user)\.|^auth_ldap\.log$/,
     harmless: OFF,
     settings: 'the log categories `mirroring`, `upgrade` and `user`, `auth_ldap.log`',
-    instead: 'These events have no log scope of their own',
+    instead: 'These events go to the main log, at its level. For logins and changes of users, set log.audit.dir',
   },
   {
     key: /^(?:raft|stream)\.data_dir$/,
@@ -45,8 +45,13 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'All data is in the data directory, which must have the space for it',
   },
   {
-    key: /^consumer_disconnected_timeout$|^raft\.adaptive_failure_detector\./,
-    settings: '`consumer_disconnected_timeout`, `raft.adaptive_failure_detector.*`',
+    key: /^consumer_disconnected_timeout$/,
+    settings: '`consumer_disconnected_timeout`',
+    instead: "A consumer's messages are requeued when its node is lost; see unreachable_node_timeout",
+  },
+  {
+    key: /^raft\.adaptive_failure_detector\./,
+    settings: '`raft.adaptive_failure_detector.*`',
     instead: 'Failures are detected as net_ticktime and unreachable_node_timeout specify',
   },
   {
@@ -80,7 +85,7 @@ export const DIFFERENCES: readonly Difference[] = [
     key: /^auth_http\.authorization_failure_disclosure$/,
     harmless: OFF,
     settings: '`auth_http.authorization_failure_disclosure`',
-    instead: 'Clients do not receive the reason that the backend gives for a refusal',
+    instead: 'Clients receive the standard refusal, without the reason that the backend gives',
   },
   {
     key: /^management\.sample_retention_policies\b|\.filter_aggregated_queue_metrics_pattern$/,
@@ -104,7 +109,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     key: /\.(?:cert|dh|key\.\w+)$/,
-    settings: 'the TLS options `cert`, `dh` and `key.*`',
+    settings: '`cert`, `dh` and `key.*` of TLS options that are not in use',
     instead: 'Certificates, keys and Diffie-Hellman parameters are read only from certfile, keyfile and dhfile',
   },
   {

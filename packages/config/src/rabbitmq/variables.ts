@@ -62,7 +62,10 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined, fi
   const ignored = WITHOUT_EFFECT.filter((name) => isSet(name) && !(isSet('WARREN_VOLUME') && IN_VOLUME.includes(name)))
   if (log.length > 1) ignored.push('RABBITMQ_LOG (except for its level)')
   const logsElsewhere = /^(?:syslog|exchange):/.test(environment['RABBITMQ_LOGS'] ?? '')
-  if (logsElsewhere) ignored.push('RABBITMQ_LOGS')
+  if (logsElsewhere)
+    findings.warnings.push(
+      'RABBITMQ_LOGS is not applied: the log goes to the outputs that log.console, log.file and log.syslog specify',
+    )
   if (ignored.length > 0) findings.warnings.push(`RabbitMQ variables without effect on Warren: ${ignored.join(', ')}`)
   const isTls = TLS.some(isSet)
   const port = PORT.parse(environment['RABBITMQ_NODE_PORT'] ?? '')

@@ -7,7 +7,8 @@ import { BOOLEAN, text } from '../values/setting-type.ts'
 
 const AMQP_0_9_1 = 'amqp_client.ssl_options'
 const AMQP_1_0 = 'amqp10_client.ssl_options'
-const UNSUPPORTED_TRUST = /^amqp10_client\.ssl_options\.(?:cacerts|verify_fun|partial_chain)(?:\.|$)/
+const UNSUPPORTED_OPTION =
+  /^amqp10_client\.ssl_options\.(?:cacerts|verify_fun|partial_chain|cert|certs_keys|key)(?:\.|$)/
 
 export const LINK_TLS_SETTINGS = {
   ...outgoingTlsSettings('amqp091Link', AMQP_0_9_1),
@@ -43,8 +44,8 @@ export function linkTlsOf(
   dependencies: TlsDependencies,
 ): Record<'amqp091' | 'amqp10', LinkTls> {
   const problems = ignoredKeys
-    .filter((key) => UNSUPPORTED_TRUST.test(key))
-    .map((key) => `${key} is not supported. Use ${AMQP_1_0}.cacertfile`)
+    .filter((key) => UNSUPPORTED_OPTION.test(key))
+    .map((key) => `${key} is not supported. Use ${AMQP_1_0}.cacertfile, certfile and keyfile`)
   const amqp10 = outgoingTlsOf('amqp10Link', AMQP_1_0, values, { ...dependencies, problems })
   const [problem] = problems
   if (problem !== undefined) dependencies.warnings.push(`AMQP 1.0 shovels cannot use TLS: ${problem}`)
