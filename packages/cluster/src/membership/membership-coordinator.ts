@@ -65,7 +65,8 @@ const JOBS_MAX = 100
 const YIELDING_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
 const REPLACED_TEXT =
   'member replaced by a node of the same name: its unreplicated queues continue without their messages'
-const REPLACED_HELP = 'to recover those messages, start the node with its former data directory'
+const REPLACED_HELP =
+  'to recover those messages, move any new unreplicated queues off the node, and restart it with its former data directory'
 const PARTITIONED_TEXT = 'membership is unknown until the partition has healed'
 
 export class MembershipCoordinator {
@@ -202,12 +203,13 @@ export class MembershipCoordinator {
       })
       return 'again' // WIPED-4
     }
+    const emptiedQueues = metadata.leaderCount(id) // WIPED-2: every other queue has another leader.
     replacing.isPending = this.#host.proposeConfiguration(
       { kind: 'remove', peer: id },
       { kind: 'removeMember', id, isReplaced: true },
       (outcome) => {
         replacing.isPending = false
-        if (outcome.ok) log.warn(REPLACED_TEXT, { node: name, id, help: REPLACED_HELP })
+        if (outcome.ok) log.warn(REPLACED_TEXT, { node: name, id, emptiedQueues, help: REPLACED_HELP })
       },
     )
     return 'again'

@@ -55,8 +55,9 @@ export class OwnData {
 
   #isOnlyConfigured(metadata: Metadata): boolean {
     const { node, identity } = this.#dependencies
-    const { configuredHash } = identity.now
-    if (configuredHash === undefined) return describeLocalData(metadata, node).length === 0
+    const { configuredHash, contacts } = identity.now
+    // Another member may have messages in the imported queues.
+    if (configuredHash === undefined || contacts.length > 0) return describeLocalData(metadata, node).length === 0
     return configuredHash === IMPORTING || configuredHash === hashOf(metadata)
   }
 

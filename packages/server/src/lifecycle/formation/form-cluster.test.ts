@@ -165,3 +165,7 @@ test('a node that has given way waits until the member of its name is forgotten 
   expect(await form(A, 'disc', {}, { hasGivenWay: true })).toEqual(joined)
   expect(waits).toEqual([expect.stringContaining('forget_cluster_node rabbit@a')])
 })
+
+test('FORMATION-7: a single pod serves although wildcard DNS resolves the names of all other pods', async () => {
+  expect((await form(A, 'disc', { founder: A, possibleNodes: ['rabbit@c'] })).value.awaitsPeer).toBeUndefined()
+})

@@ -111,7 +111,8 @@ export function awaitsPeer({ peers, founder }: FormationFacts, targetSize: numbe
   if ([...peers.values()].some(({ kind }) => kind !== 'silent')) return false
   if (targetSize !== undefined) return targetSize > 1
   if (founder === undefined) return peers.size > 0
-  return [...peers.values()].some((peer) => peer.kind === 'silent' && peer.reason === 'refused')
+  const reasons = [...peers.values()].map((peer) => peer.kind === 'silent' && peer.reason)
+  return reasons.includes('refused') && reasons.includes('unknownHost') // With wildcard DNS, every name resolves.
 }
 
 /** FORMATION-6. A list that is unknown is assumed to name this node. */

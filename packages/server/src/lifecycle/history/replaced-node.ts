@@ -12,6 +12,8 @@ import { type FormationHost, WaitingLog } from '../formation/form-cluster.ts'
 import { retryDelay } from '../formation/retry-delay.ts'
 
 const RETRY_MS = 500
+/** After this many attempts the node starts again, because the members may have changed. */
+const ATTEMPTS_MAX = 60
 
 export interface ReplacedNode {
   readonly kind: 'replaced'
@@ -28,7 +30,7 @@ interface ReturnDependencies extends Pick<FormationHost, 'log' | 'clock' | 'time
   readonly membership: { rejoin(through: readonly Peer[], signal: AbortSignal): Promise<Result<void, string>> }
 }
 
-/** Resolves when the node is a member again, or when `signal` is aborted. */
+/** Resolves when the node is a member again, has used up its attempts, or `signal` is aborted. */
 export async function returnToCluster(
   dependencies: ReturnDependencies,
   { members, metadata }: ReplacedNode,
@@ -41,7 +43,7 @@ export async function returnToCluster(
 
   const waiting = new WaitingLog(dependencies)
   const others = members.filter((member) => member.name !== name)
-  while (!signal.aborted) {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX && !signal.aborted; attempt += 1) {
     const joined = await membership.rejoin(others, signal)
     if (joined.ok) return
     waiting.say(`the cluster to accept this node again (a reset would delete its messages): ${joined.error}`, [])
