@@ -72,11 +72,14 @@ export function readStandbyVhosts({ isSelection, names }: Read<'StandbyVhosts'>)
 }
 
 export function writeRestoreCause(cause: RestoreCause): Written<'RestoreCause'> {
-  return { isLogLoss: cause.kind === 'logLoss', replicas: cause.kind === 'promotion' ? [...cause.replicas] : [] }
+  return cause.kind === 'logLoss'
+    ? { logLossNode: cause.node, replicas: [] }
+    : { logLossNode: null, replicas: [...cause.replicas] }
 }
 
-export function readRestoreCause({ isLogLoss, replicas }: Read<'RestoreCause'>): RestoreCause {
-  return isLogLoss ? { kind: 'logLoss' } : { kind: 'promotion', replicas: replicas as NodeId[] }
+export function readRestoreCause({ logLossNode, replicas }: Read<'RestoreCause'>): RestoreCause {
+  if (logLossNode != null) return { kind: 'logLoss', node: logLossNode as NodeId }
+  return { kind: 'promotion', replicas: replicas as NodeId[] }
 }
 
 export function readAdvanceSwitchover(message: Read<'AdvanceSwitchover'>): AdvanceSwitchover {

@@ -115,7 +115,7 @@ test('after a log loss, a queue waits for a complete replica, and is restored on
   expect(replica.queue('quorum')).toMatchObject({ leader: mole, state: 'down', isRestoring: undefined })
 
   replica.do(losesLog(mole))
-  expect(replica.queue('quorum')).toMatchObject({ leader: mole, restoreCause: { kind: 'logLoss' } })
+  expect(replica.queue('quorum')).toMatchObject({ leader: mole, restoreCause: { kind: 'logLoss', node: mole } })
   expect([...Metadata.restore(replica.metadata.snapshot()).queues()]).toEqual([...replica.metadata.queues()])
 
   replica.do(losesLog(hare))

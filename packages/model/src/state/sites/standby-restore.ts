@@ -72,7 +72,7 @@ export function afterLogLoss(state: MetadataState, queue: QueueRecord, node: Nod
   const [successor] = without(complete, node)
   if (successor === undefined) {
     const epochs = nextEpoch(state, queue, { successor: node, index })
-    return { ...queue, ...epochs, mirrorsChangedAt: index, isRestoring: true, restoreCause: { kind: 'logLoss' } }
+    return { ...queue, ...epochs, mirrorsChangedAt: index, isRestoring: true, restoreCause: { kind: 'logLoss', node } }
   }
 
   const others = without(queue.syncSet, node)

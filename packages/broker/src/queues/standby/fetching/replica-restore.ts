@@ -131,7 +131,9 @@ export class ReplicaRestore {
     const copied = notes.filter(isRestoredNote)
 
     // RESORT-9. The log may have lost any note, but those that remain are the newest unless it has lost its end.
-    if (this.#record.restoreCause?.kind === 'logLoss') {
+    // A forced start may since have given the queue another leader, whose notes are outdated.
+    const { restoreCause, leader } = this.#record
+    if (restoreCause?.kind === 'logLoss' && restoreCause.node === leader) {
       return index > lastIndex ? copied : copied.filter(([key]) => own.get(key) === undefined)
     }
     if (index < lastIndex) return []
