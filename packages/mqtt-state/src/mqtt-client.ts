@@ -87,6 +87,9 @@ export class MqttClient implements MqttSession, ClientContext {
   #queue: QueueRecord | undefined = undefined
   #source: QueueSource | undefined = undefined
   #importedSource: QueueSource | undefined = undefined
+  /** WILL-8. The backup may still have the wills of earlier connections when the takeover ends. */
+  needsFence = false
+  #isCleanStart = false
   #requestedWill: MqttWill | undefined = undefined
   #will: Will | undefined = undefined
   /** `takenOver`: closed because another connection has the client id. */
@@ -166,6 +169,7 @@ export class MqttClient implements MqttSession, ClientContext {
       return { ok: refusal === undefined && mayStore, refusal, mayStore }
     }
     this.#requestedWill = will
+    this.#isCleanStart = cleanStart
     this.session.grants.hold(this, [], (error) => this.end(error))
     this.session.holdInput((resume) => {
       const takeOver = (): void =>
@@ -272,16 +276,17 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   get mayAcceptEarly(): boolean {
-    return this.isOpen && (this.#requestedWill === undefined || !this.node.wills.isUnderWay(this.key))
+    return this.isOpen && (this.#requestedWill === undefined || this.node.wills.mayDisplace(this.key))
   }
 
   acceptedEarly(): void {
+    const successor = { connectedMs: this.connectedMs, endsSession: this.#isCleanStart }
+    if (this.ticket !== undefined) this.needsFence = this.node.wills.copyEarlier(this.key, successor)
     this.#registerWill() // WILL-8
   }
 
   discardWill(): void {
-    const { wills } = this.node
-    if (this.#will !== undefined && wills.of(this.key) === this.#will) wills.discard(this.key)
+    if (this.#will !== undefined) this.node.wills.withdraw(this.key, this.#will)
     this.#will = undefined
   }
 
@@ -346,6 +351,7 @@ export class MqttClient implements MqttSession, ClientContext {
 
   #registerWill(): void {
     if (this.#requestedWill === undefined) return
+    this.discardWill() // The will of an early CONNACK has a provisional `connectedMs`.
     const { content, delaySeconds } = this.#requestedWill
     const { space, session, connectedMs } = this
     const delayMs = 1000 * Math.min(delaySeconds, this.expirySeconds)
@@ -427,13 +433,16 @@ export class MqttClient implements MqttSession, ClientContext {
       return
     }
 
-    if (will !== undefined && publishesWill) wills.restore(this.key, will, this.session.grants)
-    if (will === undefined || wills.of(this.key) !== will) done()
-    else if (publishesWill) wills.disconnected(this.key, 1000 * this.expirySeconds, done)
-    else {
-      wills.discard(this.key)
+    if (will === undefined || !publishesWill) {
+      this.discardWill()
       done()
+      return
     }
+
+    wills.restore(this.key, will, () => {
+      if (wills.of(this.key) === will) wills.disconnected(this.key, 1000 * this.expirySeconds, done)
+      else done()
+    })
   }
 
   #stopDeliveries(done: () => void): void {

@@ -184,7 +184,8 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     client.ticket = ticket
     client.connectedMs = connectedMs // For the will of an early CONNACK.
     const takeover: Takeover = { key, endsSession, ticket, ...(second && { connectedMs }) }
-    this.#evictEverywhere(takeover, { earlier, successor: client }, (answered, isConfirmed) => {
+    this.#evictEverywhere(takeover, { earlier, successor: client }, (answered, isSettled) => {
+      const isConfirmed = isSettled && !client.needsFence
       client.ticket = undefined
       // The answers may have advanced the cluster time, for example after this node has restarted.
       client.connectedMs = Math.max(connectedMs, this.willFences.clusterMs(startMs))

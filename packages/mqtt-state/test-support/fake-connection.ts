@@ -77,8 +77,8 @@ function fakeServices({ broker, time }: FakeNode, state) {
     wills: {
       connected: (key, will) => wills.set(key, will),
       of: (key) => wills.get(key),
-      discard: (key) => wills.delete(key),
-      restore: () => {},
+      withdraw: (key, will) => wills.get(key) === will && wills.delete(key),
+      restore: (_key, _will, done) => done(),
       disconnected: vi.fn((_key, _delayMs, done) => done()),
     },
     disconnects: { record: vi.fn() },

@@ -21,6 +21,10 @@ export interface CopiedWill {
   readonly connectedMs: number | undefined
   /** Absent in a copy from an older version. `isInternal`: the internal database has the user's permissions. */
   readonly user?: { readonly name: UserName; readonly clientId: string | undefined; readonly isInternal: boolean }
+  /** WILL-8. The `connectedMs` of a waiting connection, whose takeover does not make this copy obsolete. */
+  readonly successorMs?: number
+  /** WILL-8. The wills of the client's unfinished connections, oldest first. Version 0.4.0 ignores them. */
+  readonly earlier?: readonly CopiedWill[]
 }
 
 /** `key` identifies the client. Without `will`, the copy is discarded. */
@@ -87,7 +91,14 @@ export class WillCopies {
   }
 
   discardHeldOf(user: UserName): void {
-    for (const [key, { will }] of this.#held) if (will?.user?.name === user) this.discardHeld(key)
+    for (const [key, copy] of this.#held) {
+      const { will } = copy
+      if (will?.user?.name === user) this.discardHeld(key)
+      else if (will?.earlier !== undefined) {
+        const earlier = will.earlier.filter((each) => each.user?.name !== user)
+        this.#held.set(key, { ...copy, will: { ...will, earlier } })
+      }
+    }
   }
 
   /** Removes the copies whose node has ended, and passes each to `take`. O(copies). */

@@ -16,7 +16,8 @@
  * WILL-7 A node that was declared unreachable forgets its wills and copies, as a restart would. Its backup publishes the
  * wills even if the node has returned by then, and the nodes whose backup it was send their copies again.
  * WILL-8 A connection that is accepted before an earlier one has processed its input (MQTTCONN-7) displaces that one's
- * will, so a node failure publishes only one of them. Either connection restores its will if it ends without DISCONNECT.
+ * will. Either connection restores its will if it ends without DISCONNECT. Until then the copy has both wills, and a
+ * node failure publishes them in order. Before it is served, the later connection raises a fence against that copy.
  */
 
 import { type Principal, UNRESTRICTED } from '@warren/auth'
@@ -39,6 +40,8 @@ const DELAY_MS_MAX = 2 ** 31 - 1
 const WILL_BYTES = 1_024
 /** How often a will without permission is checked again. A backend is asked about an allowed one about as often. */
 const RECHECK_MS = 30_000
+/** Limits the size of a copy. A client that has more displaced wills waits for its CONNACK. */
+const DISPLACED_BYTES_MAX = 65_536
 
 export interface Will {
   readonly space: TopicSpace
@@ -48,6 +51,12 @@ export interface Will {
   readonly principal: Principal
   /** As in `MqttOrigin`. Undefined in a copy from an older version. */
   readonly connectedMs: number | undefined
+}
+
+/** A connection that was accepted early (WILL-8). */
+interface Successor {
+  readonly connectedMs: number
+  readonly endsSession: boolean
 }
 
 interface OwnWill {
@@ -61,6 +70,9 @@ interface OwnWill {
   isPermitted: boolean
   /** Defined while the will is being published: the callers that wait for that. */
   whenPublished: (() => void)[] | undefined
+  successor: Successor | undefined
+  /** The wills of the same copy that are published after this adopted one. */
+  following: readonly CopiedWill[] | undefined
 }
 
 export class Wills {
@@ -76,8 +88,8 @@ export class Wills {
   /** The number of wills that are under way, by client. A will that was discarded meanwhile still counts. */
   readonly #underWay = new Map<string, number>()
   readonly #isConnectedLocally: (key: string) => boolean
-  /** WILL-8 */
-  #displaced = new WeakSet<Will>()
+  /** By client (WILL-8). */
+  readonly #displaced = new Map<string, readonly OwnWill[]>()
 
   constructor(
     broker: BrokerContext,
@@ -93,7 +105,7 @@ export class Wills {
       done(isConnected(key)),
     )
     this.#copies = new WillCopies(broker, {
-      keys: () => this.#own.keys(),
+      keys: () => [...this.#own.keys(), ...this.#displaced.keys()],
       permittedCopy: (key) => this.#permittedCopy(key),
       leaseFor: (will) => this.#leaseFor(will),
     })
@@ -108,11 +120,13 @@ export class Wills {
       timer: undefined,
       isPermitted: false,
       whenPublished: undefined,
+      successor: undefined,
+      following: undefined,
     }
 
     // WILL-4. The backup's copy follows the permission, which is checked again after a revocation.
     const setPermitted = (isPermitted: boolean): void => {
-      if (this.#own.get(key) !== own) return
+      if (!this.#allOf(key).includes(own)) return
       if (own.isPermitted !== isPermitted) this.#copies.copyLater(key)
       own.isPermitted = isPermitted
       if (!isPermitted) this.#rechecks.set(key, { atMs: this.#broker.clock.nowMs() + RECHECK_MS, check })
@@ -123,16 +137,45 @@ export class Wills {
         setPermitted(decision.ok)
       })
 
-    const other = this.of(key)
-    if (other !== undefined) this.#displaced.add(other)
-    this.discard(key)
-    this.#own.set(key, own)
+    this.#setCurrent(key, own)
     check()
   }
 
-  /** WILL-8. Does nothing unless the will was displaced, or if a later connection is already served (WILL-5). */
-  restore(key: string, will: Will, grants: Grants): void {
-    if (this.#displaced.has(will) && !this.#isConnectedLocally(key)) this.connected(key, will, grants)
+  /** False if another will would cancel one that is being published, or make the copy too large. */
+  mayDisplace(key: string): boolean {
+    const bytes = this.#displaced.get(key)?.reduce((sum, { lease }) => sum + lease.bytes, 0) ?? 0
+    return !this.isUnderWay(key) && bytes < DISPLACED_BYTES_MAX
+  }
+
+  /** WILL-8. The takeover has discarded the copy of the earlier wills. Returns whether there are any to copy again. */
+  copyEarlier(key: string, successor: Successor): boolean {
+    const earlier = this.#allOf(key).filter((own) => !hasEnded(own))
+    if (earlier.length === 0) return false
+
+    for (const own of earlier) own.successor = successor
+    this.#copies.copyLater(key)
+    return true
+  }
+
+  /** WILL-8. Makes a displaced will the current one, unless a later connection is already served (WILL-5). */
+  restore(key: string, will: Will, done: () => void): void {
+    const isDisplaced = this.#displaced.get(key)?.some((own) => own.will === will) === true
+    const waiters = this.#own.get(key)?.whenPublished
+    if (isDisplaced && waiters !== undefined) {
+      waiters.push(() => this.restore(key, will, done))
+      return
+    }
+
+    const own = this.#takeDisplaced(key, will)
+    if (this.#isConnectedLocally(key)) own?.lease.release()
+    else if (own !== undefined) this.#setCurrent(key, own)
+    done()
+  }
+
+  /** Discards the will of one connection, whether it is current or displaced. */
+  withdraw(key: string, will: Will): void {
+    if (this.of(key) === will) this.discard(key)
+    else this.#takeDisplaced(key, will)?.lease.release()
   }
 
   /** A later connection of the client replaces the will. */
@@ -158,13 +201,16 @@ export class Wills {
   /** WILL-7 */
   abandon(): void {
     for (const key of this.#own.keys()) this.discard(key)
-    this.#displaced = new WeakSet()
+    for (const [key, all] of this.#displaced) for (const { will } of all) this.withdraw(key, will)
     this.#copies.abandon()
   }
 
   /** Discards the user's wills, so that none is published for a later user of the same name. O(wills). */
   userDeleted(name: UserName): void {
     for (const [key, { will }] of this.#own) if (will.principal.name === name) this.discard(key)
+    for (const own of this.#own.values()) own.following = own.following?.filter(({ user }) => user?.name !== name)
+    for (const [key, all] of this.#displaced)
+      for (const { will } of all) if (will.principal.name === name) this.withdraw(key, will)
     this.#copies.discardHeldOf(name)
   }
 
@@ -185,8 +231,10 @@ export class Wills {
   reconnected(key: string, endsSession: boolean, done: () => void): void {
     this.#copies.discardHeld(key) // WILL-1
 
-    // A delayed will is published only if its session ends (MQTT-3.1.3-9).
     const own = this.#own.get(key)
+    if (own !== undefined) own.following = undefined
+
+    // A delayed will is published only if its session ends (MQTT-3.1.3-9).
     const isDelayed = own?.timer !== undefined
     const isBeingPublished = own?.whenPublished !== undefined
     if (isBeingPublished || (isDelayed && endsSession)) {
@@ -205,11 +253,11 @@ export class Wills {
   tick(): void {
     this.#copies.takeOrphans((key, will) => {
       // WILL-1, for a copy that has arrived after the takeover.
-      const isReplaced = this.#fences.latestMs(key) > (will.connectedMs ?? Number.POSITIVE_INFINITY)
+      const isReplaced = this.#fences.latestMs(key) > (will.successorMs ?? will.connectedMs ?? Number.POSITIVE_INFINITY)
       if (isReplaced || !this.#mayAdopt(key, will)) return
 
-      this.connected(key, adopted(will))
-      this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
+      const { earlier = [], ...last } = will
+      this.#adopt(key, [...earlier, last])
     })
 
     for (const [key, { atMs, check }] of this.#rechecks) {
@@ -233,11 +281,45 @@ export class Wills {
     this.#copies.stop()
   }
 
+  #allOf(key: string): readonly OwnWill[] {
+    return [...(this.#displaced.get(key) ?? []), this.#own.get(key)].filter((own) => own !== undefined)
+  }
+
+  #setCurrent(key: string, own: OwnWill): void {
+    const other = this.#own.get(key)
+    if (other === undefined || hasEnded(other)) this.discard(key)
+    else this.#displaced.set(key, this.#allOf(key))
+    this.#own.set(key, own)
+    if (other !== undefined) this.#copies.copyLater(key)
+  }
+
+  #takeDisplaced(key: string, will: Will): OwnWill | undefined {
+    const all = this.#displaced.get(key) ?? []
+    const own = all.find((each) => each.will === will)
+    if (own === undefined) return undefined
+
+    const others = all.filter((each) => each !== own)
+    if (others.length === 0) this.#displaced.delete(key)
+    else this.#displaced.set(key, others)
+    this.#copies.copyLater(key)
+    return own
+  }
+
+  /** Publishes the wills of a failed node one after the other. Only the last one can have a delay. */
+  #adopt(key: string, [first, ...following]: readonly CopiedWill[]): void {
+    if (first === undefined) return
+    this.connected(key, adopted(first))
+    const own = this.#own.get(key)
+    assert(own !== undefined, 'a new will is the current one')
+    own.following = following
+    this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
+  }
+
   /** WILL-8. A copy displaces only the will of an earlier connection that still processes its input. */
   #mayAdopt(key: string, { connectedMs = 0 }: CopiedWill): boolean {
     const own = this.#own.get(key)
     if (own === undefined) return true
-    const isFinishing = own.timer === undefined && own.whenPublished === undefined && !this.#isConnectedLocally(key)
+    const isFinishing = !hasEnded(own) && !this.#isConnectedLocally(key)
     return isFinishing && (own.will.connectedMs ?? connectedMs) < connectedMs
   }
 
@@ -263,7 +345,10 @@ export class Wills {
     const isCurrent = (): boolean => this.#own.get(key) === own
     const ended = (): void => {
       this.#countUnderWay(key, -1)
-      if (isCurrent()) this.discard(key)
+      if (isCurrent()) {
+        this.discard(key)
+        this.#adopt(key, own.following ?? [])
+      }
       for (const caller of callers) caller()
     }
 
@@ -333,9 +418,9 @@ export class Wills {
   }
 
   /** The node of the will's connection has admitted the will at CONNECT. */
-  #leaseFor({ space, content }: Will | CopiedWill): Lease {
+  #leaseFor({ space, content, earlier = [] }: (Will | CopiedWill) & Pick<CopiedWill, 'earlier'>): Lease {
     const lease = this.#broker.account.ofVhost(space.vhost).lease('subscription')
-    lease.resizeAdmitted(willBytes(content))
+    lease.resizeAdmitted(earlier.reduce((sum, each) => sum + willBytes(each.content), willBytes(content)))
     return lease
   }
 
@@ -345,9 +430,24 @@ export class Wills {
   }
 
   #permittedCopy(key: string): CopiedWill | undefined {
-    const own = this.#own.get(key)
-    return own?.isPermitted === true ? copyOf(own.will) : undefined
+    const all = this.#allOf(key).toSorted((one, other) => (one.will.connectedMs ?? 0) - (other.will.connectedMs ?? 0))
+    const earlier = all.flatMap((own) => copiesOf(own, own === all.at(-1)))
+    const last = earlier.pop()
+    return last === undefined || earlier.length === 0 ? last : { ...last, earlier }
   }
+}
+
+/** Whether the will's connection has ended. */
+function hasEnded({ timer, whenPublished }: OwnWill): boolean {
+  return timer !== undefined || whenPublished !== undefined
+}
+
+/** The wills that a failure of this node has to publish for one connection. */
+function copiesOf({ will, isPermitted, successor, following = [] }: OwnWill, isLatest: boolean): readonly CopiedWill[] {
+  if (!isPermitted) return []
+  if (successor === undefined) return isLatest ? [copyOf(will), ...following] : []
+  if (will.delayMs > 0 && !successor.endsSession) return [] // MQTT-3.1.3-9
+  return [{ ...copyOf(will), delayMs: 0, successorMs: successor.connectedMs }]
 }
 
 export function willBytes(content: Buffer | string): number {

@@ -131,7 +131,7 @@ export interface MqttSession {
   outputDrained(): void
   /** Records why the connection ended, for operators. Call it at most once. */
   disconnected(reason: string): void
-  /** False while a will of the client is being published, which `acceptedEarly` would cancel. */
+  /** False while a will of the client is being published, or too many of its earlier connections have wills. */
   readonly mayAcceptEarly: boolean
   /** CONNACK was sent before `MqttSink.opened`, so the will applies from now on. */
   acceptedEarly(): void

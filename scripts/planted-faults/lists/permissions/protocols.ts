@@ -168,7 +168,7 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
       'void ((decided) => decided({ ok: true, value: own.will }))(',
       'WILL-4',
     ],
-    'copies-a-revoked-will': ['own?.isPermitted === true', 'own !== undefined', 'WILL-4'],
+    'copies-a-revoked-will': ['if (!isPermitted) return []', '', 'WILL-4'],
     'adopts-any-will': ['user?.isInternal !== true', 'true'],
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/broker.ts', MQTT, {
