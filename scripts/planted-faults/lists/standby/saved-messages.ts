@@ -122,7 +122,7 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'undoes-a-compacted-deletion': ['mayRestoreKeys && !saved.isForced', 'false', 'NEWER-3'],
   }),
   ...faultsIn('kept', 'packages/mqtt-state/src/leader/retained-index.ts', DELETIONS_TEST, {
-    'undoes-a-cleared-topic': ['if (bytes === 0) this.cleared.add(topic, arrivedMs)', '', 'RETAINED-4'],
+    'undoes-a-cleared-topic': ['this.cleared.timeOf(topic) ?? 0', '0', 'RETAINED-4'],
   }),
   ...faultsIn('kept', `${SALVAGE}/republish-file.ts`, DELETIONS_TEST, {
     'undoes-a-forgotten-topic': ['<= horizonMs', '< 0', 'RETAINED-5'],
