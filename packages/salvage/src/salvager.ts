@@ -22,7 +22,7 @@ import type { MetadataEvent } from '@warren/model'
 import type { CopySource } from './copies/copy-registry.ts'
 import { answerToOlderMirror } from './copies/older-peers.ts'
 import type { PlannedLoad, RepublishPreview } from './copies/republish-preview.ts'
-import { type Contents, finishedCopy, type LocalCopy, type SavedCopy } from './copies/saved-copy.ts'
+import { type Contents, finishedCopy, type LocalCopy, MAY_UNDO_DELETION, type SavedCopy } from './copies/saved-copy.ts'
 import {
   BEHIND_ANOTHER,
   FileAttempts,
@@ -361,10 +361,10 @@ export class Salvager implements CopySource {
   #retryLater(tracked: TrackedFile, reason: string): void {
     const isKept = this.#files.isKept(tracked)
     if (tracked.reason !== reason && reason !== BEHIND_ANOTHER && !tracked.isDamaged && !isKept) {
-      this.#options.log.warn('salvage: messages cannot be republished yet: retrying later', {
-        ...shown(tracked),
-        reason,
-      })
+      const { log } = this.#options
+      const fields = { ...shown(tracked), reason }
+      if (reason === MAY_UNDO_DELETION) log.warn('salvage: messages not republished: an operator must decide', fields)
+      else log.warn('salvage: messages cannot be republished yet: retrying later', fields)
     }
     if (!isKept) tracked.reason = reason
     tracked.dueAtMs = this.#nowMs() + tracked.waitMs

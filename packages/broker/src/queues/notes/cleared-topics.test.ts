@@ -20,10 +20,18 @@ test('the notes are limited across leaders, and the horizon covers the older top
   expect(clearedHorizon(notes)).toBe(2_000)
 })
 
-test.each([
-  ['a long topic', ['x'.repeat(256)]],
-  ['a large deletion', Array.from({ length: 1_001 }, (_, at) => `t${at}`)],
-])('%s raises the horizon (RETAINED-5)', (_, names) => {
+test('a long topic gets a short note of its own', () => {
+  const { notes, topics } = open()
+  const [cleared, other] = ['a', 'b'].map((end) => end.padStart(9_000, 'x'))
+  topics.add(cleared, 7)
+
+  expect(topics.timeOf(cleared)).toBe(7)
+  expect(topics.timeOf(other)).toBeUndefined()
+  expect(notes.all().join().length).toBeLessThan(50)
+})
+
+test('a large deletion raises the horizon (RETAINED-5)', () => {
+  const names = Array.from({ length: 1_001 }, (_, at) => `t${at}`)
   const { notes, topics } = open()
   topics.addAll(
     names.map((topic) => ({ topic })),

@@ -4,16 +4,19 @@
  * RETAINED-5 A cleared topic has a note with its time, or that time is not after the queue's *horizon*. Saved messages
  * from before the horizon are kept for an operator (DECISION-5).
  */
-import { NAME_BYTES_MAX } from '@warren/model'
-import type { NotingQueue } from '../local/views/noting-queue.ts'
+import { hashText, NAME_BYTES_MAX } from '@warren/model'
 import { NOTES } from './note-kinds.ts'
+import type { QueueNotes } from './queue-notes.ts'
 
 /** The latest topics that salvage relies on. The notes take less than a megabyte with typical topics. */
 const RELIABLE_TOPICS = 1_000
 /** Clients continue to clear topics while a file is republished. */
 const TOPICS_MAX = 2 * RELIABLE_TOPICS
 
-type Queue = Pick<NotingQueue, 'notes' | 'note'>
+interface Queue {
+  readonly notes: Pick<QueueNotes, 'get' | 'startingWith'>
+  note(key: string, text: string): void
+}
 
 export class ClearedTopics {
   readonly #queue: Queue
@@ -27,16 +30,12 @@ export class ClearedTopics {
 
   /** The wall time up to which the topic's messages are obsolete, if it is known. */
   timeOf(topic: string): number | undefined {
-    const text = this.#queue.notes.get(NOTES.clearedTopic + topic)
+    const text = this.#queue.notes.get(keyOf(topic))
     return text === undefined ? undefined : Number(text)
   }
 
   add(topic: string, wallMs: number): void {
-    if (topic.length > NAME_BYTES_MAX) {
-      this.raiseHorizon(wallMs) // A topic can have 64 KiB.
-      return
-    }
-    const key = NOTES.clearedTopic + topic
+    const key = keyOf(topic)
     this.#queue.note(key, String(Math.max(Math.ceil(wallMs), this.timeOf(topic) ?? 0)))
     this.#keys.delete(key)
     this.#keys.add(key)
@@ -67,6 +66,13 @@ export class ClearedTopics {
 /** RETAINED-5. A wall time, or 0 if all cleared topics are known. It includes the notes that may soon be replaced. */
 export function clearedHorizon(notes: Queue['notes']): number {
   return Math.max(storedHorizon(notes), oldestFirst(notes).at(-RELIABLE_TOPICS - 1)?.wallMs ?? 0)
+}
+
+/** A topic can have 64 KiB, so a long one is named by its length and two hashes. No topic contains `#`. */
+function keyOf(topic: string): string {
+  if (topic.length <= NAME_BYTES_MAX) return NOTES.clearedTopic + topic
+  const salted = `#${topic}`
+  return `${NOTES.clearedTopic}#${topic.length} ${hashText(topic)} ${hashText(salted)}`
 }
 
 function storedHorizon(notes: Queue['notes']): number {
