@@ -29,8 +29,8 @@ import {
 import type { StreamLog, StreamTracking } from '@warren/storage'
 import { PARENT_END_STATE } from './consuming/parent-gate.ts'
 import { GROUP_STATE_PREFIX, type GroupState } from './groups/group-store.ts'
-import { offsetFloorEntry } from './leader/offset-gaps.ts'
 import { epochIdOf } from './leader/stream-leader.ts'
+import { offsetFloorEntry } from './protocol/offset-gaps.ts'
 import type { StreamNode } from './replica/stream-node.ts'
 
 /** Deleting an absent state changes nothing, but keeps the chunk from being empty (PROMOTED-2). */

@@ -10,7 +10,6 @@
 
 import { forkIndex, type LineageStart } from '../history/lineage.ts'
 import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recreated-users.ts'
-import { isInUse } from '../merge-definition.ts'
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
@@ -19,6 +18,7 @@ import { mayHarmQueues } from './promoted-site.ts'
 import { withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
 import { asRevocation, grantsToReplacement, liftsRestriction } from './revoked-access.ts'
 import { withPositionsFirst } from './shovel-positions.ts'
+import { isInUse } from './used-queues.ts'
 
 /** The history in which the losing side's definitions were changed. */
 export interface MergeOrigin {

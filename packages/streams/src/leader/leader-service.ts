@@ -3,13 +3,13 @@
 import type { OffsetSpec, QueueStatistics, ReplicaLogFacts, ReplicaStatus, StreamStatus } from '@warren/broker'
 import { countOffsets } from '@warren/broker'
 import { errorMessage, fail, type NodeId, ok } from '@warren/kernel'
+import { gapsOf } from '../protocol/offset-gaps.ts'
 import { type LeaderQuestion, shapeOf, type ToLeader, type Usage } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 import { ChunkIntake } from './chunk-intake.ts'
 import { CoordinatorSlot, type CreateCoordinator } from './coordinator-slot.ts'
 import { Fetches } from './fetches.ts'
-import { gapsOf } from './offset-gaps.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
 /** The answer to `tracking`. JSON has no 64-bit integers, so they are given as digits. */

@@ -10,11 +10,11 @@ import { ChunkBuilder } from '@warren/codec'
 import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { historyPointOf, isRestoreSource, type Metadata, type QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
+import { offsetFloorEntry } from '../protocol/offset-gaps.ts'
 import { type LogShape, NO_BYTES, type RestoreQuestion, shapeOf } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
-import { offsetFloorEntry } from './offset-gaps.ts'
 import { epochIdOf } from './stream-leader.ts'
 
 /** Even a slow link carries this much before the question times out. */

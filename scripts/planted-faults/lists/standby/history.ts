@@ -34,7 +34,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'changes-are-forgotten-without-the-standby': ['index, this.#sharedWithStandby(member))', 'index)', 'MERGE-4'],
     'changes-are-forgotten-before-the-merge': [' && hasMerged', '', 'LEARNER-6'],
   }),
-  ...faultsIn('history', 'packages/streams/src/leader/offset-gaps.ts', PROMOTED, {
+  ...faultsIn('history', 'packages/streams/src/protocol/offset-gaps.ts', PROMOTED, {
     'offsets-are-used-again': ['String(step * OFFSET_STEP)', "'0'", 'OFFSETGAP-1'],
   }),
 ]

@@ -2,8 +2,7 @@
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { type Clock, fail, ok, type QueueUid } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE, type QueueRecord, WARREN_0_5 } from '@warren/model'
-import { isCount } from '../copies/runs.ts'
-import type { SalvagePort } from '../salvage-port.ts'
+import { isCount } from './runs.ts'
 
 /** No message has arrived before it. */
 export const NO_HORIZON = Number.NEGATIVE_INFINITY
@@ -18,7 +17,7 @@ const HORIZON_REQUEST: RequestType<{ readonly uid: QueueUid }, { readonly ageMs?
 
 interface Dependencies {
   readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle'>
-  readonly port: SalvagePort
+  readonly port: { clearedHorizon(uid: QueueUid): number | undefined }
   readonly clock: Clock
 }
 
