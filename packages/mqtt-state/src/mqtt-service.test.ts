@@ -72,6 +72,26 @@ describe('a takeover', () => {
     expect([greeting, askedFor('mqtt.fence'), client.namesOriginUntilMs]).toEqual([['opened'], nodes, untilMs])
   })
 
+  test('repeats its fence until a running node has answered', () => {
+    const { node, connect, askedFor } = open(NODES)
+    node.answer = (to) => (to === 'c' ? undefined : true)
+    connect()
+    node.pass(1_000)
+    node.answer = () => true
+    node.pass(5_000)
+    expect(askedFor('mqtt.fence')).toEqual(['b', 'c', 'c'])
+  })
+
+  test.each([
+    ['ends an earlier', 1, ['ended takenOver']],
+    ['keeps a later', -1, []],
+  ])('that arrives only as a fence %s connection', (_, laterMs, events) => {
+    const { node, connect } = open(NODES)
+    const { client, take } = connect()
+    node.receive('mqtt.fence', { key: KEY, connectedMs: client.connectedMs + laterMs })
+    expect(take()).toEqual(events)
+  })
+
   test('gives each connection a later time than the last, and than that of any node that answers', () => {
     const { node, fences, connect } = open(NODES)
     const nowMs = fences.clusterMs()

@@ -121,6 +121,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     this.#fences = new BatchedRequest(broker, { name: 'mqtt.fence', batchMax: 256 }, ({ key, connectedMs }, done) => {
       this.willFences.raise(key, connectedMs)
       done(true)
+      this.#endReplaced(key, connectedMs)
     })
     this.operations = new MqttOperations(this, this.#clients, (key, done) =>
       this.#evictEverywhere({ key, endsSession: true, isDeletion: true }, { earlier: this.#clients.get(key) }, () =>
@@ -288,19 +289,44 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       })
     whenAll(nodes, ask, () => {
       if (unaware.size > 0) client.namesOriginUntilMs = clock.nowMs() + WILL_FENCE_MS
+      for (const node of unaware) this.#repeatFence(client, node)
       done()
     })
+  }
+
+  /** A node that returns before it is declared down keeps its connections, so it must still learn of the takeover. */
+  #repeatFence(client: MqttClient, node: NodeId): void {
+    const { metadata, timers } = this.broker
+    const { key, connectedMs } = client
+    const answered = (answer: true | undefined): void => {
+      if (answer === undefined) this.#repeatFence(client, node)
+    }
+    timers.after(TICK_MS, () => {
+      if (!client.isOpen || this.#timer === undefined || metadata.metadata.member(node)?.running !== true) return
+      if (metadata.reachable(node)) this.#fences.ask(node, { key, connectedMs }, answered)
+      else answered(undefined)
+    })
+  }
+
+  /** Ends a connection whose takeover has not reached this node. */
+  #endReplaced(key: string, connectedMs: number): void {
+    const client = this.#clients.get(key)
+    if (client === undefined || client.ticket !== undefined) return
+    if (client.connectedMs < connectedMs) this.#finishOrEnd(client)
+  }
+
+  #finishOrEnd(client: MqttClient): void {
+    if (!client.isOpen || this.#finishing.has(client)) return
+    const isFinishing = client.sink.finishBeforeTakeover(() => client.end({ kind: 'takenOver' }))
+    if (isFinishing) this.#finishing.add(client)
+    else client.end({ kind: 'takenOver' })
   }
 
   #answerTakeover(takeover: Takeover, client: MqttClient | undefined, done: (answer: TakeoverAnswer) => void): void {
     const { key, ticket } = takeover
     const finishing = this.#finishing
     if (ticket !== undefined) finishing.observe(ticket)
-    if (ticket !== undefined && client?.isOpen === true && !finishing.has(client)) {
-      const isFinishing = client.sink.finishBeforeTakeover(() => client.end({ kind: 'takenOver' }))
-      if (isFinishing) finishing.add(client)
-      else client.end({ kind: 'takenOver' })
-    }
+    if (ticket !== undefined && client !== undefined) this.#finishOrEnd(client)
     if (ticket !== undefined && finishing.predecessor(key, ticket) !== undefined) {
       done('finishing')
       return
