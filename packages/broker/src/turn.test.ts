@@ -399,10 +399,48 @@ test('all deferred output shares one timer', () => {
   expect(time.pendingTimers).toBe(1)
 })
 
+test('a slice of bulk work ends with the step that uses it up', () => {
+  const { turn } = open()
+  turn.sliceMessages = 10
+  const budgets = []
+
+  turn.inSlices((left) => {
+    budgets.push(left)
+    return 4
+  })
+
+  expect(budgets).toEqual([10, 6, 2])
+})
+
+test.each([
+  [[], ['done']],
+  [
+    ['a', 'b'],
+    ['a', 'b', 'done'],
+  ],
+  [
+    ['a', 'b', 'c'],
+    ['a', 'b'],
+  ],
+])('with two items per slice, the first slice of %j does %j', (items, first) => {
+  const { time, turn, done } = open()
+
+  turn.eachInSlices(
+    items,
+    turn.costOf(SLICE_UNITS / 2),
+    (item) => done.push(item),
+    () => done.push('done'),
+  )
+  expect(done).toEqual(first)
+
+  while (time.step());
+  expect(done).toEqual([...items, 'done'])
+})
+
 test('unfinished bulk work is charged a whole slice', () => {
   const { turn } = open()
 
-  turn.inSlices(() => true)
+  turn.inSlices((left) => left)
 
   expect(turn.scheduler.units).toBe(SLICE_UNITS)
 })

@@ -42,6 +42,12 @@ const PREPAID_TIME_FACTOR = 4
 /** Background work begins at once until it has taken this much of a turn. */
 const BACKGROUND_SLICES = 2
 
+/**
+ * Handles the next item and returns its cost, where dropping one message costs 1. Returns undefined to end the loop.
+ * A step may handle many items at once, up to the cost that is `left` in the slice.
+ */
+type BulkStep = (left: number) => number | undefined
+
 export class Turn {
   /** The most messages that one slice of bulk work handles. The simulator lowers it. */
   sliceMessages = DROPPED_MAX
@@ -154,16 +160,40 @@ export class Turn {
     this.request()
   }
 
-  /** Calls `slice` now, and then at most once per turn for as long as it returns true. */
-  inSlices(slice: () => boolean): void {
-    if (!slice()) return
+  /** The loop for synchronous bulk work. Repeats `step` for one slice now, and then for at most one slice per turn. */
+  inSlices(step: BulkStep): void {
+    for (let left = this.sliceMessages; left > 0; ) {
+      const cost = step(left)
+      if (cost === undefined) return
+      left -= cost
+    }
+
     this.scheduler.charge(this.scheduler.sliceUnits)
-    this.deliveriesDue({ marked: false, flush: () => this.inSlices(slice) })
+    this.deliveriesDue({ marked: false, flush: () => this.inSlices(step) })
+  }
+
+  /** `inSlices` for an array whose items have the same `cost`. Calls `done` in the slice of the last item. */
+  eachInSlices<Item>(items: readonly Item[], cost: number, visit: (item: Item) => void, done?: () => void): void {
+    let next = 0
+    this.inSlices(() => {
+      if (next < items.length) visit(items[next] as Item) // Within bounds.
+      next += 1
+      if (next < items.length) return cost
+
+      done?.()
+      return undefined
+    })
+  }
+
+  /** Converts the scheduler's units to the cost of a `BulkStep` that takes the same part of a slice. */
+  costOf(units: number): number {
+    return (units * this.sliceMessages) / this.scheduler.sliceUnits
   }
 
   /**
-   * As `inSlices`, for work on that many `messages` that only changes the node's memory, and that nothing waits for. One
-   * command can cause such work in every queue, so even the first slice waits once the turn has had its share.
+   * Calls `slice` once per turn for as long as it returns true, for work on that many `messages` that only changes the
+   * node's memory, and that nothing waits for. One command can cause such work in every queue, so unlike in `inSlices`,
+   * even the first slice waits once the turn has had its share.
    */
   inBackground(messages: number, slice: () => boolean): void {
     const { scheduler } = this

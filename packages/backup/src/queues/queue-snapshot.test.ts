@@ -384,14 +384,12 @@ test('the pages of a queue share their memory, unless a page has grown large', a
 test('a snapshot with many retained messages releases them in slices', () => {
   const { snapshot, leave, log } = setUp(0)
   for (let index = 1; index <= 5_000; index += 1) leave(index)
-  const slices = []
-  snapshot.close({ sliceMessages: 1, inSlices: (slice) => slices.push(slice) })
-  const [releaseSlice] = slices
+  const time = new ManualTime()
 
-  let hasMore = releaseSlice()
+  snapshot.close(Object.assign(new Turn(time), { sliceMessages: 1 }))
   expect(log.retained.length).toBeGreaterThan(0)
 
-  while (hasMore) hasMore = releaseSlice()
+  while (time.step());
   expect(log.retained).toHaveLength(0)
 })
 

@@ -182,13 +182,10 @@ export class QueueSnapshot {
     this.#after = Number.POSITIVE_INFINITY
     const batches = this.#retained.takeAll()
     turn.inSlices(() => {
-      for (let left = turn.sliceMessages; left > 0; ) {
-        const { value: batch } = batches.next()
-        if (batch === undefined) return false
-        for (const position of batch.positions) this.#messageLog.release(position as Position) // `left` has stored it.
-        left -= batch.positions.length
-      }
-      return true
+      const { value: batch } = batches.next()
+      if (batch === undefined) return undefined
+      for (const position of batch.positions) this.#messageLog.release(position as Position) // `left` has stored it.
+      return batch.positions.length
     })
   }
 

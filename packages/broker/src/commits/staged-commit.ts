@@ -77,31 +77,19 @@ export class StagedCommit {
 
   begin(): void {
     const { publishes } = this.#commit
+    const { directory } = this.#host
     let next = 0
-    const sortNext = (): number | undefined => {
+    directory.turn.inSlices(() => {
+      if (!directory.isOpen) return undefined
       const publish = publishes[next]
-      if (publish === undefined) return undefined
+      if (publish === undefined) {
+        this.#admit()
+        return undefined
+      }
+
       next += 1
       this.#sort(publish)
-      return publish.targets.length
-    }
-    this.#inSlices(sortNext, () => this.#admit())
-  }
-
-  /** Calls `step` until it returns undefined, and then `done`. `step` returns the number of targets that it has handled. */
-  #inSlices(step: () => number | undefined, done: () => void): void {
-    const { directory } = this.#host
-    directory.turn.inSlices(() => {
-      if (!directory.isOpen) return false
-      for (let left = directory.turn.sliceMessages; left > 0; ) {
-        const targetCount = step()
-        if (targetCount === undefined) {
-          done()
-          return false
-        }
-        left -= TRANSACTIONAL_COST + targetCount
-      }
-      return true
+      return TRANSACTIONAL_COST + publish.targets.length
     })
   }
 
@@ -149,9 +137,15 @@ export class StagedCommit {
       hasFailed ||= !isSafe
       if (unanswered === 0) timers.soon(proceed)
     }
-    const stageNext = (): number | undefined => {
+
+    directory.turn.inSlices(() => {
+      if (!directory.isOpen) return undefined
       const publish = this.#staged[at]
-      if (publish === undefined || bytes >= BATCH_BYTES || hasFailed) return undefined
+      if (publish === undefined || bytes >= BATCH_BYTES || hasFailed) {
+        answered(true)
+        return undefined
+      }
+
       const targets = publish.targets.map(({ record }) => record)
       readPublish(publish, this.#message)
       const entry = stagedEntry(directory, { id: this.#id, isFirst: at === 0, targets }, this.#message)
@@ -159,9 +153,8 @@ export class StagedCommit {
       bytes += entry.length
       unanswered += 1
       this.#publish(queue, entry, answered)
-      return targets.length
-    }
-    this.#inSlices(stageNext, () => answered(true))
+      return TRANSACTIONAL_COST + targets.length
+    })
   }
 
   #publish(queue: QueueRecord, entry: Buffer, done: (isSafe: boolean) => void): void {

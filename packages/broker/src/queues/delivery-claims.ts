@@ -93,31 +93,29 @@ export class DeliveryClaims {
     view.awaitHolders()
 
     const holders = this.holders.values()
-    const askOwnHolders = (): boolean => {
-      if (queue.isClosed || this.#isStopped) return false
-      if (this.#claimSlice(queue, holders)) return true
+    const askOwnHolders = (): number | undefined => {
+      if (queue.isClosed || this.#isStopped) return undefined
+      const holder = holders.next().value
+      if (holder !== undefined) return CLAIM_COST * this.#claimFor(holder, queue, view) // CLAIM-7
+
       for (const { id } of peers) this.#ask(queue, id, (index) => view.claim(index), answered)
       answered()
-      return false
+      return undefined
     }
     timers.soon(() => turn.inSlices(askOwnHolders)) // The caller has yet to finish opening the queue.
   }
 
-  /** CLAIM-7. Returns true if the slice was used up, so that further holders may remain. */
-  #claimSlice(queue: LocalQueue, holders: Iterator<DeliveryHolder, undefined>): boolean {
-    const view = new ClaimsView(queue)
-    for (let left = this.#claimsPerSlice; left > 0; ) {
-      const holder = holders.next().value
-      if (holder === undefined) return false
+  /** Returns the number of messages that the holder has claimed. */
+  #claimFor(holder: DeliveryHolder, queue: LocalQueue, view: ClaimsView): number {
+    const claims: Claim[] = []
+    holder.claim(queue.handle, claims)
 
-      const claims: Claim[] = []
-      holder.claim(queue.handle, claims)
-      for (const claim of claims) {
-        view.add({ ...claim, indexes: claim.indexes.filter((index) => view.claim(index)) })
-        left -= claim.indexes.length
-      }
+    let count = 0
+    for (const claim of claims) {
+      view.add({ ...claim, indexes: claim.indexes.filter((index) => view.claim(index)) })
+      count += claim.indexes.length
     }
-    return true
+    return count
   }
 
   get #claimsPerSlice(): number {

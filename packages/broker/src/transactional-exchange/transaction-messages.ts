@@ -117,18 +117,21 @@ export class TransactionMessages {
       at = take(item, message) ? at + 1 : items.length
       if (isWaiting) readOn()
     }
-    const readSlice = (): boolean => {
+    const readNext = (): number | undefined => {
+      if (this.isClosed) return undefined
       isWaiting = false
-      for (let left = turn.sliceMessages; at < items.length && !isWaiting; left -= cost) {
-        if (left <= 0) return true
+      if (at < items.length) {
         const before = at
         peek.read(indexOf(items[at] as Item), taken) // at < length.
         isWaiting = at === before
       }
-      if (!isWaiting) done()
-      return false
+
+      if (isWaiting) return undefined
+      if (at < items.length) return cost
+      done()
+      return undefined
     }
-    const readOn = (): void => turn.inSlices(() => !this.isClosed && readSlice())
+    const readOn = (): void => turn.inSlices(readNext)
     readOn()
   }
 

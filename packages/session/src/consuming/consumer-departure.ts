@@ -14,6 +14,8 @@ export type ReturnedDeliveries = readonly [queue: QueueHandle, indexes: Float64A
 
 export class ConsumerDeparture {
   readonly #turn: Turn
+  /** The cost of one consumer or queue in each phase. */
+  readonly #cost: number
   readonly #consumers: readonly Consumer[]
   readonly #done: () => void
   /** The consumers whose queues have responded before the requeue. Undefined after the requeue. */
@@ -25,6 +27,7 @@ export class ConsumerDeparture {
   /** `done` is called when all queues have responded, and the messages are requeued. */
   constructor(turn: Turn, consumers: readonly Consumer[], done: () => void) {
     this.#turn = turn
+    this.#cost = turn.costOf(WORK.consumerRemoval)
     this.#consumers = consumers
     this.#unansweredCount = consumers.length
     this.#done = done
@@ -45,7 +48,12 @@ export class ConsumerDeparture {
   }
 
   #cancelAll(next: () => void): void {
-    this.#inSlices(this.#consumers, (consumer) => consumer.cancel(() => this.#answered(consumer)), next)
+    this.#turn.eachInSlices(
+      this.#consumers,
+      this.#cost,
+      (consumer) => consumer.cancel(() => this.#answered(consumer)),
+      next,
+    )
   }
 
   #answered(consumer: Consumer): void {
@@ -61,10 +69,11 @@ export class ConsumerDeparture {
   /** A queue with a length limit drops its excess at a requeue, so it first delivers what it can. */
   #requeue(returned: readonly ReturnedDeliveries[]): void {
     const takeBack = ([queue, indexes]: ReturnedDeliveries): void => queue.takeBack(indexes)
-    this.#inSlices(
+    this.#turn.eachInSlices(
       returned,
+      this.#cost,
       ([queue]) => queue.deliverNow(),
-      () => this.#inSlices(returned, takeBack, () => this.#handOver()),
+      () => this.#turn.eachInSlices(returned, this.#cost, takeBack, () => this.#handOver()),
     )
   }
 
@@ -75,19 +84,6 @@ export class ConsumerDeparture {
       this.#isHandedOver = true
       if (this.#unansweredCount === 0) this.#done()
     }
-    this.#inSlices(cancelled, (consumer) => consumer.handOver(), handedOver)
-  }
-
-  #inSlices<Item>(items: readonly Item[], act: (item: Item) => void, done: () => void): void {
-    const turn = this.#turn
-    const sliceCount = Math.ceil(turn.scheduler.sliceUnits / WORK.consumerRemoval)
-    let next = 0
-    turn.inSlices(() => {
-      const end = Math.min(items.length, next + sliceCount)
-      for (; next < end; next += 1) act(items[next] as Item) // next < length.
-      if (next < items.length) return true
-      done()
-      return false
-    })
+    this.#turn.eachInSlices(cancelled, this.#cost, (consumer) => consumer.handOver(), handedOver)
   }
 }

@@ -265,12 +265,12 @@ export class Replica implements TurnMember {
   /** REQUEUES-3. A later transfer or session, or a promotion, takes over the notes that remain. */
   #sweepRequeues(requeues: ReceivedRequeues): void {
     const { turn } = this.#host
-    turn.inSlices(() => {
-      if (this.#isClosed || this.#requeues !== requeues) return false
+    turn.inSlices((left) => {
+      if (this.#isClosed || this.#requeues !== requeues) return undefined
       this.#logSettled()
-      if (requeues.sweep(requeueNotesPerSlice(turn))) return true
+      if (requeues.sweep(requeueNotesPerSlice(turn))) return left
       this.#requeues = undefined
-      return false
+      return undefined
     })
   }
 

@@ -60,24 +60,24 @@ export class TransientBacklogs {
 
     turn.inSlices(() => {
       const backlog = this.#isStopped ? undefined : backlogOf(uid)
-      if (backlog === undefined) return false
-      for (let left = turn.sliceMessages; left > 0 && index !== undefined; left -= MESSAGE_COST) {
-        const position = backlog.transientPositionOf(index)
-        if (position !== undefined && !messageLog.damage.has(position)) {
-          if (!messageLog.isInMemory(position)) {
-            messageLog.fetch(position, resume)
-            return false
-          }
-          const isBusy = messageLog.unsyncedBytes > UNSYNCED_BYTES_MAX
-          if (isBusy || !messageLog.addTarget(position, uid, backlog.epoch, index)) {
-            timers.after(PAUSE_MS, resume)
-            return false
-          }
-          turn.logDirty()
+      if (backlog === undefined || index === undefined) return undefined
+
+      const position = backlog.transientPositionOf(index)
+      if (position !== undefined && !messageLog.damage.has(position)) {
+        if (!messageLog.isInMemory(position)) {
+          messageLog.fetch(position, resume)
+          return undefined
         }
-        index = indexes.next().value
+        const isBusy = messageLog.unsyncedBytes > UNSYNCED_BYTES_MAX
+        if (isBusy || !messageLog.addTarget(position, uid, backlog.epoch, index)) {
+          timers.after(PAUSE_MS, resume)
+          return undefined
+        }
+        turn.logDirty()
       }
-      return index !== undefined
+
+      index = indexes.next().value
+      return index === undefined ? undefined : MESSAGE_COST
     })
   }
 }

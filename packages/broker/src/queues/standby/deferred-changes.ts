@@ -282,11 +282,10 @@ export class DeferredChanges {
     if (this.#isApplying) return
     this.#isApplying = true
 
-    const { turn } = this.#host
-    turn.inSlices(() => {
-      this.#isApplying = this.#applySlice(turn.sliceMessages)
+    this.#host.turn.inSlices((left) => {
+      this.#isApplying = this.#applySlice(left)
       if (!this.#isApplying) this.#host.applied()
-      return this.#isApplying
+      return this.#isApplying ? left : undefined
     })
   }
 

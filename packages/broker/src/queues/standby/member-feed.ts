@@ -175,7 +175,7 @@ export class MemberFeed implements TurnMember {
     const unlisted = this.#queues.candidates()
     this.#unlisted = unlisted
     this.#host.countGap()
-    this.#host.turn.inSlices(() => this.#unlisted === unlisted && this.#listSlice(unlisted))
+    this.#host.turn.inSlices(() => (this.#unlisted === unlisted ? this.#listNext(unlisted) : undefined))
   }
 
   /** Stops bringing the queue up to date. Returns the estimate of the bytes that its replica lacks. */
@@ -296,18 +296,17 @@ export class MemberFeed implements TurnMember {
     if (hasMore) this.#continueSoon()
   }
 
-  /** QUEUEFEED-7. Returns true if more queues remain. */
-  #listSlice(unlisted: Iterator<QueueUid, undefined>): boolean {
-    for (let left = this.#host.turn.sliceMessages; left > 0; left -= LISTING_COST) {
-      const uid = unlisted.next().value
-      if (uid === undefined) {
-        this.#unlisted = undefined
-        this.#continueSoon()
-        return false
-      }
-      if (this.#queues.has(uid)) this.fallBehind(uid)
+  /** QUEUEFEED-7. Returns the cost, or undefined when the list is complete. */
+  #listNext(unlisted: Iterator<QueueUid, undefined>): number | undefined {
+    const uid = unlisted.next().value
+    if (uid === undefined) {
+      this.#unlisted = undefined
+      this.#continueSoon()
+      return undefined
     }
-    return true
+
+    if (this.#queues.has(uid)) this.fallBehind(uid)
+    return LISTING_COST
   }
 
   /** Hot. QUEUEFEED-1. Undefined if a record of the queue cannot be sent. `bytes` is the size of its message. */

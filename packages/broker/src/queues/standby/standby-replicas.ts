@@ -206,11 +206,8 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
     for (const copy of this.#awake) copy.idleTicks += 1
     const idle = [...this.#awake].filter(({ idleTicks }) => idleTicks === IDLE_TICKS)
-    this.turn.inSlices(() => {
-      for (const copy of idle.splice(-Math.ceil(this.turn.sliceMessages / SLEEP_COST))) {
-        if (copy.idleTicks >= IDLE_TICKS) this.#sleepIfSmall(copy)
-      }
-      return idle.length > 0
+    this.turn.eachInSlices(idle, SLEEP_COST, (copy) => {
+      if (copy.idleTicks >= IDLE_TICKS) this.#sleepIfSmall(copy)
     })
   }
 

@@ -45,9 +45,10 @@ const VISIT_MS = 100
 const CHECKS_PER_IDLE_TIME = 2
 /** The activity of a queue that could not fall asleep at its last check. It differs from every count. */
 const BUSY = -1
-/** Under memory pressure, all open queues are checked at most this often, this many in each turn. */
+/** Under memory pressure, all open queues are checked at most this often. */
 const SWEEP_MS = 1_000
-const SWEPT_AT_ONCE = 2_048
+/** Moving a queue's check takes as long as dropping this many messages. */
+const SWEEP_COST = 32
 
 interface DormancyOptions extends Pick<VisitOptions, 'canReach'> {
   readonly metadata: MetadataAccess
@@ -308,11 +309,7 @@ export class DormantQueues {
     if (!isEnabled || !this.#memory.isPressed || clock.nowMs() < this.#sweptAtMs + SWEEP_MS) return
     this.#sweptAtMs = clock.nowMs()
 
-    const uids = [...this.#local.uids()]
-    turn.inSlices(() => {
-      for (const uid of uids.splice(-SWEPT_AT_ONCE)) times.setIdleCheck(uid, 0)
-      return uids.length > 0
-    })
+    turn.eachInSlices([...this.#local.uids()], SWEEP_COST, (uid) => times.setIdleCheck(uid, 0))
   }
 
   /** Other components keep the few internal queues open. A mirror of an older version cannot ask for a session. */

@@ -145,12 +145,12 @@ export class QueuePump implements TurnMember {
   blockForSlices(slice: (sliceMessages: number) => boolean): void {
     const { turn } = this.#dependencies
     this.sliced.block()
-    const step = (): boolean => {
-      if (this.#host.end !== undefined || this.#isStopped) return false
-      if (slice(turn.sliceMessages)) return true
+    const step = (left: number): number | undefined => {
+      if (this.#host.end !== undefined || this.#isStopped) return undefined
+      if (slice(left)) return left
       this.sliced.unblock()
       this.mark()
-      return false
+      return undefined
     }
     turn.deliveriesDue({ marked: false, flush: () => turn.inSlices(step) }, this.#queue.record.vhost)
   }
@@ -318,7 +318,7 @@ export class QueuePump implements TurnMember {
       this.mark()
     }
     if (end === 'moved') releaseInSlices(this.#queue.uid, this.#host.takeAll(), messageLog, turn)
-    if (end === 'deleted') turn.inSlices(() => this.#machine.clear(turn.sliceMessages))
+    if (end === 'deleted') turn.inSlices((left) => (this.#machine.clear(left) ? left : undefined))
     if (end !== 'deleted') this.#deadLetters?.close()
     if (end === 'deleted' || end === 'moved') messageLog.releaseQueue(this.#queue.uid)
   }

@@ -121,25 +121,22 @@ export class SuspendedConsumers {
     this.#isCheckDue = true
     this.#options.timers.after(CHECK_MS, () => {
       const entries = this.#byQueue.entries()
-      this.#options.turn.inSlices(() => this.#checkSlice(entries))
+      this.#options.turn.inSlices(() => this.#checkNext(entries))
     })
   }
 
-  /** A failed node may have had the consumers of 100,000 queues. Returns true if further queues may remain. */
-  #checkSlice(entries: Iterator<[AwaitingQueue, Map<string, Suspension>], undefined>): boolean {
-    for (let units = this.#options.turn.scheduler.sliceUnits; units > 0; ) {
-      const entry = entries.next().value
-      if (entry === undefined) {
-        this.#isCheckDue = false
-        this.#checkLater()
-        return false
-      }
-
-      const [queue, suspensions] = entry
-      this.#check(queue, suspensions)
-      units -= suspensions.size === 0 ? WORK.request : suspensions.size * WORK.record
+  /** A failed node may have had the consumers of 100,000 queues. Returns the cost of the check. */
+  #checkNext(entries: Iterator<[AwaitingQueue, Map<string, Suspension>], undefined>): number | undefined {
+    const entry = entries.next().value
+    if (entry === undefined) {
+      this.#isCheckDue = false
+      this.#checkLater()
+      return undefined
     }
-    return true
+
+    const [queue, suspensions] = entry
+    this.#check(queue, suspensions)
+    return this.#options.turn.costOf(suspensions.size === 0 ? WORK.request : suspensions.size * WORK.record)
   }
 
   #check(queue: AwaitingQueue, suspensions: Map<string, Suspension>): void {

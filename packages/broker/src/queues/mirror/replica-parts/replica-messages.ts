@@ -134,7 +134,7 @@ export class ReplicaMessages {
     earlier?.ended()
 
     const isReleasing = earlier !== undefined
-    if (!isReleasing) turn.inSlices(() => this.#releaseStale(turn.sliceMessages))
+    if (!isReleasing) turn.inSlices((left) => (this.#releaseStale(left) ? left : undefined))
   }
 
   /** Passes every message to the caller for its release, including the stale ones. */
