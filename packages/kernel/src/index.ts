@@ -37,6 +37,7 @@ export {
 export { MessageRef } from './message/message-ref.ts'
 export { type Random, type Secrets, SeededRandom } from './random.ts'
 export { errorMessage, type Failure, fail, ok, type Result } from './result.ts'
+export { ASYNC_SLICE_US, AsyncSlices, ITEM_US, itemsPerSlice } from './scheduling/async-slices.ts'
 export { FairQueue } from './scheduling/fair-queue.ts'
 export { Scheduler } from './scheduling/scheduler.ts'
 export { type DeliveryBacklog, WorkSource } from './scheduling/work-source.ts'

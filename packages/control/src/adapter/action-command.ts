@@ -1,6 +1,6 @@
 /** The adapter between ctl and the registry of operator actions: arguments in, RabbitMQ's texts and exit codes out. */
 
-import { assert, type ExchangeName, type QueueName, type VhostName } from '@warren/kernel'
+import { assert, type ExchangeName, ITEM_US, type QueueName, type VhostName } from '@warren/kernel'
 import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
   type Action,
@@ -12,10 +12,10 @@ import {
   type DeletedQueue,
   deletedQueueText,
   type EntryAction,
+  inSlices,
   isEntryAction,
   isJsonObject,
   type JsonObject,
-  nextSlice,
   type Outcome,
   type QueueAction,
   runAction,
@@ -193,21 +193,13 @@ export function queueOrNotFound(context: AppContext): Promise<QueueRecord> {
   return queueArgument(context, refused('not_found'))
 }
 
-/** Sending this many rows blocks the event loop for a millisecond or two. */
-const EMITTED_AT_ONCE = 500
-
 /** Sends a list of any length, over several turns. */
 export async function listReply(
   context: AppContext,
   rows: Iterable<Json>,
   warnings: readonly string[],
 ): Promise<ControlReply> {
-  let emitted = 0
-  for (const row of rows) {
-    if (emitted > 0 && emitted % EMITTED_AT_ONCE === 0) await nextSlice()
-    context.emitRow(row)
-    emitted += 1
-  }
+  await inSlices().each(rows, ITEM_US.sentRow, (row) => context.emitRow(row))
   return rowsReply(context, [], warnings)
 }
 

@@ -1,12 +1,9 @@
 /** Messages as JSON. A body may have hundreds of megabytes, so it is examined and encoded a part at a time. */
 import { StringDecoder } from 'node:string_decoder'
-import { stringifyJson } from '@warren/kernel'
-import { nextSlice, propertiesJson } from '@warren/operations'
+import { ITEM_US, stringifyJson } from '@warren/kernel'
+import { inSlices, propertiesJson } from '@warren/operations'
 import type { Reply } from '../http/reply.ts'
 import type { Received } from './take-messages.ts'
-
-/** Validating this much UTF-8 takes about one slice. */
-const SLICE_BYTES = 262_144
 
 interface MessageListOptions {
   /** `auto` shows a body as text if it is valid UTF-8. */
@@ -36,16 +33,13 @@ export async function messageList(messages: readonly Received[], options: Messag
 }
 
 class TextValidator {
-  #sliceBytes = 0
+  readonly #slices = inSlices()
 
   async isText(parts: readonly Buffer[]): Promise<boolean> {
     const decoder = new TextDecoder('utf-8', { fatal: true })
     for (const [at, part] of parts.entries()) {
-      if (this.#sliceBytes >= SLICE_BYTES) {
-        this.#sliceBytes = 0
-        await nextSlice()
-      }
-      this.#sliceBytes += part.length
+      if (this.#slices.isUsedUp) await this.#slices.next()
+      this.#slices.charge(part.length * ITEM_US.textByte)
 
       try {
         decoder.decode(part, { stream: at < parts.length - 1 })

@@ -1,6 +1,6 @@
 /** Serves `/metrics`, `/metrics/per-object` and `/metrics/detailed`. A scrape asks no other node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Log } from '@warren/kernel'
+import { ITEM_US, itemsPerSlice, type Log } from '@warren/kernel'
 import type { QueueRecord, QueueType } from '@warren/model'
 import {
   type AppControl,
@@ -88,8 +88,6 @@ const CLUSTER = 'rabbitmq_cluster_'
 const ALL_OF_EXCHANGES = Object.values(EXCHANGE_FAMILIES).flat()
 const ALL_OF_CHANNELS = Object.values(CHANNEL_FAMILIES).flat()
 const ALL_OF_CONNECTIONS = Object.values(CONNECTION_FAMILIES).flat()
-/** Reading the statistics of this many queues takes a millisecond or two. */
-const QUEUES_AT_ONCE = 1_000
 
 export class Metrics {
   readonly #options: MetricsOptions
@@ -325,9 +323,10 @@ async function queueSubjects(
     leader === node.id && state === 'running' && (vhosts.length === 0 || vhosts.includes(vhost))
   const records = [...app.metadata.queues()].filter(hasColumn)
   const subjects: { labels: string; subject: StatisticsJson }[] = []
-  for (let at = 0; at < records.length; at += QUEUES_AT_ONCE) {
+  const sliceCount = itemsPerSlice(ITEM_US.queueRecord)
+  for (let at = 0; at < records.length; at += sliceCount) {
     if (at > 0) await nextSlice()
-    const batch = records.slice(at, at + QUEUES_AT_ONCE)
+    const batch = records.slice(at, at + sliceCount)
     const numbers = await queueNumbers({ node, app }, batch, { contents, warnings: [] })
     batch.forEach(({ vhost, name, uid }) => {
       const found = numbers.get(uid)

@@ -1,5 +1,5 @@
 /** Connections, channels, consumers and applications, gathered from all nodes. */
-import type { QueueName, VhostName } from '@warren/kernel'
+import { ITEM_US, type QueueName, type VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import {
   type Application,
@@ -10,12 +10,12 @@ import {
   CONSUMER_COLUMNS,
   closeConnections,
   gatherRows,
+  inSlices,
   type ListQuery,
   listApplications,
   listClients,
   listConsumers,
   listPublishers,
-  nextSlice,
   parseProcessId,
   type Row,
   sessionsOf,
@@ -241,20 +241,14 @@ export async function closeAtPath(call: Call): Promise<Reply> {
   return NO_CONTENT
 }
 
-/** Processing this many connections takes a millisecond or two. */
-const CONNECTIONS_PER_TURN = 250
-
 async function applications(call: Call): Promise<Reply> {
   const all = (await perform(call, listApplications, { vhost: call.vhost || undefined })).applications
   const isMeant = applicationFilter(call.query)
   const shown: JsonObject[] = []
-  let counted = 0
+  const slices = inSlices()
   for (const application of all.filter(({ connections: [first = {}] }) => isMeant(first))) {
-    counted += application.connections.length
-    if (counted > CONNECTIONS_PER_TURN) {
-      counted = 0
-      await nextSlice()
-    }
+    slices.charge(application.connections.length * ITEM_US.clientRow)
+    if (slices.isUsedUp) await slices.next()
     shown.push({ ...applicationFacts(application), ...traffic(call, application) })
   }
   return selected(shown, call.query, true)

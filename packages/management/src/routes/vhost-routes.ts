@@ -1,6 +1,6 @@
 /** Virtual hosts. */
 
-import type { VhostName } from '@warren/kernel'
+import { ITEM_US, type VhostName } from '@warren/kernel'
 import { isQueueType, type QueueType, type VhostRecord } from '@warren/model'
 import {
   type ActionInput,
@@ -8,9 +8,9 @@ import {
   clusterTotals,
   deleteVhost,
   gatherRows,
+  inSlices,
   listVhosts,
   membersOf,
-  nextSlice,
   setPermissions,
   showVhost,
   startVhost,
@@ -110,23 +110,19 @@ async function vhostsJson(call: Call, vhosts: readonly VhostFacts[]): Promise<Vh
   }))
 }
 
-/** Summing this many queues takes a millisecond or two. */
-const ADDED_AT_ONCE = 1_000
-
 async function messageCounts(call: Call, names: readonly VhostName[]): Promise<ReadonlyMap<VhostName, JsonObject>> {
   const { app, growthOf } = call
   const queues = names.flatMap((vhost) => [...app.metadata.queues(vhost)])
   const numbers = await statisticsOf(call, queues)
   const sums = new Map<VhostName, { readonly lengths: Sum; readonly counters: Sum }>()
-  for (const [index, { vhost, uid }] of queues.entries()) {
-    if (index > 0 && index % ADDED_AT_ONCE === 0) await nextSlice()
+  await inSlices().each(queues, ITEM_US.queueRecord, ({ vhost, uid }) => {
     const statistics = numbers.get(uid)
-    if (statistics === undefined) continue
+    if (statistics === undefined) return
     const sum = sums.get(vhost) ?? { lengths: {}, counters: {} }
     addTo(sum.lengths, queueLengths(statistics))
     addTo(sum.counters, queueCounters(statistics))
     sums.set(vhost, sum)
-  }
+  })
   if (hasColumn(call.query, /message_stats/)) {
     const columns = ['vhost', 'confirmed', 'nacked', 'returned', 'dropped']
     for (const row of (await gatherRows(call, { what: 'exchanges', columns })).rows) {

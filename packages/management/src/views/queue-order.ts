@@ -1,6 +1,9 @@
 /** Sorts queues by one field without building the JSON of each, because only one page of thousands is returned. */
+
+import { ITEM_US } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
+  inSlices,
   isQueueDown,
   type Members,
   messagesIn,
@@ -10,9 +13,6 @@ import {
   queueState,
   type StatisticsJson,
 } from '@warren/operations'
-
-/** Computing the keys of this many queues takes a millisecond or two. */
-const BATCH_SIZE = 500
 
 type Key = string | number | undefined
 
@@ -78,11 +78,9 @@ export interface Ordered {
 
 /** The sort is stable, and reversing also reverses ties (RabbitMQ). */
 export async function inOrder(order: QueueOrder, { records, members, numbers, isReversed }: Ordered) {
-  const values: Key[] = []
-  for (const record of records) {
-    if (values.length > 0 && values.length % BATCH_SIZE === 0) await nextSlice()
-    values.push(order.keyOf(record, members, numbers.get(record.uid)))
-  }
+  const values = await inSlices().map(records, ITEM_US.queueAnalysis, (record) =>
+    order.keyOf(record, members, numbers.get(record.uid)),
+  )
   await nextSlice()
   const ranks = ranksOf(values)
   await nextSlice()

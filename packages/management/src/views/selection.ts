@@ -1,8 +1,8 @@
 /** Applies the query parameters of lists: columns, sorting, paging and the name filter. */
 
-import { grouped, stringifyJson } from '@warren/kernel'
+import { grouped, ITEM_US, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { nextSlice } from '@warren/operations'
+import { inSlices } from '@warren/operations'
 import { badRequest } from '../http/http-error.ts'
 import { list, type Reply } from '../http/reply.ts'
 import { isObject, type JsonObject } from '../http/request-body.ts'
@@ -14,9 +14,6 @@ const PAGE_SIZE_MAX = 500
 const NAME_FILTER_LENGTH_MAX = 1_024
 /** Responses are nested less than half as deep. */
 const COLUMN_DEPTH_MAX = 16
-
-/** Building the JSON of this many items takes a millisecond or two. */
-const BATCH_SIZE = 100
 
 interface Page {
   readonly number: number
@@ -187,12 +184,7 @@ export function* mapped<From, To>(items: Iterable<From>, change: (item: From) =>
   for (const item of items) yield change(item)
 }
 
-/** Like `map`, but yields to the event loop between batches, so that clients and heartbeats are served. */
-export async function mapInBatches<From, To>(items: readonly From[], change: (item: From) => To): Promise<To[]> {
-  const changed: To[] = []
-  for (const item of items) {
-    if (changed.length > 0 && changed.length % BATCH_SIZE === 0) await nextSlice()
-    changed.push(change(item))
-  }
-  return changed
+/** Builds the objects of a list in slices, so that clients and heartbeats are served. */
+export function mapInBatches<From, To>(items: readonly From[], change: (item: From) => To): Promise<To[]> {
+  return inSlices().map(items, ITEM_US.apiObject, change)
 }

@@ -11,11 +11,11 @@ import {
   type ActionInput,
   defineQueueAction,
   firstArrivedFrom,
-  nextSlice,
   type Place,
   peekMessage,
   queueNumbers,
   runOnQueue,
+  TimedSlices,
 } from '@warren/operations'
 import { type BodySample, fingerprint } from '@warren/shovel'
 import { z } from 'zod'
@@ -26,7 +26,6 @@ import type { CarriedSum } from './carried-sums.ts'
 type FoundBodies = readonly (boolean | null)[]
 
 const INDEXES_AT_ONCE = 256
-const SLICE_MS = 2
 /** How many messages are examined from a sample's send time on. A message arrives at that time or soon after. */
 const NEAR_MAX = 5_000
 const CLOCK_MS = 50
@@ -81,16 +80,14 @@ async function walk(
   max: number,
   isNext: (message: PeekedMessage) => boolean,
 ): Promise<boolean> {
-  let pauseMs = performance.now() + SLICE_MS
+  const slices = new TimedSlices()
   let scanned = 0
   for (let from = start; ; ) {
     const indexes = peek.near(from, false, INDEXES_AT_ONCE)
     for (const index of indexes) {
       if (scanned === max || (await peekMessage(peek, index, isNext)) === false) return false
       scanned += 1
-      if (performance.now() < pauseMs) continue
-      await nextSlice() // Lets clients and heartbeats run.
-      pauseMs = performance.now() + SLICE_MS
+      if (slices.isUsedUp) await slices.next()
     }
     const last = indexes.at(-1)
     if (last === undefined || indexes.length < INDEXES_AT_ONCE) return true

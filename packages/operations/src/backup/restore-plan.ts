@@ -1,18 +1,15 @@
 /** Plans a restore: the queues that it selects, their names, and the definitions that it may import. */
 
 import type { BackupOutline, RestorePlan } from '@warren/backup'
-import { fail, ok, type Result, stringifyJson } from '@warren/kernel'
+import { fail, ITEM_US, ok, type Result, stringifyJson } from '@warren/kernel'
 import { PRODUCT_NAME, parseDefinitions, SECTIONS, sectionOf } from '../definitions/definition-document.ts'
-import { nextSlice } from '../node/activity.ts'
+import { inSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import { backupCatalog } from './backup-catalog.ts'
 import { forMembers } from './backup-definitions.ts'
 import { RestoreConflicts } from './restore-conflicts.ts'
 import { type RestoreFilters, restoreSelection } from './restore-selection.ts'
-
-/** A few milliseconds of work. A policy is previewed against all queues, so each gets a turn of its own. */
-const ITEMS_PER_TURN = 256
 
 export type PlannedRestore = RestorePlan & Pick<RestoreConflicts, 'created' | 'createdUsers'>
 
@@ -37,11 +34,16 @@ export async function planRestore(
       if (!document.ok) return malformed(document.error)
       if (isFirst) selection.warnOfWaitingMessages(warn)
       isFirst = false
+
       const sections: Record<string, JsonObject[]> = {}
+      const slices = inSlices()
+      await slices.next() // Parsing the document has taken a slice.
       for (const section of SECTIONS) {
         const items: JsonObject[] = []
-        for (const [index, original] of sectionOf(document.value, section).entries()) {
-          if (index % ITEMS_PER_TURN === 0 || section === 'policies') await nextSlice()
+        for (const original of sectionOf(document.value, section)) {
+          // A policy is previewed against all queues, so each gets a slice of its own.
+          if (slices.isUsedUp || section === 'policies') await slices.next()
+          slices.charge(ITEM_US.definition)
           const renamed = selection.select(section, original, warn)
           const item = renamed && section === 'policies' ? forMembers(place, renamed, warn) : renamed
           if (item !== undefined && (await conflicts.admits(section, item, warn))) items.push(item)

@@ -1,8 +1,8 @@
 /** Previews the import of a definitions file, object by object. */
 
-import { ok, stringifyJson } from '@warren/kernel'
+import { ITEM_US, ok, stringifyJson } from '@warren/kernel'
 import { type DomainError, domainErrorText, EVENT_EXCHANGE, type Json } from '@warren/model'
-import { nextSlice } from '../node/activity.ts'
+import { inSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction } from '../registry/action.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
@@ -34,7 +34,6 @@ export type DefinitionComparison = { readonly [outcome in Outcome]: readonly Com
 
 /** Per outcome. */
 const SHOWN_MAX = 500
-const ITEMS_PER_TURN = 200
 const KEYS: { readonly [section in Section]: readonly string[] } = {
   users: ['name'],
   vhosts: ['name'],
@@ -99,10 +98,10 @@ export async function compareDefinitions(
   const found: { [outcome in Outcome]: ComparedDefinition[] } = { create: [], change: [], keep: [], refuse: [] }
   const totals = { create: 0, change: 0, keep: 0, refuse: 0, same: 0 }
   const isInFile = missingObjectFinder(prepared)
-  let visited = 0
+  const slices = inSlices()
   const nameOf = async (section: Section, item: JsonObject): Promise<string> => {
-    visited += 1
-    if (visited % ITEMS_PER_TURN === 0) await nextSlice()
+    slices.charge(ITEM_US.definition)
+    if (slices.isUsedUp) await slices.next()
     return definitionName(section, options.vhost === undefined ? item : { ...item, vhost: options.vhost })
   }
   const present = new Map(definitionSections(metadata, options.vhost).map(({ name, items }) => [name, items]))

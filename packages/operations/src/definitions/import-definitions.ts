@@ -7,10 +7,10 @@
  */
 
 import type { Unavailable } from '@warren/cluster'
-import { fail, ok, type Result, type VhostName } from '@warren/kernel'
+import { fail, ITEM_US, ok, type Result, type VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type Metadata, validateCommand } from '@warren/model'
 import { z } from 'zod'
-import { nextSlice } from '../node/activity.ts'
+import { inSlices, nextSlice } from '../node/activity.ts'
 import { type ActionContext, defineAction, unavailable } from '../registry/action.ts'
 import { isJsonObject, JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
@@ -135,9 +135,11 @@ async function firstInvalid(
   place: ImportPlace,
   { sections, options }: PreparedImport,
 ): Promise<ImportError | undefined> {
+  const slices = inSlices()
   for (const [section, items] of sections) {
     for (const [index, item] of items.entries()) {
-      if (index % BATCH_SIZE === 0) await nextSlice()
+      if (index === 0 || slices.isUsedUp) await slices.next()
+      slices.charge(ITEM_US.definition)
       const read = commandsFor(place, section, item, options)
       const invalid = read.ok ? read.value.commands.map(validateCommand).find((valid) => !valid.ok) : read
       if (invalid !== undefined) return labelled(definitionLabel(section, item, index), invalid.error)

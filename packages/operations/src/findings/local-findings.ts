@@ -3,17 +3,15 @@
  * the two agree.
  */
 
+import { ITEM_US } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
-import { nextSlice } from '../node/activity.ts'
+import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
 import { type Finding, findingOf } from './finding.ts'
 import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
 import { deadLetterTargets } from './queue-purpose.ts'
-
-/** Checking this many queues blocks the event loop for a millisecond or two. */
-const QUEUES_AT_ONCE = 500
 
 /** Visits the queues in use that this node leads, over several turns. */
 export async function eachLedQueue(
@@ -21,12 +19,7 @@ export async function eachLedQueue(
   visit: (queue: LeaderQueueState, findings: readonly Finding[]) => void,
 ): Promise<void> {
   const context = queueContext(app)
-  let count = 0
-  for (const queue of app.ledQueues()) {
-    visit(queue, flowProblems(queue, context))
-    count += 1
-    if (count % QUEUES_AT_ONCE === 0) await nextSlice()
-  }
+  await inSlices().each(app.ledQueues(), ITEM_US.queueAnalysis, (queue) => visit(queue, flowProblems(queue, context)))
 }
 
 export function queueContext(app: AppControl): QueueContext {

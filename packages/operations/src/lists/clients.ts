@@ -1,10 +1,10 @@
 /** Lists the connections, channels, consumers and counters of all nodes, and closes a connection on its node. */
 
 import type { ChannelConsumerFacts, ChannelFacts, ConnectionFacts, ExchangeCount, OwnerUsage } from '@warren/broker'
-import { assertNever, ok, type QueueName, type VhostName } from '@warren/kernel'
+import { assertNever, ITEM_US, ok, type QueueName, type VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { z } from 'zod'
-import { nextSlice } from '../node/activity.ts'
+import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
 import { STRINGS } from '../registry/fields.ts'
@@ -164,18 +164,18 @@ export async function localRows(place: Place, query: ListQuery): Promise<readonl
   const serials = query.pids && serialsIn(query.pids, place)
   switch (query.what) {
     case 'connections':
-      return inTurns(app.clients.eachConnection(serials), (facts) =>
+      return inSlices().map(app.clients.eachConnection(serials), ITEM_US.clientRow, (facts) =>
         toRow({ facts, pid: pid(facts.serial) }, CONNECTION_COLUMNS, columns),
       )
     case 'channels':
-      return inTurns(app.clients.eachChannel(serials), (facts) =>
+      return inSlices().map(app.clients.eachChannel(serials), ITEM_US.clientRow, (facts) =>
         toRow({ facts, pid: pid(facts.serial), connectionPid: pid(facts.connectionSerial) }, CHANNEL_COLUMNS, columns),
       )
     case 'consumers': {
       const consumers = app.clients.listConsumers()
       const isWhole = columns.some((column) => column.startsWith('activ'))
       const waiting = isWhole ? await waitingConsumers(app, consumers) : NO_CONSUMERS
-      return inTurns(consumers, (facts) => {
+      return inSlices().map(consumers, ITEM_US.clientRow, (facts) => {
         const isActive = !waiting.has(consumerKey(facts.channelName, facts.consumerTag))
         return toRow({ facts, channelPid: pid(facts.channelSerial), isActive }, CONSUMER_COLUMNS, columns)
       })
@@ -189,19 +189,6 @@ export async function localRows(place: Place, query: ListQuery): Promise<readonl
     default:
       return assertNever(query.what)
   }
-}
-
-/** Building this many rows blocks the event loop for a millisecond or two. */
-const ROWS_AT_ONCE = 250
-
-/** Yields between batches, so that a long list delays neither clients nor heartbeats. */
-export async function inTurns<Item>(items: Iterable<Item>, show: (item: Item) => Row): Promise<readonly Row[]> {
-  const rows: Row[] = []
-  for (const item of items) {
-    if (rows.length > 0 && rows.length % ROWS_AT_ONCE === 0) await nextSlice()
-    rows.push(show(item))
-  }
-  return rows
 }
 
 /** The serial numbers of the process ids that belong to this node's current incarnation. */

@@ -1,9 +1,10 @@
 /** Sorts a long list over several turns. Sorting a million names at once would stall the node for seconds. */
-import { nextSlice } from '../node/activity.ts'
 
-/** Sorting a run of this length, or merging ten times as many items, takes about two milliseconds. */
+import { ITEM_US } from '@warren/kernel'
+import { inSlices, nextSlice } from '../node/activity.ts'
+
+/** Sorting a run of this length takes about two milliseconds. */
 const RUN_LENGTH = 2_000
-const MERGED_AT_ONCE = 10 * RUN_LENGTH
 
 type Compare<Item> = (left: Item, right: Item) => number
 
@@ -21,6 +22,7 @@ export async function sortInSlices<Item>(items: readonly Item[], compare: Compar
 
 async function merge<Item>(left: readonly Item[], right: readonly Item[], compare: Compare<Item>): Promise<Item[]> {
   const merged: Item[] = []
+  const slices = inSlices()
   let leftAt = 0
   let rightAt = 0
   while (leftAt < left.length && rightAt < right.length) {
@@ -30,7 +32,8 @@ async function merge<Item>(left: readonly Item[], right: readonly Item[], compar
     merged.push(isLeftFirst ? first : second)
     if (isLeftFirst) leftAt += 1
     else rightAt += 1
-    if (merged.length % MERGED_AT_ONCE === 0) await nextSlice()
+    slices.charge(ITEM_US.comparison)
+    if (slices.isUsedUp) await slices.next()
   }
   return merged.concat(left.slice(leftAt), right.slice(rightAt))
 }

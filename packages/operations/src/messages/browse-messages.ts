@@ -5,7 +5,7 @@ import { contentBodyBytes, copyBodyPart } from '@warren/codec'
 import { type LogIndex, ok } from '@warren/kernel'
 import { isDelayQueue, isStream, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
-import { nextSlice } from '../node/activity.ts'
+import { TimedSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import type { CommandRows } from '../registry/entry-points.ts'
@@ -16,7 +16,6 @@ import { BROWSE_OPTIONS, BROWSE_USAGE, MESSAGE_COLUMNS, PAYLOAD_OPTIONS } from '
 import { MESSAGES_QUERY, type MessagesPage, type MessagesQuery, PAGE_BYTES_MAX, SEARCH_MS } from './message-page.ts'
 import { MESSAGE_FILTER, type MessageHolder, type MessageView, matchesFilter, messageView } from './message-view.ts'
 
-const SLICE_MS = 2
 const INDEXES_AT_ONCE = 256
 
 export { MESSAGES_QUERY, type MessagesPage }
@@ -25,7 +24,7 @@ export { MESSAGES_QUERY, type MessagesPage }
 async function scanMessages(peek: MessagePeek, query: MessagesQuery): Promise<MessagesPage> {
   const { isBackwards, count } = query
   const endMs = performance.now() + SEARCH_MS
-  let pauseMs = performance.now() + SLICE_MS
+  const slices = new TimedSlices()
   const items: MessageView[] = []
   let scanned = 0
   let payloads = 0
@@ -43,9 +42,7 @@ async function scanMessages(peek: MessagePeek, query: MessagesQuery): Promise<Me
         items.push(view)
         payloads += view.payload.length
       }
-      if (performance.now() < pauseMs) continue
-      await nextSlice()
-      pauseMs = performance.now() + SLICE_MS
+      if (slices.isUsedUp) await slices.next()
     }
     const last = indexes.at(-1)
     if (last === undefined || indexes.length < INDEXES_AT_ONCE) return { items, next: null, scanned, end: true }

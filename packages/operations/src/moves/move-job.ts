@@ -35,13 +35,12 @@ import {
   SCHEDULE_QUEUE,
 } from '@warren/model'
 import { matchesFilter, stringsIn } from '../messages/message-view.ts'
-import { nextSlice } from '../node/activity.ts'
+import { TimedSlices } from '../node/activity.ts'
 import type { Job, JobFacts, JobState, MoveDestination, MoveObstacle, SkipReason } from '../node/jobs.ts'
 import type { AppControl } from '../node/node-control.ts'
 import type { MoveForecast, MoveOrder } from './move-order.ts'
 
 const INDEXES_AT_ONCE = 256
-const SLICE_MS = 2
 /** The polling interval while the job waits for its rate limit or for the destination. */
 const PAUSE_MS = 20
 /**
@@ -128,7 +127,7 @@ export class MoveJob implements Job {
     const mover = this.#app.leaderQueue(this.#record.uid)?.mover
     this.#mover = mover
     if (mover === undefined) return
-    let pauseMs = performance.now() + SLICE_MS
+    const slices = new TimedSlices()
     for await (const index of selectedIndexes(this.#app, this.#record, this.#order)) {
       while (!this.#canContinue(mover)) {
         if (this.#isOver()) return
@@ -136,9 +135,7 @@ export class MoveJob implements Job {
       }
       if (this.#isOver()) return
       this.#move(mover, index)
-      if (performance.now() < pauseMs) continue
-      await nextSlice()
-      pauseMs = performance.now() + SLICE_MS
+      if (slices.isUsedUp) await slices.next()
     }
   }
 
@@ -254,7 +251,7 @@ async function* selectedIndexes(app: AppControl, record: QueueRecord, { select }
 /** Counts the selected messages by destination, for at most `FORECAST_MS`. */
 export async function forecastMove(app: AppControl, record: QueueRecord, order: MoveOrder): Promise<MoveForecast> {
   const endMs = performance.now() + FORECAST_MS
-  let pauseMs = performance.now() + SLICE_MS
+  const slices = new TimedSlices()
   const targets = new Map<string, number>()
   const skipped: { [reason in MoveObstacle]?: number } = { no_origin: 0, gone: 0, unroutable: 0, refused: 0 }
   const selectors = new TargetSelectors()
@@ -284,9 +281,7 @@ export async function forecastMove(app: AppControl, record: QueueRecord, order: 
       if (plan.target === 'nowhere') deleted += 1
       for (const { name } of plan.queues) targets.set(name, (targets.get(name) ?? 0) + 1)
     }
-    if (performance.now() < pauseMs) continue
-    await nextSlice()
-    pauseMs = performance.now() + SLICE_MS
+    if (slices.isUsedUp) await slices.next()
   }
   return {
     targets: Array.from(targets, ([queue, messages]) => ({ queue, messages })),

@@ -1,9 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { Scheduler, SLICE_UNITS } from '@warren/kernel'
+import { ITEM_US, Scheduler, SLICE_UNITS } from '@warren/kernel'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { inTurns } from '../lists/clients.ts'
-import { Activity, nextSlice } from './activity.ts'
+import { Activity, inSlices, nextSlice } from './activity.ts'
 
 test('a hundred concurrent lists take one slice in each turn, and another activity alternates with them', async () => {
   const time = new ManualTime()
@@ -12,7 +11,7 @@ test('a hundred concurrent lists take one slice in each turn, and another activi
   const done: string[] = []
   const list = async (name: string) => {
     await Promise.resolve() // The activity outlasts a wait.
-    await inTurns(Array(300).keys(), () => ({}))
+    await inSlices().map(Array(300).keys(), ITEM_US.clientRow, () => ({}))
     done.push(name)
   }
   for (let index = 0; index < 100; index += 1) void http.run(() => list('http'))

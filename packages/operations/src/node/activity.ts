@@ -1,11 +1,11 @@
 /**
  * Lets asynchronous operator code share the node's thread through the scheduler. An entry point, such as the HTTP API,
- * runs its requests in an `Activity`. Any function below it awaits `nextSlice` between batches of work, and so all
+ * runs its requests in an `Activity`. Any function below it runs its loops with `inSlices`, and so all
  * requests of an activity together get at most one slice in each turn.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type Scheduler, WorkSource } from '@warren/kernel'
+import { ASYNC_SLICE_US, AsyncSlices, type Scheduler, WorkSource } from '@warren/kernel'
 
 /** It follows each chain of promises, so nodes that share a process do not share their activities. */
 const CURRENT = new AsyncLocalStorage<() => Promise<void>>()
@@ -30,4 +30,23 @@ export class Activity {
  */
 export function nextSlice(): Promise<void> {
   return CURRENT.getStore()?.() ?? nextTurn()
+}
+
+/** Begins an operation of the current activity whose items have an estimated cost. */
+export function inSlices(): AsyncSlices {
+  return new AsyncSlices(nextSlice)
+}
+
+/** As `AsyncSlices`, for items whose cost must be measured, such as messages of any size that a filter examines. */
+export class TimedSlices {
+  #begunMs = performance.now()
+
+  get isUsedUp(): boolean {
+    return performance.now() - this.#begunMs >= ASYNC_SLICE_US / 1_000
+  }
+
+  async next(): Promise<void> {
+    await nextSlice()
+    this.#begunMs = performance.now()
+  }
 }

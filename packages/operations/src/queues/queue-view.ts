@@ -2,7 +2,7 @@
  * A queue's definition from the metadata together with the statistics from its leader, and values derived from them.
  */
 
-import { grouped, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { grouped, ITEM_US, itemsPerSlice, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import {
   cannotForm,
   isBelowMinimum,
@@ -149,9 +149,6 @@ export function isQuorumCritical(queue: QueueRecord, node: NodeId): boolean {
 /** Per request: about 10 KiB of query and 400 KiB of response. */
 const ASKED_AT_ONCE = 2000
 
-/** Reading this many queues blocks the event loop for a millisecond or two. */
-const QUEUES_AT_ONCE = 125
-
 export type QueueNumbers = ReadonlyMap<QueueUid, StatisticsJson>
 
 /** `contents` adds the statistics that scan every message. Each leader that does not respond adds a warning. */
@@ -197,9 +194,10 @@ export const queueStatistics = defineAction({
   runsOn: 'namedNode',
   async run({ app }, { uids, contents = false }) {
     const found: (StatisticsJson | null)[] = []
-    for (let at = 0; at < uids.length; at += QUEUES_AT_ONCE) {
+    const sliceCount = itemsPerSlice(ITEM_US.queueStatistics)
+    for (let at = 0; at < uids.length; at += sliceCount) {
       if (at > 0) await nextSlice()
-      const batch = uids.slice(at, at + QUEUES_AT_ONCE)
+      const batch = uids.slice(at, at + sliceCount)
       found.push(...(await Promise.all(batch.map(async (uid) => (await app.queueStatistics(uid, contents)) ?? null))))
     }
     return ok(found)

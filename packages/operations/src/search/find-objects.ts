@@ -1,9 +1,9 @@
 /** Finds objects of all kinds by a part of their names. */
 
-import { ok } from '@warren/kernel'
+import { ITEM_US, ok } from '@warren/kernel'
 import { z } from 'zod'
 import { gatherRows } from '../lists/clients.ts'
-import { nextSlice } from '../node/activity.ts'
+import { inSlices } from '../node/activity.ts'
 import { type ActionContext, defineAction, refusal, seesUser, seesVhost } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
 
@@ -18,7 +18,6 @@ export type FoundObject = {
 
 const TEXT_LENGTH_MAX = 255
 const FOUND_MAX = 20
-const NAMES_AT_ONCE = 10_000
 
 /** Exact matches come first, then matches at the start of the name, at the start of a word, and anywhere else. */
 async function findObjects(place: ActionContext, text: string): Promise<readonly FoundObject[]> {
@@ -26,19 +25,13 @@ async function findObjects(place: ActionContext, text: string): Promise<readonly
   if (wanted === '') return []
   /** Indexed by rank. */
   const found: FoundObject[][] = [[], [], [], []]
-  let scanned = 0
-  const take = async (
-    kind: FoundKind,
-    vhost: string | null,
-    names: Iterable<{ readonly name: string }>,
-  ): Promise<void> => {
-    for (const { name } of names) {
-      scanned += 1
-      if (scanned % NAMES_AT_ONCE === 0) await nextSlice()
+  const slices = inSlices()
+  const take = (kind: FoundKind, vhost: string | null, names: Iterable<{ readonly name: string }>): Promise<void> =>
+    slices.each(names, ITEM_US.nameMatch, ({ name }) => {
       const ranked = found[rankOf(name.toLowerCase(), wanted)]
       if (ranked !== undefined && ranked.length < FOUND_MAX) ranked.push({ kind, vhost, name })
-    }
-  }
+    })
+
   const { metadata } = place.app
   const vhosts = [...metadata.vhosts()].filter(({ name }) => seesVhost(place, name))
   for (const { name: vhost } of vhosts) {

@@ -1,11 +1,12 @@
 /** Lists the connections, publishers and consumers of the stream protocol, with the columns of rabbitmq-streams. */
 
 import type { ConnectionFacts, StreamClientFacts, StreamConsumerFacts, StreamPublisherFacts } from '@warren/broker'
-import { ok } from '@warren/kernel'
+import { ITEM_US, ok } from '@warren/kernel'
 import { z } from 'zod'
-import { CONNECTION_COLUMNS, gathered, inTurns } from '../lists/clients.ts'
+import { CONNECTION_COLUMNS, gathered } from '../lists/clients.ts'
 import { type Columns, toRow } from '../lists/columns.ts'
 import { showProcessId } from '../lists/process-id.ts'
+import { inSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, seesUser } from '../registry/action.ts'
 import { VHOSTS } from '../registry/fields.ts'
@@ -76,7 +77,7 @@ export const streamClientsOnNode = defineAction({
   async run(place, { what }) {
     const clients = localStreamClients(place)
     const rowsOf = <Item>(items: readonly Item[], columns: Columns<Item>) =>
-      inTurns(items, (item) => toRow(item, columns, STREAM_CLIENT_COLUMNS[what]))
+      inSlices().map(items, ITEM_US.clientRow, (item) => toRow(item, columns, STREAM_CLIENT_COLUMNS[what]))
     if (what === 'connections') return ok(await rowsOf(clients, CONNECTIONS))
     if (what === 'publishers')
       return ok(

@@ -12,12 +12,11 @@ import {
   SIMPLE_ENTRY_HEADER_BYTES,
   unpackSubBatch,
 } from '@warren/codec'
-import type { LogIndex } from '@warren/kernel'
-import { nextSlice } from '../node/activity.ts'
+import { ITEM_US, type LogIndex } from '@warren/kernel'
+import { inSlices, nextSlice } from '../node/activity.ts'
 
 /** Converting this many bytes of small messages blocks the event loop for a millisecond or two. */
 const BATCH_BYTES = 65_536
-const MESSAGES_PER_TURN = 2_000
 /** A disk read takes far less. The reader is then stopped at damage that has not been repaired yet. */
 const READ_WAIT_MS = 5_000
 const READY = {
@@ -37,10 +36,12 @@ export async function* streamMessages(
   const converter = new MessageToContent()
   const address = { exchange: '', routingKey: stream.record.name, usesAnnotatedAddress: true }
   const writer = new ByteWriter()
+  const slices = inSlices()
   for await (const bytes of batches(stream, from, end)) {
     for (const { offset, timeMs, message } of records(bytes, from, decompress)) {
       if (offset >= end) return
-      if (offset % MESSAGES_PER_TURN === 0) await nextSlice()
+      slices.charge(ITEM_US.streamMessage)
+      if (slices.isUsedUp) await slices.next()
       writer.reset()
       converter.convertEntry(message, 0, message.length, address, writer)
       const content = { source: writer.buffer, contentStart: 0, contentEnd: writer.length }

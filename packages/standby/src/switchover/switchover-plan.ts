@@ -1,6 +1,6 @@
 /** The dry run of a switchover: what it would lose or interrupt, and what prevents it. */
 import { answerPeers, askPeer, jsonObject, NO_PAYLOAD, type RequestType } from '@warren/cluster'
-import { type NodeName, ok, type QueueUid, type VhostName } from '@warren/kernel'
+import { AsyncSlices, ITEM_US, type NodeName, ok, type QueueUid, type VhostName } from '@warren/kernel'
 import {
   type MemberRecord,
   previewSwitchover,
@@ -16,8 +16,6 @@ import type { SwitchoverError } from './switchover-outcome.ts'
 /** Of the queues that every switchover affects, the plan names this many of each kind. It names all other losses. */
 const EXAMPLES_MAX = 20
 const ALL = Number.POSITIVE_INFINITY
-/** Reading this many records takes about one slice. */
-const QUEUES_PER_SLICE = 1_000
 
 export interface QueueSample {
   readonly count: number
@@ -213,12 +211,7 @@ export class SwitchoverPlanner {
 
   async #forEachQueue(visit: (queue: QueueRecord) => void): Promise<void> {
     const { cluster, nextSlice } = this.#options
-    let visited = 0
-    for (const queue of cluster.metadata.queues()) {
-      visit(queue)
-      visited += 1
-      if (visited % QUEUES_PER_SLICE === 0) await nextSlice()
-    }
+    await new AsyncSlices(nextSlice).each(cluster.metadata.queues(), ITEM_US.queueRecord, visit)
   }
 }
 
