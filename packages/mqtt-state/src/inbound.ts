@@ -20,7 +20,7 @@ import {
   withMqttPublishId,
 } from '@warren/codec'
 import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING, MQTT_RETAINED_QUEUE } from '@warren/model'
-import { type ChannelSink, type ConfirmSink, copyContent, type SessionError } from '@warren/session'
+import { type ChannelSink, type ConfirmSink, copyContent, PLAIN_PUBLISH, type SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { withHeaders } from './cluster/node-publisher.ts'
 import type { SessionStore } from './cluster/session-store.ts'
@@ -434,7 +434,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
       source[bits] = (source[bits] as number) | PUBLISH_MANDATORY
     }
     publisher.skipConfirms(packetId === 0)
-    publisher.publish(source, start, bits, end, isMetered)
+    publisher.publish(source, start, bits, end, PLAIN_PUBLISH, isMetered)
     if (this.#channel?.isBusy === true && this.#resumeInput === undefined) this.#holdInput()
   }
 }

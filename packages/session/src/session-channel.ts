@@ -206,7 +206,7 @@ export class OpenChannel {
     })
   }
 
-  /** Creates the vhost's `SCHEDULE_QUEUE`, which `Publisher.isScheduling` needs. */
+  /** Creates the vhost's `SCHEDULE_QUEUE`, which `PublishMode.isScheduling` needs. */
   declareSchedule(done: () => void): void {
     this.#scope.request(() => declareSchedule(this.#scope, done))
   }

@@ -2,6 +2,7 @@
 import { contentBitsOffset, type PlainTable, PUBLISH_MANDATORY, plainToTable } from '@warren/codec'
 import type { Broker } from '../src/broker.ts'
 import type { OpenConnection } from '../src/client-connection.ts'
+import { PLAIN_PUBLISH, type PublishMode } from '../src/publishing/publisher.ts'
 import type { OpenSession } from '../src/session.ts'
 import type { OpenChannel } from '../src/session-channel.ts'
 import { contentOf, type TestContent } from './scripted-queue.ts'
@@ -78,12 +79,17 @@ export class ScriptedClient {
     this.channel.enableConfirms({ confirmed, rejected: (seqNo) => this.#effects.push(`rejected ${seqNo}`) }, () => {})
   }
 
-  publish({ mandatory = false, ...content }: TestContent & { mandatory?: boolean } = {}): void {
+  publish({
+    mandatory = false,
+    mode,
+    ...content
+  }: TestContent & { mandatory?: boolean; mode?: Partial<PublishMode> } = {}): void {
     const source = contentOf(content)
     const bits = contentBitsOffset(source, 0)
     if (mandatory) source[bits] = PUBLISH_MANDATORY
     // A protocol passes a range of its input.
-    this.channel.publisher.publish(Buffer.concat([Buffer.alloc(3), source]), 3, 3 + bits, 3 + source.length)
+    const input = Buffer.concat([Buffer.alloc(3), source])
+    this.channel.publisher.publish(input, 3, 3 + bits, input.length, { ...PLAIN_PUBLISH, ...mode })
   }
 
   /** The consumer tag is `t` unless `spec` has another. */

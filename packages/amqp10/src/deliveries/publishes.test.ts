@@ -1,4 +1,5 @@
 import { ByteWriter, encodeContent } from '@warren/codec'
+import { PLAIN_PUBLISH } from '@warren/session'
 import { expect, test, vi } from 'vitest'
 import { Code } from '../frames/performatives.ts'
 import { Publishes } from './publishes.ts'
@@ -17,7 +18,7 @@ function publishAll(deliveries) {
   const links = deliveries.map(({ id, isSettled = false, isReturned = false }, at) => {
     const link = { deliveryId: id, isSettled, published() {}, confirmed: vi.fn() }
     link.serial = publishes.register(link)
-    publishes.publish(link, content, true, false, undefined)
+    publishes.publish(link, content, true, PLAIN_PUBLISH, undefined)
     if (isReturned) publishes.returned(at + 1)
     publishes.finish()
     return link

@@ -4,7 +4,7 @@
  */
 import type { Value } from '@warren/amqp10-codec'
 import { type ByteWriter, contentBitsOffset, PUBLISH_MANDATORY } from '@warren/codec'
-import { type ConfirmSink, type SessionChannel, type Transaction, Unacked } from '@warren/session'
+import { type ConfirmSink, type PublishMode, type SessionChannel, type Transaction, Unacked } from '@warren/session'
 import type { Failure } from '../frames/errors.ts'
 import type { Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { boolean, Code, described, errorValue, uint } from '../frames/performatives.ts'
@@ -64,7 +64,7 @@ export class Publishes implements ConfirmSink {
     link: PublishingLink,
     content: Pick<ByteWriter, 'buffer' | 'length'>,
     isMandatory: boolean,
-    isScheduled: boolean,
+    mode: PublishMode,
     transaction: Transaction | undefined,
   ): void {
     const { publisher } = this.#channel
@@ -72,9 +72,8 @@ export class Publishes implements ConfirmSink {
     if (isMandatory) content.buffer[bits] = PUBLISH_MANDATORY
     this.#current = link
     publisher.transaction = transaction
-    publisher.isScheduling = isScheduled
     publisher.isOutcomeIgnored = link.isSettled
-    publisher.publish(content.buffer, 0, bits, content.length)
+    publisher.publish(content.buffer, 0, bits, content.length, mode)
     if (!this.#channel.isBusy) this.finish()
   }
 

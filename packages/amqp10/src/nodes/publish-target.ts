@@ -15,7 +15,7 @@ import {
 } from '@warren/amqp10-codec'
 import { ByteWriter, contentBodyOffset, contentHeaderOffset, type FieldTable, longstr } from '@warren/codec'
 import { hasPriorities, JMS_GROUP_HEADER, NAME_BYTES_MAX, SCHEDULE_QUEUE } from '@warren/model'
-import { randomName, type SessionError } from '@warren/session'
+import { PLAIN_PUBLISH, randomName, type SessionError } from '@warren/session'
 import type { LargeBody } from '../deliveries/large-body.ts'
 import { ABSENT } from '../frames/delivery-frames.ts'
 import { failureOf, LinkError } from '../frames/errors.ts'
@@ -125,7 +125,7 @@ class PublishTarget implements MessageTarget {
     const transaction = receiver.transactionId === ABSENT ? undefined : host.transactions.get(receiver.transactionId)
     const isScheduled = options.headers !== undefined
     options.defaultPriority = jmsDestination < 0 ? undefined : JMS_DEFAULT_PRIORITY
-    host.channel.publisher.isGrouping = this.#addGroup(sections, address, jmsDestination >= 0, host)
+    const isGrouping = this.#addGroup(sections, address, jmsDestination >= 0, host)
     // A durable subscription with no-local also excludes what its client publishes while it has no consumer.
     if (address.exchange !== '' && (toTopic || host.connection.hasNoLocal))
       this.#addPublisher(host.connection.containerId)
@@ -137,7 +137,8 @@ class PublishTarget implements MessageTarget {
       !isScheduled &&
       address.form !== undefined &&
       sections.headerField(HeaderField.ttl) < 0
-    host.channel.publisher.isExpired = isExpired
+    const isPlain = !isScheduled && !isGrouping && !isExpired
+    const mode = isPlain ? PLAIN_PUBLISH : { isScheduling: isScheduled, isGrouping, isExpired }
     const isMandatory = needsQueue && !isExpired
     const isRelayedToQueue = jmsKind === 0 || (this.#address === undefined && address.form === 'queue')
     const isQueueMissing = isRelayedToQueue && address.isDeclared && !host.channel.findQueue(options.routingKey)
@@ -154,9 +155,9 @@ class PublishTarget implements MessageTarget {
         receiver,
         queue,
         isScheduleMissing,
-        host.publishes.publish.bind(host.publishes, receiver, content, isMandatory, isScheduled, transaction),
+        host.publishes.publish.bind(host.publishes, receiver, content, isMandatory, mode, transaction),
       )
-    } else host.publishes.publish(receiver, content, isMandatory, isScheduled, transaction)
+    } else host.publishes.publish(receiver, content, isMandatory, mode, transaction)
   }
 
   tick(link: Link): void {

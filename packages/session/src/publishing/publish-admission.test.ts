@@ -118,9 +118,9 @@ describe('scheduled messages', () => {
     const { node, client, channel } = openScripted()
     channel.declareSchedule(() => {})
     node.run()
-    channel.publisher.isScheduling = true
 
     client.publish({
+      mode: { isScheduling: true },
       exchange,
       routingKey: 'nowhere',
       mandatory,
@@ -132,10 +132,9 @@ describe('scheduled messages', () => {
   })
 
   test('one is refused if the schedule queue is missing', () => {
-    const { node, client, channel } = openScripted()
-    channel.publisher.isScheduling = true
+    const { node, client } = openScripted()
 
-    client.publish({ headers: { 'x-deliver-at': node.time.wallMs() + 1_000 } })
+    client.publish({ mode: { isScheduling: true }, headers: { 'x-deliver-at': node.time.wallMs() + 1_000 } })
 
     expect(node.run().at(-1)).toMatchObject({ kind: 'notFound', name: SCHEDULE_QUEUE })
   })
@@ -153,10 +152,9 @@ describe('scheduled messages', () => {
 })
 
 test('a stream stores a message that has expired on arrival', () => {
-  const { node, client, channel } = openScripted(STREAM)
-  channel.publisher.isExpired = true
+  const { node, client } = openScripted(STREAM)
 
-  client.publish({ properties: { expiration: '0' } })
+  client.publish({ mode: { isExpired: true }, properties: { expiration: '0' } })
 
   expect(node.run()).toEqual(['published to q'])
 })
@@ -260,10 +258,9 @@ test('a message whose properties do not change is passed to its queues without a
 })
 
 test('a queue that retains dropped messages gets one that has expired on arrival', () => {
-  const { node, client, channel } = openScripted({ 'x-retain-dropped': 5 })
-  channel.publisher.isExpired = true
+  const { node, client } = openScripted({ 'x-retain-dropped': 5 })
 
-  client.publish({ properties: { expiration: '0' } })
+  client.publish({ mode: { isExpired: true }, properties: { expiration: '0' } })
 
   expect(node.run()).toEqual(['published to q'])
 })

@@ -187,8 +187,7 @@ test('a scheduled message that no queue would take is returned at once', () => {
   const { node, client, channel } = openScripted()
   channel.declareSchedule(() => {})
   node.run()
-  channel.publisher.isScheduling = true
   for (const routingKey of ['q', 'nowhere'])
-    client.publish({ routingKey, mandatory: true, headers: { 'x-deliver-at': 1 } })
+    client.publish({ mode: { isScheduling: true }, routingKey, mandatory: true, headers: { 'x-deliver-at': 1 } })
   expect(node.run()).toEqual(['published to amq.delayed.warren.scheduled', 'barrier', 'returned 0'])
 })

@@ -49,13 +49,19 @@ const DEFERRED_BYTES_MAX = 262_144
 /** Much longer than a proposal takes to time out, so that a publisher does not spend its time waiting for failures. */
 const GROUPS_PAUSE_MS = 30_000
 
+/** The ActiveMQ features that STOMP and AMQP 1.0 can request for one message. */
+export interface PublishMode {
+  /** The message waits until the time in its header `x-deliver-at`. See `SessionChannel.declareSchedule`. */
+  readonly isScheduling: boolean
+  /** The message has the header `JMSXGroupID`. Its queues get message groups first (ACTIVEMQ-3). */
+  readonly isGrouping: boolean
+  /** The message has a TTL of 0, and has already expired. Only queues that dead-letter or retain it get it. */
+  readonly isExpired: boolean
+}
+
+export const PLAIN_PUBLISH: PublishMode = { isScheduling: false, isGrouping: false, isExpired: false }
+
 export interface Publisher {
-  /** While set, a message waits until the time in its header `x-deliver-at`. See `SessionChannel.declareSchedule`. */
-  isScheduling: boolean
-  /** Set for a message with the header `JMSXGroupID`. Its queues get message groups first (ACTIVEMQ-3). */
-  isGrouping: boolean
-  /** Set for a message with a TTL of 0 that has already expired. Only queues that dead-letter or retain it get it. */
-  isExpired: boolean
   /** Whether the configured message interceptors run. MQTT clears it, because it runs them when a message arrives. */
   isIntercepting: boolean
   /** Of an AMQP 1.0 connection. The header `x-opt-container-id` is removed from a message unless it has this value. */
@@ -73,7 +79,7 @@ export interface Publisher {
    * publish gets no sequence number. An extension is dropped until the cluster has enabled `PROTOCOL_EXTENSIONS`.
    * `isMetered`: the message has already passed the connection's `RateThrottle`.
    */
-  publish(source: Buffer, start: number, bits: number, end: number, isMetered?: boolean): void
+  publish(source: Buffer, start: number, bits: number, end: number, mode?: PublishMode, isMetered?: boolean): void
   /** While set, publishes get neither a sequence number nor a confirm, although confirms are enabled. */
   skipConfirms(isSkipping: boolean): void
   /** The protocol tracks the confirm of the next publish, but its client has not asked for the outcome. */
@@ -88,10 +94,7 @@ export class ChannelPublisher implements Publisher {
   returned = 0
   /** Messages that no available queue accepted, without the client being notified. */
   dropped = 0
-  isScheduling = false
   isOutcomeIgnored = false
-  isGrouping = false
-  isExpired = false
   isConfirmBlocked = false
   isIntercepting: boolean
   containerId: string | undefined = undefined
@@ -113,6 +116,8 @@ export class ChannelPublisher implements Publisher {
   readonly #tally = new ExchangeTally()
   /** The difference to the route's number of queues, summed over messages that were routed by their headers. */
   #routedCorrection = 0
+  /** The mode of the current message, including its retries. The channel takes no other message meanwhile. */
+  #mode = PLAIN_PUBLISH
   /** The current message has passed the rate limits, so a retry does not count again. */
   #isMetered = false
   /** True while a message is retried after a read barrier. */
@@ -199,7 +204,8 @@ export class ChannelPublisher implements Publisher {
     return bytes <= max
   }
 
-  publish(source: Buffer, start: number, bits: number, end: number, isMetered = false): void {
+  publish(source: Buffer, start: number, bits: number, end: number, mode = PLAIN_PUBLISH, isMetered = false): void {
+    this.#mode = mode
     this.#isMetered = isMetered
     const stamped = this.isIntercepting ? this.#intercept(source, start, end) : undefined
     if (stamped === undefined) this.#publishInTurn(source, start, bits, end)
@@ -303,8 +309,8 @@ export class ChannelPublisher implements Publisher {
     }
     const isReply = route.isReply || message.replyNames.length > 0
     if (message.targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
-    const targets = this.isExpired ? message.targets.filter(keepsExpired) : message.targets
-    const isGrouping = this.isGrouping && this.#scope.broker.clock.nowMs() >= this.#groupsPausedUntilMs
+    const targets = this.#mode.isExpired ? message.targets.filter(keepsExpired) : message.targets
+    const isGrouping = this.#mode.isGrouping && this.#scope.broker.clock.nowMs() >= this.#groupsPausedUntilMs
     const ungrouped = isGrouping ? findUngrouped(this.#scope, route.exchange, targets) : undefined
     if (ungrouped !== undefined) {
       this.#retryWithGroups(ungrouped, source, start, end)
@@ -313,7 +319,7 @@ export class ChannelPublisher implements Publisher {
     this.#routedCorrection += targets.length - route.targets.length
     // A topic may have subscribers by the time that the message is due.
     const mayBeRoutedLater = route.exchange !== '' && ((source[bits] as number) & PUBLISH_MANDATORY) === 0
-    const isScheduled = this.isScheduling && (targets.length > 0 || mayBeRoutedLater)
+    const isScheduled = this.#mode.isScheduling && (targets.length > 0 || mayBeRoutedLater)
     const deferred = isScheduled ? scheduled(this.#scope, message) : undefined
     const { trace, delayMs } = deferred ?? message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)

@@ -9,8 +9,8 @@ describe('a message with a JMS group (ACTIVEMQ-3)', () => {
     const name = declaration.name ?? 'q'
     const { record } = node.declare(name, table, declaration)
     const client = node.open()
-    client.channel.publisher.isGrouping = true
-    const publish = (exchange = '') => client.publish({ exchange, routingKey: name, headers: { JMSXGroupID: 'g' } })
+    const publish = (exchange = '') =>
+      client.publish({ mode: { isGrouping: true }, exchange, routingKey: name, headers: { JMSXGroupID: 'g' } })
     return { node, publish, record, deletion: { kind: 'deleteQueue', vhost: '/', name, uid: record.uid } }
   }
 

@@ -10,6 +10,8 @@ import {
   type ChannelSink,
   type CreateChannel,
   type Lease,
+  PLAIN_PUBLISH,
+  type PublishMode,
   SCHEDULE_QUEUE,
   type Session,
   type SessionChannel,
@@ -18,14 +20,7 @@ import {
   toAmqpError,
 } from '@warren/session'
 import { booleanHeader, type Frame, quoted, requiredHeader, StompError } from '../frames/frame.ts'
-import {
-  type ActiveMqOptions,
-  activeMqOptions,
-  applyOptions,
-  PLAIN_PUBLISH,
-  type PublishMode,
-  withPublisher,
-} from '../messages/activemq-message.ts'
+import { type ActiveMqOptions, activeMqOptions, applyOptions, withPublisher } from '../messages/activemq-message.ts'
 import {
   ambiguousTopic,
   type Destination,
@@ -333,11 +328,8 @@ export class StompSession implements ChannelSink {
 
   #publish(content: Buffer, length: number, mode: PublishMode): void {
     const { publisher } = this.#channel
-    publisher.isScheduling = mode.isScheduling
-    publisher.isGrouping = mode.isGrouping
-    publisher.isExpired = mode.isExpired
     publisher.isOutcomeIgnored = this.receiptId === undefined
-    publisher.publish(content, 0, contentBitsOffset(content, 0), length)
+    publisher.publish(content, 0, contentBitsOffset(content, 0), length, mode)
   }
 
   #outcomeOf({ command, headers }: Frame): SettleOutcome {

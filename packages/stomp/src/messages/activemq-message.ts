@@ -1,6 +1,6 @@
 /** ActiveMQ's headers of a SEND frame: scheduled delivery, expiry and message groups. */
 import { type BasicProperties, longstr } from '@warren/codec'
-import { JMS_GROUP_HEADER, PUBLISHER_HEADER } from '@warren/session'
+import { JMS_GROUP_HEADER, PUBLISHER_HEADER, type PublishMode } from '@warren/session'
 import { type Headers, integerHeader, parseInteger, quoted, StompError } from '../frames/frame.ts'
 
 const DELAY = 'AMQ_SCHEDULED_DELAY'
@@ -18,15 +18,6 @@ export interface ActiveMqOptions {
   readonly expiresAtMs: number | undefined
   readonly isGrouped: boolean
 }
-
-/** The settings of the session's `Publisher` for one message. */
-export interface PublishMode {
-  readonly isScheduling: boolean
-  readonly isGrouping: boolean
-  readonly isExpired: boolean
-}
-
-export const PLAIN_PUBLISH: PublishMode = { isScheduling: false, isGrouping: false, isExpired: false }
 
 /** Hot path. Undefined if the frame has none of these headers. Throws for a header that Warren cannot honour. */
 export function activeMqOptions(headers: Headers): ActiveMqOptions | undefined {
