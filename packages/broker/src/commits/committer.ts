@@ -310,9 +310,11 @@ export class Committer {
   ): void {
     const { messageLog } = this.#directory
     const holds = withheld.map((queue) => queue.withholdFrom(queue.nextIndex))
+    let written: { readonly sequence: number; readonly lastIndexes: readonly number[] } | undefined
     const ended = (isSafe: boolean): void => {
+      const { sequence, lastIndexes } = present(written, 'the outcome waits for piece 1, which follows the block')
       // A commit of transient messages can end before earlier commits are synced.
-      const isLogSynced = isSafe && messageLog.durableSequence >= appended
+      const isLogSynced = isSafe && messageLog.durableSequence >= sequence
       if (isLogSynced) for (const [at, queue] of withheld.entries()) queue.safeUpTo(lastIndexes[at] ?? 0)
       for (const hold of holds) hold.release()
       done(isSafe ? COMMITTED : UNCONFIRMED)
@@ -325,10 +327,9 @@ export class Committer {
     const published = messageLog.appendedSequence
     for (const [queue, { acks }] of sources) queue.acknowledge(acks)
     messageLog.endGroup()
-    const appended = messageLog.appendedSequence
-    const lastIndexes = withheld.map(({ lastIndex }) => lastIndex)
+    written = { sequence: messageLog.appendedSequence, lastIndexes: withheld.map(({ lastIndex }) => lastIndex) }
 
-    const awaitsLog = appended > published && !messageLog.isDiskFull
+    const awaitsLog = written.sequence > published && !messageLog.isDiskFull
     pieces.expect(1, awaitsLog ? 1 : 0)
     if (awaitsLog) this.#awaitSettlements(() => pieces.partDone(1))
   }
