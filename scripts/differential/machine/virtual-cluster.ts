@@ -117,7 +117,7 @@ export class VirtualCluster {
           const rows = new ListenerTable(config, new Map()).rows(config.pluginListeners.filter(isPlain))
           const preLoginLimiter = new PreLoginLimiter(config.preLoginLimits)
           const shared = { broker, fence: present(fence), log: SILENT_LOG, preLoginLimiter, proxyTimeoutMs: undefined }
-          const listeners = new ClientListeners(rows, shared)
+          const listeners = new ClientListeners(rows, { ...shared, heldCloses: { count: 0 } })
           closeListeners = () => listeners.close('stopped')
           if (this.#hasAlarm) broker.setAlarm('disk', true)
           void listeners.open()

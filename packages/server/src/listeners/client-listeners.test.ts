@@ -20,6 +20,7 @@ const RECEPTION = {
   fence: {} as Fence,
   log: SILENT_LOG,
   proxyTimeoutMs: undefined,
+  heldCloses: { count: 0 },
   preLoginLimiter: new PreLoginLimiter({ inAll: 100, perAddress: 100 }),
 }
 let clientListeners: ClientListeners | undefined

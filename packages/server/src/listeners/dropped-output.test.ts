@@ -38,7 +38,7 @@ async function connect(cluster: BrokerCluster) {
       socket.destroyed = true
     },
   }
-  const transport = new SocketTransport(socket, fence, FACTS, () => {})
+  const transport = new SocketTransport(socket, { fence, heldCloses: { count: 0 } }, FACTS, () => {})
   const connection = streamProtocol(DEFAULT_STREAM_PROTOCOL_CONFIG).accept(transport, cluster.node().broker)
   const client = new StreamClient({
     write: (bytes) => connection.receive(bytes, bytes.length),

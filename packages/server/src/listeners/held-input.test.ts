@@ -89,6 +89,7 @@ async function listenBehindFence(layer: string, { logsIn = true } = {}) {
       broker: { turn: { scheduler }, memory: { shares: { input: { bytes: 0, limitBytes: 1 } } } },
       fence,
       log,
+      heldCloses: { count: 0 },
       preLoginLimiter: new PreLoginLimiter({ inAll: 1, perAddress: 1 }),
     },
   )
@@ -109,7 +110,7 @@ async function closeWithHeldInput(layer: string, options = {}) {
 }
 
 test('a socket that has failed does not wait for its held input', () => {
-  const transport = new SocketTransport({ pause: () => {} }, {}, {}, () => {})
+  const transport = new SocketTransport({ pause: () => {} }, { heldCloses: { count: 0 } }, {}, () => {})
   const report = vi.fn()
   transport.loggedIn()
   transport.holdReading()
@@ -118,7 +119,12 @@ test('a socket that has failed does not wait for its held input', () => {
 })
 
 test('a connection that the node has ended does not wait for its held input', () => {
-  const transport = new SocketTransport({ pause: () => {}, end: () => {} }, {}, {}, () => {})
+  const transport = new SocketTransport(
+    { pause: () => {}, end: () => {} },
+    { fence: {}, heldCloses: { count: 0 } },
+    {},
+    () => {},
+  )
   const report = vi.fn()
   transport.loggedIn()
   transport.holdReading()
@@ -128,7 +134,12 @@ test('a connection that the node has ended does not wait for its held input', ()
 })
 
 test('the close of a paused TLS socket is reported when reading resumes', async () => {
-  const transport = new SocketTransport({ pause: () => {}, destroyed: true }, {}, { tls: {} }, () => {})
+  const transport = new SocketTransport(
+    { pause: () => {}, destroyed: true },
+    { heldCloses: { count: 0 } },
+    { tls: {} },
+    () => {},
+  )
   const report = vi.fn()
   transport.loggedIn()
   transport.pauseReading()

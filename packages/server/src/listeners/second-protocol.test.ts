@@ -106,7 +106,7 @@ async function start(proxyTimeoutMs?: number) {
       { ...row, protocol: HELLO },
       { ...row, protocol: HELLO, tls },
     ],
-    { broker, fence, log: SILENT_LOG, preLoginLimiter, proxyTimeoutMs },
+    { broker, fence, heldCloses: { count: 0 }, log: SILENT_LOG, preLoginLimiter, proxyTimeoutMs },
   )
   await listeners.open()
   onTestFinished(() => {

@@ -15,7 +15,7 @@ function openRecorded(fence) {
     },
     end: () => events.push('end'),
   }
-  return { events, unsent, transport: new SocketTransport(socket, fence, {}, () => {}) }
+  return { events, unsent, transport: new SocketTransport(socket, { fence, heldCloses: { count: 0 } }, {}, () => {}) }
 }
 
 test('a socket gets a large message a few MiB at a time, and later output and the end follow it', async () => {
@@ -58,7 +58,7 @@ async function openPair() {
     server.close()
   })
   const fence = { isShut: false }
-  const transport = new SocketTransport(socket, fence, {}, () => {})
+  const transport = new SocketTransport(socket, { fence, heldCloses: { count: 0 } }, {}, () => {})
   transport.descriptor = socket._handle.fd
   return { client, fence, transport }
 }
@@ -94,10 +94,11 @@ test('reading continues only when the fence has released every chunk of the conn
 })
 
 test('only a limited number of paused TLS sockets delay the report of their close', () => {
+  const shared = { heldCloses: { count: 0 } }
   const closeMany = () => {
     let reported = 0
     const transports = Array.from({ length: 200 }, () => {
-      const transport = new SocketTransport({ pause: () => {}, destroyed: true }, {}, { tls: {} }, () => {})
+      const transport = new SocketTransport({ pause: () => {}, destroyed: true }, shared, { tls: {} }, () => {})
       transport.loggedIn()
       transport.pauseReading()
       transport.socketClosed(undefined, () => {

@@ -25,9 +25,14 @@ interface ClientSocket {
   destroy(): unknown
 }
 
+/** The state that the transports of all of a node's listeners share. */
+export interface TransportDependencies {
+  readonly fence: Fence
+  /** The closed sockets whose close has not been reported to the protocol yet. */
+  readonly heldCloses: { count: number }
+}
+
 export class SocketTransport implements Transport {
-  /** Of all listeners in this process. */
-  static #heldCloseCount = 0
   readonly facts: TransportFacts
   readonly loggedIn: () => void
   httpCredentials: Credentials | undefined = undefined
@@ -39,6 +44,7 @@ export class SocketTransport implements Transport {
   reset: (() => void) | undefined = undefined
   readonly #socket: ClientSocket
   readonly #fence: Fence
+  readonly #heldCloses: TransportDependencies['heldCloses']
   /** Paused by the broker. The fence pauses the socket independently. */
   #isPaused = false
   #heldChunkCount = 0
@@ -52,9 +58,10 @@ export class SocketTransport implements Transport {
   #deferred: (() => void)[] | undefined = undefined
 
   /** `loggedIn` is called when the client has opened a session. */
-  constructor(socket: ClientSocket, fence: Fence, facts: TransportFacts, loggedIn: () => void) {
+  constructor(socket: ClientSocket, dependencies: TransportDependencies, facts: TransportFacts, loggedIn: () => void) {
     this.#socket = socket
-    this.#fence = fence
+    this.#fence = dependencies.fence
+    this.#heldCloses = dependencies.heldCloses
     this.facts = facts
     this.loggedIn = () => {
       this.#isLoggedIn = true
@@ -165,7 +172,7 @@ export class SocketTransport implements Transport {
       report()
       return
     }
-    if (this.#heldClose === undefined) SocketTransport.#heldCloseCount += 1
+    if (this.#heldClose === undefined) this.#heldCloses.count += 1
     this.#heldClose = report
   }
 
@@ -173,7 +180,7 @@ export class SocketTransport implements Transport {
   get #delaysClose(): boolean {
     const { tls, isWebSocket } = this.facts
     const isPausedTls = this.#isPaused && tls !== undefined && isWebSocket !== true
-    return this.hasHeldInput || (isPausedTls && SocketTransport.#heldCloseCount < HELD_CLOSES_MAX)
+    return this.hasHeldInput || (isPausedTls && this.#heldCloses.count < HELD_CLOSES_MAX)
   }
 
   /** Like a socket's own event, the report never comes during a call from the protocol. */
@@ -181,7 +188,7 @@ export class SocketTransport implements Transport {
     const report = this.#heldClose
     if (report === undefined) return
     this.#heldClose = undefined
-    SocketTransport.#heldCloseCount -= 1
+    this.#heldCloses.count -= 1
     setImmediate(report)
   }
 

@@ -7,7 +7,6 @@ import type { Log } from '@warren/kernel'
 import type { ListenerSnapshot } from '@warren/operations'
 import { acceptedSocket, RepeatedLines } from '@warren/platform'
 import type { Broker, Protocol, ProtocolConnection } from '@warren/session'
-import type { Fence } from '../lifecycle/fence.ts'
 import { HeaderSwitch } from './header-switch.ts'
 import type { HostNames } from './options/host-names.ts'
 import { acceptedBytesOf, enforceSendTimeout } from './options/send-timeout.ts'
@@ -17,7 +16,7 @@ import { takeProxyHeader } from './proxy-reader.ts'
 import { resetSocket } from './reset-socket.ts'
 import { decryptInto, readingInto } from './shared-read-buffer.ts'
 import { encryptInSlices } from './sliced-encryption.ts'
-import { SocketTransport } from './socket-transport.ts'
+import { SocketTransport, type TransportDependencies } from './socket-transport.ts'
 import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
 import { readBeforeFailure } from './unread-input.ts'
 import type { WebSocketAcceptor, WebSocketOptions } from './web-socket/web-socket-acceptor.ts'
@@ -28,10 +27,9 @@ const BACKLOG = 65_535
 const NO_BYTES = Buffer.alloc(0)
 
 /** The dependencies that the listeners of all protocols share. */
-export interface ListenerDependencies {
+export interface ListenerDependencies extends TransportDependencies {
   readonly broker: Broker
   readonly log: Log
-  readonly fence: Fence
   readonly preLoginLimiter: PreLoginLimiter
   /** Absent without `reverse_dns_lookups`. */
   readonly hostNames?: HostNames | undefined
@@ -283,7 +281,7 @@ export class TcpListener {
     socket.on('error', (error) => {
       failure = error
     })
-    const transport = new SocketTransport(socket, this.#dependencies.fence, this.#facts(endpoints, tls), () => {
+    const transport = new SocketTransport(socket, this.#dependencies, this.#facts(endpoints, tls), () => {
       settled()
       if (this.spec.resets === true && tcp !== undefined) transport.reset = () => resetSocket(socket, tcp)
     })
@@ -298,7 +296,7 @@ export class TcpListener {
       refused: (reason) => this.#refusals.warn('connection refused', peer, reason),
       upgraded: (stream, { credentials, isRelayed }) => {
         const client: Client = { connection: undefined, transport: undefined }
-        const transport = new SocketTransport(stream, this.#dependencies.fence, this.#facts(endpoints, tls), () => {
+        const transport = new SocketTransport(stream, this.#dependencies, this.#facts(endpoints, tls), () => {
           settled()
           stream.loggedIn()
         })
