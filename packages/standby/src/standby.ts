@@ -67,11 +67,13 @@ export class Standby {
   private constructor(options: StandbyOptions, stored: StoredLag | undefined) {
     const { cluster, clients, disk, isStandby } = options
     this.#options = options
+
     this.#writer = new LagWriter(disk, options)
     const onAdvanced = (lag: StoredLag): void => {
       if (isStandby) this.#writer.store(lag)
     }
     this.#tracker = new LagTracker({ ...options, stored, onAdvanced })
+
     this.#planner = new SwitchoverPlanner({ ...options, connectionCount: () => clients.connectionCount })
     this.#pause = new ClientPause(clients, options)
     this.#verifier = new CopyVerifier(options)
@@ -82,6 +84,7 @@ export class Standby {
       listenerProblems: () => this.#planner.listenerProblems(),
       isSiteVerified: (begunAt) => this.#verifier.isSiteVerified(begunAt),
     })
+
     this.#responder = new MarkResponder({ ...options, isPaused: () => this.#pause.isPaused })
     this.#restorer = isStandby ? undefined : new QueueRestorer(options)
 
@@ -120,6 +123,7 @@ export class Standby {
     const members = Array.from(metadata.allMembers(), ({ id, name, site, isStandby, role }) => {
       return { id, name, site, isStandby, role, isReachable: cluster.reachable(id) }
     })
+
     return {
       primarySite: primary,
       standbySite: metadata.standbySite,

@@ -18,6 +18,8 @@
  * Work is counted in units, so that the simulator is deterministic. Where the start and the end of a piece of work are
  * known, the time beyond its units is charged too, so that work which nobody has counted is limited all the same.
  */
+
+import { present } from '../assert.ts'
 import type { Clock, Timers } from '../clock.ts'
 import { Fifo } from '../collections/fifo.ts'
 import { FairQueue } from './fair-queue.ts'
@@ -277,6 +279,7 @@ export class Scheduler {
     if (!this.#timer.isRunning) return
     const timedUnits = this.#timer.readUnits(this.units - this.#timedSinceUnits)
     if (this.#timedSinceUnits + timedUnits <= this.units) return
+
     this.#uncountedUnits += this.#timedSinceUnits + timedUnits - this.units
     this.units = this.#timedSinceUnits + timedUnits
     this.#scheduleTurnEnd()
@@ -307,8 +310,14 @@ export class Scheduler {
     this.#timer.stop() // Work that has thrown before its end must not be charged the idle time since.
     this.end()
     this.onTurnEnd?.(this.units)
+
     // The tasks get as much more as the prepaying input, or new input would keep overtaking the clients that wait.
     const taskUnits = (1 + PREPAID_INPUT_PART * Math.min(this.#prepaid, PREPAID_MAX)) * this.sliceUnits
+    this.#resetBudgets()
+    this.#runTasks(taskUnits)
+  }
+
+  #resetBudgets(): void {
     this.#isTurnEndScheduled = false
     this.turn += 1
     this.units = 0
@@ -319,16 +328,21 @@ export class Scheduler {
     this.#inputUnits = 0
     this.#reservedUnits = 0
     this.#postponeCheck()
+  }
 
+  /** SCHEDULER-3. Serves the waiting sources in turn, until they have taken `taskUnits`. */
+  #runTasks(taskUnits: number): void {
     const shareUnits = Math.max(this.sliceUnits, Math.floor(taskUnits / Math.max(1, this.#waiting.size)))
+
     // A source that returns to the queue during this loop waits for the next turn.
     for (let left = this.#waiting.size; left > 0; left -= 1) {
       if (this.units + this.#reservedUnits >= taskUnits || this.#prepaid >= PREPAID_MAX) break // SCHEDULER-1
-      const source = this.#waiting.shift()
-      if (source?.backlog?.isOutrun === true)
+      const source = present(this.#waiting.shift(), 'only this loop takes sources from the queue')
+      if (source.backlog?.isOutrun === true)
         source.backlog.afterwards(() => this.#enqueue(source)) // SCHEDULER-4
-      else if (source !== undefined) this.#serve(source, this.#unitsFor(source, shareUnits))
+      else this.#serve(source, this.#unitsFor(source, shareUnits))
     }
+
     if (this.#waiting.size > 0) this.#scheduleTurnEnd()
   }
 
@@ -343,7 +357,7 @@ export class Scheduler {
 
   /** Runs the source's present tasks until they have taken `units`. */
   #serve(source: WorkSource, units: number): void {
-    const tasks = source.tasks ?? new Fifo()
+    const tasks = present(source.tasks, 'SCHEDULER-3: a source waits only once, and only while it has tasks')
     this.#served = source
     this.#servedUntilUnits = this.units + units
     this.runAs(source, () => {

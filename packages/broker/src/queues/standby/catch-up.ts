@@ -2,7 +2,7 @@
  * Brings one queue's standby replica up to date with the start of a replication session: open -> have, then the missing
  * messages. It reads a dormant queue as it is, and ends with the last missing message, so it keeps no queue open.
  */
-import { type Clock, type LogIndex, type Position, type Scheduler, WORK } from '@warren/kernel'
+import { assert, type Clock, type LogIndex, type Position, type Scheduler, WORK } from '@warren/kernel'
 import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { IndexRuns, MirrorProgress, readProducerNote } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
@@ -74,6 +74,7 @@ export class CatchUp {
    * `outdated` if the queue has fallen asleep since the first slice.
    */
   open(lane: MirrorLane): number | 'outdated' {
+    assert(this.phase === 'opening', 'QUEUEFEED-3: a queue that falls behind again gets a new session')
     const queue = this.#handle?.queue
     const notesMax = this.#host.requeueNotesMax()
     if (this.#requeues === undefined && queue !== undefined && queue.notes.size > notesMax) {
@@ -94,6 +95,7 @@ export class CatchUp {
 
   /** The standby has reported which of the queue's messages it has. */
   compared(have: IndexRuns): void {
+    assert(this.phase === 'comparing', 'the feed ignores an answer that the session does not await')
     const source = this.#source()
     const stored = source?.storedRuns() ?? NO_RUNS
     const missing = stored.without(have)

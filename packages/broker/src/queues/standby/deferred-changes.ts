@@ -11,7 +11,7 @@
  * DEFER-5 The messages of a commit's part apply at once, and the part's deletion later. So its deferred heads record that
  * the messages were written, or a promotion would write them again. The mark that releases such a head follows them.
  */
-import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import { assert, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
 import { type IndexRuns, SettleRanges } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Mark } from '../../standby/standby-source.ts'
@@ -156,6 +156,7 @@ export class DeferredChanges {
       this.#merge(oldest, next) // DEFER-3
       kept.splice(1, 1)
     }
+    assert(kept.length <= MARKED_BATCHES_MAX, 'DEFER-3: a mark adds one batch, so one merge restores the limit')
     this.#batches.set(from, [...kept, newBatch()])
 
     if (mayRelease) this.#releasingMarkCount += 1

@@ -17,7 +17,7 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import { type LogIndex, type NodeId, type QueueUid, type VhostName, WORK } from '@warren/kernel'
+import { assert, type LogIndex, type NodeId, type QueueUid, type VhostName, WORK } from '@warren/kernel'
 import { type QueueRecord, roleOf, WARREN_0_4 } from '@warren/model'
 import type { RecoveredQueue } from '@warren/storage'
 import type { MemoryRefusal } from '../../../memory-uses.ts'
@@ -214,6 +214,7 @@ export class DormantQueues {
       handle.awake()
       return
     }
+
     handle.record = record
     handle.dormant?.follow(record)
     if (handle.dormant !== undefined) this.#reviewMirrors(handle.dormant)
@@ -237,6 +238,7 @@ export class DormantQueues {
     const handle = this.#handles.get(uid)
     const dormant = handle?.dormant
     if (handle === undefined || dormant === undefined) return
+
     const { messageLog, departureListeners, watchEndings, times, counts } = this.#local
     const isWatched = departureListeners.length > 0 || watchEndings !== undefined
     if (!dormant.isUpToDate || (isWatched && dormant.size > 0)) {
@@ -335,6 +337,7 @@ export class DormantQueues {
   }
 
   #add(handle: LocalHandle, dormant: DormantQueue): void {
+    assert(handle.queue === undefined && handle.dormant === undefined, 'DORMANT-7: a queue is counted in one form only')
     handle.dormant = dormant
     this.#handles.set(handle.uid, handle)
     this.#count(dormant, 1)
@@ -342,6 +345,7 @@ export class DormantQueues {
   }
 
   #remove(handle: LocalHandle, dormant: DormantQueue): void {
+    assert(handle.dormant === dormant, 'DORMANT-7: only a counted queue is subtracted')
     handle.dormant = undefined
     this.#handles.delete(handle.uid)
     this.#count(dormant, -1)

@@ -1,6 +1,6 @@
 /** Moves the state of a queue between its open form, its dormant form, and the form in which the log has recovered it. */
 
-import { type LogIndex, type Position, present } from '@warren/kernel'
+import { assert, type LogIndex, type Position, present } from '@warren/kernel'
 import { admittanceAtLength, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { DeliveryReach, type MessageFeed, ProducerTable, priorityLevels, readProducerNote, slotOf } from '@warren/queue'
 import type { Notes, RecoveredQueue } from '@warren/storage'
@@ -62,6 +62,7 @@ export function fallAsleep(
   suspend: (mirrors: MirrorLeader) => FormerMembers,
 ): DormantQueue {
   const { machine, notes, admission } = queue
+  assert(machine.consumerCount === 0, 'DORMANT-1: a queue with consumers stays open')
   queue.pump.notes.settleWatermark()
 
   const dormant = new DormantQueue(queue.record, queue.lastIndex, dependencies, machine.counts)
@@ -70,6 +71,8 @@ export function fallAsleep(
   dormant.countsFailures = machine.returns.countsFailures
   dormant.idCount = admission.idCount
   dormant.idBytes = notes.idBytes
+
+  // DORMANT-2: the log has the notes of a durable queue.
   if (!queue.isDurable) dormant.keepNotes(new Map(notes.all()))
   queue.forEachStored(0, (index, position, meta) => {
     dormant.add(index, position, meta, present(machine.stored.peek(index)).deadlineMs)

@@ -18,7 +18,7 @@
  * wait, such a queue answers another node only at the end of its visit, and counts in that node's window until then.
  */
 
-import { type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
+import { assert, type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { FlowGate } from '../../../flow-gate.ts'
 import type { Turn } from '../../../turn.ts'
@@ -142,6 +142,7 @@ export class ReplicaVisits {
     for (const sendAnswers of whenEnded ?? []) sendAnswers()
     if (woken === undefined) return
 
+    assert(woken.count > 0, 'VISIT-4: each counted visit ends once')
     this.#wokenCount -= 1
     woken.count -= 1
     if (woken.gate.isShut || this.#due.size > 0) this.#continueSoon()
