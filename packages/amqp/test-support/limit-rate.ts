@@ -1,3 +1,4 @@
+import type { VhostName } from '@warren/kernel'
 import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
 import type { BrokerCluster } from './broker-cluster.ts'
 
@@ -8,5 +9,11 @@ export const SLOW_BATCH_MS = 45_000
 /** Limits the default vhost to a number of messages per second. */
 export async function limitRate(cluster: BrokerCluster, rate = 1): Promise<void> {
   const value = JSON.stringify({ 'max-messages-per-second': rate })
-  await cluster.commit({ kind: 'setParameter', component: VHOST_LIMITS, vhost: '/', name: LIMITS_NAME, value })
+  await cluster.commit({
+    kind: 'setParameter',
+    component: VHOST_LIMITS,
+    vhost: '/' as VhostName,
+    name: LIMITS_NAME,
+    value,
+  })
 }

@@ -1,4 +1,6 @@
 /** An AMQP 0-9-1 client of a broker with a scripted metadata service. */
+
+import { fake } from '@warren/testkit/fakes'
 import { startBroker } from '../../session/test-support/scripted-broker.ts'
 import { AMQP_0_9_1 } from '../src/index.ts'
 import { type LoginOptions, TestClient } from './test-client.ts'
@@ -15,7 +17,7 @@ export async function connectScripted(config = {}) {
     node.run()
     client.read()
   }
-  const client = new TestClient({ quiet }, AMQP_0_9_1.accept(transport, node.broker), transport)
+  const client = new TestClient(fake({ quiet }), AMQP_0_9_1.accept(transport, node.broker), transport)
   return { ...node, client, transport, inputBytes: () => node.broker.memory.shares.input.bytes }
 }
 

@@ -1,19 +1,22 @@
 /** Three nodes, of which c leads the queue `q`, and the stages of a stall as the brokers see them. */
-import { plainToTable } from '@warren/codec'
+import { type PlainTable, plainToTable } from '@warren/codec'
+import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import type { Command } from '@warren/model'
+import { fake } from '@warren/testkit/fakes'
 import { BrokerCluster } from './broker-cluster.ts'
 import { consumeOf, type LoginOptions, type TestClient } from './test-client.ts'
 
-const NODES = ['a', 'b', 'c']
+const NODES = ['a', 'b', 'c'] as NodeId[]
 
-export async function openStalling({ table = {}, ...facts }: Record<string, unknown> = {}) {
+export async function openStalling({ table = {}, ...facts }: { table?: PlainTable } = {}) {
   const cluster = await BrokerCluster.open(NODES)
   const flags = { durable: true, exclusive: false, autoDelete: false, serverNamed: false }
   const queue = { vhost: '/', name: 'q', ...flags, arguments: plainToTable(table), leader: 'c', mirrors: [] }
-  await cluster.commit({ kind: 'declareQueue', ...queue, ...facts })
+  await cluster.commit(fake<Command>({ kind: 'declareQueue', ...queue, ...facts }))
 
   const peersOf = (node: string) => NODES.filter((peer) => peer !== node)
   const declare = (kind: 'nodeUnreachable' | 'nodeReturned' | 'nodeDown', node: string) =>
-    cluster.commit({ kind, node, incarnation: 1, returns: 0 })
+    cluster.commit(fake<Command>({ kind, node, incarnation: 1, returns: 0 }))
   const client = async (node: string, login?: LoginOptions): Promise<TestClient> => {
     const opened = await cluster.open(node, login)
     await opened.channel(1)
@@ -23,7 +26,7 @@ export async function openStalling({ table = {}, ...facts }: Record<string, unkn
     cluster,
     declare,
     client,
-    hasQueue: () => cluster.node('b').metadata.metadata.queue('/', 'q') !== undefined,
+    hasQueue: () => cluster.node('b').metadata.metadata.queue('/' as VhostName, 'q' as QueueName) !== undefined,
     async consumer(node: string, options: Parameters<typeof consumeOf>[2] = {}, login?: LoginOptions) {
       const opened = await client(node, login)
       await opened.call(1, consumeOf('q', 't', options))
@@ -34,12 +37,12 @@ export async function openStalling({ table = {}, ...facts }: Record<string, unkn
       publisher.publish(1, 'q', body)
       await cluster.quiet()
     },
-    async stall(node: string) {
+    async stall(node: NodeId) {
       for (const peer of peersOf(node)) cluster.network.break(node, peer)
       await cluster.pass(1000)
       await declare('nodeUnreachable', node)
     },
-    async resume(node: string) {
+    async resume(node: NodeId) {
       for (const peer of peersOf(node)) cluster.network.connect(node, peer)
       await cluster.pass(500)
       await declare('nodeReturned', node)

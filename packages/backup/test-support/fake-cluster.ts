@@ -1,7 +1,7 @@
 // The cluster as a backup or a restore sees it. The test scripts the answers of the nodes.
 import { crc32 } from 'node:zlib'
 import { ONLINE_BACKUP, PROTOCOL_EXTENSIONS } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
+import { fake, ManualTime } from '@warren/testkit/fakes'
 import type { BackupService } from '../src/index.ts'
 
 export function answered(value: unknown) {
@@ -68,6 +68,6 @@ export class FakeCluster {
       return this.answers[kind]?.(question, node) ?? answered(true)
     }
     const dependencies = { nodeId: 'a', metadata, broker: this.broker, clock: this.time, timers: this.time }
-    return { dependencies, ask } as unknown as BackupService
+    return fake<BackupService>({ dependencies, ask })
   }
 }

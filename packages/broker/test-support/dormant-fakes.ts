@@ -1,5 +1,7 @@
 /** The services of a node for tests of one `DormantQueue`, without a cluster. */
 
+import type { Fake } from '@warren/testkit/fakes'
+import type { DormantDependencies } from '../src/queues/local/dormant-queue.ts'
 import type { Note } from '../src/queues/notes/note-kinds.ts'
 import { NodeCounts } from '../src/statistics/node-counts.ts'
 import { NotedQueue } from './queue-fakes.ts'
@@ -9,13 +11,13 @@ export function dormantServices() {
   const logged = new NotedQueue()
   const deadlines = new Map<number, number>()
   const standbyNotes: Note[] = []
-  return {
-    logged,
-    deadlines,
-    standbyNotes,
+  const services = {
     messageLog: {
       notesOf: () => logged.notes,
-      appendNote: (_uid: number, _epoch: number, _index: number, key: string, text: string) => logged.note(key, text),
+      appendNote: (_uid: number, _epoch: number, _index: number, key: string, text: string) => {
+        logged.note(key, text)
+        return 0
+      },
       countFor() {},
     },
     turn: { logLater() {} },
@@ -28,5 +30,6 @@ export function dormantServices() {
     extensionHook: { discards: () => false },
     deduplicating: { isOn: false },
     isStored: () => true,
-  }
+  } satisfies Fake<DormantDependencies>
+  return { logged, deadlines, standbyNotes, ...services }
 }

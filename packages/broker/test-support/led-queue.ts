@@ -38,7 +38,7 @@ export async function ledQueue({ mirrors = [], ...declaration }: Declaration = {
     },
     subscribe(credit: number, wishes?: Parameters<typeof consume>[2]): TestSink {
       const sink = new TestSink(credit)
-      consume(queue, sink, wishes)
+      consume(queue.handle, sink, wishes)
       return sink
     },
     async pass(ms: number): Promise<void> {

@@ -62,7 +62,7 @@ export class QueueCluster extends SteppedCluster {
     dormantAfterMs = NEVER_DORMANT,
   ): Promise<QueueCluster> {
     const config = { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: 1_000_000, dormantAfterMs }
-    const cluster = new QueueCluster({ messageLog, broker: () => ({ extensions: [], config }) })
+    const cluster = new QueueCluster({ ...(messageLog && { messageLog }), broker: () => ({ extensions: [], config }) })
     await cluster.form(names)
     return cluster
   }

@@ -2,7 +2,7 @@
 import type { LogIndex, NodeId } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
+import { fake, ManualTime } from '@warren/testkit/fakes'
 import type { Note } from '../src/queues/notes/note-kinds.ts'
 import { readReceived } from '../src/queues/notes/standby-notes.ts'
 import { StandbyReplicas } from '../src/queues/standby/standby-replicas.ts'
@@ -93,16 +93,18 @@ export class StandbyMember {
     }
     const replicas = { awake, sleep, findOpen: () => (this.isDormant ? undefined : this.replica) }
 
-    this.replicas = new StandbyReplicas({
-      nodeId: C,
-      metadata: { metadata: this.metadata, isStored: () => this.isMetadataStored },
-      messageLog: this.messageLog,
-      turn: this.turn,
-      clock: this.time,
-      dormantAfterMs,
-      openLane: () => this.lane,
-      registry: () => ({ hold: awake, replicas }),
-    } as never)
+    this.replicas = new StandbyReplicas(
+      fake({
+        nodeId: C,
+        metadata: { metadata: this.metadata, isStored: () => this.isMetadataStored },
+        messageLog: this.messageLog,
+        turn: this.turn,
+        clock: this.time,
+        dormantAfterMs,
+        openLane: () => this.lane,
+        registry: () => ({ hold: awake, replicas }),
+      }),
+    )
     this.replicas.capacity.resources = () => ({ ...this.resources })
     this.replicas.reconcile()
   }

@@ -33,6 +33,7 @@ import {
 import { type AppControl, Jobs, LastSizes, type LeaderStatistics, TakenMessages } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import type { CarriedReport, ShovelStatus } from '@warren/shovel'
+import { fake } from '@warren/testkit/fakes'
 import { BACKGROUND_TIMERS } from '../../platform/src/node-clock.ts'
 
 export const NAMES = { a: 'rabbit@a' as NodeName, b: 'rabbit@b' as NodeName }
@@ -120,7 +121,9 @@ export class FakeApp implements AppControl {
     return fail({ kind: 'unknownUser', user: '' })
   }
   readonly servingBroker = undefined
-  readonly streams = { listStreamClients: () => [] }
+  readonly streams = fake<AppControl['streams']>({ listStreamClients: () => [] })
+  readonly memory = fake<AppControl['memory']>({})
+  readonly dialer = fake<AppControl['dialer']>({})
   totals(): ReturnType<AppControl['totals']> {
     throw new Error('not asked by control commands')
   }
@@ -157,7 +160,7 @@ export class FakeApp implements AppControl {
   isStandby = false
   hasStandbyVoters = false
   /** A test of a standby site replaces it. */
-  standby = { status: () => ({ alarms: [] }) } as AppControl['standby']
+  standby = fake<AppControl['standby']>({ status: () => ({ alarms: [] }) })
   sitesChangedAtMs = 0
   readonly savedMessages = { list: noneSaved, republish: noneSaved, discard: noneSaved, keptCount: () => 0 }
   isSuspended = false
@@ -184,7 +187,7 @@ export class FakeApp implements AppControl {
 
   observedQueue(uid: QueueUid): ObservedQueue {
     const consumers = this.unconsumed.has(this.metadata.queueByUid(uid)?.name ?? '') ? 0 : 1
-    return { numbers: () => ({ consumers }) } as unknown as ObservedQueue
+    return fake<ObservedQueue>({ numbers: () => ({ consumers }) })
   }
   leaderQueue(uid: QueueUid): LeaderQueue {
     const record = (action: string) => (): number => {
@@ -195,10 +198,10 @@ export class FakeApp implements AppControl {
       const queue = this.metadata.queueByUid(uid)
       if (queue !== undefined) this.handOvers.push({ name: queue.name, leader: queue.leader })
     }
-    return {
+    return fake<LeaderQueue>({
       mirrors: { sync: record('sync'), cancelSync: record('cancel') },
       prepareHandOver,
-    } as unknown as LeaderQueue
+    })
   }
   ledQueue(): undefined {}
   vhostAlarms(): readonly never[] {

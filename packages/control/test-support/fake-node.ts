@@ -56,6 +56,9 @@ export class FakeNode implements NodeControl {
   app(): AppControl | undefined {
     return this.appState === 'running' || this.appState === 'paused' ? this.running : undefined
   }
+  promoteSite(): ReturnType<NodeControl['promoteSite']> {
+    throw new Error('a test of a promotion replaces this method')
+  }
   async startApp(): Promise<Result<void, StartRefusal>> {
     this.calls.push('startApp')
     await this.starts

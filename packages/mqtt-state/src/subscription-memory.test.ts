@@ -12,7 +12,7 @@ test.each([
   ["admits the vhost's unused reserve", 100, undefined, undefined],
   ['refuses more for a persistent session', 101, undefined, 'memoryLimit'],
 ])('a full share %s', (_, bytes, heldBytes, refusal) => {
-  const account = Object.assign(new FakeAccount(), { freeBytes: 0, vhost: { unusedReserveBytes: () => 100 } })
+  const account = Object.assign(new FakeAccount(), { spareBytes: 0, vhost: { unusedReserveBytes: () => 100 } })
 
   expect(new SubscriptionMemory({ account }).check('/', bytes, heldBytes)?.kind).toBe(refusal)
 })

@@ -250,7 +250,7 @@ describe('the limits', () => {
     [{}, [1, 1, 1]],
   ])('of memory spare only a few subscriptions that end with their connection (%j)', (options, outcomes) => {
     const { node, subscribe } = connect(options)
-    node.account.freeBytes = subscriptionBytes('a') + subscriptionBindingBytes('a')
+    node.account.spareBytes = subscriptionBytes('a') + subscriptionBindingBytes('a')
     expect(subscribe('a', 'b', 'c')).toEqual(outcomes)
     const reason = memoryRefusalText({ use: 'subscription', max: 1 })
     expect(node.broker.log.warn.mock.calls.map(([, fields]) => fields.reason)).toEqual(
@@ -381,10 +381,10 @@ test.each([
 
 test('a filter that is repeated or renewed needs no further memory', () => {
   const { node, session, subscribe, deliver } = connect(PERSISTENT)
-  node.account.freeBytes = subscriptionBytes('t') + subscriptionBindingBytes('t')
+  node.account.spareBytes = subscriptionBytes('t') + subscriptionBindingBytes('t')
   expect(subscribe('t', 't')).toEqual([1, 1])
 
-  node.account.freeBytes = 0
+  node.account.spareBytes = 0
   expect(subscribe(subscription('t', { qos: 0 }), 'u')).toEqual([0, 'quotaExceeded'])
 
   expect(session.account.bytes).toBe(subscriptionBytes('t'))

@@ -1,10 +1,15 @@
 /** One `MqttClient` of a `FakeNode`, with fakes of its protocol, its session and the node's MQTT services. */
+
+import { type LogIndex, present } from '@warren/kernel'
 import { Grants } from '@warren/session'
+import { fake } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import { OfferedMessage } from '../src/delivery/offered-message.ts'
 import { DeliveryTotals } from '../src/delivery/outbound.ts'
 import { NodeWaitingMessages } from '../src/delivery/waiting-messages.ts'
-import { MqttClient } from '../src/mqtt-client.ts'
+import { type ClientRegistry, MqttClient } from '../src/mqtt-client.ts'
+import type { MqttOptions, MqttSink } from '../src/rules/contract.ts'
+import type { HostSession } from '../src/rules/host-session.ts'
 import { SubscriptionMemory } from '../src/subscription-memory.ts'
 import { FakeAccount, FakeNode, GUEST, mqttContent, SPACE } from './fake-node.ts'
 
@@ -17,7 +22,7 @@ export const OPTIONS = {
   expirySeconds: 0,
   receiveMaximum: 100,
   backlogBytesMax: 2 ** 20,
-  sessionQueueType: 'classic',
+  sessionQueueType: 'classic' as const,
   defersQueue: false,
   discardsRetained: false,
 }
@@ -28,29 +33,30 @@ export function subscription(filter: string, more = {}) {
 
 /** `events` has the packets to the client, and `routed` the contents that the connection's channel has received. */
 export function fakeProtocol(node: FakeNode, principal = GUEST) {
-  const [events, routed] = [[], []]
-  const publisher = { skipConfirms: () => {}, publish: (content) => routed.push(content) }
-  const session = {
+  const events: string[] = []
+  const routed: Buffer[] = []
+  const publisher = { skipConfirms: () => {}, publish: (content: Buffer) => routed.push(content) }
+  const session = fake<HostSession>({
     vhost: '/',
     user: principal.name,
     name: 'connection',
     ownerId: 'owner',
     principal,
-    grants: new Grants(node.broker.metadata, { principal, vhost: '/' }),
+    grants: new Grants(node.broker.metadata, fake({ principal, vhost: '/' })),
     account: new FakeAccount(),
     output: { hasCapacity: () => true },
     holdInput: (start) => start(() => {}),
     holdsPublishes: () => false,
-    admitChannel: (done) => done(() => ({ publisher, isBusy: false, enableConfirms: () => {} })),
-  }
-  const sink = {
+    admitChannel: (done) => done(() => fake({ publisher, isBusy: false, enableConfirms: () => {} })),
+  })
+  const sink = fake<MqttSink>({
     finishBeforeTakeover: () => false,
     opened: (isPresent) => events.push(isPresent ? 'resumed' : 'opened'),
     ended: ({ kind }) => events.push(`ended ${kind}`),
     deliver: ({ packetId, qos }) => events.push(`PUBLISH ${packetId} at QoS ${qos}`) > 0,
     release: (packetId) => events.push(`PUBREL ${packetId}`),
     published: (packetId, outcome) => events.push(`${outcome} ${packetId}`),
-  }
+  })
   function take() {
     node.settle()
     return events.splice(0)
@@ -58,22 +64,21 @@ export function fakeProtocol(node: FakeNode, principal = GUEST) {
   return { session, sink, routed, take }
 }
 
-function fakeServices({ broker, time }: FakeNode, state) {
+function fakeServices({ broker, time }: FakeNode, state: object) {
   const wills = new Map()
   const closedChannels = { acknowledged: 0 }
-  const askLeader = ({ kind }, done) =>
-    time.soon(() => done(kind === 'claim' ? { kind: 'claimed', state } : { kind: 'written', missing: [] }))
+  const askLeader: ClientRegistry['notes']['askLeader'] = ({ kind }, done) =>
+    time.soon(() => done(fake(kind === 'claim' ? { kind: 'claimed', state } : { kind: 'written', missing: [] })))
   const bindings = { whenBound: vi.fn((_filters, done) => done(undefined)), whenUnbound: vi.fn((done) => done()) }
   const hub = { add: vi.fn(), remove: vi.fn(), bindings }
-  return {
+  const services = fake<ClientRegistry>({
     broker,
-    hub,
     hubOf: () => hub,
     notes: { askLeader: vi.fn(askLeader) },
     retained: { match: { askLeader: vi.fn() } },
     waiting: new NodeWaitingMessages(broker.directory.messageLog, time, broker.account),
     subscriptionMemory: new SubscriptionMemory(broker),
-    totals: new DeliveryTotals({ of: () => ({ closedChannels }) }),
+    totals: new DeliveryTotals(fake({ of: () => ({ closedChannels }) })),
     wills: {
       connected: (key, will) => wills.set(key, will),
       of: (key) => wills.get(key),
@@ -85,33 +90,33 @@ function fakeServices({ broker, time }: FakeNode, state) {
     takeOver: vi.fn((_client, _endsSession, done) => done()),
     closing: () => {},
     forget: vi.fn(),
-  }
+  })
+  return { ...services, hub }
 }
 
 /** The CONNECT is handled at the next `take` or `settle`. `state` has the session's open QoS 2 exchanges. */
 export function attempt({ node = new FakeNode(), state = {}, space = SPACE, ...given } = {}) {
-  const options = { ...OPTIONS, ...given }
+  const options = fake<MqttOptions>({ ...OPTIONS, ...given })
   const protocol = fakeProtocol(node)
   const services = fakeServices(node, { incoming: [], outgoing: [], ...state })
   const offered = new OfferedMessage(false, node.broker.directory.messageLog)
-  const client = new MqttClient(services, protocol.session, { space, offered }, options, protocol.sink)
+  const client = new MqttClient(services, protocol.session, fake({ space, offered }), options, protocol.sink)
   client.open(options)
   /** The returned array receives the outcomes. */
-  function request(method: 'subscribe' | 'unsubscribe', items) {
-    const outcomes = []
-    client[method](items, (given) => outcomes.push(...given))
+  function request(send: (done: (given: readonly unknown[]) => void) => void) {
+    const outcomes: unknown[] = []
+    send((given) => outcomes.push(...given))
     node.settle()
     return outcomes
   }
-  const subscribe = (...all) =>
-    request(
-      'subscribe',
-      all.map((each) => (typeof each === 'string' ? subscription(each) : each)),
-    )
-  const unsubscribe = (...filters: string[]) => request('unsubscribe', filters)
+  const subscribe = (...all: (string | object)[]) => {
+    const wanted: object[] = all.map((each) => (typeof each === 'string' ? subscription(each) : each))
+    return request((done) => client.subscribe(fake(wanted), done))
+  }
+  const unsubscribe = (...filters: string[]) => request((done) => client.unsubscribe(filters, done))
   const consumerOf = (queue: string) => node.consumers.findLast(({ name }) => name === queue)
-  function deliver(queue: string, index: number, content = mqttContent('t')) {
-    consumerOf(queue).sink.deliver(index, false, content, 0, content.length)
+  function deliver(queue: string, index: LogIndex, content = mqttContent('t')) {
+    present(consumerOf(queue)).sink.deliver(index, false, content, 0, content.length)
     return [...protocol.take(), ...node.settled.splice(0)]
   }
   return { node, client, services, ...protocol, subscribe, unsubscribe, consumerOf, deliver }

@@ -1,9 +1,11 @@
 /** The `BrokerContext` of the node `a`, with real metadata. Consensus, other nodes and queues follow a test's script. */
-import { Turn } from '@warren/broker'
+import { type Account, type ConsumeOptions, type LocalQueue, type QueueDirectory, Turn } from '@warren/broker'
+import type { MetadataAccess, RequestDone, Unavailable } from '@warren/cluster'
 import { ByteWriter, beginMqttExtension, EXTENSION_MQTT, encodeContent, endExtension, topicToKey } from '@warren/codec'
-import { FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
-import { DEFAULT_BROKER_CONFIG } from '@warren/session'
-import { ManualTime } from '@warren/testkit/fakes'
+import type { QueueName, VhostName } from '@warren/kernel'
+import { type Command, FEATURE_FLAG_NAMES, Metadata, type QueueRecord } from '@warren/model'
+import { type BrokerContext, DEFAULT_BROKER_CONFIG } from '@warren/session'
+import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 
 export const SPACE = { vhost: '/', exchange: 'amq.topic', isSparkplug: false }
@@ -21,13 +23,14 @@ export function mqttContent(topic: string, { qos = 1, retain = false, body = 'x'
   return writer.toBuffer()
 }
 
-/** Counts bytes whatever their use. `check` refuses more than `freeBytes`. */
+/** Counts bytes whatever their use. `check` refuses more than `spareBytes`. */
 export class FakeAccount {
   bytes = 0
-  freeBytes = Number.POSITIVE_INFINITY
+  spareBytes = Number.POSITIVE_INFINITY
   readonly node = { shares: { subscription: { limitBytes: 0 }, deduplication: { limitBytes: 2 ** 30 } } }
   bytesOf = () => this.bytes
-  check = (use: string, bytes: number) => (bytes > this.freeBytes ? { kind: 'memoryLimit', use, max: 1 } : undefined)
+  check = (use: Parameters<Account['check']>[0], bytes: number) =>
+    bytes > this.spareBytes ? { kind: 'memoryLimit' as const, use, max: 1 } : undefined
   hold = () => {}
   ofVhost = () => this
   lease = () => {
@@ -50,22 +53,22 @@ export class FakeNode {
   readonly flags = new Set<string>(FEATURE_FLAG_NAMES)
   readonly members: { id: string; running: boolean; incarnation: number }[]
   readonly account = new FakeAccount()
-  readonly proposals = []
+  readonly proposals: Command[] = []
   /** While `isStalled`, proposals and read barriers wait here. */
   readonly stalled: (() => void)[] = []
   isStalled = false
   /** The error of all proposals, and that of all read barriers. */
-  refusal = undefined
-  barrierError = undefined
+  refusal: Unavailable | undefined = undefined
+  barrierError: Unavailable | undefined = undefined
   /** The requests to other nodes, as `[node, name, question]`. */
-  readonly asked = []
+  readonly asked: [string, string, unknown][] = []
   /** The answers of other nodes. Undefined stands for a failed request. */
-  answer = (_node: string, _name: string, _question) => true
+  answer = (_node: string, _name: string, _question: unknown) => true
   /** The options of each consumer, with its queue's name and its handle. */
-  readonly consumers = []
+  readonly consumers: (ConsumeOptions & { name: string; handle: object })[] = []
   readonly settled: string[] = []
   readonly notes = new Map<string, string>()
-  readonly broker
+  readonly broker: BrokerContext
   readonly #handlers = new Map()
   #index = 0
 
@@ -75,9 +78,9 @@ export class FakeNode {
     this.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags: FEATURE_FLAG_NAMES })
     Object.defineProperty(metadata, 'featureFlags', { value: this.flags })
     const members = () => this.members
-    Object.assign(metadata, { members, allMembers: members, member: (id) => this.member(id) })
+    Object.assign(metadata, { members, allMembers: members, member: (id: string) => this.member(id) })
     let serial = 0
-    this.broker = {
+    this.broker = fake<BrokerContext>({
       nodeId: 'a',
       incarnation: 1,
       clock: time,
@@ -91,23 +94,28 @@ export class FakeNode {
       metadata: this.#metadataAccess(),
       directory: this.#directory(),
       meters: { isOn: false },
-    }
+    })
   }
 
   member(id: string) {
     return this.members.find((member) => member.id === id)
   }
 
-  commit(command) {
+  commit(command: Fake<Command>) {
     this.#index += 1
     const sequence = this.#index
-    return this.metadata.apply(sequence, { proposer: 'test', sequence, floor: sequence - 1, command }).outcome
+    return this.metadata.apply(sequence, {
+      proposer: 'test',
+      sequence,
+      floor: sequence - 1,
+      command: fake<Command>(command),
+    }).outcome
   }
 
   declare(name: string, facts = {}) {
     const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: true }
     this.commit({ kind: 'declareQueue', vhost: '/', name, ...flags, arguments: [], leader: 'a', mirrors: [], ...facts })
-    return this.metadata.queue('/', name)
+    return this.metadata.queue('/' as VhostName, name as QueueName)
   }
 
   permit(permissions = {}, user = 'guest'): void {
@@ -115,13 +123,13 @@ export class FakeNode {
   }
 
   get bindingKeys(): string[] {
-    return Array.from(this.metadata.bindings('/'), ({ routingKey }) => routingKey)
+    return Array.from(this.metadata.bindings('/' as VhostName), ({ routingKey }) => routingKey)
   }
 
   /** A request from another node. The returned array receives the answer. */
-  receive(name: string, question): unknown[] {
-    const answers = []
-    const respond = ({ value }) => answers.push(...JSON.parse(value.toString()))
+  receive(name: string, question: unknown): unknown[] {
+    const answers: unknown[] = []
+    const respond = ({ value }: { value: Buffer }) => answers.push(...JSON.parse(value.toString()))
     this.#handlers.get(name)('b', Buffer.from(JSON.stringify([question])), respond)
     this.settle()
     return answers
@@ -153,7 +161,7 @@ export class FakeNode {
   }
 
   #metadataAccess() {
-    const access = {
+    const access: Fake<MetadataAccess> = {
       metadata: this.metadata,
       servesAlone: false,
       isCurrent: () => !access.servesAlone,
@@ -168,9 +176,9 @@ export class FakeNode {
         this.#later(() => done(this.refusal ? { ok: false, error: this.refusal } : this.commit(command)))
       },
       request: (node, name, payload, done) => {
-        const respond = (response) => this.time.soon(() => done(response))
+        const respond: RequestDone = (response) => this.time.soon(() => done(response))
         if (node === 'a') return this.#handlers.get(name)(node, payload, respond)
-        const answers = JSON.parse(payload.toString()).map((question) => {
+        const answers = JSON.parse(payload.toString()).map((question: unknown) => {
           this.asked.push([node, name, question])
           return this.answer(node, name, question)
         })
@@ -180,17 +188,17 @@ export class FakeNode {
     return access
   }
 
-  #directory() {
-    const get = (record) => ({
+  #directory(): Fake<QueueDirectory> {
+    const get = (record: QueueRecord): Fake<Pick<LocalQueue, 'record' | 'settle' | 'consume'>> => ({
       record,
       settle: (index, outcome) => this.settled.push(`${outcome} ${index}`),
       consume: (options, done) => {
-        const handle = { creditAvailable: vi.fn(), cancel: (left) => left(), handOver: vi.fn() }
+        const handle = { creditAvailable: vi.fn(), cancel: (left: () => void) => left(), handOver: vi.fn() }
         this.consumers.push({ ...options, name: record.name, handle })
-        done({ ok: true, value: handle })
+        done({ ok: true, value: fake(handle) })
       },
     })
-    const messageLog = {
+    const messageLog: Fake<QueueDirectory['messageLog']> = {
       isDiskFull: false,
       unsyncedBytes: 0,
       located: {},
@@ -212,7 +220,7 @@ export class FakeNode {
       changed: () => {},
       lengthLimits: { isOn: false },
       stored: { addOutsideQueues() {} },
-      openUnlisted: (record) => ({ ...get(record), isClosed: false }),
+      openUnlisted: (record: QueueRecord) => ({ ...get(record), isClosed: false }),
       closeUnlisted: vi.fn(),
     }
   }

@@ -1,5 +1,6 @@
 /** The queue of retained MQTT messages and its directory, on virtual time. */
 
+import type { LocalQueue, QueueDirectory } from '@warren/broker'
 import {
   ByteWriter,
   beginMqttExtension,
@@ -9,8 +10,8 @@ import {
   endExtension,
   plainToTable,
 } from '@warren/codec'
-import { Scheduler } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
+import { type QueueName, Scheduler, type VhostName } from '@warren/kernel'
+import { type Fake, ManualTime } from '@warren/testkit/fakes'
 import { topology } from '../../auth/test-support/permissions.ts'
 import { EXPIRES_AT_HEADER } from '../src/leader/retained-index.ts'
 
@@ -33,7 +34,7 @@ export function fakeRetainedQueue() {
   const queue = {
     notes: { get: (key) => notes.get(key), startingWith: () => [] },
     note: (key, text) => notes.set(key, text),
-    record: { ...topology().queue('/', 'q') },
+    record: { ...topology().queue('/' as VhostName, 'q' as QueueName) },
     admission: {},
     isClosed: false,
     lastIndex: 0,
@@ -46,8 +47,8 @@ export function fakeRetainedQueue() {
       near: (from, _isBackward, count) => [...messages.keys()].filter((index) => index >= from).slice(0, count),
       read: (index, done) => done(messages.get(index)),
     }),
-  }
-  const directory = {
+  } satisfies Fake<LocalQueue>
+  const directory: Fake<QueueDirectory> & { isSafe: boolean } = {
     turn: { scheduler: new Scheduler(time, time) },
     isSafe: true,
     whenSafe: (_queue, done) => done(directory.isSafe),

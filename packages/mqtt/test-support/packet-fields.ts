@@ -1,5 +1,5 @@
 /** The fields of packets, and the output of a connection, for tests that need no broker. */
-import mqttPacket from 'mqtt-packet'
+import mqttPacket, { type Packet } from 'mqtt-packet'
 import { MqttFieldReader } from '../src/codec/field-reader.ts'
 import { MessageView } from '../src/codec/message-view.ts'
 import { MqttError } from '../src/codec/mqtt-error.ts'
@@ -53,7 +53,7 @@ export class RecordedOutput {
 
   /** All packets so far, as `mqtt-packet` decodes them. */
   packets(protocolVersion = 5) {
-    const packets = []
+    const packets: Packet[] = []
     const parser = mqttPacket.parser({ protocolVersion })
     parser.on('packet', (packet) => packets.push(packet))
     parser.parse(this.buffer.subarray(0, this.offset))

@@ -1,4 +1,6 @@
 /** An MQTT client of an in-memory broker. `mqtt-packet` encodes and decodes its packets. */
+
+import { fake } from '@warren/testkit/fakes'
 import mqttPacket, { type IConnectPacket, type IPublishPacket, type ISubscription, type Packet } from 'mqtt-packet'
 import { expect } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
@@ -81,7 +83,7 @@ export class MqttClient {
   connack: Received = {}
   readonly #cluster: BrokerCluster
   readonly #connection: ProtocolConnection
-  readonly #parser: mqttPacket.Parser
+  readonly #parser: ReturnType<typeof mqttPacket.parser>
   readonly #received: Received[] = []
   #lastId = 0
 
@@ -91,7 +93,7 @@ export class MqttClient {
     this.transport = transport
     this.version = version
     this.#parser = mqttPacket.parser({ protocolVersion: version })
-    this.#parser.on('packet', (packet) => this.#received.push(simplified(packet)))
+    this.#parser.on('packet', (packet) => this.#received.push(simplified({ ...packet })))
     this.#parser.on('error', (error) => this.#received.push({ cmd: 'unreadable', error }))
     transport.closed = () => connection.transportClosed()
   }
@@ -108,7 +110,7 @@ export class MqttClient {
   }
 
   encode(packet: Received): Buffer {
-    return mqttPacket.generate(packet as Packet, { protocolVersion: this.version })
+    return mqttPacket.generate(fake<Packet>(packet), { protocolVersion: this.version })
   }
 
   send(...packets: Received[]): void {
@@ -134,7 +136,7 @@ export class MqttClient {
     this.send({ cmd: 'subscribe', messageId: 60_000, subscriptions: [{ topic, qos, ...options }], properties })
     const suback = await this.next()
     expect(suback).toMatchObject({ cmd: 'suback', messageId: 60_000 })
-    return suback.granted[0]
+    return (suback['granted'] as [number])[0]
   }
 
   async disconnect(more: Received = {}): Promise<void> {
@@ -160,7 +162,9 @@ export class MqttClient {
 
   /** All unread packets: a PUBLISH as `TOPIC PAYLOAD`, and any other as its name. */
   async messages(): Promise<string[]> {
-    return (await this.all()).map(({ cmd, topic, payload }) => (cmd === 'publish' ? `${topic} ${payload}` : cmd))
+    return (await this.all()).map(({ cmd, topic, payload }) =>
+      cmd === 'publish' ? `${topic} ${payload}` : String(cmd),
+    )
   }
 
   /** Checks that the server has closed the connection, after `cmd` with the reason code if the version is 5. */
@@ -178,6 +182,6 @@ export class MqttClient {
 
 /** `code` is the return or reason code, `payload` is text, and `bytes` is the payload. */
 function simplified(packet: Received): Received {
-  const code = packet.reasonCode ?? packet.returnCode ?? 0
-  return { ...packet, code, payload: packet.payload?.toString(), bytes: packet.payload }
+  const code = packet['reasonCode'] ?? packet['returnCode'] ?? 0
+  return { ...packet, code, payload: packet['payload']?.toString(), bytes: packet['payload'] }
 }

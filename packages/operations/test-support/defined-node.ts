@@ -1,10 +1,15 @@
 /** A node whose real metadata is set up from the objects of a definitions file. */
+
+import type { QueueName, Result, VhostName } from '@warren/kernel'
 import { expect } from 'vitest'
 import { foundCluster, startMember } from '../../control/test-support/fake-cluster.ts'
 import { FakeNode } from '../../control/test-support/fake-node.ts'
 import { commandsFor } from '../src/definitions/commands-for.ts'
 import { SECTIONS } from '../src/definitions/definition-document.ts'
+import type { JsonObject } from '../src/registry/fields.ts'
 import { answerPeer } from '../src/registry.ts'
+
+type FakePlace = { readonly node: FakeNode; readonly app: FakeNode['running'] }
 
 /** The only member, `rabbit@a`, of a cluster with the vhosts `/` and `other`. The result is the context of ctl. */
 export function definedNode(definitions = {}) {
@@ -17,7 +22,7 @@ export function definedNode(definitions = {}) {
 }
 
 /** Adds the member `rabbit@b`, which shares the metadata and answers forwarded actions. */
-export function addPeer(place) {
+export function addPeer(place: FakePlace) {
   const node = new FakeNode('b')
   startMember(place.node, 'b')
   node.running.metadata = place.app.metadata
@@ -25,11 +30,11 @@ export function addPeer(place) {
   return { node, app: node.running }
 }
 
-export function disconnectPeer({ app }): void {
+export function disconnectPeer({ app }: FakePlace): void {
   app.peer = () => Promise.reject(new Error('timeout'))
 }
 
-export function define(place, definitions): void {
+export function define(place: FakePlace, definitions: Record<string, readonly JsonObject[]>): void {
   for (const section of SECTIONS) {
     for (const item of definitions[section] ?? []) {
       const { commands } = succeeded(commandsFor(place, section, item, { isCopy: true }))
@@ -39,12 +44,15 @@ export function define(place, definitions): void {
 }
 
 /** The context of the HTTP user `ann`, who has access to the vhost `/` only. */
-export function asAnn(place, tag = 'management') {
+export function asAnn(place: FakePlace, tag = 'management') {
   const tags = { isMonitor: tag !== 'management', isAdministrator: tag === 'administrator' }
-  return { ...place, user: { principal: { name: 'ann', tags: [tag] }, ...tags, seesVhost: (vhost) => vhost === '/' } }
+  return {
+    ...place,
+    user: { principal: { name: 'ann', tags: [tag] }, ...tags, seesVhost: (vhost: string) => vhost === '/' },
+  }
 }
 
-export function succeeded(result) {
+export function succeeded<Value>(result: Result<Value, unknown>) {
   if (!result.ok) throw new Error(`unexpected failure: ${JSON.stringify(result.error)}`)
   return result.value
 }
@@ -56,22 +64,23 @@ export function failure(kind: string, text = '') {
 
 /** Matches a list with one text for each part. */
 export const containing = (parts: readonly string[]) => parts.map((part) => expect.stringContaining(part))
-export const namesOf = (items) => Array.from(items, ({ name }) => name)
-export const recordOf = ({ app }, name: string) => app.metadata.queue('/', name)
+export const namesOf = (items: Iterable<{ name: string }>) => Array.from(items, ({ name }) => name)
+export const recordOf = ({ app }: FakePlace, name: string) => app.metadata.queue('/' as VhostName, name as QueueName)
 
-export const queue = (name, table = {}) => ({ vhost: '/', name, arguments: table })
-export const stream = (name) => queue(name, { 'x-queue-type': 'stream' })
-export const exchange = (name, type = 'direct', table = {}) => ({ vhost: '/', name, type, arguments: table })
-export const delayedExchange = (name) => exchange(name, 'x-delayed-message', { 'x-delayed-type': 'direct' })
-export const binding = (source, destination, fields = {}) => ({
+export const queue = (name: string, table = {}) => ({ vhost: '/', name, arguments: table })
+export const stream = (name: string) => queue(name, { 'x-queue-type': 'stream' })
+export const exchange = (name: string, type = 'direct', table = {}) => ({ vhost: '/', name, type, arguments: table })
+export const delayedExchange = (name: string) => exchange(name, 'x-delayed-message', { 'x-delayed-type': 'direct' })
+export const binding = (source: string, destination: string, fields = {}) => ({
   vhost: '/',
   source,
   destination,
   destination_type: 'queue',
   ...fields,
 })
-export const exchangeBinding = (source, destination) => binding(source, destination, { destination_type: 'exchange' })
-export const policy = (name, pattern, definition = { 'max-length': 5 }, fields = {}) => ({
+export const exchangeBinding = (source: string, destination: string) =>
+  binding(source, destination, { destination_type: 'exchange' })
+export const policy = (name: string, pattern: string, definition = { 'max-length': 5 }, fields = {}) => ({
   vhost: '/',
   name,
   pattern,
@@ -79,21 +88,30 @@ export const policy = (name, pattern, definition = { 'max-length': 5 }, fields =
   'apply-to': 'all',
   ...fields,
 })
-export const operatorPolicy = (name, pattern, definition = { 'max-length': 5 }, priority = 0) => ({
+export const operatorPolicy = (name: string, pattern: string, definition = { 'max-length': 5 }, priority = 0) => ({
   vhost: '/',
   component: 'operator_policy',
   name,
   value: { pattern, definition, priority },
 })
-export const upstream = (name) => ({ vhost: '/', component: 'federation-upstream', name, value: { uri: 'amqp://' } })
-export const queueLimit = (count) => ({
+export const upstream = (name: string) => ({
+  vhost: '/',
+  component: 'federation-upstream',
+  name,
+  value: { uri: 'amqp://' },
+})
+export const queueLimit = (count: number) => ({
   vhost: '/',
   component: 'vhost-limits',
   name: 'limits',
   value: { 'max-queues': count },
 })
-export const user = (name, password = 'secret', tags = []) => ({ name, password_hash: `hash of ${password}`, tags })
-export const permission = (name, patterns = {}) => ({
+export const user = (name: string, password = 'secret', tags = []) => ({
+  name,
+  password_hash: `hash of ${password}`,
+  tags,
+})
+export const permission = (name: string, patterns = {}) => ({
   vhost: '/',
   user: name,
   configure: '.*',
@@ -101,7 +119,7 @@ export const permission = (name, patterns = {}) => ({
   read: '.*',
   ...patterns,
 })
-export const topicPermission = (name, fields = {}) => ({
+export const topicPermission = (name: string, fields = {}) => ({
   vhost: '/',
   user: name,
   exchange: 'amq.topic',
@@ -109,14 +127,14 @@ export const topicPermission = (name, fields = {}) => ({
   read: '^us',
   ...fields,
 })
-export const inOther = (item) => ({ ...item, vhost: 'other' })
+export const inOther = (item: object) => ({ ...item, vhost: 'other' })
 
 /** Gives the node an MQTT service with these operations. */
-export function serveMqtt({ app }, operations): void {
-  app.servingBroker = { extension: () => ({ operations }) }
+export function serveMqtt({ app }: FakePlace, operations: object): void {
+  Object.assign(app, { servingBroker: { extension: () => ({ operations }) } })
 }
 
-export const connectionFacts = (serial, name, owner, vhost = '/') => ({
+export const connectionFacts = (serial: number, name: string, owner: string, vhost = '/') => ({
   serial,
   name,
   user: owner,

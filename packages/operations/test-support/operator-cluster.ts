@@ -3,9 +3,30 @@
  * The node with the id `a` has the name `rabbit@a`, and receives the requests. A test replaces the ports that it needs.
  */
 import { IDLE_STATISTICS } from '@warren/broker'
+import type { Unavailable } from '@warren/cluster'
 import { plainToTable } from '@warren/codec'
-import { fail, ok, present, type Result, SILENT_LOG } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, Metadata, type QueueRecord, validateCommand } from '@warren/model'
+import {
+  fail,
+  type LogFields,
+  type NodeId,
+  ok,
+  present,
+  type QueueName,
+  type QueueUid,
+  type Result,
+  SILENT_LOG,
+  type UserName,
+  type VhostName,
+} from '@warren/kernel'
+import {
+  type Command,
+  FEATURE_FLAG_NAMES,
+  type MemberRecord,
+  Metadata,
+  type QueueRecord,
+  validateCommand,
+} from '@warren/model'
+import { type Fake, fake } from '@warren/testkit/fakes'
 import { expect } from 'vitest'
 import { Activity } from '../src/node/activity.ts'
 import { LastSizes } from '../src/node/last-sizes.ts'
@@ -23,7 +44,7 @@ export class OperatorCluster {
   /** The ids of the nodes that respond to no other node. */
   readonly unreachable = new Set<string>()
   /** The errors with which proposals fail, by the kind of their command. */
-  readonly failures = new Map<string, object>()
+  readonly failures = new Map<string, Unavailable>()
   /** The statistics that differ from those of an idle queue, by queue name. */
   readonly statistics = new Map<string, object>()
   /** The queues whose leaders have prepared for a leader change. */
@@ -31,8 +52,8 @@ export class OperatorCluster {
   readonly logged: { readonly level: string; readonly text: string }[] = []
   readonly log = {
     ...SILENT_LOG,
-    info: (text: string, fields: object) => this.logged.push({ level: 'info', text, ...fields }),
-    warn: (text: string, fields: object) => this.logged.push({ level: 'warn', text, ...fields }),
+    info: (text: string, fields?: LogFields) => this.logged.push({ level: 'info', text, ...fields }),
+    warn: (text: string, fields?: LogFields) => this.logged.push({ level: 'warn', text, ...fields }),
   }
   /** Stands for the changes that other nodes make while an action runs. */
   afterProposal: (command: Command) => void = () => {}
@@ -57,28 +78,33 @@ export class OperatorCluster {
     return present(this.#places.get(id))
   }
 
-  async run(action: AnyAction, input = {}, context: Partial<ActionContext> = {}) {
+  async run(action: Parameters<typeof runAction>[1], input = {}, context: Partial<ActionContext> = {}) {
     return runAction({ ...this.at('a'), log: this.log, ...context }, action, input)
   }
 
-  async runOn(queue: string, action: AnyAction, input = {}, context: Partial<ActionContext> = {}) {
+  async runOn(
+    queue: string,
+    action: Parameters<typeof runOnQueue>[1],
+    input = {},
+    context: Partial<ActionContext> = {},
+  ) {
     return runOnQueue({ ...this.at('a'), log: this.log, ...context }, action, this.queue(queue), input)
   }
 
   /** The result of an action that must succeed. */
-  async result(action: AnyAction, input = {}, context: Partial<ActionContext> = {}) {
+  async result(action: Parameters<typeof runAction>[1], input = {}, context: Partial<ActionContext> = {}) {
     return unwrap(await this.run(action, input, context))
   }
 
   /** Returns the events of a command that must succeed. */
-  apply(command: Command) {
-    const { outcome, events } = this.#commit(command)
+  apply(command: Fake<Command>) {
+    const { outcome, events } = this.#commit(fake<Command>(command))
     unwrap(outcome)
     return events
   }
 
   /** A node with a `site` is a standby member. Any other node starts. */
-  join(id: string, options: { role?: string; site?: string } = {}): void {
+  join(id: string, options: { role?: MemberRecord['role']; site?: string } = {}): void {
     this.#places.set(id, this.#newPlace(id))
     const address = { host: id, clusterPort: 25672, featureFlags: FEATURE_FLAG_NAMES }
     this.apply({ kind: 'addMember', id, name: `rabbit@${id}`, role: 'disc', ...address, ...options })
@@ -86,7 +112,7 @@ export class OperatorCluster {
   }
 
   start(node: string): void {
-    const incarnation = this.metadata.member(node).incarnation + 1
+    const incarnation = this.#member(node).incarnation + 1
     const address = { host: node, clusterPort: 25672, amqpPort: 5672 }
     this.apply({
       kind: 'nodeUp',
@@ -100,11 +126,11 @@ export class OperatorCluster {
   }
 
   stop(node: string) {
-    return this.apply({ kind: 'nodeDown', node, incarnation: this.metadata.member(node).incarnation })
+    return this.apply({ kind: 'nodeDown', node, incarnation: this.#member(node).incarnation })
   }
 
   drain(node: string): void {
-    this.apply({ kind: 'setDraining', node, incarnation: this.metadata.member(node).incarnation, isDraining: true })
+    this.apply({ kind: 'setDraining', node, incarnation: this.#member(node).incarnation, isDraining: true })
   }
 
   label(node: string, zone: string | undefined, machine?: string): void {
@@ -186,13 +212,13 @@ export class OperatorCluster {
   }
 
   queue(name: string, vhost = '/'): QueueRecord {
-    return present(this.metadata.queue(vhost, name))
+    return present(this.metadata.queue(vhost as VhostName, name as QueueName))
   }
 
   /** Adds the running mirrors to the sync set, and returns how many were not in it. */
   synchronise(name: string, vhost = '/'): number {
     const { mirrors, syncSet } = this.queue(name, vhost)
-    const lagging = mirrors.filter((node) => !syncSet.includes(node) && this.metadata.member(node).running)
+    const lagging = mirrors.filter((node) => !syncSet.includes(node) && this.#member(node).running)
     for (const node of lagging) {
       const { uid, epoch, mirrorsChangedAt } = this.queue(name, vhost)
       this.apply({ kind: 'growSyncSet', uid, epoch, mirrorsChangedAt, node })
@@ -214,6 +240,10 @@ export class OperatorCluster {
     }
   }
 
+  #member(id: string): MemberRecord {
+    return present(this.metadata.member(id as NodeId))
+  }
+
   #commit(command: Command) {
     const index = this.metadata.appliedIndex + 1
     return this.metadata.apply(index, { proposer: 'test', sequence: index, floor: index - 1, command })
@@ -231,8 +261,8 @@ export class OperatorCluster {
   }
 
   async #ask(id: string, query: object) {
-    if (this.unreachable.has(id) || !this.metadata.member(id).running)
-      return fail({ kind: 'unavailable', text: 'timeout' })
+    if (this.unreachable.has(id) || !this.#member(id).running)
+      return fail({ kind: 'unavailable' as const, text: 'timeout' })
     const sent = (value: unknown) => JSON.parse(JSON.stringify(value))
     return ok(sent(await answerPeer(this.at(id).node, sent(query))))
   }
@@ -240,7 +270,7 @@ export class OperatorCluster {
   #newPlace(id: string): Place {
     const name = `rabbit@${id}`
     const app = this.#newApp(id)
-    const node = {
+    const node: Fake<Place['node']> = {
       id,
       name,
       app: () => app,
@@ -249,12 +279,12 @@ export class OperatorCluster {
       hashPassword: (password: string) => `hash of ${password}`,
       verifyPassword: (hash: string, password: string) => hash.endsWith(`hash of ${password}`),
     }
-    return { node, app }
+    return fake({ node, app })
   }
 
-  #newApp(id: string) {
+  #newApp(id: string): Fake<Place['app']> {
     const none = () => []
-    const nameOf = (uid: number) => this.metadata.queueByUid(uid)?.name
+    const nameOf = (uid: QueueUid) => this.metadata.queueByUid(uid)?.name ?? ''
     return {
       metadata: this.metadata,
       incarnation: 1,
@@ -264,12 +294,17 @@ export class OperatorCluster {
       askPeer: (peer: string, query: object) => this.#ask(peer, query),
       barrier: async () => ok(undefined),
       view: () => ({ leader: 'rabbit@a', reaches: [`rabbit@${id}`], partition: null, way_out: null }),
-      timers: { after: (_delayMs: number, callback: () => void) => setImmediate(callback) },
+      timers: {
+        after: (_delayMs: number, callback: () => void) => {
+          const immediate = setImmediate(callback)
+          return { cancel: () => clearImmediate(immediate) }
+        },
+      },
       lastSizes: new LastSizes(() => true),
-      queueStatistics: async (uid: number) => ({ ...IDLE_STATISTICS, ...this.statistics.get(nameOf(uid)) }),
+      queueStatistics: async (uid: QueueUid) => ({ ...IDLE_STATISTICS, ...this.statistics.get(nameOf(uid)) }),
       observedQueue: () => ({ numbers: () => ({ consumers: 1 }), waits: { oldestMs: () => 0 } }),
-      leaderQueue: (uid: number) => ({
-        prepareHandOver: async () => this.prepared.push(nameOf(uid)),
+      leaderQueue: (uid: QueueUid) => ({
+        prepareHandOver: async () => void this.prepared.push(nameOf(uid)),
         mirrors: { sync: () => this.synchronise(nameOf(uid)), cancelSync: () => 0 },
       }),
       ledQueue: () => undefined,
@@ -313,7 +348,7 @@ export function actingUser(name: string, tag = 'management'): { user: ActingUser
   const isMonitor = isAdministrator || tag === 'monitoring'
   return {
     user: {
-      principal: { name, tags: [tag] },
+      principal: { name: name as UserName, tags: [tag] },
       isAdministrator,
       isMonitor,
       seesVhost: (vhost) => vhost === '/',
@@ -324,7 +359,7 @@ export function actingUser(name: string, tag = 'management'): { user: ActingUser
 
 /** The parser of an option of the action's first ctl command. */
 export function parserOf(action: AnyAction, flag: string) {
-  return action.commands[0].options.find(({ flags }) => flags.startsWith(flag)).parse
+  return present(action.commands?.[0]?.options?.find(({ flags }) => flags.startsWith(flag))).parse
 }
 
 /** Counts how often `work` lets the node's other work run. */
@@ -335,6 +370,6 @@ export async function countSlices(work: () => Promise<unknown>): Promise<number>
       count += 1
     },
   }
-  await new Activity(scheduler, 'test').run(work)
+  await new Activity(fake(scheduler), 'test').run(work)
   return count
 }

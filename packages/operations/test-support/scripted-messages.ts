@@ -1,9 +1,21 @@
 /** The messages of a queue or a stream as an action sees them, without a broker. */
 import { crc32 } from 'node:zlib'
-import { ByteWriter, ChunkBuilder, encodeContent, plainToTable } from '@warren/codec'
-import { ok } from '@warren/kernel'
+import type {
+  ChunkListener,
+  MessageMover,
+  MessagePeek,
+  OffsetSpec,
+  PeekedMessage,
+  Stream,
+  StreamDone,
+  StreamStatus,
+} from '@warren/broker'
+import { ByteWriter, ChunkBuilder, encodeContent, type PlainTable, plainToTable } from '@warren/codec'
+import { ok, type QueueName, type VhostName } from '@warren/kernel'
+import { type Fake, fake } from '@warren/testkit/fakes'
 import { onTestFinished, vi } from 'vitest'
 import { simpleEntry } from '../../streams/test-support/stream-fakes.ts'
+import type { AppControl } from '../src/node/node-control.ts'
 
 /**
  * Actions read the system's clocks for their time limits. Until the test ends, only `elapsedMs` advances them. They stop
@@ -22,7 +34,25 @@ export function stopClocks() {
   return clock
 }
 
-export function peeked({ body = 'body', exchange = '', routingKey = 'key', headers, properties, ...facts } = {}) {
+type MoveRequest = Parameters<MessageMover['move']>[0]
+type MoveTarget = NonNullable<ReturnType<MoveRequest['targetOf']>>
+
+interface ScriptedMessage extends Fake<PeekedMessage> {
+  readonly body?: string
+  readonly exchange?: string
+  readonly routingKey?: string
+  readonly headers?: PlainTable
+  readonly properties?: object
+}
+
+export function peeked({
+  body = 'body',
+  exchange = '',
+  routingKey = 'key',
+  headers,
+  properties,
+  ...facts
+}: ScriptedMessage = {}) {
   const writer = new ByteWriter()
   const all = { ...properties, ...(headers && { headers: plainToTable(headers) }) }
   encodeContent({ exchange, routingKey, properties: all, body: Buffer.from(body) }, writer)
@@ -36,45 +66,45 @@ export const plainMessages = (count: number) => Array.from({ length: count }, ()
 export class ScriptedQueue {
   readonly messages = new Map()
   /** The targets of the messages that were published. */
-  readonly published = []
+  readonly published: MoveTarget[] = []
   isLed = true
-  onRead = (_index) => {}
-  isAccepted = (_index) => true
+  onRead = (_index: number) => {}
+  isAccepted = (_index: number) => true
   /** Decides when the destination answers. */
-  schedule = (answer) => answer()
+  schedule = (answer: () => void) => answer()
   hasCapacity = () => true
   readonly #app
   #lastIndex = 0
 
-  constructor(app, messages) {
+  constructor(app: AppControl, messages: readonly ScriptedMessage[]) {
     this.#app = app
     for (const message of messages) this.add(message)
-    app.messages = () => (this.isLed ? this : undefined)
-    app.leaderQueue = () => (this.isLed ? { mover: this } : undefined)
-    app.ledQueue = () => ({ numbers: { messagesReady: this.messages.size } })
+    app.messages = () => (this.isLed ? fake<MessagePeek>(this) : undefined)
+    app.leaderQueue = () => (this.isLed ? fake({ mover: this }) : undefined)
+    app.ledQueue = () => fake({ numbers: { messagesReady: this.messages.size } })
   }
 
   get indexes(): number[] {
     return [...this.messages.keys()]
   }
 
-  add(message): void {
+  add(message: ScriptedMessage): void {
     this.#lastIndex += 1
     const index = this.#lastIndex
     this.messages.set(index, peeked({ index, arrivedMs: index * 1000, ...message }))
   }
 
-  near(from, isBackwards, count) {
+  near(from: number, isBackwards: boolean, count: number) {
     const found = this.indexes.filter((index) => (isBackwards ? index <= from : index >= from))
     return (isBackwards ? found.reverse() : found).slice(0, count)
   }
 
-  read(index, take): void {
+  read(index: number, take: (message: PeekedMessage | undefined) => void): void {
     this.onRead(index)
     take(this.messages.get(index))
   }
 
-  move(request): void {
+  move(request: MoveRequest): void {
     this.read(request.index, (message) => {
       const target = message && request.targetOf(message)
       if (message === undefined) request.done('absent')
@@ -85,11 +115,12 @@ export class ScriptedQueue {
   }
 
   /** The routing key is taken for the name of the destination queue. */
-  #answer({ index, isCopy, answered, done }, target): void {
+  #answer({ index, isCopy, answered, done }: MoveRequest, target: MoveTarget): void {
     const isSafe = this.isAccepted(index)
-    const destination = this.#app.metadata.queue('/', target.routingKey)
+    const destination =
+      target === 'nowhere' ? undefined : this.#app.metadata.queue('/' as VhostName, target.routingKey as QueueName)
     if (target !== 'nowhere') this.published.push(target)
-    if (destination !== undefined) answered(destination.uid, isSafe)
+    if (destination !== undefined) answered?.(destination.uid, isSafe)
     if (isSafe && !isCopy) this.messages.delete(index)
     done(isSafe ? 'moved' : 'refused')
   }
@@ -102,20 +133,20 @@ export function dataSection(body: string): Buffer {
 
 /** A stream whose first offset is 1. Each entry has a chunk of its own, and offset n is written at n seconds. */
 export class ScriptedStream {
-  kind = 'stream'
+  kind = 'stream' as const
   isDeleted = false
   openReaders = 0
   readonly record = { name: 'q' }
   onRead = () => {}
-  readonly #chunks = []
+  readonly #chunks: { bytes: Buffer; end: number }[] = []
   #end = 1
 
-  constructor(app, messages) {
-    for (const { body = 'body' } of messages) this.append(simpleEntry(dataSection(body)))
-    app.streams.queue = () => this
+  constructor(app: AppControl, messages: readonly ScriptedMessage[]) {
+    for (const { body = 'body' } of messages) this.addChunk(simpleEntry(dataSection(body)))
+    app.streams.queue = () => fake<Stream>(this)
   }
 
-  append(entry: Buffer, count = 1): void {
+  addChunk(entry: Buffer, count = 1): void {
     const builder = new ChunkBuilder()
     const first = this.#end
     builder.addEntry(entry, 0, entry.length)
@@ -124,16 +155,16 @@ export class ScriptedStream {
     this.#chunks.push({ bytes, end: this.#end })
   }
 
-  status(done): void {
-    done(ok({ firstOffset: 1, committed: { endOffset: this.#end } }))
+  status(done: StreamDone<StreamStatus>): void {
+    done(ok(fake<StreamStatus>({ firstOffset: 1, committed: { endOffset: this.#end } })))
   }
 
-  resolve({ timeMs }, done): void {
+  resolve({ timeMs }: Extract<OffsetSpec, { kind: 'timestamp' }>, done: StreamDone<number>): void {
     done(ok(Math.min(this.#end, Math.max(1, Math.ceil(timeMs / 1000)))))
   }
 
   /** The first read waits for the disk. */
-  openReader(from, listener) {
+  openReader(from: number, listener: ChunkListener) {
     let isLoaded = false
     queueMicrotask(() => {
       isLoaded = true

@@ -1,6 +1,11 @@
 /** Answers the requests of actions to the streams of a node and to their consumer groups. */
+
+import type { GroupRequest, OffsetSpec, QueueHandle, StreamDone, StreamStatus, StreamTracking } from '@warren/broker'
+import type { TrackingEntry } from '@warren/codec'
 import { fail, ok } from '@warren/kernel'
 import { isStream } from '@warren/model'
+import { type Fake, fake } from '@warren/testkit/fakes'
+import type { Place } from '../src/node/node-control.ts'
 
 /** Holds the offsets from 10 up to `end`. Offset n was written at n seconds. */
 class StreamLeader {
@@ -10,12 +15,12 @@ class StreamLeader {
   /** The method or the kind of group request that fails. */
   failing: string | undefined
   /** By name: the facts that differ from those of an idle group. */
-  groups = {}
-  readonly activated = []
-  readonly entries = { offset: new Map(), sequence: new Map(), state: new Map() }
+  groups: Record<string, { position?: number; members?: object[] }> = {}
+  readonly activated: string[] = []
+  readonly entries = { offset: new Map(), sequence: new Map(), state: new Map(), head: new Map() }
   replicas = []
 
-  status(done): void {
+  status(done: StreamDone<StreamStatus>): void {
     this.#answer('status', done, () => ({
       firstOffset: this.first,
       committed: { endOffset: this.end },
@@ -24,21 +29,23 @@ class StreamLeader {
     }))
   }
 
-  resolve({ kind, offset, timeMs }, done): void {
-    this.#answer('resolve', done, () =>
-      Math.max(this.first, { first: this.first, next: this.end, offset, timestamp: timeMs / 1000 }[kind]),
-    )
+  resolve(spec: OffsetSpec, done: StreamDone<number>): void {
+    this.#answer('resolve', done, () => {
+      if (spec.kind === 'first') return this.first
+      if (spec.kind === 'offset') return Math.max(this.first, spec.offset)
+      return Math.max(this.first, spec.kind === 'timestamp' ? spec.timeMs / 1000 : this.end)
+    })
   }
 
-  timeAt(offset, done): void {
+  timeAt(offset: number, done: StreamDone<number | undefined>): void {
     this.#answer('timeAt', done, () => offset * 1000)
   }
 
-  flush(done): void {
+  flush(done: StreamDone<void>): void {
     this.#answer('flush', done, () => undefined)
   }
 
-  truncate(offset, done): void {
+  truncate(offset: number, done: StreamDone<number>): void {
     this.#answer('truncate', done, () => {
       const removed = offset - this.first
       this.first = offset
@@ -46,21 +53,23 @@ class StreamLeader {
     })
   }
 
-  tracking(done): void {
+  tracking(done: StreamDone<StreamTracking>): void {
     this.#answer('tracking', done, () => ({ offsets: this.entries.offset, sequences: this.entries.sequence }))
   }
 
-  tracked(kind, name, done): void {
+  tracked(kind: 'sequence' | 'offset', name: string, done: StreamDone<bigint | undefined>): void {
     this.#answer('tracked', done, () => this.entries[kind].get(name))
   }
 
-  track(entries, done): void {
+  track(entries: readonly TrackingEntry[], done: StreamDone<void>): void {
     this.#answer('track', done, () => {
       for (const { kind, name, value } of entries) this.entries[kind].set(name, value)
     })
   }
 
-  request({ kind, group, position, start }, done): void {
+  request(request: GroupRequest, done: Parameters<Place['app']['streams']['streamGroups']['request']>[2]): void {
+    const { kind } = request
+    const group = 'group' in request ? request.group : ''
     this.#answer(kind, done, () => {
       if (kind === 'describe')
         return {
@@ -72,29 +81,30 @@ class StreamLeader {
             ...facts,
           })),
         }
-      if (kind === 'delete' && this.groups[group]?.members !== undefined) return { refusal: 'inUse' }
+      if (kind === 'delete' && this.groups[group]?.members !== undefined) return { refusal: 'inUse' as const }
 
       if (kind === 'delete') delete this.groups[group]
-      if (kind === 'rewind') this.groups[group] = { position }
+      if (kind === 'rewind') this.groups[group] = { position: request.position }
       if (kind === 'activate') this.activated.push(group)
-      if (start !== undefined) this.groups[group] ??= { position: start }
+      if (kind === 'position' && request.start !== undefined) this.groups[group] ??= { position: request.start }
       return { isKnown: group in this.groups }
     })
   }
 
-  #answer(name, done, perform): void {
-    done(this.failing === name ? fail({ kind: 'unavailable' }) : ok(perform()))
+  #answer<Value>(name: string, done: StreamDone<Value>, perform: () => NoInfer<Fake<Value>>): void {
+    done(this.failing === name ? fail({ kind: 'unavailable', text: 'no leader' }) : ok(fake<Value>(perform())))
   }
 }
 
 /** The result finds the leader of a stream by name, also before the stream is declared. */
-export function scriptStreams({ app }): (name: string) => StreamLeader {
+export function scriptStreams({ app }: Place): (name: string) => StreamLeader {
   const leaders = new Map()
-  const leaderOf = (name) => {
+  const leaderOf = (name: string): StreamLeader => {
     if (!leaders.has(name)) leaders.set(name, new StreamLeader())
     return leaders.get(name)
   }
-  app.streams.queue = (record) => (isStream(record) ? leaderOf(record.name) : { kind: 'local' })
-  app.streams.streamGroups = { request: (leader, request, done) => leader.request(request, done) }
+  app.streams.queue = (record) => fake<QueueHandle>(isStream(record) ? leaderOf(record.name) : { kind: 'local' })
+  const request = (leader: StreamLeader, ...input: Parameters<StreamLeader['request']>) => leader.request(...input)
+  Object.assign(app.streams, { streamGroups: { request } })
   return leaderOf
 }

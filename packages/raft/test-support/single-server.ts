@@ -2,20 +2,30 @@
  * The server `a`, whose peers the test plays. By default it is one of three voters in term 2, with the entries 1 to 3
  * of term 1, and its election timeout is exactly 10 ticks.
  */
+
+import { type Fake, fake } from '@warren/testkit/fakes'
+import type { Configuration } from '../src/protocol/configuration.ts'
+import type { Entry, Message } from '../src/protocol/message.ts'
 import { RaftNode } from '../src/raft-node.ts'
 
 export const NO_DATA = new Uint8Array(0)
 
 /** Each letter is a server. */
-export function membersOf(voters, learners = '') {
+export function membersOf(voters: string, learners = '') {
   return { voters: [...voters], learners: [...learners] }
 }
 
-export function entryAt(index, term = 2, configuration = undefined) {
-  return { index, term, data: NO_DATA, kind: configuration === undefined ? 'command' : 'configuration', configuration }
+export function entryAt(index: number, term = 2, configuration?: Configuration): Entry {
+  return fake<Entry>({
+    index,
+    term,
+    data: NO_DATA,
+    kind: configuration === undefined ? 'command' : 'configuration',
+    configuration,
+  })
 }
 
-const DEFAULTS = {
+const DEFAULTS: { [Kind in Message['kind']]?: Fake<Extract<Message, { kind: Kind }>> } = {
   heartbeat: { commitIndex: 0, commitTerm: 0, readRound: 0 },
   heartbeatReply: { readRound: 0 },
   requestVote: { lastIndex: 9, lastTerm: 9, preVote: false, transfer: false },
@@ -33,6 +43,8 @@ const DEFAULTS = {
 }
 
 export class SingleServer {
+  readonly node: RaftNode
+
   constructor(options = {}) {
     this.node = new RaftNode({
       id: 'a',
@@ -42,7 +54,7 @@ export class SingleServer {
       snapshotIndex: 0,
       snapshotTerm: 0,
       appliedIndex: 0,
-      random: { below: () => 0 },
+      random: { below: () => 0, next: () => 0 },
       ...options,
     })
   }
@@ -64,16 +76,16 @@ export class SingleServer {
   }
 
   /** Delivers a message, by default from `b` and in the server's term. */
-  step(kind, fields = {}) {
-    this.node.step({ kind, from: 'b', to: 'a', term: this.node.term, ...DEFAULTS[kind], ...fields })
+  step(kind: Message['kind'], fields = {}) {
+    this.node.step({ kind, from: 'b', to: 'a', term: this.node.term, ...DEFAULTS[kind], ...fields } as Message)
   }
 
-  receive(kind, fields) {
+  receive(kind: Message['kind'], fields = {}) {
     this.step(kind, fields)
     return this.work()
   }
 
-  tick(count) {
+  tick(count: number) {
     for (let i = 0; i < count; i += 1) this.node.tick()
     return this.work()
   }
@@ -89,7 +101,8 @@ export class SingleServer {
     const messages = readys.flatMap((ready) => [...ready.messagesNow, ...ready.messages])
     return {
       messages,
-      sent: (kind, to) => messages.filter((message) => message.kind === kind && message.to === to),
+      sent: (kind: Message['kind'], to: string) =>
+        messages.filter((message) => message.kind === kind && message.to === to),
       readStates: readys.flatMap(({ readStates }) => readStates),
       readsLost: readys.flatMap(({ readsLost }) => readsLost),
       snapshotNeeded: readys.some(({ snapshotNeeded }) => snapshotNeeded),

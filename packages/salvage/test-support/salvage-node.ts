@@ -8,13 +8,14 @@ import {
   NO_TTL,
   type NodeId,
   ok,
+  present,
   type QueueName,
   type QueueUid,
   SILENT_LOG,
   type VhostName,
 } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
-import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
+import { fake, ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { headAndContent } from '../../broker/test-support/wire-records.ts'
 import { CopyRegistry } from '../src/copies/copy-registry.ts'
 import type { SalvagerOptions } from '../src/file-attempts.ts'
@@ -112,14 +113,14 @@ export class SalvageNode {
       timers: this.time,
       log: { ...SILENT_LOG, warn: (_text, fields) => this.warnings.push(fields?.['reason']) },
       metadata: {
-        metadata: {
+        metadata: fake<SalvagerOptions['metadata']['metadata']>({
           lineage: LINEAGE,
           featureFlags: new Set(),
           member: (id: NodeId) => (this.members.has(id) ? { id, name: id } : undefined),
           queue: (_vhost: VhostName, name: QueueName) => this.queues.get(name),
           queueByUid: (uid: QueueUid) => [...this.queues.values()].find((queue) => queue.uid === uid),
           mayBeDeclaredLater: () => true,
-        } as unknown as SalvagerOptions['metadata']['metadata'], // Salvage calls no other method.
+        }), // Salvage calls no other method.
         handle: (_name, handler) => {
           this.handler = handler
         },
@@ -137,6 +138,7 @@ export class SalvageNode {
       },
       port: {
         isBlocked: () => false,
+        clearedHorizon: () => undefined,
         whenSafe: (_uid, done) => done(true),
         backlogOf: async () => ({ messages: this.taken.length, bytes: 0 }),
         holds: () => true,
@@ -144,7 +146,7 @@ export class SalvageNode {
         damagedRuns: () => [],
         publish: (queue, message, tracker, seqNo) => {
           this.takers.add(queue.name)
-          return this.#publish(message, tracker, seqNo)
+          return this.#publish(message, present(tracker), seqNo)
         },
       },
     } satisfies Omit<SalvagerOptions, 'registry'>

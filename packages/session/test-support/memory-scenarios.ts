@@ -1,6 +1,10 @@
 /** What every protocol must show about the node's memory. The cluster checks that closed connections release all of it. */
 import { plainToTable } from '@warren/codec'
+import { present } from '@warren/kernel'
+import type { Command } from '@warren/model'
+import { fake } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
+import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import type { ScenarioClient, ScenarioDriver } from './scenarios.ts'
 
 const MIB = 1024 * 1024
@@ -8,24 +12,24 @@ const GUEST = { user: 'guest', password: 'guest', vhost: '/' }
 
 /** Clients connect to the last node. The queues are on the first. */
 async function start(driver: ScenarioDriver, queues: readonly string[], names = ['a']) {
-  const cluster = await driver.open(names)
+  const cluster = await present(driver.open)(names)
   const node = cluster.node(names.at(-1))
   const createOutbox = vi.spyOn(node.broker, 'createOutbox')
   const clients: ScenarioClient[] = []
-  const connect = async (name = node.id) => {
+  const connect = async (name: string = node.id) => {
     clients.push(await driver.connect(cluster, name, GUEST))
-    return clients.at(-1)
+    return present(clients.at(-1))
   }
   const publisher = await connect('a')
   for (const name of queues) {
     const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
     const queue = { vhost: '/', name, arguments: plainToTable(driver.queueArguments ?? {}), leader: 'a', mirrors: [] }
     if (driver.hasSessions) publisher.declare(name)
-    else cluster.shared.commit({ kind: 'declareQueue', ...queue, ...flags })
+    else cluster.shared.commit(fake<Command>({ kind: 'declareQueue', ...queue, ...flags }))
   }
   await publisher.events()
   /** Those of the subscribers that read nothing. */
-  const transports = []
+  const transports: { destroy(): void; isDestroyed?: boolean }[] = []
   const subscribeSlowly = async (queue: string, topic?: string) => {
     createOutbox.mockClear()
     ;(await connect()).subscribe(queue, 0, topic)
@@ -54,7 +58,7 @@ export function memory(driver: ScenarioDriver): void {
     const bodies = ['1', '2', '3', '4'].map((digit) => digit.repeat(1_000))
     node.broker.setAlarm('memory', true)
     for (const body of bodies) transaction.publish('q', body)
-    transaction.commit?.()
+    if ('commit' in transaction) transaction.commit()
     await cluster.pass(1_000)
     // A connection is blocked by its first publish, which it has already read.
     expect(memory.shares.transaction.bytes).toBeLessThan(4_000)
@@ -144,19 +148,21 @@ export function slowSubscribers(driver: ScenarioDriver): void {
   })
 }
 
-function bindToAll(cluster, name: string): void {
-  const destination = { kind: 'queue', name }
-  cluster.shared.commit({
-    kind: 'bind',
-    vhost: '/',
-    source: 'amq.topic',
-    destination,
-    routingKey: 'all',
-    arguments: [],
-  })
+function bindToAll(cluster: BrokerCluster, name: string): void {
+  const destination = { kind: 'queue', name } as const
+  cluster.shared.commit(
+    fake<Command>({
+      kind: 'bind',
+      vhost: '/',
+      source: 'amq.topic',
+      destination,
+      routingKey: 'all',
+      arguments: [],
+    }),
+  )
 }
 
-async function publishToAll(cluster, body: string): Promise<void> {
+async function publishToAll(cluster: BrokerCluster, body: string): Promise<void> {
   const client = await cluster.open('a')
   client.send(1, { kind: 'channel.open' })
   client.publish(1, 'all', body, { exchange: 'amq.topic' })

@@ -1,6 +1,6 @@
 /** Behaviour that every client protocol must show. A protocol runs it by passing a driver to `runScenarios`. */
 import { type PlainTable, plainToTable } from '@warren/codec'
-import type { Incarnation, NodeId, QueueName, UserName, VhostName } from '@warren/kernel'
+import { type Incarnation, type NodeId, present, type QueueName, type UserName, type VhostName } from '@warren/kernel'
 import { LIMITS_NAME, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { HOLDS_MS, openWithBackend } from '../../amqp/test-support/async-backend.ts'
@@ -52,7 +52,7 @@ export interface ScenarioDriver {
   /** The driver calls the session directly, so it has no input or output to charge. */
   readonly isDirect?: true
   /** Set by `runScenarios`. Scenarios open their cluster with it, so that each also runs with an asynchronous backend. */
-  readonly open?: typeof BrokerCluster.open
+  readonly open?: (names: readonly string[], config?: object) => Promise<BrokerCluster>
 }
 
 const vhost = '/' as VhostName
@@ -87,7 +87,7 @@ function visible({ hiddenEvents = [] }: ScenarioDriver, ...events: readonly stri
 
 /** Three nodes with the queue `q`, led by `a` and mirrored on `b`. */
 async function start(driver: ScenarioDriver, declared: PlainTable = {}, config = {}) {
-  const cluster = await driver.open([a, b, c], { messageBytesMax: 100, consumerTimeoutMs: 60_000, ...config })
+  const cluster = await present(driver.open)([a, b, c], { messageBytesMax: 100, consumerTimeoutMs: 60_000, ...config })
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
   const queue = {
     vhost,
@@ -168,7 +168,7 @@ function permissions(driver: ScenarioDriver): void {
     const all = { configure: '.*', write: '.*', read: '.*' }
     await cluster.addUser('ann', all)
     const [publisher, subscriber] = [await connect(a, 'ann'), await connect(a)]
-    const transaction = await publisher.beginTransaction?.()
+    const transaction = present(await publisher.beginTransaction?.())
     subscriber.subscribe('q', 0)
     transaction.publish('q', 'm')
     await publisher.events()
@@ -340,7 +340,7 @@ function consumers(driver: ScenarioDriver): void {
 
 function restart(driver: ScenarioDriver): void {
   test('a restart closes the connection, and keeps the confirmed messages that were not acknowledged', async () => {
-    const cluster = await driver.open([a])
+    const cluster = await present(driver.open)([a])
     const connect = () => driver.connect(cluster, a, { user: 'guest', password: 'guest', vhost })
     const client = await connect()
     client.declare('q')

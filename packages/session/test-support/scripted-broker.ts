@@ -1,13 +1,14 @@
 /** A real broker with real queues on a scripted metadata service. It starts much faster than a cluster. */
 import { crc32 } from 'node:zlib'
-import { contentRoutingKey, copyBody, readContentProperties, tableToPlain } from '@warren/codec'
-import { SeededRandom, SILENT_LOG } from '@warren/kernel'
+import { contentRoutingKey, copyBody, tableToPlain } from '@warren/codec'
+import { type LogFields, type NodeId, type NodeName, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { MessageLog } from '@warren/storage'
-import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
+import { fake, ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { Broker } from '../src/broker.ts'
 import { DEFAULT_BROKER_CONFIG } from '../src/node/broker-config.ts'
 import { type ClientOptions, ScriptedClient } from './scripted-client.ts'
 import { PLAIN_HASH, queueDeclaration, ScriptedMetadata } from './scripted-node.ts'
+import { propertiesOf } from './scripted-queue.ts'
 
 /** The broker has the transient queue `q`. The commands in `before` are applied before it starts. */
 export async function startBroker({ config = {}, before = [], ...options } = {}) {
@@ -17,19 +18,19 @@ export async function startBroker({ config = {}, before = [], ...options } = {})
   for (const command of before) service.commit(command)
 
   const lines: { text: string }[] = []
-  const write = (text: string, fields: object) => void lines.push({ text, ...fields })
+  const write = (text: string, fields?: LogFields) => void lines.push({ text, ...fields })
   const log = { debug: write, info: write, warn: write, error: write, scope: () => log }
   const sizes = { segmentBytes: 1_048_576, pageBytes: 131_072 }
   const opened = await MessageLog.open({ disk: new MemoryDisk(), crc32, log: SILENT_LOG, onFailure() {}, ...sizes })
   const random = new SeededRandom(1)
   const broker = new Broker({
-    nodeId: 'a',
-    nodeName: 'rabbit@a',
+    nodeId: 'a' as NodeId,
+    nodeName: 'rabbit@a' as NodeName,
     incarnation: 1,
     config: { ...DEFAULT_BROKER_CONFIG, ...config },
     extensions: [],
-    metadata: service,
-    lanes: { isUp: () => false },
+    metadata: fake(service),
+    lanes: fake({ isUp: () => false }),
     messageLog: opened.log,
     recovered: opened.recovered,
     clock: time,
@@ -56,8 +57,8 @@ export async function startBroker({ config = {}, before = [], ...options } = {})
   /** Consumes from a new queue of the exchange. The result returns the messages since its last call. */
   const watch = (exchange: string, pattern = '#', queue = 'watched') => {
     const messages: object[] = []
-    const deliver = (_tag, _redelivered, source, start, end) => {
-      const headers = tableToPlain(readContentProperties(source, start).value.headers ?? [])
+    const deliver = (_tag: number, _redelivered: boolean, source: Buffer, start: number, end: number) => {
+      const headers = tableToPlain(propertiesOf(source, start).headers ?? [])
       messages.push({ key: contentRoutingKey(source, start), headers, body: copyBody(source, start, end).toString() })
     }
     const take = () => {

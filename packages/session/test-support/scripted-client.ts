@@ -1,7 +1,10 @@
 /** A protocol that records the calls to its transport and its sinks. Errors are recorded as they are. */
 import { contentBitsOffset, type PlainTable, PUBLISH_MANDATORY, plainToTable } from '@warren/codec'
+import { present } from '@warren/kernel'
+import { type Fake, fake } from '@warren/testkit/fakes'
 import type { Broker } from '../src/broker.ts'
 import type { OpenConnection } from '../src/client-connection.ts'
+import type { ProtocolFacts } from '../src/connection-sink.ts'
 import { PLAIN_PUBLISH, type PublishMode } from '../src/publishing/publisher.ts'
 import type { OpenSession } from '../src/session.ts'
 import type { OpenChannel } from '../src/session-channel.ts'
@@ -21,7 +24,7 @@ export interface ClientOptions {
 export class ScriptedClient {
   readonly connection: OpenConnection
   readonly output = { hasCapacity: (_next?: unknown) => true, isFull: () => false }
-  readonly protocolFacts: object = { state: 'running', clientProperties: [], ...TUNING, ...TRAFFIC }
+  readonly protocolFacts: Fake<ProtocolFacts> = { state: 'running', clientProperties: [], ...TUNING, ...TRAFFIC }
   readonly transport
   readonly channelSink
   channel!: OpenChannel
@@ -40,7 +43,7 @@ export class ScriptedClient {
     }
     const destroy = () => note('destroyed')
     this.transport = { facts: SOCKET, pauseReading() {}, resumeReading() {}, destroy, ...transport }
-    this.connection = node.connect(PROTOCOL, this.transport, {
+    this.connection = node.connect(PROTOCOL, fake(this.transport), {
       output: this.output,
       refused: note,
       holdInput() {},
@@ -48,12 +51,12 @@ export class ScriptedClient {
       blocked: (reason) => note(reason === undefined ? 'unblocked' : `blocked: ${reason}`),
       forceClose: (reason) => note(`closed: ${reason}`),
       tick: () => false,
-      facts: () => this.protocolFacts,
+      facts: () => fake(this.protocolFacts),
       ...sink,
-    })
+    }) as OpenConnection
   }
 
-  get session(): OpenSession {
+  get session(): OpenSession | undefined {
     return this.connection.session
   }
 
@@ -68,8 +71,9 @@ export class ScriptedClient {
 
   /** The new channel replaces `channel`. */
   openChannel(): OpenChannel {
-    this.session.admitChannel((create) => {
-      this.channel = create(this.session.channels.size + 1, this.channelSink)
+    const session = present(this.session)
+    session.admitChannel((create) => {
+      this.channel = create(session.channels.size + 1, this.channelSink) as OpenChannel
     })
     return this.channel
   }
@@ -93,7 +97,11 @@ export class ScriptedClient {
   }
 
   /** The consumer tag is `t` unless `spec` has another. */
-  subscribe(queue = 'q', spec: { arguments?: PlainTable } & Record<string, unknown> = {}, sink: object = {}): void {
+  subscribe(
+    queue = 'q',
+    spec: { arguments?: PlainTable; consumerTag?: string; noAck?: boolean } = {},
+    sink: object = {},
+  ): void {
     const { consumerTag = 't' } = spec
     const table = plainToTable(spec.arguments ?? {})
     this.channel.subscribe(

@@ -4,20 +4,40 @@
  */
 
 import { Authenticator, FailedLogins, UNRESTRICTED } from '@warren/auth'
-import { ConnectionLimiter, type FlowGate, NodeMemory, RouteCache, Turn } from '@warren/broker'
-import { ByteWriter, type PlainTable, plainToTable, readContentProperties, tableToPlain } from '@warren/codec'
-import { fail, type MessageRef, SeededRandom } from '@warren/kernel'
+import {
+  type ConfirmParts,
+  ConnectionLimiter,
+  type FlowGate,
+  NodeMemory,
+  type QueueHandle,
+  RouteCache,
+  Turn,
+} from '@warren/broker'
+import type { MetadataAccess, ProposeDone, Unavailable } from '@warren/cluster'
+import { ByteWriter, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
+import {
+  fail,
+  type Log,
+  type MessageRef,
+  type NodeId,
+  present,
+  type QueueName,
+  SeededRandom,
+  type VhostName,
+} from '@warren/kernel'
 import { type Command, delayOf, FEATURE_FLAG_NAMES, Metadata, type QueueRecord } from '@warren/model'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
+import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
+import type { Broker } from '../src/broker.ts'
 import { OpenConnection } from '../src/client-connection.ts'
+import type { BrokerContext } from '../src/index.ts'
 import { Alarms } from '../src/node/alarms.ts'
 import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '../src/node/broker-config.ts'
 import { BrokerCounters } from '../src/node/broker-counters.ts'
 import { DirectReplies } from '../src/node/direct-replies.ts'
 import { ExchangeCounts } from '../src/node/exchange-counts.ts'
 import { type ClientOptions, ScriptedClient } from './scripted-client.ts'
-import { ScriptedQueue } from './scripted-queue.ts'
+import { propertiesOf, ScriptedQueue } from './scripted-queue.ts'
 
 export const PLAIN_HASH = { verify: (stored: string, password: string) => stored === password }
 
@@ -30,7 +50,7 @@ export class ScriptedMetadata {
   invisible: string | undefined = undefined
   /** Commands that are committed, and that this node applies at its next barrier or proposal. */
   readonly unapplied: object[] = []
-  readonly eventListeners = new Set<(events: unknown) => void>()
+  readonly eventListeners = new Set<Parameters<MetadataAccess['onEvents']>[0]>()
   readonly restoreListeners = new Set<(metadata: Metadata) => void>()
   readonly #time: ManualTime
   readonly #effects: unknown[]
@@ -63,29 +83,37 @@ export class ScriptedMetadata {
     this.commit({ kind: 'declareExchange', vhost: '/', name, type, ...flags, arguments: plainToTable(table), ...more })
   }
 
-  bind(source: string, name: string, routingKey = '', table: PlainTable = {}, kind = 'queue'): void {
+  bind(
+    source: string,
+    name: string,
+    routingKey = '',
+    table: PlainTable = {},
+    kind: 'queue' | 'exchange' = 'queue',
+  ): void {
     const destination = { kind, name }
     this.commit({ kind: 'bind', vhost: '/', source, destination, routingKey, arguments: plainToTable(table) })
   }
 
-  commit(command: object): void {
+  commit(command: Fake<Command>): void {
     const outcome = this.#apply(command)
     if (!outcome.ok) throw new Error(`refused: ${JSON.stringify(outcome.error)}`)
   }
 
-  propose(command: Command, done): void {
+  propose(command: Command, done: ProposeDone): void {
     this.#ask(`propose ${command.kind}`, () => {
       const error = unavailable(this.unavailable)
       done(error === undefined ? this.#apply(command) : fail(error))
     })
   }
 
-  barrier = (done) => this.#ask('barrier', done)
-  confirmAbsence = (done) => this.#ask('barrier', () => done(unavailable(this.doubt)))
-  whenVisible = (done) => this.#ask('await visibility', () => done(unavailable(this.invisible)))
-  request = (_node, _name, _payload, done) => this.#time.soon(() => done(fail(unavailable('no response'))))
-  onEvents = (listener) => subscribe(this.eventListeners, listener)
-  onRestored = (listener) => subscribe(this.restoreListeners, listener)
+  barrier: MetadataAccess['barrier'] = (done) => this.#ask('barrier', done)
+  confirmAbsence: MetadataAccess['confirmAbsence'] = (done) => this.#ask('barrier', () => done(unavailable(this.doubt)))
+  whenVisible: MetadataAccess['whenVisible'] = (done) =>
+    this.#ask('await visibility', () => done(unavailable(this.invisible)))
+  request: MetadataAccess['request'] = (_node, _name, _payload, done) =>
+    this.#time.soon(() => done(fail({ kind: 'unavailable', text: 'no response' })))
+  onEvents: MetadataAccess['onEvents'] = (listener) => subscribe(this.eventListeners, listener)
+  onRestored: MetadataAccess['onRestored'] = (listener) => subscribe(this.restoreListeners, listener)
   onReachable = () => () => {}
   handle = () => {}
   reachable = () => true
@@ -100,15 +128,20 @@ export class ScriptedMetadata {
     })
   }
 
-  #apply(command: object) {
+  #apply(command: Fake<Command>) {
     const index = this.metadata.appliedIndex + 1
-    const { outcome, events } = this.metadata.apply(index, { proposer: 'test/1', sequence: index, floor: 0, command })
-    for (const listener of [...this.eventListeners]) listener(events)
+    const { outcome, events } = this.metadata.apply(index, {
+      proposer: 'test/1',
+      sequence: index,
+      floor: 0,
+      command: fake<Command>(command),
+    })
+    for (const listener of [...this.eventListeners]) listener(events, index)
     return outcome
   }
 }
 
-export function queueDeclaration(name: string, table: PlainTable = {}, more = {}) {
+export function queueDeclaration(name: string, table: PlainTable = {}, more = {}): Fake<Command> {
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
   const place = { leader: 'a', mirrors: [] }
   return { kind: 'declareQueue', vhost: '/', name, ...flags, arguments: plainToTable(table), ...place, ...more }
@@ -123,13 +156,21 @@ export class ScriptedNode {
   readonly events: unknown[] = []
   readonly service: ScriptedMetadata
   /** A `BrokerContext`, in which a test may replace parts before it connects. */
-  readonly context
+  readonly context: BrokerContext
   /** The limits on connections and channels, by kind of owner. */
   readonly limits: { vhost?: object; user?: object } = {}
   /** The current handle of each queue, by uid. */
   readonly handles = new Map<number, ScriptedQueue>()
   /** The messages that were passed to queues. `settle` reports the outcome of all their parts. */
-  readonly published: { queues: string[]; headers: PlainTable; ttlMs: number; settle(isDone?: boolean): void }[] = []
+  readonly published: {
+    queues: string[]
+    headers: PlainTable
+    properties: object
+    ttlMs: number
+    headBytes: number
+    message: MessageRef
+    settle(isDone?: boolean): void
+  }[] = []
   /** Returned by the dispatcher. */
   gate: FlowGate | undefined = undefined
   readonly guarded = new Set<unknown>()
@@ -137,12 +178,12 @@ export class ScriptedNode {
 
   constructor(config: Partial<BrokerConfig> = {}, featureFlags?: readonly string[]) {
     const { time, effects, events } = this
-    const metadata = new ScriptedMetadata(time, effects, featureFlags)
-    const [nodeId, secrets] = ['a', new SeededRandom(1)]
-    const log = { warn: (text: string, fields: object) => events.push({ warning: text, ...fields }) }
+    this.service = new ScriptedMetadata(time, effects, featureFlags)
+    const metadata = fake<MetadataAccess>(this.service)
+    const [nodeId, secrets] = ['a' as NodeId, new SeededRandom(1)]
+    const log = fake<Log>({ warn: (text, fields) => events.push({ warning: text, ...fields }) })
     let serial = 0
-    this.service = metadata
-    this.context = {
+    this.context = fake<BrokerContext>({
       nodeId,
       incarnation: 1,
       clock: time,
@@ -154,7 +195,8 @@ export class ScriptedNode {
       config: { ...DEFAULT_BROKER_CONFIG, ...config },
       directory: {
         generation: 0,
-        get: (record: QueueRecord) => this.#handleOf(record),
+        // One class stands for all three kinds of handle.
+        get: (record): Omit<ScriptedQueue, 'kind'> => this.#handleOf(record),
         lengthLimits: { isOn: false },
         claims: { holders: new Set() },
         streams: { onDeleted: (listener) => subscribe(this.streamListeners, listener) },
@@ -174,7 +216,7 @@ export class ScriptedNode {
         nodeId,
         metadata,
         timers: time,
-        limits: { of: ({ kind }) => this.limits[kind] },
+        limits: fake({ of: ({ kind }) => this.limits[kind] }),
       }),
       meters: { isOn: false },
       firehose: {
@@ -200,7 +242,7 @@ export class ScriptedNode {
       routesOf: (vhost, user) => new RouteCache(this.context, vhost, user),
       releaseOwner: (connection: string, done) =>
         metadata.propose({ kind: 'connectionClosed', connection }, () => done()),
-    }
+    })
   }
 
   /** Declares a queue, and returns its handle. */
@@ -210,20 +252,23 @@ export class ScriptedNode {
   }
 
   queue(name: string): ScriptedQueue {
-    return this.#handleOf(this.service.metadata.queue('/', name))
+    return this.#handleOf(present(this.service.metadata.queue('/' as VhostName, name as QueueName)))
   }
 
   /** Gives the queue a new handle, as a change of its leader does. */
   replace({ record }: ScriptedQueue, label: string): ScriptedQueue {
     this.handles.set(record.uid, new ScriptedQueue(this, record, label))
-    this.context.directory.generation += 1
+    Object.assign(this.context.directory, { generation: this.context.directory.generation + 1 })
     return this.#handleOf(record)
   }
 
   /** Makes an authentication backend accept every login. Returns the permissions, which allow everything by default. */
   useBackend(overrides: object = {}, tags: readonly string[] = []) {
     const permissions = { ...UNRESTRICTED, ...overrides }
-    this.context.logins = { logIn: ({ user }, done) => done({ ok: true, value: { name: user, tags, permissions } }) }
+    const logins: Fake<BrokerContext['logins']> = {
+      logIn: ({ user }, done) => done(fake({ ok: true, value: { name: user, tags, permissions } })),
+    }
+    Object.assign(this.context, { logins })
     return permissions
   }
 
@@ -234,8 +279,8 @@ export class ScriptedNode {
       remove: (connection: unknown) => this.guarded.delete(connection),
       inputHandled: () => this.effects.push('guard checked'),
     }
-    const connect = (protocol, transport, sink) =>
-      new OpenConnection(this.context, protocol, transport, sink, guard, () => {})
+    const connect: Broker['connect'] = (protocol, transport, sink) =>
+      new OpenConnection(this.context, protocol, transport, sink, fake(guard), () => {})
     return new ScriptedClient({ connect }, this.effects, options)
   }
 
@@ -263,12 +308,17 @@ export class ScriptedNode {
 
   #handleOf(record: QueueRecord): ScriptedQueue {
     if (!this.handles.has(record.uid)) this.handles.set(record.uid, new ScriptedQueue(this, record))
-    return this.handles.get(record.uid)
+    return present(this.handles.get(record.uid))
   }
 
-  #dispatch(targets: readonly ScriptedQueue[], message: MessageRef, tracker, seqNo: number): FlowGate | undefined {
+  #dispatch(
+    targets: readonly QueueHandle[],
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+  ): FlowGate | undefined {
     const queues = targets.map(({ record }) => record.name)
-    const { headers = [], ...properties } = readContentProperties(message.source, message.contentStart).value
+    const { headers = [], ...properties } = propertiesOf(message.source, message.contentStart)
     const settle = (isDone = true) => {
       for (const _ of targets) tracker?.[isDone ? 'partDone' : 'partFailed'](seqNo)
     }
@@ -291,13 +341,13 @@ export function openScripted(table: PlainTable = {}, config: Partial<BrokerConfi
     client.subscribe(...request)
     node.run()
   }
-  return { node, queue, client, consume, channel: client.channel, account: client.session.account, done: client.done }
+  return { node, queue, client, consume, channel: client.channel, account: client.session?.account, done: client.done }
 }
 
 export const QUORUM = { 'x-queue-type': 'quorum' }
 export const STREAM = { 'x-queue-type': 'stream' }
 
-function unavailable(text: string | undefined) {
+function unavailable(text: string | undefined): Unavailable | undefined {
   return text === undefined ? undefined : { kind: 'unavailable', text }
 }
 

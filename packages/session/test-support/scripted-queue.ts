@@ -1,7 +1,14 @@
 /** A queue or stream that records the calls of a session, and responds in the node's next `run`, as a remote leader does. */
-import type { ConsumeOptions } from '@warren/broker'
-import { ByteWriter, encodeContent, type PlainTable, plainToTable } from '@warren/codec'
-import { fail, ok } from '@warren/kernel'
+import type { ConfirmParts, ConsumeOptions } from '@warren/broker'
+import {
+  ByteWriter,
+  encodeContent,
+  type PlainTable,
+  plainToTable,
+  readContentProperties,
+  type TrackingEntry,
+} from '@warren/codec'
+import { fail, type LogIndex, ok, present } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import type { ScriptedNode } from './scripted-node.ts'
 
@@ -20,6 +27,16 @@ export function contentOf({ exchange = '', routingKey = 'q', body = 'm', headers
   return writer.buffer.subarray(0, writer.length)
 }
 
+export function propertiesOf(source: Buffer, start: number) {
+  const properties = readContentProperties(source, start)
+  if (!properties.ok) throw new Error(`malformed properties: ${properties.error.kind}`)
+  return properties.value
+}
+
+/** The test scripts the result, so its type is not checked. */
+type Done = (result: never) => void
+type TestDelivery = TestContent & { readonly tag?: string; readonly redelivered?: boolean }
+
 export class ScriptedQueue {
   kind: 'local' | 'remote' | 'stream'
   isDown = false
@@ -34,7 +51,7 @@ export class ScriptedQueue {
   /** Runs when the session asks for the pending deliveries. */
   onDeliverNow = () => {}
   /** The latest subscription with each consumer tag. */
-  readonly consumers = new Map<string, ConsumeOptions>()
+  readonly subscriptions = new Map<string, ConsumeOptions>()
   /** The prefetch limit that the queue was last given for each consumer tag. */
   readonly windows = new Map<string, number>()
   /** For a stream: the result of `append`, its gate, and the batches that await their commit. */
@@ -51,7 +68,9 @@ export class ScriptedQueue {
     this.record = record
     this.kind = isStream(record) ? 'stream' : 'local'
     if (this.kind !== 'stream')
-      Object.assign(this, { browse: (from, max, done) => this.#ask(`browse ${from} ${max}`, done) })
+      Object.assign(this, {
+        browse: (from: number, max: number, done: Done) => this.#ask(`browse ${from} ${max}`, done),
+      })
   }
 
   /** Whether the consumer takes a message now. */
@@ -60,23 +79,23 @@ export class ScriptedQueue {
   }
 
   sink(tag = 't') {
-    return this.consumers.get(tag).sink
+    return present(this.subscriptions.get(tag)).sink
   }
 
-  deliver(index: number, { tag = 't', redelivered = false, ...content }: TestContent & Record<string, unknown> = {}) {
+  deliver(index: LogIndex, { tag = 't', redelivered = false, ...content }: TestDelivery = {}) {
     const source = contentOf(content)
     this.sink(tag).deliver(index, redelivered, source, 0, source.length)
   }
 
   /** Makes `get` return this message. */
-  hold(index: number, { redelivered = false, ...content }: TestContent & Record<string, unknown> = {}) {
+  hold(index: number, { redelivered = false, ...content }: TestDelivery = {}) {
     const source = contentOf(content)
     this.value = { index, redelivered, source, contentStart: 0, contentEnd: source.length }
   }
 
-  consume(options: ConsumeOptions, done): void {
+  consume(options: ConsumeOptions, done: Done): void {
     const tag = options.consumerTag
-    this.consumers.set(tag, options)
+    this.subscriptions.set(tag, options)
     this.#ask(`consume ${tag}`, done, {
       widen: (prefetch: number) => this.windows.set(tag, prefetch),
       setCredit: (credit: number) => this.#note(`credit ${tag} ${credit}`),
@@ -95,19 +114,19 @@ export class ScriptedQueue {
   takeBack = (indexes: Iterable<number>) => this.#note(`take back ${[...indexes]}`)
   annotate = (index: number, annotations: Buffer) => this.#note(`annotate ${index} ${annotations}`)
   countGotNoAck = () => this.#note('count get')
-  get = (_noAck: boolean, done) => this.#ask('get', done)
-  purge = (done) => this.#ask('purge', done)
-  delete = (_conditions: object, done) => this.#ask('delete', done)
-  declared = (done) => this.#ask('declared', done)
-  tracked = (kind: string, name: string, done) => this.#ask(`${kind} of ${name}`, done)
-  claimPublisher = (name: string, { claimed }) => {
+  get = (_noAck: boolean, done: Done) => this.#ask('get', done)
+  purge = (done: Done) => this.#ask('purge', done)
+  delete = (_conditions: object, done: Done) => this.#ask('delete', done)
+  declared = (done: Done) => this.#ask('declared', done)
+  tracked = (kind: string, name: string, done: Done) => this.#ask(`${kind} of ${name}`, done)
+  claimPublisher = (name: string, { claimed }: { claimed: Done }) => {
     this.#ask(`claim ${name}`, claimed)
     return () => {}
   }
   announceCommit = () => () => {}
-  track = ([{ name, value }], done) => this.#ask(`store ${name} ${value}`, done)
-  resolve = (_from: object, done) => this.#ask('resolve', done)
-  status = (done) => this.#ask('status', done)
+  track = ([{ name, value }]: readonly [TrackingEntry], done: Done) => this.#ask(`store ${name} ${value}`, done)
+  resolve = (_from: object, done: Done) => this.#ask('resolve', done)
+  status = (done: Done) => this.#ask('status', done)
   addConsumer = () => () => this.#note('consumer removed')
   committed = { endOffset: 0 }
   openReader = (offset: number) => ({ nextOffset: offset, read: () => void this.#note(`read ${offset}`), close() {} })
@@ -117,7 +136,7 @@ export class ScriptedQueue {
     return this.acceptsEntries
   }
 
-  confirm(parts, seqNo: number): void {
+  confirm(parts: ConfirmParts, seqNo: number): void {
     this.batches.push({ commit: () => parts.partDone(seqNo), fail: () => parts.partFailed(seqNo) })
   }
 
@@ -125,11 +144,11 @@ export class ScriptedQueue {
     this.#node.effects.push(`${this.#label}: ${call}`)
   }
 
-  #ask(call: string, done: (result: unknown) => void, value = this.value): void {
+  #ask(call: string, done: Done, value = this.value): void {
     const result = this.error === undefined ? ok(value) : fail(this.error)
     this.error = undefined
     this.#note(call)
-    this.#respond(() => done(result))
+    this.#respond(() => done(result as never))
   }
 
   #respond(respond: () => void): void {

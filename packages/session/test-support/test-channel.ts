@@ -13,6 +13,7 @@ import {
   plainToTable,
 } from '@warren/codec'
 import type { Incarnation, NodeId } from '@warren/kernel'
+import { fake } from '@warren/testkit/fakes'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import type {
   ClientConnection,
@@ -43,14 +44,14 @@ export class TestChannel {
     const facts = { peerHost: '127.0.0.1', peerPort: 1, host: '127.0.0.1', port: 2 }
     const transport = { facts, pauseReading: nothing, resumeReading: nothing, destroy: nothing }
     const output = { hasCapacity: () => client.hasCapacity, isFull: () => false }
-    const sink = {
+    const sink = fake<ConnectionSink>({
       output,
       refused,
       holdInput: nothing,
       resumeInput: nothing,
       tick: () => false,
       facts: () => ({ clientProperties: [] }),
-    } as unknown as ConnectionSink
+    })
     const connection = cluster.node(node).broker.connect({ name: 'test', metricsLabel: 'test' }, transport, sink)
     client.connection = connection
     const opened = (create: CreateChannel) => {

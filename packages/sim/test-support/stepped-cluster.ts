@@ -20,7 +20,7 @@ import type { CoreOptions } from '@warren/server/lifecycle'
 import { type Broker, type BrokerOptions, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
-import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
+import { fake, ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import type { LaneNetwork, LanePort } from '../src/cluster/lane-network.ts'
 import { found } from '../src/cluster/node-installation.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../src/cluster/sim-cluster.ts'
@@ -232,7 +232,7 @@ export class SteppedCluster {
     const { broker, directory, service, messageLog, streams } = present(node.application, 'the queues are open')
     const { dataDisk, logLines } = present(this.#machines.get(id), 'the node was added')
     const lanes = this.network.port(id)
-    const parts = { broker, directory, turn: broker.turn, metadata: service as NodeMetadata, messageLog, streams }
+    const parts = { broker, directory, turn: broker.turn, metadata: fake<NodeMetadata>(service), messageLog, streams }
     this.#nodes.set(id, {
       id,
       incarnation: node.incarnation,

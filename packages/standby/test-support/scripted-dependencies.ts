@@ -1,17 +1,24 @@
 /** The dependencies of one part of `Standby` on the node `a`. The test answers its requests, proposals and barriers. */
-import { fail, ok } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
-import { vi } from 'vitest'
 
-const encode = (value) => Buffer.from(JSON.stringify(value))
+import type { MetadataAccess, ProposeDone, RequestDone, RequestHandler } from '@warren/cluster'
+import { fail, type NodeId, ok, present } from '@warren/kernel'
+import type { Command, Metadata } from '@warren/model'
+import { type Fake, ManualTime } from '@warren/testkit/fakes'
+import { vi } from 'vitest'
+import type { Dependencies } from '../src/interfaces/dependencies.ts'
+
+const encode = (value: unknown) => Buffer.from(JSON.stringify(value))
 
 /** `a` is the primary site, and `s` the standby site. */
 export function scriptedDependencies(sites = {}) {
   const time = new ManualTime({ startMs: 100_000 })
   const primaries = [{ id: 'a', name: 'a', running: true, incarnation: 1, returns: 0 }]
-  const standbys = [{ id: 's', name: 's', role: 'disc', isStandby: true, incarnation: 1 }]
-  const [requests, proposals, barriers, handlers] = [[], [], [], []]
-  const metadata = {
+  const standbys = [{ id: 's', name: 's', role: 'disc' as const, isStandby: true, incarnation: 1 }]
+  const requests: { payload: Uint8Array; done: RequestDone }[] = []
+  const proposals: (Command & { done: ProposeDone })[] = []
+  const barriers: Parameters<MetadataAccess['barrier']>[0][] = []
+  const handlers: RequestHandler[] = []
+  const metadata: Fake<Metadata> = {
     lineage: 0,
     appliedIndex: 10,
     apart: [],
@@ -23,7 +30,7 @@ export function scriptedDependencies(sites = {}) {
     parameter: () => undefined,
     queues: () => [],
   }
-  const cluster = {
+  const cluster: Fake<Dependencies['cluster']> = {
     metadata,
     isLeader: true,
     leaderId: 'a',
@@ -52,12 +59,15 @@ export function scriptedDependencies(sites = {}) {
     proposals,
     barriers,
     /** Answers the oldest request. Without a value, it times out. */
-    answer: (value) => requests.shift().done(value === undefined ? fail({ kind: 'timeout' }) : ok(encode(value))),
+    answer: (value: unknown) =>
+      present(requests.shift()).done(
+        value === undefined ? fail({ kind: 'timeout', text: 'no response' }) : ok(encode(value)),
+      ),
     /** Delivers a request to the part. Returns a list to which the response is added. */
     receive(question = {}) {
-      const responses = []
-      handlers[0]('b', encode(question), (response) =>
-        responses.push(response.ok ? JSON.parse(response.value) : 'refused'),
+      const responses: unknown[] = []
+      present(handlers[0])('b' as NodeId, encode(question), (response) =>
+        responses.push(response.ok ? JSON.parse(String(response.value)) : 'refused'),
       )
       return responses
     },

@@ -1,7 +1,18 @@
 /** Nodes of two sites with real metadata and a real `Standby`, whose Raft group, sources and clients a test scripts. */
-import { fail, ok, SILENT_LOG } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
-import { ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
+
+import type { Mark, MarkReport } from '@warren/broker'
+import type {
+  Alarm,
+  MetadataAccess,
+  ProposeDone,
+  ProposeOutcome,
+  RequestDone,
+  RequestHandler,
+  Unavailable,
+} from '@warren/cluster'
+import { fail, type Incarnation, type NodeId, ok, present, type Result, SILENT_LOG } from '@warren/kernel'
+import { type Command, FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
+import { fake, ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
 import { addMember, currentNodeUp, declareQueue } from '../../model/src/metadata.arbitrary.ts'
 import { Standby } from '../src/index.ts'
 
@@ -9,17 +20,20 @@ export { currentNodeUp, declareQueue, nodeDown, table } from '../../model/src/me
 
 const STEP_MS = 50
 
+type EventsListener = Parameters<MetadataAccess['onEvents']>[0]
+
 class ScriptedSource {
-  marks = []
+  readonly time: ManualTime
+  marks: (Mark & { atWallMs: number })[] = []
   gaps = 0
   writeCount = 0
   behindCount = 0
   pendingBytes = 0
   /** Undefined for a source that never reports. */
-  delayMs = 0
-  onMark = () => {}
+  delayMs: number | undefined = 0
+  onMark = (_mark: Mark) => {}
 
-  constructor(time) {
+  constructor(time: ManualTime) {
     this.time = time
   }
 
@@ -27,7 +41,7 @@ class ScriptedSource {
     return Math.max(0, ...this.marks.map(({ releasedRound }) => releasedRound))
   }
 
-  mark(mark, done) {
+  mark(mark: Mark, done: (report: MarkReport) => void) {
     this.marks.push({ ...mark, atWallMs: this.time.wallMs() })
     this.onMark(mark)
     if (this.delayMs === undefined) return
@@ -40,12 +54,13 @@ class ScriptedSource {
 }
 
 class ScriptedStore {
+  readonly time: ManualTime
   /** The reads that remain. Each takes 100 ms. */
   unreadCount = 0
   isIntact = true
   passCount = 0
 
-  constructor(time) {
+  constructor(time: ManualTime) {
     this.time = time
   }
 
@@ -54,7 +69,7 @@ class ScriptedStore {
   async *pass() {
     this.passCount += 1
     while (this.unreadCount > 0) {
-      await new Promise((resolve) => this.time.after(100, resolve))
+      await new Promise<void>((resolve) => this.time.after(100, resolve))
       this.unreadCount -= 1
       yield 1
     }
@@ -63,7 +78,7 @@ class ScriptedStore {
 }
 
 class ScriptedClients {
-  calls = []
+  calls: string[] = []
   connectionCount = 2
   unconfirmed = 0
   /** Connections that outlive `close` and `seal`. */
@@ -81,11 +96,19 @@ class ScriptedClients {
 }
 
 class ScriptedNode {
+  readonly id: NodeId
+  readonly sites: ScriptedSites
+  readonly queues: ScriptedSource
+  readonly streams: ScriptedSource
+  readonly store: ScriptedStore
+  clients = new ScriptedClients()
+  standby: Standby | undefined
+  alarms: Alarm[] = []
   metadata = new Metadata()
   disk = new MemoryDisk()
   handlers = new Map()
-  listeners = new Set()
-  incarnation = 1
+  listeners = new Set<EventsListener>()
+  incarnation = 1 as Incarnation
   /** The node applies no command, except for a barrier. */
   isLagging = false
   isCutOff = false
@@ -99,8 +122,8 @@ class ScriptedNode {
   /** For each response to this node. */
   delayMs = 0
 
-  constructor(id, sites) {
-    this.id = id
+  constructor(id: string, sites: ScriptedSites) {
+    this.id = id as NodeId
     this.sites = sites
     this.queues = new ScriptedSource(sites.time)
     this.streams = new ScriptedSource(sites.time)
@@ -108,7 +131,7 @@ class ScriptedNode {
   }
 
   get lag() {
-    return this.standby.status().lag
+    return this.standby?.status().lag
   }
 
   async start() {
@@ -118,14 +141,14 @@ class ScriptedNode {
     this.standby = await Standby.start({
       self: this.id,
       incarnation: this.incarnation,
-      isStandby: this.metadata.member(this.id).isStandby,
-      cluster: this,
+      isStandby: present(this.metadata.member(this.id)).isStandby,
+      cluster: fake(this),
       disk: this.disk,
       clock: { nowMs: () => time.nowMs(), wallMs: () => time.wallMs() + this.wallOffsetMs },
       timers: time,
       log: SILENT_LOG,
       sources: [this.queues, this.streams],
-      stores: [this.store],
+      stores: [fake(this.store)],
       clients: this.clients,
       isSalvaging: () => this.isSalvaging,
       messageCount: () => this.messagesPerQueue,
@@ -136,9 +159,9 @@ class ScriptedNode {
 
   catchUp() {
     const { commands } = this.sites
-    let outcome: unknown
+    let outcome: ProposeOutcome | undefined
     for (let index = this.metadata.appliedIndex + 1; index <= commands.length; index += 1) {
-      const proposal = { proposer: 'test', sequence: index, floor: index - 1, command: commands[index - 1] }
+      const proposal = { proposer: 'test', sequence: index, floor: index - 1, command: present(commands[index - 1]) }
       const applied = this.metadata.apply(index, proposal)
       for (const listener of this.listeners) listener(applied.events, index)
       outcome = applied.outcome
@@ -157,19 +180,19 @@ class ScriptedNode {
   }
 
   status = () => ({ term: this.sites.term })
-  reachable = (id) => id === this.id || !(this.isCutOff || this.sites[id].isCutOff)
   markLog = () => true
+  reachable = (id: string) => id === this.id || !(this.isCutOff || this.sites.node(id).isCutOff)
   mismatch = () => undefined
-  vitals = (id) => ({ alarms: this.sites[id].alarms ?? [] })
-  handle = (name, handler) => this.handlers.set(name, handler)
+  vitals = (id: string) => ({ alarms: this.sites.node(id).alarms })
+  handle = (name: string, handler: RequestHandler) => this.handlers.set(name, handler)
   onRestored = () => () => {}
 
-  onEvents(listener) {
+  onEvents(listener: EventsListener) {
     this.listeners.add(listener)
     return () => this.listeners.delete(listener)
   }
 
-  barrier(done) {
+  barrier(done: (error?: Unavailable) => void) {
     this.sites.time.after(1, () => {
       if (this.isDeposed) return done({ kind: 'unavailable', text: 'deposed' })
       this.catchUp()
@@ -177,18 +200,18 @@ class ScriptedNode {
     })
   }
 
-  propose(command, done) {
-    this.sites.time.after(1, () => done(this.sites.commit(command)))
+  propose(command: Command, done: ProposeDone) {
+    this.sites.time.after(1, () => done(present(this.sites.commit(command))))
   }
 
-  request(id, name, payload, done) {
+  request(id: string, name: string, payload: Uint8Array, done: RequestDone) {
     const { time } = this.sites
     this.sites.requestCount += 1
-    const respond = (answer) => {
+    const respond = (answer: Result<Uint8Array, string>) => {
       time.after(this.delayMs, () => done(answer.ok ? ok(answer.value) : fail({ kind: 'refused', text: answer.error })))
     }
     time.after(1, () =>
-      this.reachable(id) ? this.sites[id].handlers.get(name)(this.id, payload, respond) : respond(fail('cut off')),
+      this.reachable(id) ? this.sites.node(id).handlers.get(name)(this.id, payload, respond) : respond(fail('cut off')),
     )
   }
 }
@@ -196,7 +219,7 @@ class ScriptedNode {
 /** `a` and `b` are the primary site, `a` is the Raft leader, and `s` is the standby. The queue `jobs` is on `b`. */
 export class ScriptedSites {
   time = new ManualTime({ soonIsTimer: true })
-  commands = []
+  commands: Command[] = []
   leader = 'a'
   term = 1
   requestCount = 0
@@ -208,32 +231,36 @@ export class ScriptedSites {
     const sites = new ScriptedSites()
     const featureFlags = FEATURE_FLAG_NAMES
     sites.commit({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
-    for (const id of ['a', 'b']) {
+    for (const id of [sites.a.id, sites.b.id]) {
       sites.commit(addMember(id))
-      sites.commit(currentNodeUp(id, 1, id === 'b' ? ['a'] : []))
+      sites.commit(currentNodeUp(id, 1, id === 'b' ? [sites.a.id] : []))
     }
-    sites.commit(declareQueue('jobs', { leader: 'b' }))
+    sites.commit(declareQueue('jobs', { leader: sites.b.id }))
     if (hasStandby) {
-      sites.commit({ ...addMember('s'), site: 'west', featureFlags })
-      sites.s.incarnation = sites.s.metadata.member('s').incarnation
+      sites.commit(Object.assign(addMember(sites.s.id), { site: 'west', featureFlags }))
+      sites.s.incarnation = present(sites.s.metadata.member(sites.s.id)).incarnation
     }
 
     for (const node of hasStandby ? [sites.a, sites.b, sites.s] : [sites.a, sites.b]) await node.start()
     return sites
   }
 
+  node(id: string): ScriptedNode {
+    return present([this.a, this.b, this.s].find((node) => node.id === id))
+  }
+
   get record() {
     return this.a.metadata.sites
   }
 
-  commit(command) {
+  commit(command: Command) {
     this.commands.push(command)
     const outcomes = [this.a, this.b, this.s].filter((node) => !node.isLagging).map((node) => node.catchUp())
     return outcomes[0]
   }
 
   /** Lets time pass, and promises settle. */
-  async run(ms, isDone = () => false) {
+  async run(ms: number, isDone = () => false) {
     for (let left = ms; left > 0 && !isDone(); left -= STEP_MS) {
       this.time.advance(Math.min(left, STEP_MS), isDone)
       await promisesSettled()
@@ -241,7 +268,7 @@ export class ScriptedSites {
   }
 
   /** Until `b` has marked `count` more times and the rounds have ended. */
-  async rounds(count) {
+  async rounds(count: number) {
     const wanted = this.b.queues.marks.length + count
     await this.run(count * 5_000, () => this.b.queues.marks.length >= wanted)
     await this.run(STEP_MS)

@@ -1,7 +1,9 @@
 /** The streams of node a, with real logs. The test plays the metadata and the other nodes. */
 import { Turn } from '@warren/broker'
-import { MemoryDisk } from '@warren/testkit/fakes'
-import { readEnvelope, writeEnvelope } from '../src/protocol/stream-messages.ts'
+import { type NodeId, present } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { fake, MemoryDisk } from '@warren/testkit/fakes'
+import { type Envelope, readEnvelope, writeEnvelope } from '../src/protocol/stream-messages.ts'
 import { StreamDirectory } from '../src/stream-directory.ts'
 import { openStreamStorage } from '../src/stream-storage.ts'
 import { fakeNode, promisesSettled, simpleEntry, streamRecord } from './stream-fakes.ts'
@@ -15,9 +17,10 @@ export const OPEN = { kind: 'open', session: 1, mirrorsChangedAt: 1, confirmable
 /** Passes each record to `written`. */
 export function recordWriter(written: (record: Buffer) => void) {
   const writer = {
+    buffer: Buffer.alloc(0),
     offset: 0,
-    begin: (_kind, bytes) => Object.assign(writer, { buffer: Buffer.alloc(bytes) }),
-    end: () => written(writer.buffer),
+    begin: (_kind: number, bytes: number): void => void Object.assign(writer, { buffer: Buffer.alloc(bytes) }),
+    end: (): void => written(writer.buffer),
   }
   return writer
 }
@@ -28,23 +31,25 @@ export async function directoryNode(placement: object | undefined, options = {})
   const disk = new MemoryDisk()
   const storage = await openStreamStorage({ ...node, disk, onFailure: (error) => Promise.reject(error) })
   const metadata = Object.assign(node.metadata.metadata, {
-    record: undefined,
+    record: undefined as QueueRecord | undefined,
     appliedIndex: 10,
     sites: {},
-    featureFlags: new Set(),
-    queueByUid: (uid) => (uid === metadata.record?.uid ? metadata.record : undefined),
+    featureFlags: new Set<string>(),
+    queueByUid: (uid: number) => (uid === metadata.record?.uid ? metadata.record : undefined),
     queue: () => metadata.record,
     streams: () => (metadata.record === undefined ? [] : [metadata.record]),
     queuesNotAlone: () => (metadata.record === undefined ? [] : [metadata.record]),
-    mayBeDeclaredLater: (uid) => uid > metadata.appliedIndex,
+    mayBeDeclaredLater: (uid: number) => uid > metadata.appliedIndex,
   })
-  const sent = []
+  const sent: (Envelope['body'] & { bytes: Buffer })[] = []
   const writer = recordWriter((record) => {
-    const { envelope, bytesStart } = readEnvelope(record, 0, record.length).value
+    const read = readEnvelope(record, 0, record.length)
+    if (!read.ok) throw new Error('the node has sent a malformed record')
+    const { envelope, bytesStart } = read.value
     sent.push({ ...envelope.body, bytes: record.subarray(bytesStart) })
   })
   const closedLanes = new Set<string>()
-  const leadership = { isAnnounced: true, covers: ({ leader }) => leader === 'a' }
+  const leadership = { isAnnounced: true, covers: ({ leader }: QueueRecord) => leader === 'a' }
   const host = {
     ...node,
     leadership,
@@ -52,25 +57,21 @@ export async function directoryNode(placement: object | undefined, options = {})
     random: { below: () => 1 },
     dispatcher: {},
     lengthLimits: {},
-    openLane: (peer) => (closedLanes.has(peer) ? undefined : { writer, mark() {} }),
+    openLane: (peer: string) => (closedLanes.has(peer) ? undefined : { writer, mark() {} }),
   }
-  const directory = new StreamDirectory(host, { ...storage, ...options })
+  const directory = new StreamDirectory(fake(host), { ...storage, ...options })
   const settle = async (): Promise<void> => {
     for (let idle = 0; idle < 2; idle = time.step() ? 0 : idle + 1) await promisesSettled()
   }
   const place = (more: object | undefined, event = {}): void => {
     const queue = streamRecord(more)
     metadata.record = more && queue
-    directory.onEvents([{ kind: more ? 'queueChanged' : 'queueDeleted', queue, ...event }])
+    directory.onEvents(fake([{ kind: more ? 'queueChanged' : 'queueDeleted', queue, ...event }]))
   }
   const receive = (body: object, { from = 'b', uid = 7, epoch = 2, bytes = Buffer.alloc(0) } = {}): string => {
-    let record: Buffer
-    writeEnvelope(
-      recordWriter((written) => (record = written)),
-      { uid, epoch, body },
-      bytes,
-    )
-    const outcome = directory.record(from, record, 0, record.length, false)
+    let record: Buffer = Buffer.alloc(0)
+    writeEnvelope(fake(recordWriter((written) => (record = written))), fake({ uid, epoch, body }), bytes)
+    const outcome = directory.record(from as NodeId, record, 0, record.length, false)
     record.fill(0) // A lane reuses its buffer.
     return outcome
   }
@@ -98,16 +99,16 @@ export async function directoryNode(placement: object | undefined, options = {})
       await settle()
     },
     async publish(text: string): Promise<void> {
-      const stream = directory.get(metadata.record)
+      const stream = directory.get(present(metadata.record))
       stream.append('', simpleEntry(text), 0, 4 + text.length, 0, -1, -1)
-      stream.confirm({ partDone: () => answers.push('ack'), partFailed: () => answers.push('nack') }, 0)
+      stream.confirm({ expect() {}, partDone: () => answers.push('ack'), partFailed: () => answers.push('nack') }, 0)
       await settle()
     },
     async ask(question: object, epoch = 0, meanwhile = () => {}) {
       receive({ kind: 'askNode', id: 1, question }, { epoch })
       meanwhile()
       await settle()
-      return sent.findLast(({ kind }) => kind === 'reply')?.result
+      return sent.findLast((message) => message.kind === 'reply')?.result
     },
   }
 }

@@ -1,4 +1,6 @@
 import { chunkEndOffset } from '@warren/codec'
+import type { Fake } from '@warren/testkit/fakes'
+import type { LocalReplica } from '../src/replica/local-replica.ts'
 
 /** Stands in for a `LocalReplica` whose chunks are all committed. It counts the readers and batches that are in use. */
 export function scriptedReplica(...chunks: Buffer[]) {
@@ -8,12 +10,12 @@ export function scriptedReplica(...chunks: Buffer[]) {
     openReaders: 0,
     unreleased: 0,
     log: {
-      reader({ offset }) {
+      reader({ offset }: { offset: number }) {
         replica.openReaders += 1
         return { offset, bufferedBytes: 0, close: () => (replica.openReaders -= 1) }
       },
     },
-    read(reader) {
+    read(reader: { offset: number; bufferedBytes: number }) {
       const bytes = chunks.find((chunk) => chunkEndOffset(chunk) > reader.offset)
       reader.bufferedBytes = bytes?.length ?? 0
       if (bytes === undefined) return undefined
@@ -24,5 +26,5 @@ export function scriptedReplica(...chunks: Buffer[]) {
     },
     forget() {},
   }
-  return replica
+  return replica satisfies Fake<Omit<LocalReplica, 'read'>> // `read` takes only the readers of this fake.
 }

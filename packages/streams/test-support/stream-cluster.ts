@@ -96,7 +96,9 @@ export class StreamCluster {
   /** Damages the message with this text on the node's disk. */
   async flipByte(node: string, text: string): Promise<void> {
     const file = [...(await this.logDisk(node)).files.values()].find((bytes) => bytes.includes(text))
-    file[file.indexOf(text)] ^= 1
+    if (file === undefined) throw new Error(`no file of ${node} contains ${text}`)
+    const at = file.indexOf(text)
+    file[at] = file.readUInt8(at) ^ 1
   }
 
   hold(from: string, to: string): void {

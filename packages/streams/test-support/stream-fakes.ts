@@ -1,11 +1,14 @@
 /** Chunks, and stand-ins for the network and for a stream, for tests of one part of `streams/`. */
 import { crc32 } from 'node:zlib'
-import type { ChunkListener } from '@warren/broker'
+import type { ChunkListener, Stream } from '@warren/broker'
 import { NodeMemory } from '@warren/broker'
+import type { ProposeDone } from '@warren/cluster'
 import { ChunkBuilder, chunkBytes, chunkEndOffset, EntryCursor, type TrackingEntry } from '@warren/codec'
 import { SILENT_LOG } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
+import type { Command, QueueRecord } from '@warren/model'
+import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
+import type { StreamNetwork } from '../src/protocol/stream-network.ts'
 
 export { promisesSettled } from '@warren/testkit/fakes'
 
@@ -40,7 +43,7 @@ export function chunkOf(
   const builder = new ChunkBuilder()
   for (const content of entries) {
     const [text, filter] = typeof content === 'string' ? content.split('#') : []
-    const entry = text === undefined ? content : simpleEntry(text)
+    const entry = typeof content === 'string' ? simpleEntry(text ?? '') : content
     builder.addEntry(entry, 0, entry.length)
     if (filter !== undefined) builder.setFilter(Buffer.from(filter), 0, filter.length)
   }
@@ -62,7 +65,7 @@ export function textsOf(chunks: Buffer): string[] {
 
 /** The record of a stream that node a leads, with b and c in sync. */
 export function streamRecord(more = {}) {
-  return {
+  return fake<QueueRecord>({
     uid: 7,
     vhost: '/',
     name: 's',
@@ -77,13 +80,13 @@ export function streamRecord(more = {}) {
     parted: [],
     settings: { type: 'stream', stream: { segmentBytes: 1_000_000 } },
     ...more,
-  }
+  })
 }
 
 /** Records what a `StreamNetwork` would send. */
-class FakeNetwork {
-  readonly sent = []
-  readonly questions = []
+class FakeNetwork implements Fake<StreamNetwork> {
+  readonly sent: object[] = []
+  readonly questions: object[] = []
   readonly unreachable = new Set<string>()
   readonly congested = new Set<string>()
   readonly #tasks: (() => void)[] = []
@@ -93,7 +96,7 @@ class FakeNetwork {
   }
 
   endTurn(): void {
-    while (this.#tasks.length > 0) this.#tasks.shift()()
+    while (this.#tasks.length > 0) this.#tasks.shift()?.()
   }
 
   isSelf(node: string): boolean {
@@ -124,7 +127,7 @@ class FakeNetwork {
 /** The parts of the `StreamNode` of node a. `proposals` stay open until the test calls their `done`. */
 export function fakeNode() {
   const time = new ManualTime()
-  const proposals = []
+  const proposals: (Command & { done: ProposeDone })[] = []
   const stopped = new Set<string>()
   return {
     nodeId: 'a',
@@ -139,15 +142,15 @@ export function fakeNode() {
     proposals,
     stopped,
     metadata: {
-      propose: (command, done) => proposals.push({ ...command, done }),
+      propose: (command: Command, done: ProposeDone) => proposals.push({ ...command, done }),
       isStored: () => true,
-      metadata: { sites: {}, member: (node) => ({ running: !stopped.has(node) }) },
+      metadata: { sites: {}, member: (node: string) => ({ running: !stopped.has(node) }) },
     },
   }
 }
 
 /** A stream to read from. Each element of `batches` is what one `read` returns. */
-export class FakeStream {
+export class FakeStream implements Fake<Stream> {
   committed = { index: 0, endOffset: 0, chunkOffset: -1 }
   readonly record = streamRecord()
   readonly counts = { delivered: 0, acknowledged: 0 }

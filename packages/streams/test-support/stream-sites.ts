@@ -1,10 +1,11 @@
 /** Real stream directories on memory disks, with scripted metadata and lanes. The tests ask for the marks themselves. */
 import { crc32 } from 'node:zlib'
-import { type MarkReport, NodeMemory, StandbySyncRate, Turn } from '@warren/broker'
+import { type MarkReport, NodeMemory, StandbySyncRate, type StreamPluginHost, Turn } from '@warren/broker'
+import type { MetadataAccess } from '@warren/cluster'
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
-import { SILENT_LOG } from '@warren/kernel'
+import { type Log, present, SILENT_LOG } from '@warren/kernel'
 import { INITIAL_SITES } from '@warren/model'
-import { ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
+import { type Fake, fake, ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
 import { StreamGroups } from '../src/groups/stream-groups.ts'
 import { readRange } from '../src/replica/read-range.ts'
 import { StreamDirectory } from '../src/stream-directory.ts'
@@ -37,8 +38,8 @@ export class StreamSites {
   readonly #metadata = {
     appliedIndex: 100_000,
     sites: INITIAL_SITES,
-    featureFlags: new Set(),
-    queueByUid: (uid) => this.records.get(uid),
+    featureFlags: new Set<string>(),
+    queueByUid: (uid: number) => this.records.get(uid),
     streams: () => this.records.values(),
     member: () => ({ running: true, incarnation: 1, returns: 0 }),
     mayBeDeclaredLater: () => false,
@@ -74,34 +75,46 @@ export class StreamSites {
   /** Stops all nodes, and starts s as the only node of the primary site. */
   async changeSite(isPlanned: boolean, more = {}): Promise<void> {
     for (const name of [...this.nodes.keys()]) await this.stop(name)
-    this.#metadata.sites = { ...INITIAL_SITES, lastChange: { begunAt: this.#metadata.appliedIndex + 1, isPlanned } }
+    this.#metadata.sites = {
+      ...INITIAL_SITES,
+      lastChange: { begunAt: this.#metadata.appliedIndex + 1, isPlanned, isPromoted: false },
+    }
     await this.elect('s', { standby: 'a', mirrors: [], syncSet: ['s'], ...more })
     await this.start('s')
   }
 
   disk(name: string): MemoryDisk {
     if (!this.#disks.has(name)) this.#disks.set(name, new MemoryDisk())
-    return this.#disks.get(name)
+    return present(this.#disks.get(name))
   }
 
   async start(name: string): Promise<void> {
     const { time } = this
-    const log = {
+    const log: Log = {
       ...SILENT_LOG,
-      warn: (_text, fields) => this.warnings.push(fields),
-      error: (text, fields) => this.errors.push(`${text} ${fields?.reason}`),
+      warn: (_text, fields = {}) => this.warnings.push(fields),
+      error: (text, fields) => this.errors.push(`${text} ${fields?.['reason']}`),
     }
     const ports = { crc32, clock: time, timers: time, log, nodeId: name, incarnation: 1 }
     const storage = await openStreamStorage({ ...ports, disk: this.disk(name), onFailure: (e) => Promise.reject(e) })
-    const propose = ({ kind }, done) => {
+    const propose: MetadataAccess['propose'] = ({ kind }, done) => {
       if (kind !== 'invalidateStandbyLag') return
       if (this.hasQuorum) this.lagInvalidations += 1
-      time.soon(() => done({ ok: this.hasQuorum }))
+      time.soon(() => done(fake({ ok: this.hasQuorum })))
     }
-    const metadata = { metadata: this.#metadata, isStored: () => true, propose, onEvents() {}, onRestored() {} }
-    const commits = { inquire: (part, done) => done(this.aborted.has(part.id)), isDeleted: () => false }
-    const groups = new StreamGroups({ ...ports, metadata, commits })
-    const host = {
+    const metadata = {
+      metadata: this.#metadata,
+      isStored: () => true,
+      propose,
+      onEvents: () => () => {},
+      onRestored: () => () => {},
+    }
+    const commits: Fake<ConstructorParameters<typeof StreamGroups>[0]['commits']> = {
+      inquire: (part, done) => done(this.aborted.has(part.id)),
+      isDeleted: () => false,
+    }
+    const groups = new StreamGroups(fake({ ...ports, metadata, commits }))
+    const host: Fake<StreamPluginHost> = {
       ...ports,
       metadata,
       leadership: { isAnnounced: true, covers: ({ leader }) => leader === name },
@@ -114,10 +127,10 @@ export class StreamSites {
       hasStandbyDiskAlarm: () => this.hasDiskAlarm,
       openLane: (peer) => (this.nodes.has(peer) && this.nodes.has(name) ? this.#lane(name, peer) : undefined),
     }
-    const coordinator = (coordinated) => groups.coordinate(coordinated)
-    const directory = new StreamDirectory(host, {
+    const coordinator: StreamGroups['coordinate'] = (coordinated) => groups.coordinate(coordinated)
+    const directory = new StreamDirectory(fake(host), {
       ...storage,
-      salvage: { attach() {}, permitFor: () => undefined },
+      salvage: fake({ attach() {}, permitFor: () => undefined }),
       coordinator,
     })
     directory.reconcile()
@@ -144,7 +157,7 @@ export class StreamSites {
   }
 
   async thaw(name: string): Promise<void> {
-    const records = this.frozen.get(name)
+    const records = present(this.frozen.get(name))
     this.frozen.delete(name)
     for (const { deliver } of records) deliver()
     await this.settle()
@@ -186,10 +199,12 @@ export class StreamSites {
   /** Asks node a for the next round's mark. `report` is set when it answers. */
   async mark(releasedRound = 0): Promise<{ round: number; report?: MarkReport }> {
     this.#round += 1
-    const asked = { round: this.#round, report: undefined }
-    this.nodes.get('a').directory.standby.mark({ round: asked.round, mayRelease: true, releasedRound }, (report) => {
-      asked.report = report
-    })
+    const asked: { round: number; report?: MarkReport } = { round: this.#round }
+    this.nodes
+      .get('a')
+      .directory.standby.mark({ round: asked.round, mayRelease: true, releasedRound }, (report: MarkReport) => {
+        asked.report = report
+      })
     await this.settle()
     return asked
   }
@@ -213,8 +228,9 @@ export class StreamSites {
   #lane(from: string, to: string) {
     const [sender, receiver] = [this.nodes.get(from), this.nodes.get(to)]
     const writer = {
+      buffer: Buffer.alloc(0),
       offset: 0,
-      begin: (_kind, bytes) => Object.assign(writer, { buffer: Buffer.allocUnsafe(bytes) }),
+      begin: (_kind: number, bytes: number): void => void Object.assign(writer, { buffer: Buffer.allocUnsafe(bytes) }),
       end: () => {
         const { buffer } = writer
         const deliver = (): void => {
@@ -222,7 +238,7 @@ export class StreamSites {
           if (isOpen) receiver.directory.record(from, buffer, 0, buffer.length, true)
         }
         this.sentRecords += 1
-        if (this.frozen.has(to)) this.frozen.get(to).push({ bytes: buffer.length, deliver })
+        if (this.frozen.has(to)) this.frozen.get(to)?.push({ bytes: buffer.length, deliver })
         else if (this.delayMs > 0) this.time.after(this.delayMs, deliver)
         else this.time.soon(deliver)
       },

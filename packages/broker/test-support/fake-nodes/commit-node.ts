@@ -1,8 +1,8 @@
 /** One node as the commit code sees it. The test decides when a write is safe, and what other nodes answer. */
 
-import { fail, type LogIndex, MessageRef, NO_TTL, ok, type QueueUid, type Result } from '@warren/kernel'
+import { fail, type LogIndex, MessageRef, NO_TTL, ok, present, type QueueUid, type Result } from '@warren/kernel'
 import { ATOMIC_COMMITS, type Command, type QueueRecord } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
+import { fake, ManualTime } from '@warren/testkit/fakes'
 import type { Commit, CommitOutcome, CommitPublish } from '../../src/commits/commit.ts'
 import type { Answer, Ask, CommitDependencies, Part, Request } from '../../src/commits/commit-protocol.ts'
 import type { ConfirmParts } from '../../src/confirm-parts.ts'
@@ -55,7 +55,7 @@ export class FakeQueue {
     this.kind = kind
     this.record = record
     this.uid = record.uid
-    this.#admission = new Admission({ record } as never, { lengthLimits: { isOn: true, takes: () => false } } as never)
+    this.#admission = new Admission(fake({ record }), fake({ lengthLimits: { isOn: true, takes: () => false } }))
   }
 
   get handle(): QueueHandle & CommitQueue {
@@ -215,7 +215,14 @@ export class CommitNode {
   readonly dispatcher = {
     refusesConfirms: false,
     gate: undefined as object | undefined,
-    publish: (targets: FakeQueue[], _count: number, original: MessageRef, tracker: ConfirmParts, seqNo: number) => {
+    publish: (
+      handles: readonly object[],
+      _count: number,
+      original: MessageRef,
+      tracker: ConfirmParts,
+      seqNo: number,
+    ) => {
+      const targets = handles as readonly FakeQueue[]
       const message = new MessageRef()
       message.copyFrom(original)
       for (const target of targets) if (target.kind === 'local') target.write(message, false)
@@ -239,7 +246,7 @@ export class CommitNode {
     queue: (_vhost: string, name: string) => [...this.queues.values()].find((q) => q.record.name === name)?.record,
     mayBeDeclaredLater: (uid: number) => uid > this.appliedIndex,
   }
-  readonly dependencies = {
+  readonly dependencies = fake<CommitDependencies>({
     timers: this.time,
     metadata: {
       barrier: (done: (error?: object) => void) => this.barriers.push(done),
@@ -253,15 +260,16 @@ export class CommitNode {
       messageLog: this.messageLog,
       dispatcher: this.dispatcher,
       lengthLimits: {
-        firstRefusing: (writes) =>
+        firstRefusing: (writes: readonly (readonly [QueueRecord, number])[]) =>
           writes.filter(([, bytes]) => bytes > this.freeBytes).map(([target]) => ({ target }))[0],
       },
-      get: ({ uid }: QueueRecord) => this.queues.get(uid),
-      localQueue: (uid: number) => (this.queues.get(uid)?.kind === 'local' ? this.queues.get(uid) : undefined),
+      get: ({ uid }: QueueRecord) => present(this.queues.get(uid)).handle,
+      localQueue: (uid: number) =>
+        this.queues.get(uid)?.kind === 'local' ? (this.queues.get(uid) as object) : undefined,
       awaitLog: (tracker: ConfirmParts, seqNo: number) => this.logWaiters.push(() => tracker.partDone(seqNo)),
       account: this.memory.open(),
     },
-  } as unknown as CommitDependencies
+  })
 
   readonly ask: Ask = (uid, request, done) => void this.asked.push({ uid, request, done })
 
@@ -271,10 +279,10 @@ export class CommitNode {
 
   /** By default a durable classic queue `q<uid>` without mirrors or limits. */
   add(uid: number, kind: QueueHandle['kind'] = 'local', fields: object = {}): FakeQueue {
-    const settings = { type: 'classic', overflow: 'drop-head' }
-    const replicas = { epoch: 1, mirrors: [], syncSet: ['a'], quorum: [], state: 'running' }
+    const settings = { type: 'classic', overflow: 'drop-head' } as const
+    const replicas = { epoch: 1, mirrors: [], syncSet: ['a'], quorum: [], state: 'running' } as const
     const record = { uid, vhost: '/', name: `q${uid}`, durable: true, settings, ...replicas, ...fields }
-    const queue = new FakeQueue(this, kind, record as unknown as QueueRecord)
+    const queue = new FakeQueue(this, kind, fake<QueueRecord>(record))
     this.queues.set(uid, queue)
     return queue
   }

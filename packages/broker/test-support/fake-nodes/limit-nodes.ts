@@ -1,8 +1,8 @@
 /** Nodes that share limits and answer each other's usage requests when time passes. */
 import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
-import type { NodeId } from '@warren/kernel'
+import { fail, type NodeId } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
+import { fake, ManualTime } from '@warren/testkit/fakes'
 import { type LimitOwner, LimitTable } from '../../src/limits/limit-table.ts'
 
 export const VHOST: LimitOwner = { kind: 'vhost', name: '/' }
@@ -17,17 +17,24 @@ export function limitNodes(...names: string[]) {
   const members = () => names.map((id) => ({ id, running: true }))
 
   const nodes = (names as NodeId[]).map((nodeId) => {
-    const metadata = {
+    const metadata = fake<MetadataAccess>({
       metadata: { featureFlags, members, parameters: () => parameters.values() },
       reachable: () => true,
-      onEvents: (listener: (events: object[]) => void) => listeners.push(listener),
-      onRestored() {},
+      onEvents: (listener) => {
+        listeners.push((events) => listener(fake(events), 0))
+        return () => {}
+      },
+      onRestored: () => () => {},
       handle: (name: string, handler: RequestHandler) => handlers.set(`${nodeId}/${name}`, handler),
       request(to: NodeId, name: string, payload: Uint8Array, done: RequestDone) {
         const copy = Uint8Array.from(payload)
-        time.after(1, () => handlers.get(`${to}/${name}`)?.(nodeId, copy, done))
+        time.after(1, () =>
+          handlers.get(`${to}/${name}`)?.(nodeId, copy, (answer) =>
+            done(answer.ok ? answer : fail({ kind: 'refused', text: answer.error })),
+          ),
+        )
       },
-    } as unknown as MetadataAccess // Limits use no other part of it.
+    })
     return { nodeId, metadata, limits: new LimitTable(metadata), clock: time, timers: time }
   })
 

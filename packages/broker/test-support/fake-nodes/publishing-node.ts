@@ -3,7 +3,7 @@ import { tableToPlain } from '@warren/codec'
 import { MessageRef, Scheduler, SILENT_LOG } from '@warren/kernel'
 import { KEEP_DROPPED, type QueueRecord } from '@warren/model'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
+import { fake, ManualTime } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../../src/confirm-parts.ts'
 import { NodeMemory } from '../../src/memory/node-memory.ts'
 import type { PublishingDependencies } from '../../src/publishing/internal-publisher.ts'
@@ -47,7 +47,7 @@ export class PublishingNode {
     key: string,
     _: unknown,
     out: QueueRecord[],
-    ...rest: string[][]
+    ...rest: [extraKeys?: readonly string[] | undefined, ...others: unknown[]]
   ) => {
     this.routed.push([vhost, exchange, key, ...rest])
     out.push(...[...key.split(','), ...(rest[0] ?? [])].flatMap((name) => this.queues.get(name) ?? []))
@@ -62,10 +62,10 @@ export class PublishingNode {
     mayBeDeclaredLater: (uid: number) => uid > this.appliedIndex,
     matchPolicy: () => this.policy && { definition: this.policy },
   }
-  readonly dependencies = {
+  readonly dependencies = fake<PublishingDependencies>({
     clock: this.time,
     timers: this.time,
-    log: { ...SILENT_LOG, warn: (text: string, fields: object) => this.warnings.push([text, fields]) },
+    log: { ...SILENT_LOG, warn: (text: string, fields = {}) => this.warnings.push([text, fields]) },
     messageLog: { buffers: new BufferPool() },
     metadata: { metadata: this.metadata, barrier: (done: () => void) => this.barriers.push(done), propose: () => {} },
     publisherTo: (queues: readonly QueueRecord[]) => this.#dispatchTo(queues),
@@ -76,16 +76,16 @@ export class PublishingNode {
     account: new NodeMemory(this.time).open(),
     keepsCopy: () => true,
     selectors: new TargetSelectors(),
-    delayFor: (headers: never) => tableToPlain(headers)['x-delay'] ?? 0,
-  } as unknown as PublishingDependencies
+    delayFor: (headers) => Number(tableToPlain(headers)['x-delay'] ?? 0),
+  })
 
   /** By default a durable classic queue without mirrors or limits. */
   declare(name: string, uid: number, settings: object = {}): QueueRecord {
     const replicas = { mirrors: [], syncSet: ['a'], quorum: [] }
-    const all = { type: 'classic', overflow: 'drop-head', ...settings }
+    const all = { type: 'classic', overflow: 'drop-head', ...settings } as const
     const record = { uid, vhost: '/', name, durable: true, arguments: [], settings: all, ...replicas }
-    this.queues.set(name, record as unknown as QueueRecord)
-    return record as unknown as QueueRecord
+    this.queues.set(name, fake<QueueRecord>(record))
+    return fake<QueueRecord>(record)
   }
 
   run(): void {

@@ -2,7 +2,9 @@
 
 import type { ExchangeName, LogIndex, MessageRef } from '@warren/kernel'
 import { COMMIT_QUEUE, type QueueRecord, transactionSettings } from '@warren/model'
+import { fake } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../../src/confirm-parts.ts'
+import type { PeekedMessage } from '../../src/index.ts'
 import type { Admittance } from '../../src/queues/local/admission.ts'
 import { ExchangeTransactions } from '../../src/transactional-exchange/exchange-transactions.ts'
 import { TransactionMessages } from '../../src/transactional-exchange/transaction-messages.ts'
@@ -53,7 +55,7 @@ export class TransactionNode extends PublishingNode {
       uid: 1,
       epoch: 0,
       isClosed: false,
-      closedWith: undefined as { kind: string } | undefined,
+      closedWith: undefined as { kind: 'unavailable' } | undefined,
       notes,
       note: (key: string, text: string) => (text === '' ? notes.delete(key) : notes.set(key, text)),
       holds: (index: number) => entries.has(index),
@@ -62,7 +64,7 @@ export class TransactionNode extends PublishingNode {
       peek: () => ({
         near: (from: number, _: boolean, count: number) =>
           [...entries.keys()].filter((at) => at >= from).slice(0, count),
-        read: (index: number, take: (entry: unknown) => void) => take(entries.get(index)),
+        read: (index: number, take: (entry: PeekedMessage | undefined) => void) => take(fake(entries.get(index))),
       }),
     }
     this.declare('q', 2)
@@ -93,17 +95,13 @@ export class TransactionNode extends PublishingNode {
           tracker.expect(seqNo, 1)
           if (this.publish(message)[0] === 'refused') tracker.partFailed(seqNo)
           else tracker.partDone(seqNo)
+          return undefined
         },
       },
     }
     const exchange = (this.queue.record.name === COMMIT_QUEUE ? '' : 'x') as ExchangeName
     const dependencies = { ...this.dependencies, directory }
-    const stored = new TransactionMessages(
-      this.queue as never,
-      exchange,
-      this.#settings as never,
-      dependencies as never,
-    )
+    const stored = new TransactionMessages(fake(this.queue), exchange, fake(this.#settings), fake(dependencies))
     this.transactions = new ExchangeTransactions(stored, this.counts)
   }
 

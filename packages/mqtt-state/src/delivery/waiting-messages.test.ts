@@ -47,7 +47,7 @@ test('backlogs are refused once another message does not fit the memory limit', 
   const { account, waiting, hold } = open()
   hold()
 
-  account.freeBytes = account.bytes - 1
+  account.spareBytes = account.bytes - 1
 
   expect(waiting.refusal).toMatchObject({ kind: 'memoryLimit', use: 'backlog' })
 })

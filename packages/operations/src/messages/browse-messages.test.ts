@@ -207,7 +207,7 @@ describe('a stream', () => {
 
   test('is browsed from the middle of a sub-batch in both directions', async () => {
     const { source, browse } = setUp('stream', [])
-    source.append(subBatch(['a', 'b', 'c'].map(dataSection)), 3)
+    source.addChunk(subBatch(['a', 'b', 'c'].map(dataSection)), 3)
 
     expect((await browse({ from: '2' })).items).toMatchObject([
       { index: 2, payload: 'b' },
@@ -218,7 +218,7 @@ describe('a stream', () => {
 
   test('reports an unreadable sub-batch, and closes its reader', async () => {
     const { source, run } = setUp('stream', [])
-    source.append(subBatch(['not gzip'], 1))
+    source.addChunk(subBatch(['not gzip'], 1))
 
     expect(await run(browseMessages)).toEqual(failure('unavailable', 'sub-batch at offset 1 is unreadable'))
     expect(source.openReaders).toBe(0)

@@ -195,8 +195,8 @@ test.each([
 
   consume('q', { prefetch: 1 }, { deliverEntry() {} })
 
-  expect(queue.consumers.get('t').entrySink !== undefined).toBe(hasEntries)
-  expect(queue.consumers.get('t').exclusive).toBe(false)
+  expect(queue.subscriptions.get('t').entrySink !== undefined).toBe(hasEntries)
+  expect(queue.subscriptions.get('t').exclusive).toBe(false)
 })
 
 test('the selector of a stream consumer is charged beyond its text', () => {

@@ -23,7 +23,7 @@ describe('subscribing', () => {
     const { node, queue, client, channel } = openScripted(table)
     client.subscribe('q', spec)
     expect([channel.isBusy, node.run(), node.events]).toEqual([true, ['q: consume t', 'done'], ['consumer.created t']])
-    expect(queue.consumers.get('t')).toMatchObject(options)
+    expect(queue.subscriptions.get('t')).toMatchObject(options)
   })
 
   test.each([

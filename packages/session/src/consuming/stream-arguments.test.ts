@@ -31,7 +31,7 @@ test.each([
 ])('%s is accepted', (_, table, options) => {
   const { queue, subscribe } = start()
   expect(subscribe(table)).toBe('done')
-  expect(queue.consumers.get('t')).toMatchObject(options)
+  expect(queue.subscriptions.get('t')).toMatchObject(options)
 })
 
 test.each([
@@ -63,14 +63,14 @@ test('only a group can consume a super stream', () => {
 test('a stream takes precedence over a super stream of the same name', () => {
   const { queue, subscribe } = startSuperStream('q')
   subscribe(GROUP)
-  expect(queue.consumers.get('t').group).toMatchObject({ name: 'g', superStream: undefined })
+  expect(queue.subscriptions.get('t').group).toMatchObject({ name: 'g', superStream: undefined })
 })
 
 test('a new partition is permitted once the user may read it', () => {
   const { node, queue, subscribe, done } = startSuperStream()
   node.service.permit('guest', { read: '^(s|q|new)$' })
   subscribe(GROUP, 's')
-  const { group } = queue.consumers.get('t')
+  const { group } = queue.subscriptions.get('t')
   for (const name of ['new', 'secret']) group.checkRead(['q', name], done)
   expect([node.run(), [...group.permitted]]).toEqual([
     [{ done: [true] }, { done: [false] }],

@@ -11,6 +11,8 @@ import {
   EPOCH_INDEXES,
   type Epoch,
   type LogIndex,
+  MessageRef,
+  NO_TTL,
   type Position,
   type QueueUid,
   SeededRandom,
@@ -58,8 +60,10 @@ function publish(log: MessageLog, number: number): void {
   const writer = new ByteWriter()
   const properties = { deliveryMode: 2, priority: number % 10 }
   encodeContent({ exchange: 'x', routingKey: `k${number}`, properties, body }, writer)
-  const position = log.beginMessage(true, true, targets.length, writer.length, number % 3, number)
-  writer.buffer.copy(log.contentBuffer, log.contentOffset, 0, writer.length)
+  const message = new MessageRef()
+  message.begin(writer.buffer, 0, writer.length, true, body.length, properties.priority, NO_TTL)
+  const position = log.beginMessage(true, targets.length, message.recordBytes, false)
+  message.writeArrived(log.recordBuffer, log.recordOffset, number)
   for (const [i, queue] of targets.entries()) {
     log.setTarget(i, queue.uid, queue.epoch as Epoch, queue.next as LogIndex)
     queue.held.push({ index: queue.next, position })
