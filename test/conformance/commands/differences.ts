@@ -53,7 +53,7 @@ function essence(lines: readonly string[]): string {
     .filter((line) => line.trim() !== '' && !LOG_LINE.test(line) && !BORDER.test(line))
     .map((line) =>
       cells(line.replace(VALIDATION, '$1$2'))
-        .replaceAll(/\b\d+(?:\.\d+)+\b/g, 'VERSION')
+        .replaceAll(/\b\d+(?:\.\d+)+(?:-dev)?\b/g, 'VERSION')
         .replaceAll(/\b\d{4,}\b|(?<=\bPID:? )\d+/g, 'NUMBER'),
     )
     .sort()
