@@ -168,6 +168,7 @@ export class MetadataService implements MetadataAccess {
       timers,
       log,
       heartbeatMs: this.#settings.heartbeatMs,
+      tickMs: this.#settings.tickMs,
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
       onVitals: (vitals) => this.#promotions.learn(vitals),

@@ -100,3 +100,13 @@ test('strangers are not heard', () => {
   expect(detector.step({ kind: 'heartbeat', from: hare, incarnation: 1 }, 1)).toEqual([])
   expect(detector.isUp(hare)).toBe(false)
 })
+
+test("this node's short stalls do not count as a peer's silence, up to a second timeout", () => {
+  const detector = new FailureDetector({ timeoutMs: 100, tickMs: 5 })
+  detector.step({ kind: 'watch', node: hare }, 0)
+  for (let nowMs = 0; nowMs <= 200; nowMs += 40) expect(detector.step({ kind: 'tick' }, nowMs)).toEqual([])
+  expect(detector.step({ kind: 'tick' }, 240)).toEqual([{ kind: 'peerSuspected', node: hare, silentMs: 240 }])
+
+  detector.step({ kind: 'heartbeat', from: hare, incarnation: 1 }, 240)
+  expect(tickUntil(detector, 250, 350), 'stalls before the last heartbeat excuse nothing').toHaveLength(1)
+})

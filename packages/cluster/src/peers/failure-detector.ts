@@ -23,6 +23,8 @@ type PeerEffect =
 type Peer = {
   incarnation: number
   lastHeartbeatMs: number
+  /** The time since the last heartbeat that this node has spent in short stalls. */
+  excusedMs: number
   state: 'unheard' | 'up' | 'suspected'
   closed: boolean
   isGone: boolean
@@ -31,10 +33,13 @@ type Peer = {
 
 export class FailureDetector {
   readonly #timeoutMs: number
+  /** A longer time between two ticks is a stall of this node. */
+  readonly #tickGapMsMax: number
   readonly #peers = new Map<NodeId, Peer>()
   #tickAtMs: number | undefined = undefined
 
-  constructor(options: { timeoutMs: number }) {
+  constructor(options: { timeoutMs: number; tickMs?: number }) {
+    this.#tickGapMsMax = 2 * (options.tickMs ?? options.timeoutMs)
     this.#timeoutMs = options.timeoutMs
   }
 
@@ -49,6 +54,7 @@ export class FailureDetector {
           this.#peers.set(input.node, {
             incarnation: 0,
             lastHeartbeatMs: nowMs,
+            excusedMs: 0,
             state: 'unheard',
             closed: false,
             isGone: false,
@@ -119,6 +125,7 @@ export class FailureDetector {
     const isNews = peer.state !== 'up' || incarnation > peer.incarnation
     peer.incarnation = incarnation
     peer.lastHeartbeatMs = nowMs
+    peer.excusedMs = 0
     peer.state = 'up'
     peer.isGone = false
     peer.isRefusing = false
@@ -152,10 +159,15 @@ export class FailureDetector {
       for (const peer of this.#peers.values()) peer.lastHeartbeatMs = Math.min(nowMs, peer.lastHeartbeatMs + sleptMs)
       return []
     }
+
+    // Shorter stalls add up, and the command that causes them usually stalls the peers too. They at most double the
+    // timeout, so that an overloaded node still detects a failure.
+    const stalledMs = Math.max(0, sleptMs - this.#tickGapMsMax)
     const effects: PeerEffect[] = []
     for (const [node, peer] of this.#peers) {
       const silentMs = nowMs - peer.lastHeartbeatMs
-      if (peer.state === 'suspected' || silentMs <= this.#timeoutMs) continue
+      peer.excusedMs = Math.min(this.#timeoutMs, peer.excusedMs + stalledMs)
+      if (peer.state === 'suspected' || silentMs <= this.#timeoutMs + peer.excusedMs) continue
       peer.state = 'suspected'
       effects.push({ kind: 'peerSuspected', node, silentMs })
     }

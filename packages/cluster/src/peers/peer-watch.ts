@@ -44,6 +44,7 @@ interface PeerWatchOptions {
   readonly timers: Timers
   readonly log: Log
   readonly heartbeatMs: number
+  readonly tickMs: number
   readonly onRaftMessage: (message: Message) => void
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when this node suspects a peer that has exited, or when a peer reports fewer reachable members. */
@@ -75,10 +76,10 @@ export class PeerWatch {
   #heartbeatSequence = 0
 
   constructor(options: PeerWatchOptions) {
-    const { self, contacts, lanes, clock, timers, heartbeatMs } = options
+    const { self, contacts, lanes, clock, timers, heartbeatMs, tickMs } = options
     this.#options = options
     this.#book = new PeerBook(self.id, contacts)
-    this.detector = new FailureDetector({ timeoutMs: heartbeatMs * MISSED_HEARTBEATS_MAX })
+    this.detector = new FailureDetector({ timeoutMs: heartbeatMs * MISSED_HEARTBEATS_MAX, tickMs })
     const isConnected = (node: NodeId) => this.#book.isConnected(node)
     this.requests = new PeerRequests({ self: self.id, lanes, clock, timers, isConnected })
   }
