@@ -116,7 +116,9 @@ export {
   standbySourcesOf,
   standbysOf,
 } from './standby/standby-replicas.ts'
+export { performAll } from './state/decision.ts'
 export { proposerName } from './state/proposer-sessions.ts'
+export { hasAppliedMirrors } from './state/sliced-command.ts'
 export { gain as spreadGain, hasLabels } from './state/spread.ts'
 export type { Access } from './users/access-control.ts'
 export * from './users/password-hash.ts'

@@ -76,9 +76,11 @@ import type {
 import type { SitesRecord } from './schema/sites/site.ts'
 import { Change } from './state/change.ts'
 import { countLimitRefusal } from './state/count-limit.ts'
+import { DONE } from './state/decision.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
 import { parseProposer } from './state/proposer-sessions.ts'
 import { memberKey } from './state/recent-definitions.ts'
+import { SlicedCommand } from './state/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
 import { AccessControl } from './users/access-control.ts'
 import { disabledFlagOf } from './validation/disabled-flag.ts'
@@ -104,6 +106,8 @@ export class Metadata {
   readonly access: AccessControl
   readonly #state: MetadataState
   readonly #hash = new StateHash()
+  #unfinished: SlicedCommand | undefined = undefined
+  #sliceCount = 0
 
   constructor(state: MetadataState = new MetadataState()) {
     this.#state = state
@@ -111,9 +115,13 @@ export class Metadata {
     this.access = new AccessControl(this.#state)
   }
 
-  /** `index` is the Raft index and must increase with each call. A proposal that was applied before changes nothing. */
-  apply(index: number, proposal: Proposal): Applied {
+  /**
+   * `index` is the Raft index and must increase with each call. A proposal that was applied before changes nothing. A
+   * command about a node stops after `sliceQueues` queues, and is then `unfinished`.
+   */
+  apply(index: number, proposal: Proposal, sliceQueues = Number.POSITIVE_INFINITY): Applied {
     const state = this.#state
+    assert(this.#unfinished === undefined, 'SLICED-1: a command is finished before the next begins')
     assert(index > state.appliedIndex, 'indexes are applied in order')
     state.appliedIndex = index
     state.termStarts = termStartsAfter(state.termStarts, proposal)
@@ -127,8 +135,25 @@ export class Metadata {
     if (refusal !== undefined) return { outcome: fail(refusal), events: NO_EVENTS, duplicate: false }
     const change = new Change(state, index)
     noteDefinition(state, proposal, index)
+    if (decision.steps !== undefined) {
+      this.#unfinished = new SlicedCommand(proposal.command, change, decision.steps(change))
+      return { outcome: ok(DONE), events: this.applySlice(sliceQueues), duplicate: false }
+    }
     const value = decision.perform(change)
     return { outcome: ok(value), events: change.events, duplicate: false }
+  }
+
+  /** The command of which only some slices have been applied. */
+  get unfinished(): Pick<SlicedCommand, 'index' | 'startingNode' | 'returningNode'> | undefined {
+    return this.#unfinished
+  }
+
+  /** Continues the `unfinished` command, if there is one, and returns the new events. */
+  applySlice(sliceQueues: number): readonly MetadataEvent[] {
+    const events = this.#unfinished?.applySlice(sliceQueues) ?? NO_EVENTS
+    this.#sliceCount += 1
+    if (this.#unfinished?.isFinished === true) this.#unfinished = undefined
+    return events
   }
 
   /** Returns the outcome of `command`, or undefined if it would change the state and must be proposed. */
@@ -185,6 +210,7 @@ export class Metadata {
 
   /** Starts a snapshot of the current state that is encoded in parts, so that it does not stall the event loop. */
   beginSnapshot(): SnapshotParts {
+    assert(this.#unfinished === undefined, 'SLICED-1: a snapshot has only whole commands')
     return beginSnapshot(this.#state)
   }
 
@@ -217,16 +243,20 @@ export class Metadata {
     return this.#hash.of(this.#state)
   }
 
-  /** The Raft index of the last change to routing or permissions. A cache with another generation is stale. */
+  /**
+   * The Raft index of the last change to routing or permissions, or a negative number while a command is unfinished. A
+   * cache with another generation is stale.
+   */
   get generation(): number {
+    if (this.#unfinished !== undefined) return this.routingGeneration
     return Math.max(this.#state.routingGeneration, this.#state.permissionGeneration)
   }
 
   /**
-   * The Raft index of the last change to vhosts, exchanges, queues (including their leaders and states) or bindings.
+   * As `generation`, for changes to vhosts, exchanges, queues (including their leaders and states) or bindings.
    */
   get routingGeneration(): number {
-    return this.#state.routingGeneration
+    return this.#unfinished === undefined ? this.#state.routingGeneration : -1 - this.#sliceCount // SLICED-6
   }
 
   /** The Raft index of the last change to vhosts, users or permissions. */
@@ -235,7 +265,7 @@ export class Metadata {
   }
 
   get appliedIndex(): number {
-    return this.#state.appliedIndex
+    return this.#state.appliedIndex - (this.#unfinished === undefined ? 0 : 1) // SLICED-3
   }
 
   /** Empty before the bootstrap. */
@@ -325,6 +355,11 @@ export class Metadata {
   /** Returns the queues for which `livesAlone` is false. O(queues), unless there is none. */
   queuesNotAlone(): readonly QueueRecord[] {
     return this.#state.queuesNotAlone()
+  }
+
+  /** The number of queues for which `livesAlone` is true. */
+  get aloneCount(): number {
+    return this.#state.aloneCount
   }
 
   /** The opposite of `queuesNotAlone`, with a filter. `isWanted` gets records whose state and epoch may be outdated. */

@@ -7,7 +7,7 @@ import type { CacheHolder, Stream, StreamDamageFacts, StreamPlugin, StreamPlugin
 import { VhostLeases, writeConsumerFacts } from '@warren/broker'
 import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
-import { isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { hasAppliedMirrors, isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { type QueueIdentity, salvageTarget } from '@warren/salvage'
 import type { LogVerification } from '@warren/storage'
 import { ProducerPool } from './access/producer-pool.ts'
@@ -306,7 +306,8 @@ export class StreamDirectory implements StreamPlugin {
     const { metadata } = this.#node.metadata
     const record = metadata.queueByUid(uid)
     if (record === undefined) return metadata.mayBeDeclaredLater(uid)
-    return record.epoch < epoch || (body.kind === 'open' && metadata.appliedIndex < body.mirrorsChangedAt)
+    if (record.epoch < epoch) return true
+    return body.kind === 'open' && !hasAppliedMirrors(metadata, record, { ...body, node: this.#node.nodeId })
   }
 
   /** PRODUCER-4. The node has just joined, or a snapshot has removed it. Its batch waits until it is a member. */

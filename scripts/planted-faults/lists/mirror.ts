@@ -150,7 +150,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/restarted-leader-continues-its-epoch',
     file: 'packages/broker/src/queues/own-leadership.ts',
-    original: ' && this.isAnnounced',
+    original: ' && this.#isRecorded',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },

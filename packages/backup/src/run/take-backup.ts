@@ -79,6 +79,7 @@ class BackupWriter {
     const { clock } = cluster.service.dependencies
     const skipsAtMs = clock.nowMs() + SKIP_AFTER_MS
     const maySkip = (queue: QueueRecord): boolean => {
+      if (cluster.metadata.unfinished !== undefined) return false // A later slice may give the queue a new leader.
       const { leader } = cluster.metadata.queueByUid(queue.uid) ?? queue // It may have failed over just now.
       return cluster.metadata.member(leader)?.running !== true || clock.nowMs() >= skipsAtMs
     }

@@ -16,7 +16,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { type QueueRecord, WARREN_0_4 } from '@warren/model'
+import { hasAppliedMirrors, type QueueRecord, WARREN_0_4 } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Account } from '../memory/account.ts'
@@ -287,9 +287,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#awaitingSync.push(replica)
   }
 
-  tick(): void {
+  /** `stalledMs` is the total time of this node's own stalls, for which no mirror is removed from a sync set. */
+  tick(stalledMs = 0): void {
     const nowMs = this.#options.clock.nowMs()
-    for (const queue of this.#options.localQueues()) queue.mirrors?.tick(nowMs)
+    for (const queue of this.#options.localQueues()) queue.mirrors?.tick(nowMs - stalledMs)
     this.#options.publisher.considerMirrors()
     this.parted.tick()
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
@@ -391,7 +392,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const record = metadata.queueByUid(uid)
     if (record === undefined) return !metadata.mayBeDeclaredLater(uid)
     // Metadata that this node has not applied yet may remove the replica or name another leader.
-    if (metadata.appliedIndex < readU64(buffer, body)) return false
+    if (!hasAppliedMirrors(metadata, record, { node: this.nodeId, mirrorsChangedAt: readU64(buffer, body) }))
+      return false
     // This node still leads the queue. When one command moves several queues, their events arrive one at a time.
     const local = this.#options.localQueue(uid) ?? this.#options.dormantQueue(uid)?.record
     if (local !== undefined && local.epoch < epoch) return false

@@ -27,3 +27,11 @@ test.each([
   const uid = (record.uid + uidOffset) as QueueUid
   expect(new OwnLeadership(node, 1, access).epochState(uid, record.epoch + epochOffset)).toBe(state)
 })
+
+test('SLICED-4: a starting node leads only the queues that its announcement has reached', () => {
+  const unfinished = { index: record.mirrorsChangedAt + 1, startingNode: A }
+  const leadership = new OwnLeadership(A, 1, { metadata: { unfinished, member: (id) => metadata.member(id) } })
+  expect(leadership.covers(record), "the previous incarnation's epoch").toBe(false)
+  expect(leadership.covers(recordWith({ mirrorsChangedAt: unfinished.index }, record))).toBe(true)
+  expect(leadership.isAnnounced).toBe(false)
+})

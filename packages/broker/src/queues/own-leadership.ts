@@ -20,8 +20,10 @@ export class OwnLeadership {
     this.#metadata = metadata
   }
 
-  covers({ leader, state }: QueueRecord): boolean {
-    return leader === this.#nodeId && state !== 'down' && this.isAnnounced
+  covers({ leader, state, mirrorsChangedAt }: QueueRecord): boolean {
+    const { unfinished } = this.#metadata.metadata
+    const awaitsEpoch = unfinished?.startingNode === leader && mirrorsChangedAt !== unfinished.index // SLICED-4
+    return leader === this.#nodeId && state !== 'down' && !awaitsEpoch && this.#isRecorded
   }
 
   /** As `LedQueues.epochState`. */
@@ -34,7 +36,12 @@ export class OwnLeadership {
     return record.epoch < epoch || (record.epoch === epoch && this.covers(record)) ? 'toCome' : 'over'
   }
 
+  /** Whether this incarnation's announcement has been applied to all queues. */
   get isAnnounced(): boolean {
+    return this.#isRecorded && this.#metadata.metadata.unfinished?.startingNode !== this.#nodeId
+  }
+
+  get #isRecorded(): boolean {
     return (
       this.#incarnation === undefined || this.#metadata.metadata.member(this.#nodeId)?.incarnation === this.#incarnation
     )

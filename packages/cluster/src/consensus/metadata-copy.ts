@@ -18,6 +18,7 @@ interface MetadataCopyOptions {
   readonly lineage: Lineage
   /** Feature flags of this node's software; undefined: all. */
   readonly supported: readonly string[] | undefined
+  readonly sliceQueues: number
   readonly log: Log
 }
 
@@ -32,17 +33,21 @@ export class MetadataCopy {
   readonly #supported: readonly string[] | undefined
   readonly #eventListeners = new Set<EventsListener>()
   readonly #restoredListeners = new Set<(metadata: Metadata) => void>()
+  readonly #sliceQueues: number
   #metadata: Metadata
+  /** The latest slice of the metadata's unfinished command. */
+  #begun: AppliedProposal | undefined = undefined
   #lineage: Lineage
   /** The lineage that the node followed at startup. */
   readonly #followed: Lineage
   #isWhole: boolean
   #appliedIndex: number
 
-  constructor({ node, recovery, lineage, supported, log }: MetadataCopyOptions) {
+  constructor({ node, recovery, lineage, supported, sliceQueues, log }: MetadataCopyOptions) {
     const { snapshot } = recovery
     this.#node = node
     this.#log = log
+    this.#sliceQueues = sliceQueues
     this.#supported = supported
     this.#metadata = recovery.metadata ?? (snapshot === undefined ? new Metadata() : Metadata.restore(snapshot.state))
     this.#appliedIndex = snapshot?.index ?? 0
@@ -78,7 +83,7 @@ export class MetadataCopy {
   }
 
   get appliedIndex(): number {
-    return this.#appliedIndex
+    return this.#metadata.unfinished === undefined ? this.#appliedIndex : this.#metadata.appliedIndex // SLICED-3
   }
 
   onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe {
@@ -103,8 +108,25 @@ export class MetadataCopy {
     this.#node.setPassive(true)
   }
 
-  /** Undefined if the entry changes nothing: a new leader's first entry, a change of voters, or a malformed entry. */
+  /**
+   * Undefined if the entry changes nothing: a new leader's first entry, a change of voters, or a malformed entry. While
+   * the metadata has an unfinished command, the caller passes the same entry again, and gets the next slice's events.
+   */
   apply(entry: Entry): AppliedProposal | undefined {
+    const made = this.#begun === undefined ? this.#begin(entry) : this.#continue(this.#begun)
+    if (made === undefined) return undefined
+
+    this.#begun = this.#metadata.unfinished && made
+    for (const listener of this.#eventListeners) listener(made.applied.events, entry.index)
+    this.#becomeWhole()
+    return made
+  }
+
+  #continue({ proposal, applied }: AppliedProposal): AppliedProposal {
+    return { proposal, applied: { ...applied, events: this.#metadata.applySlice(this.#sliceQueues) } }
+  }
+
+  #begin(entry: Entry): AppliedProposal | undefined {
     this.#appliedIndex = entry.index
     if (entry.data.length === 0) return undefined
     const proposal = decodeProposal(entry.data, this.#supported)
@@ -118,11 +140,7 @@ export class MetadataCopy {
       })
       return undefined
     }
-    const applied = this.#metadata.apply(entry.index, proposal.value)
-    const { events } = applied
-    for (const listener of this.#eventListeners) listener(events, entry.index)
-    this.#becomeWhole()
-    return { proposal: proposal.value, applied }
+    return { proposal: proposal.value, applied: this.#metadata.apply(entry.index, proposal.value, this.#sliceQueues) }
   }
 
   /** Restores a snapshot in steps. The last step notifies the listeners and then calls `done`. */

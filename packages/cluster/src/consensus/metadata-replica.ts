@@ -103,6 +103,8 @@ export class MetadataReplica {
   readonly #barrier: ReadBarrier
   /** While the applied state is ahead of the store: the queues that this node leads or mirrors in the stored state. */
   #storedQueues: ReadonlySet<QueueUid> | undefined = undefined
+  /** When the latest slice of an unfinished command was applied. */
+  #slicedAtMs: number | undefined = undefined
   #isFlushScheduled = false
   #isStopped = false
 
@@ -115,6 +117,7 @@ export class MetadataReplica {
       recovery,
       lineage: options.lineage,
       supported: self.featureFlags,
+      sliceQueues: settings.sliceQueues,
       log: options.log,
     })
     this.#book = new ProposalBook({
@@ -323,6 +326,7 @@ export class MetadataReplica {
   stop(): void {
     this.#isStopped = true
     this.#driver.stop()
+    this.metadata.applySlice(Number.POSITIVE_INFINITY) // Salvage and `reset` read the metadata of a stopped service.
     this.#book.failAll(STOPPING_TEXT)
     this.#barrier.failAll()
     this.visibility.stop(STOPPING_TEXT)
@@ -359,6 +363,7 @@ export class MetadataReplica {
     return {
       send: (message) => this.#options.send(message),
       apply: (entry) => this.#apply(entry),
+      hasUnfinishedEntry: () => this.metadata.unfinished !== undefined,
       storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
       setAheadOfStore: (isAhead) => {
         this.#storedQueues = isAhead ? (this.#storedQueues ?? this.#ownQueues()) : undefined
@@ -387,9 +392,23 @@ export class MetadataReplica {
     const { events, outcome } = made.applied
     const { proposer, sequence, command } = made.proposal
     if (events.some(isOfMembers)) this.#options.membersChanged()
+    this.#postponeDeadlines()
+    if (this.metadata.unfinished !== undefined) return events.length // SLICED-3
+
     const pending = this.#book.take(proposer, sequence)
     this.visibility.applied(entry.index, command.kind, pending && this.#answerTo(pending, outcome))
     return events.length
+  }
+
+  /** No proposal or barrier can end between the slices of a command, so that time does not count against them. */
+  #postponeDeadlines(): void {
+    const { clock } = this.#options
+    if (this.#slicedAtMs !== undefined) {
+      const delayMs = clock.nowMs() - this.#slicedAtMs
+      this.#book.postpone(delayMs)
+      this.#barrier.postpone(delayMs)
+    }
+    this.#slicedAtMs = this.metadata.unfinished && clock.nowMs()
   }
 
   /** Computes the outcome now, although the response may be sent later. */

@@ -18,6 +18,7 @@
  * or mirrors only by unstored entries. So no confirm depends on its copy of those queues (`MetadataAccess.isStored`).
  * DRIVER-9 A snapshot of a large state collects its records over several turns. No entry is applied meanwhile.
  * DRIVER-10 If the host asks for it, entries are applied only after the commit index that covers them is durable.
+ * DRIVER-11 An entry that the host applies in slices gets one slice per turn. Its Ready stays in flight, as in DRIVER-5.
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
@@ -30,6 +31,8 @@ export interface RaftDriverHost {
   send(message: Message): void
   /** Returns the number of changes that the entry made. */
   apply(entry: Entry): number
+  /** Whether the last call of `apply` has left slices, and must be repeated with the same entry (DRIVER-11). */
+  hasUnfinishedEntry?(): boolean
   /** Whether a restart without a leader must reach the state that was applied before (DRIVER-10). */
   storesCommitFirst(): boolean
   /** Called with true before each unstored entry or snapshot is applied, and with false once all are stored. */
@@ -235,6 +238,11 @@ export class RaftDriver {
       if (entry.index >= this.#unstoredIndex) this.#host.setAheadOfStore(true)
       const made = this.#host.apply(entry)
       this.#snapshots.applied(made)
+      if (this.#host.hasUnfinishedEntry?.() === true) {
+        this.#fillRound()
+        this.#whenFree(() => this.#apply(ready, i))
+        return
+      }
       changes += made
       if (changes >= this.#turnChangesMax) this.#fillRound()
     }

@@ -6,7 +6,7 @@
 import type { ReadState } from '@warren/raft'
 import type { BarrierDone } from '../interfaces/metadata-access.ts'
 
-type Waiter = { readonly deadlineMs: number; readonly done: BarrierDone }
+type Waiter = { deadlineMs: number; readonly done: BarrierDone }
 
 interface ReadBarrierOptions {
   /** Starts a round. Returns false if no leader is known. */
@@ -81,6 +81,11 @@ export class ReadBarrier {
       this.#confirmed.shift()
       for (const waiter of first.waiters) waiter.done()
     }
+  }
+
+  postpone(delayMs: number): void {
+    for (const waiters of [this.#next, this.#asked, ...this.#confirmed.map((round) => round.waiters)])
+      for (const waiter of waiters) waiter.deadlineMs += delayMs
   }
 
   tick(nowMs: number): void {

@@ -68,8 +68,10 @@ export function whyNotForced(self: NodeId, hasMetadata: boolean, recovery: RaftR
  * The exception is an entry that waited for disk space (DRIVER-7), during which the disk alarm blocks publishers.
  */
 export function endOfHistory(metadata: Metadata, appliedIndex: number, recovery: RaftRecovery): Metadata {
+  const begunIndex = metadata.unfinished?.index ?? appliedIndex
+  metadata.applySlice(Number.POSITIVE_INFINITY)
   for (const { index, data } of recovery.entries) {
-    if (index <= appliedIndex || data.length === 0) continue
+    if (index <= begunIndex || data.length === 0) continue
     const proposal = decodeProposal(data)
     if (!proposal.ok) break // Written by a newer version, so the later entries cannot be applied either.
     metadata.apply(index, proposal.value)

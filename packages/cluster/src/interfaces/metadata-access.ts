@@ -35,8 +35,10 @@ export interface ClusterSettings {
   readonly proposalsMax: number
   /** A snapshot is made when the Raft log has grown by this much, and by the size of the last snapshot. */
   readonly snapshotLogBytes: number
-  /** A turn stops applying commands once they have made this many changes. A command is never split. */
+  /** A turn stops applying commands once they have made this many changes. */
   readonly turnChangesMax: number
+  /** A command about a node visits this many queues in a turn. No other command is split. */
+  readonly sliceQueues: number
 }
 
 interface MemberStatus {
@@ -114,7 +116,7 @@ export interface MetadataAccess {
    */
   isStored(uid: QueueUid): boolean
   /**
-   * Listeners are called once per command, in apply order, right after the replica has changed. For a command without
+   * Listeners are called once per command or slice (SLICED-2), in apply order, right after the replica has changed. Without
    * events, `onNoEvents` is called instead. A caller that waits for an `appliedIndex` needs both.
    */
   onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe
@@ -152,6 +154,7 @@ export const DEFAULT_CLUSTER_SETTINGS: ClusterSettings = {
   proposalsMax: 10_000,
   snapshotLogBytes: 1024 * 1024,
   turnChangesMax: 50, // A few milliseconds of work in a process that has just started.
+  sliceQueues: 4096, // Tens of milliseconds. Metadata changes wait for the last slice, so other work must not dominate.
 }
 
 /** No majority, no leader or no answer before the deadline: the command may or may not take effect later. */

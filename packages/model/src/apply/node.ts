@@ -38,7 +38,7 @@ import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
 import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
 import {
   needsRestore,
@@ -54,24 +54,24 @@ export function decideNodeDown(state: MetadataState, command: NodeDown): Decisio
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
   if (!(member.running || member.mayReturn) || !isCurrent(member, command)) return keep()
-  return change((target) => takeDown(target, member, command.planned === true ? 'stopped' : 'failed'))
+  return changeInSteps((target) => takeDownInSteps(target, member, command.planned === true ? 'stopped' : 'failed'))
 }
 
 export function decideNodeUnreachable(state: MetadataState, command: NodeUnreachable): Decision {
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
   if (!member.running || !isCurrent(member, command)) return keep()
-  return change((target) => takeDown(target, member, 'unreachable'))
+  return changeInSteps((target) => takeDownInSteps(target, member, 'unreachable'))
 }
 
 export function decideNodeReturned(state: MetadataState, command: NodeReturned): Decision {
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
   if (!member.mayReturn || !isCurrent(member, command)) return keep()
-  return change((target) => {
+  return changeInSteps(function* (target) {
     target.replaceMember('nodeUp', { ...member, running: true, mayReturn: false, returns: member.returns + 1 })
     target.endApart(member.id)
-    restoreQueues(target, member.id)
+    yield* restoreQueues(target, member.id)
   })
 }
 
@@ -91,12 +91,12 @@ export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   if (received <= recorded) return refuse({ kind: 'staleIncarnation', node: member.name, recorded, received })
   const missing = missingFeatureFlags(state.featureFlags, command.featureFlags ?? [])
   if (missing.length > 0) return refuse({ kind: 'featureFlagsMissing', node: member.name, flags: missing })
-  return change((target) => {
-    if (running || member.mayReturn) stopMember(target, member, 'restarted')
+  return changeInSteps(function* (target) {
+    if (running || member.mayReturn) yield* stopMember(target, member, 'restarted')
     startMember(target, member, command)
     removeLostTransientExchanges(target)
     state.proposers.forget(member.id, received)
-    restoreQueues(target, member.id)
+    yield* restoreQueues(target, member.id)
   })
 }
 
@@ -108,9 +108,9 @@ export function decideSetDraining(state: MetadataState, command: SetDraining): D
     return refuse({ kind: 'nodeNotRunning', node: member.name })
   }
   if (member.isDraining === isDraining) return keep()
-  return change((target) => {
+  return changeInSteps(function* (target) {
     target.replaceMember('memberChanged', { ...member, isDraining })
-    for (const queue of target.state.queuesNotAlone()) updatePlacement(target, queue)
+    yield* state.visitNotAlone((queue) => updatePlacement(target, queue))
   })
 }
 
@@ -119,7 +119,11 @@ type NodeEnd = 'stopped' | 'failed' | 'restarted' | 'unreachable'
 
 /** Marks a running or unreachable member as down. Each of its queues is deleted, moves to a mirror or goes down. */
 export function takeDown(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): void {
-  stopMember(target, member, end)
+  performAll(takeDownInSteps(target, member, end))
+}
+
+function* takeDownInSteps(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): Steps {
+  yield* stopMember(target, member, end)
   removeLostTransientExchanges(target)
 }
 
@@ -163,28 +167,27 @@ function markDown(target: Change, member: MemberRecord, end: NodeEnd): void {
   target.replaceMember(member.running ? 'nodeDown' : 'memberChanged', { ...member, running: false, ...fate })
 }
 
-function stopMember(target: Change, member: MemberRecord, end: NodeEnd): void {
+function* stopMember(target: Change, member: MemberRecord, end: NodeEnd): Steps {
   markDown(target, member, end)
-  if (member.running) failOver(target, member, end)
-  else removeWaitingQueues(target, member.id)
+  yield* member.running ? failOver(target, member, end) : removeWaitingQueues(target, member.id)
 }
 
 /** ABSENCE-3 */
-function removeWaitingQueues(target: Change, node: NodeId): void {
-  for (const queue of remaining(target, target.state.queuesNotAlone())) {
+function removeWaitingQueues(target: Change, node: NodeId): Steps {
+  return target.state.visitNotAlone((queue) => {
     if (queue.leader === node && !queue.durable) removeQueue(target, queue, 'nodeDown')
-  }
+  })
 }
 
-function failOver(target: Change, member: MemberRecord, end: NodeEnd): void {
+function failOver(target: Change, member: MemberRecord, end: NodeEnd): Steps {
   const alike = new AlikeQueues(target)
-  for (const queue of remaining(target, target.state.queuesNotAlone())) {
+  return target.state.visitNotAlone((queue) => {
     const isLeader = queue.leader === member.id
-    if (!(isLeader || queue.mirrors.includes(member.id)) || alike.repeat(queue)) continue
+    if (!(isLeader || queue.mirrors.includes(member.id)) || alike.repeat(queue)) return
     if (isLeader) loseLeader(target, queue, end)
     else loseMirror(target, queue, member.id)
     alike.remember(queue)
-  }
+  })
 }
 
 /**
@@ -338,13 +341,13 @@ function hasInheritedChain({ running, mayReturn, upSince }: MemberRecord): boole
 }
 
 /** Restarts the down queues that this node led or may now lead, and places mirrors on it. */
-function restoreQueues(target: Change, node: NodeId): void {
+function restoreQueues(target: Change, node: NodeId): Steps {
   const alike = new AlikeQueues(target)
-  for (const queue of target.state.queuesNotAlone()) {
-    if (alike.repeat(queue)) continue
+  return target.state.visitNotAlone((queue) => {
+    if (alike.repeat(queue)) return
     restoreQueue(target, queue, node)
     alike.remember(queue)
-  }
+  })
 }
 
 function restoreQueue(target: Change, queue: QueueRecord, node: NodeId): void {

@@ -32,11 +32,15 @@ export function hasEnded(member: MemberRecord, incarnation: number, returns = me
 
 /** True for a queue that is down while its leader, or a replica that could succeed it, is unreachable and may return. */
 export function awaitsReturn(
-  members: { member(node: NodeId): MemberRecord | undefined },
+  members: {
+    member(node: NodeId): MemberRecord | undefined
+    readonly unfinished: { readonly returningNode: NodeId | undefined } | undefined
+  },
   queue: QueueRecord | undefined,
 ): boolean {
   if (queue?.state !== 'down') return false
-  return [queue.leader, ...queue.syncSet].some((node) => members.member(node)?.mayReturn === true)
+  const returning = members.unfinished?.returningNode // SLICED-5
+  return [queue.leader, ...queue.syncSet].some((node) => node === returning || members.member(node)?.mayReturn === true)
 }
 
 /** True for a transient queue that waits for an unreachable node. A client may replace or delete it (ABSENCE-4). */

@@ -13,9 +13,18 @@ export type Decision =
   | Failure<DomainError>
   /** The state is already as requested. */
   | { readonly ok: true; readonly kind: 'keep'; readonly value: CommandOk }
-  | { readonly ok: true; readonly kind: 'change'; perform(change: Change): CommandOk }
+  | {
+      readonly ok: true
+      readonly kind: 'change'
+      perform(change: Change): CommandOk
+      /** An alternative to `perform` with the same effects. Its outcome is `DONE`. */
+      readonly steps?: (change: Change) => Steps
+    }
 
-const DONE: CommandOk = { kind: 'done', changed: true }
+/** The work of a command that visits all queues. It yields once for each queue. */
+export type Steps = Generator<undefined, void>
+
+export const DONE: CommandOk = { kind: 'done', changed: true }
 const UNCHANGED: CommandOk = { kind: 'done', changed: false }
 
 export function refuse(error: DomainError): Decision {
@@ -31,6 +40,20 @@ export function change(perform: (target: Change) => void): Decision {
     perform(target)
     return DONE
   })
+}
+
+/** Like `change`, for a command that may be applied in slices (sliced-command.ts). */
+export function changeInSteps(steps: (target: Change) => Steps): Decision {
+  const perform = (target: Change): CommandOk => {
+    performAll(steps(target))
+    return DONE
+  }
+  return { ok: true, kind: 'change', perform, steps }
+}
+
+export function performAll(steps: Steps): void {
+  let isDone = false
+  while (!isDone) isDone = steps.next().done === true
 }
 
 /** Like `change`, but `perform` returns the outcome. */

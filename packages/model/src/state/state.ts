@@ -167,9 +167,24 @@ export class MetadataState {
     return this.#notAloneCount === 0 ? [] : this.queuesWhere(({ known }) => !livesAlone(known))
   }
 
+  /** Visits the queues of `queuesNotAlone`, and yields after every queue. `visit` may delete queues, but must add none. */
+  *visitNotAlone(visit: (queue: QueueRecord) => void): Generator<undefined, void> {
+    if (this.#notAloneCount === 0) return
+    for (const topology of this.vhosts.values()) {
+      for (const { known } of topology.queues.values()) {
+        if (!livesAlone(known)) visit(known)
+        yield
+      }
+    }
+  }
+
+  get aloneCount(): number {
+    return this.queuesByUid.size - this.#notAloneCount
+  }
+
   /** Returns the wanted queues that live alone. `isWanted` gets the known record, so that no other record is updated. */
   queuesAlone(isWanted: (known: QueueRecord) => boolean): readonly QueueRecord[] {
-    if (this.#notAloneCount === this.queuesByUid.size) return []
+    if (this.aloneCount === 0) return []
     return this.queuesWhere(({ known }) => livesAlone(known) && isWanted(known))
   }
 

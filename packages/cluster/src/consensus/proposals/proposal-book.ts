@@ -10,7 +10,7 @@ import type { RequestId } from '../../peers/peer-requests.ts'
 export interface PendingProposal {
   readonly sequence: number
   readonly command: Command
-  readonly deadlineMs: number
+  deadlineMs: number
   readonly done: ProposeDone
   /** The leader appended the proposal with a configuration change. Such a proposal is never resent. */
   readonly isConfiguration: boolean
@@ -101,6 +101,10 @@ export class ProposalBook {
     for (const pending of this.#pending.values()) {
       if (pending.isConfiguration) this.fail(pending, text)
     }
+  }
+
+  postpone(delayMs: number): void {
+    for (const pending of this.#pending.values()) pending.deadlineMs += delayMs
   }
 
   tick(nowMs: number): void {

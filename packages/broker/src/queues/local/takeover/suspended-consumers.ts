@@ -154,6 +154,8 @@ export class SuspendedConsumers {
 
   #countInterval(suspension: Suspension): void {
     const { metadata, nodeId, isConnected } = this.#options
+    if (metadata.metadata.unfinished !== undefined) return // The consumer may need a later slice to resume (SLICED-5).
+
     const { id } = suspension.member
     suspension.graceMs -= CHECK_MS
     if (metadata.metadata.member(id)?.mayReturn === true || metadata.metadata.member(nodeId)?.mayReturn === true) {

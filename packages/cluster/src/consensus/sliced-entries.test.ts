@@ -1,0 +1,69 @@
+/** Three nodes with so many queues that a command about a node takes longer than every timeout. */
+import { plainToTable } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { addVhost, TestCluster } from '../../test-support/test-cluster.ts'
+import { DEFAULT_CLUSTER_SETTINGS } from '../interfaces/metadata-access.ts'
+import { endOfHistory } from './recovered-node.ts'
+
+const QUEUE_COUNT = 60
+const SLICE_QUEUES = 2
+const TURN_MS = 200
+const QUORUM = { vhost: '/', durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }), mirrors: [] }
+
+/** The first node has crashed, and `follower` has applied the first slice of that. */
+function failing() {
+  const cluster = new TestCluster({ settings: { sliceQueues: SLICE_QUEUES } })
+  const [victim, ...survivors] = cluster.running('a', 'b', 'c')
+  const plain = { kind: 'declareQueue', autoDelete: false, exclusive: false, serverNamed: false }
+  for (let i = 0; i < QUEUE_COUNT; i += 1) victim.commit({ ...plain, ...QUORUM, name: `q${i}`, leader: victim.id })
+
+  const { time } = cluster
+  const isUnfinished = ({ service }) => service.metadata.unfinished !== undefined
+  time.soon = (callback) => void time.after(survivors.some(isUnfinished) ? TURN_MS : 0, callback)
+  for (const node of survivors) node.events.length = 0
+  victim.crash()
+  cluster.until(() => survivors.every(isUnfinished), 'the failover begins')
+  return { cluster, victim, survivors, follower: survivors.find(({ service }) => !service.isLeader) }
+}
+
+test('DRIVER-11: a turn applies one slice, and no other node is declared down', () => {
+  const { cluster, victim, survivors, follower } = failing()
+  const changesByTurn = new Map()
+  follower.service.onEvents(({ length }) => {
+    const nowMs = cluster.time.nowMs()
+    changesByTurn.set(nowMs, (changesByTurn.get(nowMs) ?? 0) + length)
+  })
+  cluster.run(30_000)
+
+  expect(Math.max(...changesByTurn.values())).toBe(SLICE_QUEUES)
+  for (const { service, events } of survivors) {
+    expect(service.metadata.leaderCount(victim.id)).toBe(0)
+    expect(events.filter((kind) => kind === 'nodeDown')).toHaveLength(1)
+  }
+})
+
+test('SLICED-3: a barrier and a proposal wait for the last slice, beyond their usual deadline', () => {
+  const { cluster, victim, follower } = failing()
+  const { metadata } = follower.service
+  expect(follower.service.status().appliedIndex).toBe(metadata.unfinished.index - 1)
+  const [beganMs, barrier, outcome] = [cluster.time.nowMs(), follower.barrier(), follower.propose(addVhost('late'))]
+  cluster.until(() => barrier() !== undefined || outcome() !== undefined, 'a response')
+
+  expect(cluster.time.nowMs() - beganMs).toBeGreaterThan(DEFAULT_CLUSTER_SETTINGS.deadlineMs)
+  expect(metadata.leaderCount(victim.id)).toBe(0)
+  cluster.run(5_000)
+  expect(barrier()).toEqual({ error: undefined })
+  expect(outcome()).toMatchObject({ ok: true })
+})
+
+test('the metadata of a node that stops between two slices has the whole command', () => {
+  const { victim, follower } = failing()
+  follower.stop()
+  expect(follower.service.metadata.leaderCount(victim.id)).toBe(0)
+})
+
+test('the end of a losing history has the whole command', () => {
+  const { victim, follower } = failing()
+  const { service, disk } = follower
+  expect(endOfHistory(service.metadata, service.status().appliedIndex, disk.recover()).leaderCount(victim.id)).toBe(0)
+})
