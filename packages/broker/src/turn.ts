@@ -51,6 +51,8 @@ type BulkStep = (left: number) => number | undefined
 export class Turn {
   /** The most messages that one slice of bulk work handles. The simulator lowers it. */
   sliceMessages = DROPPED_MAX
+  /** The most queues that one turn compares with the metadata (SWEEP-1). The simulator lowers it. */
+  sliceQueues = 8192
   readonly scheduler: Scheduler
   readonly #timers: Timers
   readonly #queues = new MarkedList()

@@ -1,6 +1,6 @@
 /**
  * Keeps this node's role for each queue (leader, mirror or remote user) in line with the metadata. It opens, promotes,
- * demotes and closes queues, event by event, or all at once after a metadata restore.
+ * demotes and closes queues, event by event, or by comparing all of them after a metadata restore (`QueueSweeps`).
  *
  * One command can make this node the leader of thousands of queues. Only a slice of them is opened per turn. For the
  * others this node behaves as if it had not applied the command yet. A waiting queue is opened first by anything that
@@ -13,7 +13,9 @@ import {
   isExpiryLossless,
   isStandbyOf,
   isStream,
+  livesAlone,
   type MetadataEvent,
+  performAll,
   QUEUE_TYPES,
   type QueueRecord,
 } from '@warren/model'
@@ -31,6 +33,7 @@ import { RECALL_COST } from './notes/return-notes.ts'
 import { takeOverStandby } from './notes/standby-notes.ts'
 import type { OwnLeadership } from './own-leadership.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
+import { QueueSweeps } from './queue-sweeps.ts'
 import type { RemoteQueues } from './remote-queue.ts'
 import { handOn } from './resend/hand-on.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'
@@ -73,12 +76,14 @@ export class QueueRoles {
   #waitingOrder: Iterator<QueueUid, undefined> | undefined = undefined
   /** The cost, in messages, of the queues that were opened since the last slice began. */
   #spent = 0
+  readonly #sweeps: QueueSweeps
   readonly #backlogs: TransientBacklogs
   readonly #gainedLog: SummaryLog
   readonly #lostLog: SummaryLog
 
   constructor(parts: QueueRolesDependencies) {
     this.#parts = parts
+    this.#sweeps = new QueueSweeps(parts)
     const backlogOf = (uid: QueueUid) => parts.local.find(uid) ?? parts.mirrors.replica(uid)
     this.#backlogs = new TransientBacklogs({ ...parts, backlogOf })
     this.#gainedLog = new SummaryLog(parts.log, 'info', 'replica promoted to queue leader', parts.timers)
@@ -107,11 +112,13 @@ export class QueueRoles {
     const { nodeId, metadata, leadership, links, mirrors, local } = this.#parts
     switch (event.kind) {
       case 'queueDeclared':
+        this.#sweeps.skip(event.queue.uid)
         if (!leadership.covers(event.queue) || isStream(event.queue)) break
         local.renew(event.queue)
         if (!this.isIdle(event.queue)) this.lead(event.queue)
         break
       case 'queueChanged':
+        this.#sweeps.catchUp(event.queue.uid, event.queue)
         // Without this step the replica would not trust its delivery watermark, and mark every message as redelivered.
         if (joinsAsLeader(event, nodeId)) mirrors.replicas.follow({ ...event.before, syncSet: [nodeId] })
         this.#changed(event.queue, event.before)
@@ -127,12 +134,11 @@ export class QueueRoles {
         this.#removeGone(false)
         break
       case 'nodeUp':
-        if (event.member.id === nodeId) this.#renewAlone()
         mirrors.forgetProducers(event.member.id, event.member.incarnation)
-        this.#updateAlone(event.member.id)
+        this.#followNode(event.member.id)
         break
       case 'nodeDown': // Skipped if a later event of the batch has restarted or removed the node.
-        if (metadata.metadata.member(event.member.id) === event.member) this.#updateAlone(event.member.id)
+        if (metadata.metadata.member(event.member.id) === event.member) this.#followNode(event.member.id)
         break
       case 'memberRemoved':
         links.forget(event.member.id)
@@ -143,8 +149,9 @@ export class QueueRoles {
     }
   }
 
-  /** Opens the queue now if it waits for its slice. */
+  /** Opens or updates the queue now if it waits for its slice. */
   openIfWaiting(uid: QueueUid): void {
+    this.#sweeps.catchUp(uid)
     const record = this.#waiting.get(uid)
     if (record === undefined) return
     this.#waiting.delete(uid)
@@ -154,6 +161,7 @@ export class QueueRoles {
   /** The application stops. */
   stop(): void {
     this.#waiting.clear()
+    this.#sweeps.cancelAll()
     this.#backlogs.stop()
     this.#gainedLog.flush()
     this.#lostLog.flush()
@@ -197,10 +205,21 @@ export class QueueRoles {
     this.#waitingOrder = undefined
   }
 
-  /**
-   * Updates the queues that `livesAlone` selects, which get no events when their node starts or stops. After a restore,
-   * `node` is `any`.
-   */
+  /** The node has started or stopped. Its queues that `livesAlone` selects get no events for that. */
+  #followNode(node: NodeId): void {
+    const { nodeId, metadata, turn, local } = this.#parts
+    const { aloneCount, queueCount } = metadata.metadata
+    if (aloneCount > 0 && queueCount > turn.sliceQueues) {
+      const concerns = (record: QueueRecord): boolean => record.leader === node && livesAlone(record)
+      this.#sweeps.start(node, { concerns, update: (record) => this.#update(record) }, [...local.uids()])
+      return
+    }
+
+    if (node === nodeId) this.#renewAlone()
+    this.#updateAlone(node)
+  }
+
+  /** Updates the queues that `livesAlone` selects. After a restore, `node` is `any`. */
   #updateAlone(node: NodeId | 'any'): void {
     const isRestored = node === 'any'
     const isAffected = (known: QueueRecord): boolean => (isRestored || node === known.leader) && !this.isIdle(known)
@@ -346,19 +365,31 @@ export class QueueRoles {
 
   /** Brings all queues and handles in line with the metadata, whatever their previous state. */
   reconcile(): void {
-    const { metadata, leadership, mirrors, links, changed } = this.#parts
+    const { metadata, leadership, mirrors, turn, links, changed } = this.#parts
     // A starting node leads no queue before it is announced, and has no replica or handle that a record could change.
     const isStarting = !leadership.isAnnounced && [...this.#inUse(), ...mirrors.uids()].length === 0
-    for (const record of metadata.metadata.queuesNotAlone()) {
-      if (isStarting) mirrors.parted.consider(record)
-      else this.#update(record, true)
-    }
+    const update = (record: QueueRecord): void =>
+      isStarting ? mirrors.parted.consider(record) : this.#update(record, true)
 
-    this.#updateAlone('any')
-    this.#renewAlone()
-    this.#removeGone(true) // A snapshot does not say why a queue is gone.
+    this.#sweeps.cancelAll()
+    if (metadata.metadata.queueCount > turn.sliceQueues) this.#reconcileInSlices(update, isStarting)
+    else {
+      for (const record of metadata.metadata.queuesNotAlone()) update(record)
+      this.#updateAlone('any')
+      this.#renewAlone()
+      this.#removeGone(true) // A snapshot does not say why a queue is gone.
+    }
     changed()
     links.metadataAdvanced()
+  }
+
+  #reconcileInSlices(update: (record: QueueRecord) => void, isStarting: boolean): void {
+    const { local, mirrors } = this.#parts
+    for (const uid of [...local.uids()]) if (!this.#isKnown(uid)) this.#remove(uid, true)
+
+    const open = [...local.uids(), ...Array.from(mirrors.replicas.allOpen(), ({ uid }) => uid)]
+    const concerns = ({ parted }: QueueRecord): boolean => !isStarting || parted.length > 0
+    this.#sweeps.start('snapshot', { concerns, update, rest: this.#removeInSteps(this.#inUse(), true) }, open)
   }
 
   /** The `x-expires` leases start again when the node starts. `#update` renews those of the queues that get events. */
@@ -379,11 +410,20 @@ export class QueueRoles {
   }
 
   #removeGone(isLost: boolean): void {
+    performAll(this.#removeInSteps(this.#inUse(), isLost))
+  }
+
+  /** Removes the deleted queues among `inUse`, the replicas and the unclaimed messages. */
+  *#removeInSteps(inUse: readonly QueueUid[], isLost: boolean): Generator<undefined, void> {
     const { metadata, mirrors, unclaimed } = this.#parts
-    for (const uid of this.#inUse()) if (!this.#isKnown(uid)) this.#remove(uid, isLost)
-    const others = [...unclaimed.uids(), ...mirrors.uids()]
-    for (const uid of others)
+    for (const uid of inUse) {
+      if (!this.#isKnown(uid)) this.#remove(uid, isLost)
+      yield
+    }
+    for (const uid of [...unclaimed.uids(), ...mirrors.uids()]) {
       if (!this.#isKnown(uid) && !metadata.metadata.mayBeDeclaredLater(uid)) this.#remove(uid, isLost)
+      yield
+    }
   }
 
   #inUse(): readonly QueueUid[] {

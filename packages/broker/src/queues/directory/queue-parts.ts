@@ -4,7 +4,7 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import type { LogIndex, NodeId, QueueUid, Timer, Timers, VhostName } from '@warren/kernel'
+import type { Clock, LogIndex, NodeId, QueueUid, Timer, Timers, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import { LimitTable } from '../../limits/limit-table.ts'
@@ -41,6 +41,11 @@ import type { QueueDirectoryOptions } from './queue-directory-options.ts'
 
 /** The interval of log compaction, mirror timeouts and other periodic work. */
 const MAINTENANCE_MS = 1_000
+/**
+ * Periodic work that is this late follows a stall, and the mirrors' answers may still be unread. Only half an interval
+ * then counts towards their timeouts, so that an overloaded leader still removes a mirror that has failed.
+ */
+const STALL_MS = 250
 const NO_WAKE = 'memory for open queues is used up: refusing or blocking requests that wake a queue'
 
 /** The directory is incomplete until the parts exist, so no part may use it during construction. */
@@ -79,12 +84,14 @@ export class QueueParts {
   readonly #commits: CommitService | undefined
   readonly #messageLog: MessageLog
   readonly #turn: Turn
+  readonly #clock: Clock
   readonly #timers: Timers
   readonly #nodeId: NodeId
   readonly #metadata: MetadataAccess
   readonly #transactions: QueueDirectoryOptions['transactions']
   readonly #unsubscribe: (() => void)[] = []
   #maintenance: Timer | undefined = undefined
+  #stalledMs = 0
   #isOpen = false
   #isStopped = false
 
@@ -95,6 +102,7 @@ export class QueueParts {
     this.#account = options.account
     this.#messageLog = messageLog
     this.#turn = turn
+    this.#clock = clock
     this.#timers = options.timers
     this.#nodeId = nodeId
     this.#metadata = metadata
@@ -285,14 +293,18 @@ export class QueueParts {
   }
 
   #maintainLater(): void {
+    const dueMs = this.#clock.nowMs() + MAINTENANCE_MS
     this.#maintenance = this.#timers.after(MAINTENANCE_MS, () => {
+      const lateMs = this.#clock.nowMs() - dueMs
+      if (lateMs >= STALL_MS) this.#stalledMs += lateMs + MAINTENANCE_MS / 2
+
       this.#messageLog.maintain()
       this.#messageLog.lag.maintain(this.#messageLog.durableSequence)
       // The cast is safe, because the name is only looked up.
       const exists = (vhost: string): boolean => this.#metadata.metadata.vhost(vhost as VhostName) !== undefined
       this.#turn.scheduler.usage.sample(exists)
       this.#account.node.forgetDeletedVhosts(exists)
-      this.mirrors.tick()
+      this.mirrors.tick(this.#stalledMs)
       this.standby.tick()
       this.dormant.visits.tick()
       this.resendBuffers.tick()
