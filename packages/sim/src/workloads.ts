@@ -1,6 +1,8 @@
 /** The workloads by the names that the command line accepts. Each has a test file of the same name in `test/sim`. */
+import { present } from '@warren/kernel'
 import { BackupRun } from './backup/backup-run.ts'
 import { CarriedRun } from './carried/carried-run.ts'
+import { FIRST_SLICED_SEED } from './cluster/sliced-commands.ts'
 import { CombinedRun } from './combined/combined-run.ts'
 import { CommitRun } from './commits/commit-run.ts'
 import { ExpiryRun } from './expiry/expiry-run.ts'
@@ -20,6 +22,9 @@ import { TransactionalRun } from './transactional/transactional-run.ts'
 
 export type Report = { readonly [name: string]: number | string }
 type Run = { readonly mode: string; run(): Report | Promise<Report> }
+
+/** The workloads that `sliced` runs in turn. */
+const SLICED_KINDS = ['mirror', 'quorum', 'stalls', 'mqtt', 'stream', 'salvage']
 
 export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>> = {
   raft: (seed, traceEvents) => ({ mode: 'raft', run: () => new RaftRun(seed, traceEvents).run() }),
@@ -91,6 +96,11 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
   service: (seed, traceEvents) => new ServiceRun(seed, traceEvents),
   stalls: (seed, traceEvents) => ({ mode: 'stalls', run: () => new StallRun(seed, traceEvents).run() }),
   standby: (seed, traceEvents) => ({ mode: 'standby', run: () => new StandbyRun(seed, traceEvents).run() }),
+  sliced: (seed, traceEvents) => {
+    const kind = present(SLICED_KINDS[seed % SLICED_KINDS.length])
+    const run = present(WORKLOADS[kind])(FIRST_SLICED_SEED + Math.floor(seed / SLICED_KINDS.length), traceEvents)
+    return { mode: kind, run: () => run.run() }
+  },
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
   salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
 }

@@ -44,9 +44,9 @@ export class ClusterMetadata {
   observe(service: MetadataService): void {
     const wrap = (metadata: Metadata): void => {
       const apply = metadata.apply.bind(metadata)
-      metadata.apply = (index, proposal) => {
+      metadata.apply = (index, proposal, sliceQueues) => {
         if (index > this.committed.appliedIndex) this.#commit(index, proposal)
-        return apply(index, proposal)
+        return apply(index, proposal, sliceQueues)
       }
     }
     wrap(service.metadata)

@@ -44,6 +44,7 @@ import type { LanePort } from './lane-network.ts'
 import { blankIdentity, found, identityFiles } from './node-installation.ts'
 import { type SimNodeOptions, unreachableTimeoutMs } from './node-options.ts'
 import { SimBroker } from './sim-broker.ts'
+import { isSliced, withSlices } from './sliced-commands.ts'
 import { dormantAfterMs, lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BYTES_MAX } from './storage-sizes.ts'
 
 const RAFT_LOG_SIZES = { reserveBytes: 10_000, spareBytes: 0 }
@@ -439,7 +440,8 @@ export class SimNode {
         hooks.onMetadata?.(service)
       },
     }
-    return startInOrder(hooks.configure?.(core) ?? core, {
+    const sliced = withSlices(core, world, () => this.service?.metadata)
+    return startInOrder(hooks.configure?.(sliced) ?? sliced, {
       openServices: (parts, onStop) => {
         const host = this.#openBroker(parts, onStop)
         const { broker } = host
@@ -482,6 +484,7 @@ export class SimNode {
     onStop('checks', () => this.#stopping())
     if (hooks.brokerOptions === undefined) {
       lowerSlices(broker.turn, random)
+      if (isSliced(world)) broker.turn.sliceQueues = 1
       checkTurnBudget(id, broker.turn.scheduler)
     }
     this.#host = new SimBroker({ id, incarnation, process, world, broker, metadata, messageLog, streams })

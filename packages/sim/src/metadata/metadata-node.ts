@@ -363,7 +363,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     this.#world.note(this.name, 'starts', { incarnation: this.identity.incarnation, isForced: this.#isForced })
     safety.started(this)
     service.onEvents((events, index) => {
-      safety.applied(this, index, service.metadata)
+      if (service.metadata.unfinished === undefined) safety.applied(this, index, service.metadata)
       for (const queue of events.flatMap((event) => [...changedQueues(event, service.metadata)]))
         safety.metadata.queueLed(safety.lineageOf(this), index, queue)
     })

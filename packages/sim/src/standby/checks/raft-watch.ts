@@ -71,7 +71,7 @@ export class RaftWatch implements WatchedNode {
     const safety = this.#safety
     safety.started(this)
     service.onEvents((events, index) => {
-      safety.applied(this, index, service.metadata)
+      if (service.metadata.unfinished === undefined) safety.applied(this, index, service.metadata)
       for (const queue of events.flatMap((event) => changedQueues(event, service.metadata)))
         safety.metadata.queueLed(safety.lineageOf(this), index, queue)
     })
