@@ -1,4 +1,4 @@
-import { HEAD_ARRIVED, NO_TTL, PositionTable, writeHead } from '@warren/kernel'
+import { HEAD_ARRIVED, NO_TTL, NumberMap, PositionTable, writeHead } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { NO_PAUSE } from '../../pause.ts'
 import { bodyOf, LiveRuns } from './live-runs.ts'
@@ -49,4 +49,18 @@ test('many empty queues cause a pause too', async () => {
   await LiveRuns.of(scan, pause)
 
   expect(pause).toHaveBeenCalled()
+})
+
+test('a message that is in many queues is loaded with pauses', async () => {
+  const scan = new RecoveryScan()
+  for (let uid = 1; uid <= 10_000; uid += 1) {
+    scan.queues.recordEntry(uid, 1, 1, 1)
+    scan.live.set(uid, new PositionTable()).get(uid).set(1, 536, 0)
+  }
+  const runs = await LiveRuns.of(scan, NO_PAUSE)
+  const pause = vi.fn(NO_PAUSE)
+
+  await runs.setPositions(0, await runs.partOf(0, pause), new NumberMap(), pause)
+
+  expect(pause).toHaveBeenCalledTimes(2)
 })

@@ -12,6 +12,8 @@ import { locationSegment, type RecoveryScan } from './recovery-scan.ts'
 const STEP_MESSAGES = 100_000
 /** The fixed cost of a queue, expressed in messages. */
 const QUEUE_MESSAGES = 10
+/** After a broadcast, one segment has a run for each of hundreds of thousands of queues. */
+const STEP_RUNS = STEP_MESSAGES / QUEUE_MESSAGES
 
 /** The runs of one segment. Run `i` has the messages of `queues[i]` from `froms[i]` up to `tos[i]`. */
 interface Runs {
@@ -45,7 +47,7 @@ export class LiveRuns {
   }
 
   /** Lists each live location of the segment once, even if it is in several queues. Valid until the next call. */
-  partOf(segment: number): LoadedPart {
+  async partOf(segment: number, pause: Pause): Promise<LoadedPart> {
     const { queues, froms, tos, messages } = this.#runsOf(segment)
     if (this.#buffer.locations.length < messages) this.#buffer = bufferFor(messages * 2)
     const all = this.#buffer.locations.subarray(0, messages)
@@ -54,6 +56,7 @@ export class LiveRuns {
       const locations = positions.subarray(froms[run], tos[run])
       all.set(locations, filled)
       filled += locations.length
+      if ((run + 1) % STEP_RUNS === 0) await pause()
     }
     const count = isAscending(all) ? messages : distinct(all.sort())
     const { positions, bodies, sizes } = this.#buffer
@@ -68,7 +71,7 @@ export class LiveRuns {
   /**
    * Replaces the locations of the segment's messages with their positions, and adds the references beyond the first.
    */
-  setPositions(segment: number, { locations, positions, bodies, sizes }: LoadedPart, extraReferences: NumberMap): void {
+  async setPositions(segment: number, { locations, positions, bodies, sizes }: LoadedPart, extraReferences: NumberMap, pause: Pause): Promise<void> {
     const { queues, uids, froms, tos, messages } = this.#runsOf(segment)
     const isReferenced = messages > locations.length ? new Uint8Array(locations.length) : undefined
     for (const [run, queue] of queues.entries()) {
@@ -88,6 +91,7 @@ export class LiveRuns {
         isReferenced[at] = 1
       }
       this.usage.add(uids[run] as QueueUid, runBytes, to - (froms[run] as number))
+      if ((run + 1) % STEP_RUNS === 0) await pause()
     }
     this.#bySegment.delete(segment)
   }

@@ -52,7 +52,7 @@ export async function loadMessages(options: {
   let liveBytes = 0
   for (const [i, ordinal] of ordinals.entries()) {
     const segment = segments[ordinal] as Segment // The ordinal comes from the scan of `segments`.
-    const part = runs.partOf(ordinal)
+    const part = await runs.partOf(ordinal, pause)
     const summary = await options.readSummary(segment, segments[ordinals[i + 1] ?? -1])
     if (summary !== undefined) liveBytes += await loadSummarized(summary, segment, part, pages, pause)
     else {
@@ -63,7 +63,7 @@ export async function loadMessages(options: {
         lost.size === 0 ? [] : Array.from(part.locations.keys()).filter((i) => lost.has(part.locations[i] as number)) // In bounds.
       if (which.length > 0) damaged.set(...addDamaged(part, which, lost, segment, pages))
     }
-    runs.setPositions(ordinal, part, extraReferences)
+    await runs.setPositions(ordinal, part, extraReferences, pause)
     liveMessages += part.locations.length
     await pause()
   }
