@@ -20,7 +20,7 @@ export function bindingIdentity(binding: BindingKey): string {
 function argumentsIdentity(bindingArguments: FieldTable): string {
   writer.reset()
   encodeTable(sortTable(bindingArguments), writer)
-  return writer.toBuffer().toString('latin1')
+  return writer.buffer.toString('latin1', 0, writer.length)
 }
 
 /** Sorts by name at every level, by code units rather than locale. Entries of the same name keep their order. */
