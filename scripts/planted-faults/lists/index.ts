@@ -21,6 +21,7 @@ import { LIMIT_FAULTS } from './queues/limits.ts'
 import { MEMORY_FAULTS } from './queues/memory.ts'
 import { RATE_FAULTS } from './queues/rate.ts'
 import { SELECTOR_FAULTS } from './queues/selectors.ts'
+import { SLICE_FAULTS } from './queues/slices.ts'
 import { STALL_FAULTS } from './queues/stalls.ts'
 import { STANDBY_REPLICA_FAULTS } from './queues/standby-replicas.ts'
 import { RAFT_FAULTS } from './raft.ts'
@@ -64,6 +65,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
   ...SELECTOR_FAULTS,
+  ...SLICE_FAULTS,
   ...STALL_FAULTS,
   ...MEMORY_FAULTS,
   ...LIMIT_FAULTS,

@@ -1,0 +1,25 @@
+/** Faults that make a node's start or failure stall the other nodes, or that misuse a partly applied command. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const MODEL = 'packages/model/src/state/sliced-command.test.ts'
+const ENTRIES = 'packages/cluster/src/consensus/sliced-entries.test.ts'
+const QUEUES = 'packages/broker/src/queues'
+const SWEEPS = `${QUEUES}/queue-sweeps.test.ts`
+
+export const SLICE_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('slices', 'packages/model/src/state/sliced-command.ts', MODEL, {
+    'visits-all-queues-at-once': ['left > 0 && ', '', 'SLICED-1'],
+  }),
+  ...faultsIn('slices', 'packages/cluster/src/consensus/metadata-replica.ts', ENTRIES, {
+    'slices-time-proposals-out': ['this.#book.postpone(delayMs)', '', 'SLICED-3'],
+  }),
+  ...faultsIn('slices', `${QUEUES}/own-leadership.ts`, `${QUEUES}/own-leadership.test.ts`, {
+    'continues-the-previous-epoch': [' && !awaitsEpoch', '', 'SLICED-4'],
+  }),
+  ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, SWEEPS, {
+    'serves-a-queue-before-its-update': ['this.#sweeps.catchUp(uid)', '', 'SWEEP-2'],
+  }),
+  ...faultsIn('slices', `${QUEUES}/mirror-registry.ts`, SWEEPS, {
+    'own-stall-removes-a-mirror': ['nowMs - stalledMs', 'nowMs'],
+  }),
+]
