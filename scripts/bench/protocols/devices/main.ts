@@ -12,7 +12,7 @@ const USAGE = `Usage: npm run bench -- devices [--clients N] [--idle SECONDS] [M
   --failover                  one of three nodes with 100,000 persistent sessions is killed
   --heap                      the heap of an idle queue and of an offline session, between 10,000 and 20,000 of each
   --offline                   the memory, idle CPU time and start time of one node with 100,000 offline sessions
-  --broadcast                 three nodes with 100,000 offline sessions get a broadcast, and one is killed
+  --broadcast                 three nodes with 100,000 offline sessions get a broadcast; one is killed, and then all
 Memory is read after --idle seconds without traffic: by default 30, or 90 in the last two modes, so that idle queues
 are closed. A node needs an open file for each of its connected clients (ulimit -Hn). With --failover, the devices that two nodes cannot hold connect in turns.`
 /** A node's own files and listeners, and the share that it keeps in reserve. */

@@ -25,9 +25,6 @@ const IDLE_CPU_SECONDS = 20
 /** As many sessions are resumed to show that they have survived. */
 const SAMPLE_COUNT = 1_000
 const QUEUES_AT_ONCE = 50
-/** A node's failure or start stalls every node, so sizing.md asks for a second of `net_ticktime` for this many sessions. */
-const SESSIONS_PER_TICK_SECOND = 20_000
-const DEFAULT_TICK_SECONDS = 5
 /** The check for synchronised replicas visits every queue, so it pauses for a second for this many sessions. */
 const SESSIONS_PER_PAUSE_SECOND = 100_000
 
@@ -94,12 +91,7 @@ export async function runOffline(count: number, idleSeconds: number): Promise<vo
 }
 
 export function runBroadcast(count: number, idleSeconds: number): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'warren-broadcast-'))
-  const config = join(folder, 'warren.conf')
-  const tickSeconds = Math.max(DEFAULT_TICK_SECONDS, Math.ceil(count / SESSIONS_PER_TICK_SECOND))
-  writeFileSync(config, `net_ticktime = ${tickSeconds}\n`)
-
-  return withNodes(3, ['--config', config], async (cluster, step, stalls) => {
+  return withNodes(3, [], async (cluster, step, stalls) => {
     const ports = cluster.nodes.map((node) => node.port('mqtt'))
     const [victim, survivor] = [cluster.node(1), cluster.node(2)] // The first node also leads the metadata.
     const broadcast = (round: number): Promise<void> =>
@@ -109,7 +101,7 @@ export function runBroadcast(count: number, idleSeconds: number): Promise<void> 
       return (await survivor.ctl('check_if_node_is_quorum_critical')).exitCode === 0
     }
 
-    console.log(`${count} offline sessions on three nodes, all with the same filter; net_ticktime = ${tickSeconds}`)
+    console.log(`${count} offline sessions on three nodes, all with the same filter`)
     await step('create the sessions', () => createSessions(count, ports, 'broadcast'))
     await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
     await step('no traffic', () => sleep(IDLE_CPU_SECONDS * 1000))
@@ -125,11 +117,16 @@ export function runBroadcast(count: number, idleSeconds: number): Promise<void> 
     await step('start the killed node', () => start(victim))
     await step('synchronise its replicas', () => until('every replica is in sync', isInSync, DEADLINE_MS))
     await step('resume the sample again', () => checkSessions({ ...sample, rounds: 2 }, ports))
+    await step('kill -9 all nodes, and start them', async () => {
+      await Promise.all(cluster.nodes.map((node) => node.kill()))
+      await Promise.all(cluster.nodes.map(start))
+    })
+    await step('resume the sample after that', () => checkSessions({ ...sample, rounds: 2 }, ports))
 
     const { wallMs } = longest(stalls.reports.flatMap((report) => report.stalls))
     console.log(`ok: every sampled session has both broadcasts`)
     console.log(`recovery took ${recoverySeconds.toFixed(1)} s, and the longest stall ${wallMs} ms`)
-  }).finally(() => rmSync(folder, { recursive: true }))
+  })
 }
 
 async function withNodes<Value>(
