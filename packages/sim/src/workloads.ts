@@ -24,7 +24,7 @@ export type Report = { readonly [name: string]: number | string }
 type Run = { readonly mode: string; run(): Report | Promise<Report> }
 
 /** The workloads that `sliced` runs in turn. */
-const SLICED_KINDS = ['mirror', 'quorum', 'stalls', 'mqtt', 'stream', 'salvage']
+const SLICED_KINDS = ['mirror', 'quorum', 'stalls', 'mqtt', 'stream', 'salvage', 'standby', 'commits', 'members']
 
 export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>> = {
   raft: (seed, traceEvents) => ({ mode: 'raft', run: () => new RaftRun(seed, traceEvents).run() }),

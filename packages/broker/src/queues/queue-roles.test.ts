@@ -271,7 +271,7 @@ describe('a change of a node', () => {
     )
 
   test.each([
-    ['nodeUp', A, ['renew 3', 'forget producers a 3']],
+    ['nodeUp', A, ['forget producers a 3', 'renew 3']],
     ['nodeUp', B, ['forget producers b 3', 'leave 1', ...UPDATED]],
     ['nodeDown', B, ['leave 1', ...UPDATED]],
     ['memberRemoved', B, ['unlink b', 'forget producers b Infinity']],

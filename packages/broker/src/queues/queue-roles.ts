@@ -118,7 +118,8 @@ export class QueueRoles {
         if (!this.isIdle(event.queue)) this.lead(event.queue)
         break
       case 'queueChanged':
-        this.#sweeps.catchUp(event.queue.uid, event.queue)
+        // An earlier record that names this node may have the epoch of the previous incarnation (SLICED-4).
+        this.#sweeps.catchUp(event.queue.uid, event.before.leader === nodeId ? event.queue : event.before)
         // Without this step the replica would not trust its delivery watermark, and mark every message as redelivered.
         if (joinsAsLeader(event, nodeId)) mirrors.replicas.follow({ ...event.before, syncSet: [nodeId] })
         this.#changed(event.queue, event.before)
@@ -149,9 +150,14 @@ export class QueueRoles {
     }
   }
 
+  /** Hot. SWEEP-2. An open queue needs this too, because a timer may have woken it during the sweep. */
+  catchUp(uid: QueueUid): void {
+    this.#sweeps.catchUp(uid)
+  }
+
   /** Opens or updates the queue now if it waits for its slice. */
   openIfWaiting(uid: QueueUid): void {
-    this.#sweeps.catchUp(uid)
+    this.catchUp(uid)
     const record = this.#waiting.get(uid)
     if (record === undefined) return
     this.#waiting.delete(uid)
@@ -207,11 +213,11 @@ export class QueueRoles {
 
   /** The node has started or stopped. Its queues that `livesAlone` selects get no events for that. */
   #followNode(node: NodeId): void {
-    const { nodeId, metadata, turn, local } = this.#parts
+    const { nodeId, metadata, turn } = this.#parts
     const { aloneCount, queueCount } = metadata.metadata
     if (aloneCount > 0 && queueCount > turn.sliceQueues) {
       const concerns = (record: QueueRecord): boolean => record.leader === node && livesAlone(record)
-      this.#sweeps.start(node, { concerns, update: (record) => this.#update(record) }, [...local.uids()])
+      this.#sweeps.start(node, { concerns, update: (record) => this.#update(record) }, this.#inActiveUse())
       return
     }
 
@@ -387,7 +393,7 @@ export class QueueRoles {
     const { local, mirrors } = this.#parts
     for (const uid of [...local.uids()]) if (!this.#isKnown(uid)) this.#remove(uid, true)
 
-    const open = [...local.uids(), ...Array.from(mirrors.replicas.allOpen(), ({ uid }) => uid)]
+    const open = [...this.#inActiveUse(), ...Array.from(mirrors.replicas.allOpen(), ({ uid }) => uid)]
     const concerns = ({ parted }: QueueRecord): boolean => !isStarting || parted.length > 0
     this.#sweeps.start('snapshot', { concerns, update, rest: this.#removeInSteps(this.#inUse(), true) }, open)
   }
@@ -424,6 +430,12 @@ export class QueueRoles {
       if (!this.#isKnown(uid) && !metadata.metadata.mayBeDeclaredLater(uid)) this.#remove(uid, isLost)
       yield
     }
+  }
+
+  /** The open queues, and the remote queues that have consumers on this node. */
+  #inActiveUse(): readonly QueueUid[] {
+    const { local, links } = this.#parts
+    return [...local.uids(), ...[...links.all()].flatMap(({ client }) => [...client.consumedQueues])]
   }
 
   #inUse(): readonly QueueUid[] {

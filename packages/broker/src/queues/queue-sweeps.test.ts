@@ -1,6 +1,6 @@
 /** Whole brokers in memory, with more queues than a turn may update. */
 import { afterEach, expect, test, vi } from 'vitest'
-import { QueueCluster, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
+import { consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
 import { QueueRoles } from './queue-roles.ts'
 
 const QUEUE_COUNT = 7
@@ -64,6 +64,25 @@ test('SWEEP-1: after a snapshot, a turn demotes one slice of the queues', async 
 test('SWEEP-2: a client never gets the former leader of a queue that the sweep has yet to reach', async () => {
   const { cluster, uids } = await afterSnapshot()
   expect(cluster.handle('a', uids.at(-1)).kind).toBe('remote')
+})
+
+test('SWEEP-2: a peer never gets a former leader that a timer has woken during the sweep', async () => {
+  const { uids, directory } = await afterSnapshot()
+  directory.dormant.handle(uids.at(-1)).awake()
+  expect(directory.queueForPeer(uids.at(-1))).toBeUndefined()
+})
+
+test('a remote consumer survives an absence that is shorter than the sweep', async () => {
+  const { cluster, uids } = await dormantQueues({})
+  cluster.node('b').turn.sliceQueues = SLICE_QUEUES
+  const sink = new TestSink()
+  consume(cluster.handle('b', uids.at(-1)), sink)
+  await cluster.quiet()
+
+  const absent = { node: 'a', incarnation: cluster.node('a').incarnation }
+  cluster.shared.commit({ kind: 'nodeUnreachable', ...absent })
+  await cluster.commit({ kind: 'nodeReturned', ...absent })
+  expect(sink.cancellation).toBeUndefined()
 })
 
 test('SWEEP-1: after a start, a turn recovers one slice of the unreplicated queues', async () => {

@@ -48,12 +48,15 @@ export class QueueSweeps {
     this.#continueSoon(cause, running, this.#steps(running))
   }
 
-  /** SWEEP-2. `eventRecord` replaces the current record, which a later event of the same command may have produced. */
+  /** Hot. SWEEP-2. `eventRecord` replaces the current record, which a later event of the same command may have produced. */
   catchUp(uid: QueueUid, eventRecord?: QueueRecord): void {
     if (this.#running.size === 0) return
     const record = eventRecord ?? this.#dependencies.metadata.metadata.queueByUid(uid)
-    if (record === undefined) return
+    if (record !== undefined) this.#update(record)
+  }
 
+  #update(record: QueueRecord): void {
+    const { uid } = record
     // An update looks its queue up again, so all sweeps are marked before the first update.
     const due = [...this.#running.values()].filter((sweep) => sweep.concerns(record) && !sweep.updated.has(uid))
     for (const { updated } of due) updated.add(uid)
@@ -71,7 +74,7 @@ export class QueueSweeps {
 
   *#steps({ rest = [] }: Sweep): Iterator<undefined> {
     for (const record of this.#dependencies.metadata.metadata.queues()) {
-      this.catchUp(record.uid, record)
+      this.#update(record)
       yield
     }
     yield* rest

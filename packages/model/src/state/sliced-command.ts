@@ -10,6 +10,7 @@
  * SLICED-4 A starting node does not lead a queue until the command has begun that queue's new epoch.
  * SLICED-5 A queue that waits for an unreachable node keeps waiting until the node's return has reached the queue.
  * SLICED-6 Every slice invalidates the cached routes.
+ * SLICED-7 A peer that must wait for this node's records waits for the unfinished command too (`begunIndex`).
  */
 import type { NodeId } from '@warren/kernel'
 import type { Command } from '../schema/command.ts'
@@ -46,6 +47,14 @@ export class SlicedCommand {
       this.#isFinished = this.#steps.next().done === true
     return this.#change.events.splice(0)
   }
+}
+
+/** SLICED-7. The index of the latest command that may have changed a record. */
+export function begunIndex(metadata: {
+  readonly appliedIndex: number
+  readonly unfinished: { readonly index: number } | undefined
+}): number {
+  return metadata.unfinished?.index ?? metadata.appliedIndex
 }
 
 /**

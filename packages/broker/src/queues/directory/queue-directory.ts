@@ -152,16 +152,19 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** Finds, opens or wakes a queue that this node leads. It may fall asleep in any later turn (DORMANT-1). */
   localQueue(uid: QueueUid): LocalQueue | undefined {
+    this.#parts.roles.catchUp(uid)
     return this.#parts.local.find(uid) ?? this.localHandle(uid)?.awake()
   }
 
   /** Hot. */
   queueForPeer(uid: QueueUid): LocalQueue | undefined {
+    this.#parts.roles.catchUp(uid)
     return this.#parts.local.find(uid) ?? this.localHandle(uid)?.awakeForPeer()
   }
 
   /** As `get`, for a queue that this node leads. */
   localHandle(uid: QueueUid): LocalHandle | undefined {
+    this.#parts.roles.catchUp(uid)
     const open = this.#parts.local.find(uid)
     if (open !== undefined || !this.#parts.isOpen) return open?.handle
     this.#parts.roles.openIfWaiting(uid)

@@ -177,6 +177,7 @@ export class QueueParts {
       localQueue: (uid: QueueUid) => this.local.find(uid),
       dormantQueue: (uid: QueueUid) => this.dormant.handle(uid),
       dormancy: () => this.dormant,
+      catchUp: (uid: QueueUid) => this.roles.catchUp(uid),
       mayBeClaimed: (record: QueueRecord) => this.claims.concernsPeers(record),
       retired: (record: QueueRecord) => {
         this.links.queueFellAsleep(record.uid)

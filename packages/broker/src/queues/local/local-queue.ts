@@ -95,6 +95,8 @@ export interface LocalQueueDependencies
   readonly standby: StandbyWriter
   /** Starts replicating a queue that has mirrors. */
   lead(queue: LocalQueue, formerMembers: FormerMembers | undefined): MirrorLeader
+  /** Whether the metadata has applied only some slices of a command. */
+  hasUnfinishedCommand(): boolean
 }
 
 /** Where an opening queue finds its messages and notes. A new queue has none of these. */
@@ -332,7 +334,8 @@ export class LocalQueue {
   /** See `prepareHandOver`. */
   prepareHandOver(ready: (resume: () => void) => void): void {
     const { timers, publisher } = this.#dependencies
-    prepareHandOver(this, { timers, whenSafe: (done) => publisher.whenSafe(this, done) }, ready)
+    const hasUnfinishedCommand = (): boolean => this.#dependencies.hasUnfinishedCommand()
+    prepareHandOver(this, { timers, hasUnfinishedCommand, whenSafe: (done) => publisher.whenSafe(this, done) }, ready)
   }
 
   /** Another node leads the queue now. Its messages pass to `replica`, and its consumers are cancelled. */

@@ -162,6 +162,10 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     return this.#options.transactions?.transactionAdmissionOf(uid)
   }
 
+  hasUnfinishedCommand(): boolean {
+    return this.#options.metadata.metadata.unfinished !== undefined
+  }
+
   isStored(uid: QueueUid): boolean {
     return this.#options.metadata.isStored(uid)
   }

@@ -355,7 +355,9 @@ export class MirrorLeader {
     const owesAnswers = progress.isInSync || this.#changes.isAwaited(node)
     const timeoutMs = ackTimeoutMs(this.#queue.record, node)
     const isOverdue = owesAnswers && progress.isOverdue(this.#queue.lastIndex, nowMs, timeoutMs)
-    this.#changes.review(node, progress, { mayStay: !isOverdue, mayJoin: !isOverdue })
+    // The command that has declared a node down removes it from every sync set, possibly in a later slice (SLICED-2).
+    const mayStay = !isOverdue || !this.#host.isRunning(node)
+    this.#changes.review(node, progress, { mayStay, mayJoin: !isOverdue })
   }
 
   /** Announces dormancy to the mirrors, and closes this object. */

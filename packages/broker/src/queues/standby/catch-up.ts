@@ -34,6 +34,8 @@ export interface CatchUpHost {
   /** True during a switchover, which also copies the transient messages and the delivery watermarks. */
   readonly copiesAll: boolean
   appliedIndex(): number
+  /** SLICED-7 */
+  begunIndex(): number
   /** The most notes for one record. */
   requeueNotesMax(): number
 }
@@ -177,7 +179,7 @@ export class CatchUp {
 
   /** The standby waits for the sender's metadata, so that it checks the session against that record or a later one. */
   #numbers(): SessionNumbers {
-    return { mirrorsChangedAt: this.#host.appliedIndex(), session: this.session, wallMs: this.#host.clock.wallMs() }
+    return { mirrorsChangedAt: this.#host.begunIndex(), session: this.session, wallMs: this.#host.clock.wallMs() }
   }
 }
 

@@ -39,6 +39,7 @@ function open(count = 1, first = 0) {
     waitingBytesMax: 100,
     countGap: vi.fn(),
     appliedIndex: () => 1,
+    begunIndex: () => 1,
     requeueNotesMax: () => 100,
   }
   const feed = new MemberFeed(host, C, {

@@ -9,7 +9,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { isStandbyOf, type QueueRecord } from '@warren/model'
+import { begunIndex, isStandbyOf, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
@@ -86,7 +86,7 @@ export class PrimaryPeer {
 
   /** ANSWER-2. A record of the queue was discarded, or a message is damaged. */
   lacks(uid: QueueUid): void {
-    const { appliedIndex } = this.#host.metadata.metadata
+    const appliedIndex = begunIndex(this.#host.metadata.metadata)
     const known = this.#lacking.get(uid)
     if (known === undefined) this.#lacking.set(uid, { appliedIndex, hasAsked: false })
     else known.appliedIndex = appliedIndex

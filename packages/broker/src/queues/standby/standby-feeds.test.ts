@@ -64,6 +64,7 @@ class Primary {
       queues: () => [QUEUE],
       queueByUid: () => this.record,
     }
+    this.metadata = metadata
     this.feeds = new StandbyFeeds({
       nodeId: A,
       metadata: { metadata },
@@ -101,6 +102,7 @@ class Primary {
           return []
         case mirror.KIND_MIRROR_OPEN:
           this.opening = mirror.readMirrorOpen(body, BODY + 8, body.length)
+          this.awaitedIndex = body.readUInt32BE(BODY + 4)
           return 'open'
         case mirror.KIND_MIRROR_REQUEUES:
           this.requeues.push(...mirror.readMirrorRequeues(body, BODY + 8, body.length).notes)
@@ -560,4 +562,11 @@ test('a repeated answer does not complete a later mark', () => {
   for (let i = 0; i < 2; i += 1) primary.feed.answered({ id: primary.marks[0].id, lackingCount: 0 })
 
   expect(reports).toEqual([])
+})
+
+test('SLICED-7: a session that begins between two slices makes the standby wait for that command', () => {
+  const primary = new Primary()
+  primary.metadata.unfinished = { index: 11 }
+  primary.reopen(1)
+  expect(primary.awaitedIndex).toBe(11)
 })

@@ -10,7 +10,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, LogIndex, NodeId, QueueUid, Scheduler, Timer, Timers } from '@warren/kernel'
-import { isStandbyOf, isStream, type MetadataEvent, type QueueRecord, standbysOf } from '@warren/model'
+import { begunIndex, isStandbyOf, isStream, type MetadataEvent, type QueueRecord, standbysOf } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Mark, MarkReport, StandbySource } from '../../standby/standby-source.ts'
 import { StandbySyncRate } from '../../standby/sync-rate.ts'
@@ -172,6 +172,10 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
 
   countGap(): void {
     this.#gaps += 1
+  }
+
+  begunIndex(): number {
+    return begunIndex(this.#options.metadata.metadata)
   }
 
   appliedIndex(): number {

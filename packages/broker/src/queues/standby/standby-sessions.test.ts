@@ -138,18 +138,22 @@ describe('a discarded record (STANDBYCOPY-2, ANSWER-2)', () => {
     expect(member.askLacking(OLDER_METADATA)).toBe(count)
   })
 
-  test('is reported until the sender knows that it no longer feeds the queue', () => {
-    const member = new StandbyMember()
-    member.messages(1)
-    member.queue = recordWith({ leader: B }, COPIED)
-    member.metadata.appliedIndex = 11
-    member.messages(2)
-    member.replicas.tick()
+  test.each([{ appliedIndex: 11 }, { unfinished: { index: 11 } }])(
+    'is reported until the sender knows that it no longer feeds the queue: %j',
+    (progress) => {
+      const member = new StandbyMember()
+      member.messages(1)
+      member.queue = recordWith({ leader: B }, COPIED)
+      Object.assign(member.metadata, progress)
+      member.messages(2)
+      member.replicas.tick()
 
-    expect(member.lane.sent()).toEqual([])
-    expect(member.askLacking(10)).toBe(1)
-    expect(member.askLacking(11)).toBe(0)
-  })
+      expect(member.lane.sent()).toEqual([])
+      expect(member.askLacking(10)).toBe(1)
+      Object.assign(member.metadata, { appliedIndex: 11, unfinished: undefined })
+      expect(member.askLacking(11)).toBe(0)
+    },
+  )
 
   test('causes one request for a session, once the member accepts messages', () => {
     const member = new StandbyMember()

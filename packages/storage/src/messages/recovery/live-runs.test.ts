@@ -60,7 +60,9 @@ test('a message that is in many queues is loaded with pauses', async () => {
   const runs = await LiveRuns.of(scan, NO_PAUSE)
   const pause = vi.fn(NO_PAUSE)
 
-  await runs.setPositions(0, await runs.partOf(0, pause), new NumberMap(), pause)
+  const part = await runs.partOf(0, pause)
+  part.positions.fill(1)
+  await runs.setPositions(0, part, new NumberMap(), pause)
 
   expect(pause).toHaveBeenCalledTimes(2)
 })

@@ -71,7 +71,12 @@ export class LiveRuns {
   /**
    * Replaces the locations of the segment's messages with their positions, and adds the references beyond the first.
    */
-  async setPositions(segment: number, { locations, positions, bodies, sizes }: LoadedPart, extraReferences: NumberMap, pause: Pause): Promise<void> {
+  async setPositions(
+    segment: number,
+    { locations, positions, bodies, sizes }: LoadedPart,
+    extraReferences: NumberMap,
+    pause: Pause,
+  ): Promise<void> {
     const { queues, uids, froms, tos, messages } = this.#runsOf(segment)
     const isReferenced = messages > locations.length ? new Uint8Array(locations.length) : undefined
     for (const [run, queue] of queues.entries()) {

@@ -1,5 +1,5 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../test-support/queue-cluster.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[]
@@ -60,5 +60,24 @@ test('deliveries continue if the leader does not change after all (HANDOVER-2)',
   expect(sink.seen).toEqual([])
 
   await cluster.pass(2_100)
+  expect(sink.seen).toEqual(['waits'])
+})
+
+test('deliveries wait while a drain has yet to reach the queue (HANDOVER-1)', async () => {
+  const cluster = await QueueCluster.open(a, b)
+  const uid = await cluster.declare('q', a, { arguments: { 'x-queue-type': 'quorum' } })
+  const sink = new TestSink()
+  consume(cluster.handle(a, uid), sink, { noAck: true })
+  cluster
+    .node(a)
+    .directory.localQueue(uid)
+    .prepareHandOver(() => {})
+  cluster.publish(a, [cluster.handle(a, uid)], 'waits')
+  const unfinished = vi.spyOn(cluster.node(a).metadata.metadata, 'unfinished', 'get').mockReturnValue({})
+  await cluster.pass(5_000)
+  expect(sink.seen).toEqual([])
+
+  unfinished.mockRestore()
+  await cluster.pass(1_000)
   expect(sink.seen).toEqual(['waits'])
 })

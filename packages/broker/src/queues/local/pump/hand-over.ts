@@ -23,6 +23,8 @@ interface HandOverDependencies {
   readonly timers: Timers
   /** As `LocalPublisher.whenSafe`. */
   whenSafe(done: () => void): void
+  /** Whether a command, such as this node's drain, has yet to reach some queues. */
+  hasUnfinishedCommand(): boolean
 }
 
 /** Other nodes report within milliseconds what their clients have taken. Other consumers may never settle. */
@@ -32,11 +34,13 @@ const POLL_MS = 10
 const PREPARE_MS_MAX = 1_000
 /** Long enough for the proposal to be applied. */
 const HOLD_MS_MAX = 3_000
+/** Thousands of queues may wait for the same drain. */
+const UNFINISHED_POLL_MS = 500
 
 /** Calls `ready` once, possibly at once. Its argument continues the deliveries, and may be called repeatedly. */
 export function prepareHandOver(
   queue: LeavingQueue,
-  { timers, whenSafe }: HandOverDependencies,
+  { timers, whenSafe, hasUnfinishedCommand }: HandOverDependencies,
   ready: (resume: () => void) => void,
 ): void {
   if (queue.isClosed || !queue.consumerRegistry.facts().some(({ noAck }) => noAck)) {
@@ -60,8 +64,12 @@ export function prepareHandOver(
     state = 'ready'
     ready(resume)
   }
+  const endHold = (): void => {
+    if (hasUnfinishedCommand() && !isOver()) timers.after(UNFINISHED_POLL_MS, endHold)
+    else resume()
+  }
   timers.after(PREPARE_MS_MAX, prepared)
-  timers.after(HOLD_MS_MAX, resume)
+  timers.after(HOLD_MS_MAX, endHold)
 
   const replicateWhenSettled = (leftMs: number): void => {
     if (isOver()) prepared()

@@ -160,6 +160,9 @@ export class PeerClient implements ConsumerPeer {
   get consumerCount(): number {
     return this.#consumers.size
   }
+  get consumedQueues(): Iterable<QueueUid> {
+    return this.#consumers.queues()
+  }
   get requestCount(): number {
     return this.#requests.size
   }

@@ -17,6 +17,10 @@ export class RemoteConsumers<Consumer extends Indexed> {
     return this.#byId.size
   }
 
+  queues(): Iterable<QueueUid> {
+    return this.#byQueue.keys()
+  }
+
   /** Hot. */
   get(id: number): Consumer | undefined {
     return this.#byId.get(id)

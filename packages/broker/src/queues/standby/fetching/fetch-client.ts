@@ -5,6 +5,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import { begunIndex } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 import type { MirrorLane } from '../../mirror/mirrored-queue.ts'
 import type { Note } from '../../notes/note-kinds.ts'
@@ -111,7 +112,7 @@ export class FetchClient {
 
     return new Promise((resolve) => {
       this.#open.set(from, open.set(queue.uid, { epoch: queue.epoch, notes: [], take, resolve }))
-      writeMirrorRuns(lane.writer, KIND_STANDBY_FETCH, queue, wanted, metadata.metadata.appliedIndex)
+      writeMirrorRuns(lane.writer, KIND_STANDBY_FETCH, queue, wanted, begunIndex(metadata.metadata))
       lane.mark()
     })
   }
