@@ -357,6 +357,13 @@ describe('a change of leader', () => {
     expect(former.messageLog.liveMessages).toBe(2)
   })
 
+  test('a queue that was never used is not opened by its first restart (DORMANT-6)', async () => {
+    const { cluster, kill, states } = await dormant([])
+    for (const node of [c, b]) await kill(node)
+    await cluster.reboot('a', new MemoryDisk(), { peers: [] })
+    expect(states(['a'])).toEqual(['dormant leader'])
+  })
+
   test('a restarted leader begins dormant, and then compares its messages with its mirrors (VISIT-3)', async () => {
     const { cluster, kill, states, syncSet, rest, drain, directoryOf } = await dormant()
     for (const node of [c, b]) await kill(node)

@@ -127,7 +127,7 @@ export class DormantQueues {
     if (!this.#applies(record) || (recovered !== undefined && this.#options.mayBeClaimed(record))) return undefined
 
     // The mirrors of a new queue are in its sync set from the start, so their sessions must not wait for a visit.
-    if (record.mirrors.length > 0 && record.epochs.length <= 1 && recovered === undefined) return undefined
+    if (record.mirrors.length > 0 && record.epochs.length === 0 && recovered === undefined) return undefined
     if (mayOweTokens(record)) return undefined
 
     const dormant =
