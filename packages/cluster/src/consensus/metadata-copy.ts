@@ -18,7 +18,6 @@ interface MetadataCopyOptions {
   readonly lineage: Lineage
   /** Feature flags of this node's software; undefined: all. */
   readonly supported: readonly string[] | undefined
-  readonly sliceQueues: number
   readonly log: Log
 }
 
@@ -33,7 +32,6 @@ export class MetadataCopy {
   readonly #supported: readonly string[] | undefined
   readonly #eventListeners = new Set<EventsListener>()
   readonly #restoredListeners = new Set<(metadata: Metadata) => void>()
-  readonly #sliceQueues: number
   #metadata: Metadata
   /** The latest slice of the metadata's unfinished command. */
   #begun: AppliedProposal | undefined = undefined
@@ -43,11 +41,10 @@ export class MetadataCopy {
   #isWhole: boolean
   #appliedIndex: number
 
-  constructor({ node, recovery, lineage, supported, sliceQueues, log }: MetadataCopyOptions) {
+  constructor({ node, recovery, lineage, supported, log }: MetadataCopyOptions) {
     const { snapshot } = recovery
     this.#node = node
     this.#log = log
-    this.#sliceQueues = sliceQueues
     this.#supported = supported
     this.#metadata = recovery.metadata ?? (snapshot === undefined ? new Metadata() : Metadata.restore(snapshot.state))
     this.#appliedIndex = snapshot?.index ?? 0
@@ -112,8 +109,8 @@ export class MetadataCopy {
    * Undefined if the entry changes nothing: a new leader's first entry, a change of voters, or a malformed entry. While
    * the metadata has an unfinished command, the caller passes the same entry again, and gets the next slice's events.
    */
-  apply(entry: Entry): AppliedProposal | undefined {
-    const made = this.#begun === undefined ? this.#begin(entry) : this.#continue(this.#begun)
+  apply(entry: Entry, sliceQueues: number): AppliedProposal | undefined {
+    const made = this.#begun === undefined ? this.#begin(entry, sliceQueues) : this.#continue(this.#begun, sliceQueues)
     if (made === undefined) return undefined
 
     this.#begun = this.#metadata.unfinished && made
@@ -122,11 +119,11 @@ export class MetadataCopy {
     return made
   }
 
-  #continue({ proposal, applied }: AppliedProposal): AppliedProposal {
-    return { proposal, applied: { ...applied, events: this.#metadata.applySlice(this.#sliceQueues) } }
+  #continue({ proposal, applied }: AppliedProposal, sliceQueues: number): AppliedProposal {
+    return { proposal, applied: { ...applied, events: this.#metadata.applySlice(sliceQueues) } }
   }
 
-  #begin(entry: Entry): AppliedProposal | undefined {
+  #begin(entry: Entry, sliceQueues: number): AppliedProposal | undefined {
     this.#appliedIndex = entry.index
     if (entry.data.length === 0) return undefined
     const proposal = decodeProposal(entry.data, this.#supported)
@@ -140,7 +137,7 @@ export class MetadataCopy {
       })
       return undefined
     }
-    return { proposal: proposal.value, applied: this.#metadata.apply(entry.index, proposal.value, this.#sliceQueues) }
+    return { proposal: proposal.value, applied: this.#metadata.apply(entry.index, proposal.value, sliceQueues) }
   }
 
   /** Restores a snapshot in steps. The last step notifies the listeners and then calls `done`. */

@@ -53,6 +53,7 @@ import { ProposalForwarder } from './proposals/proposal-forwarder.ts'
 import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
 import { ReadBarrier } from './read-barrier.ts'
 import { raftNodeOf } from './recovered-node.ts'
+import { SliceTimer } from './slice-timer.ts'
 import { type Answer, Visibility } from './visibility/visibility.ts'
 
 interface MetadataReplicaOptions {
@@ -101,10 +102,9 @@ export class MetadataReplica {
   readonly #book: ProposalBook
   readonly #forwarder: ProposalForwarder
   readonly #barrier: ReadBarrier
+  readonly #slices: SliceTimer
   /** While the applied state is ahead of the store: the queues that this node leads or mirrors in the stored state. */
   #storedQueues: ReadonlySet<QueueUid> | undefined = undefined
-  /** When the latest slice of an unfinished command was applied. */
-  #slicedAtMs: number | undefined = undefined
   #isFlushScheduled = false
   #isStopped = false
 
@@ -117,9 +117,9 @@ export class MetadataReplica {
       recovery,
       lineage: options.lineage,
       supported: self.featureFlags,
-      sliceQueues: settings.sliceQueues,
       log: options.log,
     })
+    this.#slices = new SliceTimer(clock, settings.sliceQueues)
     this.#book = new ProposalBook({
       proposer: proposerName(self.id, self.incarnation),
       pendingMax: settings.proposalsMax,
@@ -387,12 +387,12 @@ export class MetadataReplica {
   }
 
   #apply(entry: Entry): number {
-    const made = this.#copy.apply(entry)
+    const made = this.#copy.apply(entry, this.#slices.begin())
     if (made === undefined) return 0
     const { events, outcome } = made.applied
     const { proposer, sequence, command } = made.proposal
     if (events.some(isOfMembers)) this.#options.membersChanged()
-    this.#postponeDeadlines()
+    this.#endSlice()
     if (this.metadata.unfinished !== undefined) return events.length // SLICED-3
 
     const pending = this.#book.take(proposer, sequence)
@@ -401,14 +401,11 @@ export class MetadataReplica {
   }
 
   /** No proposal or barrier can end between the slices of a command, so that time does not count against them. */
-  #postponeDeadlines(): void {
-    const { clock } = this.#options
-    if (this.#slicedAtMs !== undefined) {
-      const delayMs = clock.nowMs() - this.#slicedAtMs
-      this.#book.postpone(delayMs)
-      this.#barrier.postpone(delayMs)
-    }
-    this.#slicedAtMs = this.metadata.unfinished && clock.nowMs()
+  #endSlice(): void {
+    const delayMs = this.#slices.end(this.metadata.unfinished === undefined)
+    if (delayMs === 0) return
+    this.#book.postpone(delayMs)
+    this.#barrier.postpone(delayMs)
   }
 
   /** Computes the outcome now, although the response may be sent later. */

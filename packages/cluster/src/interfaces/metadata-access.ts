@@ -37,7 +37,7 @@ export interface ClusterSettings {
   readonly snapshotLogBytes: number
   /** A turn stops applying commands once they have made this many changes. */
   readonly turnChangesMax: number
-  /** A command about a node visits this many queues in a turn. No other command is split. */
+  /** A command about a node visits at most this many queues in a turn. No other command is split. */
   readonly sliceQueues: number
 }
 
@@ -154,7 +154,7 @@ export const DEFAULT_CLUSTER_SETTINGS: ClusterSettings = {
   proposalsMax: 10_000,
   snapshotLogBytes: 1024 * 1024,
   turnChangesMax: 50, // A few milliseconds of work in a process that has just started.
-  sliceQueues: 4096, // Tens of milliseconds. Metadata changes wait for the last slice, so other work must not dominate.
+  sliceQueues: 4096, // Tens of milliseconds, if the queues are dormant.
 }
 
 /** No majority, no leader or no answer before the deadline: the command may or may not take effect later. */

@@ -58,11 +58,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     'every-node-forms-a-cluster': ['if (first !== self) return', 'if (false) return', 'FORMATION-1'],
   }),
   ...onlyIn('sliced', 'packages/cluster/src/consensus/metadata-copy.ts', {
-    'later-slices-have-no-events': [
-      'applySlice(this.#sliceQueues)',
-      'applySlice(this.#sliceQueues).slice(0, 0)',
-      'SLICED-2',
-    ],
+    'later-slices-have-no-events': ['applySlice(sliceQueues)', 'applySlice(sliceQueues).slice(0, 0)', 'SLICED-2'],
   }),
   ...onlyIn('once', 'packages/broker/src/queues/deduplication/deduplication.ts', {
     'stores-a-known-id-again': ['!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))', 'false'],
