@@ -118,7 +118,7 @@ export {
 } from './standby/standby-replicas.ts'
 export { performAll } from './state/decision.ts'
 export { proposerName } from './state/proposer-sessions.ts'
-export { begunIndex, hasAppliedMirrors } from './state/sliced-command.ts'
+export { begunIndex, hasAppliedMirrors } from './state/slices/sliced-command.ts'
 export { gain as spreadGain, hasLabels } from './state/spread.ts'
 export type { Access } from './users/access-control.ts'
 export * from './users/password-hash.ts'

@@ -1,13 +1,13 @@
 /** Faults that make a node's start or failure stall the other nodes, or that misuse a partly applied command. */
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
-const MODEL = 'packages/model/src/state/sliced-command.test.ts'
+const MODEL = 'packages/model/src/state/slices/sliced-command.test.ts'
 const ENTRIES = 'packages/cluster/src/consensus/sliced-entries.test.ts'
 const QUEUES = 'packages/broker/src/queues'
 const SWEEPS = `${QUEUES}/queue-sweeps.test.ts`
 
 export const SLICE_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('slices', 'packages/model/src/state/sliced-command.ts', MODEL, {
+  ...faultsIn('slices', 'packages/model/src/state/slices/sliced-command.ts', MODEL, {
     'visits-all-queues-at-once': ['left > 0 && ', '', 'SLICED-1'],
   }),
   ...faultsIn('slices', 'packages/cluster/src/consensus/metadata-replica.ts', ENTRIES, {

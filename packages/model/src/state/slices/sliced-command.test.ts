@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { nodeUnreachable, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
-import { awaitsReturn } from '../history/node-life.ts'
+import { nodeUnreachable, QUORUM_TYPE, queueWith } from '../../builders.arbitrary.ts'
+import { awaitsReturn } from '../../history/node-life.ts'
 import {
   currentCluster,
   currentNodeUp,
@@ -12,7 +12,7 @@ import {
   toQueue,
   vhost,
   vole,
-} from '../metadata.arbitrary.ts'
+} from '../../metadata.arbitrary.ts'
 import { hasAppliedMirrors } from './sliced-command.ts'
 
 const NODES = [hare, mole, vole]

@@ -13,11 +13,11 @@
  * SLICED-7 A peer that must wait for this node's records waits for the unfinished command too (`begunIndex`).
  */
 import type { NodeId } from '@warren/kernel'
-import type { Command } from '../schema/command.ts'
-import type { MetadataEvent } from '../schema/metadata-event.ts'
-import type { QueueRecord } from '../schema/record.ts'
-import type { Change } from './change.ts'
-import type { Steps } from './decision.ts'
+import type { Command } from '../../schema/command.ts'
+import type { MetadataEvent } from '../../schema/metadata-event.ts'
+import type { QueueRecord } from '../../schema/record.ts'
+import type { Change } from '../change.ts'
+import type { Steps } from '../decision.ts'
 
 export class SlicedCommand {
   readonly index: number
