@@ -1,4 +1,4 @@
-import { present } from '@warren/kernel'
+import { present, SeededRandom } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { bytesOf, RaftGroup } from '../test-support/raft-group.ts'
 import { RaftNode } from './raft-node.ts'
@@ -318,4 +318,20 @@ test('a wrong report that the leader has exited raises no term', () => {
     }
   }
   expect(ABC.map((id) => [group.node(id).leader, group.node(id).term])).toEqual(ABC.map(() => ['a', 1]))
+})
+
+test('the first entry of each later term is found from every index', () => {
+  const terms = [1, 1, 1, 2, 4, 4, 4, 4, 4, 5]
+  const node = new RaftNode({
+    id: 'a',
+    configuration: { voters: ABC, learners: [] },
+    hardState: { term: 5, votedFor: undefined, commitIndex: 0 },
+    entries: terms.map((term, i) => ({ kind: 'command', index: i + 1, term, data: bytesOf('x') })),
+    snapshotIndex: 0,
+    snapshotTerm: 0,
+    appliedIndex: 0,
+    random: new SeededRandom(1),
+  })
+  for (let after = 0; after <= terms.length; after += 1)
+    expect(node.firstEntriesAfter(after).map(({ index }) => index)).toEqual([1, 4, 5, 10].filter((i) => i > after))
 })

@@ -152,11 +152,24 @@ export class RaftNode {
     return this.#state.log.termAt(index)
   }
 
-  /** The entries after `index` that begin a term. `index` must be in the log, or at its base. O(entries after it). */
+  /** The entries after `index` that begin a term. `index` must be in the log, or at its base. O(log n) for each term. */
   firstEntriesAfter(index: number): readonly Entry[] {
     const { log } = this.#state
-    const entries = log.slice(index + 1, log.lastIndex, Number.POSITIVE_INFINITY)
-    return entries.filter((entry) => entry.term !== log.termAt(entry.index - 1))
+    const firsts: Entry[] = []
+    let last = index
+    while (last < log.lastIndex && log.termAt(last) !== log.lastTerm) {
+      // Terms never fall, so a binary search finds the next one.
+      const term = log.termAt(last)
+      let next = log.lastIndex
+      while (next - last > 1) {
+        const middle = Math.floor((last + next) / 2)
+        if (log.termAt(middle) === term) last = middle
+        else next = middle
+      }
+      firsts.push(...log.slice(next, next, Number.POSITIVE_INFINITY))
+      last = next
+    }
+    return firsts
   }
 
   /** Undefined unless this server is the leader and `peer` is another member. */

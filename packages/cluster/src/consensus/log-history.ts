@@ -28,7 +28,7 @@ interface AppliedLog {
   readonly isWhole: boolean
 }
 
-/** Undefined while a received snapshot is being restored. O(unapplied entries). */
+/** Undefined while a received snapshot is being restored. */
 export function logHistoryOf(node: RaftNode, { metadata, appliedIndex, isWhole }: AppliedLog): LogHistory | undefined {
   if (appliedIndex < node.firstIndex - 1) return undefined
 
