@@ -316,7 +316,7 @@ export class MetadataReplica {
 
   tick(nowMs: number, ticks: number): void {
     for (let i = 0; i < ticks; i++) this.node.tick()
-    this.#book.tick(nowMs)
+    this.#book.tick(nowMs, this.node.lastIndex - this.appliedIndex)
     this.#barrier.tick(nowMs)
     this.#forwarder.tick(nowMs)
     this.visibility.tick(nowMs)

@@ -24,3 +24,14 @@ test('a proposal fails and leaves the book at its deadline', () => {
   expect(pending.done).toHaveBeenCalledTimes(1)
   expect(book.size).toBe(0)
 })
+
+test('behind a backlog of entries, only a change of a sync set outlasts its deadline', () => {
+  const book = new ProposalBook({ proposer: 'test', pendingMax: 10 })
+  const failed = []
+  for (const kind of ['growSyncSet', 'shrinkSyncSet', 'addVhost']) book.add({ kind }, 100, () => failed.push(kind))
+
+  book.tick(100, 10_000)
+  expect(failed).toEqual(['addVhost'])
+  book.tick(200, 0)
+  expect(failed).toEqual(['addVhost', 'growSyncSet', 'shrinkSyncSet'])
+})

@@ -30,6 +30,9 @@ interface SentBatch {
   unsettled: number
 }
 
+/** A node that keeps up has only a few Readys of unapplied entries. */
+const BACKLOG_ENTRIES = 512
+
 export class ProposalBook {
   readonly #proposer: string
   readonly #pendingMax: number
@@ -107,9 +110,15 @@ export class ProposalBook {
     for (const pending of this.#pending.values()) pending.deadlineMs += delayMs
   }
 
-  tick(nowMs: number): void {
+  /**
+   * A queue repeats a change of its sync set that has timed out. Behind many `unappliedEntries`, the repetitions of
+   * thousands of queues would lengthen the log faster than it is applied, so those changes keep waiting.
+   */
+  tick(nowMs: number, unappliedEntries = 0): void {
     for (const pending of this.#pending.values()) {
       if (nowMs < pending.deadlineMs) continue
+      const { kind } = pending.command
+      if (unappliedEntries >= BACKLOG_ENTRIES && (kind === 'growSyncSet' || kind === 'shrinkSyncSet')) continue
       this.fail(pending, 'the cluster did not commit the change in time')
     }
   }
