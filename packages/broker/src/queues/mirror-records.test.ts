@@ -52,6 +52,7 @@ function open(changes: RecordChanges = {}) {
   const metadata = { appliedIndex: APPLIED_INDEX, queueByUid: () => state.record, featureFlags: new Set() }
   const turn = new Turn(time)
   const registry = new MirrorRegistry({
+    catchUp() {},
     nodeId: B,
     account: new NodeMemory(time).open(),
     metadata: { metadata, isStored: () => state.isStored, propose() {} } as unknown as MetadataAccess,

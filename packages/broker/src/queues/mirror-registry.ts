@@ -88,7 +88,7 @@ interface MirrorRegistryOptions {
   /** Whether this incarnation of the node leads the queue. */
   readonly leads: (queue: QueueRecord) => boolean
   /** Updates this node's role for the queue, if that waits for a sweep (SWEEP-2). */
-  readonly catchUp?: (uid: QueueUid) => void
+  readonly catchUp: (uid: QueueUid) => void
   /** Takes the messages that the log recovered for the queue, unless they were claimed before. */
   readonly claimRecovered: (uid: QueueUid) => RecoveredQueue | undefined
   readonly openLane: (node: NodeId) => PeerConnection | undefined
@@ -396,7 +396,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     // Metadata that this node has not applied yet may remove the replica or name another leader.
     if (!hasAppliedMirrors(metadata, record, { node: this.nodeId, mirrorsChangedAt: readU64(buffer, body) }))
       return false
-    this.#options.catchUp?.(uid)
+    this.#options.catchUp(uid)
     // This node still leads the queue. When one command moves several queues, their events arrive one at a time.
     const local = this.#options.localQueue(uid) ?? this.#options.dormantQueue(uid)?.record
     if (local !== undefined && local.epoch < epoch) return false

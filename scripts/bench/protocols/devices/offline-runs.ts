@@ -1,5 +1,5 @@
 // Idle queues and offline MQTT sessions: their heap, many of them on one node, and a node failure among them.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -117,11 +117,18 @@ export function runBroadcast(count: number, idleSeconds: number): Promise<void> 
     await step('start the killed node', () => start(victim))
     await step('synchronise its replicas', () => until('every replica is in sync', isInSync, DEADLINE_MS))
     await step('resume the sample again', () => checkSessions({ ...sample, rounds: 2 }, ports))
+    // A node that is slow to start after the full restart may rightly be declared unreachable, so that part is exempt.
+    const accuser = cluster.nodes.find(({ logFile }) =>
+      /node is down.*missed heartbeats/.test(readFileSync(logFile, 'utf8')),
+    )
+    if (accuser !== undefined) throw new Error(`${accuser.name} has declared a running node unreachable`)
+
     await step('kill -9 all nodes, and start them', async () => {
       await Promise.all(cluster.nodes.map((node) => node.kill()))
       await Promise.all(cluster.nodes.map(start))
     })
     await step('resume the sample after that', () => checkSessions({ ...sample, rounds: 2 }, ports))
+    await step('synchronise all replicas', () => until('every replica is in sync', isInSync, DEADLINE_MS))
 
     const { wallMs } = longest(stalls.reports.flatMap((report) => report.stalls))
     console.log(`ok: every sampled session has both broadcasts`)

@@ -67,6 +67,7 @@ class Mirror {
     }
     const metadata = { appliedIndex: 10, queueByUid: () => this.queue, featureFlags: { has: () => this.hasFlag } }
     this.registry = new MirrorRegistry({
+      catchUp() {},
       nodeId: B,
       metadata: { metadata, isStored: () => true },
       account: { ofVhost: () => ({ lease: () => ({ resizeAdmitted, release: () => resizeAdmitted(0) }) }) },
