@@ -97,6 +97,7 @@ test('a message that both sites have lost does not keep a switchover from finish
   await cluster.pass(3_000)
 
   await switchOver(scenario, east, west)
+  await cluster.pass(5_000) // A repair that found the old site restarting is retried, and readers wait for it.
   for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
 })
 

@@ -183,12 +183,13 @@ describe('a promotion', () => {
     await sites.declare(east[0], 'uncovered', 'local')
     for (let i = 0; i < 8; i += 1) await sites.declare(east[0], `q${i}`)
     await cluster.pass(5_000)
-    const downQueueCount = [...east[0].metadata.queues()].filter(({ standby }) => standby === west[1].id).length
+    const copiesOnLostNode = [...east[0].metadata.queues()].filter(({ standby }) => standby === west[1].id).length
     crash([...east, west[1]])
     await cluster.pass(2_000)
 
     const { report } = (await sites.promote(west[0], DRY_RUN)).value
-    expect(downQueueCount).toBeGreaterThan(0)
+    expect(copiesOnLostNode).toBeGreaterThan(0)
+    const downQueueCount = copiesOnLostNode + 1 // The uncovered queue is placed on that node too.
     expect(report).toMatchObject({ site: 'west', unreachableNodes: [west[1].identity.name], downQueueCount })
     expect(report.emptyQueues).toEqual([{ vhost: 'local', name: 'uncovered' }])
     expect(east[0].process.wallMs() - report.confirmedBeforeMs).toBeLessThan(6_000)
@@ -196,6 +197,10 @@ describe('a promotion', () => {
     const unforced = await sites.promote(west[0], { isForced: false, isDryRun: false })
     expect(unforced).toEqual({ ok: false, error: { kind: 'notForced', report } })
     expect(west[0].isStandby).toBe(true)
+
+    await sites.promote(west[0])
+    await cluster.poll('the site serves', WAIT_MS, () => west[0].isServing)
+    expect([...west[0].metadata.queues()].filter(({ state }) => state === 'down')).toHaveLength(downQueueCount)
   })
 
   test('reports no lag if the first copy was incomplete', async () => {
