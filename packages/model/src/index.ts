@@ -95,6 +95,7 @@ export * from './schema/feature-flags.ts'
 export { type JsonValue as Json, jsonTerm as erlangTermOfJson, parseJson } from './schema/json-value.ts'
 export * from './schema/metadata-event.ts'
 export * from './schema/names.ts'
+export { nodeGroupCount, nodeGroupOf, siblingsOf } from './schema/node-group.ts'
 export * from './schema/parameters.ts'
 export * from './schema/queue-types.ts'
 export {

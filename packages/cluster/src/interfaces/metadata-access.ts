@@ -16,6 +16,8 @@ export interface LocalMember {
   readonly version: string
   readonly zone?: string | undefined
   readonly machine?: string | undefined
+  /** Set for an additional node of a node group. It counts only when the node joins a cluster. */
+  readonly firstNode?: NodeName | undefined
   /** The configured site, which counts only when the node founds or joins a cluster. Default: `DEFAULT_SITE`. */
   readonly site?: string | undefined
   /** The feature flags that the software supports. Default: all. Tests restrict them to imitate an older release. */

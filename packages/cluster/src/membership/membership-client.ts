@@ -9,6 +9,7 @@ import type { AskError, ControlLanes, Peer, PeerAddress } from '../interfaces/co
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
 import {
+  GROUPS_UNSUPPORTED,
   JOIN,
   type JoinQuestion,
   type JoinRefusal,
@@ -50,13 +51,15 @@ export function joinCluster(
   },
   done: (joined: Result<Joined, JoinError>) => void,
 ): void {
-  const { id, name, role, host, clusterPort, site, featureFlags = FEATURE_FLAG_NAMES } = options.self
-  const where = { host, clusterPort, featureFlags, site }
+  const { id, name, role, host, clusterPort, site, firstNode, featureFlags = FEATURE_FLAG_NAMES } = options.self
+  const where = { host, clusterPort, featureFlags, site, firstNode }
   const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
   const type = joinRequestFor(question)
   options.lanes.ask(options.seed, { ...nonMemberQuestion(type, question), expectedId: options.seed.id }, (response) => {
     if (!response.ok && type !== JOIN && isUnknownInOlderNodeText(response.error, type.name))
-      return done(fail({ kind: 'joinRefused', refusal: SITES_UNSUPPORTED }))
+      return done(
+        fail({ kind: 'joinRefused', refusal: firstNode === undefined ? SITES_UNSUPPORTED : GROUPS_UNSUPPORTED }),
+      )
     if (!response.ok) return done(response)
     const answer = JOIN.answer.decode(response.value.payload)
     if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))

@@ -21,6 +21,7 @@ import type { Peer } from '../interfaces/control.ts'
 import type { RequestDone } from '../interfaces/metadata-access.ts'
 import {
   JOIN,
+  JOIN_GROUP,
   JOIN_SITE,
   type JoinAnswer,
   type JoinQuestion,
@@ -45,6 +46,7 @@ import { mayFollow } from './follow-lineage.ts'
 import {
   checkJoin,
   checkLeave,
+  checkNodeGroup,
   checkSite,
   demotionsBeforeStop,
   hasQuorumWithout,
@@ -62,6 +64,7 @@ const JOB_TIMEOUT_MS = 8000 // Shorter than the requester's timeout.
 const STALE_REPORT_MS = 6500
 const FORWARD_TIMEOUT_MS = 9000
 const JOBS_MAX = 100
+const NEWER_JOINS = [JOIN_SITE.name, JOIN_GROUP.name]
 const YIELDING_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
 const REPLACED_TEXT =
   'member replaced by a node of the same name: its unreplicated queues continue without their messages'
@@ -82,8 +85,8 @@ export class MembershipCoordinator {
     this.#host = host
     this.#startsLineages = startsLineages
     this.#replacement = new MemberReplacement(host)
-    this.#handleAtLeader(JOIN, (question, answer) => this.#join(question, answer))
-    this.#handleAtLeader(JOIN_SITE, (question, answer) => this.#join(question, answer))
+    for (const type of [JOIN, JOIN_SITE, JOIN_GROUP])
+      this.#handleAtLeader(type, (question, answer) => this.#join(question, answer))
     this.#handleAtLeader(LEAVE, (question, answer) => this.#leave(question, answer))
     this.#handleAtLeader(STOPPING, (question, answer) => this.#stopping(question, answer))
     this.#handleAtLeader(REJOIN, (question, answer) => this.#rejoin(question, answer))
@@ -121,7 +124,7 @@ export class MembershipCoordinator {
       const relay: RequestDone = (response) => {
         // The refusal tells a joining node that the leader runs an older version.
         if (response.ok) answer(response)
-        else if (type.name === JOIN_SITE.name && response.error.kind === 'refused') answer(fail(response.error.text))
+        else if (NEWER_JOINS.includes(type.name) && response.error.kind === 'refused') answer(fail(response.error.text))
         else unavailable(answer, response.error.text)
       }
       return requests.request(leader, type.name, payload, relay, FORWARD_TIMEOUT_MS)
@@ -129,7 +132,7 @@ export class MembershipCoordinator {
   }
 
   #join(question: JoinQuestion, answer: Answer): void {
-    const { id, name, role, host, clusterPort, featureFlags = [], joined, site = DEFAULT_SITE } = question
+    const { id, name, role, host, clusterPort, featureFlags = [], joined, site = DEFAULT_SITE, firstNode } = question
     const replacing = { question, patienceEndsMs: this.#host.clock.nowMs() + STALE_REPORT_MS, isPending: false }
     this.#enqueue(answer, () => {
       const { self, metadata } = this.#host
@@ -151,10 +154,14 @@ export class MembershipCoordinator {
       if (missing.length > 0) {
         return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: { kind: 'featureFlagsMissing', missing } })
       }
+      const groupRefusal = checkNodeGroup(metadata, question)
+      // After a partition, each node of a group asks by itself, and the first node may come later.
+      if (groupRefusal !== undefined && joined !== undefined) return 'again'
+      if (groupRefusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: groupRefusal })
       const namesake = [...metadata.allMembers()].find((member) => member.name === name)
       if (namesake !== undefined) return this.#removeNamesake(namesake, replacing, answer)
 
-      const named = site === DEFAULT_SITE ? {} : { site }
+      const named = { ...(site !== DEFAULT_SITE && { site }), ...(firstNode !== undefined && { firstNode }) }
       const command = { kind: 'addMember', id, name, role, host, clusterPort, featureFlags, ...named } as const
       const siteRefusal = checkSite(metadata, command)
       if (siteRefusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: siteRefusal })

@@ -11,7 +11,12 @@ import {
   WARREN_0_5,
 } from '@warren/model'
 import type { Configuration } from '@warren/raft'
-import type { JoinRefusal, LeaveRefusal } from '../protocol/membership-messages.ts'
+import {
+  GROUPS_UNSUPPORTED,
+  type JoinQuestion,
+  type JoinRefusal,
+  type LeaveRefusal,
+} from '../protocol/membership-messages.ts'
 
 /** Returns undefined if the node may join, and 'member' if it already is one. */
 export function checkJoin(
@@ -44,6 +49,18 @@ export function checkSite(
     kind: 'siteRefused',
     text: 'the first node of a standby site must be a disc node, which stores the metadata',
   }
+}
+
+/** An additional node of a node group has no vote, and is in the site of its first node. */
+export function checkNodeGroup(metadata: Metadata, question: JoinQuestion): JoinRefusal | undefined {
+  const { name, role, firstNode, site = DEFAULT_SITE } = question
+  if (firstNode === undefined) return undefined
+  if (!metadata.featureFlags.has(WARREN_0_5.name)) return GROUPS_UNSUPPORTED
+  if (role !== 'ram') return { kind: 'siteRefused', text: `the additional node ${name} must be a ram node` }
+
+  const first = [...metadata.allMembers()].find((member) => member.name === firstNode)
+  if (first?.site === site && first.firstNode === undefined && firstNode !== name) return undefined
+  return { kind: 'siteRefused', text: `${firstNode} must be a member of site '${site}' before ${name} joins its group` }
 }
 
 /** `isForget` is true if another node asks for the removal. The leaving node must then be stopped. */

@@ -409,9 +409,9 @@ export class PartitionMerge {
       this.#events.expelled(asked.name)
       return
     }
-    const { id, name, role, host: address, clusterPort, featureFlags = FEATURE_FLAG_NAMES } = host.self
+    const { id, name, role, host: address, clusterPort, firstNode, featureFlags = FEATURE_FLAG_NAMES } = host.self
     const where = { host: address, clusterPort, featureFlags, joined, site: host.metadata.member(id)?.site }
-    const question: JoinQuestion = { id, formerId: id, name, role, ...where }
+    const question: JoinQuestion = { id, formerId: id, name, role, firstNode, ...where }
     this.#isAsking = true
     host.query(asked.id, { ...joinRequestFor(question), timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
       this.#isAsking = false

@@ -19,6 +19,8 @@ export interface JoinQuestion {
   readonly joined?: HistoryPoint
   /** Default: `DEFAULT_SITE`. */
   readonly site?: string | undefined
+  /** Set by an additional node of a node group. */
+  readonly firstNode?: NodeName | undefined
 }
 export type JoinAnswer =
   /** `lineage` is the lineage to follow. */
@@ -68,11 +70,11 @@ export type StoppingAnswer = { readonly kind: 'done' } | { readonly kind: 'unava
 export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
   name: 'cluster.join',
   question: jsonObject((question) => {
-    const { id, formerId, name, host, role, featureFlags = [], site = DEFAULT_SITE } = question
+    const { id, formerId, name, host, role, featureFlags = [], site = DEFAULT_SITE, firstNode = name } = question
     const hasFlags = Array.isArray(featureFlags) && featureFlags.every(isText)
     return (
       isPeer(question) &&
-      [id, formerId, name, host, site].every(isText) &&
+      [id, formerId, name, host, site, firstNode].every(isText) &&
       (role === 'disc' || role === 'ram') &&
       hasFlags &&
       hasValidJoin(question)
@@ -92,7 +94,19 @@ export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
  */
 export const JOIN_SITE: RequestType<JoinQuestion, JoinAnswer> = { ...JOIN, name: 'cluster.joinSite' }
 
-export function joinRequestFor({ site = DEFAULT_SITE }: JoinQuestion): RequestType<JoinQuestion, JoinAnswer> {
+/** `JOIN` for an additional node of a node group, which an older version would admit as a machine of its own. */
+export const JOIN_GROUP: RequestType<JoinQuestion, JoinAnswer> = { ...JOIN, name: 'cluster.joinGroup' }
+
+export const GROUPS_UNSUPPORTED: JoinRefusal = {
+  kind: 'siteRefused',
+  text: 'several nodes on a machine need the feature flag warren_0.5.0: upgrade all nodes of the cluster and enable it first',
+}
+
+export function joinRequestFor({
+  site = DEFAULT_SITE,
+  firstNode,
+}: JoinQuestion): RequestType<JoinQuestion, JoinAnswer> {
+  if (firstNode !== undefined) return JOIN_GROUP
   return site === DEFAULT_SITE ? JOIN : JOIN_SITE
 }
 
@@ -130,7 +144,13 @@ export const STOPPING: RequestType<StoppingQuestion, StoppingAnswer> = {
 }
 
 /** The requests that a non-member may send. */
-export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN.name, JOIN_SITE.name, LEAVE.name, MEMBERSHIP.name]
+export const NON_MEMBER_REQUESTS: readonly string[] = [
+  JOIN.name,
+  JOIN_SITE.name,
+  JOIN_GROUP.name,
+  LEAVE.name,
+  MEMBERSHIP.name,
+]
 
 /** Whether the field `joined` is absent or a point in the history. */
 export function hasValidJoin(value: unknown): boolean {

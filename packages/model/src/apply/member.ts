@@ -20,7 +20,7 @@ import { cancelSwitchover } from './site.ts'
 const NEVER_UP = 0 as Incarnation
 
 export function decideAddMember(state: MetadataState, command: AddMember): Decision {
-  const { id, name, role, host, clusterPort, site = DEFAULT_SITE } = command
+  const { id, name, role, host, clusterPort, site = DEFAULT_SITE, firstNode } = command
   if (state.members.has(id)) return keep()
   if (isTaken(state, name)) return refuse({ kind: 'memberNameTaken', node: name })
   const refusal = siteRefusal(state, name, site)
@@ -51,6 +51,7 @@ export function decideAddMember(state: MetadataState, command: AddMember): Decis
       machine: undefined,
       site,
       isStandby,
+      ...(firstNode !== undefined && { firstNode }),
       ...(state.standbySite !== undefined && { joinedAt: target.index }),
     })
     clearReplacement(target, id)
@@ -112,7 +113,12 @@ export function decideRenameMember(state: MetadataState, command: RenameMember):
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.id })
   if (member.name === command.name) return keep()
   if (isTaken(state, command.name)) return refuse({ kind: 'memberNameTaken', node: command.name })
-  return change((target) => target.replaceMember('memberChanged', { ...member, name: command.name }))
+  return change((target) => {
+    target.replaceMember('memberChanged', { ...member, name: command.name })
+    for (const other of [...state.members.values()]) {
+      if (other.firstNode === member.name) target.replaceMember('memberChanged', { ...other, firstNode: command.name })
+    }
+  })
 }
 
 export function decideSetFailureDomain(state: MetadataState, { node, zone, machine }: SetFailureDomain): Decision {

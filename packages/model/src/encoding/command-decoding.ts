@@ -99,7 +99,7 @@ const READERS: Readers = {
     return { kind: 'setClusterName', name: embedded<'SetClusterName'>(command.setClusterName).name }
   },
   addMember(command) {
-    const { id, name, ram, host, clusterPort, featureFlags, site } = embedded<'AddMember'>(command.addMember)
+    const { id, name, ram, host, clusterPort, featureFlags, site, firstNode } = embedded<'AddMember'>(command.addMember)
     const role = ram ? 'ram' : 'disc'
     const names = { id: id as NodeId, name: name as NodeName }
     return {
@@ -110,6 +110,7 @@ const READERS: Readers = {
       clusterPort,
       ...optionalFlags(featureFlags),
       ...(site == null ? {} : { site }),
+      ...(firstNode != null && { firstNode: firstNode as NodeName }),
     }
   },
   removeMember(command) {

@@ -85,6 +85,7 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     site: message.site ?? DEFAULT_SITE,
     isStandby: message.isStandby,
     ...(wireInteger(message.joinedAt) > 0 && { joinedAt: wireInteger(message.joinedAt) }),
+    ...(message.firstNode != null && { firstNode: message.firstNode as NodeName }),
     ...(message.hasMissedPromotion === true && { hasMissedPromotion: true }),
   }
 }

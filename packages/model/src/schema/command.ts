@@ -227,6 +227,8 @@ export interface AddMember {
   readonly featureFlags?: readonly string[]
   /** Absent for `DEFAULT_SITE`. The first member's site is the primary one. Needs `WARREN_0_4`. */
   readonly site?: string
+  /** Set for an additional node of a node group. Needs `WARREN_0_5`. */
+  readonly firstNode?: NodeName
 }
 
 /** For forget_cluster_node and reset. Deletes the member's queues unless another replica can take over. */

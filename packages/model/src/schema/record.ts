@@ -454,6 +454,8 @@ export interface MemberRecord {
   /** The node's failure domains, from its configuration. See state/spread.ts. */
   readonly zone: string | undefined
   readonly machine: string | undefined
+  /** Set for an additional node of a node group, from its join onwards. See node-group.ts. */
+  readonly firstNode?: NodeName
   /** The node's site, from its configuration when it joined. */
   readonly site: string
   /** True unless the site is the primary one. A standby member is never `running`. */
