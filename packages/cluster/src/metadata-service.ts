@@ -44,6 +44,7 @@ import {
 } from './interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
 import { Absences } from './membership/absences.ts'
+import { isAboutToFollow } from './membership/follow-lineage.ts'
 import { stopAsStandby, stopGracefully } from './membership/graceful-stop.ts'
 import { LeaderDuties } from './membership/leader-duties.ts'
 import { MembershipCheck } from './membership/membership-check.ts'
@@ -459,7 +460,9 @@ export class MetadataService implements MetadataAccess {
 
   #membersChanged(): void {
     this.#watch.membersChanged()
-    if (this.#promotions.own > 0) this.#watch.beat() // The peers learn of a promotion before this node restarts for it.
+    if (this.#promotions.own > 0)
+      this.#watch.beat() // The peers learn of a promotion before this node restarts for it.
+    else if (this.#host.peers().some(({ id }) => isAboutToFollow(this.#host, id))) this.#watch.beat() // LINEAGE-3
     this.#standing.membersChanged()
   }
 

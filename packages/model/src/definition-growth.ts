@@ -127,6 +127,7 @@ const ESTIMATES: Estimates = {
   transferLeader: null,
   addReplica: null,
   removeReplica: null,
+  moveReplica: null,
   spreadReplicas: null,
   rebuildReplica: null,
   growReplicas: null,

@@ -1,4 +1,5 @@
 export { wasReplaced } from './apply/members/replaced-members.ts'
+export { isPinned } from './apply/mirroring.ts'
 export * from './arguments/admittance.ts'
 export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'
@@ -95,7 +96,14 @@ export * from './schema/feature-flags.ts'
 export { type JsonValue as Json, jsonTerm as erlangTermOfJson, parseJson } from './schema/json-value.ts'
 export * from './schema/metadata-event.ts'
 export * from './schema/names.ts'
-export { nodeGroupCount, nodeGroupOf, siblingsOf } from './schema/node-group.ts'
+export {
+  groupNodes,
+  namedNodes,
+  nodeGroupCount,
+  nodeGroupOf,
+  onlineGroupCount,
+  siblingsOf,
+} from './schema/node-group.ts'
 export * from './schema/parameters.ts'
 export * from './schema/queue-types.ts'
 export {

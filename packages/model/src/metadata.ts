@@ -77,6 +77,7 @@ import type { SitesRecord } from './schema/sites/site.ts'
 import { Change } from './state/change.ts'
 import { countLimitRefusal } from './state/count-limit.ts'
 import { DONE } from './state/decision.ts'
+import { areSiblings } from './state/node-groups.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
 import { parseProposer } from './state/proposer-sessions.ts'
 import { memberKey } from './state/recent-definitions.ts'
@@ -111,7 +112,7 @@ export class Metadata {
 
   constructor(state: MetadataState = new MetadataState()) {
     this.#state = state
-    this.router = new Router(this.#state.vhosts)
+    this.router = new Router(this.#state.vhosts, (one, other) => areSiblings(this.#state, one, other))
     this.access = new AccessControl(this.#state)
   }
 

@@ -52,4 +52,5 @@ export {
   visibleMembers,
 } from './registry/run-action.ts'
 export * from './registry.ts'
+export { retireGroupNodes } from './replicas/group-moves.ts'
 export { balancingMoves, type LedQueue } from './replicas/leader-balance.ts'

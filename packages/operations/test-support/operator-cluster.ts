@@ -104,7 +104,7 @@ export class OperatorCluster {
   }
 
   /** A node with a `site` is a standby member. Any other node starts. */
-  join(id: string, options: { role?: MemberRecord['role']; site?: string } = {}): void {
+  join(id: string, options: { role?: MemberRecord['role']; site?: string; firstNode?: string } = {}): void {
     this.#places.set(id, this.#newPlace(id))
     const address = { host: id, clusterPort: 25672, featureFlags: FEATURE_FLAG_NAMES }
     this.apply({ kind: 'addMember', id, name: `rabbit@${id}`, role: 'disc', ...address, ...options })
@@ -275,7 +275,14 @@ export class OperatorCluster {
       name,
       app: () => app,
       settings: { defaultQueueType: 'classic', passwordProblem: () => undefined },
-      snapshot: () => ({ name, version: '0.4.0', rabbitmqVersion: '3.13.7', alarms: [], memory: { totalBytes: 1 } }),
+      snapshot: () => ({
+        name,
+        version: '0.4.0',
+        rabbitmqVersion: '3.13.7',
+        alarms: [],
+        keptAside: [],
+        memory: { totalBytes: 1 },
+      }),
       hashPassword: (password: string) => `hash of ${password}`,
       verifyPassword: (hash: string, password: string) => hash.endsWith(`hash of ${password}`),
     }

@@ -275,7 +275,8 @@ export class MetadataReplica {
    * proposals fail instead of being resent: as the leader of the old lineage, this node may have declared the others down.
    */
   followLineage(lineage: Lineage): void {
-    this.#book.failAll('the cluster has continued without this node')
+    const mayHaveLed = this.#options.self.firstNode === undefined
+    if (mayHaveLed) this.#book.failAll('the cluster has continued without this node')
     this.#copy.follows(lineage)
     this.#barrier.restart()
     this.#driver.wake()

@@ -11,9 +11,12 @@
  *
  * A standby member has confirmed nothing, so only the first two conditions apply to it, and further lineages may have
  * followed. It avoids a restart where it can, because a standby site without a log cannot be promoted.
+ *
+ * LINEAGE-3 When one of two disc nodes continues alone, the other nodes of its node group stay running, and follow it at
+ * once under the first two conditions. The machine thus keeps its clients and transient queues, as a single node does.
  */
 import type { Lineage, NodeId } from '@warren/kernel'
-import { FOUNDING_LINEAGE, type Metadata, type QueueRecord } from '@warren/model'
+import { FOUNDING_LINEAGE, groupNodes, type Metadata, type QueueRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { LogPosition } from '../protocol/partition-messages.ts'
 
@@ -36,16 +39,26 @@ export function ownLogPosition({
 export function mayFollow(metadata: Metadata, id: NodeId, lineage: Lineage, position: LogPosition): boolean {
   const member = metadata.member(id)
   if (member?.isStandby === true) return mayFollowAsStandby(metadata, id, lineage, position)
-  if (member?.mayReturn !== true || member.incarnation !== position.incarnation) return false
+  if (member?.incarnation !== position.incarnation) return false
 
   const later = metadata.lineages.at(-1)
   const parent = metadata.lineages.at(-2)?.lineage ?? FOUNDING_LINEAGE
-  const isForced = later?.apart === undefined
-  if (isForced || parent !== lineage || position.commitIndex >= later.since) return false
+  if (later === undefined || parent !== lineage || position.commitIndex >= later.since) return false
 
-  if (metadata.queuesNotAlone().some((queue) => mayHaveLostMessages(queue, id))) return false
+  const hasStayed = member.running && groupNodes(metadata, later.node).includes(id) // LINEAGE-3
+  const isForced = later.apart === undefined
+  if (!hasStayed && (isForced || !member.mayReturn)) return false
+  if (!hasStayed && metadata.queuesNotAlone().some((queue) => mayHaveLostMessages(queue, id))) return false
 
   return position.voters.length === 2 && position.voters.includes(later.node)
+}
+
+/** LINEAGE-3. True for a node of this node's group that has not yet followed the lineage that this node has started. */
+export function isAboutToFollow({ self, metadata, lineage, vitals }: ClusterHost, id: NodeId): boolean {
+  if (metadata.member(id)?.firstNode !== self.name) return false
+  const isApplied = metadata.lineage === lineage
+  const parent = metadata.lineages.at(isApplied ? -2 : -1)?.lineage ?? FOUNDING_LINEAGE
+  return parent !== lineage && vitals(id)?.lineage === parent
 }
 
 function mayFollowAsStandby(

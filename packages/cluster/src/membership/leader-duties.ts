@@ -9,18 +9,22 @@
  *
  * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
-import type { NodeId } from '@warren/kernel'
+import type { Lineage, NodeId } from '@warren/kernel'
 import { type MemberRecord, possibleSplitRecord, WARREN_0_4 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
+import { replacementRecord } from '../replicas/member-replacement.ts'
 import { VoteHandover } from '../sites/vote-handover.ts'
 import type { Absences } from './absences.ts'
+import { isAboutToFollow } from './follow-lineage.ts'
 import { voterToRestore } from './membership-rules.ts'
 
 /** Nodes notice a partition at slightly different times, so a report that a node is reachable must last this long. */
 const CLAIM_MS = 500
 
 const HANDING_MS = 3000
+/** A node follows the lineage of its first node within a few ticks, unless it is stalled (LINEAGE-3). */
+const FOLLOW_MS = 5000
 
 /** Changed definitions are settled at this interval, or as soon as there are `SETTLE_COUNT` of them. */
 const SETTLE_MS = 10_000
@@ -44,6 +48,7 @@ export class LeaderDuties {
 
   /** When this node last began to transfer the leadership because its disk is full. */
   #yieldedAtMs = Number.NEGATIVE_INFINITY
+  #following: { readonly lineage: Lineage; readonly untilMs: number } | undefined = undefined
   #settledAtMs = 0
   /** When a member was last in another lineage, or had yet to return from one. */
   #mergingAtMs = Number.NEGATIVE_INFINITY
@@ -69,6 +74,7 @@ export class LeaderDuties {
     for (const member of metadata.members()) if (member.id !== self.id) this.#promote(member)
     if (this.#host.standbyVoters().length > 0) this.#voteHandover.tick()
     else this.#restoreVote() // VOTES-2
+    this.#removeOrphan()
     this.#settleDefinitions()
     this.#yieldIfDiskFull()
   }
@@ -141,12 +147,13 @@ export class LeaderDuties {
   #sharedIndex(): number {
     const { node, metadata, self, detector } = this.#host
     let index = node.commitIndex
-    for (const { id, incarnation, running, role } of metadata.members()) {
+    for (const { id, incarnation, running, role, firstNode } of metadata.members()) {
       if (id === self.id) continue
       if (!running || !this.#host.canReach(id) || this.#host.isDiskFull(id)) return 0
       // A restart loses the entries that the member has acknowledged while its disk was full (DRIVER-7).
       if (detector.incarnation(id) > incarnation) return 0
-      if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0, this.#host.appliedBy(id))
+      const storesLog = role === 'disc' || firstNode !== undefined
+      if (storesLog) index = Math.min(index, node.progress(id)?.matchIndex ?? 0, this.#host.appliedBy(id))
     }
     for (const member of metadata.standbyMembers()) index = Math.min(index, this.#sharedWithStandby(member))
     return index
@@ -171,6 +178,7 @@ export class LeaderDuties {
     const { id, incarnation } = member
     const hasRestarted = detector.incarnation(id) > incarnation
     const isElsewhere = this.#host.isInOtherLineage(id)
+    if (isElsewhere && !hasRestarted && this.#awaitsFollower(id)) return
     const isOnlyUnreachable = !hasRestarted && !isElsewhere
     if (isOnlyUnreachable && !detector.isSuspected(id)) {
       this.#reachableByOthers.delete(id)
@@ -182,6 +190,29 @@ export class LeaderDuties {
     if (isElsewhere || !(hasRestarted || hasExited)) this.#recordPossibleSplit(member)
     const mayReturn = isOnlyUnreachable && !hasExited && this.#hasTwoStages()
     this.#declare(mayReturn ? 'nodeUnreachable' : 'nodeDown', member)
+  }
+
+  /** LINEAGE-3 */
+  #awaitsFollower(id: NodeId): boolean {
+    const { lineage, clock } = this.#host
+    if (!isAboutToFollow(this.#host, id)) return false
+    if (this.#following?.lineage !== lineage) this.#following = { lineage, untilMs: clock.nowMs() + FOLLOW_MS }
+    return clock.nowMs() < this.#following.untilMs
+  }
+
+  /** `forget_cluster_node --offline` removes only the first node of a group. A first node that is being replaced returns. */
+  #removeOrphan(): void {
+    const { metadata, node, log } = this.#host
+    if (metadata.appliedIndex < node.configurationIndex) return
+    const members = [...metadata.allMembers()]
+    for (const { id, name, firstNode, running } of members) {
+      if (firstNode === undefined || running || members.some((member) => member.name === firstNode)) continue
+      if (metadata.parameter(replacementRecord(firstNode)) !== undefined) continue
+      this.#host.proposeConfiguration({ kind: 'remove', peer: id }, { kind: 'removeMember', id }, (outcome) => {
+        if (outcome.ok) log.info('node removed with the first node of its group', { node: name, firstNode })
+      })
+      return
+    }
   }
 
   /** Ends the absence of a member that cannot return any more, or has not returned in time. */

@@ -13,6 +13,7 @@ import {
   FOUNDING_LINEAGE,
   type MemberRecord,
   missingFeatureFlags,
+  namedNodes,
   possibleSplitRecord,
   wasReplaced,
 } from '@warren/model'
@@ -222,31 +223,36 @@ export class MembershipCoordinator {
     return 'again'
   }
 
+  /** The first node of a node group is removed after the others, so that an interrupted removal can be repeated. */
   #leave({ id, isForget }: LeaveQuestion, answer: Answer): void {
     const patienceEndsMs = this.#host.clock.nowMs() + STALE_REPORT_MS
     this.#enqueue(answer, () => {
       const { node, metadata, log, clock } = this.#host
+      const leavers = namedNodes(metadata, id)
       const refusal = checkLeave(metadata.allMembers(), id, isForget)
       if (refusal !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal })
       const text = isForget ? undefined : lastCopyText(metadata, id)
       if (text !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'unavailable', text, hasLastCopy: true })
-      const running = isForget && this.#isSeenRunning(id) ? metadata.member(id)?.name : undefined
+      const isRunning = (leaver: NodeId): boolean => metadata.member(leaver)?.running || this.#isSeenRunning(leaver)
+      const [running] = isForget ? leavers.filter(isRunning).map((leaver) => metadata.member(leaver)?.name) : []
       if (running !== undefined && clock.nowMs() < patienceEndsMs) return 'again'
       if (running !== undefined)
         return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal: { kind: 'running', node: running } })
       // The node to remove is stopped, for a reset too. Without a running majority, the quorum depends on a voter that
       // is still starting, so the removal waits for that voter and must not demote it.
       if (!hasQuorumWithout(node.configuration, id, this.#host.staysWithout(id))) return 'again'
+      const [next = id] = leavers
       const isAppended = this.#host.proposeConfiguration(
-        { kind: 'remove', peer: id },
-        { kind: 'removeMember', id },
+        { kind: 'remove', peer: next },
+        { kind: 'removeMember', id: next },
         (outcome) => {
           if (!outcome.ok) {
             unavailable(answer, outcome.error.kind)
             return
           }
-          log.info('node left the cluster', { id, forgotten: isForget, leader: node.id })
-          this.#reply<LeaveAnswer>(answer, { kind: 'left' })
+          log.info('node left the cluster', { id: next, forgotten: isForget, leader: node.id })
+          if (next === id) this.#reply<LeaveAnswer>(answer, { kind: 'left' })
+          else this.#leave({ id, isForget }, answer)
         },
       )
       return isAppended ? 'done' : 'again'

@@ -7,6 +7,7 @@ import {
   domainErrorText,
   type MemberRecord,
   type Metadata,
+  namedNodes,
   settledStandbysOf,
   WARREN_0_5,
 } from '@warren/model'
@@ -142,7 +143,9 @@ export function demotionsBeforeStop(
 /** RESORT-7, for `reset`. The stopped node's own metadata does not show the queues that have gone down since. */
 export function lastCopyText(metadata: Metadata, leaver: NodeId): string | undefined {
   if (metadata.standbySite === undefined) return undefined
-  const isOnly = (nodes: readonly NodeId[]): boolean => nodes.length === 1 && nodes[0] === leaver
+  const leavers = namedNodes(metadata, leaver)
+  const isOnly = (nodes: readonly NodeId[]): boolean =>
+    nodes.length > 0 && nodes.every((node) => leavers.includes(node))
   const canRestore = metadata.featureFlags.has(WARREN_0_5.name)
   for (const queue of metadata.queuesNotAlone()) {
     const { name, vhost, state, standby } = queue

@@ -165,9 +165,9 @@ export class StartUp {
    * only copy of the data. The log must be replayed first, to tell the two sites apart.
    */
   #isAbandoned(): boolean {
-    const { self, isStandby, peers, isReplaying } = this.#host
+    const { self, isStandby, peers, isReplaying, metadata } = this.#host
     if (isReplaying() || this.#host.isApplyingMembers() || isStandby(self.id)) return false
-    const primaries = peers().filter(({ id }) => !isStandby(id))
+    const primaries = peers().filter(({ id }) => !isStandby(id) && metadata.member(id)?.firstNode === undefined)
     return primaries.length > 0 && primaries.every(({ id }) => this.#replaced.has(id))
   }
 

@@ -169,7 +169,13 @@ export class PartitionMerge {
     const host = this.#host
     this.#minoritySinceMs = reachesMajority(host) ? undefined : (this.#minoritySinceMs ?? nowMs)
     if (this.#yield !== undefined && nowMs >= this.#yield.untilMs) this.#yield = undefined
-    if (this.#isOver || this.#isAsking || nowMs < this.#roundAtMs || host.isApplyingMembers()) return
+    if (this.#isOver || this.#isAsking || host.isApplyingMembers()) return
+    const firstNode = isRunning && this.#yield === undefined ? this.#firstNodeAhead() : []
+    if (firstNode.length > 0) {
+      this.#askToJoin(firstNode)
+      return
+    }
+    if (nowMs < this.#roundAtMs) return
     if (host.promotions.isOutranked) {
       this.#roundAtMs = nowMs + PROMOTED_ROUND_MS
       this.#askToJoin(promotedPeers(host)) // PROMOTE-6
@@ -203,6 +209,16 @@ export class PartitionMerge {
       if (lower.length > 0) this.#compare(lower)
       else this.#doubt(others, nowMs)
     }
+  }
+
+  /** LINEAGE-3. Returns the first node of this node's group if it runs in a later lineage. */
+  #firstNodeAhead(): readonly Peer[] {
+    const host = this.#host
+    const { firstNode } = host.self
+    if (firstNode === undefined || host.promotions.isOutranked) return []
+    return this.#joinable(this.membersOfOtherLineages()).filter(
+      ({ id, name }) => name === firstNode && isAhead(host, id),
+    )
   }
 
   #joinable(peers: readonly Peer[]): readonly Peer[] {
@@ -435,10 +451,11 @@ export class PartitionMerge {
     let { connections } = host.ownVitals()
     let nodes = 1
     let firstName = self.name
-    for (const { id, name, running } of host.metadata.members()) {
+    for (const { id, name, running, firstNode } of host.metadata.members()) {
       if (id === self.id || !running || !host.canReach(id)) continue
-      nodes += 1
       connections += host.vitals(id)?.connections ?? 0
+      if (firstNode !== undefined) continue // A node group counts as its first node.
+      nodes += 1
       if (name < firstName) firstName = name
     }
     // A leader whose only other voter has left it behind can commit nothing, and is about to follow (LINEAGE-2).

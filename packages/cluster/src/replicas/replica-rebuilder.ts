@@ -10,8 +10,10 @@ import type { Log, NodeId, NodeName } from '@warren/kernel'
 import {
   type Command,
   FAILURE_DOMAINS,
+  groupNodes,
   type Metadata,
   needsMajority,
+  nodeGroupCount,
   type QueueRecord,
   replicaCount,
   replicasWanted,
@@ -73,9 +75,10 @@ export class ReplicaRebuilder {
 
   *#scanQueues(metadata: Metadata, gone: readonly NodeId[], inputs: string): Iterator<undefined> {
     const open = [...metadata.members()].filter(({ running, isDraining }) => running && !isDraining)
+    const openGroups = open.map(({ id }) => groupNodes(metadata, id))
     const repairs: (readonly [Command, QueueRecord])[] = []
     const replaced = replacedNodes(metadata)
-    const memberCount = [...metadata.members()].length
+    const memberCount = nodeGroupCount(metadata.members())
     let isRestored = true
     let syncing = 0
     let visited = 0
@@ -86,7 +89,9 @@ export class ReplicaRebuilder {
       if (isSyncing(metadata, queue)) syncing += 1
 
       // A queue may lack a free node for days, and evaluating its repair every second would stall the Raft leader.
-      const hasFreeNode = open.some(({ id }) => id !== queue.leader && !queue.mirrors.includes(id))
+      const hasFreeNode = openGroups.some((ids) =>
+        ids.every((id) => id !== queue.leader && !queue.mirrors.includes(id)),
+      )
       const hasLostReplica = replaced.length > 0 && queue.formerGroupSize !== undefined
       const restoredSize = hasLostReplica ? replicasWanted(queue, memberCount) : 0
       if (replicaCount(queue) < restoredSize) isRestored = false

@@ -3,7 +3,7 @@
  * fixed number of series. Every node reports the `cluster_` metrics for the whole cluster, because a node that is down
  * cannot report its own queues.
  */
-import { type QueueRecord, replicasWanted } from '@warren/model'
+import { nodeGroupCount, type QueueRecord, replicasWanted } from '@warren/model'
 import {
   type AppControl,
   availabilityOf,
@@ -105,7 +105,7 @@ export function queueStateLines(prefix: string, place: Place, vhosts: readonly s
   }
   const states = each((queue, labels) => sample({ ...labels, state: availabilityOf(queue, members) }, 1))
   const inSync = each((queue, labels) => sample(labels, replicasInSync(queue)))
-  const wanted = each((queue, labels) => sample(labels, replicasWanted(queue, members.size)))
+  const wanted = each((queue, labels) => sample(labels, replicasWanted(queue, nodeGroupCount(members.values()))))
   return gaugeLines(prefix, [
     ['queue_state', 'is 1 for the current state of a queue', states],
     ['queue_replicas_in_sync', 'In-sync replicas of a queue, including its leader', inSync],

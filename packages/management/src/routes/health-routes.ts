@@ -1,6 +1,6 @@
 /** Health checks for load balancers, orchestrators and monitors. A failed check responds with 503. */
 
-import type { Json, QueueRecord } from '@warren/model'
+import { type Json, nodeGroupCount, onlineGroupCount, type QueueRecord } from '@warren/model'
 import {
   type Alarm,
   actionErrorText,
@@ -258,7 +258,10 @@ function atConnectionLimit(node: NodeControl): JsonObject | undefined {
 function belowTargetSize(node: NodeControl): JsonObject | undefined {
   const members = [...(node.app()?.metadata.members() ?? [])]
   const target = node.snapshot().targetClusterSize ?? 1
-  if (members.length >= target) return undefined
-  const online = members.filter(({ running }) => running).length
+  if (nodeGroupCount(members) >= target) return undefined
+  const online = onlineGroupCount(
+    members,
+    members.filter(({ running }) => running),
+  )
   return { reason: `target cluster size not reached: ${online} of ${target} nodes are online`, online, target }
 }

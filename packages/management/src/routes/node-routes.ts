@@ -377,7 +377,8 @@ const FEATURES: readonly DeprecatedFeature[] = [
   {
     name: 'ram_node_type',
     description: 'Nodes that keep metadata in memory only',
-    isUsed: ({ app }) => [...app.metadata.members()].some(({ role }) => role === 'ram'),
+    isUsed: ({ app }) =>
+      [...app.metadata.members()].some(({ role, firstNode }) => role === 'ram' && firstNode === undefined),
   },
   {
     name: 'transient_nonexcl_queues',

@@ -1,8 +1,9 @@
 /** Commands that concern the whole cluster. */
-import type { UserName, VhostName } from '@warren/kernel'
+import type { NodeId, UserName, VhostName } from '@warren/kernel'
 import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
 import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION, WARREN_0_4 } from '../schema/feature-flags.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { withSiblings } from '../state/node-groups.ts'
 import { partedBefore } from '../state/parted.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
@@ -75,7 +76,7 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
 
     const isOrdered = state.featureFlags.has(REPLICA_SUCCESSION.name)
     const mayReturn = apart !== undefined && apart.length > 0 && state.featureFlags.has(WARREN_0_4.name)
-    if (isOrdered) takeAllDown(target, takesOver === true ? undefined : node, mayReturn ? 'unreachable' : 'failed')
+    if (isOrdered) takeAllDown(target, stayingNodes(state, command), mayReturn ? 'unreachable' : 'failed')
     for (const id of forgotten) {
       const member = state.members.get(id)
       if (member !== undefined && id !== node) expelMember(target, member)
@@ -83,4 +84,11 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
     if (isOrdered && takesOver === true) takeOver(target, node)
     if (takesOver === true) countStreamRestores(target)
   })
+}
+
+/** The nodes that keep running in a new lineage. Only in a pair can the starter's node group follow it (LINEAGE-3). */
+function stayingNodes(state: MetadataState, { node, takesOver, promotesSite }: StartLineage): readonly NodeId[] {
+  if (takesOver === true) return []
+  const discNodes = [...state.members.values()].filter(({ role, isStandby }) => role === 'disc' && !isStandby)
+  return discNodes.length === 2 && promotesSite !== true ? withSiblings(state, node) : [node]
 }

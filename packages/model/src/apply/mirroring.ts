@@ -12,12 +12,14 @@
  * (state/parted.ts).
  */
 
+import type { NodeId } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type {
   AddReplica,
   GrowReplicas,
   GrowSyncSet,
   MoveQueue,
+  MoveReplica,
   RebuildReplica,
   RemoveReplica,
   ShrinkSyncSet,
@@ -29,6 +31,7 @@ import { isStream, needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, isBelowMinimum, replicasMin } from '../schema/quorum.ts'
 import type { QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
+import { onePerFreeGroup, siblingReplica, targetInGroup, withSiblings } from '../state/node-groups.ts'
 import {
   cancelMove,
   grownGroup,
@@ -109,10 +112,28 @@ export function decideMoveQueue(state: MetadataState, { uid, node }: MoveQueue):
   return change((target) => target.replaceQueue(requestMove(state, queue, state.sharedId(node), target.index)))
 }
 
+/** Has no effect unless another node of the group has a replica. The replica keeps its role. */
+export function decideMoveReplica(state: MetadataState, { uid, node }: MoveReplica): Decision {
+  const queue = state.queueByUid(uid)
+  if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
+  if (queue.state === 'down') return refuse(homeNodeDown(state, queue))
+  const from = siblingReplica(state, queue, node)
+  if (from === undefined || queue.move !== undefined) return keep()
+  const error = findMoveRefusal(state, queue, node)
+  if (error !== undefined) return refuse(error)
+  // Only a requested move gives a queue without a mirroring policy its mirror (PLACE-12).
+  return decideMove(queue, { from, to: state.sharedId(node), ...(from === queue.leader && { isRequested: true }) })
+}
+
+/** True if the queue belongs to the clients of its node, and so cannot move. */
+export function isPinned({ exclusiveOwner, name }: QueueRecord): boolean {
+  return exclusiveOwner !== undefined || name.startsWith(MQTT_NODE_PREFIX)
+}
+
 function findMoveRefusal(state: MetadataState, queue: QueueRecord, node: MoveQueue['node']): DomainError | undefined {
   const { name, vhost, move, mirrors, parted } = queue
   const facts = { kind: 'cannotMove', queue: name, vhost } as const
-  if (queue.exclusiveOwner !== undefined || name.startsWith(MQTT_NODE_PREFIX)) return { ...facts, reason: 'pinned' }
+  if (isPinned(queue)) return { ...facts, reason: 'pinned' }
   if (!state.isRunning(node)) return { kind: 'nodeNotRunning', node: state.nodeName(node) }
   if (!state.takesReplicas(node)) return { kind: 'nodeDraining', node: state.nodeName(node) }
   const mirroring = placesOf(state, queue)
@@ -145,20 +166,32 @@ export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica
   const queue = quorumQueue(state, uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
   if (queue.leader === node || queue.mirrors.includes(node)) return keep()
+  if (siblingReplica(state, queue, node) !== undefined) return keep() // NODEGROUP-1
   const isAvailable = isMerged ? state.isPrimary(node) : state.isRunning(node)
   if (!isAvailable) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
   if (queue.state === 'down' && !isMerged) return refuse(homeNodeDown(state, queue))
+  const open = isMerged ? [] : meantBy(state, node).filter((each) => state.takesReplicas(each))
+  const [added = node] = onePerFreeGroup(state, [], open)
   return change((target) => {
-    target.replaceQueue({ ...queue, mirrors: [...queue.mirrors, state.sharedId(node)], mirrorsChangedAt: target.index })
+    target.replaceQueue({
+      ...queue,
+      mirrors: [...queue.mirrors, state.sharedId(added)],
+      mirrorsChangedAt: target.index,
+    })
   })
 }
 
 /** As in RabbitMQ, it is not an error if the node has no replica. */
-export function decideRemoveReplica(state: MetadataState, { uid, node }: RemoveReplica): Decision {
-  const queue = quorumQueue(state, uid)
-  if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
+export function decideRemoveReplica(state: MetadataState, { uid, node: named }: RemoveReplica): Decision {
+  const given = quorumQueue(state, uid)
+  if (given === undefined) return refuse({ kind: 'noSuchQueue', uid })
+  const nodes = meantBy(state, named)
+  // A move within the group would bring the replica back.
+  const isMoving = targetInGroup(state, given) !== undefined && nodes.some((each) => each === given.move?.from)
+  const queue = isMoving ? cancelMove(given, given.mirrorsChangedAt) : given
   const { leader, mirrors, name, vhost } = queue
-  if (leader !== node && !mirrors.includes(node)) return keep()
+  const node = nodes.find((each) => each === leader || mirrors.includes(each))
+  if (node === undefined) return keep()
   if (mirrors.length === 0) return refuse({ kind: 'lastReplica', node: state.nodeName(node), queue: name, vhost })
   if (queue.state === 'down') return refuse(homeNodeDown(state, queue))
   const successor = queue.syncSet.find((member) => member !== node && state.isRunning(member))
@@ -171,6 +204,11 @@ export function decideRemoveReplica(state: MetadataState, { uid, node }: RemoveR
     const left = { ...led, mirrors: without(led.mirrors, node), syncSet: without(led.syncSet, node) }
     target.replaceQueue(place(state, { ...left, mirrorsChangedAt: index, formerGroupSize: undefined }, index))
   })
+}
+
+/** The first node of a node group stands for all its nodes. */
+function meantBy(state: MetadataState, node: NodeId): readonly NodeId[] {
+  return state.members.get(node)?.firstNode === undefined ? withSiblings(state, node) : [node]
 }
 
 function quorumQueue(state: MetadataState, uid: AddReplica['uid']): QueueRecord | undefined {

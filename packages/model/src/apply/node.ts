@@ -39,6 +39,7 @@ import { replicaCount } from '../schema/replica-count.ts'
 import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
+import { targetInGroup, withSiblings } from '../state/node-groups.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
 import {
   needsRestore,
@@ -128,11 +129,11 @@ function* takeDownInSteps(target: Change, member: MemberRecord, end: Exclude<Nod
 }
 
 /**
- * Marks every member except `node` as down, or all members if `node` is undefined. All are marked before any queue
- * moves, so that no queue is promoted to a node that is also absent.
+ * Marks every member except the `staying` ones as down. All are marked before any queue moves, so that no queue is
+ * promoted to a node that is also absent.
  */
-export function takeAllDown(target: Change, node: NodeId | undefined, end: 'failed' | 'unreachable'): void {
-  const stopped = [...target.state.members.values()].filter(({ id, running }) => id !== node && running)
+export function takeAllDown(target: Change, staying: readonly NodeId[], end: 'failed' | 'unreachable'): void {
+  const stopped = [...target.state.members.values()].filter(({ id, running }) => !staying.includes(id) && running)
   for (const member of stopped) markDown(target, member, end)
   for (const queue of remaining(target, target.state.queuesNotAlone())) {
     if (stopped.some(({ id }) => id === queue.leader)) loseLeader(target, queue, end)
@@ -148,13 +149,14 @@ export function takeAllDown(target: Change, node: NodeId | undefined, end: 'fail
 /**
  * For a node that is forced to boot alone: makes it the leader of every down queue that it once had in sync. Other
  * replicas may have more messages, which they republish when they return (decision 0013). The remaining queues keep
- * waiting.
+ * waiting. The node takes over for its whole node group.
  */
-export function takeOver(target: Change, node: NodeId): void {
+export function takeOver(target: Change, forced: NodeId): void {
   const { index, state } = target
+  const group = withSiblings(state, forced)
   for (const queue of state.queuesNotAlone()) {
-    const isInPart = queue.syncSet.includes(node) || queue.parted.includes(node)
-    if (queue.leader === node || queue.state !== 'down' || !isInPart) continue
+    const node = [...queue.syncSet, ...queue.parted.toReversed()].find((replica) => group.includes(replica))
+    if (group.includes(queue.leader) || queue.state !== 'down' || node === undefined) continue
     const promoted = promote(state, queue, { successor: node, index })
     const isRestoring = needsRestoreAfterTakeOver(state, queue, node) || queue.isRestoring
     // The queue runs after the node's `nodeUp`, or after its restore.
@@ -280,7 +282,9 @@ function loseLeader(target: Change, queue: QueueRecord, end: NodeEnd): void {
 
 function successorOf(state: MetadataState, queue: QueueRecord, end: NodeEnd): NodeId | undefined {
   if (queue.mirrors.length === 0) return undefined // The common case.
-  const outOfSync = mayLoseMessages(queue, end) ? queue.mirrors : []
+  const outOfSync = mayLoseMessages(queue, end)
+    ? queue.mirrors.filter((node) => node !== targetInGroup(state, queue))
+    : [] // NODEGROUP-4
   return successorAmong(state, queue, completeReplicas(queue)) ?? successorAmong(state, queue, outOfSync)
 }
 

@@ -27,7 +27,8 @@ import { withQuorum } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeTo, type Decision, homeNodeDown, isLockedFor, keep, locked, refuse } from '../state/decision.ts'
-import { placeGroup, placeNew } from '../state/placement.ts'
+import { spreadInGroup } from '../state/node-groups.ts'
+import { isWanted, placeGroup, placeNew, placesOf } from '../state/placement.ts'
 import { standbyFor } from '../state/sites/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange, removeInbound } from './binding.ts'
@@ -80,7 +81,10 @@ function removeReplaced(target: Change, queue: QueueRecord): void {
 /** `command` must have passed the checks of `decideDeclareQueue`. */
 export function addQueue(target: Change, command: DeclareQueue): QueueRecord {
   const { index, state } = target
-  const queue = state.shared.record(withQuorum(placeNew(state, newQueue(state, command, index))))
+  const placed = placeNew(state, newQueue(state, command, index))
+  const places = placesOf(state, placed)
+  const spread = spreadInGroup(state, placed, (node) => places === undefined || isWanted(state, node, places))
+  const queue = state.shared.record(withQuorum(spread))
   target.addQueue(queue)
   return queue
 }

@@ -13,6 +13,7 @@
 import { type NodeId, present } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { missingFeatureFlags, WARREN_0_5 } from '../schema/feature-flags.ts'
+import { nodeGroupCount } from '../schema/node-group.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
@@ -191,7 +192,7 @@ export function changePrimarySite(
   for (const member of keepsCopies ? [...state.members.values()] : []) {
     if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX }) // SITE-8
   }
-  takeAllDown(target, undefined, 'failed')
+  takeAllDown(target, [], 'failed')
   for (const member of [...state.members.values()]) if (member.mayReturn) takeDown(target, member, 'failed')
 
   for (const member of [...state.members.values()]) {
@@ -257,7 +258,7 @@ function inNewSite(state: MetadataState, queue: QueueRecord, primaries: readonly
   if (!needsMajority(queue)) return alone
 
   // A group that does not fit a smaller site regains its size in the next site that has enough members.
-  const size = replicasWanted(queue, primaries.length)
+  const size = replicasWanted(queue, nodeGroupCount(primaries.flatMap((node) => state.members.get(node) ?? [])))
   const formerSize = Math.max(replicaCount(queue), queue.formerGroupSize ?? 0)
   const formerGroupSize = formerSize > size ? formerSize : undefined
   return { ...alone, mirrors: fillWithAnyMember(state, alone, alone.mirrors, size - 1), formerGroupSize }

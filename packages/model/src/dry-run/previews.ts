@@ -1,15 +1,17 @@
 /** The losses of removing a member and of changing the primary site, as a dry run of their commands finds them. */
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import type { DomainError } from '../schema/domain-error.ts'
+import { namedNodes } from '../schema/node-group.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, replicasMin } from '../schema/quorum.ts'
-import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
+import type { ExchangeRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
 import { settledStandbysOf } from '../standby/standby-replicas.ts'
 import type { DryRunPart, DryRunScript } from './dry-run.ts'
 import { promotion, switchover } from './site-scripts.ts'
 
 interface Metadata {
+  allMembers(): Iterable<MemberRecord>
   dryRun(script: DryRunScript): Iterable<DryRunPart>
 }
 
@@ -59,13 +61,15 @@ export function previewRemoval(
   id: NodeId,
   nextSlice: NextSlice,
 ): Promise<Result<RemovalPreview, DomainError>> {
-  const isOnly = (nodes: readonly NodeId[]): boolean => nodes.length === 1 && nodes[0] === id
+  const removed = namedNodes(metadata, id)
+  const isOnly = (nodes: readonly NodeId[]): boolean =>
+    nodes.length > 0 && nodes.every((node) => removed.includes(node))
   const tests = {
-    restored: (before, after) => before.leader === id && after.isRestoring === true,
+    restored: (before, after) => removed.includes(before.leader) && after.isRestoring === true,
     incomplete: (before, after) => after.isRestoring !== true && !completeReplicas(before).includes(after.leader),
     withoutStandby: (before) => isOnly(settledStandbysOf(before)),
   } satisfies Record<string, QueueTest>
-  return preview(metadata, () => [{ kind: 'removeMember', id }], tests, nextSlice)
+  return preview(metadata, () => removed.map((node) => ({ kind: 'removeMember', id: node })), tests, nextSlice)
 }
 
 function lacksReplicas(queue: QueueRecord): boolean {

@@ -196,6 +196,7 @@ const READERS: Readers = {
     const { uid, size } = embedded<'GrowReplicas'>(command.growReplicas)
     return { kind: 'growReplicas', uid: wireInteger(uid) as QueueUid, size }
   },
+  moveReplica: ({ moveReplica }) => ({ kind: 'moveReplica', ...readReplica(embedded<'Replica'>(moveReplica)) }),
   moveQueue: ({ moveQueue }) => ({ kind: 'moveQueue', ...readReplica(embedded<'Replica'>(moveQueue)) }),
   setQueuePaused(command) {
     const { vhost, name, pausedAtMs } = embedded<'SetQueuePaused'>(command.setQueuePaused)

@@ -51,6 +51,7 @@ const WRITERS: Writers = {
   transferLeader: (command) => ({ transferLeader: command }),
   addReplica: (command) => ({ addReplica: command }),
   removeReplica: (command) => ({ removeReplica: command }),
+  moveReplica: (command) => ({ moveReplica: command }),
   spreadReplicas: (command) => ({ spreadReplicas: command }),
   rebuildReplica: (command) => ({ rebuildReplica: command }),
   growReplicas: (command) => ({ growReplicas: command }),

@@ -132,8 +132,8 @@ class Reached implements RouteVisitor {
     this.#message = message
   }
 
-  get localNode(): NodeId | undefined {
-    return this.#message.localNode
+  isLocal(node: NodeId): boolean {
+    return this.#message.isLocal?.(node) === true
   }
 
   /** As in `RouteWalk`, a queue that is down does not count as a match. */

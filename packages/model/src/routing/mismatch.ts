@@ -8,8 +8,8 @@ import { routesByStreamKey, STREAM_KEY_HEADER } from './matchers/super-stream-ma
 import { topicWords } from './matchers/topic-matcher.ts'
 
 export interface ExplainedMessage {
-  /** The node that would receive the message. */
-  readonly localNode?: NodeId | undefined
+  /** As in `RouteVisitor`. */
+  readonly isLocal?: (node: NodeId) => boolean
   readonly routingKey: string
   /** The keys from the CC and BCC headers. */
   readonly extraKeys: readonly string[]

@@ -16,7 +16,7 @@ const NO_KEYS: readonly string[] = []
 const NO_FIELDS: FieldTable = []
 
 export class RouteWalk implements RouteVisitor {
-  localNode: NodeId | undefined = undefined
+  isLocal: (node: NodeId) => boolean = () => false
   isCommitted = false
   exactTopic: string | undefined = undefined
   /** The bindings and exchanges that walks have examined. The router resets it. */

@@ -30,17 +30,20 @@ interface CachedRoute {
 
 export class Router {
   readonly #vhosts: ReadonlyMap<VhostName, VhostTopology>
+  readonly #areSiblings: (one: NodeId, other: NodeId) => boolean
   readonly #walk = new RouteWalk()
   /** Created on first use, because that takes milliseconds in a process that has just started. */
   #cache: LRUCache<string, CachedRoute> | undefined = undefined
 
-  constructor(vhosts: ReadonlyMap<VhostName, VhostTopology>) {
+  constructor(vhosts: ReadonlyMap<VhostName, VhostTopology>, areSiblings: (one: NodeId, other: NodeId) => boolean) {
     this.#vhosts = vhosts
+    this.#areSiblings = areSiblings
   }
 
   /** Names the node that this router runs on. Until then, `x-local-random` exchanges route nothing. */
   setLocalNode(node: NodeId): void {
-    this.#walk.localNode = node
+    // A client cannot choose its node within a node group.
+    this.#walk.isLocal = (other) => other === node || this.#areSiblings(node, other)
   }
 
   /** The number of bindings and exchanges that were examined since the last call, as a measure of the work. */
@@ -129,7 +132,7 @@ export class Router {
     const topology = this.#vhosts.get(vhost)
     const start = topology?.exchanges.get(exchange)
     if (topology === undefined || start === undefined) return undefined
-    return explainRoute(topology, start, { ...message, localNode: this.#walk.localNode })
+    return explainRoute(topology, start, { ...message, isLocal: this.#walk.isLocal })
   }
 
   /** The partitions in order. Undefined unless the exchange is a super stream. */

@@ -215,7 +215,7 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     { requiredKeys: ['kind', 'uid', 'to'] },
   ),
   fc.record({ kind: fc.constantFrom('addReplica' as const, 'removeReplica' as const), uid: uids, node: nodes }),
-  fc.record({ kind: fc.constant('moveQueue' as const), uid: uids, node: nodes }),
+  fc.record({ kind: fc.constantFrom('moveQueue' as const, 'moveReplica' as const), uid: uids, node: nodes }),
   fc.record({
     kind: fc.constant('setQueuePaused' as const),
     vhost: vhosts,

@@ -408,6 +408,7 @@ export type Command =
   | TransferLeader
   | AddReplica
   | RemoveReplica
+  | MoveReplica
   | SpreadReplicas
   | RebuildReplica
   | GrowReplicas
@@ -481,6 +482,9 @@ export interface SetQueuePaused {
   /** The current wall time to pause, or undefined to resume. */
   readonly pausedAtMs: number | undefined
 }
+
+/** Starts to move the queue's replica within a node group, to `node`. */
+export type MoveReplica = ReplicaCommand<'moveReplica'>
 
 /** Starts to move one replica, if that spreads the queue better over zones and machines. */
 export interface SpreadReplicas {

@@ -53,6 +53,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   removeReplica: ({ uid, node }) => ['replica', String(uid), node],
   enableFeatureFlag: 'refused',
   // If a majority loses, the winning side repairs its own placement.
+  moveReplica: 'refused',
   spreadReplicas: 'refused',
   rebuildReplica: 'refused',
   growReplicas: 'refused',

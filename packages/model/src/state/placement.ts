@@ -1,6 +1,7 @@
 /**
  * Places the mirrors of a queue. The result depends only on the settings, the members and the current replicas, so
- * every node computes the same. It is recomputed whenever one of them changes.
+ * every node computes the same. It is recomputed whenever one of them changes. A node group counts as one member
+ * (node-groups.ts).
  *
  * PLACE-1 A queue that is down keeps its replicas. The first member of its sync set to return may lead it.
  * PLACE-2 `all` uses every running member. `exactly` N keeps the running mirrors, preferring synchronised and then
@@ -32,8 +33,10 @@ import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
 import { PORTABLE_QUEUE_CHANGES, WARREN_0_5 } from '../schema/feature-flags.ts'
+import { nodeGroupOf } from '../schema/node-group.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
+import { mirrorsOnePerGroup, onePerFreeGroup, siblingReplica, targetInGroup, withSiblings } from './node-groups.ts'
 import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
 import type { MetadataState } from './state.ts'
 
@@ -50,7 +53,9 @@ export function place(state: MetadataState, queue: QueueRecord, index: number): 
   const mirroring = placesOf(state, queue)
   if (queue.state === 'down') return queue // PLACE-1
   if (mirroring === undefined) return queue.move === undefined ? queue : withoutMirrors(state, queue, index)
-  const led = handOver(state, advanceMove(state, queue, index), { places: mirroring, index })
+  const advanced = advanceMove(state, queue, index)
+  const spread = withMirrors(advanced, mirrorsOnePerGroup(state, advanced), index)
+  const led = handOver(state, spread, { places: mirroring, index })
   const placed = withMirrors(led, mirrorsOf(state, led, mirroring), index)
   // A lower `exactly` count may have dropped one end of the move, and would then leave one mirror too many.
   return placed.move === undefined || hasBothEnds(placed, placed.move) ? placed : place(state, placed, index)
@@ -82,7 +87,7 @@ export function requestMove(state: MetadataState, queue: QueueRecord, to: NodeId
   const settled = cancelMove(queue, index)
   const moving = settled.mirrors.includes(to)
     ? { ...settled, move: { from: to, to, isRequested: true } as const }
-    : startMove(settled, { from: queue.leader, to, isRequested: true }, index)
+    : startMove(settled, { from: siblingReplica(state, settled, to) ?? queue.leader, to, isRequested: true }, index)
   return place(state, moving, index)
 }
 
@@ -100,12 +105,14 @@ function advanceMove(state: MetadataState, queue: QueueRecord, index: number): Q
   const { from, to } = move
   const ended = withoutMove(queue)
   const mode = queue.settings.mirroring?.mode
-  if (!hasBothEnds(queue, move) || (mode !== 'group' && mode !== 'exactly')) return ended
+  const isInGroup = targetInGroup(state, queue) !== undefined
+  if (!hasBothEnds(queue, move) || (mode !== 'group' && mode !== 'exactly' && !isInGroup)) return ended
   if (syncSet.includes(to)) {
     // A failover during the move may have made the old replica the leader.
     const led = queue.leader === from ? promote(state, ended, { successor: to, index }) : ended
     return withoutReplaced(led, move, index)
   }
+  if (isInGroup) return state.isRunning(from) && state.isRunning(to) ? queue : cancelMove(queue, index)
   const isNeedless = syncSet.includes(from) && gain(state, queue, move) <= 0
   if (isNeedless || !state.isRunning(to)) return cancelMove(queue, index)
   return mode === 'exactly' && !state.isRunning(from) ? ended : queue // PLACE-3 replaces a mirror that is down.
@@ -134,6 +141,8 @@ function replacedBy(state: MetadataState, queue: QueueRecord, { from, to }: Repl
   const { leader, mirrors } = queue
   const mode = placesOf(state, queue)?.mode
   if (mode === undefined) return leader
+  const sibling = siblingReplica(state, queue, to)
+  if (sibling !== undefined) return sibling // NODEGROUP-1
   const isReplica = from === leader || mirrors.includes(from)
   // PLACE-3 replaces a mirror that is down, and the modes `all` and `nodes` decide by themselves which replicas remain.
   return isReplica && (mode === 'group' || (mode === 'exactly' && state.isRunning(from))) ? from : to
@@ -172,7 +181,7 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   const isDown = queue.state === 'down'
   if (isDown && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)) return queue
   const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // PLACE-1
-  const settled = withoutMove(queue)
+  const settled = targetInGroup(state, queue) === undefined ? withoutMove(queue) : cancelMove(queue, index)
   const remaining = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
   return withMirrors(settled, fillWithAnyMember(state, settled, remaining, count), index)
 }
@@ -255,7 +264,12 @@ function handOver(
   const mayLead = (node: NodeId): boolean => state.takesReplicas(node) && isWanted(state, node, places)
   if (mayLead(queue.leader)) return queue
   const successor = queue.syncSet.find(mayLead)
-  return successor === undefined ? queue : promote(state, queue, { successor, index })
+  if (successor !== undefined) return promote(state, queue, { successor, index })
+  if (queue.move !== undefined || isWanted(state, queue.leader, places)) return queue
+
+  // A listed node of the leader's own group cannot get a mirror (NODEGROUP-1), so the leader moves there.
+  const to = withSiblings(state, queue.leader).find(mayLead)
+  return to === undefined ? queue : startMove(queue, { from: queue.leader, to }, index)
 }
 
 function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlaces): readonly NodeId[] {
@@ -263,11 +277,12 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
   if (places.mode === 'exactly') return exactly(state, queue, places.count - 1 + moving)
   if (places.mode === 'group') return grownGroup(state, queue, places.target)
   const remaining = queue.mirrors.filter((node) => isWanted(state, node, places))
+  const added: NodeId[] = []
   for (const id of state.members.keys()) {
     if (id === queue.leader || remaining.includes(id)) continue
-    if (state.takesReplicas(id) && isWanted(state, id, places)) remaining.push(id)
+    if (state.takesReplicas(id) && isWanted(state, id, places)) added.push(id)
   }
-  return remaining
+  return added.length === 0 ? remaining : [...remaining, ...onePerFreeGroup(state, [queue.leader, ...remaining], added)]
 }
 
 /** PLACE-2, PLACE-3, PLACE-9 */
@@ -317,7 +332,7 @@ export function fillWithAnyMember(
   count: number,
 ): readonly NodeId[] {
   const others = state.memberIds('primary').filter((id) => id !== queue.leader && !mirrors.includes(id))
-  return fill(state, queue, mirrors, others, count)
+  return fill(state, queue, mirrors, onePerFreeGroup(state, [queue.leader, ...mirrors], others), count)
 }
 
 /** PLACE-7 */
@@ -347,5 +362,5 @@ export function isWanted(state: MetadataState, node: NodeId, places: MirrorPlace
 
 function isListed(state: MetadataState, node: NodeId, nodes: readonly NodeName[]): boolean {
   const member = state.members.get(node)
-  return member !== undefined && nodes.includes(member.name)
+  return member !== undefined && (nodes.includes(member.name) || nodes.includes(nodeGroupOf(member)))
 }

@@ -7,6 +7,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { MemberRecord, QueueRecord, ReplicaMove } from '../schema/record.ts'
+import { onePerFreeGroup } from './node-groups.ts'
 import type { MetadataState } from './state.ts'
 
 type Members = { readonly members: Pick<ReadonlyMap<NodeId, MemberRecord>, 'get'> }
@@ -44,7 +45,8 @@ export function freeNodes(state: MetadataState, queue: QueueRecord): readonly No
     const difference = state.replicaCount(left.id) - state.replicaCount(right.id)
     return difference === 0 ? (left.name < right.name ? -1 : 1) : difference
   })
-  return free.map(({ id }) => id)
+  const ids = free.map(({ id }) => id)
+  return onePerFreeGroup(state, [queue.leader, ...queue.mirrors], ids)
 }
 
 /** Returns the move of the replica on `from` to the best free node, if there is one. */

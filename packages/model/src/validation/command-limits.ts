@@ -98,6 +98,7 @@ const LIMITS: Limits = {
   transferLeader: null,
   addReplica: null,
   removeReplica: null,
+  moveReplica: null,
   spreadReplicas: null,
   rebuildReplica: null,
   growReplicas: null,

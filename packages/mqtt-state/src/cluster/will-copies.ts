@@ -5,6 +5,7 @@
 import type { Lease } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
 import type { UserName } from '@warren/kernel'
+import { groupNodes, nodeGroupCount } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import { hasRunEnded, type NodeRun, ownRun } from './node-run.ts'
@@ -105,6 +106,7 @@ export class WillCopies {
   takeOrphans(take: (key: string, will: CopiedWill) => void): void {
     for (const [key, { from, will }] of this.#held) {
       if (will === undefined || !hasRunEnded(this.#broker, from)) continue
+      if (this.#stored.has(key) && hasRunEnded(this.#broker, ownRun(this.#broker))) continue // WILL-5
       this.discardHeld(key)
       take(key, will)
     }
@@ -114,6 +116,8 @@ export class WillCopies {
   abandon(): void {
     for (const key of this.#held.keys()) this.discardHeld(key)
     this.#changed.clear()
+    // In a cluster of one node group, the node has no backup, and publishes its stored copies when it has returned.
+    for (const copy of this.#stored.recover()) this.#setHeld(copy.key, copy)
   }
 
   stop(): void {
@@ -184,7 +188,7 @@ export class WillCopies {
   #store(): void {
     if (this.#isStopped) return
     const { metadata, nodeId: id, incarnation } = this.#broker
-    const isAlone = [...metadata.metadata.members()].length === 1
+    const isAlone = nodeGroupCount(metadata.metadata.members()) === 1
 
     // A change of the cluster's size, or of the log's capacity, concerns unchanged wills too.
     if (!isAlone) for (const key of this.#stored.keys()) this.#changed.add(key)
@@ -206,7 +210,8 @@ export class WillCopies {
     if (this.#backup !== undefined && !hasRunEnded(this.#broker, this.#backup)) return this.#backup
 
     const { metadata, nodeId } = this.#broker
-    const others = [...metadata.metadata.members()].filter(({ id, running }) => running && id !== nodeId)
+    const group = groupNodes(metadata.metadata, nodeId) // These nodes fail together.
+    const others = [...metadata.metadata.members()].filter(({ id, running }) => running && !group.includes(id))
     others.sort((one, other) => (one.id < other.id ? -1 : 1))
     const next = others.find(({ id }) => id > nodeId) ?? others[0]
     this.#backup = next && { id: next.id, incarnation: next.incarnation, returns: next.returns }

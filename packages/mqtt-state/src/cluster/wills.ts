@@ -5,7 +5,7 @@
  * WILL-1 A client that connects again anywhere discards the copy, so a late will does not follow its new messages.
  * WILL-2 The copy is discarded after the will has been published. A failure in between publishes the will twice.
  * WILL-3 A will is lost if its node and the backup fail together. A cluster of one node stores the copies in its
- * message log instead, and publishes them after its next start.
+ * message log instead, and publishes them after its next start. A node group counts as one node.
  * WILL-4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf,
  * and older versions check nothing, so the backup has a copy only while the user has the permission.
  * WILL-5 A will must not follow a later connection of its client, which may be on a node that could not reach this one.

@@ -1,7 +1,7 @@
 /** The members of the cluster, which of them reach each other, and which may be stopped safely. */
 
 import { type NodeId, ok, type VhostName } from '@warren/kernel'
-import { isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
+import { groupNodes, isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
 import { eachQueue } from '../node/each-queue.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { NodeSnapshot, NodeView } from '../node/node-reports.ts'
@@ -87,10 +87,13 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
     metadata_leader: views.get(place.node.id)?.leader ?? null,
     disc_nodes: { total: disc.length, running: discRunning, majority },
     members: members.map((member) => {
-      const { led = 0, mirrors = 0, inSync = 0, stopping = 0, sessions = 0 } = counts.get(member.id) ?? {}
+      const { led = 0, mirrors = 0, inSync = 0 } = counts.get(member.id) ?? {}
+      const group = groupNodes(metadata, member.id) // These nodes stop together.
+      const total = (key: keyof QueueCounts): number => group.reduce((sum, id) => sum + (counts.get(id)?.[key] ?? 0), 0)
+      const [stopping, sessions] = [total('stopping'), total('sessions')]
       // Without a majority no node is declared down, so only those that respond count as running.
-      const remaining = disc.filter(({ id }) => id !== member.id && views.has(id)).length
-      const isNeeded = member.role === 'disc' && member.running && remaining < majority
+      const remaining = disc.filter(({ id }) => !group.includes(id) && views.has(id)).length
+      const isNeeded = disc.some(({ id, running }) => running && group.includes(id)) && remaining < majority
       return {
         name: member.name,
         type: member.role,

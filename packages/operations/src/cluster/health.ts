@@ -1,7 +1,7 @@
 /** The health checks that ctl (exit codes) and the HTTP API (status 503) share. */
 
 import { type NodeId, ok } from '@warren/kernel'
-import { isBelowMinimum, type QueueRecord } from '@warren/model'
+import { groupNodes, isBelowMinimum, nodeGroupCount, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { eachQueue, findQueue } from '../node/each-queue.ts'
 import type { Place } from '../node/node-control.ts'
@@ -77,12 +77,19 @@ export interface CriticalQueues {
   readonly omittedCount: number
 }
 
+/** A node stops together with its node group. */
+function criticalTest({ app, node }: Place, type: CriticalType): (queue: QueueRecord) => boolean {
+  const nodes = groupNodes(app.metadata, node.id)
+  return (queue) => nodes.some((id) => IS_CRITICAL[type](queue, id))
+}
+
 /** The queues that would lose their quorum, or their only in-sync replica, if this node stopped. */
-export async function criticalQueues({ app, node }: Place, type: CriticalType): Promise<CriticalQueues> {
+export async function criticalQueues(place: Place, type: CriticalType): Promise<CriticalQueues> {
   const queues: QueueRecord[] = []
   let omittedCount = 0
-  await eachQueue(app.metadata, (queue) => {
-    if (!IS_CRITICAL[type](queue, node.id)) return
+  const isCritical = criticalTest(place, type)
+  await eachQueue(place.app.metadata, (queue) => {
+    if (!isCritical(queue)) return
     if (queues.length < CRITICAL_QUEUES_MAX) queues.push(queue)
     else omittedCount += 1
   })
@@ -90,8 +97,8 @@ export async function criticalQueues({ app, node }: Place, type: CriticalType): 
 }
 
 /** Whether `criticalQueues` would find any. */
-export async function hasCriticalQueue({ app, node }: Place, type: CriticalType): Promise<boolean> {
-  return (await findQueue(app.metadata, (queue) => IS_CRITICAL[type](queue, node.id))) !== undefined
+export async function hasCriticalQueue(place: Place, type: CriticalType): Promise<boolean> {
+  return (await findQueue(place.app.metadata, criticalTest(place, type))) !== undefined
 }
 
 /** A resource alarm that blocks publishers. */
@@ -142,7 +149,7 @@ export const listCriticalQueues = defineAction({
   permission: { tag: 'management' },
   async run(place, { type }) {
     const { metadata } = place.app
-    if ([...metadata.members()].length === 1) return ok(null)
+    if (nodeGroupCount(metadata.members()) === 1) return ok(null)
     return ok(await criticalQueues(place, type))
   },
 })

@@ -1,5 +1,5 @@
 /** Counts findings, queue states and replicas for the metrics. It asks no other node, so a failure delays no scrape. */
-import { type Metadata, replicasWanted, roleOf } from '@warren/model'
+import { type Metadata, nodeGroupCount, replicasWanted, roleOf } from '@warren/model'
 import { type FailureDomains, failureDomains } from '../cluster/failure-domains.ts'
 import { eachQueue } from '../node/each-queue.ts'
 import { MetadataCache } from '../node/metadata-cache.ts'
@@ -80,7 +80,7 @@ async function surveyQueues(metadata: Metadata, members: Members, isMuted: Muted
     counts.states[availabilityOf(record, members)] += 1
     tally.add(stateFindings(record, members))
     if (record.settings.mirroring === undefined) return
-    const wanted = replicasWanted(record, members.size)
+    const wanted = replicasWanted(record, nodeGroupCount(members.values()))
     counts.replicasWanted += wanted
     counts.replicasInSync += Math.min(wanted, replicasInSync(record))
     if (isAtRisk(record, members)) counts.atRisk += 1

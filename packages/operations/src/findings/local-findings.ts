@@ -90,8 +90,10 @@ export function memberFindings(app: AppControl): readonly Finding[] {
   for (const { node: name, cannotReach } of app.partitions()) {
     found.push(findingOf('partition', { kind: 'node', name }, { cannot_reach: cannotReach }, firstMissed(cannotReach)))
   }
-  for (const { name, running, isDraining: maintenance } of metadata.members()) {
-    if (!running) found.push(findingOf('node_down', { kind: 'node', name }, { maintenance }, firstMissed([name])))
+  const down = [...metadata.members()].filter(({ running }) => !running)
+  for (const { name, firstNode, isDraining: maintenance } of down) {
+    if (down.some((member) => member.name === firstNode)) continue // The finding of a first node covers its group.
+    found.push(findingOf('node_down', { kind: 'node', name }, { maintenance }, firstMissed([name])))
   }
   return found
 }

@@ -1,6 +1,6 @@
 /** The names under which muted findings are stored, and the test for whether a finding is muted. */
 import { createHash } from 'node:crypto'
-import type { Metadata, ParameterRecord } from '@warren/model'
+import { type Metadata, nodeGroupOf, type ParameterRecord } from '@warren/model'
 import { type Finding, type FindingCode, findingCode, MUTE_PREFIX } from './finding.ts'
 
 export type MutedTest = (finding: Finding) => boolean
@@ -28,7 +28,9 @@ export function mutedTest(metadata: Metadata): MutedTest {
   const names = new Set(mutes.map(({ name }) => name))
   // A node that is down can cause a finding for every queue, so only the codes that have a mute are hashed.
   const codes = new Set(mutes.map(({ value }) => value))
-  const nodes = [...metadata.members()].filter(({ name }) => names.has(muteName('node_down', { name })))
+  const nodes = [...metadata.members()].filter((member) =>
+    [member.name, nodeGroupOf(member)].some((name) => names.has(muteName('node_down', { name }))),
+  )
   const isNodeMuted = (node: unknown): boolean => nodes.some(({ name }) => name === node)
   return ({ type, object, facts: { missing } }) => {
     const code = findingCode(type)

@@ -2,6 +2,7 @@
 import {
   initialMajority,
   isBelowMinimum,
+  nodeGroupCount,
   type QueueRecord,
   replicaCount,
   replicasMin,
@@ -35,13 +36,14 @@ export function replicasInSync(record: QueueRecord): number {
  */
 export function isAtRisk(record: QueueRecord, members: Members): boolean {
   const inSync = replicasInSync(record)
-  if (members.size === 1 || inSync >= replicasWanted(record, Math.max(members.size, TOLERANT_MEMBERS))) return false
+  const size = nodeGroupCount(members.values())
+  if (size === 1 || inSync >= replicasWanted(record, Math.max(size, TOLERANT_MEMBERS))) return false
   return inSync === Math.max(1, replicasMin(record))
 }
 
 /** Allocates nothing for a healthy queue, because every scrape checks every queue. */
 export function stateFindings(record: QueueRecord, members: Members): readonly Finding[] {
-  const wanted = replicasWanted(record, members.size)
+  const wanted = replicasWanted(record, nodeGroupCount(members.values()))
   const isComplete = replicasInSync(record) >= Math.max(wanted, 1 + record.mirrors.length) && !isBelowMinimum(record)
   const missing = isComplete ? NONE : shortfalls(record, members, wanted)
   const found =

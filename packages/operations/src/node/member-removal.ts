@@ -8,6 +8,7 @@ import type { NodeId } from '@warren/kernel'
 import {
   type MemberRecord,
   type Metadata,
+  namedNodes,
   previewRemoval,
   promotedReplicasOf,
   type QueueRecord,
@@ -27,7 +28,8 @@ export async function removalLosses(metadata: Metadata, node: NodeId): Promise<R
     return { ...previewed.value, deleted: previewed.value.deleted.filter((queue) => !isTiedToClients(queue)) }
 
   // The last disc node cannot be removed, but its data can be wiped.
-  const deleted = [...metadata.queues()].filter((queue) => hasOnlyCopyOn(queue, node))
+  const wiped = namedNodes(metadata, node)
+  const deleted = [...metadata.queues()].filter((queue) => wiped.some((id) => hasOnlyCopyOn(queue, id)))
   return { deleted, deletedExchanges: [], restored: [], incomplete: [], withoutStandby: [] }
 }
 

@@ -4,7 +4,7 @@
  * rejected, while the node is stopped.
  */
 import { ok } from '@warren/kernel'
-import type { MemberRecord, QueueRecord } from '@warren/model'
+import { groupNodes, type MemberRecord, nodeGroupCount, type QueueRecord } from '@warren/model'
 import { type ActionContext, actionErrorText, type Outcome, refusal } from '../registry/action.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { moveQueue } from './queue-maintenance.ts'
@@ -15,9 +15,10 @@ import { forEachQueue, moveEnded } from './replica-progress.ts'
 export async function moveSessionsAway(context: ActionContext): Promise<Outcome<void>> {
   const { metadata } = context.app
   const isHere = (queue: QueueRecord): boolean => queue.leader === context.node.id && isUnreplicatedSession(queue)
+  const group = groupNodes(metadata, context.node.id)
   const targets = (): readonly MemberRecord[] =>
-    [...metadata.members()].filter(({ running, isDraining }) => running && !isDraining)
-  if ([...metadata.members()].length === 1) return ok(undefined)
+    [...metadata.members()].filter(({ id, running, isDraining }) => running && !isDraining && !group.includes(id))
+  if (nodeGroupCount(metadata.members()) === 1) return ok(undefined)
   let moves = 0
   const moved = await forEachQueue([...metadata.queues()].filter(isHere), async ({ uid }) => {
     const queue = metadata.queueByUid(uid)

@@ -40,16 +40,25 @@ export class LeaderCounts {
  * it and reduces that of the totals, so the loops end. Nodes that are down or in maintenance receive no leaders.
  *
  * Leaders first move to in-sync replicas, which is free. Only an imbalance of a type that remains after that justifies
- * copying a queue to a node for which `mayCopy` is true.
+ * copying a queue to a node for which `mayCopy` is true. A node group counts as its first node.
  */
 export function balancingMoves<Queue extends LedQueue>(
   queues: readonly Queue[],
   members: readonly MemberRecord[],
   mayCopy: (queue: Queue, to: NodeId) => boolean = () => false,
 ): readonly LeaderMove[] {
-  const open = members.filter(({ running, isDraining }) => running && !isDraining).map(({ id }) => id)
-  const counts = new LeaderCounts(queues)
-  const leaders = new Map(queues.map(({ uid, leader }) => [uid, leader]))
+  const firsts = new Map(
+    members.map((one) => [one.id, one.firstNode && members.find(({ name }) => name === one.firstNode)]),
+  )
+  const firstOf = (node: NodeId): NodeId => firsts.get(node)?.id ?? node
+  const inSyncOn = ({ syncSet }: Queue, first: NodeId): NodeId | undefined =>
+    syncSet.find((node) => firstOf(node) === first)
+  const open = members
+    .filter(({ id, running, isDraining }) => running && !isDraining && firstOf(id) === id)
+    .map(({ id }) => id)
+  const counts = new LeaderCounts([])
+  for (const { leader, settings } of queues) counts.add(firstOf(leader), settings.type, 1)
+  const leaders = new Map(queues.map(({ uid, leader }) => [uid, firstOf(leader)]))
 
   /** Returns false if no node would be a better leader of the queue. */
   const improve = (queue: Queue, allowsCopy: boolean): boolean => {
@@ -57,7 +66,7 @@ export function balancingMoves<Queue extends LedQueue>(
     const from = leaders.get(queue.uid) ?? queue.leader
     const excess = (kind: QueueType | 'all', node: NodeId): number => counts.of(from, kind) - counts.of(node, kind)
     const isBetter = (node: NodeId): boolean =>
-      queue.syncSet.includes(node)
+      inSyncOn(queue, node) !== undefined
         ? excess(type, node) >= 2 || (excess(type, node) === 1 && excess('all', node) >= 2)
         : allowsCopy && excess(type, node) >= 2 && mayCopy(queue, node)
     const [to] = open
@@ -78,8 +87,10 @@ export function balancingMoves<Queue extends LedQueue>(
     }
   }
 
-  return queues.flatMap(({ uid, epoch, leader, syncSet }) => {
-    const to = leaders.get(uid) ?? leader
-    return to === leader ? [] : [{ uid, epoch, to, copies: !syncSet.includes(to) }]
+  return queues.flatMap((queue) => {
+    const { uid, epoch, leader, syncSet } = queue
+    const first = leaders.get(uid) ?? leader
+    const to = inSyncOn(queue, first) ?? first
+    return first === firstOf(leader) ? [] : [{ uid, epoch, to, copies: !syncSet.includes(to) }]
   })
 }

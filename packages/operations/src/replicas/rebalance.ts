@@ -14,6 +14,7 @@ import { z } from 'zod'
 import { beforeLeaderChange } from '../queues/hand-over.ts'
 import { forEachQueue, moveEnded } from '../queues/replica-progress.ts'
 import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { balanceGroups } from './group-moves.ts'
 import { balancingMoves, LeaderCounts, type LeaderMove } from './leader-balance.ts'
 import { checkReplicas, clusterSizeWarnings, repairReplicas } from './repair-replicas.ts'
 
@@ -48,7 +49,8 @@ export const PATTERN_OPTIONS = [
 /**
  * Only replicated queues are counted and moved, as in RabbitMQ. With `repair`, missing replicas are added first, and
  * a node with too few replicas for its share of the leaders receives some. The result is the number of leaders on each
- * node. If replicas are missing, the leaders are still balanced, but the action fails.
+ * node. If replicas are missing, the leaders are still balanced, but the action fails. Within a node group,
+ * unreplicated queues move too.
  */
 export const rebalanceQueues = defineAction({
   name: 'rebalanceQueues',
@@ -62,7 +64,7 @@ export const rebalanceQueues = defineAction({
     const matches = queueMatcher(patterns)
     if (!matches.ok) return matches
     const matchesFilter = (queue: QueueRecord): boolean =>
-      queue.settings.mirroring !== undefined && (type === 'all' || queue.settings.type === type) && matches.value(queue)
+      (type === 'all' || queue.settings.type === type) && matches.value(queue)
     return rebalance(context, matchesFilter, repair)
   },
   commands: [
@@ -101,7 +103,8 @@ async function rebalance(
 ): Promise<Outcome<Rebalanced>> {
   const { metadata } = context.app
   await context.app.barrier() // Best effort.
-  const selected = () => [...metadata.queues()].filter(matchesFilter)
+  const selected = () =>
+    [...metadata.queues()].filter((queue) => queue.settings.mirroring !== undefined && matchesFilter(queue))
   const running = () => selected().filter(({ state }) => state === 'running')
 
   const repaired = await repairReplicas(context, repairs ? running() : [])
@@ -114,6 +117,8 @@ async function rebalance(
   const mayCopy = (queue: QueueRecord, to: NodeId): boolean => repairs && mayMoveReplica(metadata, queue, to)
   const moved = await moveLeaders(context, balancingMoves(running(), [...metadata.members()], mayCopy))
   if (!moved.ok) return moved
+  const balanced = await balanceGroups(context, matchesFilter)
+  if (!balanced.ok) return balanced
   if (!complete.ok) return complete
 
   if (repairs) {

@@ -4,6 +4,7 @@ import {
   isBelowMinimum,
   type Metadata,
   needsMajority,
+  nodeGroupCount,
   type QueueRecord,
   replicaCount,
   replicasWanted,
@@ -23,7 +24,7 @@ async function repairOne(context: ActionContext, uid: QueueUid): Promise<Outcome
   const ended = await moveEnded(context, uid, 'rebalance')
   const queue = app.metadata.queueByUid(uid)
   if (!ended.ok || queue === undefined) return ended
-  const size = replicasWanted(queue, [...app.metadata.members()].length)
+  const size = replicasWanted(queue, nodeGroupCount(app.metadata.members()))
   if (needsMajority(queue) && replicaCount(queue) < size) {
     // A group without a majority does not grow, and may only need time to synchronise.
     if (isBelowMinimum(queue)) await synchronise(context, uid, COPY_MS_MAX)
@@ -45,7 +46,7 @@ export async function checkReplicas(
   await caughtUp(context, queues)
 
   const { app, log } = context
-  const memberCount = [...app.metadata.members()].length
+  const memberCount = nodeGroupCount(app.metadata.members())
   const problems: string[] = []
   for (const queue of queues()) {
     const wanted = replicasWanted(queue, memberCount)
@@ -77,7 +78,7 @@ function obstacleOf(queue: QueueRecord, wanted: number, metadata: Metadata, wasR
  * had more before a node was removed. That is no error, because an operator may have shrunk the cluster for good.
  */
 export function clusterSizeWarnings(metadata: Metadata, queues: readonly QueueRecord[]): readonly string[] {
-  const memberCount = [...metadata.members()].length
+  const memberCount = nodeGroupCount(metadata.members())
   const sizeOf = ({ settings: { mirroring }, formerGroupSize = 0 }: QueueRecord): number =>
     mirroring?.mode === 'exactly' ? mirroring.count : formerGroupSize
   const limited = queues.filter((queue) => sizeOf(queue) > memberCount)

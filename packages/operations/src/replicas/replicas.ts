@@ -2,7 +2,15 @@
 
 import type { Unavailable } from '@warren/cluster'
 import { EPOCH_INDEXES, type NodeId, ok, type Result } from '@warren/kernel'
-import { type CommandOk, type DomainError, type MemberRecord, needsMajority, type QueueRecord } from '@warren/model'
+import {
+  type CommandOk,
+  type DomainError,
+  groupNodes,
+  type MemberRecord,
+  namedNodes,
+  needsMajority,
+  type QueueRecord,
+} from '@warren/model'
 import { z } from 'zod'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { ReplicationFacts } from '../node/node-reports.ts'
@@ -145,9 +153,10 @@ export const growQueues = defineAction({
     if (!matches.ok) return matches
     const node = runningNodeNamed(place, input.node)
     if (node === undefined) return NO_NODE
+    const group = groupNodes(place.app.metadata, node)
     return changeReplicas(place.app, 'addReplica', node, (queue, replicas) => {
       const matchesFilter = (strategy === 'all' || replicas.length % 2 === 0) && matches.value(queue)
-      return matchesFilter && queue.state === 'running' && !replicas.includes(node)
+      return matchesFilter && queue.state === 'running' && !replicas.some((id) => group.includes(id))
     })
   },
   commands: [
@@ -179,7 +188,8 @@ export const shrinkQueues = defineAction({
   run(place, input) {
     const node = memberNamed(place, input.node)?.id
     if (node === undefined) return NO_NODE
-    return changeReplicas(place.app, 'removeReplica', node, (_, replicas) => replicas.includes(node))
+    const nodes = namedNodes(place.app.metadata, node)
+    return changeReplicas(place.app, 'removeReplica', node, (_, replicas) => replicas.some((id) => nodes.includes(id)))
   },
   commands: [
     {
@@ -200,8 +210,9 @@ export const transferLeader = defineQueueAction({
   input: NODE,
   permission: { tag: 'administrator' },
   async run(place, { node }, queue) {
-    const to = memberNamed(place, node)?.id
-    if (to === undefined) return NO_NODE
+    const named = memberNamed(place, node)?.id
+    if (named === undefined) return NO_NODE
+    const to = namedNodes(place.app.metadata, named).find((id) => queue.syncSet.includes(id)) ?? named
     await beforeLeaderChange(place, queue, to)
     return place.app.propose({ kind: 'transferLeader', uid: queue.uid, to })
   },

@@ -43,7 +43,9 @@ export interface RaftSourceOptions {
 export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSource> {
   const { self, contacts, timers, crc32 } = options
   const disk = await options.disk.subdirectory('raft')
-  if (self.role === 'ram') {
+  // An additional node of a node group has no vote either, but stores the log. Like the single node that the group stands
+  // for, it must know its own history after a restart, to salvage its messages.
+  if (self.role === 'ram' && self.firstNode === undefined) {
     return {
       store: new MemoryRaftStore(timers),
       recovery: BLANK_RECOVERY,

@@ -1,6 +1,6 @@
 /** The commands on the cluster's status, feature flags, members, Erlang cookie and definitions. */
 import { effectiveHandling } from '@warren/cluster'
-import type { MemberRecord } from '@warren/model'
+import { type MemberRecord, onlineGroupCount } from '@warren/model'
 import {
   type ActionInput,
   actionErrorText,
@@ -103,7 +103,7 @@ async function promote({ node, request }: CommandContext): Promise<ControlReply>
 async function awaitOnlineNodes(context: AppContext): Promise<ControlReply> {
   const { node, request } = context
   const wanted = positiveArgument(request, 0)
-  const isReached = () => runningMembers(context).length >= wanted
+  const isReached = () => onlineGroupCount(context.app.metadata.members(), runningMembers(context)) >= wanted
   const text = `Error: timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`
   return waitUntil(context, AWAIT_NODES_SECONDS, isReached, refused(text, EXIT_SOFTWARE))
 }

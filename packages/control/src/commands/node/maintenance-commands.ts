@@ -1,5 +1,6 @@
 /** The commands for maintenance mode, and the checks before a node is stopped. */
 
+import { groupNodes, nodeGroupCount } from '@warren/model'
 import {
   actionErrorText,
   beforeDrain,
@@ -96,7 +97,7 @@ function criticalFailure({ queues, omittedCount }: CriticalQueues, consequence: 
 async function awaitMirrors(context: AppContext): Promise<ControlReply> {
   await context.app.barrier() // Best effort.
   // No wait can give a single node's queues a mirror.
-  if ([...context.app.metadata.members()].length === 1) return DONE
+  if (nodeGroupCount(context.app.metadata.members()) === 1) return DONE
   return awaitSafeStop(
     context,
     async () => !(await hasCriticalQueue(context, 'mirrored')),
@@ -119,7 +120,7 @@ async function awaitQuorum(context: AppContext): Promise<ControlReply> {
   const { app, node } = context
   await app.barrier() // Best effort.
   // No wait can give a single node's queues another replica.
-  if ([...app.metadata.members()].length === 1) return DONE
+  if (nodeGroupCount(app.metadata.members()) === 1) return DONE
   const hasQueueQuorum = async (): Promise<boolean> => !(await hasCriticalQueue(context, 'quorum'))
   const isSafe = async (): Promise<boolean> => (await hasQueueQuorum()) && !isMetadataCritical(context)
   const reply = await awaitSafeStop(context, isSafe, NO_QUORUM)
@@ -130,8 +131,9 @@ async function awaitQuorum(context: AppContext): Promise<ControlReply> {
 /** Fewer than three disc nodes never keep a majority without one of them, so a wait would not end. */
 function isMetadataCritical({ app, node }: AppContext): boolean {
   const disc = [...app.metadata.members()].filter(({ role }) => role === 'disc')
-  if (disc.length < 3 || !disc.some(({ id }) => id === node.id)) return false
-  return disc.filter(({ id, running }) => running && id !== node.id).length <= disc.length / 2
+  const group = groupNodes(app.metadata, node.id)
+  if (disc.length < 3 || !disc.some(({ id }) => group.includes(id))) return false
+  return disc.filter(({ id, running }) => running && !group.includes(id)).length <= disc.length / 2
 }
 
 async function zonesReply(context: AppContext): Promise<ControlReply> {

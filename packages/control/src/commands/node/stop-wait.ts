@@ -61,5 +61,7 @@ async function allOthersStop(context: AppContext): Promise<boolean> {
     const answer = await runOnNode(context, isWaitingToStop, id, {})
     return answer.ok && answer.value
   }
-  return (await Promise.all([...app.metadata.members()].map(isStopping))).every(Boolean)
+  // The stop hook of a node group runs on its first node.
+  const firstNodes = [...app.metadata.members()].filter(({ firstNode }) => firstNode === undefined)
+  return (await Promise.all(firstNodes.map(isStopping))).every(Boolean)
 }

@@ -145,8 +145,8 @@ export interface Matcher {
 }
 
 export interface RouteVisitor {
-  /** The node that routes the message. */
-  readonly localNode: NodeId | undefined
+  /** True for the node that routes the message, and for the other nodes of its node group. */
+  isLocal(node: NodeId): boolean
   /** The message's transaction has committed, so it passes through transactional exchanges. */
   readonly isCommitted?: boolean
   /** As `exactTopicOf` in codec. */

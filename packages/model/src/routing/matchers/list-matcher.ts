@@ -59,7 +59,7 @@ export function localRandomChoice(): Choose {
     let candidates = 0
     for (let i = 0; i < items.length; i += 1) {
       const { target } = items[i] as BindingNode // Within bounds.
-      if (target.kind !== 'queue' || target.record.leader !== visitor.localNode) continue
+      if (target.kind !== 'queue' || !visitor.isLocal(target.record.leader)) continue
       candidates += 1
       draws += 1
       if (mixBits(draws) % candidates === 0) chosen = target

@@ -14,6 +14,7 @@ import type { QueueRecord } from '../../schema/record.ts'
 import { settledStandbysOf } from '../../standby/standby-replicas.ts'
 import { isCovered, withStandbys } from '../../standby/standby-set.ts'
 import type { Change } from '../change.ts'
+import { areSiblings } from '../node-groups.ts'
 import type { MetadataState } from '../state.ts'
 
 type QueueFacts = Pick<QueueRecord, 'vhost' | 'name' | 'durable'>
@@ -88,6 +89,8 @@ export function beginStandbyMoves(target: Change): void {
     if (chosen === undefined || chosen === movingTo) continue
 
     const nodes = settledStandbysOf(queue)
+    // The move replaces the first replica, so the others keep their node groups to themselves.
+    if (nodes.slice(1).some((node) => areSiblings(state, node, chosen))) continue
     if (nodes.includes(chosen)) {
       putStandbys(target, withStandbys(queue, [chosen, ...nodes.filter((node) => node !== chosen)], { diskCount }))
     } else {
