@@ -17,6 +17,7 @@ KIND is one of these, or all (the default):
   once       both queue types with deduplication
   damaged    both queue types on disks that corrupt data
   changed    both queue types while they are changed in place
+  groups     other workloads, on machines with several nodes
   zones      queues and streams whose replicas move between zones and are rebuilt
   maintenance  queues and streams that operators move to other nodes, and pause
   rate         mirrored and quorum queues with a limit on their delivery rate

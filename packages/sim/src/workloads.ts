@@ -2,6 +2,7 @@
 import { present } from '@warren/kernel'
 import { BackupRun } from './backup/backup-run.ts'
 import { CarriedRun } from './carried/carried-run.ts'
+import { FIRST_GROUPED_SEED } from './cluster/node-groups.ts'
 import { CombinedRun } from './combined/combined-run.ts'
 import { CommitRun } from './commits/commit-run.ts'
 import { ExpiryRun } from './expiry/expiry-run.ts'
@@ -25,6 +26,17 @@ type Run = { readonly mode: string; run(): Report | Promise<Report> }
 
 /** The workloads that `sliced` runs in turn. */
 const SLICED_KINDS = ['mirror', 'quorum', 'stalls', 'mqtt', 'stream', 'salvage', 'standby', 'commits', 'members']
+/** The workloads that `groups` runs in turn. */
+const GROUPED_KINDS = ['mirror', 'quorum', 'maintenance', 'stream', 'mqtt', 'salvage', 'changed', 'transactional']
+
+/** Runs other workloads with the seeds from `firstSeed` on, which select a variant of the cluster. */
+function inTurn(kinds: readonly string[], firstSeed: number): (seed: number, traceEvents: number) => Run {
+  return (seed, traceEvents) => {
+    const kind = present(kinds[seed % kinds.length])
+    const run = present(WORKLOADS[kind])(firstSeed + Math.floor(seed / kinds.length), traceEvents)
+    return { mode: kind, run: () => run.run() }
+  }
+}
 
 export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>> = {
   raft: (seed, traceEvents) => ({ mode: 'raft', run: () => new RaftRun(seed, traceEvents).run() }),
@@ -96,11 +108,8 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
   service: (seed, traceEvents) => new ServiceRun(seed, traceEvents),
   stalls: (seed, traceEvents) => ({ mode: 'stalls', run: () => new StallRun(seed, traceEvents).run() }),
   standby: (seed, traceEvents) => ({ mode: 'standby', run: () => new StandbyRun(seed, traceEvents).run() }),
-  sliced: (seed, traceEvents) => {
-    const kind = present(SLICED_KINDS[seed % SLICED_KINDS.length])
-    const run = present(WORKLOADS[kind])(FIRST_SLICED_SEED + Math.floor(seed / SLICED_KINDS.length), traceEvents)
-    return { mode: kind, run: () => run.run() }
-  },
+  sliced: inTurn(SLICED_KINDS, FIRST_SLICED_SEED),
+  groups: inTurn(GROUPED_KINDS, FIRST_GROUPED_SEED),
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
   salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
 }

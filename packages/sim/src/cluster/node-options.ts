@@ -77,6 +77,8 @@ export interface SimNodeOptions {
   readonly role: MemberRole
   /** The configured `cluster_site`. */
   readonly site?: string | undefined
+  /** Set for an additional node of a node group. */
+  readonly firstNode?: SimNode
   /** Undefined for the node that founds the cluster. */
   readonly seed: Seed | undefined
   /** Called before the service applies its first entry. */

@@ -12,6 +12,7 @@ import type { World } from '../world/world.ts'
 import { ClusterFaults } from './cluster-faults.ts'
 import { ClusterMetadata } from './cluster-metadata.ts'
 import { LaneFabric } from './lane-fabric.ts'
+import { drawGroups, isGrouped, operateGroups } from './node-groups.ts'
 import type { NodeHooks, NodeSettings, SimNodeOptions } from './node-options.ts'
 import type { SimBroker } from './sim-broker.ts'
 import { SimNode } from './sim-node.ts'
@@ -82,6 +83,11 @@ export class SimCluster {
   /** Forms a cluster of two to five nodes, or of `size`. `site` names its primary site. */
   async form(hooks: ClusterHooks, size?: number, site?: string): Promise<void> {
     this.#hooks = { featureFlags: FEATURE_FLAG_NAMES, ...hooks }
+    if (isGrouped(this.#world) && this.#hooks.featureFlags === FEATURE_FLAG_NAMES) {
+      operateGroups(this.#world, this.metadata, this.faults)
+      for (const nodes of drawGroups(this.#world, size)) this.growGroup(this.join(site), nodes)
+      return this.settle('the cluster has formed')
+    }
     const count = size ?? this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
     for (let i = 0; i < count; i += 1) this.join(site)
     await this.settle('the cluster has formed')
@@ -104,8 +110,16 @@ export class SimCluster {
     return node
   }
 
+  /** Starts additional nodes until the node's group has `size`. Those of `a` are `a2`, `a3` and so on. */
+  growGroup(firstNode: SimNode, size: number): void {
+    const { group, process, site } = firstNode
+    const seed = (): Peer | undefined => (firstNode.isRunning ? firstNode.peer : undefined)
+    while (group.length < size)
+      this.add(`${process.name}${group.length + 1}`, { hooks: this.#hooks, role: 'ram', seed, site, firstNode }).start()
+  }
+
   /** Adds a machine with an empty disk, and does not start it. */
-  add(name: string, options: Pick<SimNodeOptions, 'hooks' | 'role' | 'seed' | 'site'>): SimNode {
+  add(name: string, options: Pick<SimNodeOptions, 'hooks' | 'role' | 'seed' | 'site' | 'firstNode'>): SimNode {
     const settings = this.#settings
     const node: SimNode = new SimNode(name, {
       ...options,
@@ -144,11 +158,13 @@ export class SimCluster {
     this.isolate(this.nodesOf(first?.site).map(({ id }) => id))
   }
 
-  /** Removes a broken node, as `forget_cluster_node` does, and calls `done` when it is no longer a member. */
-  forget({ id }: SimNode, done: () => void): void {
+  /** Removes a broken node and its group, as `forget_cluster_node` does, and calls `done` when it is no longer a member. */
+  forget(node: SimNode, done: () => void): void {
+    const [{ id } = node, ...additional] = node.group
     this.metadata.request((service, answered) =>
       service.forget(id, () => {
         const isGone = this.newestMetadata.member(id) === undefined
+        for (const other of isGone ? additional : []) this.nodes.delete(other.id)
         if (isGone && this.nodes.delete(id)) done()
         answered(isGone)
       }),

@@ -69,6 +69,8 @@ type NodeCommand = (membership: OwnMembership) => Promise<void>
 
 export class SimNode {
   readonly process: SimProcess
+  /** The nodes of its machine, beginning with the first node. They start and crash together. */
+  readonly group: SimNode[]
   incarnation = 0 as Incarnation
   /** The configured site, from its next start on. */
   site: string | undefined
@@ -110,6 +112,8 @@ export class SimNode {
     this.#blankId = this.id
     this.featureFlags = hooks.featureFlags
     this.site = options.site
+    this.group = options.firstNode?.group ?? []
+    this.group.push(this)
     this.#options = options
     this.#world = world
     this.process = new SimProcess(world, name)
@@ -227,7 +231,7 @@ export class SimNode {
   }
 
   start(): void {
-    this.#startProcess(() => this.startApp())
+    for (const node of this.group) node.#startProcess(() => node.startApp())
   }
 
   /**
@@ -235,6 +239,10 @@ export class SimNode {
    * durable.
    */
   crash(): void {
+    for (const node of this.group) node.#crash()
+  }
+
+  #crash(): void {
     if (!this.process.isAlive) return
     this.#world.note('crash', this.id)
     this.process.crash()
@@ -261,7 +269,7 @@ export class SimNode {
 
   /** The node fails, and does not start again until `startForCommand`. */
   break(): void {
-    this.#isBroken = true
+    for (const node of this.group) node.#isBroken = true
     this.crash()
   }
 
@@ -302,7 +310,8 @@ export class SimNode {
   /** The description of this node for the cluster, under the given identity. */
   #member({ id, name, role, incarnation }: Identity): LocalMember {
     const { featureFlags, site } = this
-    return { ...this.peer, id, name, role, incarnation, amqpPort: 2, version: '0', featureFlags, site, ...this.#labels }
+    const place = { site, firstNode: this.#options.firstNode?.identity.name, ...this.#labels }
+    return { ...this.peer, id, name, role, incarnation, amqpPort: 2, version: '0', featureFlags, ...place }
   }
 
   #startProcess(onStarted: () => void): void {

@@ -210,9 +210,10 @@ export class SalvageRun {
     await cluster.poll('all nodes serve', SERVE_MS_MAX, () => cluster.areServing())
     await probe?.start(this.#nodes)
     await this.#work(world.between(100, 600))
-    const ids = [...cluster.nodes.keys()]
-    const drawn = ids.filter(() => world.chance(0.5))
-    const part = drawn.length === 0 || drawn.length === ids.length ? [cluster.pickNode()] : drawn
+    const machines = [...new Set(this.#nodes.map(({ group }) => group))]
+    const drawn = machines.filter(() => world.chance(0.5))
+    const isSplit = drawn.length > 0 && drawn.length < machines.length
+    const part = (isSplit ? drawn.flat() : (world.pick(machines) ?? [])).map(({ id }) => id)
     this.#haveRoundsOverlapped ||= this.#round > 0 && !this.#isAllPublished()
     this.#stream?.partitionBegins()
     this.#round += 1
@@ -255,7 +256,8 @@ export class SalvageRun {
 
   /** The node's saved messages may still wait, or be partly republished. */
   async #removeOneOf(candidates: readonly SimNode[]): Promise<void> {
-    const node = this.#world.pick(redundantNodes(this.#nodes).filter((each) => candidates.includes(each)))
+    const redundant = redundantNodes(this.#nodes).filter((each) => candidates.includes(each))
+    const node = this.#world.pick(redundant.filter(({ group }) => group.every((each) => redundant.includes(each))))
     if (node === undefined) return
     this.#counts.removals += 1
     await removeNode(this.#cluster, node)

@@ -1,0 +1,188 @@
+/** Machines with two nodes each: a and a2, b and b2, and so on. */
+import { expect, test } from 'vitest'
+import { AmqpClient } from '../clients/amqp-client.ts'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { Device } from '../mqtt/device.ts'
+import { MqttSites } from '../mqtt/mqtt-link.ts'
+import { World } from '../world/world.ts'
+
+const AUTO = { ...DEFAULT_SETTINGS, partitionHandling: { kind: 'auto' }, hasOneHistory: false }
+const FLAGS = { vhost: '/', durable: true, autoDelete: false, arguments: [] }
+
+class Machines {
+  readonly world = new World(1)
+  readonly cluster = new SimCluster(this.world, AUTO)
+  readonly mqtt = new MqttSites(this.world, 'classic')
+  /** The options of a forced start, by node. */
+  readonly forced = new Map()
+
+  async form(size: number) {
+    const { cluster } = this
+    await cluster.form({ ...this.mqtt.hooks, prepare: async ({ now }) => this.forced.get(now.id) }, size)
+    for (const node of [...cluster.nodes.values()]) cluster.growGroup(node, 2)
+    await cluster.settle('the groups have formed')
+    return this
+  }
+
+  node(id: string) {
+    return this.cluster.nodes.get(id)
+  }
+
+  until(what: string, isDone: () => boolean) {
+    return this.cluster.poll(what, 60_000, isDone)
+  }
+
+  async declare(name: string, leader: string, others = {}) {
+    this.cluster.metadata.declareQueue({ ...FLAGS, name, leader, ...others })
+    await this.cluster.settle('the queue is declared')
+  }
+
+  /** Resolves with a function that publishes a persistent message on one connection, and waits for its confirm. */
+  async publisher(id: string) {
+    const events: string[] = []
+    const client = new AmqpClient(this.node(id).application, {
+      opened: () => {
+        client.send(1, { kind: 'channel.open' })
+        client.send(1, { kind: 'confirm.select', noWait: false })
+      },
+      received: (_channel, { kind }) => events.push(kind),
+      closed: (reason) => events.push(reason),
+    })
+    await this.until('confirms are enabled', () => events.splice(0).includes('confirm.select-ok'))
+    return async (routingKey: string, exchange = '') => {
+      const content = { properties: { deliveryMode: 2 }, body: Buffer.from('body') }
+      client.send(1, { kind: 'basic.publish', exchange, routingKey, mandatory: true, immediate: false }, content)
+      await this.until('the publish is answered', () => events.length > 0)
+      expect(events.splice(0)).toEqual(['basic.ack'])
+    }
+  }
+
+  readyIn(name: string) {
+    const { uid, leader } = this.cluster.newestMetadata.queue('/', name)
+    return this.cluster.hosts.find(({ id }) => id === leader)?.directory.localQueue(uid)?.machine.readyCount
+  }
+
+  get memberIds() {
+    return Array.from(this.node('a').metadata?.members() ?? [], ({ id }) => id).sort()
+  }
+}
+
+test.each([
+  ['a', 'b', 'crashes'],
+  ['b', 'a', 'crashes'],
+  ['a', 'b', 'stalls'],
+  ['b', 'a', 'stalls'],
+])('LINEAGE-3: machine %s of a pair keeps its clients and transient queues when %s %s', async (own, other, fault) => {
+  const machines = await new Machines().form(2)
+  const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+  const policy = { vhost: '/', name: 'ha', pattern: '^ha', applyTo: 'queues', priority: 0, definition }
+  await machines.cluster.commit([{ kind: 'setPolicy', ...policy }])
+  for (const name of ['ha1', 'ha2']) await machines.declare(name, other)
+  await machines.declare('transient', `${own}2`, { durable: false })
+  const publish = await machines.publisher(`${own}2`)
+  const names = ['transient', 'ha1', 'ha2']
+  for (const name of names) await publish(name)
+
+  const { group } = machines.node(other)
+  for (const node of group) fault === 'crashes' ? node.crash() : node.process.stop()
+  await machines.until('the group continues alone', () => machines.node(`${own}2`).metadata?.lineage > 0)
+  for (const name of names) await publish(name)
+  for (const node of group) fault === 'crashes' ? node.start() : node.process.resume()
+  await machines.cluster.settle('the other machine has returned')
+
+  for (const name of names) await publish(name)
+  expect(names.map((name) => machines.readyIn(name))).toEqual([3, 3, 3])
+})
+
+test('a machine has one vote, and is forgotten as a whole once it has stopped', async () => {
+  const machines = await new Machines().form(3)
+  const { service } = machines.node('a')
+  expect(service.status().voters.toSorted()).toEqual(['a', 'b', 'c'])
+  const forget = async () => {
+    const outcomes = []
+    service.forget('c', (outcome) => outcomes.push(outcome))
+    await machines.until('the removal is answered', () => outcomes.length > 0)
+    return outcomes[0]
+  }
+  for (const [id, outcome] of [
+    ['c', { error: { kind: 'running', node: 'rabbit@c2' } }],
+    ['c2', { ok: true }],
+  ]) {
+    machines.node(id).stopApp(async () => {})
+    await machines.until(`${id} is down`, () => !service.metadata.member(id).running)
+    expect(await forget()).toMatchObject(outcome)
+  }
+  await machines.until('both nodes are gone', () => machines.memberIds.join() === 'a,a2,b,b2')
+})
+
+test('an offline removal of the first node removes its group', async () => {
+  const machines = await new Machines().form(2)
+  for (const id of 'ab') machines.node(id).crash()
+  machines.forced.set('a', { forget: ['b'] })
+  machines.node('a').start()
+  await machines.until('both nodes are gone', () => machines.memberIds.join() === 'a,a2')
+  await machines.until('the additional node serves', () => machines.node('a2').isServing)
+})
+
+test('WIPED-5: a wiped machine replaces its group, and its old volume returns with the messages', async () => {
+  const machines = await new Machines().form(3)
+  await machines.declare('q', 'c2')
+  await (await machines.publisher('a'))('q')
+  const { group } = machines.node('c')
+  const restartWith = async (disks) => {
+    group[0].crash()
+    const former = group.map(({ disk }) => disk)
+    for (const [i, node] of group.entries()) node.mount(disks[i])
+    group[0].start()
+    await machines.until('the machine serves', () => group.every(({ isServing }) => isServing))
+    return former
+  }
+  const volume = await restartWith([])
+  expect(machines.readyIn('q')).toBe(0)
+  await restartWith(volume)
+  await machines.until('the message is republished', () => machines.readyIn('q') === 1)
+  expect(machines.memberIds).toEqual(['a', 'a2', 'b', 'b2', 'c', 'c2'])
+})
+
+test('x-local-random routes to the queues of the whole group, and of no other', async () => {
+  const machines = await new Machines().form(2)
+  const { cluster } = machines
+  await cluster.commit([{ kind: 'declareExchange', ...FLAGS, name: 'x', type: 'x-local-random', internal: false }])
+  for (const name of ['a2', 'b']) {
+    await machines.declare(name, name)
+    await cluster.commit([
+      { kind: 'bind', ...FLAGS, source: 'x', destination: { kind: 'queue', name }, routingKey: '' },
+    ])
+  }
+  const publish = await machines.publisher('a')
+  for (let i = 0; i < 8; i += 1) await publish('', 'x')
+  expect(machines.readyIn('a2')).toBe(8)
+})
+
+test.each([
+  [3, 'a', 'crashes', 'c'],
+  [1, 'a', 'restarts', 'a2'],
+  [1, 'a2', 'restarts', 'a'],
+  [1, 'a2', 'stalls', 'a'],
+])('WILL-3: with %i machines, a will is published when node %s %s', async (size, id, fault, subscriberNode) => {
+  const machines = await new Machines().form(size)
+  const { cluster, world, mqtt } = machines
+  const wills: string[] = []
+  const options = { delivered: ({ payload }) => wills.push(payload), acknowledged: () => {} }
+  const site = () => mqtt.of(subscriberNode)
+  const subscriber = new Device(world, { ...options, clientId: 's', isClean: false, filters: ['t'], site })
+  await cluster.settle('the session exists', () => subscriber.isIdle)
+  const sites = [mqtt.of(id)] // The device connects only once.
+  const will = () => ({ topic: 't', payload: 'gone', registered: () => {} })
+  new Device(world, { ...options, clientId: 'd', isClean: true, filters: [], will, site: () => sites.pop() })
+  await cluster.pass(1_000)
+
+  const node = machines.node(id)
+  if (fault === 'stalls') {
+    node.process.stop()
+    await machines.until('the node is unreachable', () => !machines.node('a').metadata.member(id).running)
+    node.process.resume()
+  } else node.crash()
+  if (fault === 'restarts') node.start()
+  await machines.until('the will arrives', () => wills.includes('gone'))
+})
