@@ -281,7 +281,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/forgets-a-node-that-a-member-reaches',
     file: 'packages/cluster/src/membership/membership-coordinator.ts',
-    original: 'isForget && this.#isSeenRunning(id)',
+    original: 'this.#isSeenRunning(leaver)',
     faulty: 'false',
     test: 'packages/cluster/src/membership/forget-running.test.ts',
   },

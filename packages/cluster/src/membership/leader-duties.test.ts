@@ -19,6 +19,7 @@ test.each([
     },
     metadata: {
       members: () => members,
+      allMembers: () => members,
       standbyMembers: () => [],
       recentChanges: { count: 0 },
       featureFlags: new Set(),

@@ -104,9 +104,10 @@ export class WillCopies {
 
   /** Removes the copies whose node has ended, and passes each to `take`. O(copies). */
   takeOrphans(take: (key: string, will: CopiedWill) => void): void {
+    const isDown = this.#broker.metadata.metadata.member(this.#broker.nodeId)?.running === false
     for (const [key, { from, will }] of this.#held) {
       if (will === undefined || !hasRunEnded(this.#broker, from)) continue
-      if (this.#stored.has(key) && hasRunEnded(this.#broker, ownRun(this.#broker))) continue // WILL-5
+      if (isDown && this.#stored.has(key)) continue // WILL-5 would discard it.
       this.discardHeld(key)
       take(key, will)
     }
