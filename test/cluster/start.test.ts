@@ -100,17 +100,20 @@ test('a second clone is told what to do; the first one finds its data again at o
   })
   await until('the cluster runs', () => again.output().includes(RUNS), 60_000)
   expect(again.output()).toMatch(/^Data found/)
+  const ctl = (...words: string[]) =>
+    promisify(execFile)(process.execPath, [programFile('ctl'), '-n', 'rabbit1@localhost', ...words], {
+      env: { ...process.env, TMPDIR: machine },
+    })
   // The other nodes wait for the node that stopped last, so the one that will lose its data must stop first.
-  await promisify(execFile)(process.execPath, [programFile('ctl'), '-n', 'rabbit1@localhost', 'shutdown'], {
-    env: { ...process.env, TMPDIR: machine },
-  })
+  await ctl('shutdown')
   await until('the first node has ended', () => again.output().includes('rabbit1@localhost has ended'), 60_000)
+  expect(again.output()).toContain('the others go on')
   again.child.kill('SIGTERM')
   expect(await again.exit).toBe(0)
 
   rmSync(join(machine, 'one', 'rabbit1@localhost'), { recursive: true })
   const blank = npmStart('one', { AMQP_PORT: await threePorts(), HTTP_PORT: await httpPorts() })
-  const advice = 'Run forget_cluster_node rabbit1@localhost'
-  await expect.poll(blank.output, { timeout: 60_000 }).toContain(advice)
-  expect(blank.output()).toContain('the others go on')
+  await until('the cluster runs', () => blank.output().includes(RUNS), 60_000)
+  const { stdout } = await ctl('cluster_status', '--formatter', 'json')
+  expect(JSON.parse(stdout).running_nodes, 'the wiped node has rejoined').toHaveLength(3)
 })
