@@ -87,6 +87,7 @@ export function countingPool() {
     pins: 0,
     take: (bytes: number) => counted(pool.take(bytes)),
     takeAdoptable: (bytes: number) => counted(pool.takeAdoptable(bytes)),
+    owns: (view: Buffer) => pool.owns(view),
     pin(view: Buffer): boolean {
       if (pooled.has(view.buffer)) counting.pins += 1
       return pool.pin(view)

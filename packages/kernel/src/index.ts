@@ -7,6 +7,7 @@ export { NumberMap } from './collections/number-map.ts'
 export { NumberRing } from './collections/number-ring.ts'
 export { type PositionBatch, PositionTable } from './collections/position-table.ts'
 export { type Disk, type DiskDone, type DiskFile, DiskFullError, retryWhileFull, UnreadableError } from './disk.ts'
+export { freeBuffer } from './free-buffer.ts'
 export * from './ids.ts'
 export { type Log, type LogFields, SILENT_LOG } from './log.ts'
 export {

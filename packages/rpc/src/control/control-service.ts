@@ -1,7 +1,6 @@
 /** Serves ctl's commands. Each has its own stream, which carries the request, any rows, and the reply. */
-import { errorMessage, type Log } from '@warren/kernel'
+import { errorMessage, freeBuffer, type Log } from '@warren/kernel'
 import type { ByteStream } from '../streams/byte-stream.ts'
-import { freeBuffer } from '../streams/message-stream.ts'
 import { status } from '../wire/grpc-status.ts'
 import type { ControlHandler, ControlReply, ControlRequest, Json } from './control-handler.ts'
 import { DataChannel } from './data-channel.ts'

@@ -1,5 +1,6 @@
 /** Reads and writes gRPC-framed messages on a Node HTTP/2 stream. */
 import type { Http2Stream } from 'node:http2'
+import { freeBuffer } from '@warren/kernel'
 import { status } from '../wire/grpc-status.ts'
 import type { StreamEnd } from './byte-stream.ts'
 import {
@@ -14,9 +15,6 @@ import {
 const QUEUED_BYTES_MAX = 1024 * 1024 * 1024
 /** Up to this size, copying a message after its prefix is cheaper than a second write. */
 const JOINED_BYTES_MAX = 16 * 1024
-
-/** Smaller read buffers are left to the garbage collector, which costs less than freeing each. */
-const FREED_BYTES_MIN = 16 * 1024
 
 /** Calls `onMessage` for each message. After a framing error it calls `onBroken` once and ignores the rest. */
 export function readMessages(
@@ -60,14 +58,6 @@ export function writeMessage(stream: Http2Stream, message: Uint8Array, sent?: ()
   stream.write(message, written)
   stream.uncork()
   return true
-}
-
-/**
- * Frees a buffer now, because V8 runs a full collection for every 64 MiB of them. This empties every view of the buffer,
- * so the caller must be its only user. Node 20 has no `transfer`.
- */
-export function freeBuffer(buffer: ArrayBufferLike | undefined): void {
-  if (buffer instanceof ArrayBuffer && buffer.byteLength >= FREED_BYTES_MIN) buffer.transfer?.(0)
 }
 
 function codeOf({ kind }: FramingError): number {

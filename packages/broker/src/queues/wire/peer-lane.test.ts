@@ -13,7 +13,7 @@ import {
   type WireRecord,
 } from '../../../test-support/wire-records.ts'
 import { KIND_MIRROR_MESSAGE } from './mirror-codec.ts'
-import { FRAGMENTED_BYTES_MAX, KIND_FRAGMENT, KIND_HISTORY, KIND_PUBLISH } from './peer-codec.ts'
+import { FRAGMENTED_BYTES_MAX, KIND_DELIVER, KIND_FRAGMENT, KIND_HISTORY, KIND_PUBLISH } from './peer-codec.ts'
 import { PeerLane } from './peer-lane.ts'
 import { KIND_PRODUCE } from './resend-codec.ts'
 
@@ -299,7 +299,7 @@ describe('fragments', () => {
     expect(take()).toEqual(['abcde (owned)', 'f (owned)', 'g'])
   })
 
-  test.each([KIND_PUBLISH, KIND_PRODUCE, KIND_MIRROR_MESSAGE])(
+  test.each([KIND_PUBLISH, KIND_PRODUCE, KIND_MIRROR_MESSAGE, KIND_DELIVER])(
     'a message of kind %i is assembled in pooled memory, which is released after the call',
     (kind) => {
       const { buffers, receive, take } = opened()
@@ -493,4 +493,17 @@ describe('a record in slices (PEERLANE-6)', () => {
     lane.batch(batchOf(0, 1, HISTORY))
     expect(take()).toEqual(['second', 'third', 'closed'])
   })
+})
+
+test('a large parked batch stays readable until its last record has been taken', () => {
+  const { lane, control, receive, take } = opened()
+  control.refused = ['a', 'b']
+  receive(text('a'), text('x'.repeat(40_000)), text('b'), text('c'))
+  control.refused = ['b']
+  lane.resume()
+  expect(take()).toEqual(['a', 'large'])
+
+  control.refused = []
+  lane.resume()
+  expect(take()).toEqual(['b', 'c'])
 })

@@ -26,6 +26,7 @@
 import type { DataLanes } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import {
+  freeBuffer,
   inputUnits,
   type Lineage,
   type Log,
@@ -45,6 +46,7 @@ import {
   FRAGMENT_HEADER_BYTES,
   FRAGMENTED_BYTES_MAX,
   HISTORY_BYTES,
+  KIND_DELIVER,
   KIND_FRAGMENT,
   KIND_HISTORY,
   KIND_NUMBERED_PUBLISH,
@@ -244,9 +246,11 @@ export class PeerLane {
       const at = this.#read(records, 0, mayDefer)
       if (this.#session !== session || !this.isOpen) return // PEERLANE-4
       this.#parkedBytes -= at
-      if (at === records.length) continue
-      this.#parked = [records.subarray(at), ...parked.slice(index + 1)]
-      return
+      if (at < records.length) {
+        this.#parked = [records.subarray(at), ...parked.slice(index + 1)]
+        return
+      }
+      freeBuffer(records.buffer) // A busy peer's records are always parked.
     }
   }
 
@@ -394,8 +398,7 @@ export class PeerLane {
     const offset = readU32(buffer, start + 4)
     const bytes = end - start - FRAGMENT_HEADER_BYTES
     if (offset === 0 && total > 0 && total <= FRAGMENTED_BYTES_MAX) {
-      const isPooled = isForLog(buffer[start + FRAGMENT_HEADER_BYTES] as number) // The fragment is not empty.
-      this.#whole = isPooled ? this.#buffers.takeAdoptable(total) : Buffer.allocUnsafeSlow(total)
+      this.#whole = this.#bufferFor(buffer[start + FRAGMENT_HEADER_BYTES] as number, total) // The fragment is not empty.
       this.#wholeFilled = 0
     }
     const whole = this.#whole
@@ -407,7 +410,7 @@ export class PeerLane {
     this.#wholeFilled = offset + bytes
     if (this.#wholeFilled < total) return true
     const wholeKind = whole[0] as number
-    if (this.#listener.record(wholeKind, whole, 1, total, !isForLog(wholeKind))) {
+    if (this.#listener.record(wholeKind, whole, 1, total, !this.#buffers.owns(whole))) {
       this.#whole = undefined
       this.#buffers.unpin(whole)
       return true
@@ -417,13 +420,21 @@ export class PeerLane {
     return false
   }
 
+  /** A message is received into pooled memory, which the log adopts and a consumer pins. */
+  #bufferFor(kind: number, bytes: number): Buffer {
+    if (isForLog(kind)) return this.#buffers.takeAdoptable(bytes)
+    return kind === KIND_DELIVER ? this.#buffers.take(bytes) : Buffer.allocUnsafeSlow(bytes)
+  }
+
   #park(records: Buffer): void {
     this.#parkedBytes += records.length
     if (this.#parkedBytes > PARKED_BYTES_MAX) {
       this.reset('too many records wait for metadata that this node has not applied')
       return
     }
-    this.#parked.push(Buffer.from(records))
+    const copy = Buffer.allocUnsafeSlow(records.length) // It shares no memory, so it can be freed.
+    records.copy(copy)
+    this.#parked.push(copy)
   }
 
   #awaitMetadata(): void {
