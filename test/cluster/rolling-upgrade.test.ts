@@ -1,8 +1,7 @@
 // Upgrades a cluster of the released version to this checkout, node by node, with the commands of the manual.
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
 import { extractRelease, hasReleasedCommit, RELEASED_COMMIT, UPGRADABLE_COMMITS } from '@warren/testkit/stored-data'
@@ -13,90 +12,12 @@ import rhea from 'rhea'
 import { expect, onTestFinished, test } from 'vitest'
 import { StompSocket } from '../conformance/protocols/stomp-socket.ts'
 import { storeMqttState } from './mqtt-state.ts'
+import { BACKLOGS, Load, TYPES, upgradeCommands, WAIT_MS } from './rolling-load.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
-const TYPES = { mirrored: {}, quorum: { 'x-queue-type': 'quorum' } }
 const STREAM = { 'x-queue-type': 'stream' }
 const TRANSACTIONAL = { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' }
-/** One queue of each type is declared through each node, so that every node leads both. */
-const QUEUES = Object.keys(TYPES).flatMap((type) => [1, 2, 3].map((number) => `${type}.${number}`))
-/** Nobody consumes these until the end: their messages are written by both versions and survive every restart. */
-const BACKLOGS = Object.keys(TYPES).map((type) => `${type}.backlog`)
-/** Pause between two rounds of publishes, which bounds the load. */
-const PACE_MS = 20
-const WAIT_MS = 90_000
 const TEST_MS = 900_000
-
-/** The shell block of the manual that upgrades one node. */
-function upgradeCommands(): readonly string[] {
-  const docs = join(ROOT, 'packages/docs')
-  const pages = readdirSync(docs).filter((name) => name.endsWith('.md'))
-  const blocks = pages.flatMap((name) => readFileSync(join(docs, name), 'utf8').split('```'))
-  const found = blocks.find((block) => block.startsWith('sh') && block.includes('ctl drain\nsystemctl stop'))
-  if (found === undefined) throw new Error('the manual has no commands for a rolling upgrade')
-  return found.split('\n')
-}
-
-/** Publishes with confirms to every queue and consumes, through one node at a time. */
-class Load {
-  readonly confirmed = new Map<string, string[]>([...QUEUES, ...BACKLOGS].map((queue) => [queue, []]))
-  readonly received = new Set<string>()
-  readonly failures: string[] = []
-  #serial = 0
-
-  /** Keeps the load running through `node` for as long as `work` takes. */
-  async during(node: LocalNode, work: () => Promise<void>): Promise<void> {
-    const connection = await connect(node.uri)
-    connection.on('error', (error: Error) => this.failures.push(error.message))
-    const channel = await connection.createConfirmChannel()
-    channel.on('error', (error: Error) => this.failures.push(error.message))
-    for (const queue of QUEUES) await this.#consume(channel, queue)
-    let isOver = false
-    const publishing = (async () => {
-      for (; !isOver && this.failures.length === 0; await sleep(PACE_MS))
-        await Promise.all([...this.confirmed.keys()].map((queue) => this.#publish(channel, queue)))
-    })()
-    try {
-      await work()
-    } finally {
-      isOver = true
-      await publishing
-    }
-    expect(this.failures).toEqual([])
-    const isConsumed = (): boolean =>
-      QUEUES.every((queue) => this.confirmed.get(queue)?.every((id) => this.received.has(id)))
-    await until('every confirmed message is delivered', isConsumed, WAIT_MS)
-    await connection.close()
-  }
-
-  /** Resolves once every queue has confirmed more messages. */
-  async progress(): Promise<void> {
-    const target = this.#serial + 10 * this.confirmed.size
-    await until('publishes are confirmed', () => this.#serial > target || this.failures.length > 0, WAIT_MS)
-  }
-
-  async #consume(channel: ConfirmChannel, queue: string): Promise<void> {
-    await channel.consume(queue, (message) => {
-      if (message === null) this.failures.push(`the consumer of ${queue} was cancelled`)
-      else {
-        this.received.add(message.content.toString())
-        channel.ack(message)
-      }
-    })
-  }
-
-  #publish(channel: ConfirmChannel, queue: string): Promise<void> {
-    this.#serial += 1
-    const id = String(this.#serial)
-    return new Promise((done) => {
-      channel.sendToQueue(queue, Buffer.from(id), { persistent: true, messageId: id }, (error) => {
-        if (error) this.failures.push(`message ${id} to ${queue} was nacked`)
-        else this.confirmed.get(queue)?.push(id)
-        done()
-      })
-    })
-  }
-}
 
 /** Changes metadata and dead-letters a message between two nodes, which may run different versions. */
 async function deadLetter(name: string, first: LocalNode, second: LocalNode): Promise<void> {
