@@ -11,6 +11,7 @@
  * FINISH-3 Only an orderly close waits for the end of an alarm. Once its client has gone, the connection must not delay
  * other clients or prolong the alarm. If it would, its input, which is in memory anyway, is processed despite the alarm.
  * `Alarms` limits the total of such input, because short connections could otherwise exhaust the memory or the disk.
+ * Beyond that total the input waits while there is memory for it, but delays other clients only for a limited time.
  */
 import type { Broker } from './broker.ts'
 import type { ClientConnection, ProtocolNames } from './client-connection.ts'
@@ -18,6 +19,9 @@ import type { ConnectionSink, ProtocolFacts } from './connection-sink.ts'
 import { Liveness, type LivenessOutcome } from './transport/liveness.ts'
 import type { Outbox } from './transport/outbox.ts'
 import type { Transport } from './transport/transport.ts'
+
+/** RabbitMQ keeps a blocked connection whose client has gone until a heartbeat fails: by default, for up to a minute. */
+const DELAY_OF_OTHERS_MS_MAX = 120_000
 
 /** The protocol's side of a driven connection. */
 export interface DrivenSink extends ConnectionSink {
@@ -33,8 +37,13 @@ export interface DrivenSink extends ConnectionSink {
 
 /** `orderly`: the input contains the protocol's close. */
 export type InputEnd = 'orderly' | 'lost'
-/** `finishedWaits` is the count at the last `check`. */
-type Finishing = { readonly end: InputEnd; finishedWaits: number }
+interface Finishing {
+  readonly end: InputEnd
+  /** The count at the last `check`. */
+  finishedWaits: number
+  /** When the input first failed to pass an alarm. */
+  refusedAtMs?: number
+}
 type Traffic = Pick<ProtocolFacts, 'receivedBytes' | 'receivedCount' | 'sentBytes' | 'sentCount' | 'sendPending'>
 
 export class ConnectionDriver {
@@ -119,7 +128,7 @@ export class ConnectionDriver {
       this.output.stopDeliveries()
       this.#extendDeadline(this.#finishing, nowMs)
       if (this.#isTransportClosed) this.client.chargeAsInput()
-      const input = this.#finishing.end === 'orderly' ? this.#resolveAlarm() : 'kept'
+      const input = this.#finishing.end === 'orderly' ? this.#resolveAlarm(this.#finishing, nowMs) : 'kept'
       if (input === 'discarded') return 'deadlinePassed'
     }
 
@@ -192,15 +201,21 @@ export class ConnectionDriver {
   }
 
   /** FINISH-3 */
-  #resolveAlarm(): 'kept' | 'discarded' {
+  #resolveAlarm(finishing: Finishing, nowMs: number): 'kept' | 'discarded' {
     const { client } = this
     const { hasSuccessor = false } = this.#sink
     if (!this.#isBlocked || !(this.#isTransportClosed || hasSuccessor)) return 'kept'
 
-    const mayWait = !client.inputFacts().delaysOthers && !client.account.isFull('input')
-    if (mayWait && !hasSuccessor) return 'kept'
+    const { delaysOthers } = client.inputFacts()
+    const hasMemory = !client.account.isFull('input')
+    if (hasMemory && !delaysOthers && !hasSuccessor) return 'kept'
     const hasPassed = client.passAlarm()
-    if (hasPassed || mayWait) return 'kept'
+    if (hasPassed) return 'kept'
+
+    // The end of the alarm may depend on the clients that wait for this connection, and above all on its successor.
+    finishing.refusedAtMs ??= nowMs
+    const mayDelayOthers = !hasSuccessor && nowMs - finishing.refusedAtMs < DELAY_OF_OTHERS_MS_MAX
+    if (hasMemory && (!delaysOthers || mayDelayOthers)) return 'kept'
 
     this.#services.log.warn(
       'closed connections exceed their input limit during an alarm: discarding blocked publishes',

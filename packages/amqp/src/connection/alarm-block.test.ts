@@ -1,6 +1,6 @@
 /** Nothing is taken in during an alarm, however it was sent; in the end all of it comes in order. */
 import type { Method } from '@warren/codec'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import { consumeOf, methodFrame, publishFrames, queueDeclare, type TestClient } from '../../test-support/test-client.ts'
 
@@ -10,6 +10,7 @@ const GET: Method = { kind: 'basic.get', queue: 'q', noAck: true }
 async function open() {
   const cluster = await BrokerCluster.open()
   const { broker } = cluster.node()
+  const connect = vi.spyOn(broker, 'connect')
   const [client, reader] = [await cluster.open(), await cluster.open()]
   for (const each of [client, reader]) for (const channel of [1, 2]) await each.channel(channel)
   await client.declareQueue(1, 'q')
@@ -21,7 +22,7 @@ async function open() {
       found.push(body.toString())
     }
   }
-  return { cluster, broker, client, bodies }
+  return { cluster, broker, client, bodies, connection: connect.mock.results[0].value }
 }
 
 async function publisher(cluster: BrokerCluster): Promise<TestClient> {
@@ -135,14 +136,14 @@ test('a transaction is committed during an alarm, but gets no more publishes', a
 
 /** A client that holds the first of three messages on channel 1, with a prefetch count of 1, when an alarm begins. */
 async function worker(...methods: Method[]) {
-  const { cluster, broker, client, bodies } = await open()
+  const { cluster, broker, client, bodies, connection } = await open()
   await client.declareQueue(1, 'work')
   for (const body of ['1', '2', '3']) client.publish(2, 'work', body)
   await client.call(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 1, global: false })
   client.send(1, ...methods, consumeOf('work', 't'))
   await client.all()
   broker.setAlarm('memory', true)
-  return { cluster, broker, client, bodies }
+  return { cluster, broker, client, bodies, connection }
 }
 
 const ack = (deliveryTag: number): Method => ({ kind: 'basic.ack', deliveryTag, multiple: false })
@@ -218,6 +219,30 @@ test('a consumer that has closed finishes despite the alarm, with its acknowledg
   const { method } = await (await publisher(cluster)).call(1, queueDeclare('work'))
   expect(method).toMatchObject({ messageCount: 2, consumerCount: 0 })
 })
+
+test.each([
+  [115_000, ['result'], 2],
+  [125_000, [], 3],
+])(
+  'a closed consumer that may not pass an alarm of %i ms publishes %j (FINISH-3)',
+  async (ms, results, messageCount) => {
+    const { cluster, broker, client, bodies, connection } = await worker()
+    vi.spyOn(connection, 'passAlarm').mockReturnValue(false)
+    client.publish(1, 'q', 'result')
+    client.send(1, ack(1))
+    client.send(0, CLOSE)
+    client.vanish()
+
+    await cluster.pass(60_000)
+    expect(await bodies()).toEqual([])
+    await cluster.pass(ms - 60_000)
+    broker.setAlarm('memory', false)
+
+    expect(await bodies()).toEqual(results)
+    const { method } = await (await publisher(cluster)).call(1, queueDeclare('work'))
+    expect(method).toMatchObject({ messageCount, consumerCount: 0 })
+  },
+)
 
 test('without memory for input, closed connections pass each alarm up to a limit (FINISH-3)', async () => {
   const { cluster, broker, bodies } = await open()
