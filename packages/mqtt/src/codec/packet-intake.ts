@@ -27,6 +27,8 @@ export class PacketIntake {
   #holds = 0
   /** The waiting packets that `takePendingPings` has examined. */
   #scannedBytes = 0
+  /** The input after the position that `#skipCompletePackets` has reached. */
+  #unskippedBytes = 0
   #isSplitting = false
   #isStopped = false
 
@@ -44,11 +46,18 @@ export class PacketIntake {
     return this.#pending.bytes
   }
 
-  /** Whether a packet that waits is DISCONNECT. The packets are validated only when they are handled. O(packets). */
+  /** Whether a packet that waits is DISCONNECT. The packets are validated only when they are handled. */
   hasPendingDisconnect(): boolean {
-    const { buffer, start, end } = this.#pending
-    for (let at = start; at < end; at = packetEnd(buffer, at, end)) if (buffer[at] === DISCONNECT) return true
-    return false
+    const { buffer, end } = this.#pending
+    const at = this.#skipCompletePackets()
+    return at < end && buffer[at] === DISCONNECT
+  }
+
+  /** Whether the last packet is incomplete. Input after a DISCONNECT does not count. */
+  endsWithinPacket(): boolean {
+    const { buffer, end } = this.#pending
+    const at = this.#skipCompletePackets()
+    return at < end && packetEnd(buffer, at, end) > end
   }
 
   /** Counts the waiting PINGREQ packets that no earlier call has counted. The handler never gets those. */
@@ -68,11 +77,13 @@ export class PacketIntake {
   receive(chunk: Buffer, length: number): void {
     if (this.#isStopped) return
     if (this.#pending.bytes > 0) {
+      this.#unskippedBytes += length
       this.#pending.append(chunk, 0, length)
       this.#splitPending()
       return
     }
     const handled = this.#split(chunk, 0, length)
+    this.#unskippedBytes = length - handled
     if (handled < length && !this.#isStopped) this.#pending.append(chunk, handled, length)
   }
 
@@ -90,6 +101,19 @@ export class PacketIntake {
   stop(): void {
     this.#isStopped = true
     this.#pending.clear()
+  }
+
+  /** The offset of the first waiting packet that is incomplete or a DISCONNECT. Each packet is skipped only once. */
+  #skipCompletePackets(): number {
+    const { buffer, start, end } = this.#pending
+    let at = Math.max(start, end - this.#unskippedBytes)
+    while (at < end && buffer[at] !== DISCONNECT) {
+      const next = packetEnd(buffer, at, end)
+      if (next > end) break
+      at = next
+    }
+    this.#unskippedBytes = end - at
+    return at
   }
 
   #splitPending(): void {

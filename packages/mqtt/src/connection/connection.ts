@@ -8,7 +8,7 @@
  * MQTTCONN-4 The will is published unless the client has sent DISCONNECT with the reason code 0.
  * MQTTCONN-5 While the broker does not read, the keep-alive does not close the connection.
  * MQTTCONN-6 A takeover waits for the packets that precede a DISCONNECT. Without a DISCONNECT it waits only for the
- * read-ahead.
+ * read-ahead, which does not follow a client that keeps publishing.
  * MQTTCONN-7 If that wait is long, the client gets CONNACK and PINGRESP before its session opens, so that it does not
  * time out. Its will applies from CONNACK on. Its other packets take effect only after those of its earlier connections.
  */
@@ -38,7 +38,7 @@ import { type ClientHost, ConnectedClient } from './connected-client.ts'
 import { DelayedOpening } from './delayed-opening.ts'
 import { chooseClientId, chooseLogin } from './login.ts'
 import type { MqttConfig } from './mqtt-config.ts'
-import { ReadAhead, SOCKET_BUFFER_BYTES } from './read-ahead.ts'
+import { ReadAhead } from './read-ahead.ts'
 import { toMqttError } from './session-errors.ts'
 import { SharedState } from './shared-state.ts'
 import {
@@ -95,8 +95,6 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   #earlierBytes = 0
   /** The time of the last input, or of an early CONNACK, to which the client may respond. */
   #activeAtMs = 0
-  /** This node has delayed the input at or since the takeover, so a burst may be a backlog instead of live traffic. */
-  #wasInputDelayed = false
 
   constructor(shared: SharedState, broker: Broker, transport: Transport) {
     const { config } = shared
@@ -121,10 +119,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     this.#delay?.received()
     this.#driver.pauseIfOutputIsFull()
     this.#connection.inputHandled(length)
-    if (readAhead === undefined) return
-
-    this.#wasInputDelayed ||= this.#intake.isPaused && this.#intake.pendingBytes >= BURST_BYTES_MIN
-    readAhead.received(length, this.#wasInputDelayed && this.#isInBurst)
+    readAhead?.received(length)
   }
 
   transportClosed(error?: Error): void {
@@ -139,11 +134,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** MQTTCONN-6 */
   finishBeforeTakeover(abandon: () => void): boolean {
     const { reading, account, isBlocked } = this.#connection
-    this.#wasInputDelayed =
-      isBlocked || reading.isPaused || this.awaitsPredecessor || this.#transport.hasHeldInput === true
+    const wasDelayed = isBlocked || reading.isPaused || this.awaitsPredecessor || this.#transport.hasHeldInput === true
     // A half-open connection can have stopped in the middle of a packet.
     const isCutOff = this.#isMidPacket && this.#recentBytes + this.#earlierBytes === 0
-    const mayHaveInput = this.#isInBurst || this.#wasInputDelayed || (this.#intake.pendingBytes > 0 && !isCutOff)
+    const mayHaveInput = this.#isInBurst || wasDelayed || (this.#intake.pendingBytes > 0 && !isCutOff)
     // Only memory limits the connections of a client that does not wait for CONNACK.
     const isAdmitted = this.#reportedPresent !== undefined || !account.isFull('input')
     if (!mayHaveInput || !isAdmitted) return false
@@ -151,12 +145,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const readAhead = new ReadAhead({
       timers: this.#broker.services.timers,
       transport: this.#transport,
-      isFull: () => this.#intake.pendingBytes > (account.isFull('input') ? READ_AHEAD_BYTES_MIN : SOCKET_BUFFER_BYTES),
       silentMs: this.#broker.services.clock.nowMs() - this.#activeAtMs,
-      pendingBytes: this.#intake.pendingBytes,
-      isMidPacket: () => this.#isMidPacket,
-      isBlocked: () => this.#connection.isBlocked,
-      isConsuming: () => this.isConsuming,
+      isFull: () => this.#intake.pendingBytes > READ_AHEAD_BYTES_MIN && account.isFull('input'),
+      mayWaitInSocket: () => this.#mayWaitInSocket,
+      isIncomplete: () => this.#intake.endsWithinPacket() || this.#transport.hasIncompleteInput?.() === true,
       ended: () => (this.#hasDisconnect() ? this.#driver.finishInput('orderly') : abandon()),
     })
     this.#takeover = { readAhead, abandon }
@@ -337,6 +329,12 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
 
   get #isMidPacket(): boolean {
     return this.#intake.pendingBytes > 0 && !this.#intake.isPaused
+  }
+
+  get #mayWaitInSocket(): boolean {
+    // As in RabbitMQ, a publisher waits for the end of an alarm. That end may depend on the successor of a consumer.
+    if (this.#connection.isBlocked) return !this.isConsuming
+    return !this.#isMidPacket // Waiting for the rest of a packet frees no memory.
   }
 
   #hasDisconnect(): boolean {

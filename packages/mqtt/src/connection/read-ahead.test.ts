@@ -112,24 +112,19 @@ test.each(['aaaa', 'abab'])('connections that do not wait for CONNACK lose nothi
   expect(nodes.includes('b') ? messages.toSorted() : messages).toEqual(texts(4))
 })
 
-test('input beyond the read-ahead waits in its socket for the end of an alarm', async () => {
-  const { world, cluster, subscriber, first } = await start()
+test('a blocked client that sends more than the socket buffers hold is taken over at once', async () => {
+  const { world, cluster, first } = await start()
   cluster.node().broker.setAlarm('disk', true)
 
   first.send(...readings(1))
   const second = world.attempt(GATEWAY)
-  await cluster.pass(100)
-  for (let count = 0; count < 17; count += 1) first.publish('other', Buffer.alloc(1024 ** 2))
-  await cluster.pass(12_000)
-  expect(first.transport.isPaused).toBe(true)
-  expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
-
-  cluster.node().broker.setAlarm('disk', false)
   await cluster.quiet()
-  await cluster.pass(100)
-  expect(first.transport.isPaused).toBe(false)
-  first.send(readings(2)[1], DISCONNECT)
-  expect(await subscriber.messages()).toEqual(texts(2))
+  for (let count = 0; count < 39; count += 1) first.publish('other', Buffer.alloc(1024 ** 2))
+  expect(await first.all()).toEqual([])
+  first.publish('other', Buffer.alloc(1024 ** 2))
+
+  await first.expectClosed(TAKEN_OVER)
+  expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
 })
 
 test('the read-ahead waits for the input that the fence holds', async () => {
@@ -152,9 +147,12 @@ test.each([
   async (count, isTakenOver) => {
     const { world, cluster, first } = await start()
 
+    const packet = first.encode({ cmd: 'publish', topic: 'other', payload: 'reading', qos: 0 })
+
     cluster.node().broker.setAlarm('disk', true)
+    first.bytes(packet.subarray(0, 5))
     for (let round = 0; round < count && !first.isClosed; round += 1) {
-      first.publish('other', Buffer.alloc(10_000))
+      first.bytes([...packet.subarray(5), ...packet.subarray(0, 5)])
       if (round === 0) world.attempt(GATEWAY)
       await cluster.pass(100)
       if (round === 0) cluster.node().broker.setAlarm('disk', false)
@@ -180,16 +178,42 @@ test('a client that keeps sending without a DISCONNECT is taken over', async () 
   expect(await subscriber.messages()).toContain('t will')
 })
 
-test('a busy publisher without a backlog is taken over after a second', async () => {
+test.each(
+  ['nothing', 'a rate limit', 'an alarm'].flatMap((delay) => [
+    [1_000, delay, 50],
+    [20_000, delay, 260],
+  ]),
+)('a client that keeps publishing %i bytes, delayed by %s, is replaced within %i ms', async (bytes, delay, waitMs) => {
   const { world, cluster, first } = await start()
+  first.publish('other', Buffer.alloc(10_000))
+  if (delay === 'a rate limit') await limitRate(cluster)
+  if (delay === 'an alarm') cluster.node().broker.setAlarm('disk', true)
+  first.send(...readings(SLOW_BATCH))
 
-  for (let round = 0; round < 15 && !first.isClosed; round += 1) {
-    first.publish('other', Buffer.alloc(10_000))
-    if (round === 1) world.attempt(GATEWAY)
-    await cluster.pass(100)
+  const second = world.attempt(GATEWAY)
+  second.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 'in', qos: 0 }] })
+  await cluster.quiet()
+  for (let ms = 0; ms < waitMs && !first.isClosed; ms += 10) {
+    first.publish('other', Buffer.alloc(bytes))
+    await cluster.pass(10)
   }
 
-  expect(first.isClosed).toBe(true)
+  await first.expectClosed(TAKEN_OVER)
+  expect(await second.messages()).toEqual(['connack', 'suback'])
+})
+
+test('the read-ahead follows a backlog of whole packets in TLS records', async () => {
+  const { world, cluster, subscriber, first } = await start()
+  first.transport.hasIncompleteInput = () => true
+  first.publish('other', Buffer.alloc(10_000))
+
+  world.attempt(GATEWAY)
+  for (const packet of [...readings(30), DISCONNECT]) {
+    await cluster.pass(100)
+    first.send(packet)
+  }
+
+  expect(await subscriber.messages()).toEqual(texts(30))
 })
 
 const HALF_PACKET = [0x30, 100, 0]
@@ -227,18 +251,21 @@ test('the read-ahead follows a backlog behind a slow link', async () => {
   expect(await subscriber.messages()).toEqual(texts(100))
 })
 
-test('without memory for the read-ahead, input waits in its socket for a rate limit', async () => {
+test.each(['a rate limit', 'an alarm'])('without memory, input waits in its socket for %s', async (delay) => {
   const { world, cluster, subscriber } = await start()
   const connect = vi.spyOn(cluster.node().broker, 'connect')
   const first = await world.connect({ clientId: 'device' })
   vi.spyOn(connect.mock.results[0].value.account, 'isFull').mockImplementation((use) => use === 'input')
-  await limitRate(cluster)
+  if (delay === 'an alarm') cluster.node().broker.setAlarm('disk', true)
+  else await limitRate(cluster)
 
   first.send(...readings(SLOW_BATCH))
   world.attempt({ clientId: 'device' })
   await cluster.pass(100)
   first.publish('other', Buffer.alloc(300_000))
+  await cluster.pass(12_000)
   expect(first.transport.isPaused).toBe(true)
+  cluster.node().broker.setAlarm('disk', false)
   for (let ms = 0; first.transport.isPaused && ms < 2 * SLOW_BATCH_MS; ms += 100) await cluster.pass(100)
   first.send(DISCONNECT)
   await cluster.pass(3_000)

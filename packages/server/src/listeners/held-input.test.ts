@@ -1,7 +1,8 @@
-/** FENCE-2 for a client that disconnects, with the real fence, listener and sockets. */
+/** Input that has not reached the protocol yet (FENCE-2, MQTTCONN-6), with the real fence, listener and sockets. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
+import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import { Scheduler, SILENT_LOG } from '@warren/kernel'
@@ -60,7 +61,7 @@ async function sendAndClose(layer: string, port: number) {
   webSocket.send('disconnect', () => webSocket.terminate())
 }
 
-async function listenBehindFence(layer: string, { logsIn = true } = {}) {
+async function listenBehindFence(layer: string, { logsIn = true, spec = LAYERS[layer] } = {}) {
   const scheduler = new Scheduler(NODE_TIMERS)
   const log = SILENT_LOG
   const fence = new Fence({
@@ -84,7 +85,7 @@ async function listenBehindFence(layer: string, { logsIn = true } = {}) {
   })
   const connections = { max: 1, open: 0 }
   const listener = await TcpListener.listen(
-    { protocol: { accept }, address: { host: '127.0.0.1', port: 0 }, resets: true, connections, ...LAYERS[layer] },
+    { protocol: { accept }, address: { host: '127.0.0.1', port: 0 }, resets: true, connections, ...spec },
     {
       broker: { turn: { scheduler }, memory: { shares: { input: { bytes: 0, limitBytes: 1 } } } },
       fence,
@@ -220,4 +221,60 @@ describe.each(['TLS', 'WebSocket'])('over %s', (layer) => {
     const { events } = await closeWithHeldInput(layer, { logsIn: false })
     expect(events).toEqual(['closed'])
   })
+})
+
+/** A TCP connection that keeps back the end of its output. */
+function slowLink(port: number) {
+  const socket = connect({ host: '127.0.0.1', port, noDelay: true })
+  onTestFinished(() => void socket.destroy())
+  let unsent = Buffer.alloc(0)
+  let unsentBytes = 0
+  function keepBack(bytes: number) {
+    unsentBytes = bytes
+    socket.write(unsent.subarray(0, unsent.length - bytes))
+    unsent = unsent.subarray(unsent.length - bytes)
+  }
+  const stream = new Duplex({
+    read() {},
+    writev(writes, done) {
+      unsent = Buffer.concat([unsent, ...writes.map(({ chunk }) => chunk)])
+      keepBack(unsentBytes)
+      done()
+    },
+  })
+  socket.on('data', (chunk) => stream.push(chunk))
+  return { stream, keepBack }
+}
+
+test.each([
+  ['TLS 1.3', {}, false],
+  ['TLS 1.2 with AES-GCM', { maxVersion: 'TLSv1.2', ciphers: 'AESGCM' }, false],
+  ['TLS 1.2 with ChaCha20', { maxVersion: 'TLSv1.2', ciphers: 'CHACHA20' }, false],
+  ['WebSocket', undefined, true],
+  ['WebSocket with TLS', {}, true],
+])('a transport with %s reports incomplete input until its last byte arrives', async (layer, tls, isWebSocket) => {
+  const spec = { ...(tls && LAYERS.TLS), ...(isWebSocket && LAYERS.WebSocket) }
+  const { events, fence, accept, port } = await listenBehindFence(layer, { spec })
+  fence.isInputHeld = false
+  const { stream, keepBack } = slowLink(port)
+  const ca = readFileSync(authority.file('ca'))
+  const socket = tls ? connectTls({ socket: stream, host: '127.0.0.1', ca, ...tls }) : stream
+  const webSocket = isWebSocket && new WebSocket(`ws://127.0.0.1:${port}/`, { createConnection: () => socket })
+  await (webSocket ? once(webSocket, 'open') : once(socket, 'secureConnect'))
+  const send = (text: string) =>
+    new Promise((sent) => (webSocket ? webSocket.send(text, sent) : socket.write(text, sent)))
+
+  await send('connect')
+  await until(() => events.includes('connect'))
+  const [transport] = accept.mock.lastCall
+  expect(transport.hasIncompleteInput()).toBe(false)
+
+  keepBack(1)
+  await send(`${'x'.repeat(40_000)}first`)
+  await send('second')
+  await until(() => events.join('').endsWith('first') && transport.hasIncompleteInput())
+
+  keepBack(0)
+  await until(() => events.includes('second'))
+  expect(transport.hasIncompleteInput()).toBe(false)
 })

@@ -4,6 +4,7 @@ import type { Credentials } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
 import type { Transport } from '@warren/session'
 import type { Fence } from '../lifecycle/fence.ts'
+import type { TlsRecords } from './tls-records.ts'
 
 /** A socket passes all that it has buffered on in one step, so it gets only this much of a large message at a time. */
 const GATHERED_BYTES_MAX = 4_194_304
@@ -16,6 +17,7 @@ interface ClientSocket {
   /** A WebSocket holds the parts of a frame until the last one, which therefore must not wait for them to be sent. */
   readonly isMidFrame?: boolean
   readonly pendingInputBytes?: number
+  readonly hasIncompleteInput?: boolean
   write(buffer: Buffer, done: () => void): unknown
   cork?(): void
   uncork?(): void
@@ -42,6 +44,7 @@ export class SocketTransport implements Transport {
   descriptor = -1
   /** If set, it closes the socket in `destroy`. */
   reset: (() => void) | undefined = undefined
+  tlsRecords: TlsRecords | undefined = undefined
   readonly #socket: ClientSocket
   readonly #fence: Fence
   readonly #heldCloses: TransportDependencies['heldCloses']
@@ -75,6 +78,10 @@ export class SocketTransport implements Transport {
 
   get pendingInputBytes(): number {
     return this.#socket.pendingInputBytes ?? 0
+  }
+
+  hasIncompleteInput(): boolean {
+    return this.tlsRecords?.isIncomplete() === true || this.#socket.hasIncompleteInput === true
   }
 
   write(buffer: Buffer, done: () => void): void {

@@ -1,6 +1,6 @@
 /** Accepts TCP connections and passes them to a protocol. */
 import { createServer, type Server, type Socket } from 'node:net'
-import type { TLSSocket } from 'node:tls'
+import { TLSSocket } from 'node:tls'
 import type { TlsFacts, TransportFacts } from '@warren/broker'
 import type { Address, SocketOptions } from '@warren/config'
 import type { Log } from '@warren/kernel'
@@ -18,6 +18,7 @@ import { decryptInto, readingInto } from './shared-read-buffer.ts'
 import { encryptInSlices } from './sliced-encryption.ts'
 import { SocketTransport, type TransportDependencies } from './socket-transport.ts'
 import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
+import { TlsRecords } from './tls-records.ts'
 import { readBeforeFailure } from './unread-input.ts'
 import type { WebSocketAcceptor, WebSocketOptions } from './web-socket/web-socket-acceptor.ts'
 
@@ -264,7 +265,13 @@ export class TcpListener {
     }
     const client: Client = { connection: undefined, transport: undefined }
     this.#connect(socket, acceptedSocket(socket), client, acceptedClient, tls)
-    if (!decryptInto(socket, this.#readBuffer, this.#onRead(client))) this.#listenTo(socket, client)
+    const records = new TlsRecords(socket)
+    if (client.transport !== undefined) client.transport.tlsRecords = records
+    const onRead = (bytes: number): void => {
+      records.decrypted(bytes)
+      this.#received(client, this.#readBuffer, bytes)
+    }
+    if (!decryptInto(socket, this.#readBuffer, onRead)) this.#listenTo(socket, client)
     socket.resume()
   }
 
@@ -302,6 +309,11 @@ export class TcpListener {
         })
         transport.httpCredentials = credentials
         transport.isRelayed = isRelayed
+        if (socket instanceof TLSSocket) {
+          const records = new TlsRecords(socket)
+          transport.tlsRecords = records
+          socket.on('data', ({ length }: Buffer) => records.decrypted(length))
+        }
         stream.listen(
           (chunk) => this.#received(client, chunk, chunk.length),
           (error) => transport.socketClosed(error, () => client.connection?.transportClosed(error)),

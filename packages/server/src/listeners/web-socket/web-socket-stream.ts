@@ -49,6 +49,15 @@ export class WebSocketStream {
     return this.#socket.destroyed
   }
 
+  /** Only an internal field of `ws` shows a frame that began in the same read as the end of a message. */
+  get hasIncompleteInput(): boolean {
+    const receiver: { readonly _bufferedBytes?: number; readonly _state?: number } | null = Reflect.get(
+      this.#webSocket,
+      '_receiver',
+    )
+    return this.pendingInputBytes > 0 || (receiver?._bufferedBytes ?? 0) > 0 || (receiver?._state ?? 0) > 0
+  }
+
   /** Input that completes no message, such as a ping, is passed on as an empty chunk: any traffic is a heartbeat. */
   listen(received: (chunk: Buffer) => void, closed: (error: Error | undefined) => void): void {
     let hasMessage = false
