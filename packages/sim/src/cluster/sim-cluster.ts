@@ -110,12 +110,18 @@ export class SimCluster {
     return node
   }
 
-  /** Starts additional nodes until the node's group has `size`. Those of `a` are `a2`, `a3` and so on. */
+  /** Starts additional nodes until the node's group has `size`. Those of `a` are `aa`, `aaa` and so on. */
   growGroup(firstNode: SimNode, size: number): void {
     const { group, process, site } = firstNode
     const seed = (): Peer | undefined => (firstNode.isRunning ? firstNode.peer : undefined)
     while (group.length < size)
-      this.add(`${process.name}${group.length + 1}`, { hooks: this.#hooks, role: 'ram', seed, site, firstNode }).start()
+      this.add(process.name.repeat(group.length + 1), {
+        hooks: this.#hooks,
+        role: 'ram',
+        seed,
+        site,
+        firstNode,
+      }).start()
   }
 
   /** Adds a machine with an empty disk, and does not start it. */

@@ -1,4 +1,4 @@
-/** Machines with two nodes each: a and a2, b and b2, and so on. */
+/** Machines with two nodes each: a and aa, b and bb, and so on. */
 import { expect, test } from 'vitest'
 import { AmqpClient } from '../clients/amqp-client.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
@@ -78,14 +78,14 @@ test.each([
   const policy = { vhost: '/', name: 'ha', pattern: '^ha', applyTo: 'queues', priority: 0, definition }
   await machines.cluster.commit([{ kind: 'setPolicy', ...policy }])
   for (const name of ['ha1', 'ha2']) await machines.declare(name, other)
-  await machines.declare('transient', `${own}2`, { durable: false })
-  const publish = await machines.publisher(`${own}2`)
+  await machines.declare('transient', own.repeat(2), { durable: false })
+  const publish = await machines.publisher(own.repeat(2))
   const names = ['transient', 'ha1', 'ha2']
   for (const name of names) await publish(name)
 
   const { group } = machines.node(other)
   for (const node of group) fault === 'crashes' ? node.crash() : node.process.stop()
-  await machines.until('the group continues alone', () => machines.node(`${own}2`).metadata?.lineage > 0)
+  await machines.until('the group continues alone', () => machines.node(own.repeat(2)).metadata?.lineage > 0)
   for (const name of names) await publish(name)
   for (const node of group) fault === 'crashes' ? node.start() : node.process.resume()
   await machines.cluster.settle('the other machine has returned')
@@ -105,14 +105,14 @@ test('a machine has one vote, and is forgotten as a whole once it has stopped', 
     return outcomes[0]
   }
   for (const [id, outcome] of [
-    ['c', { error: { kind: 'running', node: 'rabbit@c2' } }],
-    ['c2', { ok: true }],
+    ['c', { error: { kind: 'running', node: 'rabbit@cc' } }],
+    ['cc', { ok: true }],
   ]) {
     machines.node(id).stopApp(async () => {})
     await machines.until(`${id} is down`, () => !service.metadata.member(id).running)
     expect(await forget()).toMatchObject(outcome)
   }
-  await machines.until('both nodes are gone', () => machines.memberIds.join() === 'a,a2,b,b2')
+  await machines.until('both nodes are gone', () => machines.memberIds.join() === 'a,aa,b,bb')
 })
 
 test('an offline removal of the first node removes its group', async () => {
@@ -120,13 +120,13 @@ test('an offline removal of the first node removes its group', async () => {
   for (const id of 'ab') machines.node(id).crash()
   machines.forced.set('a', { forget: ['b'] })
   machines.node('a').start()
-  await machines.until('both nodes are gone', () => machines.memberIds.join() === 'a,a2')
-  await machines.until('the additional node serves', () => machines.node('a2').isServing)
+  await machines.until('both nodes are gone', () => machines.memberIds.join() === 'a,aa')
+  await machines.until('the additional node serves', () => machines.node('aa').isServing)
 })
 
 test('WIPED-5: a wiped machine replaces its group, and its old volume returns with the messages', async () => {
   const machines = await new Machines().form(3)
-  await machines.declare('q', 'c2')
+  await machines.declare('q', 'cc')
   await (await machines.publisher('a'))('q')
   const { group } = machines.node('c')
   const restartWith = async (disks) => {
@@ -141,14 +141,14 @@ test('WIPED-5: a wiped machine replaces its group, and its old volume returns wi
   expect(machines.readyIn('q')).toBe(0)
   await restartWith(volume)
   await machines.until('the message is republished', () => machines.readyIn('q') === 1)
-  expect(machines.memberIds).toEqual(['a', 'a2', 'b', 'b2', 'c', 'c2'])
+  expect(machines.memberIds).toEqual(['a', 'aa', 'b', 'bb', 'c', 'cc'])
 })
 
 test('x-local-random routes to the queues of the whole group, and of no other', async () => {
   const machines = await new Machines().form(2)
   const { cluster } = machines
   await cluster.commit([{ kind: 'declareExchange', ...FLAGS, name: 'x', type: 'x-local-random', internal: false }])
-  for (const name of ['a2', 'b']) {
+  for (const name of ['aa', 'b']) {
     await machines.declare(name, name)
     await cluster.commit([
       { kind: 'bind', ...FLAGS, source: 'x', destination: { kind: 'queue', name }, routingKey: '' },
@@ -156,14 +156,14 @@ test('x-local-random routes to the queues of the whole group, and of no other', 
   }
   const publish = await machines.publisher('a')
   for (let i = 0; i < 8; i += 1) await publish('', 'x')
-  expect(machines.readyIn('a2')).toBe(8)
+  expect(machines.readyIn('aa')).toBe(8)
 })
 
 test.each([
   [3, 'a', 'crashes', 'c'],
-  [1, 'a', 'restarts', 'a2'],
-  [1, 'a2', 'restarts', 'a'],
-  [1, 'a2', 'stalls', 'a'],
+  [1, 'a', 'restarts', 'aa'],
+  [1, 'aa', 'restarts', 'a'],
+  [1, 'aa', 'stalls', 'a'],
 ])('WILL-3: with %i machines, a will is published when node %s %s', async (size, id, fault, subscriberNode) => {
   const machines = await new Machines().form(size)
   const { cluster, world, mqtt } = machines
