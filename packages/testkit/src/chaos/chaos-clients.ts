@@ -215,6 +215,7 @@ interface UnackedMessage {
   readonly message: LedgerMessage
   readonly raw: Message
   readonly consumer: ConsumerLife
+  readonly deliveredMs: number
 }
 /** The unacked messages of a channel by delivery tag. The channel may have had several consumers. */
 type UnackedMessages = Map<number, UnackedMessage>
@@ -313,7 +314,7 @@ class Settling {
   readonly #random: SeededRandom
   readonly #unacked: UnackedMessages
   /** Settled since the last barrier. */
-  #settled: LedgerMessage[] = []
+  #settled: UnackedMessage[] = []
   readonly #publishing: number
 
   constructor(options: SettlingOptions) {
@@ -332,7 +333,7 @@ class Settling {
     }
     const message = this.#ledger.delivered(raw.content, raw.fields.redelivered, this.#life)
     if (message === undefined || this.#session.isBroken) return
-    this.#unacked.set(raw.fields.deliveryTag, { message, raw, consumer: this.#life })
+    this.#unacked.set(raw.fields.deliveryTag, { message, raw, consumer: this.#life, deliveredMs: performance.now() })
     const dice = this.#random.below(100)
     if (dice < 60) this.#settle(raw.fields.deliveryTag)
     else if (dice < 70) this.#settleUpTo(raw.fields.deliveryTag)
@@ -345,8 +346,8 @@ class Settling {
 
   /**
    * Makes sure that all earlier settlements are on the disk of the queue's node. A round trip sends the settlements
-   * first, and a confirmed publish to the same queue follows. If the connection to the leader broke meanwhile, the
-   * consumer was cancelled and the barrier proves nothing.
+   * first, and a confirmed publish to the same queue follows. That proves nothing if the connection to the leader
+   * has broken since the delivery, which a consumer does not notice because it resumes.
    */
   async barrier(state: ClientState, prefetch: number): Promise<void> {
     if (!this.isActive || this.#session.isBroken) return
@@ -364,7 +365,8 @@ class Settling {
       if (!wasSent) resolve(false)
     })
     const isDurable = await state.wait('a confirm', Promise.race([confirmed, broken.then(() => false)]))
-    if (isDurable) this.#ledger.settledForGood(settled)
+    const covered = settled.filter(({ deliveredMs }) => this.#ledger.isUndisturbedSince(deliveredMs))
+    if (isDurable) this.#ledger.settledForGood(covered.map(({ message }) => message))
   }
 
   #settle(tag: number): void {
@@ -391,8 +393,8 @@ class Settling {
   }
 
   /** A message of an earlier consumer may have been requeued, so the barrier does not cover it. */
-  #settledNow({ message, consumer }: UnackedMessage): void {
-    message.isSettled = true
-    if (consumer === this.#life) this.#settled.push(message)
+  #settledNow(unacked: UnackedMessage): void {
+    unacked.message.isSettled = true
+    if (unacked.consumer === this.#life) this.#settled.push(unacked)
   }
 }

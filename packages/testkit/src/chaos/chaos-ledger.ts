@@ -4,6 +4,8 @@ import { Ledger, type LedgerState } from '../ledger/index.ts'
 
 /** A delivery this long after the settlement cannot have been in flight to a live client. */
 const IN_FLIGHT_MS = 10_000
+/** A delivery this soon after a fault may have waited in a socket, and belong to a broken connection between nodes. */
+const AFTER_FAULT_MS = 500
 const VIOLATIONS_MAX = 20
 
 /** One basic.publish. */
@@ -57,6 +59,8 @@ export class ChaosLedger {
   readonly #bodies = new NumberedBodies()
   readonly #forgetsSettlements: boolean
   readonly #counts = { confirmed: 0, refused: 0, delivered: 0, redelivered: 0, unmarked: 0, settledForGood: 0 }
+  #faults = 0
+  #undisturbedSinceMs = 0
 
   /** `forgetsSettlements`: a new leader may redeliver messages that were settled on the previous leader. */
   constructor({ forgetsSettlements = false }: { readonly forgetsSettlements?: boolean } = {}) {
@@ -69,6 +73,20 @@ export class ChaosLedger {
 
   violation(text: string): void {
     if (this.violations.length < VIOLATIONS_MAX) this.violations.push(`${new Date().toISOString()} ${text}`)
+  }
+
+  faultBegan(): void {
+    this.#faults += 1
+  }
+
+  faultEnded(): void {
+    this.#faults -= 1
+    this.#undisturbedSinceMs = performance.now() + AFTER_FAULT_MS
+  }
+
+  /** Whether the nodes have stayed connected since that time, as far as the faults decide it. */
+  isUndisturbedSince(timeMs: number): boolean {
+    return this.#faults === 0 && timeMs >= this.#undisturbedSinceMs
   }
 
   /** Returns the id of a new publishing channel. */

@@ -184,6 +184,7 @@ class Chaos {
       victim.start()
       return
     }
+    this.#ledger.faultBegan()
     if (fault !== 'terminate') this.#upSinceMs.delete(victim)
     switch (fault) {
       case 'freeze':
@@ -209,7 +210,7 @@ class Chaos {
         await pause(downtimeMs)
         victim.start()
     }
-    void this.#ready(victim)
+    void this.#ready(victim).then(() => this.#ledger.faultEnded())
   }
 
   /** A process that has just started has no signal handlers yet, so its exit code cannot be checked. */

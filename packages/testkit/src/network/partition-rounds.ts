@@ -99,12 +99,14 @@ export async function partitionRounds(options: RoundsOptions): Promise<RoundsRes
 class Rounds {
   readonly #cluster: NetworkCluster
   readonly #probes: readonly ServiceProbe[]
+  readonly #ledger: PartitionLoad['ledger']
   readonly #options: RoundsOptions
   readonly #random: SeededRandom
 
   constructor(cluster: NetworkCluster, load: PartitionLoad, options: RoundsOptions) {
     this.#cluster = cluster
     this.#probes = load.probes
+    this.#ledger = load.ledger
     this.#options = options
     this.#random = new SeededRandom(options.seed)
   }
@@ -129,6 +131,7 @@ class Rounds {
     const violations: string[] = []
     await pause(this.#random.below(BETWEEN_FAULTS_MS))
     const cutMs = performance.now()
+    this.#ledger.faultBegan()
     await this.#cluster.cut(cut)
     if (isBlip) await pause(this.#random.below(BLIP_MS_MAX))
     else violations.push(...(await this.#hold(cut, cutMs)))
@@ -137,6 +140,7 @@ class Rounds {
     const gaps = this.#gaps(reactions, cutMs, healMs)
     await this.#cluster.heal(cut)
     const wholeMs = await awaitConvergence(this.#probes, CONVERGED_MS)
+    this.#ledger.faultEnded()
     if (wholeMs === undefined)
       violations.push(`not recovered after ${CONVERGED_MS} ms: ${await whyNotConverged(this.#probes, healMs)}`)
     else violations.push(...(await this.#checkMetadata(cutMs)))
