@@ -263,3 +263,29 @@ test('two wiped nodes that have formed a cluster rejoin their former one (SEPARA
       ),
     )
 })
+
+test('two wiped nodes stop serving for a survivor without a majority, which keeps its messages (SEPARATE-8)', async () => {
+  const [first, second, third] = await listedNodes(3, 'cluster_formation.discovery_retry_limit = 1')
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready()))
+  await declareQueue(third)
+  await withChannel(third, (channel) => channel.bindQueue('local', 'amq.fanout', ''))
+  await publish(third)
+  await Promise.all(nodes.map((each) => each.kill()))
+  for (const each of [first, second]) await restartWiped(each)
+  await second.ready()
+
+  third.start()
+  for (const each of [first, second]) {
+    await until('it gives way', () => /stops serving.*a cluster member to start/s.test(logOf(each)))
+    await expect(declareQueue(each)).rejects.toThrow()
+  }
+
+  await third.mustCtl('force_boot')
+  await third.ready()
+  for (const each of [first, second]) {
+    await third.mustCtl('forget_cluster_node', each.name)
+    await each.ready()
+    expect(await count(each)).toBe(1)
+  }
+})

@@ -1,7 +1,17 @@
 /** Faults in membership, failure detection and the recovery from a partition. */
-import type { PlantedFault } from '../planted-fault.ts'
+import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
 export const CLUSTER_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn(
+    'replacement',
+    'packages/cluster/src/replicas/member-replacement.ts',
+    'packages/cluster/src/replicas/member-replacement.test.ts',
+    {
+      'ignores-an-unavailable-queue': ['if (!this.#isAvailable(queue))', 'if (false)', 'WIPED-2'],
+      'ignores-an-unsynchronised-mirror': ['!syncSet.includes(mirror)', 'false', 'WIPED-2'],
+      'empties-a-stream': ["queue.settings.type !== 'stream'", 'true', 'WIPED-2'],
+    },
+  ),
   {
     name: 'cluster/voter-leaves-without-a-remaining-majority',
     file: 'packages/cluster/src/membership/membership-rules.ts',

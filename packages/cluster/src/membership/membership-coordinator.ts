@@ -200,8 +200,8 @@ export class MembershipCoordinator {
     if (!hasQuorumWithout(node.configuration, id, stays)) return 'again'
     const obstacle = this.#replacement.obstacle(member, question)
     if (obstacle?.kind === 'scanning') return 'again'
-    if (obstacle?.kind === 'refuse') return refuse(replacementAdvice(name, obstacle.reason))
-    if (obstacle?.kind === 'wait') return unavailable(answer, replacementAdvice(name, obstacle.reason))
+    if (obstacle?.kind === 'refuse') return refuse(replacementAdvice(name, obstacle))
+    if (obstacle?.kind === 'wait') return unavailable(answer, replacementAdvice(name, obstacle))
 
     const record = replacementRecord(name)
     if (metadata.parameter(record) === undefined) {

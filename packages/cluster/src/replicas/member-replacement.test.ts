@@ -8,14 +8,14 @@ import { MemberReplacement, replacementRecord } from './member-replacement.ts'
 function three(options) {
   const cluster = new TestCluster(options)
   const [a, b, c] = cluster.running('a', 'b', 'c')
-  const declare = (type, size = 3) => {
+  const declare = (type, size = 3, leader = c.id) => {
     const table = [
       { name: 'x-queue-type', value: { type: 'longstr', value: type } },
       ...(type === 'stream' ? [{ name: 'x-initial-cluster-size', value: { type: 'long', value: size } }] : []),
       ...(type === 'quorum' ? [{ name: 'x-quorum-initial-group-size', value: { type: 'long', value: size } }] : []),
     ]
     const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
-    a.commit({ kind: 'declareQueue', vhost: '/', name: 'q', ...flags, arguments: table, leader: c.id, mirrors: [] })
+    a.commit({ kind: 'declareQueue', vhost: '/', name: 'q', ...flags, arguments: table, leader, mirrors: [] })
   }
   /** A machine with the name of `c` and an empty disk. */
   const wiped = Object.assign(cluster.add('c'), { id: 'blank' })
@@ -68,6 +68,25 @@ test.each([
   expect(error.text ?? error.refusal.advice).toContain(text)
   c.start()
   cluster.until(() => queue().state === 'running', 'the queue runs')
+})
+
+test('WIPED-6: an old disk waits while its successor has the only replica of a queue', () => {
+  const { cluster, a, c, wiped, declare, queue } = three()
+  c.crash()
+  wiped.join(a)
+  wiped.start()
+  cluster.run(1000)
+  declare('classic', 1, wiped.id)
+  wiped.stop()
+
+  let outcome: unknown
+  const lanes = cluster.network.open(c.self, c.port)
+  joinCluster({ lanes, self: c.self, formerId: c.id, seed: a.peer }, (result) => {
+    outcome = result
+  })
+  cluster.until(() => outcome !== undefined, 'the join has ended')
+  expect(outcome.error?.text).toMatch(/only replica of queue 'q'.*move_queue.*forget_cluster_node/)
+  expect(queue().leader).toBe(wiped.id)
 })
 
 test('a running member is not replaced', () => {

@@ -10,6 +10,8 @@
  * WIPED-3 A member that may be in another lineage or site is never replaced. No member is replaced during a known
  * partition, because the other side would refuse the new node.
  * WIPED-4 The replacement is recorded before the removal, so that any later leader restores the member's replicas.
+ * WIPED-6 A returning disk waits while its successor has the only replica of a durable queue. The successor's directory is
+ * usually temporary, so the operator must first move those queues, or give them up with `forget_cluster_node`.
  */
 import type { NodeId, NodeName, QueueUid } from '@warren/kernel'
 import {
@@ -21,6 +23,7 @@ import {
   type QueueRecord,
   REPLACED_MEMBER,
   WARREN_0_5,
+  wasReplaced,
 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { JoinQuestion } from '../protocol/membership-messages.ts'
@@ -30,15 +33,18 @@ const QUEUES_PER_ATTEMPT = 10_000
 /** A scan that no attempt has continued for this long is outdated. A joining node retries sooner. */
 const SCAN_IDLE_MS = 2_000
 
+const MOVE_FIRST = 'run move_queue for each of its unreplicated queues, and then return to the present directory'
+
 /** `wait`: the obstacle may end without an operator. `scanning`: the next attempt continues the check. */
 export type ReplacementObstacle =
-  | { readonly kind: 'wait' | 'refuse'; readonly reason: string }
+  | { readonly kind: 'wait' | 'refuse'; readonly reason: string; readonly remedy?: string }
   | { readonly kind: 'scanning' }
 
 interface Scan {
   readonly steps: Iterator<undefined, ReplacementObstacle | undefined>
   /** The running members. If they change, a queue that has been checked may have lost a replica. */
   readonly running: string
+  readonly isReturn: boolean
   readonly continuedAtMs: number
 }
 
@@ -73,7 +79,7 @@ export class MemberReplacement {
   }
 
   /** `member` must be down. Checks one slice of the queues, or only the queue that still is the obstacle. */
-  obstacle(member: MemberRecord, { site = DEFAULT_SITE }: JoinQuestion): ReplacementObstacle | undefined {
+  obstacle(member: MemberRecord, { id, site = DEFAULT_SITE }: JoinQuestion): ReplacementObstacle | undefined {
     const { featureFlags, sites, apart } = this.#host.metadata
     if (!featureFlags.has(WARREN_0_5.name))
       return { kind: 'refuse', reason: `the feature flag ${WARREN_0_5.name} is disabled` }
@@ -86,7 +92,7 @@ export class MemberReplacement {
         reason: 'it may have messages from a partition, or from before a promotion or a forced start',
       }
     if (apart.length > 0 || this.#host.isPartitioned()) return { kind: 'wait', reason: 'a partition has not healed' }
-    return this.#queueObstacle(member.id)
+    return this.#queueObstacle(member.id, wasReplaced(this.#host.metadata, id))
   }
 
   /** WIPED-3 */
@@ -100,30 +106,31 @@ export class MemberReplacement {
   }
 
   /** WIPED-2 */
-  #queueObstacle(node: NodeId): ReplacementObstacle | undefined {
+  #queueObstacle(node: NodeId, isReturn: boolean): ReplacementObstacle | undefined {
     const { metadata, clock, runs } = this.#host
     const uid = this.#blockingQueues.get(node)
     const blocking = uid === undefined ? undefined : metadata.queueByUid(uid)
-    const known = blocking && this.#obstacleOf(blocking, node)
+    const known = blocking && this.#obstacleOf(blocking, node, isReturn)
     if (known !== undefined) return known
 
     const members = [...metadata.members()].filter(({ id }) => runs(id))
     const running = members.map(({ id, incarnation, returns }) => `${id} ${incarnation} ${returns}`).join()
     const scan = this.#scans.get(node)
-    const steps = scan?.running === running ? scan.steps : this.#scanQueues(node)
+    const steps =
+      scan?.running === running && scan.isReturn === isReturn ? scan.steps : this.#scanQueues(node, isReturn)
     const step = steps.next()
     if (step.done === true) {
       this.#scans.delete(node)
       return step.value
     }
-    this.#scans.set(node, { steps, running, continuedAtMs: clock.nowMs() })
+    this.#scans.set(node, { steps, running, isReturn, continuedAtMs: clock.nowMs() })
     return { kind: 'scanning' }
   }
 
-  *#scanQueues(node: NodeId): Scan['steps'] {
+  *#scanQueues(node: NodeId, isReturn: boolean): Scan['steps'] {
     let visited = 0
     for (const queue of this.#host.metadata.queues()) {
-      const obstacle = this.#obstacleOf(queue, node)
+      const obstacle = this.#obstacleOf(queue, node, isReturn)
       if (obstacle !== undefined) {
         this.#blockingQueues.set(node, queue.uid)
         return obstacle
@@ -134,10 +141,11 @@ export class MemberReplacement {
     return undefined
   }
 
-  #obstacleOf(queue: QueueRecord, node: NodeId): ReplacementObstacle | undefined {
+  #obstacleOf(queue: QueueRecord, node: NodeId, isReturn: boolean): ReplacementObstacle | undefined {
     const { durable, leader, mirrors, parted, syncSet, standby } = queue
     if (!durable || !(leader === node || mirrors.includes(node) || parted.includes(node))) return undefined
     if (leader === node && mirrors.length === 0) {
+      if (isReturn) return { kind: 'wait', reason: `it has the only replica of ${nameOf(queue)}`, remedy: MOVE_FIRST } // WIPED-6
       // An empty stream would reuse its offsets, and a restore from the standby site is an operator's decision.
       if (standby === undefined && queue.settings.type !== 'stream') return undefined // WIPED-1
       const where = standby === undefined ? '' : ' in the primary site'
@@ -161,10 +169,14 @@ function nameOf({ name, vhost }: QueueRecord): string {
 }
 
 /** The text for an operator whose node has not replaced the member of its name. */
-export function replacementAdvice(name: string, reason: string): string {
+export function replacementAdvice(
+  name: string,
+  { reason, remedy }: Extract<ReplacementObstacle, { reason: string }>,
+): string {
+  const then = remedy === undefined ? '' : `, ${remedy}`
   return (
-    `The cluster still has a member named ${name}, and ${reason}. Start this node with that member's data directory. ` +
-    `If that is lost, run 'forget_cluster_node ${name}' on a running member, which deletes the messages that only ${name} had.`
+    `The cluster still has a member named ${name}, and ${reason}. Start this node with that member's data directory${then}. ` +
+    `If that member's data is lost, run 'forget_cluster_node ${name}' on a running member, which deletes the messages that only ${name} had.`
   )
 }
 

@@ -395,6 +395,6 @@ export type StoredMembership = {
   readonly contacts: readonly { readonly id: NodeId; readonly name: NodeName }[]
   /** The wall time at which peer discovery made the node form a cluster. Absent once another node has joined it. */
   readonly formedAtMs?: number
-  /** The peers without which the cluster was formed, and which have never been its members. */
-  readonly absentPeers?: readonly NodeName[]
+  /** If peer discovery has formed the cluster: the time, and the names of its present and former members. */
+  readonly founding?: { readonly atMs: number; readonly members: readonly NodeName[] }
 }

@@ -11,6 +11,7 @@ import {
   DiskFullError,
   fail,
   type Log,
+  type NodeName,
   ok,
   type Result,
   retryWhileFull,
@@ -64,6 +65,8 @@ interface RunnerOptions<App, Control> extends Pick<CoreOptions, 'describeError'>
   readonly log: Log
   /** Runs before the start is counted: forms or joins a cluster, and returns the forced start that is due, if any. */
   prepare(state: Booting): Promise<Result<CoreOptions['forced'], StartRefusal>>
+  /** Resolves with true if a start is to be repeated, although `remote` has denied this node's membership. */
+  outlastRefusal(remote: NodeName, state: Booting): Promise<boolean>
   start(identity: Identity, options: StartOptions): Promise<Result<App, ApplicationRefusal>>
   /** Creates the object through which the started application is operated and stopped. */
   control(application: App, identity: Identity): Control
@@ -184,6 +187,10 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     if (started.ok) return this.#run(started.value, identity, state)
     if (started.error.kind === 'restored') return this.#startRestored(started.error, signal)
     if (started.error.kind === 'replaced') return this.#startReplaced(started.error, state)
+    if (started.error.kind === 'inconsistentCluster') {
+      state.service = undefined
+      if (await options.outlastRefusal(started.error.remote, state)) return this.#start()
+    }
     if (started.error.kind !== 'superseded') return this.#notStarted(started.error, signal)
     await options.identity.follow(started.error, { metadata: started.error.metadata, partedOf: () => [] })
     if (signal.aborted) return this.#notStarted({ kind: 'bootFailed', text: 'the start was stopped' }, signal)

@@ -32,8 +32,8 @@ export interface Identity {
   readonly formedAtMs?: number | undefined
   /** No configured peer responded at that time (FORMATION-7). It has no meaning without `formedAtMs`. */
   readonly awaitsPeer?: true | undefined
-  /** The peers without which the cluster was formed, and which have never been its members (SEPARATE-7). */
-  readonly absentPeers?: readonly NodeName[] | undefined
+  /** SEPARATE-7. A node that joins by peer discovery copies this from a member. */
+  readonly founding?: { readonly atMs: number; readonly members: readonly NodeName[] } | undefined
   /** The hash of the definitions after a start at which all of them came from the configuration (SEPARATE-4). */
   readonly configuredHash?: string | undefined
   /** The node that the last `join_cluster` named (SEPARATE-6). */

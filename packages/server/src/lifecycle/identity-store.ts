@@ -8,6 +8,9 @@ import { rememberDefinitions } from './history/lost-definitions.ts'
 import type { StartRecord } from './history/restored-node.ts'
 import { type Identity, writeIdentity } from './identity-file.ts'
 
+/** Bounds the file of a cluster whose nodes keep getting new names. */
+const FORMER_MEMBERS_MAX = 1_000
+
 export interface IdentityFiles {
   readonly disk: Disk
   /** Removes the folders and files that data-entries.ts lists. */
@@ -121,7 +124,7 @@ export class IdentityStore {
         promotions,
         isStandby,
         formedAtMs,
-        absentPeers: this.#now.absentPeers?.filter((absent) => members.every(({ name }) => name !== absent)),
+        founding: withMembers(this.#now.founding, members),
         lacksMetadata: false,
       }
       store()
@@ -145,6 +148,13 @@ export class IdentityStore {
     await this.#files.forgetRaft()
     await this.keep({ ...this.#now, mustForgetRaft: false })
   }
+}
+
+function withMembers(founding: Identity['founding'], members: readonly Peer[]): Identity['founding'] {
+  if (founding === undefined) return undefined
+  const names = members.map(({ name }) => name)
+  const former = founding.members.filter((name) => !names.includes(name))
+  return { ...founding, members: [...former.slice(-FORMER_MEMBERS_MAX), ...names] }
 }
 
 function sameContacts(a: readonly Peer[], b: readonly Peer[]): boolean {

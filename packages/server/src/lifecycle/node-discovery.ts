@@ -92,11 +92,11 @@ export class NodeDiscovery {
   }
 
   get storedMembership(): StoredMembership {
-    const { contacts, formedAtMs, absentPeers } = this.#dependencies.identity.now
+    const { contacts, formedAtMs, founding } = this.#dependencies.identity.now
     return {
       contacts: contacts.map(({ id, name }) => ({ id, name })),
       ...(formedAtMs !== undefined && { formedAtMs }),
-      ...(absentPeers && { absentPeers }),
+      ...(founding && { founding }),
     }
   }
 
@@ -147,11 +147,23 @@ export class NodeDiscovery {
     return formed
   }
 
+  /** SEPARATE-8. Resolves with true if the start that `remote` has refused should be repeated. */
+  async outlastRefusal(remote: NodeName, state: Booting): Promise<boolean> {
+    const peer = this.#dependencies.identity.now.contacts.find(({ name }) => name === remote)
+    if (peer === undefined || this.#dependencies.config.formation === undefined) return false
+    const onWait = (waitsFor: string): void => {
+      state.waitsFor = waitsFor
+    }
+    return this.#guard.outlastSecondCluster(withPort(peer), onWait, state.stopAsked.signal)
+  }
+
   #form(onWait: (waitsFor: string) => void, signal: AbortSignal): Promise<Result<void, StartRefusal>> {
     const host = this.#host
     return this.#dependencies.membership.form(host.config.nodeType, async (join) => {
       const outcome = await formCluster({ ...host, onWait, join, hasGivenWay: this.#rivals.length > 0 }, signal)
-      return outcome.ok ? ok({ ...outcome.value, formedAtMs: host.clock.wallMs() }) : outcome
+      if (!outcome.ok || outcome.value.kind !== 'founder') return outcome
+      const formedAtMs = host.clock.wallMs()
+      return ok({ ...outcome.value, formedAtMs, founding: { atMs: formedAtMs, members: [host.self] } })
     })
   }
 

@@ -51,7 +51,7 @@ type Formation = (
   join: (member: PeerAddress) => Promise<Result<Joined, JoinError>>,
 ) => Promise<
   Result<
-    (Joined | { readonly kind: 'founder' }) & Pick<Identity, 'formedAtMs' | 'awaitsPeer' | 'absentPeers'>,
+    (Joined | { readonly kind: 'founder' }) & Pick<Identity, 'formedAtMs' | 'awaitsPeer' | 'founding'>,
     StartRefusal
   >
 >
@@ -77,15 +77,15 @@ export class OwnMembership {
     const identity: Identity = { ...now, role: this.#permittedRole(role) }
     const formed = await formation((member) => this.#askToJoin(identity, now.id, member))
     if (!formed.ok) return formed
-    const { absentPeers } = formed.value
+    const { founding } = formed.value
     if (formed.value.kind === 'founder') {
       const { formedAtMs, awaitsPeer } = formed.value
-      await this.#identity.keep({ ...now, formedAtMs, awaitsPeer, absentPeers })
+      await this.#identity.keep({ ...now, formedAtMs, awaitsPeer, founding })
       return ok(undefined)
     }
     const { members, lineage, isStandby = false } = formed.value
     const contacts = members.filter(({ id }) => id !== now.id)
-    await this.#identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true, absentPeers })
+    await this.#identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true, founding })
     this.#ports.log.info(joinedText(isStandby), { node: this.#name, id: now.id, role: identity.role })
     return ok(undefined)
   }

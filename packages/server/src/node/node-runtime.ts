@@ -265,6 +265,7 @@ export class NodeRuntime implements NodeControl {
       log,
       describeError: errorWithAdvice,
       prepare: (state) => this.#prepare(state),
+      outlastRefusal: (remote, state) => this.#discovery.outlastRefusal(remote, state),
       start: (identity, options) => this.#start(identity, options),
       control: (application, { incarnation }) => {
         this.#discovery.refuseClientsWhileAlone(application)

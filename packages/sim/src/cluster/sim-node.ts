@@ -345,6 +345,7 @@ export class SimNode {
         const formed = await (discovery?.prepare(state) ?? this.#form(membership, state.stopAsked.signal))
         return formed.ok ? ok(await hooks.prepare?.(identity)) : formed
       },
+      outlastRefusal: async (remote, state) => discovery?.outlastRefusal(remote, state) ?? false,
       start: async (booted, options) => {
         const started = await this.#startApplication(booted, options)
         if (!started.ok && started.error.kind === 'inconsistentCluster') hooks.onRefused?.()

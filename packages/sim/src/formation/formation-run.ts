@@ -1,11 +1,11 @@
 /**
- * One seed of a deployment's life under confirmed publishes, without any operator command: the first start, a restart of
+ * One seed of a deployment's life under confirmed publishes, with no operator command but `move_queue`: the first start, a restart of
  * all nodes in each order, starts on empty disks, and an added node.
  *
  * SIM-FORM-1 After each of these, all nodes serve in one cluster, and every replicated queue has all its replicas in sync.
  * SIM-FORM-2 A node whose configuration says that it has peers never accepts clients in a second cluster.
  * SIM-FORM-3 No confirmed message is lost, if the disk with a last copy is mounted again, even after its node's replacement.
- * SIM-FORM-4 Only the first node forms a cluster, and a second cluster stops once the former one runs.
+ * SIM-FORM-4 Only the first node forms a cluster, and a second cluster stops once the former one responds.
  */
 import { longstr } from '@warren/codec'
 import { type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
@@ -67,6 +67,7 @@ export class FormationRun {
     }
     await this.#wipeOneNode()
     await this.#wipeFirstNodeWhileAllAreDown()
+    if (this.mode !== 'join-script') await this.#unmountTwoDisksWhileAllAreDown()
     await this.#unmountDisksInTurn()
     await this.#start([this.#add('d')])
 
@@ -146,6 +147,33 @@ export class FormationRun {
     await this.#settle()
   }
 
+  /** Until the third node responds, the other two cannot tell this from a first start. */
+  async #unmountTwoDisksWhileAllAreDown(): Promise<void> {
+    const cluster = this.#cluster
+    const { check } = cluster
+    const disks = new Map(this.#inOrder('ab').map((node) => [node, node.disk]))
+    const wiped = [...disks.keys()]
+    for (const node of this.#deployment.nodes) node.crash()
+    cluster.check = () => {}
+    for (const node of wiped) {
+      node.mount()
+      this.#deployment.start(node)
+    }
+    await cluster.poll('the empty nodes form a cluster', STEP_MS_MAX, () => wiped.every(hasJoined))
+
+    for (const node of this.#inOrder('c')) this.#deployment.start(node)
+    await cluster.pass(REPLACEMENT_MS)
+    if (wiped.some(acceptsClients)) this.#world.fail('SIM-FORM-4: two empty nodes still run a second cluster')
+
+    // The third node is not restarted, so it must still be waiting (SEPARATE-8).
+    for (const [node, disk] of disks) {
+      node.crash()
+      node.mount(disk)
+    }
+    cluster.check = check
+    await this.#start(wiped)
+  }
+
   /** A rolling restart without volumes, which does not wait for the replicas. One node has a queue without replicas. */
   async #unmountDisksInTurn(): Promise<void> {
     const lastCopies = new Map<SimNode, SimNode['disk']>()
@@ -164,11 +192,11 @@ export class FormationRun {
     for (const [node, disk] of lastCopies) await this.#returnDisk(node, disk)
   }
 
-  /** WIPED-5. The node may crash during its return. The disk that it gives up may have a last copy too. */
+  /** WIPED-5. The node may crash during its return. The disk that it gives up is discarded. */
   async #returnDisk(node: SimNode, disk: SimNode['disk']): Promise<void> {
+    if (this.#world.chance(0.5)) await this.#moveSingleQueue(node)
+    if (this.#cluster.newestMetadata.queue(VHOST, SINGLE)?.leader === node.id) await this.#returnTooEarly(node, disk)
     await this.#stop([node])
-    const { disk: successor, id } = node
-    const hasLastCopy = this.#cluster.newestMetadata.queue(VHOST, SINGLE)?.leader === id
     node.mount(disk)
     this.#deployment.start(node)
     await this.#cluster.pass(this.#world.between(0, 1_500))
@@ -180,7 +208,31 @@ export class FormationRun {
       () => node.application?.salvager?.facts().length === 0,
     )
     this.#counts.returned += 1
-    if (hasLastCopy) await this.#returnDisk(node, successor)
+  }
+
+  /** WIPED-6. The operator follows the advice of the waiting node. */
+  async #returnTooEarly(node: SimNode, disk: SimNode['disk']): Promise<void> {
+    await this.#stop([node])
+    const { disk: successor } = node
+    node.mount(disk)
+    this.#deployment.start(node)
+    await this.#cluster.pass(REPLACEMENT_MS)
+    if (node.isServing) this.#world.fail(`SIM-FORM-3: ${node.id} has replaced the only replica of a queue`)
+
+    node.crash()
+    node.mount(successor)
+    await this.#start([node])
+    await this.#moveSingleQueue(present(this.#inOrder().find((other) => other !== node)))
+  }
+
+  async #moveSingleQueue({ id }: SimNode): Promise<void> {
+    const queue = () => present(this.#cluster.newestMetadata.queue(VHOST, SINGLE))
+    await this.#cluster.commit([{ kind: 'moveQueue', uid: queue().uid, node: id }])
+    await this.#cluster.poll(
+      'the queue moves',
+      STEP_MS_MAX,
+      () => queue().leader === id && queue().mirrors.length === 0,
+    )
   }
 
   async #remountUnlessReplaced(node: SimNode, disk: SimNode['disk']): Promise<void> {

@@ -50,11 +50,16 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
     'does-not-restore-the-replicas': ['metadata.parameter(record) === undefined', 'false', 'WIPED-4'],
   }),
+  ...onlyIn('formation', 'packages/cluster/src/replicas/member-replacement.ts', {
+    'old-disk-replaces-a-last-copy': ['if (isReturn) return', 'if (false) return', 'WIPED-6'],
+  }),
   ...onlyIn('formation', 'packages/server/src/lifecycle/node-discovery.ts', {
     'serves-without-its-peers': ['broker.refuseConnections(AWAITS_PEER)', '', 'FORMATION-7'],
+    'survivor-gives-up': ['peer === undefined || this.#dependencies', 'true || this.#dependencies', 'SEPARATE-8'],
     'stays-a-second-cluster': ['() => runner.restart()', '() => {}', 'SEPARATE-1'],
   }),
   ...onlyIn('formation', 'packages/server/src/lifecycle/formation/formation-rules.ts', {
+    'two-nodes-stay-a-second-cluster': ['return !sharesMember &&', 'return false &&', 'SEPARATE-7'],
     'every-node-forms-a-cluster': ['if (first !== self) return', 'if (false) return', 'FORMATION-1'],
   }),
   ...onlyIn('sliced', 'packages/cluster/src/consensus/metadata-copy.ts', {

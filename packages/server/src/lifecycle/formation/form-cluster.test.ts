@@ -55,7 +55,7 @@ test('a blank list of two is founded by its first', async () => {
 })
 
 test('a founder without word of the others says so, and that it is no ram node', async () => {
-  expect(await form(A, 'ram')).toEqual(ok({ kind: 'founder', awaitsPeer: true, absentPeers: ['rabbit@b'] }))
+  expect(await form(A, 'ram')).toEqual(ok({ kind: 'founder', awaitsPeer: true }))
   expect(logged).toEqual([
     'cluster formation is waiting {"waitsFor":"unreachable peers, which may already have a cluster: rabbit@b","peers":["rabbit@b refused"]}',
     'forming a new cluster {"node":"rabbit@a","peers":["rabbit@b refused"]}',
@@ -71,7 +71,7 @@ test('the founder joins the cluster of a node beyond its list, and does not wait
   expect(await form(A, 'disc', { possibleNodes })).toEqual(ok({ kind: 'joined', members: [], lineage: 7 }))
 
   probes = [{ kind: 'blank' }]
-  expect(await form(A, 'disc', { possibleNodes })).toEqual(ok({ kind: 'founder', absentPeers: possibleNodes }))
+  expect(await form(A, 'disc', { possibleNodes })).toEqual(ok({ kind: 'founder' }))
   expect(waits).toEqual([])
 })
 

@@ -2,7 +2,7 @@
 import type { JoinError, Joined, PeerAddress } from '@warren/cluster'
 import type { FormationConfig } from '@warren/config'
 import { type Clock, fail, type Log, type NodeName, ok, type Result, type Timers, withoutPort } from '@warren/kernel'
-import type { StartRefusal } from '@warren/operations'
+import type { StartRefusal, StoredMembership } from '@warren/operations'
 import { awaitsPeer, type FormationFacts, nextStep, type PeerState } from './formation-rules.ts'
 import { retryDelay } from './retry-delay.ts'
 
@@ -27,10 +27,8 @@ export interface FormationHost {
 }
 
 /** `members` includes this node. */
-type Formed = ({ readonly kind: 'founder'; readonly awaitsPeer?: true } | (Joined & { readonly kind: 'joined' })) & {
-  /** SEPARATE-7 */
-  readonly absentPeers?: readonly NodeName[]
-}
+type Formed = ({ readonly kind: 'founder'; readonly awaitsPeer?: true } | (Joined & { readonly kind: 'joined' })) &
+  Pick<StoredMembership, 'founding'>
 
 interface Attempt {
   readonly attempt: number
@@ -113,12 +111,7 @@ async function attemptOnce(
 }
 
 function asFounder(facts: FormationFacts, { targetSize }: FormationConfig): Formed {
-  const absentPeers = [...facts.peers].flatMap(([name, { kind }]) => (kind === 'silent' ? [name] : []))
-  return {
-    kind: 'founder',
-    ...(awaitsPeer(facts, targetSize) && { awaitsPeer: true }),
-    ...(absentPeers.length > 0 && { absentPeers }),
-  }
+  return { kind: 'founder', ...(awaitsPeer(facts, targetSize) && { awaitsPeer: true }) }
 }
 
 /** FORMATION-2. A cluster that has been found still exists when its members become unreachable, or stop calling. */
@@ -173,10 +166,10 @@ async function joinThrough(
   for (const member of through) {
     const joined = await host.join(member)
     if (joined.ok) {
-      const [absentPeers] = [...peers.values()].flatMap((peer) =>
-        peer.kind === 'member' && peer.address === member ? [peer.membership?.absentPeers] : [],
+      const [founding] = [...peers.values()].flatMap((peer) =>
+        peer.kind === 'member' && peer.address === member ? [peer.membership?.founding] : [],
       )
-      return ok({ ...joined.value, kind: 'joined', ...(absentPeers && { absentPeers }) })
+      return ok({ ...joined.value, kind: 'joined', ...(founding && { founding }) })
     }
     if (joined.error.kind === 'joinRefused') {
       const { refusal } = joined.error

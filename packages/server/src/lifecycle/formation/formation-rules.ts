@@ -63,9 +63,9 @@ type FormationStep =
 export function nextStep(facts: FormationFacts): FormationStep {
   const { self, peers, isListed, mayGrow, attempt, retryLimit } = facts
   const members = [...peers].flatMap(([name, peer]) => (peer.kind === 'member' ? [{ name, ...peer }] : []))
-  const running = members.filter(
-    (member) => member.isRunning && !isInSecondCluster(member.name, member.membership, facts),
-  )
+  const memberships = members.flatMap(({ name, membership }) => (membership ? [{ name, ...membership }] : []))
+  const stopping = memberships.filter((one) => memberships.some((other) => isSecondCluster(one, other))) // SEPARATE-7
+  const running = members.filter(({ name, isRunning }) => isRunning && !stopping.some((one) => one.name === name))
   if (running.length > 0) return { kind: 'join', through: running.map(({ address }) => address) }
   if (members.length > 0) return wait(`a cluster member to start: ${namesOf(members)}`)
 
@@ -91,16 +91,15 @@ export function nextStep(facts: FormationFacts): FormationStep {
   return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
 }
 
-/** SEPARATE-7. Such a member is about to stop. */
-function isInSecondCluster(
-  name: NodeName,
-  membership: StoredMembership | undefined,
-  { peers }: FormationFacts,
-): boolean {
-  return (membership?.absentPeers ?? []).some((absent) => {
-    const peer = peers.get(absent)
-    return peer?.kind === 'member' && peer.isRunning && peer.membership?.contacts.some((one) => one.name === name)
-  })
+type NamedMembership = StoredMembership & { readonly name: NodeName }
+
+/** SEPARATE-7. A cluster that has no record of its founding counts as the older one. */
+export function isSecondCluster(node: NamedMembership, other: NamedMembership): boolean {
+  const { founding, contacts } = node
+  if (founding === undefined || founding.members.includes(other.name)) return false
+  if (other.founding !== undefined && other.founding.atMs >= founding.atMs) return false
+  const sharesMember = other.contacts.some(({ id }) => contacts.some((contact) => contact.id === id))
+  return !sharesMember && other.contacts.some(({ name }) => name === node.name)
 }
 
 /**

@@ -9,11 +9,11 @@ const [FORMER, THIRD] = [
   { id: 'c', name: 'rabbit@c' },
 ]
 const SILENT = { kind: 'silent', reason: 'refused', responds: false }
-const member = (contacts, { formedAtMs, ...more } = {}) => ({
+const member = (contacts, { formedAtMs, founding, ...more } = {}) => ({
   kind: 'member',
   isRunning: true,
   hasDiscovery: true,
-  membership: { contacts, formedAtMs },
+  membership: { contacts, formedAtMs, founding },
   ...more,
 })
 
@@ -64,10 +64,14 @@ test('SEPARATE-2: a node that gave way to a caller waits until that cluster is g
 
 test.each([
   ['its running former cluster', 'rabbit@b', member([FORMER]), true],
-  ['its stopped former cluster', 'rabbit@b', member([FORMER], { isRunning: false }), false],
+  ['its former cluster without a majority', 'rabbit@b', member([FORMER], { isRunning: false }), true],
+  ['an older cluster', 'rabbit@b', member([FORMER], { founding: { atMs: 10 } }), true],
+  ['a younger cluster', 'rabbit@b', member([FORMER], { founding: { atMs: 30 } }), false],
   ['a node that has been its member', 'rabbit@d', member([FORMER]), false],
   ['a new member with an outdated list', 'rabbit@b', member([FORMER, THIRD]), false],
   ['a single node', 'rabbit@b', member([]), false],
 ])('SEPARATE-7: a cluster of two meets %s', (_, name, peer, expected) => {
-  expect(givesWay({ ...OWN, contacts: [THIRD], absentPeers: ['rabbit@b'] }, name, peer)).toBe(expected)
+  expect(givesWay({ ...OWN, contacts: [THIRD], founding: { atMs: 20, members: ['rabbit@d'] } }, name, peer)).toBe(
+    expected,
+  )
 })

@@ -15,13 +15,15 @@
  * its membership, and no third node could confirm it.
  * SEPARATE-6 Without peer discovery, a member probes only the node that it has joined, which has no script to join again.
  * If that node's process has started without data, it gives way to a cluster that has a member of its name.
- * SEPARATE-7 Several blank nodes can form a cluster too. Each gives way to a running cluster that has another member of its
- * name, and a peer that has been absent since the formation. A former member therefore never stops its cluster.
+ * SEPARATE-7 Several blank nodes can form a cluster too. Each gives way to an older cluster that has another member of its
+ * name, even if that cluster has no majority. A node whose name has ever been a member's does not count, so that an
+ * outdated disk never stops its own cluster.
+ * SEPARATE-8 A start that such a second cluster refuses is repeated, because the node may have the only copy of the data.
  */
 import { type NodeId, type NodeName, withoutPort } from '@warren/kernel'
 import type { StoredMembership } from '@warren/operations'
 import { type FormationHost, probeAll, WaitingLog } from './form-cluster.ts'
-import type { PeerState } from './formation-rules.ts'
+import { isSecondCluster, type PeerState } from './formation-rules.ts'
 import { retryDelay } from './retry-delay.ts'
 
 type OwnCluster = StoredMembership & { readonly id: NodeId; readonly name: NodeName; readonly hasDiscovery?: boolean }
@@ -42,7 +44,8 @@ function adviceFor({ contacts }: OwnCluster): string {
   const reset = contacts.length === 0 ? 'reset' : 'force_reset'
   return (
     `To join that cluster, which deletes this node's data, run stop_app, ${reset} and start_app. ` +
-    'To use that data first, restart the process, without cluster_formation settings if it has any'
+    'To keep this cluster instead, run those commands with force_reset on the named peers, which deletes their data. ' +
+    'To use the data of both first, restart this process, without cluster_formation settings if it has any'
   )
 }
 
@@ -61,12 +64,8 @@ export function givesWay(own: OwnCluster, peerName: NodeName, peer: PeerState): 
   if (peer.kind !== 'member' || peer.membership === undefined) return false
   const { contacts, formedAtMs = 0 } = peer.membership
   if (contacts.some(({ id }) => id === own.id)) return false // The peer has just joined this node.
-  const hasNamesake = contacts.some(({ name }) => name === own.name)
-  if (!isProvisional(own)) {
-    const sharesMember = contacts.some(({ id }) => own.contacts.some((contact) => contact.id === id))
-    return hasNamesake && !sharesMember && peer.isRunning && own.absentPeers?.includes(peerName) === true
-  }
-  if (hasNamesake) return true
+  if (!isProvisional(own)) return isSecondCluster(own, { ...peer.membership, name: peerName })
+  if (contacts.some(({ name }) => name === own.name)) return true
   if (!peer.isRunning || own.hasDiscovery === false) return false
   if (contacts.length > 0) return true
   // A node without peer discovery runs alone until a script tells it to join.
@@ -105,6 +104,30 @@ export class SeparateClusterGuard {
     }
   }
 
+  /** SEPARATE-8. Resolves with false if `peer` may speak for this node's cluster. The probes make it give way. */
+  async outlastSecondCluster(
+    peer: NodeName,
+    onWait: (waitsFor: string) => void,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const host = this.#host
+    const isSecond = (state: PeerState): state is Extract<PeerState, { kind: 'member' }> =>
+      state.kind === 'member' &&
+      state.hasDiscovery === true &&
+      state.membership !== undefined &&
+      isSecondCluster({ ...state.membership, name: withoutPort(peer) }, host.own())
+
+    let state = await host.probe(peer)
+    if (state.kind !== 'blank' && !isSecond(state)) return false // A blank peer has already given way.
+    const waiting = new WaitingLog({ ...host, onWait })
+    do {
+      waiting.say(`${peer}, which has lost its data, to stop its own cluster`, [])
+      await retryDelay(host.timers, this.#roundMs, signal)
+      state = await host.probe(peer)
+    } while (!signal.aborted && isSecond(state) && state.isRunning)
+    return !signal.aborted
+  }
+
   /** Runs beside the application while `isCurrent`, and calls `onSeparate` at most once. */
   async watch(isCurrent: () => boolean, onSeparate: () => void, signal: AbortSignal): Promise<void> {
     const host = this.#host
@@ -112,7 +135,7 @@ export class SeparateClusterGuard {
       await retryDelay(host.timers, this.#roundMs, signal)
       if (!isCurrent()) return
       await probeAll(host, host.missingPeers()) // SEPARATE-3
-      if (await this.#isSeparate(round % ROUNDS_PER_DISCOVERY === 0)) break
+      if (await this.#isSeparate(this.isProvisional && round % ROUNDS_PER_DISCOVERY === 0)) break
     }
     if (!isCurrent()) return
     host.log.error('configured peers belong to another cluster: this node stops serving', { peers: [...this.#rivals] })
@@ -126,9 +149,9 @@ export class SeparateClusterGuard {
 
   async #isSeparate(usesDiscovery: boolean): Promise<boolean> {
     const host = this.#host
-    const { absentPeers = [] } = host.own()
+    const { founding } = host.own()
     const isAlone = isProvisional(host.own())
-    if (!isAlone && absentPeers.length === 0) {
+    if (!isAlone && founding === undefined) {
       this.#rivals.clear()
       return false
     }
@@ -136,7 +159,7 @@ export class SeparateClusterGuard {
     const names = [...host.takeCallers(), ...(listed?.ok ? listed.value : []), ...this.#rivals]
     const byName = new Map(names.map((name) => [withoutPort(name), name]))
     byName.delete(host.own().name)
-    for (const name of byName.keys()) if (!isAlone && !absentPeers.includes(name)) byName.delete(name)
+    for (const name of byName.keys()) if (!isAlone && founding?.members.includes(name)) byName.delete(name)
 
     for (const [name, peer] of await probeAll(host, [...byName.values()])) {
       const probed = byName.get(name) ?? name
