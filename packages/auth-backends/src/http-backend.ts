@@ -6,6 +6,8 @@ import { HttpClient, loggableUrl } from '@warren/platform'
 import type { BackendDependencies } from './contract/backend-dependencies.ts'
 
 const RESPONSE_BYTES_MAX = 65_536
+/** A reason is cached with each refusal, and an AMQP 0-9-1 error has at most 255 bytes. */
+const DENIAL = /^deny +(\P{Cc}{1,200})/iu
 type Parameters = readonly (readonly [string, string])[]
 
 export class HttpBackend implements AuthBackend {
@@ -27,7 +29,7 @@ export class HttpBackend implements AuthBackend {
       ...(mqtt === undefined ? [] : [['vhost', mqtt.vhost] as const, ['client_id', mqtt.clientId] as const]),
     ]
     void this.#ask('user', parameters).then((answer) => {
-      const [word, ...tags] = answer?.split(/\s+/) ?? []
+      const [word, ...tags] = answer?.toLowerCase().split(/\s+/) ?? []
       if (answer === undefined) done({ kind: 'refused', reason: 'the request to the HTTP service failed' })
       else if (word !== 'allow') done({ kind: 'refused', reason: 'denied by the HTTP service' })
       else done({ kind: 'accepted', name: user, tags, permissions: this.#permissions({ user, tags, peerHost, mqtt }) })
@@ -43,13 +45,19 @@ export class HttpBackend implements AuthBackend {
       ...this.#dependencies,
       ask: (question, answer) => {
         void this.#ask(question.kind, parametersOf(question, who)).then((text) =>
-          answer(text === undefined ? undefined : text === 'allow'),
+          answer(text === undefined ? undefined : text.toLowerCase() === 'allow', this.#disclosedReason(text)),
         )
       },
     })
   }
 
-  /** Returns the response in lower case, or undefined if the request failed. Never rejects. */
+  #disclosedReason(response = ''): string | undefined {
+    const reason = this.#config.disclosesReasons ? DENIAL.exec(response)?.[1] : undefined
+    // The copy keeps the cache from retaining the whole response.
+    return reason && Buffer.from(`by backend rabbit_auth_backend_http: ${reason}`).toString()
+  }
+
+  /** Returns the response, or undefined if the request failed. Never rejects. */
   async #ask(kind: 'user' | Question['kind'], parameters: Parameters): Promise<string | undefined> {
     const address = this.#config.paths[kind]
     const form = new URLSearchParams(parameters.map(([name, value]): [string, string] => [name, value]))
@@ -58,7 +66,7 @@ export class HttpBackend implements AuthBackend {
         ? this.#client.request(address, { body: form })
         : this.#client.request(`${address}${address.includes('?') ? '&' : '?'}${form}`))
       if (status !== 200 && status !== 201) throw new Error(`status ${status}`)
-      return text.trim().toLowerCase()
+      return text.trim()
     } catch (error) {
       const fields = { url: loggableUrl(address), reason: errorMessage(error) }
       this.#dependencies.log.error('request to the HTTP authentication service failed', fields)

@@ -20,8 +20,8 @@ interface ResourceQuestion {
   readonly permission: Access
 }
 
-/** Calls `answer` exactly once; with undefined if the backend could not be reached. */
-export type Ask = (question: Question, answer: (allowed: boolean | undefined) => void) => void
+/** Calls `answer` exactly once; with undefined if the backend could not be reached. The client may see `reason`. */
+export type Ask = (question: Question, answer: (allowed: boolean | undefined, reason?: string) => void) => void
 
 /** Above the questions of the largest request: two or three for each of a super stream's 1,000 partitions. */
 const ANSWERS_MAX = 4_096
@@ -40,6 +40,7 @@ const NEVER = Number.NEGATIVE_INFINITY
 interface Answer {
   readonly question: Question
   allowed: boolean
+  reason?: string | undefined
   atMs: number
   /** When an operation or a recheck last relied on the answer. */
   usedAtMs: number
@@ -94,6 +95,10 @@ export class CachedPermissions implements BackendPermissions {
     this.#watched.set(key, answer)
     this.#use(key, answer)
     return !answer.allowed
+  }
+
+  refusalReason(vhost: VhostName, permission: Permission): string | undefined {
+    return this.#find(JSON.stringify(questionOf(vhost, permission)))?.reason
   }
 
   /** Asks again about the access to the vhost, and about every old answer that has been used. O(answers). */
@@ -171,9 +176,9 @@ export class CachedPermissions implements BackendPermissions {
 
   #askLater(line: Set<() => void>, key: string, question: Question, stored: () => void): void {
     line.add(() =>
-      this.#ask(question, (allowed) => {
+      this.#ask(question, (allowed, reason) => {
         this.#sentCount -= 1
-        this.#store(key, question, allowed)
+        this.#store(key, question, allowed, reason)
         this.#send()
         stored()
       }),
@@ -196,11 +201,12 @@ export class CachedPermissions implements BackendPermissions {
   }
 
   /** While the backend is unreachable, a connection keeps the permissions that it has, and gains none. */
-  #store(key: string, question: Question, result: boolean | undefined): void {
+  #store(key: string, question: Question, result: boolean | undefined, reason: string | undefined): void {
     const answer = this.#find(key) ?? { question, allowed: false, atMs: NEVER, usedAtMs: NEVER, isRefreshing: false }
     const wasAllowed = answer.allowed
     const nowMs = this.#clock.nowMs()
     answer.allowed = result ?? wasAllowed
+    answer.reason = reason
     answer.atMs = result === undefined && !wasAllowed ? nowMs - this.#holdsMs + FAILED_MS : nowMs
     answer.isRefreshing = false
     if (!this.#watched.has(key)) this.#answers.set(key, answer)

@@ -16,6 +16,7 @@ export { FailedLogins } from './failed-logins.ts'
 export type { LoginFact, NoteLogin } from './login-fact.ts'
 export {
   type BackendPermissions,
+  disclosure,
   hasPermission,
   isRevoked,
   mayAccess,

@@ -20,6 +20,7 @@ export function joinPermissions(all: readonly BackendPermissions[]): BackendPerm
     mayAccess: (...question) => each((permissions) => permissions.mayAccess(...question)),
     mayAccessTopic: (...question) => each((permissions) => permissions.mayAccessTopic(...question)),
     isRevoked: (...question) => !each((permissions) => isStillAllowed(permissions, ...question)),
+    refusalReason: (...question) => all.map((permissions) => permissions.refusalReason?.(...question)).find(Boolean),
     refresh(vhost) {
       for (const permissions of all) permissions.refresh?.(vhost)
     },

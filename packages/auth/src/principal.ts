@@ -50,6 +50,8 @@ export interface BackendPermissions {
    * nothing. Absent if the methods above always know the answer.
    */
   isRevoked?(vhost: VhostName, permission: Permission): boolean
+  /** The end of the client's error for a refused permission, if the backend discloses its reasons. */
+  refusalReason?(vhost: VhostName, permission: Permission): string | undefined
   /** Called every few seconds while a connection is open, so that cached answers are replaced in time. */
   refresh?(vhost: VhostName): void
   /** Whether the token that the user logged in with, or renewed, has expired. */
@@ -114,11 +116,13 @@ export function hasPermission(metadata: Metadata, user: Principal, vhost: VhostN
 /** Whether a permission that `hasPermission` has confirmed is known to have ended. */
 export function isRevoked(metadata: Metadata, user: Principal, vhost: VhostName, permission: Permission): boolean {
   if (user.permissions?.isRevoked === undefined) return !hasPermission(metadata, user, vhost, permission)
-  const isOnResource = permission.kind === 'queue' || permission.kind === 'exchange'
-  return user.permissions.isRevoked(
-    vhost,
-    isOnResource ? { ...permission, ...checkedResource(permission) } : permission,
-  )
+  return user.permissions.isRevoked(vhost, checkedPermission(permission))
+}
+
+/** The fields that a backend adds to the error for a permission that it has refused. */
+export function disclosure(user: Principal, vhost: VhostName, permission: Permission): { readonly reason?: string } {
+  const reason = user.permissions?.refusalReason?.(vhost, checkedPermission(permission))
+  return reason === undefined ? {} : { reason }
 }
 
 /** Calls `done` with the result of `check` once the user's backend has answered the questions that `check` raises. */
@@ -133,6 +137,11 @@ export function whenSettled<Outcome extends { readonly ok: boolean }>(
     else permissions.settle(() => attempt(roundsLeft - 1))
   }
   attempt(SETTLE_ROUNDS_MAX)
+}
+
+function checkedPermission(permission: Permission): Permission {
+  const isOnResource = permission.kind === 'queue' || permission.kind === 'exchange'
+  return isOnResource ? { ...permission, ...checkedResource(permission) } : permission
 }
 
 function checkedResource(resource: Omit<RequiredPermission, 'access'>): Omit<RequiredPermission, 'access'> {

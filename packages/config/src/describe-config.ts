@@ -73,6 +73,7 @@ function describeLogOutputs(config: Config): Record<string, Json> {
   for (const output of config.logOutputs) {
     if (output.kind === 'file')
       described[output.scope === undefined ? 'log.file' : `log.${output.scope}.file`] = output.path
+    if (output.kind === 'exchange') described['log.exchange'] = true
     if (output.kind === 'syslog') described['log.syslog'] = showAddress(output.server)
   }
   return described

@@ -52,18 +52,6 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'let shovels and federation links connect to brokers that it rejects. Set cacertfile instead',
   },
   {
-    key: /\b(?:ssl_options|ssl_opts|ssl|https)\.(?:cert|certs_keys|key)(?:\.|$)/,
-    applies: (config, key) => key.startsWith('amqp_client.') || isInUse(config, key),
-    settings: 'the TLS options `cert`, `certs_keys` and `key.*`',
-    consequence: 'present another certificate, or none. Use PEM files with certfile and keyfile instead',
-  },
-  {
-    key: /^(?:ssl_options|(?:management|prometheus|web_\w+)\.(?:ssl|listener\.ssl_opts))\.dh$/,
-    applies: isInUse,
-    settings: 'the TLS option `dh` of a listener',
-    consequence: 'change the key exchange. Use a PEM file with dhfile instead',
-  },
-  {
     key: /^trust_store\./,
     applies: ({ clientTls }) => clientTls !== undefined,
     settings: '`trust_store.*`',

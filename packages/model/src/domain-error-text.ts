@@ -108,9 +108,9 @@ function textOf(error: DomainError): string {
     case 'queueLimitReached':
       return `cannot declare queue '${error.queue}': queue limit in vhost '${error.vhost}' (${error.max}) is reached`
     case 'accessRefused':
-      return `access to ${entityText(error)} refused for user '${error.user}'`
+      return `access to ${entityText(error)} ${refusedText(error)}`
     case 'topicAccessRefused':
-      return `access to topic '${error.routingKey}' in exchange '${error.exchange}' in vhost '${error.vhost}' refused for user '${error.user}'`
+      return `access to topic '${error.routingKey}' in exchange '${error.exchange}' in vhost '${error.vhost}' ${refusedText(error)}`
     default:
       return operatorText(error)
   }
@@ -395,4 +395,9 @@ function erlangTerm(value: FieldValue): string {
     default:
       return String(value.value)
   }
+}
+
+/** `reason` is the text that an authorization backend discloses. */
+export function refusedText({ user, reason }: { readonly user: string; readonly reason?: string }): string {
+  return `refused for user '${user}'${reason === undefined ? '' : ` ${reason}`}`
 }

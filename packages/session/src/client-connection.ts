@@ -7,6 +7,7 @@
 import {
   type Attempt,
   type Credentials,
+  disclosure,
   type LoginError,
   loginErrorText,
   mayEnter,
@@ -461,10 +462,11 @@ export class OpenConnection implements SessionHost {
     const exists = metadata.vhost(vhost) !== undefined
     if (exists && isAllowed) this.#checkLimits(vhost, done)
     else if (!isFresh) this.#refresh(() => this.#checkAccess(vhost, true, done))
-    else
-      this.sink.refused(
-        exists ? { kind: 'vhostAccessRefused', vhost, user: this.#user.name } : { kind: 'noSuchVhost', vhost },
-      )
+    else if (!exists) this.sink.refused({ kind: 'noSuchVhost', vhost })
+    else {
+      const disclosed = disclosure(this.#user, vhost, { kind: 'vhost' })
+      this.sink.refused({ kind: 'vhostAccessRefused', vhost, user: this.#user.name, ...disclosed })
+    }
   }
 
   #checkLimits(vhost: VhostName, done: (session: Session) => void): void {

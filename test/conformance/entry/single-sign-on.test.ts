@@ -1,11 +1,12 @@
 // Signing in to the console by an identity provider, with a small one of the test's own.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { startBroker } from '@warren/server'
 import { chromiumPath, visit } from '@warren/testkit/browser'
 import { Authority } from '@warren/testkit/certificates'
 import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { TestIdentityProvider } from '@warren/testkit/services'
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 
 const OWN = { 'x-warren-console': '1' }
 const SCOPE = 'rabbitmq.tag:administrator rabbitmq.read:*/* rabbitmq.write:*/* rabbitmq.configure:*/*'
@@ -71,6 +72,30 @@ test('whom the provider signs in is in the console, with the rights of the token
   })
   const put = await fetch(`${base}api/queues/%2F/by-token`, { method: 'PUT', headers, body: '{"durable":true}' })
   expect(put.status).toBe(201)
+})
+
+test('a portal can post a token only with idp_initiated, which needs no client id', async () => {
+  const settings = {
+    'auth_backends.1': 'oauth2',
+    'auth_oauth2.resource_server_id': 'rabbitmq',
+    'auth_oauth2.issuer': provider.address,
+    'management.oauth_enabled': true,
+    'management.oauth_initiated_logon_type': 'idp_initiated',
+  }
+  const broker = await startBroker({ http: true, settings })
+  onTestFinished(() => broker.stop())
+  const own = `${new URL(broker.httpUrl).origin}/`
+  const post = (to: string, token: string) =>
+    fetch(`${to}login`, { method: 'POST', body: new URLSearchParams({ access_token: token }), redirect: 'manual' })
+  const token = await provider.accessToken()
+
+  const headers = { ...OWN, cookie: cookieOf(await post(own, token)) }
+  expect(await (await fetch(`${own}api/session`, { headers })).json()).toMatchObject({ name: 'ann' })
+  expect((await post(own, 'invalid')).headers.get('location')).toBe('./?sign-in=refused')
+  expect(cookieOf(await post(base, token)), 'without the setting').toBe('')
+
+  const button = await fetch(`${own}api/session/provider`, { method: 'POST', headers, body: `{"page":"${own}"}` })
+  expect((await button.json()).address).toBe(provider.address)
 })
 
 test('a code without the cookie of its browser is worth nothing', async () => {

@@ -22,6 +22,7 @@ const ENTRA_ID = /^https:\/\/(?:login\.microsoftonline\.(?:com|us)|[\w-]+\.(?:ci
 
 export class Oauth2Provider implements IdentityProvider {
   readonly facts: IdentityProvider['facts']
+  readonly acceptsPostedTokens: boolean
   readonly #config: SingleSignOnConfig
   readonly #clock: Clock
   readonly #log: Log
@@ -37,6 +38,7 @@ export class Oauth2Provider implements IdentityProvider {
   constructor(config: SingleSignOnConfig, { clock, log }: { readonly clock: Clock; readonly log: Log }) {
     const { clientId, clientSecret } = config
     this.#config = config
+    this.acceptsPostedTokens = config.acceptsPostedTokens
     this.#clock = clock
     this.#log = log
     this.#client = { client_id: clientId, [oauth.clockTolerance]: CLOCK_SKEW_SECONDS }
@@ -78,7 +80,8 @@ export class Oauth2Provider implements IdentityProvider {
   }
 
   async signInAddress(request: Parameters<IdentityProvider['signInAddress']>[0]): Promise<string> {
-    const { clientId, scopes, parameters } = this.#config
+    const { clientId, scopes, parameters, provider } = this.#config
+    if (clientId === '') return provider
     const address = new URL(endpointOf(await this.#server.get(), 'authorization_endpoint'))
     const own = {
       response_type: 'code',
@@ -138,6 +141,7 @@ export class Oauth2Provider implements IdentityProvider {
   }
 
   async signOutAddress(returnTo: string): Promise<string | undefined> {
+    if (this.#config.clientId === '') return undefined
     const server = await this.#server.get()
     if (server.end_session_endpoint === undefined) return undefined
     const address = new URL(endpointOf(server, 'end_session_endpoint'))

@@ -122,7 +122,7 @@ const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
   [/^cluster_formation\.classic_config\.nodes$/, clusterNodes],
   [/^cluster_partition_handling$/, partitionHandling],
   [
-    /^log\.(?:console|file|syslog)\.formatter$/,
+    /^log\.(?:console|file|syslog|exchange)\.formatter$/,
     (key, value) => [[key, /json/.test(String(tupleOf(value)?.[0])) ? 'json' : 'plaintext']],
   ],
   [/^prometheus\.tcp$/, (key, value) => whenEmpty(value, [`${key}.port`, 'none'])],
@@ -133,6 +133,7 @@ const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
     /\.ciphers$/,
     (key, value) => (typeof value === 'string' ? numbered(key, value.split(':')) : each(key, value, cipher)),
   ],
+  [/\b(?:ssl_options|ssl_opts|ssl|https)\.(?:cert|key|dh)$/, derData],
   [/\.crl_cache$/, revocationDirectory],
   [/^auth_ldap\.queries\.\w+$/, (key, value) => [[key, showErlangTerm(value)]]],
   [/^auth_ldap\.\w+_bind$/, (key, value) => fields(key, tupleOf(value), ['user_dn', 'password'])],
@@ -307,6 +308,12 @@ function cipher(key: string, value: ErlangTerm): readonly Pair[] | undefined {
   const name = algorithm.replace(/^aes_(\d+)(?:_cbc)?/, 'aes$1')
   const words = [exchange === 'rsa' ? '' : exchange, name, /chacha|ccm/.test(name) ? '' : digest]
   return [[key, words.filter(Boolean).join('-').replaceAll('_', '-').toUpperCase()]]
+}
+
+/** `Der`, `[Der]` or `{KeyType, Der}`, in Base64. Such data is not valid UTF-8, so it has been read as Latin-1. */
+function derData(key: string, value: ErlangTerm): readonly Pair[] | undefined {
+  const binaries = texts(tupleOf(value)?.[1] ?? value)
+  return scalar(key, binaries?.map((binary) => Buffer.from(binary, 'latin1').toString('base64')).join(' '))
 }
 
 /** `{ssl_crl_hash_dir, {internal, [{dir, "/etc/rabbitmq/crl"}]}}` */

@@ -11,7 +11,7 @@ test.each([
   ['log.console = false\nlog.file = false', ['stdout']],
   ['log.console = false\nlog.syslog = true', ['syslog']],
   ['log.console = false\nlog.journald = true', ['stdout']],
-  ['log.console = false\nlog.exchange = true', ['stdout']],
+  ['log.console = false\nlog.file = false\nlog.exchange = true', ['stdout', 'exchange']],
   ['log.console = false\nlog.journald = false\nlog.file = /a.log', ['/a.log']],
   ['log.connection.file = /c.log', ['stdout', '/c.log']],
   [{ environment: { RABBITMQ_LOGS: '-', RABBITMQ_LOG_BASE: '/logs' } }, ['stdout']],

@@ -2,13 +2,15 @@
 import { resolve, sep } from 'node:path'
 import type { TlsDependencies } from '../tls/tls-options.ts'
 import type { ValuesOf } from '../values/setting.ts'
+import { colorsOf, type LogColors } from './log-colors.ts'
 import type { LogRotation } from './log-rotation.ts'
 import { CATEGORY_SCOPES, type LOG_SETTINGS, type LogCategory } from './log-settings.ts'
 import { type LogLevel, type LogStyle, styleOf } from './log-style.ts'
 import { type SyslogConfig, syslogOf } from './syslog-settings.ts'
 
 type Destination =
-  | { readonly kind: 'stdout' | 'stderr' }
+  | { readonly kind: 'stdout' | 'stderr'; readonly colors?: LogColors | undefined }
+  | { readonly kind: 'exchange' }
   | { readonly kind: 'file'; readonly path: string; readonly rotation: LogRotation }
   | { readonly kind: 'syslog'; readonly server: SyslogConfig }
 
@@ -22,6 +24,8 @@ export type LogOutputConfig = Destination & {
 export interface LogConfig {
   /** The level of the console. */
   readonly logLevel: LogLevel
+  /** Whether the category `user` is configured. The scope `connection` reports logins in any case. */
+  readonly logsLogins: boolean
   /** The scopes that have their own level. */
   readonly scopeLevels: Readonly<Record<string, LogLevel>>
   /** At least one output has no `scope`. */
@@ -50,15 +54,14 @@ const CONSOLES: ReadonlyMap<string | undefined, 'stdout' | 'stderr'> = new Map([
 /** 50 MiB in all, which fits even a small data volume. */
 const DEFAULT_BYTES_MAX = 10 * 1024 ** 2
 const DEFAULT_COUNT = 4
-/** The console takes the place of these outputs. */
-const MISSING_OUTPUTS = ['log.journald', 'log.exchange']
 
 export function logConfigOf(values: Values, dependencies: Dependencies): LogConfig {
   const { defaultLogLevel } = values
   const logLevel = values.logLevel ?? defaultLogLevel
   const { dataDirectory, imageLogDirectory: defaultDirectory = resolve(dataDirectory, 'log') } = dependencies
   const directory = dependencies.absolute(values.logDirectory ?? defaultDirectory)
-  const hasConsoleLog = values.hasConsoleLog || dependencies.ignoredKeys.some((key) => MISSING_OUTPUTS.includes(key))
+  // The console takes the place of the journal.
+  const hasConsoleLog = values.hasConsoleLog || dependencies.ignoredKeys.includes('log.journald')
   const file = (name: string, group: 'file' | LogCategory): LogOutputConfig => {
     const common = { level: values.fileLogLevel ?? defaultLogLevel, style: styleOf('fileLog', values) }
     const path = resolve(directory, name)
@@ -81,8 +84,18 @@ export function logConfigOf(values: Values, dependencies: Dependencies): LogConf
     dependencies.warnings.push(
       'log.console = false is ignored, because the log has no other output. To log nothing, set log.console.level = none',
     )
-  if (needsConsole || outputs.length === 0)
-    outputs.push({ kind: CONSOLES.get(mainFile) ?? values.logStream, level: logLevel, style: styleOf('log', values) })
+  if (needsConsole || outputs.length === 0) {
+    const style = styleOf('log', values)
+    const colors = style.format === 'text' ? colorsOf(values) : undefined
+    outputs.push({ kind: CONSOLES.get(mainFile) ?? values.logStream, level: logLevel, style, colors })
+  }
+  // The exchange is never the only output, because it cannot report a failed start.
+  if (values.hasExchangeLog)
+    outputs.push({
+      kind: 'exchange',
+      level: values.exchangeLogLevel ?? defaultLogLevel,
+      style: styleOf('exchangeLog', values),
+    })
 
   const scopeLevels: Record<string, LogLevel> = {}
   for (const category of CATEGORIES) {
@@ -94,7 +107,8 @@ export function logConfigOf(values: Values, dependencies: Dependencies): LogConf
     if (level !== undefined) scopeLevels[scope] = level
     if (isFile(name)) outputs.push({ ...file(name, category), scope })
   }
-  return { logLevel, scopeLevels: Object.freeze(scopeLevels), logOutputs: Object.freeze(outputs) }
+  const logsLogins = values.userLogLevel !== undefined || isFile(values.userLogFile)
+  return { logLevel, logsLogins, scopeLevels: Object.freeze(scopeLevels), logOutputs: Object.freeze(outputs) }
 }
 
 function isFile(name: string | undefined): name is string {

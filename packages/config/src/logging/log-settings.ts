@@ -1,6 +1,7 @@
 /** The settings of the log and of the audit log. */
 import { lenient, optional, prefixed, single } from '../values/setting.ts'
 import { BOOLEAN, oneOf, text } from '../values/setting-type.ts'
+import { COLOR_SETTINGS } from './log-colors.ts'
 import { rotationSettings } from './log-rotation.ts'
 import { LOG_FORMATS, LOG_LEVELS, outputSettings, styleSettings } from './log-style.ts'
 import { SYSLOG_SETTINGS } from './syslog-settings.ts'
@@ -12,6 +13,7 @@ export const CATEGORY_SCOPES = {
   queue: 'queue',
   federation: 'federation',
   ra: 'raft',
+  user: 'user',
 } as const
 export type LogCategory = keyof typeof CATEGORY_SCOPES
 
@@ -44,6 +46,7 @@ export const LOG_SETTINGS = {
   ...lenient({
     ...categorySettings('federation'),
     ...categorySettings('ra'),
+    ...categorySettings('user'),
     defaultLogLevel: single({
       key: 'log.default.level',
       type: oneOf(LOG_LEVELS, 'info'),
@@ -63,6 +66,7 @@ export const LOG_SETTINGS = {
       text: 'The stream of the console log.',
     }),
     ...styleSettings('log', 'log.console'),
+    ...COLOR_SETTINGS,
     logDirectory: optional({
       key: 'log.dir',
       type: text('a directory', '/var/log/warren'),
@@ -82,6 +86,13 @@ export const LOG_SETTINGS = {
     ...rotationSettings('fileLog', 'log.file'),
     ...rotationSettings('defaultLog', 'log.default'),
     ...SYSLOG_SETTINGS,
+    hasExchangeLog: single({
+      key: 'log.exchange',
+      type: BOOLEAN,
+      default: false,
+      text: 'Whether the node also publishes its log to the topic exchange `amq.rabbitmq.log` in the default virtual host, with the level as the routing key. `log.exchange.level` and `log.exchange.formatter.*` work like those of the console.',
+    }),
+    ...outputSettings('exchangeLog', 'log.exchange'),
   }),
 }
 

@@ -4,7 +4,7 @@ import { type OutgoingTls, outgoingTlsOf, outgoingTlsSettings } from '../tls/out
 import type { TlsDependencies } from '../tls/tls-options.ts'
 import { duration } from '../values/amount.ts'
 import { single, type ValuesOf } from '../values/setting.ts'
-import { oneOf } from '../values/setting-type.ts'
+import { BOOLEAN, oneOf } from '../values/setting-type.ts'
 import { ADDRESS } from './oauth2-settings.ts'
 
 // A URL may contain credentials, so an invalid one is not quoted in the error.
@@ -42,6 +42,13 @@ export const HTTP_BACKEND_SETTINGS = {
     default: 15_000,
     text: 'The timeout of each request. A login that times out is refused.',
   }),
+  authHttpDiscloses: single({
+    key: 'auth_http.authorization_failure_disclosure',
+    type: BOOLEAN,
+    default: false,
+    isLenient: true,
+    text: "Whether a client's error includes the reason of a response `deny REASON`, up to 200 characters. The reason for a failed login is never disclosed.",
+  }),
   ...outgoingTlsSettings('authHttpTls', 'auth_http.ssl_options'),
 }
 
@@ -49,6 +56,7 @@ export interface HttpBackendConfig {
   readonly method: 'GET' | 'POST'
   readonly paths: Readonly<Record<'user' | 'vhost' | 'resource' | 'topic', string>>
   readonly timeoutMs: number
+  readonly disclosesReasons: boolean
   readonly tls: OutgoingTls
 }
 
@@ -61,6 +69,7 @@ export function httpBackendOf(
     method: values.authHttpMethod,
     timeoutMs: values.authHttpTimeoutMs,
     paths: Object.freeze({ user, vhost, resource, topic }),
+    disclosesReasons: values.authHttpDiscloses,
     tls: outgoingTlsOf('authHttpTls', 'auth_http.ssl_options', values, dependencies),
   })
 }

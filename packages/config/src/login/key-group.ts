@@ -50,6 +50,7 @@ export class KeyGroup {
   /** Reads settings whose keys begin with this group's key. */
   values<Settings extends Readonly<Record<string, Setting<unknown> | Family<unknown>>>>(
     settings: Settings,
+    warnings: string[],
   ): ValuesOf<Settings> {
     const entries = Object.entries(settings).map(([field, setting]) => {
       const { key = '', aliases = [], type } = setting
@@ -58,9 +59,10 @@ export class KeyGroup {
         const names = [...(this.family(option)?.keys() ?? [])]
         return [field, new Map(names.map((name) => [name, this.get(`${option}.${name}`, type)]))]
       }
-      const isUnusable = (each: string): boolean =>
-        setting.isLenient === true && !type.parse(this.#options.get(each) ?? '').ok
-      const given = [option, ...others].map((each) => (isUnusable(each) ? undefined : this.get(each, type)))
+      const present = [option, ...others].filter((each) => this.#options.has(each))
+      const unusable = present.filter((each) => setting.isLenient && !type.parse(this.#options.get(each) ?? '').ok)
+      for (const each of unusable) warnings.push(`${this.key}.${each} is ignored. Expected ${type.right}`)
+      const given = present.map((each) => (unusable.includes(each) ? undefined : this.get(each, type)))
       return [field, given.find((value) => value !== undefined) ?? setting.default]
     })
     return Object.fromEntries(entries) as ValuesOf<Settings> // Each value was parsed by the type of its own setting.

@@ -119,7 +119,7 @@ export const OAUTH2_SETTINGS = {
   endSessionEndpoint: endpoint('end_session_endpoint', 'Where the console sends a browser to sign out.'),
   tokenProviders: family({
     key: 'auth_oauth2.oauth_providers',
-    ignores: (member) => /^[^.]+\.https\.(?:cert|key\.\w+|secure_renegotiate)$/.test(member),
+    ignores: (member) => /^[^.]+\.https\.(?:hostname_verification|secure_renegotiate)$/.test(member),
     memberName: 'name.option',
     type: ANY,
     text: 'Further providers. Each has the options `issuer`, `jwks_uri`, `signing_keys`, `default_key`, `algorithms`, `https.*` and the endpoint options, as at the top level.',
@@ -277,7 +277,12 @@ function namedProvider(group: KeyGroup, values: Oauth2Values, dependencies: Depe
     defaultKey: group.get('default_key', ANY),
     algorithms: inOrder(group.family('algorithms')),
     endpoints: endpointsOf(ENDPOINTS.map((name) => group.get(name, ADDRESS))),
-    tls: outgoingTlsOf('tls', tlsKey, group.values(outgoingTlsSettings('tls', tlsKey)), dependencies),
+    tls: outgoingTlsOf(
+      'tls',
+      tlsKey,
+      group.values(outgoingTlsSettings('tls', tlsKey), dependencies.warnings),
+      dependencies,
+    ),
   }
 }
 

@@ -3,13 +3,13 @@
 import { isKnownKey } from '../rabbitmq/known-keys.ts'
 import type { OutgoingTls } from '../tls/outgoing-tls.ts'
 import { type Findings, family, optional, single, type ValuesOf } from '../values/setting.ts'
-import { BOOLEAN, text } from '../values/setting-type.ts'
+import { BOOLEAN, oneOf, text } from '../values/setting-type.ts'
 import { KeyGroup } from './key-group.ts'
 import { ADDRESS, ANY, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
 
 const RESOURCES = 'management.oauth_resource_servers'
 const RESOURCE_OPTION =
-  /^[^.]+\.(?:id|label|disabled|oauth_(?:client_id|client_secret|provider_url|metadata_url|scopes|(?:authorization|token)_endpoint_params\..+))$/
+  /^[^.]+\.(?:id|label|disabled|oauth_(?:client_id|client_secret|provider_url|metadata_url|scopes|initiated_logon_type|(?:authorization|token)_endpoint_params\..+))$/
 const PARAMETER = text('a text', 'rabbitmq')
 
 export const SINGLE_SIGN_ON_SETTINGS = {
@@ -47,6 +47,13 @@ export const SINGLE_SIGN_ON_SETTINGS = {
     defaultText: 'the URL of the provider followed by `/.well-known/openid-configuration`',
     text: 'The URL of the discovery document.',
   }),
+  signOnInitiator: single({
+    key: 'management.oauth_initiated_logon_type',
+    type: oneOf({ sp_initiated: 'sp_initiated', idp_initiated: 'idp_initiated' }, 'idp_initiated'),
+    default: 'sp_initiated',
+    isLenient: true,
+    text: "With `idp_initiated`, a portal can sign a user in by posting the form field `access_token` to `/login`. Without a client ID, the console's sign-in button then leads to `management.oauth_provider_url`.",
+  }),
   signOnScopes: single({
     key: 'management.oauth_scopes',
     type: text('scopes, separated by spaces', 'openid profile'),
@@ -76,12 +83,14 @@ export const SINGLE_SIGN_ON_SETTINGS = {
     ignores: (member) => !RESOURCE_OPTION.test(member),
     memberName: 'name.option',
     type: ANY,
-    text: 'Options for one resource server: `id`, `label`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',
+    text: 'Options for one resource server: `id`, `label`, `disabled`, and `oauth_client_id`, `oauth_client_secret`, `oauth_provider_url`, `oauth_metadata_url`, `oauth_scopes`, `oauth_initiated_logon_type` and `oauth_*_endpoint_params`, which override the top-level keys. The console signs in to the first of these that is not disabled.',
   }),
 }
 
 export interface SingleSignOnConfig {
+  /** Empty if only the provider can initiate a sign-in. */
   readonly clientId: string
+  readonly acceptsPostedTokens: boolean
   /** Names the provider on the sign-in page. */
   readonly label?: string | undefined
   readonly clientSecret: string | undefined
@@ -113,7 +122,10 @@ export function singleSignOnOf(
   const { id, options } = resource
   const server = oauth2.resourceServers.find((one) => one.id === id)
   const { issuer, discoveryUrl: issuerMetadata, endpoints, tls } = server?.provider ?? oauth2.defaultProvider
-  const clientId = options.get('oauth_client_id', ANY) ?? values.signOnClientId
+  const initiator = options.get('oauth_initiated_logon_type', ANY) ?? values.signOnInitiator
+  const acceptsPostedTokens = initiator === 'idp_initiated'
+  const clientId =
+    options.get('oauth_client_id', ANY) ?? values.signOnClientId ?? (acceptsPostedTokens ? '' : undefined)
   const provider = options.get('oauth_provider_url', ADDRESS) ?? values.signOnProvider ?? issuer
   const providerMetadata = provider === issuer ? issuerMetadata : discoveryUrl(provider, DISCOVERY_PATH)
   if (clientId === undefined || provider === undefined || providerMetadata === undefined) {
@@ -127,6 +139,7 @@ export function singleSignOnOf(
   const parameters = options.family('oauth_authorization_endpoint_params') ?? values.signOnParameters ?? []
   return Object.freeze({
     clientId,
+    acceptsPostedTokens,
     label: options.get('label', ANY),
     clientSecret: options.get('oauth_client_secret', ANY) ?? values.signOnClientSecret,
     provider,

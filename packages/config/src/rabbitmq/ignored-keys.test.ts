@@ -29,12 +29,13 @@ const WITHOUT_DIFFERENCE: Record<string, readonly RegExp[]> = {
   ],
   'has no effect in RabbitMQ 4.2 either': [
     /^(?:stream\.ssl_cert_login|amqp1_0\.protocol_strict_mode|deprecated_features\.permit\.\$)$/,
+    /^log\.(?:mirroring|upgrade)\./,
     // The list of known keys has every TLS option in every group.
     /(?:ssl_options|ssl_opts|https|^web_\w+\.ssl)\.(?:compress|\w+_timeout|ip|port|listener|max_\w+|peer_verification)$/,
-    /\.(?:sni|hostname_verification|reuse_session|ssl\.listener)$/,
+    /\.(?:sni|reuse_session|ssl\.listener)$/,
   ],
   'tunes a TLS handshake, or applies only to a TLS server': [
-    /^(?:auth_\w+|amqp\d*_client|log\.syslog)\..*\.(?:dhfile|fail_if_no_peer_cert|honor_\w+|client_renegotiation|reuse_sessions)$/,
+    /^(?:auth_\w+|amqp\d*_client|log\.syslog)\..*\.(?:dh|dhfile|fail_if_no_peer_cert|honor_\w+|client_renegotiation|reuse_sessions)$/,
     /\.honor_ecc_order$/,
   ],
   'only empties a group': [/(?:ssl_options|ssl_opts|tcp_listen_options)$/],
@@ -59,13 +60,10 @@ test('a key that makes a difference is named in a warning of its own, even among
   ])
 })
 
-test.each(['oauth_initiated_logon_type', 'oauth_clientid'])(
-  "the console's option %s is not dropped silently",
-  (option) => {
-    const key = `management.oauth_resource_servers.1.${option}`
-    expect(warnings(`${key} = idp_initiated`)).toEqual([expect.stringContaining(key)])
-  },
-)
+test("an ignored option of the console's resource server is not dropped silently", () => {
+  const key = 'management.oauth_resource_servers.1.oauth_clientid'
+  expect(warnings(`${key} = console`)).toEqual([expect.stringContaining(key)])
+})
 
 test.each([
   '{rabbit, [{tcp_listen_options, [binary, {raw, 6, 4, <<0, 0, 0, 9>>}, {keepalive, true}]}]}',
@@ -81,7 +79,7 @@ test.each([
   expect(() => config(advanced(terms))).not.toThrow()
 })
 
-test.each(['{verify_fun, {m, f}}', '{crl_check, true}', '{cert, <<48, 1>>}', "{versions, ['tlsv1.1']}"])(
+test.each(['{verify_fun, {m, f}}', '{crl_check, true}', "{versions, ['tlsv1.1']}"])(
   'the unsupported TLS option %s stops AMQP 1.0 shovels with TLS, but not the node',
   (option) => {
     const { linkTls } = config(advanced(`{amqp10_client, [{ssl_options, [${option}]}]}`))
@@ -112,7 +110,7 @@ test.each([
   ['tcp_listen_options.send_timeout = 500', { amqpSocket: { resets: true, sendTimeoutMs: 500 } }],
   ['tcp_listen_options.linger.on = false', { amqpSocket: { resets: false } }],
   ['deprecated_features.permit.management_metrics_collection = false', { httpAnswers: { recordsHistory: false } }],
-  ['auth_ldap.ssl_options.hostname_verification = none', { ldap: { tls: { refusesWildcards: true } } }],
+  ['auth_ldap.ssl_options.hostname_verification = wildcard', { ldap: { tls: { verifies: true } } }],
   ['inet_dist_listen_min = 25672\nssl_options.secure_renegotiate = true', { clusterPort: 25_672 }],
 ])('%j applies without a warning', (file, expected) => {
   expect(config(file)).toMatchObject({ ...expected, warnings: [] })
@@ -127,13 +125,13 @@ test('a raw socket option does not hide the other options', () => {
 
 const TLS_LISTENER = 'listeners.ssl.1 = 5671\nssl_options.certfile = /a.pem\n'
 
-test.each(['cert', 'key.RSAPrivateKey', 'dh'])('the inline TLS option %s is refused if it is in use', (option) => {
-  const line = `ssl_options.${option} = MIIB`
-  expect(() => config(TLS_LISTENER + line)).toThrow(`ssl_options.${option} is not supported`)
-  expect(warnings(line)).toEqual([expect.stringContaining(`ssl_options.${option}. Certificates`)])
+test.each(['cert', 'key.RSAPrivateKey', 'dh'])('an unusable inline %s is reported, and the files apply', (option) => {
+  const given = config(`${TLS_LISTENER}ssl_options.${option} = MIIBhush`)
+  expect(given.clientTls).toMatchObject({ certFile: '/a.pem', keyFile: '/a.pem', dhParameters: undefined })
+  expect(given.warnings).toEqual([expect.stringContaining(`ssl_options.${option} = `)])
 })
 
-test('an inline key in advanced.config is refused', () => {
+test('the warning about an inline key does not show the key', () => {
   const terms = "{amqp_client, [{ssl_options, [{key, {'RSAPrivateKey', <<48, 1>>}}]}]}"
-  expect(() => config(advanced(terms))).toThrow(/ssl_options\.key.* is not supported/)
+  expect(warnings(advanced(terms))).toEqual([expect.stringContaining('ssl_options.key = <secret>')])
 })

@@ -24,20 +24,10 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'Under systemd, the journal receives the console log, which stays on',
   },
   {
-    key: /^log\.exchange\b/,
-    settings: '`log.exchange`',
-    instead: 'The log goes to the console, not to amq.rabbitmq.log. Use log.syslog or ctl log_tail_stream',
-  },
-  {
-    key: /^log\.console\.(?:use_colors|color_esc_seqs)\b/,
-    settings: '`log.console.use_colors`, `color_esc_seqs`',
-    instead: 'The log has no colours',
-  },
-  {
-    key: /^log\.(?:mirroring|upgrade|user)\.|^auth_ldap\.log$/,
+    key: /^auth_ldap\.log$/,
     harmless: OFF,
-    settings: 'the log categories `mirroring`, `upgrade` and `user`, `auth_ldap.log`',
-    instead: 'These events go to the main log, at its level. For logins and changes of users, set log.audit.dir',
+    settings: '`auth_ldap.log`',
+    instead: 'LDAP requests are not traced. For the outcome of each login, set log.user.level = info',
   },
   {
     key: /^(?:raft|stream)\.data_dir$/,
@@ -76,16 +66,10 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'Headers and application properties are always converted, as in RabbitMQ 4',
   },
   {
-    key: /^management\b.*\.oauth_(?:initiated_logon|response)_type$/,
-    harmless: /^(?:sp_initiated|code)$/,
-    settings: '`oauth_initiated_logon_type`, `oauth_response_type`',
-    instead: 'The console starts each sign-in itself, with the authorization code flow',
-  },
-  {
-    key: /^auth_http\.authorization_failure_disclosure$/,
-    harmless: OFF,
-    settings: '`auth_http.authorization_failure_disclosure`',
-    instead: 'Clients receive the standard refusal, without the reason that the backend gives',
+    key: /^management\b.*\.oauth_response_type$/,
+    harmless: /^code$/,
+    settings: '`oauth_response_type`',
+    instead: 'The console uses the authorization code flow',
   },
   {
     key: /^management\.sample_retention_policies\b|\.filter_aggregated_queue_metrics_pattern$/,
@@ -108,9 +92,15 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'Node.js cannot set these options, so sockets have the defaults of the operating system',
   },
   {
-    key: /\.(?:cert|dh|key\.\w+)$/,
-    settings: '`cert`, `dh` and `key.*` of TLS options that are not in use',
-    instead: 'Certificates, keys and Diffie-Hellman parameters are read only from certfile, keyfile and dhfile',
+    key: /\.certs_keys\b/,
+    settings: 'the TLS option `certs_keys`',
+    instead: 'The node presents the certificate in certfile or cert',
+  },
+  {
+    key: /\.hostname_verification$/,
+    harmless: /^wildcard$/,
+    settings: '`hostname_verification = none`',
+    instead: 'With verify_peer, the host name is verified, and a wildcard certificate can match it',
   },
   {
     key: /\.secure_renegotiate$/,

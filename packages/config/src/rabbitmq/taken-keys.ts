@@ -33,11 +33,9 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'deprecated_features.permit.$': 'true',
   'distribution.listener.port_range.max': '*',
   hipe_compile: 'false',
-  'log.console.use_colors': 'false off',
-  'log.exchange': 'false',
   'log.journald': 'false',
   // Every event is one line.
-  ...inGroups('log.console log.file log.syslog', { 'formatter.single_line': '*' }),
+  ...inGroups('log.console log.exchange log.file log.syslog', { 'formatter.single_line': '*' }),
   'log.syslog.multiline_mode': '*',
   // Statistics are read when they are requested, so they are never older than this interval.
   collect_statistics_interval: '*',

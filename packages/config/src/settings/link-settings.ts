@@ -7,8 +7,7 @@ import { BOOLEAN, text } from '../values/setting-type.ts'
 
 const AMQP_0_9_1 = 'amqp_client.ssl_options'
 const AMQP_1_0 = 'amqp10_client.ssl_options'
-const UNSUPPORTED_OPTION =
-  /^amqp10_client\.ssl_options\.(?:cacerts|verify_fun|partial_chain|cert|certs_keys|key)(?:\.|$)/
+const UNSUPPORTED_OPTION = /^amqp10_client\.ssl_options\.(?:cacerts|verify_fun|partial_chain)(?:\.|$)/
 
 export const LINK_TLS_SETTINGS = {
   ...outgoingTlsSettings('amqp091Link', AMQP_0_9_1),
@@ -45,7 +44,7 @@ export function linkTlsOf(
 ): Record<'amqp091' | 'amqp10', LinkTls> {
   const problems = ignoredKeys
     .filter((key) => UNSUPPORTED_OPTION.test(key))
-    .map((key) => `${key} is not supported. Use ${AMQP_1_0}.cacertfile, certfile and keyfile`)
+    .map((key) => `${key} is not supported. Use ${AMQP_1_0}.cacertfile`)
   const amqp10 = outgoingTlsOf('amqp10Link', AMQP_1_0, values, { ...dependencies, problems })
   const [problem] = problems
   if (problem !== undefined) dependencies.warnings.push(`AMQP 1.0 shovels cannot use TLS: ${problem}`)

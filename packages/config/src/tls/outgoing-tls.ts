@@ -1,6 +1,7 @@
 /** TLS for connections from the node to another service: the trusted CAs and the node's client certificate. */
-import { family, lenient, optional, type Prefixed, prefixed, single, type ValuesOf } from '../values/setting.ts'
+import { family, optional, type Prefixed, prefixed, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, text, wholeNumber } from '../values/setting-type.ts'
+import { type InlineIdentity, inlineSettings } from './inline-tls.ts'
 import {
   ciphersOf,
   REVOCATION,
@@ -15,13 +16,14 @@ const VERIFY = { verify_peer: 'verifyPeer', verify_none: 'verifyNone' } as const
 /** Erlang's default. */
 const DEPTH = 10
 
-export interface OutgoingTls extends Pick<TlsConfig, 'minVersion' | 'maxVersion' | 'ciphers' | 'revocationLists'> {
+export interface OutgoingTls
+  extends InlineIdentity,
+    Pick<TlsConfig, 'minVersion' | 'maxVersion' | 'ciphers' | 'revocationLists'> {
   readonly caCertFile: string | undefined
   readonly certFile: string | undefined
   readonly keyFile: string | undefined
   readonly password: string | undefined
   readonly verifies: boolean
-  readonly refusesWildcards?: boolean
   /** For SNI and for checking the certificate. Undefined means the host name; `none` sends no name. */
   readonly serverName: string | undefined
   /** The maximum number of intermediate CAs. */
@@ -30,18 +32,8 @@ export interface OutgoingTls extends Pick<TlsConfig, 'minVersion' | 'maxVersion'
 
 /** The settings below `key`, as fields whose names begin with `name`. */
 export function outgoingTlsSettings<Name extends string>(name: Name, key: string) {
-  return prefixed(name, { ...fileSettings(key), ...verificationSettings(key), ...hostNameSettings(key) })
-}
-
-function hostNameSettings(key: string) {
-  return lenient({
-    Wildcards: single({
-      key: `${key}.hostname_verification`,
-      type: oneOf({ wildcard: 'wildcard', none: 'none' }, 'wildcard'),
-      default: 'wildcard',
-      text: 'With `none`, wildcard certificates are rejected. As in RabbitMQ, the host name is verified with either value.',
-    }),
-  })
+  const inline = inlineSettings((option) => ({ key: `${key}.${option}`, sameAs: 'ssl_options' }))
+  return prefixed(name, { ...fileSettings(key), ...verificationSettings(key), ...inline })
 }
 
 function fileSettings(key: string) {
@@ -127,7 +119,7 @@ function verificationSettings(key: string) {
 }
 
 type Options = ValuesOf<
-  ReturnType<typeof fileSettings> & ReturnType<typeof verificationSettings> & ReturnType<typeof hostNameSettings>
+  ReturnType<typeof fileSettings> & ReturnType<typeof verificationSettings> & ReturnType<typeof inlineSettings>
 >
 
 /** `name` and `key` are those that `outgoingTlsSettings` was given. */
@@ -151,7 +143,8 @@ export function outgoingTlsOf<Name extends string>(
     keyFile: file('KeyFile') ?? certFile,
     password: option('Password'),
     verifies,
-    refusesWildcards: option('Wildcards') === 'none',
+    inlineCertificates: option('Certificates'),
+    inlineKey: option('Key'),
     serverName: option('ServerName') === 'disable' ? 'none' : option('ServerName'), // Erlang's word for it.
     depth: option('Depth'),
     ...versionsOf(key, [...(option('Versions')?.values() ?? [])], dependencies),

@@ -4,6 +4,7 @@ import { createSecureContext, getCiphers } from 'node:tls'
 import { errorMessage } from '@warren/kernel'
 import { type FamilyValue, family, optional, prefixed, type Setting, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, text, wholeNumber } from '../values/setting-type.ts'
+import { DH_PARAMETERS, type InlineIdentity, inlineSettings } from './inline-tls.ts'
 
 /** The groups of keys, by the prefix of their fields. */
 const GROUPS = {
@@ -52,7 +53,8 @@ const DEPTH = 10
 
 type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
-export interface TlsConfig {
+export interface TlsConfig extends InlineIdentity {
+  /** For inline data, this and `keyFile` are the names of the settings, which messages show. */
   readonly certFile: string
   /** The same as `certFile` unless a separate key file is configured. */
   readonly keyFile: string
@@ -96,7 +98,12 @@ export function tlsSettings<Name extends TlsGroup>(name: Name, aliases: readonly
       ...(environment === undefined ? {} : { environment }),
     }
   }
-  return prefixed(name, { ...fileSettings(named), ...ruleSettings(named), ...handshakeSettings(named) })
+  return prefixed(name, {
+    ...fileSettings(named),
+    ...inlineSettings(named),
+    ...ruleSettings(named),
+    ...handshakeSettings(named),
+  })
 }
 
 type Named = Pick<Setting<unknown>, 'aliases' | 'environment' | 'sameAs'> & { readonly key: string }
@@ -121,6 +128,12 @@ function fileSettings(named: (option: string) => Named) {
       type: file('dh'),
       isLenient: true,
       text: 'The Diffie-Hellman parameters (PEM), without which the DHE cipher suites are unavailable.',
+    }),
+    Dh: optional({
+      ...named('dh'),
+      type: DH_PARAMETERS,
+      isLenient: true,
+      text: 'Replaces `dhfile`. In `advanced.config`, a binary.',
     }),
     Password: optional({
       ...named('password'),
@@ -238,9 +251,12 @@ export function tlsOf<Group extends TlsGroup>(
   const values = given as TlsValues<TlsGroup> // Only the fields of this group are read.
   const { absolute, problems } = dependencies
   const { key, asked } = GROUPS[group]
-  const certFile = values[`${group}CertFile`]
+  const [inlineCertificates, inlineKey] = [values[`${group}Certificates`], values[`${group}Key`]]
+  const path = (file: string | undefined): string | undefined => (file === undefined ? undefined : absolute(file))
+  const certFile = inlineCertificates ? `${key}.cert` : path(values[`${group}CertFile`])
+  const keyFile = inlineKey ? `${key}.key` : path(values[`${group}KeyFile`] ?? values[`${group}CertFile`])
   const caCertFile = values[`${group}CaCertFile`]
-  if (certFile === undefined) {
+  if (certFile === undefined || keyFile === undefined) {
     problems.push(`${asked} needs ${key}.certfile, and ${key}.keyfile unless the key is in the same file`)
     return undefined
   }
@@ -250,18 +266,21 @@ export function tlsOf<Group extends TlsGroup>(
     // certificate.
     problems.push(`${key}.verify = verify_peer needs ${key}.cacertfile`)
   }
+  const dhParameters = values[`${group}Dh`] ?? dhParametersOf(`${key}.dhfile`, values[`${group}DhFile`], dependencies)
   return Object.freeze({
-    certFile: absolute(certFile),
-    keyFile: absolute(values[`${group}KeyFile`] ?? certFile),
+    certFile,
+    keyFile,
+    inlineCertificates,
+    inlineKey,
     password: values[`${group}Password`],
-    caCertFile: caCertFile === undefined ? undefined : absolute(caCertFile),
+    caCertFile: path(caCertFile),
     asksCertificate,
     needsCertificate: asksCertificate && values[`${group}NeedsCertificate`],
     depth: values[`${group}Depth`],
     ...versionsOf(key, [...(values[`${group}Versions`]?.values() ?? [])], dependencies),
-    ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies),
+    ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies, dhParameters !== undefined),
     honorsCipherOrder: values[`${group}HonorsCipherOrder`],
-    dhParameters: dhParametersOf(`${key}.dhfile`, values[`${group}DhFile`], dependencies),
+    dhParameters,
     refusesRenegotiation: !values[`${group}Renegotiation`],
     refusesResumption: !values[`${group}Resumption`],
     revocationLists: asksCertificate
@@ -351,14 +370,26 @@ export function ciphersOf(
   key: string,
   asked: readonly string[],
   { problems, warnings }: TlsDependencies,
+  allowsDhe = true,
 ): readonly string[] | undefined {
   if (asked.length === 0) return undefined
   const all = new Set(getCiphers())
-  const hasCipher = (name: string): boolean => all.has(name.toLowerCase())
+  const hasCipher = (name: string): boolean => all.has(name.toLowerCase()) || (allowsDhe && isDheSuite(name))
   const known = asked.filter(hasCipher)
   const unknown = asked.filter((name) => !hasCipher(name)).join(', ')
   if (known.length === 0)
     problems.push(`${key}.ciphers: none of these cipher suites is supported: ${unknown}. See ctl cipher_suites`)
   else if (unknown !== '') warnings.push(`${key}.ciphers: unsupported cipher suites ignored: ${unknown}`)
   return known
+}
+
+/** `getCiphers` omits these suites, although they work. */
+function isDheSuite(name: string): boolean {
+  if (!/^DHE-RSA-[\w-]+$/.test(name)) return false
+  try {
+    createSecureContext({ ciphers: name })
+    return true
+  } catch {
+    return false // OpenSSL does not know the name.
+  }
 }

@@ -23,6 +23,8 @@ interface SignInRequest {
 export interface IdentityProvider {
   /** The public settings, with the field names of RabbitMQ's `/api/auth`. */
   readonly facts: JsonObject
+  /** Whether the provider may initiate a sign-in. Any other site can then sign a browser in with a token of its own. */
+  readonly acceptsPostedTokens?: boolean
   /** The URL at which the browser signs in. */
   signInAddress(request: SignInRequest): Promise<string>
   /** `callback` is the query with which the browser returned. */

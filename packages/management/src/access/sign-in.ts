@@ -60,6 +60,10 @@ export class SignIn {
     if (path === '/api/session') return this.#session(app(), request)
     if (path === '/api/session/provider') return this.#singleSignOn?.begin(app(), request, await consoleUrl(request))
     if (path === SIGNED_IN_PATH) return this.#singleSignOn?.finish(app(), request, query)
+    if (path === '/login' && request.method === 'POST' && this.#options.provider?.acceptsPostedTokens === true) {
+      const form = new URLSearchParams((await readBody(request, BODY_BYTES_MAX)).toString())
+      return this.#singleSignOn?.acceptPostedToken(app(), request, form.get('access_token') ?? '')
+    }
     return path === SIGNED_OUT_PATH ? redirect('../../') : undefined
   }
 

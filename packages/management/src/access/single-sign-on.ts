@@ -29,6 +29,9 @@ interface PendingSignIn {
   readonly place: string
 }
 
+/** `home` is the console's URL, relative to the request. */
+type ConsolePage = Pick<PendingSignIn, 'place'> & { readonly home: string }
+
 /** The error codes that the console translates into messages. */
 type Problem = 'denied' | 'late' | 'provider' | 'refused' | 'rights'
 
@@ -70,12 +73,10 @@ export class SingleSignOn {
 
   /** Handles the callback from the identity provider. */
   async finish(app: AppControl, request: IncomingMessage, query: URLSearchParams): Promise<Reply> {
-    const { provider, sessions, log } = this.#options
+    const { provider } = this.#options
     const pending = await this.#pending(app, request)
-    const failed = (problem: Problem, reason: string): Reply => {
-      log.warn('single sign-on failed', { peer: request.socket.remoteAddress, reason })
-      return redirect(`${HOME}?sign-in=${problem}${pending?.place ?? ''}`)
-    }
+    const page = { home: HOME, place: pending?.place ?? '' }
+    const failed = (problem: Problem, reason: string): Reply => this.#fail(request, page, problem, reason)
     if (pending === undefined || pending.state !== query.get('state'))
       return failed('late', 'the sign-in has expired or was started in another browser')
     if (!query.has('code')) {
@@ -88,12 +89,29 @@ export class SingleSignOn {
     } catch (error) {
       return failed('provider', errorMessage(error))
     }
+    return this.#beginSession(app, request, grant, page)
+  }
+
+  /** Handles a sign-in that the provider has initiated, at `/login`. */
+  acceptPostedToken(app: AppControl, request: IncomingMessage, token: string): Promise<Reply> {
+    const grant = { token, endsAtMs: undefined, renewal: undefined }
+    return this.#beginSession(app, request, grant, { home: './', place: '' })
+  }
+
+  async #beginSession(app: AppControl, request: IncomingMessage, grant: Grant, page: ConsolePage): Promise<Reply> {
+    const { sessions } = this.#options
+    const failed = (problem: Problem, reason: string): Reply => this.#fail(request, page, problem, reason)
     const caller = await authenticate(app, request, { user: '', password: grant.token }).catch(refused)
     if (caller === undefined) return failed('refused', 'no authentication backend accepted the token')
     if (!hasTag(caller, 'management')) return failed('rights', 'the token has no scope that grants a management tag')
     const cookie = await sessions.beginWithToken(app, request, grant).catch(refused)
     if (cookie === undefined) return failed('provider', 'the token is too large for a session cookie')
-    return redirect(`${HOME}${pending.place}`, { 'set-cookie': cookie })
+    return redirect(`${page.home}${page.place}`, { 'set-cookie': cookie })
+  }
+
+  #fail(request: IncomingMessage, { home, place }: ConsolePage, problem: Problem, reason: string): Reply {
+    this.#options.log.warn('single sign-on failed', { peer: request.socket.remoteAddress, reason })
+    return redirect(`${home}?sign-in=${problem}${place}`)
   }
 
   /** Returns the provider's sign-out URL, if it has one. */

@@ -7,13 +7,36 @@ import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { VhostTopology } from '../routing/topology.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { EXACT_LIMITS, RABBITMQ_4_DEFINITIONS, SHOVEL_PROGRESS_FLAG, WARREN_0_4 } from '../schema/feature-flags.ts'
-import { COMMIT_QUEUE, EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, retainedFrom, roleOf } from '../schema/names.ts'
+import {
+  EXACT_LIMITS,
+  RABBITMQ_4_DEFINITIONS,
+  SHOVEL_PROGRESS_FLAG,
+  WARREN_0_4,
+  WARREN_0_5,
+} from '../schema/feature-flags.ts'
+import {
+  COMMIT_QUEUE,
+  EVENT_EXCHANGE,
+  EVENT_EXCHANGE_PARAMETER,
+  LOG_EXCHANGE,
+  LOG_EXCHANGE_PARAMETER,
+  retainedFrom,
+  roleOf,
+} from '../schema/names.ts'
 import { LIMITS_NAME, limitIn, SHOVEL, SHOVEL_PROGRESS, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
+
+/**
+ * Each of these exchanges exists in a vhost while that vhost has its parameter. Clients cannot declare or delete them,
+ * because their names are reserved: their messages reveal users and objects of every vhost.
+ */
+const BROKER_EXCHANGES = new Map([
+  [EVENT_EXCHANGE_PARAMETER, { name: EVENT_EXCHANGE, flag: RABBITMQ_4_DEFINITIONS }],
+  [LOG_EXCHANGE_PARAMETER, { name: LOG_EXCHANGE, flag: WARREN_0_5 }],
+])
 
 export function decideSetParameter(state: MetadataState, command: SetParameter, isMerged = false): Decision {
   const { component, vhost, name, value } = command
@@ -31,7 +54,7 @@ export function decideSetParameter(state: MetadataState, command: SetParameter, 
   return change((target) => {
     target.putParameter({ component, vhost, name, value })
     if (component === SHOVEL && !keepsProgress) removeProgress(target, command)
-    if (component === EVENT_EXCHANGE_PARAMETER) addEventExchange(target, vhost as VhostName) // The vhost exists.
+    addBrokerExchange(target, component, vhost as VhostName) // Only an existing vhost gets an exchange.
   })
 }
 
@@ -42,7 +65,7 @@ export function decideClearParameter(state: MetadataState, command: ClearParamet
   return change((target) => {
     target.removeParameter(known)
     if (known.component === SHOVEL) removeProgress(target, command)
-    if (known.component === EVENT_EXCHANGE_PARAMETER) removeEventExchange(target, known.vhost as VhostName)
+    removeBrokerExchange(target, known.component, known.vhost as VhostName)
   })
 }
 
@@ -71,20 +94,18 @@ export function queueLimitReached(
     : { kind: 'queueLimitReached', queue: name, vhost, max }
 }
 
-/**
- * The exchange `amq.rabbitmq.event` exists in a vhost while that vhost has the parameter `event-exchange`. Clients cannot
- * declare or delete it, because its name is reserved: events reveal users and objects of every vhost.
- */
-function addEventExchange(target: Change, vhost: VhostName): void {
+function addBrokerExchange(target: Change, component: string, vhost: VhostName): void {
   const { featureFlags, vhosts } = target.state
+  const exchange = BROKER_EXCHANGES.get(component)
   // Without the flag an older member may be applying this command, and would only store the parameter.
-  if (!featureFlags.has(RABBITMQ_4_DEFINITIONS.name)) return
-  if (vhosts.get(vhost)?.exchanges.has(EVENT_EXCHANGE) !== false) return
+  if (exchange === undefined || !featureFlags.has(exchange.flag.name)) return
+  if (vhosts.get(vhost)?.exchanges.has(exchange.name) !== false) return
   const properties = { durable: true, autoDelete: false, internal: true, arguments: [] }
-  target.addExchange({ vhost, name: EVENT_EXCHANGE, type: 'topic', ...properties })
+  target.addExchange({ vhost, name: exchange.name, type: 'topic', ...properties })
 }
 
-function removeEventExchange(target: Change, vhost: VhostName): void {
-  const exchange = target.state.vhosts.get(vhost)?.exchanges.get(EVENT_EXCHANGE)
+function removeBrokerExchange(target: Change, component: string, vhost: VhostName): void {
+  const name = BROKER_EXCHANGES.get(component)?.name
+  const exchange = name === undefined ? undefined : target.state.vhosts.get(vhost)?.exchanges.get(name)
   if (exchange !== undefined) removeExchange(target, exchange)
 }

@@ -142,6 +142,10 @@ export const TRACE_EXCHANGE = 'amq.rabbitmq.trace' as ExchangeName
 export const EVENT_EXCHANGE = 'amq.rabbitmq.event' as ExchangeName
 /** The component and the name of the parameter that enables the event exchange in a vhost. */
 export const EVENT_EXCHANGE_PARAMETER = 'event-exchange'
+/** Receives the log of the nodes that have `log.exchange`. */
+export const LOG_EXCHANGE = 'amq.rabbitmq.log' as ExchangeName
+/** The component and the name of the parameter that creates the log exchange in a vhost. */
+export const LOG_EXCHANGE_PARAMETER = 'log-exchange'
 
 export const MQTT_QUEUE_PREFIX = ROLES.mqtt.prefix
 export const MQTT_RETAINED_QUEUE = `${MQTT_QUEUE_PREFIX}retained` as QueueName

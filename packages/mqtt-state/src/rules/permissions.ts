@@ -103,7 +103,7 @@ export class MqttPermissions {
     // The exchange may be missing or internal.
     const outcome = publishRefusal(metadata, principal, { vhost, name }, undefined)
     if (outcome !== undefined)
-      return fail(routeError({ exchange: name, routingKey, outcome }, { vhost, user: principal.name }))
+      return fail(routeError({ exchange: name, routingKey, outcome }, { vhost, user: principal.name, principal }))
     return ok({ content: content as CheckedContent, grants: decision.value })
   }
 }

@@ -26,6 +26,7 @@ import {
   isReservedName,
   isScheduleName,
   isTransactionQueue,
+  LOG_EXCHANGE,
   queueTypeOf,
   RABBITMQ_4_DEFINITIONS,
   type SetOperatorPolicy,
@@ -40,7 +41,13 @@ import { componentCommand } from '../parameters/components.ts'
 import { checkLimits, type LimitOwner, limitsCommand } from '../parameters/limits.ts'
 import { deliveryLimitWarning } from '../previews/policy-preview.ts'
 import type { JsonObject } from '../registry/fields.ts'
-import { eventExchangeCommand, vhostFacts, vhostLimitReached, vhostSettingCommand } from '../vhosts/vhost-settings.ts'
+import {
+  eventExchangeCommand,
+  logExchangeCommands,
+  vhostFacts,
+  vhostLimitReached,
+  vhostSettingCommand,
+} from '../vhosts/vhost-settings.ts'
 import { OPERATOR_POLICY, type Section, withObjects } from './definition-document.ts'
 import {
   flagField,
@@ -367,6 +374,7 @@ function bindingCommands(context: ImportContext, item: JsonObject): readonly Com
   // A queue that is down refuses even a binding that it already has.
   const { metadata } = context.place.app
   if (kind === 'queue' && metadata.queue(vhost, name)?.state === 'down' && metadata.hasBinding(bind)) return []
+  if (source === LOG_EXCHANGE) return [...logExchangeCommands(metadata, vhost), bind]
   return source === EVENT_EXCHANGE ? [...eventExchangeCommands(context, vhost), bind] : [bind]
 }
 

@@ -1,7 +1,7 @@
 /** Previews the import of a definitions file, object by object. */
 
 import { ITEM_US, ok, stringifyJson } from '@warren/kernel'
-import { type DomainError, domainErrorText, EVENT_EXCHANGE, type Json } from '@warren/model'
+import { type DomainError, domainErrorText, EVENT_EXCHANGE, type Json, LOG_EXCHANGE } from '@warren/model'
 import { inSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction } from '../registry/action.ts'
@@ -165,7 +165,7 @@ function missingObjectFinder({ sections, options }: PreparedImport): (error: Dom
   return (error) => {
     if (error.kind === 'noSuchVhost') return keys.has(stringifyJson(['vhosts', error.vhost]))
     if (error.kind === 'noSuchUser') return keys.has(stringifyJson(['users', error.user]))
-    if (error.kind === 'notFound' && error.name === EVENT_EXCHANGE) return true // The import enables it.
+    if (error.kind === 'notFound' && (error.name === EVENT_EXCHANGE || error.name === LOG_EXCHANGE)) return true // The import enables it.
     return error.kind === 'notFound' && keys.has(stringifyJson([`${error.entity}s`, error.name, error.vhost]))
   }
 }

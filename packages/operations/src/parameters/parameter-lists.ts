@@ -4,6 +4,7 @@ import { fail, ok, type VhostName } from '@warren/kernel'
 import {
   DEFAULT_QUEUE_TYPE,
   EVENT_EXCHANGE_PARAMETER,
+  LOG_EXCHANGE_PARAMETER,
   type ParameterRecord,
   type PolicyRecord,
   policyDefinitionText,
@@ -95,6 +96,7 @@ const HIDDEN_COMPONENTS: ReadonlySet<string> = new Set([
   VHOST_TAGS,
   VHOST_DESCRIPTION,
   EVENT_EXCHANGE_PARAMETER,
+  LOG_EXCHANGE_PARAMETER,
   VHOST_PROTECTION,
   SHOVEL_PROGRESS,
 ])

@@ -7,6 +7,8 @@ import {
   DEFAULT_QUEUE_TYPE,
   EVENT_EXCHANGE_PARAMETER,
   isQueueType,
+  LOG_EXCHANGE,
+  LOG_EXCHANGE_PARAMETER,
   type Metadata,
   type QueueType,
   RABBITMQ_4_DEFINITIONS,
@@ -15,6 +17,7 @@ import {
   VHOST_PROTECTION,
   VHOST_TAGS,
   type VhostRecord,
+  WARREN_0_5,
 } from '@warren/model'
 import { z } from 'zod'
 import type { DeletedQueue } from '../node/deleted-queues.ts'
@@ -322,6 +325,14 @@ export function eventExchangeVhosts(metadata: Metadata): readonly (VhostName | '
 
 export function eventExchangeCommand(vhost: VhostName): Command {
   return { kind: 'setParameter', ...EVENT_PARAMETER, vhost, value: 'true' }
+}
+
+/** The command that creates `amq.rabbitmq.log`, if the exchange is missing and can be created. */
+export function logExchangeCommands(metadata: Metadata, vhost: VhostName): readonly Command[] {
+  if (metadata.exchange(vhost, LOG_EXCHANGE) !== undefined || !metadata.featureFlags.has(WARREN_0_5.name)) return []
+  return [
+    { kind: 'setParameter', component: LOG_EXCHANGE_PARAMETER, name: LOG_EXCHANGE_PARAMETER, vhost, value: 'true' },
+  ]
 }
 
 /** Creates the vhost if it is missing, as RabbitMQ does. */

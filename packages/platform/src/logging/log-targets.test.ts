@@ -147,3 +147,15 @@ test('lines also go to the console while syslog has no connection', () => {
   log.info('one')
   expect(lines).toEqual([expect.stringContaining('log output failed'), 'one\n'])
 })
+
+test.each([
+  ['use_colors = on', '\u001b[33mone\u001b[0m\n'],
+  ['use_colors = off', 'one\n'],
+  ['color_esc_seqs.warning = \\033[35m', '\u001b[35mone\u001b[0m\n'],
+])('log.console.%s affects only the console', (key, expected) => {
+  const { log, lines, control, files } = open(`console.${key}`, 'console.formatter.plaintext.format = $msg')
+  log.warn('one')
+  expect(lines).toEqual([expected])
+  expect(files()).toEqual({ a: 'one\n' })
+  expect(control.recent.last(1)).toEqual(['one'])
+})

@@ -8,6 +8,7 @@ import { SyslogOutput } from './syslog-output.ts'
 
 /** An output that keeps failing is reported this often. */
 const REPORT_MS = 60_000
+const RESET_COLOR = '\u001b[0m'
 
 export interface LogSink {
   write(line: string, level: EventLevel): void
@@ -25,6 +26,7 @@ export interface LogTarget {
 export function openTargets(
   outputs: readonly LogOutputConfig[],
   base: LogFields,
+  exchangeSink: LogSink,
   consoleSink?: LogSink,
 ): readonly LogTarget[] {
   const ofConsole = outputs.find(({ kind }) => kind === 'stdout' || kind === 'stderr')
@@ -39,7 +41,8 @@ export function openTargets(
     )
 
   const sinkOf = (output: LogOutputConfig): LogSink => {
-    if (output.kind !== 'file' && output.kind !== 'syslog') return terminal
+    if (output.kind === 'exchange') return exchangeSink
+    if (output.kind !== 'file' && output.kind !== 'syslog') return withColors(terminal, output.colors)
     let reportedAtMs = Number.NEGATIVE_INFINITY
     const report = (error: unknown): void => {
       if (performance.now() - reportedAtMs < REPORT_MS) return
@@ -63,12 +66,19 @@ export function openTargets(
       },
     }
   }
-  return outputs.map((output) => ({
+  // `log_tail` shows the line of the last target, which should be the console's.
+  const inOrder = outputs.toSorted((one, other) => Number(other.kind === 'exchange') - Number(one.kind === 'exchange'))
+  return inOrder.map((output) => ({
     level: output.level,
     scope: output.scope,
     format: formatterOf(output.style),
     sink: sinkOf(output),
   }))
+}
+
+function withColors(sink: LogSink, colors: Readonly<Record<EventLevel, string>> | undefined): LogSink {
+  if (colors === undefined) return sink
+  return { write: (line, level) => sink.write(`${colors[level]}${line.slice(0, -1)}${RESET_COLOR}\n`, level) }
 }
 
 /** The form that `log_location` shows. */

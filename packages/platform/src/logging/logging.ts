@@ -8,6 +8,8 @@ import { type LogSink, type LogTarget, openTargets } from './log-targets.ts'
 export class LogControl {
   /** The level that an operator has set. It replaces the level of every output. */
   level: LogLevel | undefined = undefined
+  /** Receives the lines for `amq.rabbitmq.log` while the application serves. */
+  exchange: LogSink | undefined = undefined
   readonly recent = new RecentLines()
 }
 
@@ -62,7 +64,13 @@ const RESERVED = new Set(['time', 'level', 'scope', 'text'])
 
 export function openLog(options: LogOptions): Log {
   const { level = 'info', format = 'text', base = {}, control = new LogControl() } = options
-  const targets = openTargets(options.outputs ?? [{ kind: 'stdout', level, style: { format } }], base, options.sink)
+  const exchange: LogSink = { write: (...event) => control.exchange?.write(...event) }
+  const targets = openTargets(
+    options.outputs ?? [{ kind: 'stdout', level, style: { format } }],
+    base,
+    exchange,
+    options.sink,
+  )
   return new ScopedLog({ scopeLevels: {}, names: new NodeNames(), ...options, base, control, targets, scope: '' })
 }
 

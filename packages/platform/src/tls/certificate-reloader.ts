@@ -130,7 +130,7 @@ class HostCertificates {
   /** Throws an error with one line per problem in the files. */
   constructor({ config, purpose, ...rest }: ReloaderOptions) {
     for (const [host, files] of config.hosts ?? []) {
-      const own = { ...config, ...files, hosts: undefined }
+      const own = { ...config, ...files, hosts: undefined, inlineCertificates: undefined, inlineKey: undefined }
       const reloader = new CertificateReloader({ config: own, purpose: `${purpose}, for ${host}`, ...rest })
       this.#reloaders.set(host, reloader)
       reloader.onRenewed(() => void this.#contexts.delete(host))

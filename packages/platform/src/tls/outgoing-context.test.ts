@@ -63,7 +63,7 @@ test.each([
 
 test.each([
   ['wildcard', 'a.any.example.org', 'allow'],
-  ['none', 'a.any.example.org', 'only by a wildcard'],
+  ['none', 'a.any.example.org', 'allow'],
   ['none', 'auth.example.org', 'allow'],
   ['none', 'other.example.org', 'does not match'],
 ])('with hostname_verification = %s, the name %s ends with: %s', async (mode, name, expected) => {

@@ -1,7 +1,5 @@
 /** Builds Node's TLS client options for a connection to another service from the configured files. */
-import { X509Certificate } from 'node:crypto'
 import { Agent, type AgentOptions } from 'node:https'
-import { isIP } from 'node:net'
 import {
   type ConnectionOptions,
   checkServerIdentity,
@@ -22,7 +20,9 @@ export type OutgoingContext = Pick<
 >
 
 type TlsFiles = Pick<OutgoingTls, 'caCertFile' | 'certFile' | 'keyFile' | 'password' | 'verifies'> &
-  Partial<Pick<OutgoingTls, 'minVersion' | 'maxVersion' | 'ciphers' | 'revocationLists'>>
+  Partial<
+    Pick<OutgoingTls, 'minVersion' | 'maxVersion' | 'ciphers' | 'revocationLists' | 'inlineCertificates' | 'inlineKey'>
+  >
 
 /** Parsing the system's CAs blocks for about 30 ms, too long to repeat for every connection. Keyed by the files' contents. */
 const SYSTEM_CONTEXTS = new LRUCache<string, SecureContext>({ max: 16 })
@@ -31,10 +31,12 @@ const SYSTEM_CONTEXTS = new LRUCache<string, SecureContext>({ max: 16 })
 export function clientContext(tls: TlsFiles): SecureContext {
   const { caCertFile, certFile, keyFile, password, verifies, minVersion, maxVersion } = tls
   const certificates = (file: string, what: string): string[] => orThrow(readCertificates(file, what)).map(String)
-  const key = keyFile === undefined ? undefined : orThrow(readPrivateKey(keyFile, password))
+  const key = keyFile === undefined || tls.inlineKey ? undefined : orThrow(readPrivateKey(keyFile, password))
+  const chain =
+    tls.inlineCertificates ?? (certFile === undefined ? undefined : certificates(certFile, 'a client certificate'))
   const options = {
-    cert: certFile === undefined ? undefined : certificates(certFile, 'a client certificate').join(''),
-    key: key?.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    cert: chain?.join(''),
+    key: tls.inlineKey ?? key?.export({ type: 'pkcs8', format: 'pem' }).toString(),
     minVersion,
     maxVersion,
     ciphers: tls.ciphers?.join(':'),
@@ -62,11 +64,7 @@ export function outgoingContext(tls: OutgoingTls): OutgoingContext {
       const count = intermediateCount(certificate as DetailedPeerCertificate)
       if (count > depth) return new Error(`the certificate chain has ${count} intermediate CAs, but depth is ${depth}`)
 
-      const mismatch = checkServerIdentity(host, certificate)
-      if (mismatch !== undefined || tls.refusesWildcards !== true || isIP(host) !== 0) return mismatch
-      if (new X509Certificate(certificate.raw).checkHost(host.replace(/\.$/, ''), { wildcards: false }) !== undefined)
-        return undefined
-      return new Error(`the certificate matches ${host} only by a wildcard: set hostname_verification = wildcard`)
+      return checkServerIdentity(host, certificate)
     },
   }
 }

@@ -1,5 +1,5 @@
 /** Reads and validates the certificate, key, CAs and revocation lists of a TLS listener. */
-import { constants, type KeyObject, type X509Certificate } from 'node:crypto'
+import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { createSecureContext, type TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
@@ -28,8 +28,11 @@ export function readServerCertificate(config: TlsConfig): Result<ServerCertifica
 }
 
 function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string[]> {
-  const given = readCertificates(config.certFile, 'the server certificate')
-  const key = readPrivateKey(config.keyFile, config.password)
+  const { inlineCertificates, inlineKey } = config
+  const given = inlineCertificates
+    ? ok(inlineCertificates.map((pem) => new X509Certificate(pem)))
+    : readCertificates(config.certFile, 'the server certificate')
+  const key = inlineKey ? ok(createPrivateKey(inlineKey)) : readPrivateKey(config.keyFile, config.password)
   const authorities = config.caCertFile === undefined ? ok([]) : readCertificates(config.caCertFile, 'CA certificates')
   const revoked = readRevocationLists(config.revocationLists ?? [])
   const problems: string[] = []

@@ -13,6 +13,7 @@ import {
   errorWithAdvice,
   fastCrc32,
   hashPassword,
+  type LogControl,
   NODE_CLOCK,
   NODE_PASSWORD_HASH,
   NODE_RANDOM,
@@ -25,6 +26,7 @@ import { type Broker, type BrokerOptions, VhostPressure } from '@warren/session'
 import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
 import { openExporter, type SpanOutlet } from '@warren/tracing'
+import { ExchangeLog } from '../auditing/exchange-log.ts'
 import type { Fence } from '../lifecycle/fence.ts'
 import type { RaftSource } from '../lifecycle/raft-source.ts'
 import {
@@ -81,6 +83,7 @@ export interface ApplicationOptions extends Pick<CoreOptions, NodeOption> {
   readonly certificates: ClientCertificates
   readonly plugins: EnabledPlugins
   readonly noteLogin: BrokerOptions['noteLogin']
+  readonly logControl: LogControl
   readonly scheduler: Scheduler
 }
 
@@ -112,7 +115,10 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
         const { metadata, broker } = core
         const shovels = startShovels({ metadata, broker, self: self.id, config, log })
         onStop('shovels', () => shovels.stop())
+        const exchangeLog = new ExchangeLog(options, { ...broker.services, metadata, directory: broker.directory })
+        onStop('log exchange', () => exchangeLog.stop())
         const serve = async (): Promise<void> => {
+          if (!metadata.isStandby) await exchangeLog.start()
           present(definitions).isStarting = false
           await clientListeners.open('starting')
           if (!metadata.isStandby) shovels.release()

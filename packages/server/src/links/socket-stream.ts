@@ -66,6 +66,7 @@ function tlsOptions(host: string, wishes: TlsWishes, configured: LinkTls): Conne
     caCertFile: wishes.caCertFile ?? defaults.caCertFile,
     certFile,
     keyFile: wishes.keyFile ?? (hasDefaultKeyFile ? defaults.keyFile : certFile),
+    ...(wishes.certFile !== undefined && { inlineCertificates: undefined, inlineKey: undefined }),
     password: wishes.password ?? defaults.password,
     verifies: wishes.verifies ?? defaults.verifies,
     depth: wishes.depth ?? defaults.depth,

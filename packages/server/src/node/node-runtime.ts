@@ -62,7 +62,9 @@ import { EXIT_UNAVAILABLE } from './start-error.ts'
 import { logStartupComplete } from './startup-log.ts'
 import { readStoredMetadata } from './stored-metadata.ts'
 
-interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'certificates' | 'noteLogin'> {
+interface NodeRuntimeOptions
+  extends IdentityFiles,
+    Pick<ApplicationOptions, 'certificates' | 'noteLogin' | 'logControl'> {
   readonly config: Config
   readonly environment: { readonly [key: string]: Json }
   readonly cookie: CookieControl
@@ -290,7 +292,7 @@ export class NodeRuntime implements NodeControl {
   }
 
   #start(identity: Identity, options: StartOptions): ReturnType<typeof startApplication> {
-    const { config, disk, interNode, log, certificates, noteLogin, onMembers } = this.#options
+    const { config, disk, interNode, log, certificates, noteLogin, logControl, onMembers } = this.#options
     onMembers(identity.contacts)
     interNode.identify({ id: this.id, name: this.name, incarnation: identity.incarnation })
     return startApplication({
@@ -298,6 +300,7 @@ export class NodeRuntime implements NodeControl {
       limits: this.settings,
       scheduler: this.scheduler,
       noteLogin,
+      logControl,
       config,
       certificates,
       plugins: this.settings.plugins,

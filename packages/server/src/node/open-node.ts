@@ -3,6 +3,7 @@
  * process-wide concerns are left to the caller, because a test may run several nodes in one process.
  */
 
+import type { NoteLogin } from '@warren/auth'
 import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
 import { type Disk, errorMessage, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
@@ -67,7 +68,8 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const runtime = new NodeRuntime({
     config,
     certificates,
-    noteLogin: audit?.login,
+    noteLogin: config.logsLogins ? withLoginLog(log.scope('user'), audit?.login) : audit?.login,
+    logControl: dependencies.logControl,
     identity,
     disk,
     log,
@@ -210,4 +212,13 @@ function invite(
       { link },
     )
   return setupLink
+}
+
+function withLoginLog(log: Log, audit: NoteLogin | undefined): NoteLogin {
+  return (fact) => {
+    const { problem: reason, ...fields } = fact
+    if (reason === undefined) log.info('user authenticated', fields)
+    else log.warn('user failed to authenticate', { ...fields, reason })
+    audit?.(fact)
+  }
 }

@@ -19,7 +19,7 @@ type ConnectionError =
       readonly isLoopbackOnly?: boolean | undefined
     }
   | { readonly kind: 'secretRefused'; readonly reason: string }
-  | { readonly kind: 'vhostAccessRefused'; readonly vhost: string; readonly user: string }
+  | { readonly kind: 'vhostAccessRefused'; readonly vhost: string; readonly user: string; readonly reason?: string }
   | { readonly kind: 'vhostConnectionLimit'; readonly vhost: string; readonly user: string; readonly max: number }
   | { readonly kind: 'userConnectionLimit' | 'userChannelLimit'; readonly user: string; readonly max: number }
   | { readonly kind: 'clientIdInUse'; readonly id: string; readonly vhost: string }

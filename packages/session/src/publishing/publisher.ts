@@ -4,6 +4,7 @@
  * exchange, internal, topic permission, user_id, expiration, CC and BCC.
  */
 
+import { disclosure } from '@warren/auth'
 import {
   type ConfirmParts,
   isHistoryOnly,
@@ -541,13 +542,15 @@ function keepsExpired({ record }: QueueHandle): boolean {
 
 export function routeError(
   { exchange, routingKey, outcome }: RefusedRoute,
-  { vhost, user }: Pick<ChannelScope['host'], 'vhost' | 'user'>,
+  { vhost, user, principal }: Pick<ChannelScope['host'], 'vhost' | 'user' | 'principal'>,
 ): SessionError {
+  const kind = outcome === 'topicAccessRefused' ? 'topic' : 'exchange'
+  const facts = { vhost, user, ...disclosure(principal, vhost, { kind, name: exchange, access: 'write', routingKey }) }
   switch (outcome) {
     case 'accessRefused':
-      return { kind: 'accessRefused', entity: 'exchange', name: exchange || DEFAULT_EXCHANGE_RESOURCE, vhost, user }
+      return { kind: 'accessRefused', entity: 'exchange', name: exchange || DEFAULT_EXCHANGE_RESOURCE, ...facts }
     case 'topicAccessRefused':
-      return { kind: 'topicAccessRefused', exchange, routingKey, vhost, user }
+      return { kind: 'topicAccessRefused', exchange, routingKey, ...facts }
     case 'internal':
       return { kind: 'internalExchange', exchange, vhost }
     default:

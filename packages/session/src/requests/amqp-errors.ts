@@ -6,7 +6,7 @@
 import type { Permission } from '@warren/auth'
 import { memoryRefusalText } from '@warren/broker'
 import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
-import { type DomainError, domainErrorText, entityText, type QueueRecord } from '@warren/model'
+import { type DomainError, domainErrorText, entityText, type QueueRecord, refusedText } from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
 
 type OwnError = Exclude<SessionError, DomainError | { kind: 'malformedContent' | 'unverified' }>
@@ -21,7 +21,7 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
       `Login was refused using authentication mechanism ${mechanism}. For details see the broker logfile.`,
   ],
   secretRefused: [notAllowed, ({ reason }) => `the new secret was refused: ${reason}`],
-  vhostAccessRefused: [notAllowed, ({ vhost, user }) => `access to vhost '${vhost}' refused for user '${user}'`],
+  vhostAccessRefused: [notAllowed, (error) => `access to vhost '${error.vhost}' ${refusedText(error)}`],
   vhostConnectionLimit: [
     notAllowed,
     ({ vhost, user, max }) =>

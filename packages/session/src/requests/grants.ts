@@ -3,6 +3,7 @@
  * permission check (decision 0050).
  */
 import {
+  disclosure,
   hasPermission,
   isRevoked,
   missingPermission,
@@ -172,12 +173,12 @@ export class Grants {
 
   #refusalOf(missing: Permission): SessionError {
     const { vhost, principal } = this.#owner
-    const user = principal.name
-    if (missing.kind === 'vhost') return { kind: 'vhostAccessRefused', vhost, user }
+    const facts = { vhost, user: principal.name, ...disclosure(principal, vhost, missing) }
+    if (missing.kind === 'vhost') return { kind: 'vhostAccessRefused', ...facts }
     const { kind, name } = missing
     if (kind === 'topic')
-      return { kind: 'topicAccessRefused', routingKey: missing.routingKey, exchange: name, vhost, user }
+      return { kind: 'topicAccessRefused', routingKey: missing.routingKey, exchange: name, ...facts }
     const shown = kind === 'exchange' && name === '' ? DEFAULT_EXCHANGE_RESOURCE : name
-    return { kind: 'accessRefused', entity: kind, name: shown, vhost, user }
+    return { kind: 'accessRefused', entity: kind, name: shown, ...facts }
   }
 }

@@ -95,6 +95,16 @@ export class TestIdentityProvider {
     }
   }
 
+  accessToken(): Promise<string> {
+    return new SignJWT({ scope: this.scope })
+      .setProtectedHeader({ alg: 'ES256', kid: KEY })
+      .setIssuer(this.address)
+      .setSubject('ann')
+      .setAudience('rabbitmq')
+      .setExpirationTime(Math.floor(Date.now() / 1000) + this.tokenSeconds)
+      .sign(this.#keys.privateKey)
+  }
+
   #authorized(query: URLSearchParams): URL {
     const returnTo = query.get('redirect_uri') ?? ''
     const answer = new URL(returnTo)
@@ -128,15 +138,8 @@ export class TestIdentityProvider {
     }
     const renewal = randomUUID()
     this.#renewals.add(renewal)
-    const token = await new SignJWT({ scope: this.scope })
-      .setProtectedHeader({ alg: 'ES256', kid: KEY })
-      .setIssuer(this.address)
-      .setSubject('ann')
-      .setAudience('rabbitmq')
-      .setExpirationTime(Math.floor(Date.now() / 1000) + this.tokenSeconds)
-      .sign(this.#keys.privateKey)
     return {
-      access_token: token,
+      access_token: await this.accessToken(),
       token_type: 'bearer',
       expires_in: Math.max(0, this.tokenSeconds),
       refresh_token: renewal,

@@ -7,6 +7,7 @@ import {
   IMPORTED_DEFINITIONS,
   isReservedName,
   LAST_BACKUP,
+  LOG_EXCHANGE_PARAMETER,
   type MemberRole,
   type Metadata,
   REPLACED_MEMBER,
@@ -79,6 +80,7 @@ const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
 /** The parameters that the broker writes for itself. Bindings to the event exchange do count as data. */
 const NOT_DATA: ReadonlySet<string> = new Set([
   EVENT_EXCHANGE_PARAMETER,
+  LOG_EXCHANGE_PARAMETER,
   IMPORTED_DEFINITIONS,
   LAST_BACKUP,
   REPLACED_MEMBER,
