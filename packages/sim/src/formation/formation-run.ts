@@ -151,9 +151,9 @@ export class FormationRun {
   async #unmountTwoDisksWhileAllAreDown(): Promise<void> {
     const cluster = this.#cluster
     const { check } = cluster
+    for (const node of this.#deployment.nodes) node.crash()
     const disks = new Map(this.#inOrder('ab').map((node) => [node, node.disk]))
     const wiped = [...disks.keys()]
-    for (const node of this.#deployment.nodes) node.crash()
     cluster.check = () => {}
     for (const node of wiped) {
       node.mount()
@@ -195,9 +195,10 @@ export class FormationRun {
   /** WIPED-5. The node may crash during its return. The disk that it gives up is discarded. */
   async #returnDisk(node: SimNode, disk: SimNode['disk']): Promise<void> {
     if (this.#world.chance(0.5)) await this.#moveSingleQueue(node)
-    if (this.#cluster.newestMetadata.queue(VHOST, SINGLE)?.leader === node.id) await this.#returnTooEarly(node, disk)
+    const hasLastCopy = this.#cluster.newestMetadata.queue(VHOST, SINGLE)?.leader === node.id
+    const returning = hasLastCopy ? await this.#returnTooEarly(node, disk) : disk
     await this.#stop([node])
-    node.mount(disk)
+    node.mount(returning)
     this.#deployment.start(node)
     await this.#cluster.pass(this.#world.between(0, 1_500))
     if (this.#world.chance(0.5)) node.crash()
@@ -210,8 +211,8 @@ export class FormationRun {
     this.#counts.returned += 1
   }
 
-  /** WIPED-6. The operator follows the advice of the waiting node. */
-  async #returnTooEarly(node: SimNode, disk: SimNode['disk']): Promise<void> {
+  /** WIPED-6. The operator follows the advice of the waiting node. Resolves with the old disk after its crash. */
+  async #returnTooEarly(node: SimNode, disk: SimNode['disk']): Promise<SimNode['disk']> {
     await this.#stop([node])
     const { disk: successor } = node
     node.mount(disk)
@@ -220,9 +221,11 @@ export class FormationRun {
     if (node.isServing) this.#world.fail(`SIM-FORM-3: ${node.id} has replaced the only replica of a queue`)
 
     node.crash()
+    const { disk: refused } = node
     node.mount(successor)
     await this.#start([node])
     await this.#moveSingleQueue(present(this.#inOrder().find((other) => other !== node)))
+    return refused
   }
 
   async #moveSingleQueue({ id }: SimNode): Promise<void> {
