@@ -365,7 +365,8 @@ class Settling {
       if (!wasSent) resolve(false)
     })
     const isDurable = await state.wait('a confirm', Promise.race([confirmed, broken.then(() => false)]))
-    const covered = settled.filter(({ deliveredMs }) => this.#ledger.isUndisturbedSince(deliveredMs))
+    const sinceMs = this.#ledger.faults.undisturbedSinceMs(state.node.name, this.#life.queue)
+    const covered = settled.filter(({ deliveredMs }) => deliveredMs >= sinceMs)
     if (isDurable) this.#ledger.settledForGood(covered.map(({ message }) => message))
   }
 

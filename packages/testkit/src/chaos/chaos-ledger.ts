@@ -1,11 +1,10 @@
 // Records every publish, confirm, delivery and settlement of a chaos run, and collects the violations of its rules.
 import { keyOfBody, NumberedBodies } from '../clients/index.ts'
 import { Ledger, type LedgerState } from '../ledger/index.ts'
+import { FaultTimes } from './fault-times.ts'
 
 /** A delivery this long after the settlement cannot have been in flight to a live client. */
 const IN_FLIGHT_MS = 10_000
-/** A delivery this soon after a fault may have waited in a socket, and belong to a broken connection between nodes. */
-const AFTER_FAULT_MS = 500
 const VIOLATIONS_MAX = 20
 
 /** One basic.publish. */
@@ -55,12 +54,11 @@ export interface ConsumerLife {
 
 export class ChaosLedger {
   readonly violations: string[] = []
+  readonly faults = new FaultTimes()
   readonly #messages = new Ledger<MessageFacts>()
   readonly #bodies = new NumberedBodies()
   readonly #forgetsSettlements: boolean
   readonly #counts = { confirmed: 0, refused: 0, delivered: 0, redelivered: 0, unmarked: 0, settledForGood: 0 }
-  #faults = 0
-  #undisturbedSinceMs = 0
 
   /** `forgetsSettlements`: a new leader may redeliver messages that were settled on the previous leader. */
   constructor({ forgetsSettlements = false }: { readonly forgetsSettlements?: boolean } = {}) {
@@ -73,20 +71,6 @@ export class ChaosLedger {
 
   violation(text: string): void {
     if (this.violations.length < VIOLATIONS_MAX) this.violations.push(`${new Date().toISOString()} ${text}`)
-  }
-
-  faultBegan(): void {
-    this.#faults += 1
-  }
-
-  faultEnded(): void {
-    this.#faults -= 1
-    this.#undisturbedSinceMs = performance.now() + AFTER_FAULT_MS
-  }
-
-  /** Whether the nodes have stayed connected since that time, as far as the faults decide it. */
-  isUndisturbedSince(timeMs: number): boolean {
-    return this.#faults === 0 && timeMs >= this.#undisturbedSinceMs
   }
 
   /** Returns the id of a new publishing channel. */

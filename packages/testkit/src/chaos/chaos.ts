@@ -106,9 +106,11 @@ class Chaos {
       // After an error, the clients would reconnect forever.
       for (const { state } of this.#clients) state.isStopping = true
     }
+    // The final drain would hide that the consumers' barriers have covered no settlement.
+    const { settledForGood } = this.#ledger.totals
     await this.#settleAll()
     this.#checkLogs()
-    return { ...this.#ledger.totals, violations: this.#ledger.violations }
+    return { ...this.#ledger.totals, settledForGood, violations: this.#ledger.violations }
   }
 
   async #declare(): Promise<void> {
@@ -122,6 +124,7 @@ class Chaos {
       for (let q = 1; q <= QUEUES_PER_NODE; q += 1) {
         const queue = `chaos.${n + 1}.${q}`
         await channel.assertQueue(queue, { durable: true })
+        if (!this.#isMirrored) this.#ledger.faults.leaders.set(queue, node.name)
         // A client cannot tell whether a mirrored queue had another replica in sync when a node failed.
         this.#holders.set(queue, this.#isMirrored ? this.#cluster.nodes : [node])
         await channel.assertExchange(EXCHANGE, 'fanout', { durable: true })
@@ -184,7 +187,7 @@ class Chaos {
       victim.start()
       return
     }
-    this.#ledger.faultBegan()
+    const endFault = this.#ledger.faults.begin(victim.name)
     if (fault !== 'terminate') this.#upSinceMs.delete(victim)
     switch (fault) {
       case 'freeze':
@@ -210,7 +213,7 @@ class Chaos {
         await pause(downtimeMs)
         victim.start()
     }
-    void this.#ready(victim).then(() => this.#ledger.faultEnded())
+    void this.#ready(victim).then(endFault)
   }
 
   /** A process that has just started has no signal handlers yet, so its exit code cannot be checked. */

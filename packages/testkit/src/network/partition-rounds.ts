@@ -131,7 +131,7 @@ class Rounds {
     const violations: string[] = []
     await pause(this.#random.below(BETWEEN_FAULTS_MS))
     const cutMs = performance.now()
-    this.#ledger.faultBegan()
+    const endFault = this.#ledger.faults.begin()
     await this.#cluster.cut(cut)
     if (isBlip) await pause(this.#random.below(BLIP_MS_MAX))
     else violations.push(...(await this.#hold(cut, cutMs)))
@@ -140,7 +140,7 @@ class Rounds {
     const gaps = this.#gaps(reactions, cutMs, healMs)
     await this.#cluster.heal(cut)
     const wholeMs = await awaitConvergence(this.#probes, CONVERGED_MS)
-    this.#ledger.faultEnded()
+    endFault()
     if (wholeMs === undefined)
       violations.push(`not recovered after ${CONVERGED_MS} ms: ${await whyNotConverged(this.#probes, healMs)}`)
     else violations.push(...(await this.#checkMetadata(cutMs)))
