@@ -27,6 +27,9 @@ const REMOVALS = [
   ...probeSeeds(1, ({ node }) => node === 'newPrimary'),
   ...probeSeeds(2, ({ lostNode }) => lostNode !== undefined),
 ]
+const LOST_VOTERS = seedsWith(8, ({ episodes, roles: [old, next] }) => {
+  return episodes[0].node === 'newPrimary' && old.filter((role) => role === 'disc').length === 1 && !next.includes('ram')
+})
 const LOG_LOSSES = probeSeeds(2, ({ node }) => node === 'logFiles')
 const RETURNS = [
   ...probeSeeds(5, ({ primary, savedMessages }) => primary === 'cutOff' && savedMessages === 'republish'),
@@ -55,6 +58,15 @@ test.each(RETURNS)('limits, retention and compaction lose no message of either s
 
 test.each(REMOVALS)('removing a node loses no message that another node has: seed %i', async (seed) => {
   expect((await new StandbyRun(seed).run())['removals']).toBe(1)
+})
+
+test('the advised forced start after the loss of the second voter loses nothing (VOTES-3)', async () => {
+  let forcedStarts = 0
+  for (const seed of LOST_VOTERS) {
+    forcedStarts += (await new StandbyRun(seed).run())['forcedStarts']
+    if (forcedStarts > 0) break
+  }
+  expect(forcedStarts).toBe(1)
 })
 
 test.each(LOG_LOSSES)(

@@ -7,6 +7,8 @@
  * VOTES-1 A standby voter is demoted only while a majority of the remaining voters is reachable.
  * VOTES-2 While a standby member votes, the group gains no voter that is stopped, and no node starts a lineage by itself.
  * The old voters restart at different times, which would look like a partition.
+ * VOTES-3 Raft changes one voter at a time, so a single voter cannot hand over without a phase of two, which tolerates no
+ * failure either. A forced start of the new site then loses no message, because the old site still has its replicas.
  */
 import type { NodeId } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'

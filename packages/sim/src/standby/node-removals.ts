@@ -113,10 +113,40 @@ export class NodeRemovals {
   async #removeAfterSwitchover(): Promise<void> {
     const { world, cluster, sites, faults, operator } = this.#dependencies
     const node = this.#pick(sites.standby)
+    const hasOneVoter = sites.primary.filter(({ identity }) => identity.role === 'disc').length === 1
     await operator.beginSwitchover()
     await cluster.until('the sites have changed roles', SWITCHOVER_MS_MAX, () => sites.isPrimary(node))
+    if (hasOneVoter && node.identity.role === 'disc') return this.#removeSecondVoter()
+
     await cluster.pass(world.between(0, GROWTH_MS))
     faults.breakNode(node)
+    await operator.forget(node)
+  }
+
+  /** VOTES-3. The operator follows the logged advice if the failure has cost the quorum. */
+  async #removeSecondVoter(): Promise<void> {
+    const { world, cluster, sites, builder, faults, operator } = this.#dependencies
+    const findVoter = (): SimNode | undefined =>
+      sites.primary.find(({ id }) => sites.standby.some(({ service }) => service?.status().voters.includes(id)))
+    await cluster.until('a new node has a vote', SWITCHOVER_MS_MAX, () => findVoter() !== undefined)
+    const node = present(findVoter(), 'a new node has a vote')
+    if (world.chance(0.5)) await cluster.pass(world.between(0, GROWTH_MS))
+    faults.breakNode(node)
+
+    const others = sites.primary.filter((other) => other !== node)
+    const statuses = () => others.flatMap(({ service }) => service?.status() ?? [])
+    const findAdvised = (): SimNode | undefined =>
+      others.find(({ peer }) => statuses().some(({ quorumAdvice }) => quorumAdvice?.includes(`${peer.name} force_boot`)))
+    const hasQuorum = (): boolean => others.every(({ isServing, metadata }) => isServing && metadata?.member(node.id)?.running === false)
+    await cluster.poll('the site continues, or advises', SWITCHOVER_MS_MAX, () => hasQuorum() || findAdvised() !== undefined)
+
+    const advised = findAdvised()
+    if (advised !== undefined) {
+      operator.counts.forcedStarts += 1
+      for (const other of others) faults.breakNode(other) // A start is not forced while another member runs.
+      await builder.forceBoot(advised)
+      for (const other of others) if (other !== advised) other.startForCommand(async () => other.startApp())
+    }
     await operator.forget(node)
   }
 

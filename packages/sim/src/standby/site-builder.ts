@@ -20,6 +20,8 @@ export class SiteBuilder {
   readonly #hasSynchronisedClocks: boolean
   /** By the id of the node. */
   readonly #watches = new Map<string, RaftWatch>()
+  /** The nodes whose next start is forced. */
+  readonly #forced = new Set<SimNode>()
 
   constructor(
     world: World,
@@ -60,6 +62,13 @@ export class SiteBuilder {
     return report
   }
 
+  /** Runs force_boot on a broken node, and waits until it serves. */
+  forceBoot(node: SimNode): Promise<void> {
+    this.#forced.add(node)
+    node.startForCommand(async () => node.startApp())
+    return this.whilePromoting([node], () => this.#cluster.poll('the forced node serves', 60_000, () => node.isServing))
+  }
+
   #start(name: string, site: string, role: MemberRole): void {
     const watch = new RaftWatch(name, this.safety, () => node)
     const seed = () => this.#world.pick(this.#sites.all.filter(({ isServing }) => isServing))?.peer
@@ -74,6 +83,7 @@ export class SiteBuilder {
           watch.observe(service)
           this.#siteCheck.observe(service)
         },
+        prepare: async ({ now }) => (this.#forced.delete(node) && now.isStandby !== true ? { forget: [] } : undefined),
         onServing: () => {},
         onStandby: this.#onStandby,
         onStopping: () => this.#siteCheck.nodeStopping(),

@@ -40,6 +40,7 @@ export class SiteOperator {
     withoutLag: 0,
     saved: 0,
     removals: 0,
+    forcedStarts: 0,
   }
   readonly #world: World
   readonly #cluster: SimCluster

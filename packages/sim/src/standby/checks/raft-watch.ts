@@ -1,4 +1,4 @@
-/** Shows a node's Raft log and metadata to `ClusterSafety`. Only a promotion may begin a lineage. */
+/** Shows a node's Raft log and metadata to `ClusterSafety`. Only an operator's command may begin a lineage. */
 import type { MetadataService } from '@warren/cluster'
 import type { Lineage } from '@warren/kernel'
 import { FOUNDING_LINEAGE } from '@warren/model'
@@ -10,7 +10,7 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 
 export class RaftWatch implements WatchedNode {
   readonly name: string
-  /** An operator has asked this node for a promotion. */
+  /** An operator has asked this node for a promotion or a forced start. */
   isPromoting = false
   readonly #safety: ClusterSafety
   readonly #node: () => SimNode
