@@ -20,7 +20,7 @@ import { declareAgain } from './history/lost-declaration.ts'
 import { salvageTarget } from './history/lost-history.ts'
 import { previewFile } from './preview-file.ts'
 import { NO_ANSWER, QUEUE_FULL } from './queue-capacity.ts'
-import { type PublishOutcome, republishFile } from './republish-file.ts'
+import { type LeaderClock, type PublishOutcome, republishFile } from './republish-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { type SalvagePeers, salvagePeers } from './salvage-question.ts'
 import type { SalvageWindow } from './salvage-window.ts'
@@ -72,6 +72,8 @@ export class FileAttempts {
   readonly #options: SalvagerOptions
   readonly #host: AttemptHost
   readonly #peers: SalvagePeers
+  /** How far the clocks of the leaders of retained messages are ahead. */
+  readonly #aheadMs = new Map<NodeId, number>()
 
   constructor(options: SalvagerOptions, host: AttemptHost) {
     this.#options = options
@@ -91,7 +93,7 @@ export class FileAttempts {
     const queue = typeof target === 'string' ? undefined : target
     const obstacle = typeof target === 'string' && !declares ? target : ''
     const entry = { title, facts: limitedTo(facts, share) }
-    const horizonMs = queue === undefined ? NO_HORIZON : await askClearedHorizon(this.#options, queue)
+    const horizonMs = queue === undefined ? NO_HORIZON : (await askClearedHorizon(this.#options, queue))?.horizonMs
     const preview = await previewFile({ ...this.#options, entry, queue, obstacle, planned, horizonMs, isForced })
 
     // A leader of an older version records no cleared topics.
@@ -155,8 +157,13 @@ export class FileAttempts {
 
     tracked.entry = { title, facts: limitedTo(facts, duty.contents) }
     if (unpublishedCount(tracked.entry.facts) < unpublishedCount(facts)) await store.write(tracked.entry)
-    const horizonMs = this.#isForced(tracked) ? NO_HORIZON : await askClearedHorizon(this.#options, queue)
-    return horizonMs === undefined ? { kind: 'waiting', reason: NO_ANSWER } : this.#republish(tracked, horizonMs)
+    const times = await askClearedHorizon(this.#options, queue, this.#aheadMs.get(queue.leader))
+    if (times === undefined) return { kind: 'waiting', reason: NO_ANSWER }
+
+    const { horizonMs, aheadMs } = times
+    if (aheadMs !== undefined) this.#aheadMs.set(queue.leader, aheadMs)
+    const leaderClock = aheadMs === undefined ? undefined : { node: queue.leader, aheadMs }
+    return this.#republish(tracked, this.#isForced(tracked) ? NO_HORIZON : horizonMs, leaderClock)
   }
 
   /** DECISION-5 */
@@ -201,7 +208,7 @@ export class FileAttempts {
   }
 
   /** SALVAGE-1 and SALVAGE-2 are applied by `republishFile`. */
-  async #republish(tracked: TrackedFile, horizonMs: number): Promise<Outcome> {
+  async #republish(tracked: TrackedFile, horizonMs: number, leaderClock: LeaderClock | undefined): Promise<Outcome> {
     const { log } = this.#options
     assert(!this.isKept(tracked), 'SALVAGE-5: a kept file is not republished')
     if (this.#host.isBehindAnother(tracked)) return { kind: 'waiting', reason: BEHIND_ANOTHER }
@@ -218,6 +225,7 @@ export class FileAttempts {
       entry: tracked.entry,
       window: tracked.window,
       horizonMs,
+      leaderClock,
       target: () => this.#target(tracked.entry.facts),
       isStopped: () => this.#host.isStopped() || isDiscarded(),
       advanced: (entry, published) => {

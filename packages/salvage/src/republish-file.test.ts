@@ -18,6 +18,7 @@ class Attempt extends SalvageNode {
   isStopped = false
   target: QueueRecord | string = { settings: {} } as QueueRecord
   outcome: PublishOutcome | undefined = undefined
+  leaderClock: object | undefined = undefined
   sent = 0
   /** The number of messages that each report of progress has added. */
   readonly progress: number[] = []
@@ -40,6 +41,7 @@ class Attempt extends SalvageNode {
     const options = {
       entry: (await store.entries()).entries[0],
       port: this.port as unknown as SalvagePort,
+      leaderClock: this.leaderClock,
       target: () => this.target,
       isStopped: () => this.isStopped,
       advanced: (_: unknown, published: number) => this.progress.push(published),
@@ -211,4 +213,16 @@ test.each([
   await attempt.begin(bodies(1), { promotion })
 
   expect(publish.mock.calls[0][1].isDeadLetter).toBe(isMarked)
+})
+
+test("a retained message has a time of the leader's clock, however long its transit takes (RETAINED-4)", async () => {
+  async function arrivalOf(aheadMs: number, receivedMs: number): Promise<number> {
+    const target = { name: MQTT_RETAINED_QUEUE, leader: 'a', settings: {} }
+    const attempt = Object.assign(confirming(), { target, leaderClock: { node: 'a', aheadMs } })
+    const publish = vi.spyOn(attempt.port, 'publish')
+    await attempt.begin(bodies(1), { promotion: 'oldSite' })
+    return publish.mock.calls[0][1].arrivalAt(attempt.time.wallMs() + receivedMs)
+  }
+
+  expect((await arrivalOf(70, 9_000)) - (await arrivalOf(0, 1))).toBe(70)
 })

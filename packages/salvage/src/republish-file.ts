@@ -4,7 +4,7 @@
  */
 
 import { PublishWindow } from '@warren/broker'
-import type { Clock, Timers } from '@warren/kernel'
+import type { Clock, NodeId, Timers } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { NOT_LOCKED, type RepublishLocks } from './copies/republish-locks.ts'
@@ -16,12 +16,20 @@ import { NO_ANSWER, needsCapacity, QUEUE_FULL, QueueCapacity } from './queue-cap
 import type { SalvagePort } from './salvage-port.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
+export interface LeaderClock {
+  readonly node: NodeId
+  /** How far that node's clock is ahead of this node's. */
+  readonly aheadMs: number
+}
+
 interface RepublishOptions {
   readonly entry: SalvageEntry
   /** Carried over from the previous attempt, so that messages confirmed after a refused one are not published again. */
   readonly window: SalvageWindow
   /** DECISION-5. The attempt ends at a message that has arrived by this wall time. */
   readonly horizonMs: number
+  /** Only for retained MQTT messages, whose arrival times decide which one is newer. */
+  readonly leaderClock: LeaderClock | undefined
   readonly store: SalvageStore
   readonly crc32: Crc32
   readonly port: SalvagePort
@@ -156,8 +164,9 @@ class Attempt {
   }
 
   async #send(message: SalvagedMessage): Promise<string | undefined> {
-    const { port, isStopped, target, clock, horizonMs } = this.#options
-    if (message.message.arrivalAt(clock.wallMs()) <= horizonMs) return MAY_UNDO_DELETION
+    const { port, isStopped, target, clock, horizonMs, leaderClock } = this.#options
+    const arrivalMs = message.message.arrivalAt(clock.wallMs())
+    if (arrivalMs <= horizonMs) return MAY_UNDO_DELETION
     const bytes = message.nextOffset - message.offset
     const hasCapacity = (): boolean => this.#window.size < WINDOW_MAX && this.#unconfirmed.hasCapacity(bytes)
     const isInTime = await this.#until(() => hasCapacity() || this.#window.failed > 0, ANSWER_TIMEOUT_MS)
@@ -168,12 +177,14 @@ class Attempt {
     if (this.#window.failed > 0) return 'the queue refuses them'
     const queue = target()
     if (typeof queue === 'string') return queue
+    if (leaderClock !== undefined && leaderClock.node !== queue.leader) return 'the queue leader has changed'
     const obstacle = needsCapacity(queue) ? await this.#takeCapacity(queue, message.message.bodyBytes) : undefined
     if (obstacle !== undefined) return obstacle
 
     // The leader compares the arrival time with times of its own clock, which may differ.
     const isRetained = queue.name === MQTT_RETAINED_QUEUE
-    if (isRetained || this.#entry.facts.promotion !== undefined) message.message.depart(clock.wallMs())
+    if (leaderClock !== undefined) message.message.setArrival(arrivalMs + leaderClock.aheadMs)
+    else if (this.#entry.facts.promotion !== undefined) message.message.depart(clock.wallMs())
     if (isRetained) message.message.markAsDeadLetter() // RETAINED-4 in `@warren/mqtt-state`
     this.#window.send(message.offset, message.nextOffset)
     this.#unconfirmed.send(message.offset, bytes, message.message, (stored, tracker, seqNo) =>

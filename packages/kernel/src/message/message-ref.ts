@@ -198,6 +198,12 @@ export class MessageRef {
     if ((this.#flags & HEAD_ARRIVED) === 0) this.#arrival += ms
   }
 
+  /** Sets the arrival time by the receiving node's clock. Unlike an age, it ignores the time in transit. */
+  setArrival(wallMs: number): void {
+    this.#flags |= HEAD_ARRIVED
+    this.#arrival = Math.max(0, wallMs)
+  }
+
   /** Converts the arrival time into an age, because the receiving node's clock may differ. */
   depart(nowMs: number): void {
     if ((this.#flags & HEAD_ARRIVED) === 0) return

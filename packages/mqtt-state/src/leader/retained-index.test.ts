@@ -135,12 +135,15 @@ test('a republished message is skipped if the later one has expired (RETAINED-4)
   expect(messages.size).toBe(0)
 })
 
-test.each(['x', ''])('a saved message replaces the saved body %j that took longer in transit (RETAINED-4)', (body) => {
+test.each([
+  ['x', [1]],
+  ['', []],
+])('a republished message does not replace the republished body %j that is newer (RETAINED-4)', (body, kept) => {
   const { add, catchUp, messages } = open()
-  addHead(add('a', body), true, 10_020)
+  addHead(add('a', body), true, 10_001)
   addHead(add('a'), true, 10_000)
 
   catchUp()
 
-  expect([...messages.keys()]).toEqual([2])
+  expect([...messages.keys()]).toEqual(kept)
 })

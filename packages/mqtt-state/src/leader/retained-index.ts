@@ -30,8 +30,6 @@ const INDEXING_UNITS = SLICE_UNITS / INDEXED_PER_SLICE
 /** Large results are cached, up to 8 MB, because they are asked for page by page and by many clients at once. */
 const CACHED_MATCHES_MIN = 256
 const CACHED_INDEXES_MAX = 1_000_000
-/** The arrival time of a republished message includes its transit, which must not reorder two saved messages. */
-const TRANSIT_MS_MAX = 5_000
 
 export interface RetainedFacts {
   readonly topic: string
@@ -58,7 +56,6 @@ export class RetainedIndex {
   readonly #scheduler: Scheduler
   readonly #content = new MqttContent()
   readonly #tree = new TopicTree<RetainedFacts>()
-  readonly #republished = new WeakSet<RetainedFacts>()
   readonly #all = new Set<RetainedFacts>()
   readonly #matches = new LRUCache<string, Float64Array>({
     maxSize: CACHED_INDEXES_MAX,
@@ -186,10 +183,6 @@ export class RetainedIndex {
     readFrom(0)
   }
 
-  #earliestArrivalOf(facts: RetainedFacts): number {
-    return this.#republished.has(facts) ? facts.arrivedMs - TRANSIT_MS_MAX : facts.arrivedMs
-  }
-
   #add({ index, arrivedMs, source, recordStart, contentStart, contentEnd }: PeekedMessage): void {
     const content = this.#content.read(source, contentStart, contentEnd)
     const topic = content.topicText()
@@ -199,14 +192,12 @@ export class RetainedIndex {
 
     // RETAINED-4
     const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
-    if (isRepublished) this.#republished.add(facts)
-    const setMs = before === undefined ? 0 : this.#earliestArrivalOf(before)
-    if (isRepublished && Math.max(setMs, this.cleared.timeOf(topic) ?? 0) > arrivedMs) {
+    if (isRepublished && Math.max(before?.arrivedMs ?? 0, this.cleared.timeOf(topic) ?? 0) > arrivedMs) {
       this.queue.remove(index)
       return
     }
 
-    if (bytes === 0) this.cleared.add(topic, this.#earliestArrivalOf(facts))
+    if (bytes === 0) this.cleared.add(topic, arrivedMs)
     if (before !== undefined) this.remove(before)
     if (bytes === 0) this.queue.remove(index)
     else {
