@@ -14,6 +14,7 @@ import {
   isStandbyOf,
   isStream,
   livesAlone,
+  type Metadata,
   type MetadataEvent,
   performAll,
   QUEUE_TYPES,
@@ -68,6 +69,9 @@ export interface QueueRolesDependencies {
   readonly changed: () => void
 }
 
+const OUT_OF_SYNC_TEXT =
+  'unsynchronised mirror promoted to queue leader: the messages that it lacks are lost, also on the other replicas and in any standby site'
+
 export class QueueRoles {
   readonly #parts: QueueRolesDependencies
   /** The queues that wait to be opened, each with the record that made this node its leader. */
@@ -80,6 +84,7 @@ export class QueueRoles {
   readonly #backlogs: TransientBacklogs
   readonly #gainedLog: SummaryLog
   readonly #lostLog: SummaryLog
+  readonly #outOfSyncLog: SummaryLog
 
   constructor(parts: QueueRolesDependencies) {
     this.#parts = parts
@@ -87,6 +92,7 @@ export class QueueRoles {
     const backlogOf = (uid: QueueUid) => parts.local.find(uid) ?? parts.mirrors.replica(uid)
     this.#backlogs = new TransientBacklogs({ ...parts, backlogOf })
     this.#gainedLog = new SummaryLog(parts.log, 'info', 'replica promoted to queue leader', parts.timers)
+    this.#outOfSyncLog = new SummaryLog(parts.log, 'warn', OUT_OF_SYNC_TEXT, parts.timers)
     this.#lostLog = new SummaryLog(parts.log, 'warn', 'queue leader changed', parts.timers)
   }
 
@@ -122,6 +128,8 @@ export class QueueRoles {
         this.#sweeps.catchUp(event.queue.uid, event.before.leader === nodeId ? event.queue : event.before)
         // Without this step the replica would not trust its delivery watermark, and mark every message as redelivered.
         if (joinsAsLeader(event, nodeId)) mirrors.replicas.follow({ ...event.before, syncSet: [nodeId] })
+        if (event.queue.leader === nodeId && isOutOfSyncFailover(event, metadata.metadata))
+          this.#outOfSyncLog.add({ vhost: event.queue.vhost, queue: event.queue.name })
         this.#changed(event.queue, event.before)
         break
       case 'queueDeleted':
@@ -171,6 +179,7 @@ export class QueueRoles {
     this.#backlogs.stop()
     this.#gainedLog.flush()
     this.#lostLog.flush()
+    this.#outOfSyncLog.flush()
   }
 
   #changed(record: QueueRecord, before: QueueRecord): void {
@@ -461,4 +470,14 @@ function joinsAsLeader({ before, queue }: Extract<MetadataEvent, { kind: 'queueC
   if (before.move?.to !== node || before.state === 'down' || queue.leader !== node) return false
   const { promoteOnFailure, promoteOnShutdown } = before.settings.mirroring ?? {}
   return !before.quorum.includes(node) && promoteOnFailure !== 'always' && promoteOnShutdown !== 'always'
+}
+
+/** The former leader of a planned move is still running, and its successor has joined the sync set in the same command. */
+function isOutOfSyncFailover(
+  { before, queue }: Extract<MetadataEvent, { kind: 'queueChanged' }>,
+  metadata: Metadata,
+): boolean {
+  if (queue.state !== 'running' || before.syncSet.includes(queue.leader) || before.quorum.includes(queue.leader))
+    return false
+  return before.move?.to !== queue.leader || metadata.member(before.leader)?.running !== true
 }
