@@ -28,7 +28,9 @@ const REMOVALS = [
   ...probeSeeds(2, ({ lostNode }) => lostNode !== undefined),
 ]
 const LOST_VOTERS = seedsWith(8, ({ episodes, roles: [old, next] }) => {
-  return episodes[0].node === 'newPrimary' && old.filter((role) => role === 'disc').length === 1 && !next.includes('ram')
+  return (
+    episodes[0].node === 'newPrimary' && old.filter((role) => role === 'disc').length === 1 && !next.includes('ram')
+  )
 })
 const LOG_LOSSES = probeSeeds(2, ({ node }) => node === 'logFiles')
 const RETURNS = [

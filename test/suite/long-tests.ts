@@ -218,6 +218,7 @@ export const LONG: readonly string[] = [
   'packages/sim/src/sites/saved-limits.test.ts',
   'packages/sim/src/sites/saved-messages.test.ts',
   'packages/sim/src/sites/saved-without-space.test.ts',
+  'packages/sim/src/sites/shortened-log.test.ts',
   'packages/sim/src/sites/standby-expiry.test.ts',
   'packages/sim/src/sites/standby-member.test.ts',
   'packages/sim/src/sites/standby-streams.test.ts',

@@ -173,6 +173,7 @@ export class MetadataService implements MetadataAccess {
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
       onVitals: (vitals) => this.#promotions.learn(vitals),
+      onHeartbeat: this.#options.onHeartbeat,
       onLoss: () => this.#duties.checkMembers(),
       lineage: () => this.#replica.lineage,
       ownVitals: () => this.#vitals.current(),

@@ -2,7 +2,7 @@
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
-import type { ControlLanes, OwnVitals, Peer } from './interfaces/control.ts'
+import type { ControlLanes, Heartbeat, OwnVitals, Peer } from './interfaces/control.ts'
 import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/metadata-access.ts'
 import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
@@ -54,6 +54,8 @@ export interface MetadataServiceOptions {
   readonly proposalFilters?: readonly ProposalFilter[]
   /** Supplies the application's part of each heartbeat. */
   readonly vitals?: () => OwnVitals
+  /** Receives the heartbeats of the peers that have not diverged. */
+  readonly onHeartbeat?: (node: NodeId, heartbeat: Heartbeat) => void
   /** Called once if the store fails. The durable state is then unknown, so the node must stop. */
   readonly onFailure: (error: Error) => void
 }

@@ -56,6 +56,7 @@ import {
   decideInvalidateStandbyLag,
   decideRebalanceStandby,
   decideReportLogLoss,
+  decideRestoreStream,
   decideSetStandbyVhosts,
   decideStandbyUp,
 } from './apply/site.ts'
@@ -129,6 +130,7 @@ const DECIDERS: Deciders = {
   rebalanceStandby: decideRebalanceStandby,
   finishRebalance: decideFinishRebalance,
   reportLogLoss: decideReportLogLoss,
+  restoreStream: decideRestoreStream,
   finishRestore: decideFinishRestore,
   invalidateStandbyLag: decideInvalidateStandbyLag,
   beginSwitchover: decideBeginSwitchover,

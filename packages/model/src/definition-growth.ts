@@ -115,6 +115,7 @@ const ESTIMATES: Estimates = {
   rebalanceStandby: null,
   finishRebalance: null,
   reportLogLoss: null,
+  restoreStream: null,
   finishRestore: null,
   invalidateStandbyLag: null,
   beginSwitchover: null,

@@ -118,8 +118,10 @@ export * from './schema/record.ts'
 export { replicaCount, replicasWanted } from './schema/replica-count.ts'
 export * from './schema/sites/site.ts'
 export {
+  hasOtherCopy,
   isRestoreSource,
   isStandbyOf,
+  partedSourcesOf,
   promotedReplicasOf,
   settledStandbysOf,
   standbySourcesOf,

@@ -3,11 +3,17 @@
  * each attempt until it succeeds.
  *
  * RESORT-6 A restore waits for the queue's first standby replica until an operator removes that member. Its other standby
- * replicas are used if they are reachable.
+ * replicas are used if they are reachable. After a log loss, it waits in the same way for every replica that was once in sync.
  */
 import type { StandbyStore } from '@warren/broker'
 import { errorMessage, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
-import { type MetadataEvent, promotedReplicasOf, type QueueRecord, standbySourcesOf } from '@warren/model'
+import {
+  type MetadataEvent,
+  partedSourcesOf,
+  promotedReplicasOf,
+  type QueueRecord,
+  standbySourcesOf,
+} from '@warren/model'
 import type { Dependencies } from './interfaces/dependencies.ts'
 
 /** Each has at most 2 MiB in transit. A small queue needs two round trips, so 300 a second are restored at 50 ms. */
@@ -82,13 +88,14 @@ export class QueueRestorer {
     const isUsable = (node: NodeId): boolean => node === record.standby || cluster.reachable(node) // RESORT-6
     const sources = isPromotion
       ? promotedReplicasOf(record)
-      : standbySourcesOf(cluster.metadata, record).filter(isUsable)
+      : [...standbySourcesOf(cluster.metadata, record).filter(isUsable), ...partedSourcesOf(record)]
     for (const store of stores) await store.restore(record, sources)
     if (this.#restoring(uid)?.epoch !== epoch) return
 
     await new Promise((resolve) => cluster.propose({ kind: 'finishRestore', uid, epoch }, resolve))
     if (isPromotion || cluster.metadata.queueByUid(uid)?.state !== 'running') return
-    if (sources.length > 0) log.warn('queue restored from the standby site', { vhost, queue })
+    if (partedSourcesOf(record).length > 0) log.warn('queue restored from its other replicas', { vhost, queue })
+    else if (sources.length > 0) log.warn('queue restored from the standby site', { vhost, queue })
     else log.warn('no standby replica is available: the queue continues without the lost messages', { vhost, queue })
   }
 
@@ -96,7 +103,7 @@ export class QueueRestorer {
     const reason = errorMessage(error)
     if (this.#restoring(uid) === undefined || this.#logged.has(reason)) return
     this.#logged.add(reason)
-    this.#options.log.warn('cannot restore queues from the standby site: retrying', { vhost, queue, reason })
+    this.#options.log.warn('cannot restore queues from their other replicas: retrying', { vhost, queue, reason })
   }
 
   #retryLater(uid: QueueUid): void {

@@ -8,11 +8,13 @@ export type TakeContent = (message: MessageRef, source: Buffer, start: number, e
 export interface LossWatcher {
   /** While this is false, the log neither reports a loss nor records its segments. */
   readonly isActive: () => boolean
+  /** An earlier value of `MessageLog.syncedBlock` that was recorded elsewhere, or 0. */
+  readonly syncedBlock: () => Promise<number>
   /**
    * Called during recovery if the log is new, or has lost entries that it cannot identify. The evidence stays on disk until
-   * the promise resolves, so an interrupted recovery reports the loss again.
+   * the promise resolves, so an interrupted recovery reports the loss again. `mayBeSnapshot`: the log is intact, but short.
    */
-  readonly report: () => Promise<void>
+  readonly report: (mayBeSnapshot: boolean) => Promise<void>
 }
 
 export interface MessageLogOptions {

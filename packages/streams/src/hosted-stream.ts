@@ -145,7 +145,8 @@ export class HostedStream {
       const log = await replica.open()
       const own = await replica.summary()
       if (this.#term !== term || replica.record === undefined) return
-      term.check = new LeadCheck(node, replica, { log, own }, () => this.#serveAfterReset(term, log))
+      const isPromoted = isResetDue(node.metadata.metadata, replica.record, log)
+      term.check = new LeadCheck(node, replica, { log, own, isPromoted }, () => this.#serveAfterReset(term, log))
       term.check.run()
     }
     replica.run(open, () => this.#failedToStart(term))

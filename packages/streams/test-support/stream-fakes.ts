@@ -144,7 +144,11 @@ export function fakeNode() {
     metadata: {
       propose: (command: Command, done: ProposeDone) => proposals.push({ ...command, done }),
       isStored: () => true,
-      metadata: { sites: {}, member: (node: string) => ({ running: !stopped.has(node) }) },
+      metadata: {
+        sites: {},
+        featureFlags: new Set<string>(),
+        member: (node: string) => ({ running: !stopped.has(node) }),
+      },
     },
   }
 }

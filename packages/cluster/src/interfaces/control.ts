@@ -58,10 +58,12 @@ export interface PeerVitals {
   readonly alarms: readonly Alarm[]
   /** Absent if there are none. */
   readonly vhostAlarms?: readonly VhostAlarm[] | undefined
+  /** The last block that the node's message log has synced in this incarnation (PEERLOG-1). */
+  readonly syncedBlock?: number | undefined
 }
 
 /** The vitals that the application supplies. */
-export type OwnVitals = Pick<PeerVitals, 'connections' | 'alarms' | 'vhostAlarms'>
+export type OwnVitals = Pick<PeerVitals, 'connections' | 'alarms' | 'vhostAlarms' | 'syncedBlock'>
 
 /** A heartbeat includes the sender's address, because a receiver whose replica lags may not know the sender yet. */
 export interface Heartbeat extends PeerAddress, PeerVitals {

@@ -51,6 +51,7 @@ interface PeerWatchOptions {
   readonly onLoss: () => void
   /** Called with each heartbeat, before the listeners learn that its sender is reachable. */
   readonly onVitals: (vitals: PeerVitals) => void
+  readonly onHeartbeat?: ((node: NodeId, heartbeat: Heartbeat) => void) | undefined
   readonly lineage: () => Lineage
   readonly ownVitals: () => PeerVitals
   readonly history: () => LogHistory | undefined
@@ -240,6 +241,7 @@ export class PeerWatch {
     const before = this.#vitals.get(id)
     this.#vitals.set(id, vitals)
     this.#options.onVitals(vitals)
+    this.#options.onHeartbeat?.(id, heartbeat)
     if (before !== undefined && before.lineage !== lineage) this.#sideChanged(id)
     const isAddress = host !== '' && clusterPort > 0
     if (isAddress && this.#book.recordHeartbeat({ id, name, host, clusterPort }, this.#options.clock.nowMs()))

@@ -14,7 +14,7 @@ import { type NodeId, present } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { missingFeatureFlags, WARREN_0_5 } from '../schema/feature-flags.ts'
 import { nodeGroupCount } from '../schema/node-group.ts'
-import { needsMajority } from '../schema/queue-types.ts'
+import { isStream, needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { replicaCount, replicasWanted } from '../schema/replica-count.ts'
@@ -25,6 +25,7 @@ import type {
   FinishRebalance,
   FinishRestore,
   ReportLogLoss,
+  RestoreStream,
   SetStandbyVhosts,
   StandbyUp,
   Switchover,
@@ -41,7 +42,7 @@ import {
   nodeFor,
   reassignStandbys,
 } from '../state/sites/standby-placement.ts'
-import { afterLogLoss, afterPromotion } from '../state/sites/standby-restore.ts'
+import { afterLogLoss, afterPromotion, restoringInPlace } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { resume, takeAllDown, takeDown } from './node.ts'
 
@@ -125,6 +126,18 @@ export function decideReportLogLoss(state: MetadataState, { node, incarnation }:
       const changed = afterLogLoss(state, queue, node, target.index)
       if (changed !== queue) target.replaceQueue(changed)
     }
+  })
+}
+
+/** RESORT-11 */
+export function decideRestoreStream(state: MetadataState, { uid, epoch, earlierRestores }: RestoreStream): Decision {
+  const queue = state.queueByUid(uid)
+  if (queue?.epoch !== epoch || queue.state !== 'running' || !isStream(queue)) return keep()
+
+  return change((target) => {
+    const streamRestores = Math.max(state.sites.streamRestores ?? 0, earlierRestores + 1) // OFFSETGAP-3
+    target.replaceSites({ ...state.sites, streamRestores })
+    target.replaceQueue(restoringInPlace(state, queue, target.index))
   })
 }
 

@@ -251,6 +251,15 @@ const READERS: Readers = {
     kind: 'reportLogLoss',
     ...readNode(embedded<'NodeIncarnation'>(command.reportLogLoss)),
   }),
+  restoreStream(command) {
+    const { uid, epoch, earlierRestores } = embedded<'RestoreStream'>(command.restoreStream)
+    return {
+      kind: 'restoreStream',
+      uid: wireInteger(uid) as QueueUid,
+      epoch: wireInteger(epoch) as Epoch,
+      earlierRestores: wireInteger(earlierRestores),
+    }
+  },
   finishRestore(command) {
     const { uid, epoch } = embedded<'FinishRestore'>(command.finishRestore)
     return { kind: 'finishRestore', uid: wireInteger(uid) as QueueUid, epoch: wireInteger(epoch) as Epoch }

@@ -72,6 +72,7 @@ const WRITERS: Writers = {
   setStandbyVhosts: ({ vhosts }) => ({ setStandbyVhosts: writeStandbyVhosts(vhosts) }),
   finishRebalance: (command) => ({ finishRebalance: command }),
   reportLogLoss: (command) => ({ reportLogLoss: command }),
+  restoreStream: (command) => ({ restoreStream: command }),
   finishRestore: (command) => ({ finishRestore: command }),
   invalidateStandbyLag: () => ({ invalidateStandbyLag: {} }),
   rebalanceStandby: () => ({ rebalanceStandby: {} }),

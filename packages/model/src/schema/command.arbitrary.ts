@@ -263,6 +263,12 @@ const siteCommands: fc.Arbitrary<Command>[] = [
   }),
   fc.record({ kind: fc.constant('finishRebalance' as const), begunAt: uids }),
   fc.record({ kind: fc.constant('reportLogLoss' as const), node: nodes, incarnation: fc.integer({ min: 1, max: 4 }) }),
+  fc.record({
+    kind: fc.constant('restoreStream' as const),
+    uid: uids,
+    epoch: fc.integer({ min: 1, max: 4 }),
+    earlierRestores: fc.nat(2),
+  }),
   fc.record({ kind: fc.constant('finishRestore' as const), uid: uids, epoch: fc.integer({ min: 1, max: 4 }) }),
   fc.constantFrom<Command>({ kind: 'rebalanceStandby' }, { kind: 'invalidateStandbyLag' }, { kind: 'beginSwitchover' }),
   fc.record({

@@ -283,7 +283,7 @@ export const WARREN_0_4 = stableFlag(
 export const WARREN_0_5 = stableFlag(
   'warren_0.5.0',
   'The changes of Warren 0.5.0 that every node must support; upgrading.md lists them',
-  ['finishRestore', 'finishRebalance', 'reportLogLoss', 'moveReplica'],
+  ['finishRestore', 'finishRebalance', 'reportLogLoss', 'restoreStream', 'moveReplica'],
 )
 
 /** The queue argument that selects 2 or 32 priorities. It needs `WARREN_0_4`. */

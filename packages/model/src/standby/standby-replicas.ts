@@ -37,7 +37,18 @@ export function promotedReplicasOf({ restoreCause, leader, mirrors, parted }: Qu
   return restoreCause.replicas.filter((node) => node !== leader && (mirrors.includes(node) || parted.includes(node)))
 }
 
+/** RESORT-9. The replicas that were once in sync, for a leader whose message log has lost data. */
+export function partedSourcesOf({ restoreCause, leader, parted }: QueueRecord): readonly NodeId[] {
+  return restoreCause?.kind === 'logLoss' && restoreCause.node === leader ? parted : []
+}
+
+/** RESORT-9. Whether confirmed messages can be on the disks of several nodes. */
+export function hasOtherCopy({ durable, standby, syncSet, parted }: QueueRecord): boolean {
+  return durable && (standby !== undefined || syncSet.length + parted.length > 1)
+}
+
 /** Whether the queue's leader may fetch from this node's replica. */
 export function isRestoreSource(queue: QueueRecord | undefined, node: NodeId): boolean {
-  return queue !== undefined && (isStandbyOf(queue, node) || promotedReplicasOf(queue).includes(node))
+  if (queue === undefined) return false
+  return isStandbyOf(queue, node) || promotedReplicasOf(queue).includes(node) || partedSourcesOf(queue).includes(node)
 }

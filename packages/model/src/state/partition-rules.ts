@@ -65,6 +65,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   bootstrap: 'transient',
   finishRebalance: 'transient',
   reportLogLoss: 'transient',
+  restoreStream: 'transient',
   finishRestore: 'transient',
   invalidateStandbyLag: 'transient',
   startLineage: 'transient',

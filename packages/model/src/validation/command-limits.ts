@@ -85,6 +85,7 @@ const LIMITS: Limits = {
   rebalanceStandby: null,
   finishRebalance: null,
   reportLogLoss: null,
+  restoreStream: null,
   finishRestore: null,
   invalidateStandbyLag: null,
   beginSwitchover: null,

@@ -45,6 +45,7 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
           ...message,
           promotions,
           knownPromotions,
+          syncedBlock: message.syncedBlock ?? null,
           history: message.history === undefined ? null : historyToWire(message.history),
           alarms: [...alarms],
           reachableNodes: [...reachableNodes],
@@ -78,12 +79,13 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         : { kind: 'raft', lineage: lineageFromWire(envelope.raft.lineage), message }
     }
     case 'heartbeat': {
-      const { name, lineage, reachableNodes, alarms, vhostAlarms, history } = envelope.heartbeat
+      const { name, lineage, reachableNodes, alarms, vhostAlarms, history, syncedBlock } = envelope.heartbeat
       const counts = withDefaults(envelope.heartbeat, { promotions: 0, knownPromotions: 0 })
       return {
         kind: 'heartbeat',
         ...withDefaults(envelope.heartbeat, HEARTBEAT_DEFAULTS),
         ...(counts.knownPromotions > 0 && counts),
+        ...(syncedBlock != null && syncedBlock > 0 && { syncedBlock }),
         ...(history != null && { history: historyFromWire(history) }),
         name: (name ?? '') as NodeName,
         lineage: lineageFromWire(lineage),

@@ -49,6 +49,7 @@ import { MessageLog } from '@warren/storage'
 import { openStreamStorage, SavedStreams, type StreamOptions } from '@warren/streams'
 import type { Fence } from './fence.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
+import { PeerLogs } from './history/peer-logs.ts'
 import type { ReplacedNode } from './history/replaced-node.ts'
 import {
   checkStandbyStart,
@@ -225,7 +226,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
     log: log.scope('queue'),
   })
   const streams = { ...storage, salvage: savedStreams }
-  const { messageLog, recovered } = await openMessageLog(brokerOptions, metadata, onStop)
+  const { messageLog, recovered } = await openMessageLog(brokerOptions, metadata, storage.store, onStop)
   queueWrites = () => messageLog.durableSequence
   const stored = { metadata, messageLog, streams }
   const opened = host.openServices(
@@ -233,7 +234,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
     onStop,
   )
   const { broker } = opened
-  vitals = opened.vitals
+  vitals = () => ({ ...opened.vitals(), syncedBlock: messageLog.syncedBlock })
   await nextTurn(timers)
   if (!metadata.isStandby) {
     await announce(metadata)
@@ -266,6 +267,8 @@ async function startMetadata(
   const { self, contacts, control, clock, timers, random, log, lineage, forced, cluster, heartbeatMs, onFailure } =
     options
   const hasLostHistory = (await readLostHistory(options.disk)) !== undefined
+  const peerLogs = await PeerLogs.open(options)
+  onStop('peer logs', () => peerLogs.store())
   const service: MetadataService = new MetadataService({
     ...cluster,
     settings: { ...cluster.settings, heartbeatMs },
@@ -286,7 +289,9 @@ async function startMetadata(
     promotions: options.promotions,
     readLag: (done) => void readStoredLag(options.disk, log).then(done, onFailure),
     vitals,
+    onHeartbeat: (node, { incarnation, syncedBlock }) => peerLogs.record(node, incarnation, syncedBlock),
   })
+  peerLogs.serve(service)
   onStop('metadata', () => new Promise<void>((resolve) => service.stop(resolve)))
   await nextTurn(timers)
   options.onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
@@ -352,6 +357,7 @@ async function openStreams(options: CoreOptions, onStop: OnStop, queueWrites: ()
 async function openMessageLog(
   options: CoreOptions,
   service: MetadataService,
+  streams: StreamOptions['store'],
   onStop: OnStop,
 ): Promise<Pick<BrokerOptions, 'recovered'> & { readonly messageLog: MessageLog }> {
   const { self, disk, crc32, clock, timers, onFailure } = options
@@ -366,10 +372,13 @@ async function openMessageLog(
     pause: () => nextTurn(timers),
     takeContent,
     nowMs: clock.wallMs(),
-    lossWatcher: watchLogLoss(service, self, log),
+    lossWatcher: watchLogLoss(service, streams, self, log),
     onFailure,
   })
-  onStop('message log', () => opened.log.close())
+  onStop('message log', async () => {
+    await opened.log.close()
+    service.sendVitals() // PEERLOG-1
+  })
   const recovered = await saveForSalvage({
     disk,
     crc32,

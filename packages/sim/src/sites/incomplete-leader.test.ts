@@ -1,7 +1,7 @@
 /** Whole nodes whose queues get a leader that lacks messages which a standby replica has. */
 import { standbysOf } from '@warren/model'
 import { describe, expect, test } from 'vitest'
-import { bodies, QUEUES, Scenario, WAIT_MS } from '../../test-support/site-scenario.ts'
+import { bodies, QUEUES, Scenario, TYPES, WAIT_MS } from '../../test-support/site-scenario.ts'
 
 const SHARED = bodies('shared', 20)
 const NEWER = bodies('newer', 5)
@@ -52,15 +52,24 @@ describe('a node that has lost log files (RESORT-9)', () => {
     expect((await scenario.subscribe(east[0], 'reader', '#')).sort()).toEqual(['changed new', 'same old'])
   })
 
-  test('gets the messages of its stream republished by the standby node', async () => {
-    const scenario = await Scenario.withSites(1)
+  test.each([1, 3])('gets its stream back, and uses no offset again, in a site of %i (RESORT-11)', async (size) => {
+    const scenario = await Scenario.withSites(size)
     const { cluster, east, west } = scenario
-    for (const node of [...east, ...west]) node.crash()
-    for (const { id } of [...east, ...west]) cluster.streams.damaged.add(id)
-    east[0].disk.lose('streams')
-    await start(scenario, [...east, ...west])
+    for (const { id } of east) cluster.streams.damaged.add(id)
+    await scenario.declare(east[0], 'second', TYPES.stream)
 
-    expect(await scenario.consume(east[0], 'stream')).toEqual(SHARED)
+    for (const floor of [5e11, 10e11]) {
+      for (const node of [...east, ...west]) node.crash()
+      for (const node of east) node.disk.lose('streams')
+      await start(scenario, [...east, ...west])
+      west[0].crash()
+      await scenario.publish(east[0], 'stream', ['new'])
+
+      expect(await scenario.consume(east[0], 'stream')).toEqual([...SHARED, 'new'])
+      const stream = east[0].application.directory.get(recordOf(scenario, 'stream'))
+      const end = await scenario.await(new Promise((resolve) => stream.resolve({ kind: 'next' }, resolve)))
+      expect(end.value).toBe(floor + 1)
+    }
   })
 })
 

@@ -136,9 +136,16 @@ export class NodeRemovals {
     const others = sites.primary.filter((other) => other !== node)
     const statuses = () => others.flatMap(({ service }) => service?.status() ?? [])
     const findAdvised = (): SimNode | undefined =>
-      others.find(({ peer }) => statuses().some(({ quorumAdvice }) => quorumAdvice?.includes(`${peer.name} force_boot`)))
-    const hasQuorum = (): boolean => others.every(({ isServing, metadata }) => isServing && metadata?.member(node.id)?.running === false)
-    await cluster.poll('the site continues, or advises', SWITCHOVER_MS_MAX, () => hasQuorum() || findAdvised() !== undefined)
+      others.find(({ peer }) =>
+        statuses().some(({ quorumAdvice }) => quorumAdvice?.includes(`${peer.name} force_boot`)),
+      )
+    const hasQuorum = (): boolean =>
+      others.every(({ isServing, metadata }) => isServing && metadata?.member(node.id)?.running === false)
+    await cluster.poll(
+      'the site continues, or advises',
+      SWITCHOVER_MS_MAX,
+      () => hasQuorum() || findAdvised() !== undefined,
+    )
 
     const advised = findAdvised()
     if (advised !== undefined) {

@@ -179,6 +179,11 @@ export class MessageLog {
     return this.#blocks.appendedSequence
   }
 
+  /** Unlike the sequences of entries, those of blocks continue after a restart. 0 until a block has been synced. */
+  get syncedBlock(): number {
+    return this.#commit.syncedBlock
+  }
+
   get durableSequence(): number {
     return this.#durableSequence
   }

@@ -77,6 +77,11 @@ export class StreamStore {
     })
   }
 
+  /** As `StreamLog.markUnverified`, before the log is opened. */
+  async markUnverified(name: string): Promise<void> {
+    if (this.#names.has(name)) await new LogDirectory(name, this.#shared).markUnverified()
+  }
+
   /** Closes the log, if it is open, and deletes its files. */
   remove(name: string): Promise<void> {
     return this.#inOrder(name, async () => {

@@ -155,3 +155,17 @@ test.each(['closed', 'deleted'])('nothing is decided once the check is %s', (end
   check.run()
   expect(lead).not.toHaveBeenCalled()
 })
+
+test.each([
+  ['has lost its newest file', lost(5), ['restoreStream']],
+  ['ends with a torn write', cut(5), []],
+  ['may never have had a file', lost(0), []],
+])('the only replica of a stream %s (RESORT-11)', (_, own, proposed) => {
+  const { node, check, lead } = setUp(own, { epoch: 2, mirrors: [], syncSet: ['a'], quorum: ['a'] })
+  node.metadata.metadata.featureFlags.add('warren_0.5.0')
+
+  check.run()
+
+  expect(node.proposals.map(({ kind }) => kind)).toEqual(proposed)
+  expect(lead).toHaveBeenCalledTimes(1 - proposed.length)
+})

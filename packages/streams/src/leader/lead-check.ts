@@ -14,7 +14,7 @@
  * is better even with damage. A log without files counts as lost, except at the first leader of a stream.
  */
 import type { NodeId } from '@warren/kernel'
-import { completeReplicas, type QueueRecord } from '@warren/model'
+import { completeReplicas, type QueueRecord, standbySourcesOf, WARREN_0_5 } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import type { LogSummary } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
@@ -24,6 +24,8 @@ import type { StreamNode } from '../replica/stream-node.ts'
 interface Candidate {
   readonly log: StreamLog
   readonly own: LogSummary
+  /** The log is the standby replica of a forced promotion, which has an offset gap of its own. */
+  readonly isPromoted: boolean
 }
 
 interface Answer extends LogSummary {
@@ -40,7 +42,8 @@ export class LeadCheck {
   /** An answer stays true for the whole epoch, because no replica changes its log without a leader. */
   readonly #answers = new Map<NodeId, Answer>()
   readonly #asked = new Set<NodeId>()
-  #isHandingOver = false
+  readonly #earlierRestores: number
+  #isProposing = false
   #isClosed = false
 
   constructor(node: StreamNode, replica: LocalReplica, candidate: Candidate, lead: () => void) {
@@ -48,6 +51,7 @@ export class LeadCheck {
     this.#replica = replica
     this.#candidate = candidate
     this.#lead = lead
+    this.#earlierRestores = node.metadata.metadata.sites.streamRestores ?? 0
   }
 
   /** Acts if the answers suffice, and otherwise asks for the missing ones. Call it until `lead` has been called. */
@@ -79,17 +83,43 @@ export class LeadCheck {
   #decide(record: QueueRecord): boolean {
     const { nodeId, metadata, log } = this.#node
     const to = this.#bestLeader(record)
+    if (to === nodeId && this.#needsRestore(record)) {
+      this.#proposeRestore(record)
+      return false
+    }
+
     if (to === nodeId) {
       this.#isClosed = true
       this.#lead()
-    } else if (to !== undefined && !this.#isHandingOver && metadata.metadata.member(to)?.running === true) {
+    } else if (to !== undefined && !this.#isProposing && metadata.metadata.member(to)?.running === true) {
       log.warn('stream replica may lack confirmed messages: handing the stream to another', this.#replica.logFields)
-      this.#isHandingOver = true
+      this.#isProposing = true
       metadata.propose({ kind: 'transferLeader', uid: record.uid, to, isRescue: true }, () => {
-        this.#isHandingOver = false
+        this.#isProposing = false
       })
     }
     return to === nodeId
+  }
+
+  /** RESORT-11. Without a standby replica, a stream that has no file left cannot be told from a new one. */
+  #needsRestore(record: QueueRecord): boolean {
+    const { metadata } = this.#node.metadata
+    const { own, isPromoted } = this.#candidate
+    if (!isLost(own) || record.epoch === 1 || isPromoted) return false
+    if (!completeReplicas(record).every((node) => isLost(this.#answers.get(node) ?? own))) return false
+
+    const isOnlyReplica = record.mirrors.length === 0 && own.endIndex > 0 && metadata.featureFlags.has(WARREN_0_5.name)
+    return isOnlyReplica || standbySourcesOf(metadata, record).length > 0
+  }
+
+  #proposeRestore({ uid, epoch }: QueueRecord): void {
+    if (this.#isProposing) return
+    const { metadata, log } = this.#node
+    log.error('stream log has lost data: restoring the stream, and skipping its lost offsets', this.#replica.logFields)
+    this.#isProposing = true
+    metadata.propose({ kind: 'restoreStream', uid, epoch, earlierRestores: this.#earlierRestores }, () => {
+      this.#isProposing = false
+    })
   }
 
   /** Undefined while answers are missing. */

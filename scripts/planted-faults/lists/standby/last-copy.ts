@@ -4,6 +4,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const MODEL_TEST = 'packages/model/src/state/sites/standby-restore.test.ts'
 const NODES_TEST = 'packages/sim/src/sites/last-copy.test.ts'
 const LEADER_TEST = 'packages/sim/src/sites/incomplete-leader.test.ts'
+const SHORT_LOG_TEST = 'packages/sim/src/sites/shortened-log.test.ts'
 const DAMAGE_TEST = 'packages/sim/src/sites/damaged-standby.test.ts'
 const PLAN_TEST = 'packages/standby/src/switchover/switchover-plan.test.ts'
 
@@ -26,6 +27,15 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsOf('model/src/state/sites/standby-restore.ts', MODEL_TEST, {
     'forced-leader-restores-nothing': ['!completeReplicas(queue).includes(node)', 'false', 'RESORT-8'],
+  }),
+  ...faultsOf('server/src/lifecycle/history/peer-logs.ts', SHORT_LOG_TEST, {
+    'snapshot-passes-for-a-crash': ['answer.ok ? answer.value : 0', '0', 'PEERLOG-1'],
+  }),
+  ...faultsOf('model/src/standby/standby-replicas.ts', SHORT_LOG_TEST, {
+    'log-loss-ignores-former-mirrors': ['leader ? parted : []', 'leader ? [] : []', 'RESORT-9'],
+  }),
+  ...faultsOf('streams/src/leader/lead-check.ts', LEADER_TEST, {
+    'lost-stream-reuses-offsets': ['this.#needsRestore(record)', 'false', 'RESORT-11'],
   }),
   ...faultsOf('model/src/state/placement.ts', MODEL_TEST, {
     'listed-nodes-leave-no-mirror': ['if (isOfThisSite ||', 'if (true ||', 'PLACE-13'],

@@ -70,6 +70,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'finishRebalance',
   'finishRestore',
   'reportLogLoss',
+  'restoreStream',
   'growSyncSet',
   'shrinkSyncSet',
   'startLineage',

@@ -116,6 +116,15 @@ export interface FinishRestore {
   readonly epoch: Epoch
 }
 
+/** Proposed by a stream's leader that has lost files, instead of serving this epoch (RESORT-11). */
+export interface RestoreStream {
+  readonly kind: 'restoreStream'
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+  /** `streamRestores` at the start of the epoch, so that all streams of one lost disk count as one restore. */
+  readonly earlierRestores: number
+}
+
 /** Proposed by a starting node whose message log has lost data, before it announces this incarnation (RESORT-9). */
 export interface ReportLogLoss {
   readonly kind: 'reportLogLoss'
@@ -154,6 +163,7 @@ export type SiteCommand =
   | FinishRebalance
   | FinishRestore
   | ReportLogLoss
+  | RestoreStream
   | InvalidateStandbyLag
   | BeginSwitchover
   | AdvanceSwitchover

@@ -7,16 +7,18 @@
  * site's messages on disk. No session can therefore make a standby replica drop a message that the leader lacks.
  * RESORT-8 A queue is also restoring if a forced start gives it a leader that was not in sync.
  * RESORT-9 A replica whose message log has lost data no longer counts as complete. Its queue waits for another complete
- * replica, and is restoring if there is none. A stream has a log of its own, and its replicas save what a leader lacks.
+ * replica. If there is none, it is restoring, from the standby site and from the replicas that were once in sync.
  * RESORT-10 A promoted queue with several standby replicas is restoring until its leader has the messages of all of them.
  * It does not wait for a further replica whose node was unreachable at the promotion.
+ * RESORT-11 A stream is restoring if all its complete replicas have lost files, and it has a standby replica. A stream
+ * without any other replica is restoring if it has kept a part of its log, only to skip the lost offsets.
  */
 import { type NodeId, present } from '@warren/kernel'
 import { WARREN_0_5 } from '../../schema/feature-flags.ts'
 import { isStream } from '../../schema/queue-types.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
-import { promotedReplicasOf, standbysOf } from '../../standby/standby-replicas.ts'
+import { hasOtherCopy, promotedReplicasOf, standbysOf } from '../../standby/standby-replicas.ts'
 import type { Change } from '../change.ts'
 import { nextEpoch, promote, without } from '../placement.ts'
 import type { MetadataState } from '../state.ts'
@@ -63,17 +65,20 @@ export function restoring(
   }
 }
 
+/** RESORT-9, RESORT-11. The queue keeps its leader. */
+export function restoringInPlace(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
+  const epochs = nextEpoch(state, queue, { successor: queue.leader, index })
+  return { ...queue, ...epochs, mirrorsChangedAt: index, syncSet: [queue.leader], state: 'down', isRestoring: true }
+}
+
 /** RESORT-9. `node` must not be running. Returns the same record if the loss does not affect the queue. */
 export function afterLogLoss(state: MetadataState, queue: QueueRecord, node: NodeId, index: number): QueueRecord {
   const complete = completeReplicas(queue)
-  if (queue.standby === undefined || queue.isRestoring === true || isStream(queue) || !complete.includes(node))
-    return queue
+  if (!hasOtherCopy(queue) || queue.isRestoring === true || isStream(queue) || !complete.includes(node)) return queue
 
   const [successor] = without(complete, node)
-  if (successor === undefined) {
-    const epochs = nextEpoch(state, queue, { successor: node, index })
-    return { ...queue, ...epochs, mirrorsChangedAt: index, isRestoring: true, restoreCause: { kind: 'logLoss', node } }
-  }
+  if (successor === undefined)
+    return { ...restoringInPlace(state, queue, index), restoreCause: { kind: 'logLoss', node } }
 
   const others = without(queue.syncSet, node)
   const led = queue.leader === node ? promote(state, queue, { successor, index }) : queue

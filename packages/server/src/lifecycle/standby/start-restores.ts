@@ -1,8 +1,9 @@
 /** The steps of a node's start that concern the restores of its queues (decision 0074). */
 import type { LocalMember, MetadataService, ProposeOutcome } from '@warren/cluster'
 import type { Clock, Log, Timers } from '@warren/kernel'
-import { completeReplicas, type QueueRecord, WARREN_0_5 } from '@warren/model'
-import type { LossWatcher } from '@warren/storage'
+import { completeReplicas, hasOtherCopy, isStream, type QueueRecord, WARREN_0_5 } from '@warren/model'
+import type { LossWatcher, StreamStore } from '@warren/storage'
+import { askSyncedBlock } from '../history/peer-logs.ts'
 
 /** As many as for the announcement of the start. */
 const REPORT_ATTEMPTS = 6
@@ -11,15 +12,25 @@ const PROMOTED_WAIT_MS = 3_000
 const POLL_MS = 50
 
 /** RESORT-9. The start fails unless the cluster has recorded the loss. */
-export function watchLogLoss(service: MetadataService, { id: node, incarnation }: LocalMember, log: Log): LossWatcher {
+export function watchLogLoss(
+  service: MetadataService,
+  streams: StreamStore,
+  { id: node, incarnation }: LocalMember,
+  log: Log,
+): LossWatcher {
   const isActive = (): boolean =>
-    service.metadata.featureFlags.has(WARREN_0_5.name) && [...service.metadata.standbyMembers()].length > 0
-  const isAffected = (queue: QueueRecord): boolean =>
-    queue.standby !== undefined && completeReplicas(queue).includes(node)
+    service.metadata.featureFlags.has(WARREN_0_5.name) && [...service.metadata.allMembers()].length > 1
+  const isAffected = (queue: QueueRecord): boolean => hasOtherCopy(queue) && completeReplicas(queue).includes(node)
+  const isNeeded = (): boolean => service.metadata.queuesNotAlone().some(isAffected)
+  const syncedBlock = async (): Promise<number> => (isNeeded() ? askSyncedBlock(service, node) : 0)
 
-  async function report(): Promise<void> {
-    if (!service.metadata.queuesNotAlone().some(isAffected)) return
+  async function report(mayBeSnapshot: boolean): Promise<void> {
+    if (!isNeeded()) return
     log.error('message log has lost data: recovering its queues from their other replicas or the standby site')
+
+    // STREAM-8. A snapshot also has older logs of the streams.
+    const doubtful = mayBeSnapshot ? service.metadata.queuesNotAlone().filter(isStream).filter(isAffected) : []
+    for (const { uid } of doubtful) await streams.markUnverified(String(uid))
 
     let text = ''
     for (let attempt = 0; attempt < REPORT_ATTEMPTS; attempt += 1) {
@@ -31,7 +42,7 @@ export function watchLogLoss(service: MetadataService, { id: node, incarnation }
     }
     throw new Error(`cannot report the message log's data loss to the cluster: ${text}`)
   }
-  return { isActive, report }
+  return { isActive, syncedBlock, report }
 }
 
 /** RESORT-10. Waits briefly for the promoted queues, so that the first clients do not find them down. */

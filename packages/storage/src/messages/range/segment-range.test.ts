@@ -3,7 +3,7 @@ import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import { append, flush, maintain, openTestLog, segmentName, settle } from '../../../test-support/messages/test-log.ts'
 
 const open = (disk, report = async () => {}, isActive = true) =>
-  openTestLog(disk, { lossWatcher: { isActive: () => isActive, report } })
+  openTestLog(disk, { lossWatcher: { isActive: () => isActive, syncedBlock: async () => 0, report } })
 
 /** One message in each of three segments. */
 async function filled(use = async () => {}) {
@@ -26,6 +26,10 @@ async function reportsLoss(disk) {
 test.each([
   ['the oldest file', ({ files }) => files.delete(segmentName(1))],
   ['the newest files', ({ files }) => [3, 4].map((id) => files.delete(segmentName(id)))],
+  [
+    'the end of the newest file (SEGMENTRANGE-2)',
+    ({ files }) => files.set(segmentName(3), files.get(segmentName(3)).subarray(0, 1000)),
+  ],
   ['all files', ({ files }) => files.clear()],
   ['the blocks of a file', ({ files }) => files.get(segmentName(2)).fill(0, 512)],
 ])('the loss of %s is reported until a report has succeeded (RESORT-9)', async (_, lose) => {

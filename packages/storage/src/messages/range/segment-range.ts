@@ -4,10 +4,11 @@
  *
  * SEGMENTRANGE-1 The recorded range has only segments that exist. It grows after a segment is created, and shrinks durably
  * before one is retired.
+ * SEGMENTRANGE-2 The record also has a size that all these files had at a sync. No file shrinks, so a shorter one was truncated.
  */
 import { type Disk, DiskFullError } from '@warren/kernel'
 
-const FILE_NAME = /^segments-(\d{1,15})-(\d{1,15})\.range$/
+const FILE_NAME = /^segments-(\d{1,15})-(\d{1,15})(?:-(\d{1,15}))?\.range$/
 
 export class SegmentRange {
   readonly #disk: Disk
@@ -18,6 +19,7 @@ export class SegmentRange {
   #isSynced = true
   #oldest = 1
   #newest = 0
+  #bytesMin: number | undefined = undefined
   #writing: Promise<void> = Promise.resolve()
 
   constructor(disk: Disk, isWanted: () => boolean) {
@@ -44,8 +46,17 @@ export class SegmentRange {
     })
   }
 
-  /** The segment's header is durable. The next `store` records it. */
-  created(id: number): void {
+  /** SEGMENTRANGE-2 */
+  isTruncated(id: number, fileBytes: number): boolean {
+    return this.#names.some((name) => {
+      const [, first, last, bytesMin = 0] = FILE_NAME.exec(name) ?? []
+      return Number(first) <= id && id <= Number(last) && fileBytes < Number(bytesMin)
+    })
+  }
+
+  /** The segment's header and size are durable. The next `store` records them. */
+  created(id: number, fileBytes: number): void {
+    this.#bytesMin = Math.min(this.#bytesMin ?? fileBytes, fileBytes)
     this.#newest = Math.max(this.#newest, id)
   }
 
@@ -69,7 +80,7 @@ export class SegmentRange {
   }
 
   async #write(): Promise<void> {
-    const names = this.#isWanted() ? [`segments-${this.#oldest}-${this.#newest}.range`] : []
+    const names = this.#isWanted() ? [`segments-${this.#oldest}-${this.#newest}-${this.#bytesMin ?? 0}.range`] : []
     if (names.join() !== this.#names.join()) await this.#replace(names)
     if (!this.#isSynced) await this.#disk.syncDirectory()
     this.#isSynced = true

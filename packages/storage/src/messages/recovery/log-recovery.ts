@@ -173,7 +173,9 @@ class LogRecovery {
     const [oldest, newest] = [segments[0], segments.at(-1)]
     const lacksFiles =
       oldest === undefined || newest === undefined ? !range.isEmpty : range.exceeds(oldest.id, newest.id)
-    if (hasNewDamage || lacksFiles) await lossWatcher.report()
+    const isTruncated = segments.some(({ id, file }) => range.isTruncated(id, file?.bytes ?? 0))
+    if (hasNewDamage || lacksFiles || isTruncated) await lossWatcher.report(false)
+    else if (this.#scan.blockSequence < (await lossWatcher.syncedBlock())) await lossWatcher.report(true)
     return hasNewDamage ? [[REPORTED_DAMAGE, damage.join(' ')]] : []
   }
 
@@ -230,6 +232,7 @@ class LogRecovery {
       await assertNoLaterBlock(await this.#reader.read(segment), segment.end, this.#pause)
       if (segment.durableBlocks > 0) await this.#writeLastBlockAgain(segment)
     }
+    for (const { id, file } of used) this.#files.range.created(id, file?.bytes ?? 0)
     await this.#files.range.limitTo(used[0]?.id ?? 1, used.at(-1)?.id ?? 0) // SEGMENTRANGE-1
     for (const segment of segments.slice(used.length).reverse()) {
       if (segment.file !== undefined) await this.#files.retire(segment.file)

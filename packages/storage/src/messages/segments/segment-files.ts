@@ -199,7 +199,7 @@ export class SegmentFiles {
       await write(handle, [encodeFileHeader('segment', header, this.#crc32)], 0)
       await sync(handle)
       await this.#disk.syncDirectory()
-      this.range.created(id)
+      this.range.created(id, file.bytes)
     } catch (error) {
       // The header may be on disk. The retry must use the same file, because two files must not hold one segment.
       if (error instanceof DiskFullError) this.#spares.push(file)

@@ -42,6 +42,8 @@ interface GroupCommitOptions {
 export class GroupCommit {
   /** While this is false, no file is created in advance, and a new one grows with each block. */
   preallocates = true
+  /** The sequence of the last block that was synced since the log was opened, or 0. */
+  syncedBlock = 0
   readonly #options: GroupCommitOptions
   readonly #files: SegmentFiles
   readonly #header = Buffer.alloc(BLOCK_HEADER_BYTES)
@@ -223,6 +225,7 @@ export class GroupCommit {
     segment.durableBlocks += 1
     segment.lastBlockAt = block.offset
     segment.lastSequence = this.#blockSequence
+    this.syncedBlock = this.#blockSequence
     if (segment.firstSequence === 0) segment.firstSequence = this.#blockSequence
     this.#writing = undefined
     const { blocks } = this.#options

@@ -98,8 +98,12 @@ export class ReplicaRestore {
   async #list(source: NodeId): Promise<ListedCopy> {
     const { client, clock } = this.#dependencies
     const listed = await client.list(source, this.#record)
-    if (listed === undefined) throw new Error('the standby node is unreachable')
+    if (listed === undefined) throw this.#unreachable(source)
     return { ...listed, source, aheadMs: clockLeadMs(clock.wallMs() - listed.wallMs) }
+  }
+
+  #unreachable(source: NodeId): Error {
+    return new Error(`node ${this.#dependencies.metadata.metadata.member(source)?.name ?? source} is unreachable`)
   }
 
   #logMissing(copies: readonly ListedCopy[]): void {
@@ -107,7 +111,7 @@ export class ReplicaRestore {
     const stored = this.#replica().storedRuns()
     const count = Math.max(0, ...copies.map(({ runs }) => runs.without(stored).total))
     if (count > 0)
-      this.#dependencies.log.error('messages are damaged in the standby site: not restored', { vhost, queue, count })
+      this.#dependencies.log.error('messages are damaged on the other replicas: not restored', { vhost, queue, count })
   }
 
   async #copyMessages({ source, runs, aheadMs }: ListedCopy): Promise<void> {
@@ -118,7 +122,7 @@ export class ReplicaRestore {
       const rest = await client.fetch(source, this.#record, wanted, (index, record) => {
         if (this.#isWanted) replica.storeForStandby(index, aheadMs, record, 0, record.length)
       })
-      if (rest === undefined) throw new Error('the standby node is unreachable')
+      if (rest === undefined) throw this.#unreachable(source)
 
       wanted = rest
       await this.#sync()

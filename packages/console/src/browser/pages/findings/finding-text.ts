@@ -31,8 +31,9 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   queue_unavailable: ({ state, leader, durable, in_sync, needed, missing, restoring }) => {
     if (restoring === true)
       return {
-        title: `unavailable while ${String(leader)} restores it from the standby site`,
-        advice: 'If this does not end, check that this node and the standby nodes are running and have no disk alarm.',
+        title: `unavailable while ${String(leader)} restores it from other replicas`,
+        advice:
+          'If this does not end, check that this node, the other replicas and the standby nodes are running and have no disk alarm.',
       }
     return state === 'minority'
       ? {

@@ -1,0 +1,103 @@
+/** Whole nodes that start with less data than they had synced, while other replicas have the rest. */
+import { expect, test, vi } from 'vitest'
+import { bodies, QUEUES, Scenario, TYPES, WAIT_MS } from '../../test-support/site-scenario.ts'
+import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
+
+const SHARED = bodies('shared', 20)
+const NEWER = bodies('newer', 5)
+
+async function start({ cluster }, nodes) {
+  for (const node of nodes) node.start()
+  await cluster.poll('the nodes run', WAIT_MS, () => nodes.every(({ isRunning }) => isRunning))
+  await cluster.pass(5_000)
+}
+
+async function stop(scenario, node) {
+  await scenario.await(new Promise((resolve) => node.stopApp(async () => resolve())))
+  node.crash()
+}
+
+function mirrorClassic(scenario, node, more = {}) {
+  const policy = { vhost: '/', name: 'ha', pattern: '^classic$', applyTo: 'queues', priority: 0 }
+  const definition = JSON.stringify({ 'ha-mode': 'all', ...more })
+  return scenario.propose(node, { kind: 'setPolicy', ...policy, definition })
+}
+
+/** The first of three nodes leads all queues, and each has three replicas. */
+async function withoutStandby() {
+  const scenario = new Scenario({ ...DEFAULT_SETTINGS, hasOneHistory: false })
+  const { cluster } = scenario
+  await cluster.form(scenario.mqtt.hooks, 3)
+  const nodes = [...cluster.nodes.values()]
+  await mirrorClassic(scenario, nodes[0])
+  for (const queue of QUEUES) await scenario.declare(nodes[0], queue, TYPES[queue])
+  await cluster.settle('the queues run')
+  await scenario.publishToAll(nodes[0], SHARED)
+  await cluster.pass(2_000)
+  cluster.streams.damaged.add(nodes[0].id)
+  return { scenario, nodes }
+}
+
+async function expectAll(scenario, node) {
+  for (const queue of QUEUES) expect(await scenario.consume(node, queue), queue).toEqual([...SHARED, ...NEWER])
+}
+
+test('a node that is restored from a snapshot gets the later messages from the standby site (PEERLOG-1)', async () => {
+  const scenario = await Scenario.withSites()
+  const { cluster, east } = scenario
+  cluster.streams.damaged.add(east[0].id)
+  const restore = east[0].snapshotDisk()
+  await scenario.publishToAll(east[0], NEWER)
+  await cluster.pass(1_000)
+
+  restore()
+  await start(scenario, [east[0]])
+
+  await expectAll(scenario, east[0])
+})
+
+test.each(['lost its log', 'is restored from a snapshot'])(
+  'mirrors keep their messages after a power loss, if their leader %s (RESORT-9)',
+  async (loss) => {
+    const { scenario, nodes } = await withoutStandby()
+    const restore = nodes[0].snapshotDisk()
+    await scenario.publishToAll(nodes[0], NEWER)
+    if (loss !== 'lost its log') await scenario.cluster.pass(61_000)
+    for (const node of nodes) node.crash()
+
+    if (loss === 'lost its log') nodes[0].disk.lose('messages')
+    else restore()
+    await start(scenario, nodes)
+
+    await expectAll(scenario, nodes[0])
+  },
+)
+
+test('the node that has stopped last gets its lost messages from its former mirrors (RESORT-9)', async () => {
+  const { scenario, nodes } = await withoutStandby()
+  await scenario.publishToAll(nodes[0], NEWER)
+  await scenario.cluster.pass(1_000)
+  await stop(scenario, nodes[2])
+  const { uid, epoch } = nodes[0].metadata.queue('/', 'classic')
+  await stop(scenario, nodes[1])
+  expect(nodes[0].metadata.queueByUid(uid)).toMatchObject({ epoch, syncSet: [nodes[0].id] })
+  nodes[0].crash()
+
+  nodes[0].disk.lose('messages')
+  await start(scenario, nodes)
+
+  await expectAll(scenario, nodes[0])
+})
+
+test('a policy that promotes an unsynchronised mirror announces the loss', async () => {
+  const scenario = await Scenario.withSites()
+  const { cluster, east, world } = scenario
+  await mirrorClassic(scenario, east[0], { 'ha-promote-on-failure': 'always', 'ha-sync-mode': 'manual' })
+  const note = vi.spyOn(world, 'note')
+
+  east[0].crash()
+  await cluster.pass(8_000)
+
+  const warnings = note.mock.calls.filter((parts) => parts.join().includes('unsynchronised mirror promoted'))
+  expect(warnings.map((parts) => parts.at(-1))).toEqual([{ vhost: '/', queue: 'classic' }])
+})
