@@ -12,9 +12,9 @@ export interface LossWatcher {
   readonly syncedBlock: () => Promise<number>
   /**
    * Called during recovery if the log is new, or has lost entries that it cannot identify. The evidence stays on disk until
-   * the promise resolves, so an interrupted recovery reports the loss again. `mayBeSnapshot`: the log is intact, but short.
+   * the promise resolves, so an interrupted recovery reports the loss again. `end`: the log ends before `syncedBlock`.
    */
-  readonly report: (mayBeSnapshot: boolean) => Promise<void>
+  readonly report: (lost: 'files' | 'end' | 'entries') => Promise<void>
 }
 
 export interface MessageLogOptions {

@@ -24,12 +24,14 @@ export function watchLogLoss(
   const isNeeded = (): boolean => service.metadata.queuesNotAlone().some(isAffected)
   const syncedBlock = async (): Promise<number> => (isNeeded() ? askSyncedBlock(service, node) : 0)
 
-  async function report(mayBeSnapshot: boolean): Promise<void> {
-    if (!isNeeded()) return
+  const report: LossWatcher['report'] = async (lost) => {
+    // A damaged entry is often obsolete. Without a standby site, it is not worth the availability of all replicated queues.
+    const isMinor = lost === 'entries' && [...service.metadata.standbyMembers()].length === 0
+    if (isMinor || !isNeeded()) return
     log.error('message log has lost data: recovering its queues from their other replicas or the standby site')
 
     // STREAM-8. A snapshot also has older logs of the streams.
-    const doubtful = mayBeSnapshot ? service.metadata.queuesNotAlone().filter(isStream).filter(isAffected) : []
+    const doubtful = lost === 'end' ? service.metadata.queuesNotAlone().filter(isStream).filter(isAffected) : []
     for (const { uid } of doubtful) await streams.markUnverified(String(uid))
 
     let text = ''

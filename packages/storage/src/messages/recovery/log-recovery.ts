@@ -174,8 +174,9 @@ class LogRecovery {
     const lacksFiles =
       oldest === undefined || newest === undefined ? !range.isEmpty : range.exceeds(oldest.id, newest.id)
     const isTruncated = segments.some(({ id, file }) => range.isTruncated(id, file?.bytes ?? 0))
-    if (hasNewDamage || lacksFiles || isTruncated) await lossWatcher.report(false)
-    else if (this.#scan.blockSequence < (await lossWatcher.syncedBlock())) await lossWatcher.report(true)
+    if (lacksFiles || isTruncated) await lossWatcher.report('files')
+    else if (this.#scan.blockSequence < (await lossWatcher.syncedBlock())) await lossWatcher.report('end')
+    else if (hasNewDamage) await lossWatcher.report('entries')
     return hasNewDamage ? [[REPORTED_DAMAGE, damage.join(' ')]] : []
   }
 
