@@ -3,7 +3,8 @@
  * each attempt until it succeeds.
  *
  * RESORT-6 A restore waits for the queue's first standby replica until an operator removes that member. Its other standby
- * replicas are used if they are reachable. After a log loss, it waits in the same way for every replica that was once in sync.
+ * replicas are used if they are reachable. So are the replicas that were once in sync, after a log loss. A queue without a
+ * standby replica waits for all of those.
  */
 import type { StandbyStore } from '@warren/broker'
 import { errorMessage, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
@@ -86,15 +87,15 @@ export class QueueRestorer {
     const { uid, epoch, vhost, name: queue } = record
     const isPromotion = record.restoreCause?.kind === 'promotion'
     const isUsable = (node: NodeId): boolean => node === record.standby || cluster.reachable(node) // RESORT-6
-    const sources = isPromotion
-      ? promotedReplicasOf(record)
-      : [...standbySourcesOf(cluster.metadata, record).filter(isUsable), ...partedSourcesOf(record)]
+    const standbys = standbySourcesOf(cluster.metadata, record).filter(isUsable)
+    const parted = partedSourcesOf(record).filter((node) => standbys.length === 0 || cluster.reachable(node))
+    const sources = isPromotion ? promotedReplicasOf(record) : [...standbys, ...parted]
     for (const store of stores) await store.restore(record, sources)
     if (this.#restoring(uid)?.epoch !== epoch) return
 
     await new Promise((resolve) => cluster.propose({ kind: 'finishRestore', uid, epoch }, resolve))
     if (isPromotion || cluster.metadata.queueByUid(uid)?.state !== 'running') return
-    if (partedSourcesOf(record).length > 0) log.warn('queue restored from its other replicas', { vhost, queue })
+    if (parted.length > 0) log.warn('queue restored from its other replicas', { vhost, queue })
     else if (sources.length > 0) log.warn('queue restored from the standby site', { vhost, queue })
     else log.warn('no standby replica is available: the queue continues without the lost messages', { vhost, queue })
   }

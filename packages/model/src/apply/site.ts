@@ -42,7 +42,7 @@ import {
   nodeFor,
   reassignStandbys,
 } from '../state/sites/standby-placement.ts'
-import { afterLogLoss, afterPromotion, restoringInPlace } from '../state/sites/standby-restore.ts'
+import { afterLogLoss, afterPromotion, rankLast, restoringInPlace } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { resume, takeAllDown, takeDown } from './node.ts'
 
@@ -125,6 +125,7 @@ export function decideReportLogLoss(state: MetadataState, { node, incarnation }:
     for (const queue of state.queuesNotAlone()) {
       const changed = afterLogLoss(state, queue, node, target.index)
       if (changed !== queue) target.replaceQueue(changed)
+      if (!isStream(queue)) rankLast(target, queue.uid, node)
     }
   })
 }

@@ -1,6 +1,7 @@
 /** The standby replicas of a queue. Most queues have at most one, `QueueRecord.standby`. */
 import type { NodeId } from '@warren/kernel'
 import { WARREN_0_5 } from '../schema/feature-flags.ts'
+import { isStream } from '../schema/queue-types.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 
 type Placement = Pick<QueueRecord, 'standby' | 'extraStandbys'>
@@ -38,8 +39,9 @@ export function promotedReplicasOf({ restoreCause, leader, mirrors, parted }: Qu
 }
 
 /** RESORT-9. The replicas that were once in sync, for a leader whose message log has lost data. */
-export function partedSourcesOf({ restoreCause, leader, parted }: QueueRecord): readonly NodeId[] {
-  return restoreCause?.kind === 'logLoss' && restoreCause.node === leader ? parted : []
+export function partedSourcesOf(queue: QueueRecord): readonly NodeId[] {
+  const { restoreCause, leader, parted } = queue
+  return !isStream(queue) && restoreCause?.kind === 'logLoss' && restoreCause.node === leader ? parted : []
 }
 
 /** RESORT-9. Whether confirmed messages can be on the disks of several nodes. */

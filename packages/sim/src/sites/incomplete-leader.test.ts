@@ -57,6 +57,10 @@ describe('a node that has lost log files (RESORT-9)', () => {
     const { cluster, east, west } = scenario
     for (const { id } of east) cluster.streams.damaged.add(id)
     await scenario.declare(east[0], 'second', TYPES.stream)
+    async function endOf(name) {
+      const stream = east[0].application.directory.get(recordOf(scenario, name))
+      return (await scenario.await(new Promise((resolve) => stream.resolve({ kind: 'next' }, resolve)))).value
+    }
 
     for (const floor of [5e11, 10e11]) {
       for (const node of [...east, ...west]) node.crash()
@@ -66,10 +70,10 @@ describe('a node that has lost log files (RESORT-9)', () => {
       await scenario.publish(east[0], 'stream', ['new'])
 
       expect(await scenario.consume(east[0], 'stream')).toEqual([...SHARED, 'new'])
-      const stream = east[0].application.directory.get(recordOf(scenario, 'stream'))
-      const end = await scenario.await(new Promise((resolve) => stream.resolve({ kind: 'next' }, resolve)))
-      expect(end.value).toBe(floor + 1)
+      expect(await endOf('stream')).toBe(floor + 1)
     }
+    await scenario.publish(east[0], 'second', ['first'])
+    expect(await endOf('second'), 'an unused stream').toBe(1)
   })
 })
 

@@ -49,6 +49,7 @@ describe('a restored primary site', () => {
 
     for (const restore of restores) restore()
     await startAll(scenario, east)
+    await cluster.pass(2_000) // The quorum queue rejects publishes until a majority is in sync.
     await scenario.publishToAll(east[0], bodies('restored', 9))
     await cluster.pass(3_000) // A standby would accept these messages, because its log is still the longer one.
     for (const name of bodies('restored', 8)) await scenario.declare(east[0], name)

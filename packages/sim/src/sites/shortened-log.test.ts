@@ -89,6 +89,20 @@ test('the node that has stopped last gets its lost messages from its former mirr
   await expectAll(scenario, nodes[0])
 })
 
+test('a node that has lost its log does not succeed a removed leader (RESORT-9)', async () => {
+  const { scenario, nodes } = await withoutStandby()
+  const [emptied, removed, parted] = nodes
+  await stop(scenario, parted)
+  for (const node of nodes) node.crash()
+  emptied.disk.lose('messages')
+  await start(scenario, [emptied, parted])
+
+  await scenario.await(new Promise((resolve) => parted.service.forget(removed.id, resolve)))
+  await scenario.cluster.pass(3_000)
+
+  for (const queue of QUEUES) expect(await scenario.consume(parted, queue), queue).toEqual(SHARED)
+})
+
 test('a policy that promotes an unsynchronised mirror announces the loss', async () => {
   const scenario = await Scenario.withSites()
   const { cluster, east, world } = scenario

@@ -115,7 +115,7 @@ export class LeadCheck {
   #proposeRestore({ uid, epoch }: QueueRecord): void {
     if (this.#isProposing) return
     const { metadata, log } = this.#node
-    log.error('stream log has lost data: restoring the stream, and skipping its lost offsets', this.#replica.logFields)
+    log.warn('stream log is missing or incomplete: the stream is down until it is restored', this.#replica.logFields)
     this.#isProposing = true
     metadata.propose({ kind: 'restoreStream', uid, epoch, earlierRestores: this.#earlierRestores }, () => {
       this.#isProposing = false

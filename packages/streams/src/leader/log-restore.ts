@@ -149,7 +149,9 @@ export class LogRestore {
     const epoch = epochIdOf(this.#record)
     await log.markVerified() // STREAM-9: no other replica is complete.
     this.#ensureWanted()
-    if (log.epochs.at(-1)?.epoch !== epoch) {
+    // RESORT-11. The leader of a new stream may have crashed before it created any file.
+    const isUnused = log.endIndex === 0 && this.#record.restoreCause?.kind === 'logLoss'
+    if (!isUnused && log.epochs.at(-1)?.epoch !== epoch) {
       const builder = new ChunkBuilder()
       builder.track(offsetFloorEntry(log, this.#node.metadata.metadata.sites, 'restore'))
       log.append(builder, epoch)

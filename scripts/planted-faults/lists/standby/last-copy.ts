@@ -29,7 +29,7 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
     'forced-leader-restores-nothing': ['!completeReplicas(queue).includes(node)', 'false', 'RESORT-8'],
   }),
   ...faultsOf('server/src/lifecycle/history/peer-logs.ts', SHORT_LOG_TEST, {
-    'snapshot-passes-for-a-crash': ['answer.ok ? answer.value : 0', '0', 'PEERLOG-1'],
+    'snapshot-passes-for-a-crash': ['answer.ok ? answer.value : undefined', '0', 'PEERLOG-1'],
   }),
   ...faultsOf('model/src/standby/standby-replicas.ts', SHORT_LOG_TEST, {
     'log-loss-ignores-former-mirrors': ['leader ? parted : []', 'leader ? [] : []', 'RESORT-9'],

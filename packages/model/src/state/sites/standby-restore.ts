@@ -13,7 +13,7 @@
  * RESORT-11 A stream is restoring if all its complete replicas have lost files, and it has a standby replica. A stream
  * without any other replica is restoring if it has kept a part of its log, only to skip the lost offsets.
  */
-import { type NodeId, present } from '@warren/kernel'
+import { type NodeId, present, type QueueUid } from '@warren/kernel'
 import { WARREN_0_5 } from '../../schema/feature-flags.ts'
 import { isStream } from '../../schema/queue-types.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
@@ -68,7 +68,8 @@ export function restoring(
 /** RESORT-9, RESORT-11. The queue keeps its leader. */
 export function restoringInPlace(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const epochs = nextEpoch(state, queue, { successor: queue.leader, index })
-  return { ...queue, ...epochs, mirrorsChangedAt: index, syncSet: [queue.leader], state: 'down', isRestoring: true }
+  const restore = { state: 'down', isRestoring: true, restoreCause: { kind: 'logLoss', node: queue.leader } } as const
+  return { ...queue, ...epochs, ...restore, mirrorsChangedAt: index, syncSet: [queue.leader] }
 }
 
 /** RESORT-9. `node` must not be running. Returns the same record if the loss does not affect the queue. */
@@ -77,13 +78,19 @@ export function afterLogLoss(state: MetadataState, queue: QueueRecord, node: Nod
   if (!hasOtherCopy(queue) || queue.isRestoring === true || isStream(queue) || !complete.includes(node)) return queue
 
   const [successor] = without(complete, node)
-  if (successor === undefined)
-    return { ...restoringInPlace(state, queue, index), restoreCause: { kind: 'logLoss', node } }
+  if (successor === undefined) return restoringInPlace(state, queue, index)
 
   const others = without(queue.syncSet, node)
   const led = queue.leader === node ? promote(state, queue, { successor, index }) : queue
   const syncSet = others.length > 0 ? others : [successor]
   return { ...led, state: queue.state, syncSet, quorum: without(queue.quorum, node), mirrorsChangedAt: index }
+}
+
+/** RESORT-9. The replica that has left the sync set last succeeds a removed leader, unless its log has lost data. */
+export function rankLast(target: Change, uid: QueueUid, node: NodeId): void {
+  const queue = target.state.queueByUid(uid)
+  if (queue !== undefined && queue.parted.indexOf(node) > 0)
+    target.replaceQueue({ ...queue, parted: [node, ...without(queue.parted, node)] })
 }
 
 /** RESORT-10. `moved` is the queue `before` in the promoted site. */

@@ -7,6 +7,7 @@
  */
 import { answerPeers, askPeer, jsonObject, jsonPayload, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { type Clock, type Disk, errorMessage, type Log, type NodeId, ok, UnreadableError } from '@warren/kernel'
+import type { MemberRecord } from '@warren/model'
 
 export const PEER_LOGS_FILE = 'peer-logs.json'
 const VERSION = 1
@@ -14,6 +15,8 @@ const VERSION = 1
 const STORE_INTERVAL_MS = 60_000
 /** Far more than a cluster has members. The records of removed members are the oldest, and go first. */
 const RECORDS_MAX = 1000
+/** After a power loss, the other nodes are busy with their own recovery. */
+const ASK_ATTEMPTS = 10
 
 type PeerLog = readonly [node: NodeId, incarnation: number, syncedBlock: number]
 
@@ -98,12 +101,21 @@ export class PeerLogs {
 }
 
 /** PEERLOG-1. The last block of this node's log that a reachable member knows of. Call it before announcing the start. */
-export async function askSyncedBlock(cluster: MetadataAccess, self: NodeId): Promise<number> {
+export async function askSyncedBlock(cluster: MetadataAccess, self: NodeId, log: Log): Promise<number> {
   const announced = cluster.metadata.member(self)?.incarnation ?? 0
-  const ask = (node: NodeId): Promise<number> =>
+  const ask = (node: NodeId): Promise<number | undefined> =>
     new Promise((resolve) =>
-      askPeer(cluster, node, SYNCED_BLOCK, announced, (answer) => resolve(answer.ok ? answer.value : 0)),
+      askPeer(cluster, node, SYNCED_BLOCK, announced, (answer) => resolve(answer.ok ? answer.value : undefined)),
     )
+  async function askWhileReachable({ id, name }: MemberRecord): Promise<number> {
+    for (let attempt = 0; attempt < ASK_ATTEMPTS && cluster.reachable(id); attempt += 1) {
+      const syncedBlock = await ask(id)
+      if (syncedBlock !== undefined) return syncedBlock
+    }
+    log.warn('node did not respond: starting without its check for a shortened message log', { node: name })
+    return 0
+  }
+
   const peers = [...cluster.metadata.allMembers()].filter(({ id }) => id !== self && cluster.reachable(id))
-  return Math.max(0, ...(await Promise.all(peers.map(({ id }) => ask(id)))))
+  return Math.max(0, ...(await Promise.all(peers.map(askWhileReachable))))
 }

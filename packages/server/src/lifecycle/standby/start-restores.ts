@@ -20,18 +20,22 @@ export function watchLogLoss(
 ): LossWatcher {
   const isActive = (): boolean =>
     service.metadata.featureFlags.has(WARREN_0_5.name) && [...service.metadata.allMembers()].length > 1
-  const isAffected = (queue: QueueRecord): boolean => hasOtherCopy(queue) && completeReplicas(queue).includes(node)
+  const isAffected = (queue: QueueRecord): boolean =>
+    hasOtherCopy(queue) && (completeReplicas(queue).includes(node) || queue.parted.includes(node))
   const isNeeded = (): boolean => service.metadata.queuesNotAlone().some(isAffected)
-  const syncedBlock = async (): Promise<number> => (isNeeded() ? askSyncedBlock(service, node) : 0)
+  const ownStreams = (): readonly QueueRecord[] =>
+    [...service.metadata.queues()].filter((queue) => isStream(queue) && completeReplicas(queue).includes(node))
+  const syncedBlock = async (): Promise<number> =>
+    isNeeded() || ownStreams().length > 0 ? askSyncedBlock(service, node, log) : 0
 
   const report: LossWatcher['report'] = async (lost) => {
     // A damaged entry is often obsolete. Without a standby site, it is not worth the availability of all replicated queues.
     const isMinor = lost === 'entries' && [...service.metadata.standbyMembers()].length === 0
-    if (isMinor || !isNeeded()) return
+    const doubtful = lost === 'end' ? ownStreams() : []
+    if (isMinor || !(isNeeded() || doubtful.length > 0)) return
     log.error('message log has lost data: recovering its queues from their other replicas or the standby site')
 
     // STREAM-8. A snapshot also has older logs of the streams.
-    const doubtful = lost === 'end' ? service.metadata.queuesNotAlone().filter(isStream).filter(isAffected) : []
     for (const { uid } of doubtful) await streams.markUnverified(String(uid))
 
     let text = ''

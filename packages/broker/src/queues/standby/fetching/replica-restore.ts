@@ -7,7 +7,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, EPOCH_INDEXES, type Log, type NodeId, type Timers } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { partedSourcesOf, type QueueRecord } from '@warren/model'
 import { readProducerNote } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
@@ -51,8 +51,17 @@ export class ReplicaRestore {
 
   /** As `StandbyStore.restore`. */
   async run(sources: readonly NodeId[]): Promise<void> {
-    const copies: ListedCopy[] = []
-    for (const source of sources) copies.push(await this.#list(source))
+    const listed: ListedCopy[] = []
+    for (const source of sources) listed.push(await this.#list(source))
+
+    // RESORT-9. A former mirror that is not ahead of the standby site would only bring back acknowledged messages.
+    const standbyIndex = Math.max(
+      -1,
+      ...listed
+        .filter((copy) => !this.#isParted(copy))
+        .map(({ notes, index }) => readReceived(new Map(notes), index).index),
+    )
+    const copies = listed.filter((copy) => !this.#isParted(copy) || copy.index > standbyIndex)
 
     if (this.#record.restoreCause?.kind === 'promotion') await this.#mergePromoted(copies)
     else await this.#restore(copies)
@@ -61,6 +70,10 @@ export class ReplicaRestore {
     const { notes, lastIndex } = this.#replica()
     if (hasLengthLimit(this.#record.settings)) notes.set(NOTES.exempt, String(lastIndex)) // RECEIVED-3
     await this.#sync()
+  }
+
+  #isParted({ source }: ListedCopy): boolean {
+    return partedSourcesOf(this.#record).includes(source)
   }
 
   async #restore(copies: readonly ListedCopy[]): Promise<void> {
@@ -130,8 +143,10 @@ export class ReplicaRestore {
   }
 
   /** RESORT-3 */
-  #noteChanges({ notes, index }: ListedCopy): readonly Note[] {
+  #noteChanges(copy: ListedCopy): readonly Note[] {
+    const { notes, index } = copy
     const { notes: own, lastIndex } = this.#replica()
+    if (this.#isParted(copy) && index < lastIndex) return [] // Its notes may have been deleted days ago.
     const copied = notes.filter(isRestoredNote)
 
     // RESORT-9. The log may have lost any note, but those that remain are the newest unless it has lost its end.
