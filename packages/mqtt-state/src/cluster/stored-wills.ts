@@ -23,12 +23,12 @@ export class StoredWills<Copy extends StoredCopy> {
     this.#broker = broker
   }
 
-  /** Returns the copies that earlier runs have left. Call when a run begins or ends. */
+  /** Returns the copies that earlier runs have left. Call once. */
   recover(): readonly Copy[] {
     const notes = [...this.#broker.directory.messageLog.nodeNotes()].filter(([name]) => name.startsWith(NOTE_PREFIX))
     return notes.map(([name, text]) => {
       const copy = JSON.parse(text) as Copy // Written by `set`, and protected by the log's checksums.
-      if (!this.#notes.has(copy.key)) this.#remember(copy, name, text)
+      this.#remember(copy, name, text)
       return copy
     })
   }

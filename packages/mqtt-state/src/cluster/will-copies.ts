@@ -4,7 +4,7 @@
  */
 import type { Lease } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
-import type { UserName } from '@warren/kernel'
+import type { NodeId, UserName } from '@warren/kernel'
 import { groupNodes, nodeGroupCount } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
@@ -13,6 +13,8 @@ import { StoredWills } from './stored-wills.ts'
 
 /** Keeps the requests that a new backup receives from crowding out others. */
 const COPIED_AT_ONCE = 1_024
+/** A group may list a node that never starts again. Any other node has recovered its queues within this time. */
+const GROUP_START_MS_MAX = 600_000
 
 /** A `Will` as JSON, with its content in base64. */
 export interface CopiedWill {
@@ -61,11 +63,14 @@ export class WillCopies {
   #unansweredCount = 0
   /** Whether some wills were not stored, because the cluster had other nodes or the log had no capacity. */
   #hasUnstored = false
+  /** Undefined once the other nodes of this node's group have started. */
+  #groupDeadlineMs: number | undefined
   #isStopped = false
 
   constructor(broker: BrokerContext, own: OwnWills) {
     this.#broker = broker
     this.#own = own
+    this.#groupDeadlineMs = broker.clock.nowMs() + GROUP_START_MS_MAX
 
     // WILL-3. The previous run has ended, so the next tick publishes these.
     this.#stored = new StoredWills(broker)
@@ -104,21 +109,41 @@ export class WillCopies {
 
   /** Removes the copies whose node has ended, and passes each to `take`. O(copies). */
   takeOrphans(take: (key: string, will: CopiedWill) => void): void {
-    const isDown = this.#broker.metadata.metadata.member(this.#broker.nodeId)?.running === false
+    if (this.#held.size === 0) return
+    const group = groupNodes(this.#broker.metadata.metadata, this.#broker.nodeId)
+    const isAlone = this.#isAlone()
+    if (isAlone && this.#awaitsGroup(group)) return
+
     for (const [key, { from, will }] of this.#held) {
-      if (will === undefined || !hasRunEnded(this.#broker, from)) continue
-      if (isDown && this.#stored.has(key)) continue // WILL-5 would discard it.
+      const hasEnded = hasRunEnded(this.#broker, from)
+      // The cluster has grown, so the other nodes of this group now have their backups elsewhere.
+      if (!hasEnded && !isAlone && group.includes(from.id)) this.discardHeld(key)
+      if (will === undefined || !hasEnded) continue
       this.discardHeld(key)
       take(key, will)
     }
+  }
+
+  /** WILL-9. A node opens its lanes after it has announced itself, so the wait ends one call later. */
+  #awaitsGroup([, ...others]: readonly NodeId[]): boolean {
+    const { metadata, clock } = this.#broker
+    if (others.length === 0 || this.#groupDeadlineMs === undefined) return false
+    const hasStarted = (id: NodeId): boolean => {
+      const member = metadata.metadata.member(id)
+      return member?.running === true && metadata.reachable(id, member.incarnation)
+    }
+    if (others.every(hasStarted) || clock.nowMs() >= this.#groupDeadlineMs) this.#groupDeadlineMs = undefined
+    return true
+  }
+
+  #isAlone(): boolean {
+    return nodeGroupCount(this.#broker.metadata.metadata.members()) === 1
   }
 
   /** WILL-7. The backup learns of no change, because it must keep its copies. */
   abandon(): void {
     for (const key of this.#held.keys()) this.discardHeld(key)
     this.#changed.clear()
-    // In a cluster of one node group, the node has no backup, and publishes its stored copies when it has returned.
-    for (const copy of this.#stored.recover()) this.#setHeld(copy.key, copy)
   }
 
   stop(): void {
@@ -174,6 +199,7 @@ export class WillCopies {
     // A node discards only its own copy. The client may have connected to another node since.
     if (copy.will !== undefined) this.#setHeld(copy.key, copy)
     else if (isSameSource) this.discardHeld(copy.key)
+    if (this.#isAlone()) this.copyLater(copy.key) // WILL-9
   }
 
   #setHeld(key: string, copy: Copy | undefined): void {
@@ -189,30 +215,36 @@ export class WillCopies {
   #store(): void {
     if (this.#isStopped) return
     const { metadata, nodeId: id, incarnation } = this.#broker
-    const isAlone = nodeGroupCount(metadata.metadata.members()) === 1
+    const isAlone = this.#isAlone() && metadata.metadata.member(id)?.firstNode === undefined
 
     // A change of the cluster's size, or of the log's capacity, concerns unchanged wills too.
     if (!isAlone) for (const key of this.#stored.keys()) this.#changed.add(key)
     else if (this.#hasUnstored && this.#stored.hasCapacity) {
       this.#hasUnstored = false
-      for (const key of this.#own.keys()) if (!this.#stored.has(key)) this.#changed.add(key)
+      for (const key of [...this.#own.keys(), ...this.#held.keys()]) if (!this.#stored.has(key)) this.#changed.add(key)
     }
 
     for (const key of this.#changed) {
       const mayStore = isAlone && this.#stored.hasCapacity
       if (!mayStore) this.#hasUnstored = true
       const will = mayStore ? this.#own.permittedCopy(key) : undefined
-      this.#stored.set(key, will && { from: { id, incarnation }, version: 0, key, will })
+      const held = mayStore ? this.#held.get(key) : undefined
+      const copy = will === undefined ? held : { from: { id, incarnation }, will }
+      this.#stored.set(key, copy && { from: copy.from, version: 0, key, will: copy.will })
     }
   }
 
   /** The backup stays the same for as long as it runs. A new one is the next running node in the order of their ids. */
   #currentBackup(): NodeRun | undefined {
-    if (this.#backup !== undefined && !hasRunEnded(this.#broker, this.#backup)) return this.#backup
-
     const { metadata, nodeId } = this.#broker
-    const group = groupNodes(metadata.metadata, nodeId) // These nodes fail together.
-    const others = [...metadata.metadata.members()].filter(({ id, running }) => running && !group.includes(id))
+    const group = groupNodes(metadata.metadata, nodeId)
+    const isAlone = this.#isAlone()
+    const isSuitable = ({ id }: { readonly id: NodeId }): boolean =>
+      isAlone ? id !== nodeId && metadata.metadata.member(id)?.firstNode === undefined : !group.includes(id) // WILL-9
+    const backup = this.#backup
+    if (backup !== undefined && !hasRunEnded(this.#broker, backup) && isSuitable(backup)) return backup
+
+    const others = [...metadata.metadata.members()].filter((member) => member.running && isSuitable(member))
     others.sort((one, other) => (one.id < other.id ? -1 : 1))
     const next = others.find(({ id }) => id > nodeId) ?? others[0]
     this.#backup = next && { id: next.id, incarnation: next.incarnation, returns: next.returns }

@@ -5,7 +5,7 @@
  * WILL-1 A client that connects again anywhere discards the copy, so a late will does not follow its new messages.
  * WILL-2 The copy is discarded after the will has been published. A failure in between publishes the will twice.
  * WILL-3 A will is lost if its node and the backup fail together. A cluster of one node stores the copies in its
- * message log instead, and publishes them after its next start. A node group counts as one node.
+ * message log instead, and publishes them after its next start.
  * WILL-4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf,
  * and older versions check nothing, so the backup has a copy only while the user has the permission.
  * WILL-5 A will must not follow a later connection of its client, which may be on a node that could not reach this one.
@@ -18,6 +18,8 @@
  * WILL-8 A connection that is accepted before an earlier one has processed its input (MQTTCONN-7) displaces that one's
  * will. Either connection restores its will if it ends without DISCONNECT. Until then the copy has both wills, and a
  * node failure publishes them in order. Before it is served, the later connection raises a fence against that copy.
+ * WILL-9 The nodes of a node group fail together, so their backups are in other groups. If there is none, the first node is
+ * the backup, and stores all copies as in WILL-3. It publishes them once its group has started, and so all queues run.
  */
 
 import { type Principal, UNRESTRICTED } from '@warren/auth'

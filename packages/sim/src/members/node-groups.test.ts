@@ -162,9 +162,9 @@ test('x-local-random routes to the queues of the whole group, and of no other', 
 test.each([
   [3, 'a', 'crashes', 'c'],
   [1, 'a', 'restarts', 'aa'],
-  [1, 'aa', 'restarts', 'a'],
+  [1, 'aa', 'restarts', 'aa'],
   [1, 'aa', 'stalls', 'a'],
-])('WILL-3: with %i machines, a will is published when node %s %s', async (size, id, fault, subscriberNode) => {
+])('WILL-9: with %i machines, a will is published when node %s %s', async (size, id, fault, subscriberNode) => {
   const machines = await new Machines().form(size)
   const { cluster, world, mqtt } = machines
   const wills: string[] = []
@@ -183,6 +183,12 @@ test.each([
     await machines.until('the node is unreachable', () => !machines.node('a').metadata.member(id).running)
     node.process.resume()
   } else node.crash()
-  if (fault === 'restarts') node.start()
+  if (fault === 'restarts') {
+    node.start()
+    // The additional node has the session, and starts after the retries of a publish would have ended.
+    machines.node('aa').process.stop()
+    await cluster.pass(40_000)
+    machines.node('aa').process.resume()
+  }
   await machines.until('the will arrives', () => wills.includes('gone'))
 })
