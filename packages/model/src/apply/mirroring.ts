@@ -43,6 +43,7 @@ import {
   startMove,
   without,
 } from '../state/placement.ts'
+import { decideStandbyMove } from '../state/sites/standby-placement.ts'
 import { bestMove, moveFrom } from '../state/spread.ts'
 import type { MetadataState } from '../state/state.ts'
 
@@ -117,6 +118,7 @@ export function decideMoveReplica(state: MetadataState, { uid, node }: MoveRepli
   const queue = state.queueByUid(uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
   if (queue.state === 'down') return refuse(homeNodeDown(state, queue))
+  if (state.members.get(node)?.isStandby === true) return decideStandbyMove(state, queue, node)
   const from = siblingReplica(state, queue, node)
   if (from === undefined || queue.move !== undefined) return keep()
   const error = findMoveRefusal(state, queue, node)

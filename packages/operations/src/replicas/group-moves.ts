@@ -29,7 +29,8 @@ export async function balanceGroups(
 
 /**
  * Drains these nodes of this node's group, which must run without clients, and moves their replicas to the group's other
- * nodes. Succeeds if the nodes can be removed without losing a message. It may be repeated after a failure.
+ * nodes. Succeeds if the nodes can be removed without losing a message. It may be repeated after a failure. In a standby
+ * site it fails until the new replicas are complete (SITE-9).
  */
 export async function retireGroupNodes(context: ActionContext, ids: readonly NodeId[]): Promise<Outcome<void>> {
   const { app, node } = context
@@ -41,7 +42,10 @@ export async function retireGroupNodes(context: ActionContext, ids: readonly Nod
     const drained = await app.propose({ kind: 'setDraining', node: id, incarnation, isDraining: true })
     if (!drained.ok) return drained
   }
-  const to = openNodes([...app.metadata.members()].filter((member) => nodeGroupOf(member) === node.name))
+  const staying = [...app.metadata.allMembers()].filter(
+    (one) => nodeGroupOf(one) === node.name && !ids.includes(one.id),
+  )
+  const to = app.isStandby ? staying.map(({ id }) => id) : openNodes(staying)
   const moved = await perform(context, await planMoves(app.metadata, { from: ids, to }, () => true))
   if (!moved.ok) return moved
 
@@ -55,7 +59,9 @@ export async function retireGroupNodes(context: ActionContext, ids: readonly Nod
 async function checkEmpty(context: ActionContext, { id, name }: MemberRecord): Promise<Outcome<void>> {
   const queue = await findQueue(context.app.metadata, (each) => dependsOn(each, id))
   if (queue !== undefined) {
-    const advice = 'the queue must be running, and its policy must allow another node of the machine'
+    const advice = context.app.isStandby
+      ? 'its new standby replica is not complete yet'
+      : 'the queue must be running, and its policy must allow another node of the machine'
     return refusal('rejected', `node ${name} still has queue '${queue.name}' in vhost '${queue.vhost}': ${advice}`)
   }
   const snapshot = await runOnNode(context, nodeSnapshot, id, {})
@@ -64,11 +70,10 @@ async function checkEmpty(context: ActionContext, { id, name }: MemberRecord): P
   return refusal('rejected', `node ${name} has messages that were saved for republishing: republish or discard them`)
 }
 
-/** A former replica and a standby replica are needed only if the queue's own replicas may not be enough. */
+/** A former replica is needed only while the queue is down. */
 function dependsOn(queue: QueueRecord, node: NodeId): boolean {
   if (queue.leader === node || queue.mirrors.includes(node)) return !isPinned(queue)
-  const hasCopy = queue.parted.includes(node) || standbysOf(queue).includes(node)
-  return hasCopy && (queue.state === 'down' || (queue.extraStandbys?.diskCount ?? 0) > 0)
+  return standbysOf(queue).includes(node) || (queue.state === 'down' && queue.parted.includes(node))
 }
 
 function openNodes(members: readonly MemberRecord[]): readonly NodeId[] {
@@ -93,7 +98,7 @@ async function planMoves(
   const moves: GroupMove[] = []
   await eachQueue(metadata, (queue) => {
     const { uid, leader } = queue
-    const source = [leader, ...queue.mirrors].find((node) => from.includes(node))
+    const source = [leader, ...queue.mirrors, ...standbysOf(queue)].find((node) => from.includes(node))
     if (source === undefined || isPinned(queue) || !isSelected(queue)) return
     const counts = source === leader ? leaders : mirrors
     const countOf = (node: NodeId): number => counts.get(node) ?? 0

@@ -176,6 +176,19 @@ test('a promoted site has one replica in each group', () => {
   for (const replicas of cluster.replicas) expect([...replicas.toLowerCase()].sort()).toEqual(['x', 'y'])
 })
 
+test('SITE-9: a standby node is retired only when its replicas have moved', async () => {
+  const cluster = new Groups('a')
+  cluster.join('x', { site: 'west' })
+  cluster.join('X', { site: 'west', role: 'ram', firstNode: 'rabbit@x' })
+  cluster.declareAll('pqrs')
+  const first = cluster.at('x')
+  Object.assign(first.app, { isStandby: true, askPeer: async () => ({ ok: true, value: { keptAside: [] } }) })
+  expect(await retireGroupNodes(first, ['X'])).toMatchObject(failure('rejected', 'not complete yet'))
+  cluster.apply({ kind: 'finishRebalance', begunAt: cluster.metadata.sites.rebalanceBegunAt })
+  unwrap(await retireGroupNodes(first, ['X']))
+  expect(Array.from(cluster.metadata.queues(), ({ standby }) => standby)).toEqual([...'xxxx'])
+})
+
 test('the name of the first node stands for its group in the commands for replicas', async () => {
   const cluster = new Groups('aAbB')
   cluster.declareAll('pq', QUORUM)

@@ -14,6 +14,7 @@ import type { QueueRecord } from '../../schema/record.ts'
 import { settledStandbysOf } from '../../standby/standby-replicas.ts'
 import { isCovered, withStandbys } from '../../standby/standby-set.ts'
 import type { Change } from '../change.ts'
+import { change, type Decision, keep, refuse } from '../decision.ts'
 import { areSiblings } from '../node-groups.ts'
 import type { MetadataState } from '../state.ts'
 
@@ -99,6 +100,17 @@ export function beginStandbyMoves(target: Change): void {
     }
   }
   if (needsCopy) target.replaceSites({ ...state.sites, rebalanceBegunAt: target.index })
+}
+
+/** SITE-9, for one queue whose standby replica is on another node of the node group of `to`. */
+export function decideStandbyMove(state: MetadataState, queue: QueueRecord, to: NodeId): Decision {
+  const { diskCount = 0, movingTo } = queue.extraStandbys ?? {}
+  if (movingTo !== undefined || queue.standby === undefined || !areSiblings(state, queue.standby, to)) return keep()
+  if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
+  return change((target) => {
+    putStandbys(target, withStandbys(queue, settledStandbysOf(queue), { diskCount, movingTo: state.sharedId(to) }))
+    target.replaceSites({ ...state.sites, rebalanceBegunAt: target.index })
+  })
 }
 
 /** SITE-9 */
