@@ -194,9 +194,11 @@ export class LeaderDuties {
 
   /** LINEAGE-3 */
   #awaitsFollower(id: NodeId): boolean {
-    const { lineage, clock } = this.#host
+    const { lineage, clock, metadata } = this.#host
     if (!isAboutToFollow(this.#host, id)) return false
-    if (this.#following?.lineage !== lineage) this.#following = { lineage, untilMs: clock.nowMs() + FOLLOW_MS }
+    // No node can follow before this one has applied the start of the lineage.
+    if (this.#following?.lineage !== lineage || metadata.lineage !== lineage || metadata.unfinished)
+      this.#following = { lineage, untilMs: clock.nowMs() + FOLLOW_MS }
     return clock.nowMs() < this.#following.untilMs
   }
 
