@@ -85,8 +85,13 @@ test('WIPED-6: an old disk waits while its successor has the only replica of a q
     outcome = result
   })
   cluster.until(() => outcome !== undefined, 'the join has ended')
-  expect(outcome.error?.text).toMatch(/only replica of queue 'q'.*move_queue.*forget_cluster_node/)
+  expect(outcome.error?.text).toMatch(/only replica of queue 'q'.*move_queue.*empty directory/)
   expect(queue().leader).toBe(wiped.id)
+
+  expect(Object.assign(cluster.add('c'), { id: 'empty' }).join(a).ok).toBe(true)
+  joinCluster({ lanes: cluster.network.open(c.self, c.port), self: c.self, formerId: c.id, seed: a.peer }, () => {})
+  cluster.until(() => a.service.metadata.member(c.id) !== undefined, 'the old disk returns after an empty one')
+  expect(queue().state).toBe('running')
 })
 
 test('a running member is not replaced', () => {

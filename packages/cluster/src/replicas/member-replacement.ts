@@ -11,7 +11,7 @@
  * partition, because the other side would refuse the new node.
  * WIPED-4 The replacement is recorded before the removal, so that any later leader restores the member's replicas.
  * WIPED-6 A returning disk waits while its successor has the only replica of a durable queue. The successor's directory is
- * usually temporary, so the operator must first move those queues, or give them up with `forget_cluster_node`.
+ * usually temporary, so the operator must first move those queues, or give up their messages.
  */
 import type { NodeId, NodeName, QueueUid } from '@warren/kernel'
 import {
@@ -33,7 +33,10 @@ const QUEUES_PER_ATTEMPT = 10_000
 /** A scan that no attempt has continued for this long is outdated. A joining node retries sooner. */
 const SCAN_IDLE_MS = 2_000
 
-const MOVE_FIRST = 'run move_queue for each of its unreplicated queues, and then return to the present directory'
+const MOVE_FIRST =
+  "Start this node with that member's data directory, run move_queue for each of its unreplicated queues, and return to the " +
+  "present directory. If that member's data is lost, start this node once with an empty directory instead: " +
+  'those queues then continue empty on other nodes.'
 
 /** `wait`: the obstacle may end without an operator. `scanning`: the next attempt continues the check. */
 export type ReplacementObstacle =
@@ -173,9 +176,10 @@ export function replacementAdvice(
   name: string,
   { reason, remedy }: Extract<ReplacementObstacle, { reason: string }>,
 ): string {
-  const then = remedy === undefined ? '' : `, ${remedy}`
+  const problem = `The cluster still has a member named ${name}, and ${reason}.`
+  if (remedy !== undefined) return `${problem} ${remedy}`
   return (
-    `The cluster still has a member named ${name}, and ${reason}. Start this node with that member's data directory${then}. ` +
+    `${problem} Start this node with that member's data directory. ` +
     `If that member's data is lost, run 'forget_cluster_node ${name}' on a running member, which deletes the messages that only ${name} had.`
   )
 }

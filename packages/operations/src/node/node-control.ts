@@ -397,4 +397,6 @@ export type StoredMembership = {
   readonly formedAtMs?: number
   /** If peer discovery has formed the cluster: the time, and the names of its present and former members. */
   readonly founding?: { readonly atMs: number; readonly members: readonly NodeName[] }
+  /** The founding is so long ago that the cluster gives way only to a running one. */
+  readonly isEstablished?: boolean
 }

@@ -27,6 +27,9 @@ const AWAITS_PEER =
   'this node has formed a cluster without its configured peers, and accepts clients once one has joined. ' +
   'To run it alone, set cluster_formation.target_cluster_size_hint = 1'
 
+/** SEPARATE-7. The survivor of an outage returns within a week. A later disk is more likely left from an old installation. */
+const ESTABLISHED_MS = 7 * 86_400_000
+
 /** The settings with which a node without peer discovery rejoins. It does not list itself, so it forms no cluster. */
 const REJOINING: FormationConfig = {
   backend: 'classic_config',
@@ -92,11 +95,12 @@ export class NodeDiscovery {
   }
 
   get storedMembership(): StoredMembership {
-    const { contacts, formedAtMs, founding } = this.#dependencies.identity.now
+    const { identity, clock } = this.#dependencies
+    const { contacts, formedAtMs, founding } = identity.now
     return {
       contacts: contacts.map(({ id, name }) => ({ id, name })),
       ...(formedAtMs !== undefined && { formedAtMs }),
-      ...(founding && { founding }),
+      ...(founding && { founding, isEstablished: clock.wallMs() - founding.atMs > ESTABLISHED_MS }),
     }
   }
 

@@ -63,8 +63,10 @@ type FormationStep =
 export function nextStep(facts: FormationFacts): FormationStep {
   const { self, peers, isListed, mayGrow, attempt, retryLimit } = facts
   const members = [...peers].flatMap(([name, peer]) => (peer.kind === 'member' ? [{ name, ...peer }] : []))
-  const memberships = members.flatMap(({ name, membership }) => (membership ? [{ name, ...membership }] : []))
-  const stopping = memberships.filter((one) => memberships.some((other) => isSecondCluster(one, other))) // SEPARATE-7
+  const memberships = members.flatMap(({ name, isRunning, membership }) =>
+    membership ? [{ name, isRunning, ...membership }] : [],
+  )
+  const stopping = memberships.filter((one) => memberships.some((other) => mustStop(one, other))) // SEPARATE-7
   const running = members.filter(({ name, isRunning }) => isRunning && !stopping.some((one) => one.name === name))
   if (running.length > 0) return { kind: 'join', through: running.map(({ address }) => address) }
   if (members.length > 0) return wait(`a cluster member to start: ${namesOf(members)}`)
@@ -93,7 +95,12 @@ export function nextStep(facts: FormationFacts): FormationStep {
 
 type NamedMembership = StoredMembership & { readonly name: NodeName }
 
-/** SEPARATE-7. A cluster that has no record of its founding counts as the older one. */
+/** SEPARATE-7 */
+export function mustStop(node: NamedMembership, other: NamedMembership & { readonly isRunning: boolean }): boolean {
+  return isSecondCluster(node, other) && (other.isRunning || node.isEstablished !== true)
+}
+
+/** A cluster that has no record of its founding counts as the older one. */
 export function isSecondCluster(node: NamedMembership, other: NamedMembership): boolean {
   const { founding, contacts } = node
   if (founding === undefined || founding.members.includes(other.name)) return false

@@ -75,3 +75,26 @@ test.each([
     expected,
   )
 })
+
+const PAIR = { ...OWN, contacts: [THIRD], founding: { atMs: 20, members: [] } }
+
+test.each([true, false])('SEPARATE-7: an established cluster gives way only if the older one runs: %s', (isRunning) => {
+  expect(givesWay({ ...PAIR, isEstablished: true }, 'rabbit@b', member([FORMER], { isRunning }))).toBe(isRunning)
+})
+
+test('SEPARATE-2: a node resumes if its rival has been reset, and has joined between two probes', async () => {
+  const answers = [member([FORMER]), member([OWN, THIRD]), { kind: 'blank' }]
+  const host = {
+    log: SILENT_LOG,
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
+    resetIfEmpty: async () => false,
+    own: () => PAIR,
+    discover: async () => ok(['rabbit@b']),
+    probe: async () => answers.shift(),
+    takeCallers: () => [],
+  }
+  const onWait = vi.fn()
+  await new SeparateClusterGuard(host, 1).awaitClearance(onWait, new AbortController().signal)
+  expect(onWait).toHaveBeenCalledOnce()
+})

@@ -16,14 +16,14 @@
  * SEPARATE-6 Without peer discovery, a member probes only the node that it has joined, which has no script to join again.
  * If that node's process has started without data, it gives way to a cluster that has a member of its name.
  * SEPARATE-7 Several blank nodes can form a cluster too. Each gives way to an older cluster that has another member of its
- * name, even if that cluster has no majority. A node whose name has ever been a member's does not count, so that an
- * outdated disk never stops its own cluster.
+ * name: in its first week, even if that cluster has no majority. A node whose name has ever been a member's does not count,
+ * so that an outdated disk never stops its own cluster.
  * SEPARATE-8 A start that such a second cluster refuses is repeated, because the node may have the only copy of the data.
  */
 import { type NodeId, type NodeName, withoutPort } from '@warren/kernel'
 import type { StoredMembership } from '@warren/operations'
 import { type FormationHost, probeAll, WaitingLog } from './form-cluster.ts'
-import { isSecondCluster, type PeerState } from './formation-rules.ts'
+import { isSecondCluster, mustStop, type PeerState } from './formation-rules.ts'
 import { retryDelay } from './retry-delay.ts'
 
 type OwnCluster = StoredMembership & { readonly id: NodeId; readonly name: NodeName; readonly hasDiscovery?: boolean }
@@ -49,6 +49,17 @@ function adviceFor({ contacts }: OwnCluster): string {
   )
 }
 
+function outdatedAdvice(peer: NodeName): string {
+  return (
+    `an operator: ${peer} has been in a newer cluster for more than a week. ` +
+    "To join that cluster, which deletes this node's data, run stop_app, force_reset and start_app"
+  )
+}
+
+function hasJoined(peer: PeerState, own: OwnCluster): boolean {
+  return peer.kind === 'member' && peer.membership?.contacts.some(({ id }) => id === own.id) === true
+}
+
 function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {
   return own.formedAtMs !== undefined && own.contacts.length === 0
 }
@@ -63,8 +74,8 @@ function runsProvisionalCluster(peer: PeerState): boolean {
 export function givesWay(own: OwnCluster, peerName: NodeName, peer: PeerState): boolean {
   if (peer.kind !== 'member' || peer.membership === undefined) return false
   const { contacts, formedAtMs = 0 } = peer.membership
-  if (contacts.some(({ id }) => id === own.id)) return false // The peer has just joined this node.
-  if (!isProvisional(own)) return isSecondCluster(own, { ...peer.membership, name: peerName })
+  if (hasJoined(peer, own)) return false
+  if (!isProvisional(own)) return mustStop(own, { ...peer.membership, name: peerName, isRunning: peer.isRunning })
   if (contacts.some(({ name }) => name === own.name)) return true
   if (!peer.isRunning || own.hasDiscovery === false) return false
   if (contacts.length > 0) return true
@@ -121,7 +132,8 @@ export class SeparateClusterGuard {
     if (state.kind !== 'blank' && !isSecond(state)) return false // A blank peer has already given way.
     const waiting = new WaitingLog({ ...host, onWait })
     do {
-      waiting.say(`${peer}, which has lost its data, to stop its own cluster`, [])
+      const stays = state.kind === 'member' && state.membership?.isEstablished === true
+      waiting.say(stays ? outdatedAdvice(peer) : `${peer}, which has lost its data, to stop its own cluster`, [])
       await retryDelay(host.timers, this.#roundMs, signal)
       state = await host.probe(peer)
     } while (!signal.aborted && isSecond(state) && state.isRunning)
@@ -164,7 +176,11 @@ export class SeparateClusterGuard {
     for (const [name, peer] of await probeAll(host, [...byName.values()])) {
       const probed = byName.get(name) ?? name
       if (givesWay(host.own(), name, peer)) this.#rivals.add(probed)
-      else if (peer.kind === 'blank' || (isAlone && peer.kind === 'member' && peer.isRunning))
+      else if (
+        peer.kind === 'blank' ||
+        hasJoined(peer, host.own()) ||
+        (isAlone && peer.kind === 'member' && peer.isRunning)
+      )
         this.#rivals.delete(probed) // SEPARATE-2
     }
     return this.#rivals.size > 0
