@@ -84,6 +84,8 @@ type Derived =
 
 export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts, LogConfig, PluginState {
   readonly nodeName: NodeName
+  /** Set only for an additional node of a node group. */
+  readonly firstNode?: NodeName
   /** The operator gave the name; it was not derived from the host name. */
   readonly isNodeNamed: boolean
   /** Absolute, like every path in the configuration. */
@@ -196,7 +198,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
   checkExternal(authMechanisms, ports.clientTls?.asksCertificate === true, warnings)
   return Object.freeze({
     ...values,
-    ...resourceLimitsOf(values, dependencies.memoryBytes),
+    ...resourceLimitsOf(values, dependencies.memoryBytes, values.nodesPerMachine),
     nodeName,
     isNodeNamed: values.nodeName !== undefined,
     dataDirectory,

@@ -1,4 +1,5 @@
 /** Turns flags, environment, files and defaults into one frozen `Config`. All file access goes through `ConfigSources`. */
+
 import { join, resolve } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
 import { type DataVolume, findDataVolume } from '@warren/node-files'
@@ -8,6 +9,7 @@ import { staticShovelsOf } from './advanced/static-shovels.ts'
 import { type CheckRequest, parseCommandLine } from './command-line.ts'
 import { assembleConfig, type Config, dataDirectoryOf, nodeNameOf } from './config.ts'
 import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
+import { nodeGroupProblems } from './node-group.ts'
 import { bitnamiRefusalOf } from './rabbitmq/bitnami.ts'
 import { findConfigFiles, inReadingOrder, readEnabledPlugins } from './rabbitmq/config-locations.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
@@ -27,6 +29,8 @@ export interface ConfigSources extends FileSources {
   readonly homeDirectory: string | undefined
   /** The memory of the machine or container. Only relative thresholds need it. */
   readonly memoryBytes?: number
+  /** As in `process.platform`. */
+  readonly platform?: string
 }
 
 type Loaded =
@@ -122,6 +126,7 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   }
   const config = assembleConfig(values, dependencies, findings)
   reportUnsupported(reader.ignored, config, findings, pluginRefusals)
+  problems.push(...nodeGroupProblems(config, sources))
   Object.freeze(warnings)
   return config
 }

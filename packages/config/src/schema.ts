@@ -7,6 +7,7 @@ import type { QueueType } from '@warren/model'
 import { FAILURE_DOMAIN_SETTINGS } from './cluster/failure-domain-settings.ts'
 import { FORMATION_SETTINGS } from './cluster/formation-settings.ts'
 import { INTER_NODE_TLS_SETTINGS } from './cluster/inter-node-tls.ts'
+import { NODE_GROUP_SETTINGS } from './cluster/node-group-settings.ts'
 import { PARTITION_SETTINGS } from './cluster/partition-settings.ts'
 import { SITE_SETTINGS } from './cluster/site-settings.ts'
 import { LOG_SETTINGS } from './logging/log-settings.ts'
@@ -68,6 +69,7 @@ export function settingsTable(ownHost: string) {
     ...PASSWORD_SETTINGS,
     ...CLUSTER_SETTINGS,
     ...FAILURE_DOMAIN_SETTINGS,
+    ...NODE_GROUP_SETTINGS,
     ...SITE_SETTINGS,
     ...PARTITION_SETTINGS,
     ...FORMATION_SETTINGS,

@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { Socket } from 'node:net'
 import { Server as TlsServer } from 'node:tls'
-import type { Log } from '@warren/kernel'
+import type { Log, Result } from '@warren/kernel'
 import { Activity, type NodeControl } from '@warren/operations'
 import type { ApiOptions } from './api.ts'
 import { ConnectionCap } from './http/connection-cap.ts'
@@ -154,4 +154,9 @@ export class HttpServer {
     this.#server.close()
     this.#server.closeAllConnections()
   }
+}
+
+/** The metrics of a node that has no port for them. Their code is loaded at the first call. */
+export async function scrapeNode(node: NodeControl, target: string): Promise<Result<string, string>> {
+  return (await import('./metrics/metrics.ts')).metricsText(node, target)
 }

@@ -12,9 +12,6 @@ import { usesStreams } from './process/uses-streams.ts'
 
 const EXIT_SOFTWARE = 70
 
-// As in RabbitMQ, a closed terminal, Ctrl-Z or a log rotation script neither stops nor suspends the broker.
-for (const signal of ['SIGHUP', 'SIGTSTP'] as const) process.on(signal, () => undefined)
-
 // For the output of --help and --version. The log handles its own errors.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') return
@@ -34,6 +31,7 @@ const sources: Parameters<typeof loadConfig>[0] = {
   homeDirectory: homeDirectory(),
   workingDirectory: process.cwd(),
   memoryBytes: memoryBytes(),
+  platform: process.platform,
   ...FILES,
   readFile(file) {
     const content = FILES.readFile(file)

@@ -1,4 +1,11 @@
 /** The entry point of `warren`. It imports nothing else statically, so that all modules load through the hook. */
 import { withFastImports } from './process/source-imports.ts'
 
-await withFastImports(() => import('./command.ts'))
+// As in RabbitMQ, a closed terminal, Ctrl-Z or a log rotation script neither stops nor suspends the broker.
+for (const signal of ['SIGHUP', 'SIGTSTP'] as const) process.on(signal, () => undefined)
+
+await withFastImports(async () => {
+  const { ADDITIONAL_NODE_FLAG } = await import('./group/group-messages.ts')
+  if (process.argv[2] !== ADDITIONAL_NODE_FLAG || process.send === undefined) await import('./command.ts')
+  else (await import('./process/run-additional-node.ts')).runAdditionalNode()
+})

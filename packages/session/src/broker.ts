@@ -412,15 +412,9 @@ export class Broker {
     for (const connection of this.#connections.values()) connection.destroy()
   }
 
-  /** Closes every connection and waits, with a deadline, until they are gone. The caller closes the message log. */
+  /** Closes the clients, and then the queues. The caller closes the message log. */
   stop(done: () => void): void {
-    this.#state = 'stopped'
-    const waiting = this.#timers.after(STOP_WAIT_MS, () => this.destroyConnections())
-    const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())
-    this.#allClosed = (): void => {
-      this.#allClosed = undefined
-      waiting.cancel()
-      giveUp.cancel()
+    this.stopClients(() => {
       this.#connectionTimer.end()
       this.#routeSweeper.stop()
       for (const extension of this.#extensions) extension.stop()
@@ -432,6 +426,20 @@ export class Broker {
       this.streamGroups.close()
       this.directory.close()
       this.#messageLog.flush()
+      done()
+    })
+  }
+
+  /** Closes every connection for good and waits, with a deadline, until they are gone. Other nodes are still served. */
+  stopClients(done: () => void): void {
+    this.#allClosed?.() // An earlier call must not wait for ever.
+    this.#state = 'stopped'
+    const waiting = this.#timers.after(STOP_WAIT_MS, () => this.destroyConnections())
+    const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())
+    this.#allClosed = (): void => {
+      this.#allClosed = undefined
+      waiting.cancel()
+      giveUp.cancel()
       done()
     }
     this.closeConnections("broker forced connection closure with reason 'shutdown'")

@@ -3,7 +3,7 @@
  * every member, yet the node must respond to a leader that joined while it was stopped. Any sender of heartbeats is
  * therefore a peer while it sends them, and the members reported at startup count until the replica has caught up.
  */
-import type { NodeId } from '@warren/kernel'
+import type { NodeId, NodeName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Peer, PeerAddress } from '../interfaces/control.ts'
 
@@ -26,6 +26,8 @@ const CONTACT_MS = 60_000 // Longer than any reconnection delay, but short enoug
 
 export class PeerBook {
   readonly #self: NodeId
+  /** The first node of this node's group has given it its present address. Both move at once, so no heartbeat could. */
+  readonly #firstNode: Peer | undefined
   readonly #contacts = new Map<NodeId, Contact>()
   readonly #connected = new Set<NodeId>()
   #peers = new Map<NodeId, Peer>()
@@ -34,8 +36,9 @@ export class PeerBook {
   #addresses: ReadonlyMap<NodeId, PeerAddress> = new Map()
   #isSettled = false
 
-  constructor(self: NodeId, contacts: readonly Peer[]) {
+  constructor(self: NodeId, contacts: readonly Peer[], firstNode?: NodeName) {
     this.#self = self
+    this.#firstNode = contacts.find(({ name }) => name === firstNode)
     this.learned(contacts, 0)
   }
 
@@ -115,6 +118,7 @@ export class PeerBook {
       const { movedFrom } = this.#contacts.get(peer.id) ?? {}
       if (movedFrom === undefined || !isSameAddress(movedFrom, peer)) wanted.set(peer.id, peer)
     }
+    if (this.#firstNode !== undefined && !this.#isSettled) wanted.set(this.#firstNode.id, this.#firstNode)
     wanted.delete(this.#self)
     return wanted
   }

@@ -79,7 +79,7 @@ export class PeerWatch {
   constructor(options: PeerWatchOptions) {
     const { self, contacts, lanes, clock, timers, heartbeatMs, tickMs } = options
     this.#options = options
-    this.#book = new PeerBook(self.id, contacts)
+    this.#book = new PeerBook(self.id, contacts, self.firstNode)
     this.detector = new FailureDetector({ timeoutMs: heartbeatMs * MISSED_HEARTBEATS_MAX, tickMs })
     const isConnected = (node: NodeId) => this.#book.isConnected(node)
     this.requests = new PeerRequests({ self: self.id, lanes, clock, timers, isConnected })

@@ -68,8 +68,8 @@ export interface ResourceLimits {
   readonly messageMemoryBytes: number
 }
 
-/** `memoryBytes`: the memory of the machine or container. */
-export function resourceLimitsOf(values: ResourceValues, memoryBytes: number): ResourceLimits {
+/** `memoryBytes`: the memory of the machine or container, which `nodeCount` nodes share. */
+export function resourceLimitsOf(values: ResourceValues, memoryBytes: number, nodeCount = 1): ResourceLimits {
   const { memoryRelative, memoryAbsolute, memoryAvailable, messageMemory, diskFreeAbsolute, diskFreeRelative } = values
   const relativeToMemory = (share: number): number => Math.floor(share * (memoryAvailable ?? memoryBytes))
   const watermark = memoryAbsolute ?? relativeWatermarkBytes(memoryRelative, memoryAvailable ?? memoryBytes)
@@ -79,7 +79,10 @@ export function resourceLimitsOf(values: ResourceValues, memoryBytes: number): R
     memoryAvailable,
     diskFreeBytesMin:
       diskFreeAbsolute ?? (diskFreeRelative === undefined ? DISK_FREE_BYTES_MIN : relativeToMemory(diskFreeRelative)),
-    messageMemoryBytes: messageMemory ?? defaultMessageMemory(watermark),
+    messageMemoryBytes:
+      messageMemory === undefined
+        ? defaultMessageMemory(watermark / nodeCount)
+        : Math.max(MIB, Math.floor(messageMemory / nodeCount)),
   }
 }
 

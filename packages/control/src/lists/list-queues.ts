@@ -12,6 +12,7 @@ import {
   contentPlaces,
   countersListedAs,
   gatherRows,
+  isLocalNode,
   isMirrored,
   isQueueDown,
   listQueues,
@@ -163,8 +164,9 @@ function* queueRows(
   for (const record of records) yield toRow(itemOf(record), COLUMNS, columns)
 }
 
-function isWanted({ node, request }: AppContext, record: QueueRecord, isDown: boolean): boolean {
-  if (flagOption(request, 'local') && record.leader !== node.id) return false
+function isWanted(context: AppContext, record: QueueRecord, isDown: boolean): boolean {
+  const { request } = context
+  if (flagOption(request, 'local') && !isLocalNode(context, record.leader)) return false
   const online = flagOption(request, 'online')
   const offline = flagOption(request, 'offline')
   if (online === offline) return true
@@ -229,11 +231,11 @@ const UNRESPONSIVE_COLUMNS: Columns<Pick<QueueView, 'record' | 'members'>> = {
 
 /** The queues that are not down, and whose leader does not respond. */
 export async function listUnresponsiveQueues(context: AppContext): Promise<Listed> {
-  const { app, node, request } = context
+  const { app, request } = context
   const columns = chosenColumns(request.columns, Object.keys(UNRESPONSIVE_COLUMNS), ['name'])
   const members = membersOf({ app })
   const isAsked = (record: QueueRecord): boolean =>
-    !isQueueDown(record, members) && !(flagOption(request, 'local') && record.leader !== node.id)
+    !isQueueDown(record, members) && !(flagOption(request, 'local') && !isLocalNode(context, record.leader))
   const records = [...app.metadata.queues(vhostOption(request) as VhostName)].filter(isAsked) // Only looked up.
   const answered = await queueNumbers(context, records, { contents: false, warnings: [] })
   // A queue that was deleted or changed meanwhile is not reported.

@@ -132,6 +132,7 @@ export function clusterStatusText(facts: Facts, style: TextStyle): string {
       ...failureDomainSection(facts),
       ['Listeners', listenerLines(facts)],
       ['Feature flags', featureFlagLines(facts)],
+      ...groupSection(facts),
       ...standbySection(facts),
       ...pairSection(facts),
     ],
@@ -167,6 +168,17 @@ function salvageSection(facts: Facts): (readonly [string, readonly string[]])[] 
     }),
   )
   return lines.length === 0 ? [] : [['Messages saved for republishing after a partition', lines]]
+}
+
+/** RabbitMQ does not have this section. It is shown only if a machine runs a node group. */
+function groupSection(facts: Facts): (readonly [string, readonly string[]])[] {
+  const lines = factList(facts, 'additional_nodes')
+    .filter(isFacts)
+    .map((node) => {
+      const status = node['running'] === true ? 'running' : 'not running'
+      return `Node: ${factText(node, 'name')}, group: ${factText(node, 'first_node')}, status: ${status}`
+    })
+  return lines.length === 0 ? [] : [['Additional nodes', lines]]
 }
 
 /** RabbitMQ does not have this section. It is shown only if the cluster has a standby site. */

@@ -1,6 +1,7 @@
-/** Serves `/metrics`, `/metrics/per-object` and `/metrics/detailed`. A scrape asks no other node. */
+/** Serves `/metrics`, `/metrics/per-object` and `/metrics/detailed`. A scrape asks no other machine. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { ITEM_US, itemsPerSlice, type Log } from '@warren/kernel'
+import { fail, ITEM_US, itemsPerSlice, type Log, ok, type Result } from '@warren/kernel'
 import type { QueueRecord, QueueType } from '@warren/model'
 import {
   type AppControl,
@@ -28,6 +29,7 @@ import {
   type Subjects,
   tableLines,
 } from './exposition.ts'
+import { LINES_PER_SLICE, mergeMetrics } from './group-metrics.ts'
 import { backlogLines, findingInfoLines, healthLines, linkLines, queueStateLines } from './health-metrics.ts'
 import { limitLines } from './limit-metrics.ts'
 import {
@@ -78,6 +80,8 @@ export interface MetricsOptions {
   readonly isPerObject: boolean
   /** Whether a scrape needs the credentials of a user with the `monitoring` tag. */
   readonly requiresLogin: boolean
+  /** Resolves to the `metricsText` of each additional node. Undefined without a node group. */
+  readonly scrapeGroup?: ((target: string) => Promise<Result<readonly string[], string>>) | undefined
 }
 
 const TYPE = 'text/plain; version=0.0.4; charset=utf-8'
@@ -110,7 +114,7 @@ export class Metrics {
     const { node, isPerObject } = this.#options
     const url = URL.parse(request.url ?? '/', 'http://node')
     if (url === null) return { kind: 'empty', status: 400 }
-    const { pathname, searchParams: query } = url
+    const { pathname, search } = url
     const app = node.app()
     if (app === undefined) return { kind: 'empty', status: 503 }
     const refusal = this.#options.requiresLogin ? await loginRefusal(app, request) : undefined
@@ -118,13 +122,36 @@ export class Metrics {
     const asked = pathname.replace(/\/$/, '')
     const suffix = SUFFIXES.find((each) => asked === this.#options.path + each)
     const path = suffix === undefined ? asked : `/metrics${suffix}`
-    if (path === '/metrics' && !isPerObject) return { kind: 'text', type: TYPE, parts: await aggregated(node, app) }
-    if (path === '/metrics' || path === '/metrics/per-object') {
-      return { kind: 'text', type: TYPE, parts: await perObject(node, app) }
-    }
-    if (path === '/metrics/detailed') return { kind: 'text', type: TYPE, parts: await detailed(node, app, query) }
-    return { kind: 'json', status: 404, value: { error: 'Object Not Found', reason: 'Not Found' } }
+    const target = (path === '/metrics' && isPerObject ? '/metrics/per-object' : path) + search
+    const own = await linesAt(node, app, target)
+    if (own === undefined)
+      return { kind: 'json', status: 404, value: { error: 'Object Not Found', reason: 'Not Found' } }
+
+    const others = await this.#options.scrapeGroup?.(target)
+    if (others === undefined) return { kind: 'text', type: TYPE, parts: own }
+    // A sum without one node would look like a reset of all counters.
+    if (!others.ok) return { kind: 'json', status: 503, value: { error: 'Service Unavailable', reason: others.error } }
+    return { kind: 'text', type: TYPE, parts: await mergeMetrics([own, ...others.value.map((text) => [text])]) }
   }
+}
+
+/** `target` is a standard path with its query. Undefined for any other path. */
+function linesAt(node: NodeControl, app: AppControl, target: string): Promise<Iterable<string>> | undefined {
+  const [path = ''] = target.split('?', 1)
+  if (path === '/metrics') return aggregated(node, app)
+  if (path === '/metrics/per-object') return perObject(node, app)
+  return path === '/metrics/detailed' ? detailed(node, app, new URLSearchParams(target.slice(path.length))) : undefined
+}
+
+export async function metricsText(node: NodeControl, target: string): Promise<Result<string, string>> {
+  const app = node.app()
+  if (app === undefined) return fail('its application is not running')
+  const parts: string[] = []
+  for (const part of (await linesAt(node, app, target)) ?? []) {
+    parts.push(part)
+    if (parts.length % LINES_PER_SLICE === 0) await nextSlice()
+  }
+  return ok(parts.join(''))
 }
 
 /** Returns undefined if the client may read the metrics. */

@@ -232,6 +232,7 @@ function probe(summary: string, failureOf: Check): Resource {
 /** Stopped, starting, waiting for its definitions, paused by a partition or a switchover, in maintenance mode, or a standby. */
 function notInService(node: NodeControl): JsonObject | undefined {
   if (node.appState === 'running' && node.awaited !== undefined) return { reason: `this node is ${node.awaited}` }
+  if (node.groupProblem !== undefined) return { reason: node.groupProblem }
 
   const app = node.app()
   const refusal = app === undefined ? undefined : siteRefusal(app)

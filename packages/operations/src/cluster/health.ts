@@ -12,6 +12,7 @@ import { VHOSTS } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
 import { criticalDomains, failureDomains } from './failure-domains.ts'
+import { siblingSnapshots } from './group-snapshots.ts'
 
 export interface NodeAlarm {
   readonly node: string
@@ -130,14 +131,14 @@ export const listAlarms = defineAction({
   route: { at: 'GET /alarms', section: 'Troubleshooting', responds: 'list', field: 'alarms' },
 })
 
-/** Contacts no other node. */
+/** Contacts no other machine. */
 export const localHealth = defineAction({
   name: 'localHealth',
   summary: "List this node's alarms and listeners",
   permission: { tag: 'management' },
-  run({ node }) {
-    const snapshot = node.snapshot()
-    return ok({ alarms: alarmsOf([snapshot]), listeners: snapshot.listeners })
+  async run(place) {
+    const snapshot = place.node.snapshot()
+    return ok({ alarms: alarmsOf([snapshot, ...(await siblingSnapshots(place))]), listeners: snapshot.listeners })
   },
 })
 

@@ -8,6 +8,7 @@ import { ok } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { z } from 'zod'
 import { nextSlice } from '../node/activity.ts'
+import { reachableSiblings } from '../node/local-nodes.ts'
 import {
   type ActionContext,
   actionErrorText,
@@ -18,6 +19,7 @@ import {
 } from '../registry/action.ts'
 import type { Parse } from '../registry/entry-points.ts'
 import { STRINGS, VHOSTS } from '../registry/fields.ts'
+import { runOnNode } from '../registry/run-action.ts'
 import { applicationOf } from './applications.ts'
 import {
   CHANNEL_COLUMNS,
@@ -26,6 +28,7 @@ import {
   type Gathered,
   gatherRows,
   type ListQuery,
+  listRows,
   localRows,
 } from './clients.ts'
 import type { Row } from './columns.ts'
@@ -56,7 +59,12 @@ export const listClients = defineAction({
 })
 
 async function rowsOf(context: ActionContext, query: ListQuery, isLocal: boolean): Promise<Gathered> {
-  return isLocal ? { rows: await localRows(context, query), warnings: [] } : gatherRows(context, query)
+  if (!isLocal) return gatherRows(context, query)
+  const others = await Promise.all(reachableSiblings(context).map((id) => runOnNode(context, listRows, id, query)))
+  return {
+    rows: (await localRows(context, query)).concat(...others.map((outcome) => (outcome.ok ? outcome.value : []))),
+    warnings: others.flatMap((outcome) => (outcome.ok ? [] : actionErrorText(outcome.error))),
+  }
 }
 
 export const showClient = defineAction({

@@ -295,6 +295,8 @@ export interface NodeControl {
   noteFormationCaller(caller: string): void
   /** Describes what the current start waits for, if anything. A running node that waits accepts no clients yet. */
   readonly awaited: string | undefined
+  /** Set while another node of this node's group cannot serve its share of the clients. */
+  readonly groupProblem?: string | undefined
   /** Undefined unless `appState` is `running` or `paused`. */
   app(): AppControl | undefined
 

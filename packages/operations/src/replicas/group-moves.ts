@@ -57,7 +57,7 @@ export async function retireGroupNodes(context: ActionContext, ids: readonly Nod
 }
 
 async function checkEmpty(context: ActionContext, { id, name }: MemberRecord): Promise<Outcome<void>> {
-  const queue = await findQueue(context.app.metadata, (each) => dependsOn(each, id))
+  const queue = await findQueue(context.app.metadata, (each) => dependsOnNode(each, id))
   if (queue !== undefined) {
     const advice = context.app.isStandby
       ? 'its new standby replica is not complete yet'
@@ -71,7 +71,7 @@ async function checkEmpty(context: ActionContext, { id, name }: MemberRecord): P
 }
 
 /** A former replica is needed only while the queue is down. */
-function dependsOn(queue: QueueRecord, node: NodeId): boolean {
+export function dependsOnNode(queue: QueueRecord, node: NodeId): boolean {
   if (queue.leader === node || queue.mirrors.includes(node)) return !isPinned(queue)
   return standbysOf(queue).includes(node) || (queue.state === 'down' && queue.parted.includes(node))
 }

@@ -1,7 +1,7 @@
 /** kernel's `Log`: filters events by level and scope, and writes each as one line to its outputs. */
 import type { LogLevel, LogOutputConfig, LogStyle } from '@warren/config'
 import { type Log, type LogFields, redact } from '@warren/kernel'
-import type { EventLevel } from './log-format.ts'
+import { type EventLevel, formatterOf } from './log-format.ts'
 import { type LogSink, type LogTarget, openTargets } from './log-targets.ts'
 
 /** The part of the log that can be read and changed at run time. */
@@ -40,6 +40,13 @@ export class NodeNames {
   }
 }
 
+export interface LogEvent {
+  readonly level: EventLevel
+  readonly scope: string
+  readonly text: string
+  readonly fields: LogFields
+}
+
 interface LogOptions {
   /** If absent, the only output is the console, with `level` and `format`. */
   readonly outputs?: readonly LogOutputConfig[]
@@ -54,6 +61,8 @@ interface LogOptions {
   readonly names?: NodeNames
   /** Standard output when absent. */
   readonly sink?: LogSink
+  /** Takes the events that `outputs` would write, because another process has those outputs open. */
+  readonly forward?: (event: LogEvent) => void
 }
 
 /** Beyond this number, the least recently seen nodes are forgotten. */
@@ -65,18 +74,19 @@ const RESERVED = new Set(['time', 'level', 'scope', 'text'])
 export function openLog(options: LogOptions): Log {
   const { level = 'info', format = 'text', base = {}, control = new LogControl() } = options
   const exchange: LogSink = { write: (...event) => control.exchange?.write(...event) }
-  const targets = openTargets(
-    options.outputs ?? [{ kind: 'stdout', level, style: { format } }],
-    base,
-    exchange,
-    options.sink,
-  )
+  const outputs = options.outputs ?? [{ kind: 'stdout', level, style: { format } }]
+  const targets =
+    options.forward === undefined
+      ? openTargets(outputs, base, exchange, options.sink)
+      : outputs.map(({ level, scope, style }) => ({ level, scope, format: formatterOf(style), sink: { write() {} } }))
   return new ScopedLog({ scopeLevels: {}, names: new NodeNames(), ...options, base, control, targets, scope: '' })
 }
 
 const WEIGHTS: { readonly [level in LogLevel]: number } = { debug: 0, info: 1, warn: 2, error: 3, silent: 4 }
 
-interface ScopedLogOptions extends Required<Pick<LogOptions, 'scopeLevels' | 'names' | 'control' | 'base'>> {
+interface ScopedLogOptions
+  extends Required<Pick<LogOptions, 'scopeLevels' | 'names' | 'control' | 'base'>>,
+    Pick<LogOptions, 'forward'> {
   readonly scope: string
   readonly targets: readonly LogTarget[]
 }
@@ -118,6 +128,7 @@ class ScopedLog implements Log {
       target.sink.write(line, level)
     }
     if (line !== undefined) control.recent.add(line)
+    if (plain !== undefined) this.#options.forward?.({ level, scope, text, fields: plain })
   }
 
   #plain(fields: LogFields = {}): Record<string, unknown> {

@@ -256,6 +256,7 @@ function createListeners(options: ApplicationOptions, broker: Broker, fence: Fen
     fence,
     log: log.scope('connection'),
     hostNames: config.resolvesHostNames ? new HostNames() : undefined,
+    sharesPorts: config.nodesPerMachine > 1,
     heldCloses: { count: 0 },
     preLoginLimiter: new PreLoginLimiter(config.preLoginLimits),
     proxyTimeoutMs: config.isProxied ? config.handshakeTimeoutMs : undefined,

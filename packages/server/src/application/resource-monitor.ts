@@ -50,7 +50,7 @@ const LAST_RESORT_SHARE_MAX = 0.85
 /** Below the size of an idle node. Such a watermark only serves to block publishers. */
 const WATERMARK_BYTES_MIN = 64 * 1024 * 1024
 /** With a lower watermark, the node's own size under load raises the alarm. */
-const WORKING_WATERMARK_BYTES_MIN = 160 * 1024 * 1024
+export const WORKING_WATERMARK_BYTES_MIN = 160 * 1024 * 1024
 /** The least memory that is supported. It is 256 MiB, less the difference to 256 MB. */
 const MEMORY_BYTES_MIN = 255_000_000
 /** With less free space the disk is logged as full. */
@@ -59,7 +59,10 @@ const DISK_MARGIN_BYTES = 16 * 1024 * 1024
 export type ResourceLimits = Pick<
   Config,
   'memoryRelative' | 'memoryAbsolute' | 'memoryAvailable' | 'diskFreeBytesMin' | 'dataDirectory'
->
+> & {
+  /** The number of nodes that share the memory and the disk. Default: 1. */
+  readonly nodesPerMachine?: number
+}
 
 /** The logs that this node writes to disk. */
 export interface Stores {
@@ -352,8 +355,12 @@ export class ResourceMonitor {
 }
 
 /** Whether blocking single vhosts has failed to contain the shortage of memory. */
-function needsLastResort(inUseBytes: number, watermarkBytes: number, { memoryAvailable }: ResourceLimits): boolean {
-  const totalBytes = Math.min(memoryBytes(), memoryAvailable ?? Number.POSITIVE_INFINITY)
+function needsLastResort(
+  inUseBytes: number,
+  watermarkBytes: number,
+  { memoryAvailable, nodesPerMachine = 1 }: ResourceLimits,
+): boolean {
+  const totalBytes = Math.min(memoryBytes(), memoryAvailable ?? Number.POSITIVE_INFINITY) / nodesPerMachine
   const residentBytesMax = Math.min(watermarkBytes * FRAGMENTED_FACTOR_MAX, totalBytes * LAST_RESORT_SHARE_MAX)
   return inUseBytes >= watermarkBytes * LAST_RESORT_FACTOR || residentBytes() >= residentBytesMax
 }
@@ -364,8 +371,8 @@ function usedBytes(): number {
 }
 
 /** The resident size at which publishers are blocked. */
-export function memoryLimitBytes({ memoryAbsolute, memoryRelative }: ResourceLimits): number {
-  return memoryAbsolute ?? relativeWatermarkBytes(memoryRelative, memoryBytes())
+export function memoryLimitBytes({ memoryAbsolute, memoryRelative, nodesPerMachine = 1 }: ResourceLimits): number {
+  return Math.floor((memoryAbsolute ?? relativeWatermarkBytes(memoryRelative, memoryBytes())) / nodesPerMachine)
 }
 
 /** Says at the start what the node needs, if its publishers will soon be blocked or the kernel may kill it. */
@@ -380,11 +387,14 @@ export function logScarceMemory(limits: ResourceLimits, log: Log, totalBytes = m
 }
 
 /**
- * The free space below which publishers are blocked. It leaves one more segment of the message log for consumers'
+ * The free space below which publishers are blocked. It leaves one more segment of each node's log for consumers'
  * acknowledgements.
  */
-export function diskFreeLimitBytes({ diskFreeBytesMin }: Pick<ResourceLimits, 'diskFreeBytesMin'>): number {
-  return Math.max(diskFreeBytesMin, SEGMENT_BYTES + DISK_MARGIN_BYTES)
+export function diskFreeLimitBytes({
+  diskFreeBytesMin,
+  nodesPerMachine = 1,
+}: Pick<ResourceLimits, 'diskFreeBytesMin' | 'nodesPerMachine'>): number {
+  return Math.max(diskFreeBytesMin, nodesPerMachine * SEGMENT_BYTES + DISK_MARGIN_BYTES)
 }
 
 /** The memory of the machine, or the cgroup limit if that is lower: beyond it the kernel kills the process. */

@@ -253,5 +253,7 @@ function embeddedConfig(
   })
   if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
   if (loaded.value.kind !== 'config') throw new Error('the settings did not produce a configuration')
+  if (loaded.value.config.nodesPerMachine > 1)
+    throw new Error('nodes_per_machine starts processes, so startBroker does not support it; use the option nodes')
   return loaded.value.config
 }

@@ -72,6 +72,8 @@ interface RunnerOptions<App, Control> extends Pick<CoreOptions, 'describeError'>
   control(application: App, identity: Identity): Control
   /** Opens the application to clients. A rejection ends the start. The returned function is called once it is running. */
   serve(control: Control, state: Booting): Promise<(running: Running<App, Control>) => void>
+  /** Precedes a stop that is not part of a restart, and follows a start that has failed. `control` has not stopped yet. */
+  onHalt?(control: Control | undefined): Promise<void>
   onStopped(control: Control): void
   /** After a disk error the durable state is unknown and nothing may be confirmed, so the process must exit at once. */
   onFailure(error: unknown): void
@@ -85,6 +87,8 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
   #hasFailed = false
   /** The number of stop requests so far. */
   #stops = 0
+  /** The last stop request was part of a restart. */
+  #isRestarting = false
 
   constructor(options: RunnerOptions<App, Control>) {
     this.#options = options
@@ -123,9 +127,11 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
   }
 
   /** `then` runs before any other queued state change. */
-  stop(then?: () => Promise<void>): Promise<void> {
+  stop(then?: () => Promise<void>, isRestart = false): Promise<void> {
     const { identity, log } = this.#options
+    const onHalt = isRestart ? undefined : this.#options.onHalt
     this.#stops += 1
+    this.#isRestarting = isRestart
     // A start that waits for other nodes would block the queue indefinitely, so it is interrupted first.
     if ('stopAsked' in this.#state) this.#state.stopAsked.abort()
     if (this.#state.kind === 'booting') this.#state.service?.stop(() => undefined)
@@ -134,12 +140,13 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
         const { control, stopAsked } = this.#state
         stopAsked.abort()
         this.#state = { kind: 'stopping' }
+        if (onHalt !== undefined) await onHalt(control)
         await control.stop()
         this.#options.onStopped(control)
         await identity.written()
         this.#state = { kind: 'stopped' }
         log.info('application stopped', { node: identity.now.name })
-      }
+      } else if (onHalt !== undefined) await onHalt(undefined)
       await then?.()
     })
   }
@@ -240,6 +247,8 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     try {
       onRunning = await this.#options.serve(control, state)
     } catch (error) {
+      // A start that a restart has interrupted is repeated.
+      if (!this.#isRestarting || !stopAsked.signal.aborted) await this.#options.onHalt?.(control)
       await control.stop()
       return this.#notStarted({ kind: 'bootFailed', text: this.#options.describeError(error) }, stopAsked.signal)
     }
@@ -292,12 +301,13 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
 
   /** Restarts the application, retrying until it runs, is refused permanently, or an operator stops it. */
   async #startAgain(between?: () => Promise<void>): Promise<void> {
-    const stopped = this.stop(between)
+    const stopped = this.stop(between, true)
     const stops = this.#stops // Any later stop request cancels the restart.
     await stopped
     while (this.#stops === stops && !this.#hasFailed) {
       const started = await this.start()
-      if (started.ok || started.error.kind !== 'bootFailed') return
+      if (started.ok || started.error.kind === 'stopped') return
+      if (started.error.kind !== 'bootFailed') return this.#options.onHalt && this.stop()
       await sleep(this.#options.timers, START_AGAIN_MS)
     }
   }

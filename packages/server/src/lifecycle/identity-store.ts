@@ -105,7 +105,10 @@ export class IdentityStore {
   watch(service: MetadataService, onFailure: (error: unknown) => void): void {
     const store = (): void => void retryWhileFull(this.#files.disk, () => this.keep(this.#now)).catch(onFailure)
     service.onMembers((members) => {
-      const contacts = members.filter(({ id }) => id !== this.#now.id)
+      // An additional node never leads the cluster, and a node with only its own group is not clustered.
+      const isContact = ({ id }: Peer): boolean =>
+        id !== this.#now.id && service.metadata.member(id)?.firstNode === undefined
+      const contacts = members.filter(isContact)
       const isOnlyDisc = isOnlyDiscNode(service.metadata, this.#now.id)
       const { lineage, promotions: count } = service.status()
       // A cluster without a standby site stores neither field.

@@ -119,7 +119,9 @@ export class NodeDiscovery {
     log.warn('cluster formation is incomplete: clients are refused', { reason: AWAITS_PEER })
     broker.refuseConnections(AWAITS_PEER)
     metadata.onMembers((members) => {
-      if (broker.connectionRefusal !== AWAITS_PEER || members.every(({ id }) => id === identity.now.id)) return
+      const isPeer = ({ id }: Peer): boolean =>
+        id !== identity.now.id && metadata.metadata.member(id)?.firstNode === undefined
+      if (broker.connectionRefusal !== AWAITS_PEER || !members.some(isPeer)) return
       log.info('a peer has joined the cluster: clients are accepted')
       broker.refuseConnections(undefined)
     })

@@ -69,7 +69,9 @@ export class ClientListeners {
    * that connects in that moment is disconnected.
    */
   probe(): Promise<readonly string[]> {
-    const probing = this.#opening.then(() => probePorts(this.isClosed ? this.#table : []))
+    const probing = this.#opening.then(() =>
+      probePorts(this.isClosed ? this.#table : [], this.#dependencies.sharesPorts),
+    )
     this.#opening = probing.then(() => undefined)
     return probing
   }
@@ -121,7 +123,7 @@ async function listen(
 }
 
 /** The ports are bound together, because two listeners may have been given the same one. */
-async function probePorts(table: readonly ListenerSpec[]): Promise<readonly string[]> {
+async function probePorts(table: readonly ListenerSpec[], reusePort = false): Promise<readonly string[]> {
   const problems: string[] = []
   const servers: Server[] = []
   for (const spec of table) {
@@ -129,7 +131,7 @@ async function probePorts(table: readonly ListenerSpec[]): Promise<readonly stri
     const server = createServer((socket) => socket.destroy())
     servers.push(server)
     await new Promise<void>((resolve, reject) => {
-      server.on('error', reject).listen({ port, ...(host === undefined ? {} : { host }) }, resolve)
+      server.on('error', reject).listen({ port, reusePort, ...(host === undefined ? {} : { host }) }, resolve)
     }).catch((error: unknown) => problems.push(failureText(spec, error)))
   }
   for (const server of servers) server.close()

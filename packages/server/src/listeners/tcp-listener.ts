@@ -32,6 +32,8 @@ export interface ListenerDependencies extends TransportDependencies {
   readonly broker: Broker
   readonly log: Log
   readonly preLoginLimiter: PreLoginLimiter
+  /** The other nodes of the group listen on the same ports, and the kernel spreads the connections. */
+  readonly sharesPorts?: boolean
   /** Absent without `reverse_dns_lookups`. */
   readonly hostNames?: HostNames | undefined
   /** The time limit for the PROXY header; undefined if the PROXY protocol is off. */
@@ -115,7 +117,8 @@ export class TcpListener {
     await new Promise<void>((resolve, reject) => {
       listener.#server.once('error', reject)
       const { host, port } = spec.address
-      listener.#server.listen({ port, backlog: BACKLOG, ...(host === undefined ? {} : { host }) }, () => {
+      const reusePort = dependencies.sharesPorts === true
+      listener.#server.listen({ port, reusePort, backlog: BACKLOG, ...(host === undefined ? {} : { host }) }, () => {
         listener.#server.off('error', reject)
         // A later error is one failed accept, for example without a free file descriptor. The listener continues.
         listener.#server.on('error', (error) => dependencies.log.error('accept failed', { reason: error.message }))

@@ -46,5 +46,6 @@ export function localMember(
     zone: config.zone,
     machine: config.machine,
     site: config.site,
+    ...(config.firstNode !== undefined && { firstNode: config.firstNode }),
   }
 }

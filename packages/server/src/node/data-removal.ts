@@ -1,6 +1,8 @@
 /** Removes files from the data directory after a reset, or when the node follows another lineage. */
+
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { GROUP_FOLDER } from '@warren/config'
 import type { NodeDisk } from '@warren/platform'
 import { DATA_FILES, DATA_FOLDERS } from '../lifecycle/data-entries.ts'
 import type { IdentityFiles } from '../lifecycle/identity-store.ts'
@@ -12,7 +14,7 @@ export function removals(directory: string, disk: NodeDisk): Pick<IdentityFiles,
     await disk.syncDirectory()
   }
   return {
-    wipe: () => remove([...DATA_FOLDERS, ...DATA_FILES]),
+    wipe: () => remove([...DATA_FOLDERS, ...DATA_FILES, GROUP_FOLDER]),
     forgetRaft: () => remove(['raft']),
   }
 }

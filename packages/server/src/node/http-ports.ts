@@ -21,6 +21,7 @@ import {
   queueHandshakes,
 } from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'
+import type { AdditionalNodes } from './group/group-ports.ts'
 
 /** As in RabbitMQ, there is one file per hour, named by UTC. */
 function accessLog(directory: string, log: Log): (line: string) => void {
@@ -55,6 +56,7 @@ interface HttpDependencies {
   readonly secret: () => Uint8Array
   readonly audited: ((fact: RequestFact) => void) | undefined
   readonly setupLink: () => SetupLink | undefined
+  readonly scrapeGroup?: AdditionalNodes['scrape'] | undefined
 }
 
 interface Place {
@@ -70,11 +72,11 @@ interface Place {
  */
 export async function openHttpPorts(
   config: Config,
-  { node, log, listeners, secret, audited, setupLink }: HttpDependencies,
+  { node, log, listeners, secret, audited, setupLink, scrapeGroup }: HttpDependencies,
 ): Promise<() => void> {
   const { httpLogDirectory, https, metricsTls } = config
   const logAccess = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
-  const common = { node, log, ...(logAccess === undefined ? {} : { logAccess }) }
+  const common = { node, log, scrapeGroup, ...(logAccess === undefined ? {} : { logAccess }) }
   const provider =
     config.singleSignOn &&
     new (await import('@warren/auth-backends')).Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })

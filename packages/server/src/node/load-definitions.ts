@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
 import type { Log, VhostName } from '@warren/kernel'
-import { IMPORTED_DEFINITIONS } from '@warren/model'
+import { IMPORTED_DEFINITIONS, nodeGroupCount } from '@warren/model'
 import {
   type AppControl,
   actionErrorText,
@@ -104,7 +104,7 @@ function isForming({ metadata }: ImportPlace['app'], targetSize: number): boolea
 }
 
 function startedMembers(metadata: AppControl['metadata']): number {
-  return [...metadata.members()].filter(({ incarnation }) => incarnation > 0).length
+  return nodeGroupCount([...metadata.members()].filter(({ incarnation }) => incarnation > 0))
 }
 
 /** Imports a file or a folder. Rejects with a text for the operator. */

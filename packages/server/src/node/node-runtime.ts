@@ -5,15 +5,15 @@
  * No client is accepted before the configured definitions are loaded. The import is the last step of `booting`, except
  * in a cluster that is still forming: there the node is `running` with closed listeners, so that the others can join.
  */
+
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, wrongState } from '@warren/control'
-import { type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
+import { type Disk, type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
 import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type {
-  AppControl,
   AppState,
   ChangeRoleRefusal,
   CookieControl,
@@ -56,6 +56,9 @@ import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { savedOnDisk } from '../partitions/saved-on-disk.ts'
+import { awaitGroup } from './group/await-group.ts'
+import { logNodesWithoutFolder, openGroupFolders } from './group/group-folders.ts'
+import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
 import { OwnData } from './own-data.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
@@ -77,6 +80,8 @@ interface NodeRuntimeOptions
   /** The time for which `join_cluster` retries a seed that may still be starting. */
   readonly joinPatienceMs: number
   readonly interNode: InterNode
+  readonly additionalNodes?: AdditionalNodes | undefined
+  readonly firstNode?: FirstNode | undefined
   readonly log: Log
   /** Answers another member's query about this node, using the control commands. */
   readonly answerPeer: (query: Json) => Promise<Json>
@@ -118,9 +123,18 @@ export class NodeRuntime implements NodeControl {
     this.cookie = options.cookie
     this.settings = options.settings
     this.#runner = this.#createRunner()
-    this.#ownData = new OwnData({ ...options, node: this, identity: this.#identity })
+    this.#ownData = new OwnData({
+      ...options,
+      node: this,
+      identity: this.#identity,
+      groupDisks: () => this.#groupDisks(),
+    })
     const parts = { identity: this.#identity, membership: this.#membership, runner: this.#runner }
-    const ports = { clock: NODE_CLOCK, timers: NODE_TIMERS, discoverPeers, isEmpty: () => this.#ownData.isEmpty() }
+    const isEmpty = async (): Promise<boolean> => {
+      await options.additionalNodes?.stop() // A node that has given way serves no client (SEPARATE-2).
+      return this.#ownData.isEmpty()
+    }
+    const ports = { clock: NODE_CLOCK, timers: NODE_TIMERS, discoverPeers, isEmpty }
     this.#discovery = new NodeDiscovery({ ...options, ...parts, ...ports })
   }
 
@@ -153,10 +167,17 @@ export class NodeRuntime implements NodeControl {
   get awaited(): string | undefined {
     if (this.#runner.state.kind === 'booting') return awaitedBy(this.#runner.state, this.#identity.now.contacts)
     if (this.#runner.state.kind !== 'running' || this.#runner.state.control.isServing) return undefined
+    if (this.#options.firstNode !== undefined) return 'waiting for the first node of its group'
     return `waiting for ${this.#options.config.targetClusterSize} cluster members before loading the definitions`
   }
 
-  app(): AppControl | undefined {
+  get groupProblem(): string | undefined {
+    const app = this.app()
+    const names = app === undefined || app.isPaused ? [] : (this.#options.additionalNodes?.unavailable(app) ?? [])
+    return names.length === 0 ? undefined : `nodes of the group of ${this.name} are unavailable: ${names.join(', ')}`
+  }
+
+  app(): RunningApp | undefined {
     return this.#runner.state.kind === 'running' ? this.#runner.state.control : undefined
   }
 
@@ -190,7 +211,9 @@ export class NodeRuntime implements NodeControl {
   savedOnDisk(): Promise<readonly SavedOnDisk[]> {
     const { disk, log } = this.#options
     const read = async (): Promise<readonly SavedOnDisk[]> =>
-      this.#runner.state.kind === 'stopped' ? savedOnDisk(disk) : []
+      this.#runner.state.kind === 'stopped'
+        ? (await Promise.all([disk, ...(await this.#groupDisks())].map(savedOnDisk))).flat()
+        : []
     return this.#runner.inTurn(read).catch((error: unknown) => {
       // A damaged file must not prevent the reset that removes it.
       log.warn('salvage: cannot list the saved messages', { reason: errorWithAdvice(error) })
@@ -274,6 +297,10 @@ export class NodeRuntime implements NodeControl {
         return new RunningApp({ application, incarnation, self: this.id, answerPeer })
       },
       serve: (control, state) => this.#serve(control, state),
+      onHalt: async (control) => {
+        this.#options.firstNode?.onHalt()
+        await this.#options.additionalNodes?.stop(control)
+      },
       onStopped: (control) => {
         if (this.#identity.now.role === 'ram') this.#ramMetadata = control.metadata
       },
@@ -286,7 +313,8 @@ export class NodeRuntime implements NodeControl {
 
   async #prepare(state: Booting): Promise<Result<StartOptions['forced'], StartRefusal>> {
     this.#ramMetadata = undefined
-    const formed = await this.#discovery.prepare(state)
+    const formed = await (this.#options.firstNode?.join(this.#membership, state.stopAsked.signal) ??
+      this.#discovery.prepare(state))
     if (!formed.ok) return formed
     return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))
   }
@@ -322,7 +350,11 @@ export class NodeRuntime implements NodeControl {
 
   /** The second half of a start: loads the definitions, and opens the application to clients. */
   async #serve(control: RunningApp, state: Booting): Promise<(running: RunningState) => void> {
-    const { log } = this.#options
+    const { log, firstNode, additionalNodes } = this.#options
+    if (firstNode !== undefined) return this.#serveInGroup(control, firstNode, state)
+    state.waitsFor = 'the additional nodes to start'
+    await additionalNodes?.start(control, state.stopAsked.signal) // NODE-GROUP-2
+    logNodesWithoutFolder(this.#options.config, control.metadata, log)
     state.waitsFor = 'the definitions to load'
     const pending = await this.#loadAndServe(control, state.stopAsked.signal)
     return (running) => {
@@ -333,6 +365,23 @@ export class NodeRuntime implements NodeControl {
       else void this.#serveWhenFormed(running, pending)
       this.#events.emit(RUNNING)
       takeOwnName(metadata, this.name, log)
+    }
+  }
+
+  /** Only the first node loads the definitions, and logs the lines that scripts wait for. */
+  async #serveInGroup(
+    control: RunningApp,
+    firstNode: FirstNode,
+    state: Booting,
+  ): Promise<(running: RunningState) => void> {
+    const { config, log, loopMonitor } = this.#options
+    if (firstNode.allowsClients) await awaitGroup(control, config, state.stopAsked.signal)
+    if (firstNode.allowsClients) await control.serve()
+    return ({ application }) => {
+      loopMonitor.recordStalls(this.scheduler.usage)
+      log.info('additional node is running')
+      this.#events.emit(RUNNING)
+      takeOwnName(application.metadata, this.name, log)
     }
   }
 
@@ -348,6 +397,7 @@ export class NodeRuntime implements NodeControl {
     }
     signal.throwIfAborted()
     await app.serve()
+    await this.#options.additionalNodes?.serve(app, signal)
     return undefined
   }
 
@@ -376,6 +426,11 @@ export class NodeRuntime implements NodeControl {
     if (this.#runner.state.kind === 'running' || isForcing) logDeletionEvents(this.#options.log, events)
   }
 
+  async #groupDisks(): Promise<readonly Disk[]> {
+    const { additionalNodes, disk, config } = this.#options
+    return additionalNodes === undefined ? [] : openGroupFolders(disk, config.dataDirectory)
+  }
+
   #forcedStartFiles(): ForcedStartFiles {
     const { config, probePeer: probe, log } = this.#options
     return { directory: config.dataDirectory, probe, log }
@@ -383,8 +438,9 @@ export class NodeRuntime implements NodeControl {
 
   /** Checks the state again, because the application may have started while the change was queued. */
   #whileStopped<T>(change: () => Promise<T>): Promise<T> {
-    return this.#runner.inTurn(() => {
+    return this.#runner.inTurn(async () => {
       if (this.#runner.state.kind !== 'stopped') throw new CommandRefusal(wrongState('stopped'))
+      await this.#options.additionalNodes?.stop() // NODE-GROUP-4, also between two attempts of a restart.
       return change()
     })
   }

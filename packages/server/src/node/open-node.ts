@@ -6,12 +6,20 @@
 import type { NoteLogin } from '@warren/auth'
 import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
-import { type Disk, errorMessage, type Log, type NodeName, nodeHost, type Result } from '@warren/kernel'
+import { type Disk, errorMessage, type Log, type NodeName, nodeHost, present, type Result } from '@warren/kernel'
 import { needsAdministrator, SETUP_PATH, SetupLink } from '@warren/management'
 import { MigrationSupervisor } from '@warren/migration'
 import type { ListenerSnapshot, NodeControl, StartRefusal } from '@warren/operations'
 import { CertificateReloader, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
-import { type ControlHandler, Cookie, type Json, PeerEndpoint, type TlsIdentity } from '@warren/rpc'
+import {
+  type ControlHandler,
+  type ControlReply,
+  type ControlRequest,
+  Cookie,
+  type Json,
+  PeerEndpoint,
+  type TlsIdentity,
+} from '@warren/rpc'
 import type { ClientCertificates } from '../application/listener-table.ts'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { type Identity, readIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
@@ -20,6 +28,7 @@ import { type InterNode, newIdentity } from '../membership/identity.ts'
 import { NodeCookie } from '../membership/node-cookie.ts'
 import { probePeer } from '../membership/peer-discovery.ts'
 import { RunningSettings } from '../operator/running-settings.ts'
+import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
 import { openHttpPorts } from './http-ports.ts'
 import { NodeRuntime } from './node-runtime.ts'
 import { EXIT_UNAVAILABLE, StartError } from './start-error.ts'
@@ -38,6 +47,10 @@ interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
   readonly logControl: LogControl
   readonly names: NodeNames
   readonly loopMonitor: LoopMonitor
+  /** Set for the first node of a node group. */
+  readonly additionalNodes?: AdditionalNodes | undefined
+  /** Set for the other nodes of a node group. */
+  readonly firstNode?: FirstNode
   /** Called when the node has stopped for good: on request (exit code 0), or because its disk failed. */
   readonly onEnd: (exitCode: number) => void
 }
@@ -45,6 +58,9 @@ interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
 export interface OpenNode {
   readonly runtime: NodeRuntime
   readonly clusterPort: number
+  readonly cookie: Cookie
+  /** Runs a ctl command of the group's first node. */
+  execute(request: ControlRequest): Promise<ControlReply>
   start(): Promise<Result<void, StartRefusal>>
   /** Closes the ports. The application must have stopped, unless its disk failed. */
   close(): Promise<void>
@@ -52,7 +68,7 @@ export interface OpenNode {
 
 /** Throws a StartError when a port cannot be opened. */
 export async function openNode(dependencies: NodeDependencies): Promise<OpenNode> {
-  const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd } = dependencies
+  const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd, additionalNodes } = dependencies
   const cookie = new Cookie(dependencies.cookie)
   const keeper = { file: config.cookieFile, isGiven: config.cookie !== undefined }
   const identity = await ownIdentity(disk, config)
@@ -61,12 +77,13 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const parts: { commands?: ControlCommands; setupLink?: SetupLink | undefined } = {}
   const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, () => parts.commands)
   const otherListeners: ListenerSnapshot[] = []
-  const { auditDirectory } = config
-  const audit = auditDirectory === undefined ? undefined : new AuditLog(auditDirectory, config.nodeName, log)
+  const audit = config.auditDirectory ? new AuditLog(config.auditDirectory, config.nodeName, log) : undefined
   const certificates = loadCertificates(config, log.scope('connection'))
   const isInImage = config.rabbitmqDirectories.length > 0
   const runtime = new NodeRuntime({
     config,
+    additionalNodes,
+    firstNode: dependencies.firstNode,
     certificates,
     noteLogin: config.logsLogins ? withLoginLog(log.scope('user'), audit?.login) : audit?.login,
     logControl: dependencies.logControl,
@@ -96,10 +113,13 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     secret: () => cookie.secret,
     audited: audit?.request,
     setupLink: () => parts.setupLink,
+    scrapeGroup: additionalNodes && ((target) => additionalNodes.scrape(target)),
   })
   return {
     runtime,
     clusterPort: endpoint.port,
+    cookie,
+    execute: (request) => present(parts.commands).execute(request, () => undefined, config.firstNode),
     start: async () => {
       const isFirstBoot = runtime.isBlank
       const started = await runtime.startApp()
@@ -147,17 +167,24 @@ function interNodeOf(endpoint: PeerEndpoint, self: NodeName, names: NodeNames): 
 }
 
 async function openEndpoint(
-  { config, cookie, tls, log }: Pick<NodeDependencies, 'config' | 'tls' | 'log'> & { readonly cookie: Cookie },
+  {
+    config,
+    cookie,
+    tls,
+    log,
+    additionalNodes,
+    firstNode,
+  }: Omit<NodeDependencies, 'cookie'> & { readonly cookie: Cookie },
   { id, name, incarnation }: Identity,
   commands: () => ControlCommands | undefined,
 ): Promise<PeerEndpoint> {
   const controlHandler: ControlHandler = {
-    execute: async (request, emitRow, client, channel) =>
-      commands()?.execute(request, emitRow, client, channel) ?? {
-        kind: 'error',
-        exitCode: EXIT_UNAVAILABLE,
-        text: 'the node is starting',
-      },
+    async execute(request, emitRow, client, channel) {
+      const own = commands()
+      if (own === undefined) return { kind: 'error', exitCode: EXIT_UNAVAILABLE, text: 'the node is starting' }
+      const run = (): Promise<ControlReply> => own.execute(request, emitRow, client, channel)
+      return firstNode?.refusalOf(request) ?? additionalNodes?.execute(request, run) ?? run()
+    },
   }
   try {
     const place = { host: config.clusterHost, port: config.clusterPort, log }

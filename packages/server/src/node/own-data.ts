@@ -1,13 +1,15 @@
 /** Tells a node's own data from what its configuration creates, and would create again after a reset (SEPARATE-4). */
+
 import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describeLocalData } from '@warren/control'
-import { type Disk, errorMessage, type Log, stringifyJson } from '@warren/kernel'
+import { type Disk, errorMessage, type Log, type NodeId, stringifyJson } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { definitionSections, type NodeControl } from '@warren/operations'
 import { fastCrc32, NODE_CLOCK, randomSalt } from '@warren/platform'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage } from '@warren/streams'
+import { readAnyIdentity } from '../lifecycle/identity-file.ts'
 import type { IdentityStore } from '../lifecycle/identity-store.ts'
 import { readStoredMetadata } from './stored-metadata.ts'
 
@@ -20,6 +22,8 @@ interface OwnDataDependencies {
   readonly node: NodeControl
   readonly identity: IdentityStore
   readonly disk: Disk
+  /** The folders of the additional nodes. */
+  readonly groupDisks: () => Promise<readonly Disk[]>
   readonly log: Log
 }
 
@@ -46,7 +50,12 @@ export class OwnData {
     const metadata = await readStoredMetadata(disk, node.id, log)
     if (metadata === undefined || !this.#isOnlyConfigured(metadata)) return false
     try {
-      return metadata.queueCount === 0 || !(await this.#hasMessages())
+      if (metadata.queueCount === 0) return true
+      for (const folder of await this.#dependencies.groupDisks()) {
+        const identity = await readAnyIdentity(folder)
+        if (identity !== undefined && (await this.#hasMessages(folder, identity.id))) return false
+      }
+      return !(await this.#hasMessages(disk, node.id))
     } catch (error) {
       log.warn('cannot read the stored messages: this node is not reset automatically', { reason: errorMessage(error) })
       return false
@@ -66,8 +75,8 @@ export class OwnData {
     if (identity.now.configuredHash !== configuredHash) await identity.keep({ ...identity.now, configuredHash })
   }
 
-  async #hasMessages(): Promise<boolean> {
-    const { node, disk, log } = this.#dependencies
+  async #hasMessages(disk: Disk, nodeId: NodeId): Promise<boolean> {
+    const { log } = this.#dependencies
     const failure = Promise.withResolvers<never>()
     const ports = { crc32: fastCrc32, log, onFailure: failure.reject }
     const read = async (): Promise<boolean> => {
@@ -75,7 +84,7 @@ export class OwnData {
       const opened = await MessageLog.open({
         ...ports,
         disk: folder,
-        nodeId: node.id,
+        nodeId,
         salt: randomSalt(),
         pause: nextTurn,
       })

@@ -143,6 +143,19 @@ export class RunningApp implements AppControl {
     this.#isServing = true
   }
 
+  /** True while a cluster that is still forming, or a switchover, refuses clients on open listeners. */
+  get refusesConnections(): boolean {
+    return this.#application.broker.connectionRefusal !== undefined
+  }
+
+  /** The first step of a node group's stop. The queues still serve the other nodes. */
+  closeClients(): Promise<void> {
+    const { clientListeners, shovels, broker } = this.#application
+    clientListeners.close('stopped')
+    shovels.stop()
+    return new Promise((resolve) => broker.stopClients(resolve))
+  }
+
   stop(): Promise<void> {
     this.#isStopping = true
     return this.#application.stop()

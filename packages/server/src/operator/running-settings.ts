@@ -11,6 +11,8 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
   memoryAbsolute: number | undefined
   diskFreeBytesMin: number
   readonly memoryAvailable: number | undefined
+  /** The number of nodes that share the watermark. It includes surplus nodes until they are removed. */
+  nodesPerMachine: number
   readonly plugins: EnabledPlugins
   readonly dataDirectory: string
   readonly vhostsMax: number | undefined
@@ -24,6 +26,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
     this.memoryAbsolute = config.memoryAbsolute
     this.memoryAvailable = config.memoryAvailable
     this.diskFreeBytesMin = config.diskFreeBytesMin
+    this.nodesPerMachine = config.nodesPerMachine
     this.plugins = new EnabledPlugins(config)
     this.dataDirectory = config.dataDirectory
     this.vhostsMax = config.vhostsMax
@@ -31,6 +34,12 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
     this.partitionHandling = config.partitionHandling
     this.passwordProblem = (password) => passwordProblem(config, password)
     this.#log = log
+  }
+
+  /** The present values of the settings that can change, for an additional node that starts later. */
+  get current(): Partial<Config> {
+    const { memoryRelative, memoryAbsolute, diskFreeBytesMin, nodesPerMachine } = this
+    return { memoryRelative, memoryAbsolute, diskFreeBytesMin, nodesPerMachine, ...this.plugins.current }
   }
 
   setMemoryLimit(amount: Amount): void {

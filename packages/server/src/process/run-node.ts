@@ -37,7 +37,8 @@ import { logScarceMemory, memoryLimitBytes } from '../application/resource-monit
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { removals } from '../node/data-removal.ts'
-import { openNode } from '../node/open-node.ts'
+import { hasGroup } from '../node/group/group-folders.ts'
+import { type OpenNode, openNode } from '../node/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
 import { reportReachable } from './detach.ts'
 import { openEpmdPort } from './epmd-port.ts'
@@ -84,11 +85,7 @@ export async function runNode(config: Config, reload: () => Config | undefined):
 }
 
 async function start(config: Config, log: Log, names: NodeNames, logControl: LogControl): Promise<void> {
-  limitYoungGeneration()
-  inlineMore()
-  // Node compiles patterns in the first call and optimises them in the second, for 10 ms. Later that would delay
-  // heartbeats.
-  for (let i = 0; i < 2; i += 1) isIP(nodeHost(config.nodeName))
+  tuneRuntime(config)
   checkRabbitmqData(config, log)
   checkFormation(config)
   const cookie = cookieOf(config, log)
@@ -98,13 +95,13 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   const lock = await takeDirectory(config, reserve)
   if (config.pidFile !== undefined)
     writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, keepsFile: config.keepsPidFile, log })
-  const disk = await NodeDisk.open(config.dataDirectory, log, reserve)
-  await reserve.refill()
-  setInterval(() => void reserve.refill(), RESERVE_REFILL_MS).unref()
+  const disk = await openDisk(config, log, reserve)
   await applyRename(config.dataDirectory, disk, config.nodeName, log)
   await renameWithMachine(disk, config.nodeName, log, config.isNodeNamed)
   logStart(config, log)
-  const node = await openNode({
+  const group = { config, disk, log, logControl, node: () => node, onSignal: () => void end(0) }
+  const node: OpenNode = await openNode({
+    additionalNodes: hasGroup(config) ? new (await import('../group/supervisor.ts')).Supervisor(group) : undefined,
     config,
     disk,
     cookie: cookie.value,
@@ -137,10 +134,8 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
       void end(0)
     })
   }
-  for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, (error) => crash(log, error))
+  watchProcess(node, log)
   openEpmdPort(config, log)
-  new GrowthAllowance(() => memoryLimitBytes(node.runtime.settings))
-  new IdleCollection()
   reportReachable()
   const started = await node.start()
   if (isEnding) return
@@ -154,6 +149,28 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   await registration.close()
   await lock.release()
   throw new StartError(text, EXIT_UNAVAILABLE)
+}
+
+export function tuneRuntime(config: Config): void {
+  limitYoungGeneration()
+  inlineMore()
+  // Node compiles patterns in the first call and optimises them in the second, for 10 ms. Later that would delay
+  // heartbeats.
+  for (let i = 0; i < 2; i += 1) isIP(nodeHost(config.nodeName))
+}
+
+export async function openDisk(config: Config, log: Log, reserve: StartReserve): Promise<NodeDisk> {
+  const disk = await NodeDisk.open(config.dataDirectory, log, reserve)
+  await reserve.refill()
+  setInterval(() => void reserve.refill(), RESERVE_REFILL_MS).unref()
+  return disk
+}
+
+/** Ends the process after a bug, and manages its heap. */
+export function watchProcess(node: OpenNode, log: Log): void {
+  for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, (error) => crash(log, error))
+  new GrowthAllowance(() => memoryLimitBytes(node.runtime.settings))
+  new IdleCollection()
 }
 
 /** Throws a StartError if a new node would start empty beside RabbitMQ's data, unless the operator allows that. */
@@ -198,7 +215,7 @@ function logStart(config: Config, log: Log): void {
   logScarceMemory(config, log)
 }
 
-async function takeDirectory(config: Config, reserve: StartReserve): Promise<DirectoryLock> {
+export async function takeDirectory(config: Config, reserve: StartReserve): Promise<DirectoryLock> {
   try {
     mkdirSync(config.dataDirectory, { recursive: true, mode: 0o700 })
   } catch (error) {

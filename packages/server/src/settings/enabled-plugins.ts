@@ -16,6 +16,8 @@ interface PluginState {
 export class EnabledPlugins implements PluginControl {
   /** Set while the application runs. Opens and closes listeners, and rejects with a text for the operator. */
   applyListeners: (() => Promise<void>) | undefined = undefined
+  /** Set in a node group, whose shared ports open even if they are in use. Rejects like `applyListeners`. */
+  checkNewListeners: ((added: readonly PluginListener[]) => Promise<void>) | undefined = undefined
   readonly #config: PluginConfig
   #state: PluginState
   /** Changes run one at a time. */
@@ -38,6 +40,15 @@ export class EnabledPlugins implements PluginControl {
     )
   }
 
+  /** The configuration under which another process has the same listeners. */
+  get current(): Pick<Config, 'plugins' | 'pluginListeners'> {
+    const { listed, disabled } = this.#state
+    const pluginListeners = this.#config.pluginListeners.map((listener) =>
+      disabled.includes(listener.plugin) ? { ...listener, isNamed: false } : listener,
+    )
+    return { plugins: listed, pluginListeners }
+  }
+
   change(enable: readonly string[], disable: readonly string[]): Promise<Result<readonly string[], string>> {
     const changed = this.#last.then(() => this.#change(enable, withDependents(disable)))
     this.#last = changed
@@ -49,19 +60,24 @@ export class EnabledPlugins implements PluginControl {
     const refusal = withDependencies(enable).flatMap((plugin) => pluginRefusals.get(plugin) ?? [])[0]
     if (refusal !== undefined) return fail(refusal)
     const before = this.#state
-    const applied = await this.#apply({
-      listed: [...before.listed, ...enable].filter((name) => !disable.includes(name)),
-      disabled: [...before.disabled.filter((name) => !enable.includes(name)), ...disable],
-    })
+    const applied = await this.#apply(
+      {
+        listed: [...before.listed, ...enable].filter((name) => !disable.includes(name)),
+        disabled: [...before.disabled.filter((name) => !enable.includes(name)), ...disable],
+      },
+      this.checkNewListeners,
+    )
     const stored = applied.ok && pluginsFile !== undefined ? changePluginsFile(pluginsFile, enable, disable) : applied
     if (stored.ok) return ok(this.#warnings(disable))
     await this.#apply(before)
     return stored
   }
 
-  async #apply(state: PluginState): Promise<Result<undefined, string>> {
+  async #apply(state: PluginState, check?: EnabledPlugins['checkNewListeners']): Promise<Result<undefined, string>> {
+    const open = this.listeners
     this.#state = state
     try {
+      await check?.(this.listeners.filter((listener) => !open.includes(listener)))
       await this.applyListeners?.()
       return ok(undefined)
     } catch (error) {

@@ -31,16 +31,15 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** Returns the first of `count` consecutive ports, each with the guarantee of `freePort`. Calls must not overlap. */
+/** Returns the first of `count` consecutive ports, each with the guarantee of `freePort`. */
 export async function freePortRange(count: number): Promise<number> {
-  let first = await freePort()
-  let last = first
-  while (last - first + 1 < count) {
-    const port = await freePort()
-    if (port !== last + 1) first = port
-    last = port
+  for (;;) {
+    while (reserved.length < count) await reserveBlock()
+    const ports = reserved.splice(0, count)
+    const [first = 0] = ports
+    const isRange = ports.every((port, index) => port === first + index)
+    if (isRange && (await Promise.all(ports.map(canListen))).every(Boolean)) return first
   }
-  return first
 }
 
 async function reserveBlock(): Promise<void> {

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { executeControl, type Json, readTlsFiles, type TlsFiles } from '@warren/rpc/client'
-import { freePort } from './free-ports.ts'
+import { freePort, freePortRange } from './free-ports.ts'
 import { programFile } from './programs.ts'
 import { watchStalls } from './stall-report.ts'
 
@@ -16,6 +16,8 @@ const READY_MS = 60_000
 export const STOP_MS = 20_000
 const EXIT_MS = 60_000
 const HEAP_MIB = 4096
+/** Makes the first node of every test cluster a node group of this size. */
+const FIRST_GROUP_SIZE = Number(process.env['WARREN_TEST_GROUP'] ?? 1)
 
 /** These processes are killed when this one exits. */
 const running = new Set<ChildProcess>()
@@ -37,6 +39,8 @@ export interface LocalNodeOptions {
   readonly ports?: { readonly [protocol in ProtocolName]?: number }
   /** Its `cluster_site`. */
   readonly site?: string | undefined
+  /** Needs as many consecutive ports from `clusterPort`. */
+  readonly nodesPerMachine?: number
   /** Further flags of `warren`. */
   readonly flags?: readonly string[]
   /** The address of its ports. The default is the loopback address. */
@@ -100,7 +104,7 @@ export class LocalNode {
   /** Starts the process. Use `ready` to wait until it serves. */
   start(): void {
     if (this.#child !== undefined) return
-    const { name, folder, cookieFile, amqpPort, clusterPort, flags } = this.options
+    const { name, folder, cookieFile, amqpPort, clusterPort, flags, nodesPerMachine = 1 } = this.options
     mkdirSync(dirname(folder), { recursive: true })
     const output = openSync(this.logFile, 'a')
     const [program, args] = this.#commandLine([
@@ -121,6 +125,7 @@ export class LocalNode {
       ...Object.entries(this.options.ports ?? {}).flatMap(([protocol, port]) => [`--${protocol}-port`, String(port)]),
       ...['--http-port', '--metrics-port'].flatMap((flag) => (flags?.includes(flag) === true ? [] : [flag, 'none'])),
       ...(this.options.site === undefined ? [] : ['--site', this.options.site]),
+      ...(nodesPerMachine === 1 ? [] : ['--nodes-per-machine', String(nodesPerMachine)]),
       ...[...this.#tlsFlags('--cluster-tls'), ...(flags ?? [])],
     ])
     const child = spawn(program, args, { stdio: ['ignore', output, output], env: this.#environment })
@@ -326,13 +331,15 @@ export async function localNodes(
   for (let number = 1; number <= count; number += 1) {
     const ports: { [protocol in ProtocolName]?: number } = {}
     for (const protocol of protocols) ports[protocol] = await freePort()
+    const nodesPerMachine = number === 1 ? FIRST_GROUP_SIZE : 1
     nodes.push(
       new LocalNode({
         name: `rabbit${number}@localhost`,
         folder: join(folder, `rabbit${number}@localhost`),
         cookieFile: join(folder, 'cookie'),
         amqpPort: await freePort(),
-        clusterPort: await freePort(),
+        clusterPort: await freePortRange(nodesPerMachine),
+        nodesPerMachine,
         ports,
         flags,
         heapMib,

@@ -68,12 +68,14 @@ const AWAIT_NODES_SECONDS = 300
 async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const { app } = context
   const stale = await catchUp(app)
-  const members = [...app.metadata.members()]
-  const running = runningMembers(context)
+  // Scripts count the nodes in these lists, and run commands on each, so a node group appears as its first node.
+  const members = [...app.metadata.members()].filter(({ firstNode }) => firstNode === undefined)
+  const running = runningMembers(context).filter(({ firstNode }) => firstNode === undefined)
   const warnings = [...stale, ...quorumLossWarnings(app.quorumAdvice)]
   const snapshots = await snapshotsOf(context, warnings)
   const report = await failureDomains(app.metadata)
   return done({
+    ...groupFacts(context),
     alarms: snapshots.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),
     cluster_name: app.metadata.clusterName,
     disk_nodes: namesOf(members.filter((member) => member.role === 'disc')),
@@ -106,6 +108,16 @@ async function awaitOnlineNodes(context: AppContext): Promise<ControlReply> {
   const isReached = () => onlineGroupCount(context.app.metadata.members(), runningMembers(context)) >= wanted
   const text = `Error: timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`
   return waitUntil(context, AWAIT_NODES_SECONDS, isReached, refused(text, EXIT_SOFTWARE))
+}
+
+/** RabbitMQ does not have this field. It is present only if a machine runs a node group. */
+function groupFacts({ app }: AppContext): Record<string, Json> {
+  const additional = [...app.metadata.members()]
+    .flatMap(({ name, firstNode, running }) =>
+      firstNode === undefined ? [] : { name, first_node: firstNode, running },
+    )
+    .sort((one, other) => (one.name < other.name ? -1 : 1))
+  return additional.length === 0 ? {} : { additional_nodes: additional }
 }
 
 function maintenanceText({ isDraining }: MemberRecord): string {

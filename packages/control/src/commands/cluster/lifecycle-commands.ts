@@ -10,6 +10,7 @@ import {
   LOG_EXCHANGE_PARAMETER,
   type MemberRole,
   type Metadata,
+  nodeGroupOf,
   REPLACED_MEMBER,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
@@ -206,7 +207,7 @@ async function joinWhileRunning(
   seed: NodeName,
   role: MemberRole,
 ): Promise<ControlReply> {
-  const others = [...metadata.allMembers()].map(({ name }) => name).filter((name) => name !== node.name)
+  const others = [...new Set([...metadata.allMembers()].map(nodeGroupOf))].filter((name) => name !== node.name)
   if (others.some((name) => name === withoutPort(seed))) return done({ outcome: 'alreadyMember' })
   if (others.length > 0) {
     return refused(

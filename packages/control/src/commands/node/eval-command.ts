@@ -2,7 +2,9 @@
  * `eval` does not evaluate Erlang. It recognises the expressions that common probes, charts and scripts use, and
  * responds as RabbitMQ would. For other expressions, the error names the equivalent command.
  */
+
 import type { MemberRecord } from '@warren/model'
+import { groupSnapshot } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, done } from '../../adapter/command.ts'
 import { EXIT_BAD_DATA, refused } from '../../adapter/failures.ts'
@@ -91,7 +93,9 @@ function answerTo(expression: string, context: AppContext): string | undefined {
 function nodeNames(expression: string, context: AppContext): readonly string[] | undefined {
   const isWanted = Object.hasOwn(NODE_LISTS, expression) ? NODE_LISTS[expression] : undefined
   if (isWanted === undefined) return undefined
-  return [...context.app.metadata.members()].filter((member) => isWanted(member, context)).map(({ name }) => name)
+  return [...context.app.metadata.members()]
+    .filter((member) => member.firstNode === undefined && isWanted(member, context))
+    .map(({ name }) => name)
 }
 
 function setting(key: string, { node }: AppContext): string {
@@ -100,8 +104,9 @@ function setting(key: string, { node }: AppContext): string {
   return typeof value === 'string' ? `{ok,${text(value)}}` : 'undefined'
 }
 
-function healthCheck({ node }: AppContext): ControlReply {
-  const { alarms, listeners } = node.snapshot()
+async function healthCheck(context: AppContext): Promise<ControlReply> {
+  if (context.node.groupProblem !== undefined) return refused(context.node.groupProblem)
+  const { alarms, listeners } = await groupSnapshot(context)
   const isHealthy = alarms.length === 0 && listeners.some(({ protocol }) => protocol.startsWith('amqp'))
   if (isHealthy) return done({ term: 'rabbitmq_node_is_healthy' })
   return refused(alarms.length > 0 ? `{:badmatch, {${alarmsTerm(alarms)}, :no_alarms}}` : 'no listener is active')

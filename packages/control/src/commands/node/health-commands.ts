@@ -68,6 +68,7 @@ const ALARM_NAMES: Readonly<Record<string, string>> = {
 }
 
 async function checkRunning({ node, request }: CommandContext): Promise<ControlReply> {
+  if (node.groupProblem !== undefined) return refused(node.groupProblem)
   const message = runningText(node)
   if (node.appState === 'running') return done({ message })
   const passes = flagOption(request, 'or-waiting') && mayNeedOthers(node)
@@ -188,6 +189,7 @@ async function checkProtocolListener(context: AppContext, given: string): Promis
 
 async function checkPortConnectivity({ node }: AppContext): Promise<ControlReply> {
   if (node.awaited !== undefined) return refused(`Node ${node.name} accepts no clients yet: it is ${node.awaited}.`)
+  if (node.groupProblem !== undefined) return refused(node.groupProblem)
   const { listeners: all } = node.snapshot()
   const accepted = await Promise.all(all.map((listener) => node.connects(listener)))
   const failed = all.filter((_, i) => accepted[i] !== true)

@@ -10,6 +10,7 @@ import {
   enableEventExchange,
   eventExchangeVhosts,
   expiringListeners,
+  groupSnapshot,
   isPeriodUnit,
   type ListenerSnapshot,
   localHealth,
@@ -77,7 +78,7 @@ async function awaitStartup({ node, request, emitRow }: CommandContext): Promise
 
 /** The value uses the field names of RabbitMQ's JSON output. */
 async function status({ node, app }: AppContext): Promise<ControlReply> {
-  const snapshot = node.snapshot()
+  const snapshot = await groupSnapshot({ node, app })
   const { fileDescriptors, memory } = snapshot
   const warnings = quorumLossWarnings(app.quorumAdvice)
   return done({
@@ -173,8 +174,8 @@ async function plugins({ node, request }: CommandContext): Promise<ControlReply>
 }
 
 /** Resident memory by purpose, the largest part first. */
-async function memoryBreakdown({ node }: AppContext): Promise<ControlReply> {
-  const { totalBytes, parts } = node.snapshot().memory
+async function memoryBreakdown(context: AppContext): Promise<ControlReply> {
+  const { totalBytes, parts } = (await groupSnapshot(context)).memory
   const known = parts.reduce((sum, [, bytes]) => sum + bytes, 0)
   // Messages are counted as buffers too, so the parts may add up to more than the total.
   const all = [...parts, ['other', Math.max(0, totalBytes - known)] as const]
