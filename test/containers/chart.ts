@@ -141,6 +141,7 @@ export async function checkChart(folder: string): Promise<void> {
   passed('changing the number of replicas restarts no pod')
   await checkValues(folder)
   await checkStandbySite(folder)
+  await checkNodeGroups(folder)
   for (const [values, error] of REFUSED) await assert.rejects(render(folder, values), error, JSON.stringify(values))
   passed(`${REFUSED.length} misspelt, unsafe or injecting values are refused`)
 }
@@ -155,6 +156,13 @@ async function checkStandbySite(folder: string): Promise<void> {
   assert.equal(three.match(/192\.0\.2\.0/g)?.length, 2, 'ingress and egress for the other site')
   assert.equal(podTemplateOf(one), podTemplateOf(three))
   passed('a standby release joins the other site, and its pods become ready without a client port')
+}
+
+async function checkNodeGroups(folder: string): Promise<void> {
+  const rendered = await render(folder, { configuration: { nodes_per_machine: 4 }, networkPolicy: { enabled: true } })
+  assert.match(rendered, /^ +nodes_per_machine = 4$/m)
+  assert.equal(rendered.match(/"port":25675/g)?.length, 2, 'ingress and egress for the additional nodes')
+  passed('the network policy allows the inter-node ports of node groups')
 }
 
 async function checkValues(folder: string): Promise<void> {

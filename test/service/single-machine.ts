@@ -1,4 +1,5 @@
-// One machine: the upgrade of a released installation, the sandbox, HAProxy in front of it, and the template unit.
+// One machine: the upgrade of a released installation, the sandbox, HAProxy in front of it, a node group, and the
+// template unit.
 import assert from 'node:assert/strict'
 import { until } from '@warren/testkit/nodes'
 import { passed } from '../containers/programs.ts'
@@ -14,6 +15,7 @@ export async function checkSingleMachine(site: Site): Promise<void> {
   await upgradeRelease(machine, site.commits.current)
   await checkSandbox(machine)
   await checkBalancer(site, machine)
+  await checkNodeGroup(machine)
   await checkTemplate(machine)
   await machine.destroy()
 }
@@ -84,9 +86,22 @@ async function checkBalancer(site: Site, node: Machine): Promise<void> {
   passed('clustering.md puts HAProxy in front of the node')
 }
 
+async function checkNodeGroup(machine: Machine): Promise<void> {
+  await machine.run(`ctl enable_feature_flag all
+    echo 'nodes_per_machine = 2' >>/etc/warren/warren.conf
+    systemctl restart warren`)
+  assert.match(await machine.run('ctl cluster_status'), /rabbit-2@single, group: rabbit@single, status: running/)
+  assert.equal((await bodiesOf(`${machine.address}:567`, 'orders')).length, 2)
+  assert.equal(await machine.run('systemctl stop warren; systemctl show --value -p Result warren'), 'success\n')
+  passed('the service starts and stops a node group')
+}
+
 async function checkTemplate(machine: Machine): Promise<void> {
   await machine.run('systemctl disable --now warren')
-  await machine.run(`cd /opt/warren\n${example('sizing.md', 'Several nodes on one machine')}`)
+  await machine.run(`install -m 644 /opt/warren/deploy/warren@.service /etc/systemd/system/
+    install -D -m 644 /opt/warren/deploy/nodes.conf /etc/warren/nodes.conf
+    systemctl enable --now warren@01 warren@02
+    ctl -n rabbit02 join_cluster --ram rabbit01@single`)
   assert.equal(await machine.run('systemd-analyze verify warren.service warren@01.service 2>&1'), '')
   await machine.run('systemctl start warren@1')
   await awaitJournal(machine, 'warren@1', 'must have two digits')
@@ -106,7 +121,7 @@ async function checkTemplate(machine: Machine): Promise<void> {
   await awaitJournal(machine, 'warren@02', 'node is under maintenance')
   // Without -n, ctl selects the only running node, whose entry has survived the stop of the other.
   assert.match(await machine.run('ctl list_queues name leader messages'), /^jobs\trabbit01@single\t1$/m)
-  passed(`sizing.md runs two nodes from the template: ${await exposure(machine, 'warren@01.service')}`)
+  passed(`the template runs two nodes: ${await exposure(machine, 'warren@01.service')}`)
 }
 
 function awaitJournal(machine: Machine, unit: string, text: string): Promise<void> {

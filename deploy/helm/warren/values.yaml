@@ -23,7 +23,8 @@ storage:
   # The default is the cluster's default storage class.
   className: ''
 
-# A node uses one core for messages. The memory alarm blocks publishers at 0.4 of the memory limit.
+# A node uses one core for messages; `nodes_per_machine` in `configuration` runs several nodes in each pod.
+# The memory alarm blocks publishers at 0.4 of the memory limit.
 # Without a memory request, Kubernetes requests the limit. A machine that runs out of memory first evicts pods above
 # their request.
 resources:

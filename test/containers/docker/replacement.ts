@@ -29,6 +29,7 @@ export const CHECKS: readonly ((engine: Engine, folder: string) => Promise<void>
   checkDerivedImage,
   checkOtherUser,
   checkSmallContainer,
+  checkNodeGroup,
 ]
 
 async function checkHostDirectory(engine: Engine, folder: string): Promise<void> {
@@ -56,6 +57,24 @@ async function checkFormerVolume(engine: Engine): Promise<void> {
   await startContainer(engine, 'current', ...volume, IMAGE)
   assert.equal(await countMessages(), MESSAGES)
   passed('a volume with the layout of 0.3.0 keeps its messages')
+}
+
+async function checkNodeGroup(engine: Engine): Promise<void> {
+  const volume = ['--volume', 'group:/var/lib/rabbitmq']
+  const twoNodes = ['--env', 'WARREN_NODES_PER_MACHINE=2']
+  assert.match(await refusalOf(engine, ...twoNodes, '--memory', '256m', IMAGE), /needs 160 MiB/)
+  await startContainer(engine, 'group', ...twoNodes, ...volume, IMAGE)
+  await withChannel(URL, (channel) => channel.assertQueue('other'))
+  await publish()
+  assert.match(await engine.docker('exec', 'group', 'rabbitmqctl', 'list_queues', 'leader'), /rabbit-2@/)
+  await engine.docker('rm', '--force', 'group')
+
+  await startContainer(engine, 'single', ...volume, IMAGE)
+  const isRemoved = async (): Promise<boolean> => (await logOf(engine, 'single')).includes('surplus node removed')
+  await waitFor('the additional node is removed', isRemoved)
+  assert.equal(await countMessages(), MESSAGES)
+  await withChannel(URL, (channel) => channel.checkQueue('other'))
+  passed('the volume of a killed node group continues with one node, under another host name')
 }
 
 async function checkRabbitmqData(engine: Engine, folder: string): Promise<void> {

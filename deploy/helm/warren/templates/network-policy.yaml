@@ -3,6 +3,12 @@
 {{- $members := concat $nodes .Values.site.networkPeers -}}
 {{- $jobs := dict "podSelector" (dict "matchLabels" (include "warren.jobSelector" . | fromYaml)) -}}
 {{- $jobPorts := list (dict "port" 25672) (dict "port" (first (include "warren.ports" . | fromYamlArray)).port) -}}
+{{- /* The range is that of the largest group, because a pod can still run more nodes than are configured. */ -}}
+{{- $hasGroups := hasKey (include "warren.settings" . | fromJson) "nodes_per_machine" -}}
+{{- $nodePorts := list -}}
+{{- range until (ternary 16 1 $hasGroups) -}}
+{{- $nodePorts = append $nodePorts (dict "port" (add 25672 .)) -}}
+{{- end -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -14,7 +20,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - from: {{ toJson $members }}
-      ports: [{ port: 25672 }]
+      ports: {{ toJson $nodePorts }}
     - from: [{{ toJson $jobs }}]
       ports: {{ toJson $jobPorts }}
     {{- range $group := list "clients" "management" "metrics" }}
@@ -31,7 +37,7 @@ spec:
     {{- end }}
   egress:
     - to: {{ toJson $members }}
-      ports: [{ port: 25672 }]
+      ports: {{ toJson $nodePorts }}
     # The location of the DNS server differs between clusters.
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
     {{- range .Values.networkPolicy.egress }}
