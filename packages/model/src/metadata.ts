@@ -118,7 +118,7 @@ export class Metadata {
 
   /**
    * `index` is the Raft index and must increase with each call. A proposal that was applied before changes nothing. A
-   * command about a node stops after `sliceQueues` queues, and is then `unfinished`.
+   * command about all queues stops after `sliceQueues` queues, and is then `unfinished`.
    */
   apply(index: number, proposal: Proposal, sliceQueues = Number.POSITIVE_INFINITY): Applied {
     const state = this.#state
@@ -145,7 +145,7 @@ export class Metadata {
   }
 
   /** The command of which only some slices have been applied. */
-  get unfinished(): Pick<SlicedCommand, 'index' | 'startingNode' | 'returningNode'> | undefined {
+  get unfinished(): Omit<SlicedCommand, 'applySlice' | 'isFinished'> | undefined {
     return this.#unfinished
   }
 
@@ -163,7 +163,8 @@ export class Metadata {
     if (!valid.ok) return valid
     const decision = decide(this.#state, valid.value)
     if (!decision.ok) return decision
-    return decision.kind === 'keep' ? ok(decision.value) : undefined
+    const mayRepeatUnfinished = this.#unfinished?.command.kind === command.kind // SLICED-3
+    return decision.kind === 'keep' && !mayRepeatUnfinished ? ok(decision.value) : undefined
   }
 
   /** Returns an error if the command creates an object, and `max` objects of its kind exist or are `pending`. */

@@ -29,6 +29,16 @@ test.each([
   expect(node.log.lines).toHaveLength(errors)
 })
 
+test('SLICED-8: a node does not take the first slice of its removal for a failure', () => {
+  const { node, standing, reasons } = caughtUp()
+  standing.announced()
+  node.set({ members: { a: { running: false } } })
+  node.metadata.unfinished = { command: { kind: 'removeMember', id: 'a' } }
+  standing.membersChanged()
+
+  expect(reasons).toEqual(['removed'])
+})
+
 test('a stopping node is not notified that it is down', () => {
   const { standing, reasons } = caughtUp()
   standing.stop()

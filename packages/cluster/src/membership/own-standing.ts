@@ -87,7 +87,9 @@ export class OwnStanding {
     const record = metadata.member(id)
     // LEARNER-5. A snapshot can skip two changes, after which the role is the same but every queue has moved.
     const hasSiteChanged = metadata.sites.lastChange?.begunAt !== this.#siteChangedAt
-    if (record === undefined) this.declareDown('removed')
+    const command = metadata.unfinished?.command
+    const isBeingRemoved = command?.kind === 'removeMember' && command.id === id // SLICED-8
+    if (record === undefined || isBeingRemoved) this.declareDown('removed')
     else if (hasSiteChanged) this.declareDown('siteChanged')
     else if (this.#isStandby && record.incarnation > incarnation)
       this.declareDown('down') // RESTORED-1

@@ -2,7 +2,8 @@
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
 import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
 import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION, WARREN_0_4 } from '../schema/feature-flags.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import type { Change } from '../state/change.ts'
+import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/node-groups.ts'
 import { partedBefore } from '../state/parted.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
@@ -63,7 +64,7 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
   const starter = state.members.get(node)
   if (starter === undefined) return refuse({ kind: 'noSuchMember', node })
 
-  return change((target) => {
+  const steps = function* (target: Change): Steps {
     target.startLineage({ lineage, since: target.index, node, ...(apart === undefined ? {} : { apart }) })
     const completesSwitchover = promotesSite === true && !starter.isStandby && knownPromotions <= state.sites.promotions
     if (completesSwitchover) completeSwitchover(target)
@@ -76,14 +77,18 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
 
     const isOrdered = state.featureFlags.has(REPLICA_SUCCESSION.name)
     const mayReturn = apart !== undefined && apart.length > 0 && state.featureFlags.has(WARREN_0_4.name)
-    if (isOrdered) takeAllDown(target, stayingNodes(state, command), mayReturn ? 'unreachable' : 'failed')
+    if (isOrdered) yield* takeAllDown(target, stayingNodes(state, command), mayReturn ? 'unreachable' : 'failed')
     for (const id of forgotten) {
       const member = state.members.get(id)
-      if (member !== undefined && id !== node) expelMember(target, member)
+      if (member !== undefined && id !== node) yield* expelMember(target, member)
     }
     if (isOrdered && takesOver === true) takeOver(target, node)
     if (takesOver === true) countStreamRestores(target)
-  })
+  }
+
+  // No member runs after a forced start or a promotion, so none can be declared down for the stall.
+  const isForced = takesOver === true || promotesSite === true
+  return isForced ? change((target) => performAll(steps(target))) : changeInSteps(steps)
 }
 
 /** The nodes that keep running in a new lineage. Only in a pair can the starter's node group follow it (LINEAGE-3). */

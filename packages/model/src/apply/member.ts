@@ -9,7 +9,7 @@ import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import type { MemberRecord } from '../schema/record.ts'
 import { DEFAULT_SITE } from '../schema/sites/site.ts'
 import type { Change } from '../state/change.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { change, changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { assignStandbys, reassignStandbys } from '../state/sites/standby-placement.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
@@ -78,16 +78,16 @@ export function decideRemoveMember(state: MetadataState, command: RemoveMember):
   const member = state.members.get(command.id)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.id })
   if (isOnlyDisc(state, member)) return refuse({ kind: 'lastDiscMember', node: member.name })
-  return change((target) => {
+  return changeInSteps((target) => {
     if (command.isReplaced) prepareReplacement(target, member.id)
-    expelMember(target, member)
+    return expelMember(target, member)
   })
 }
 
 /** Removes the member, its replicas and its proposer sessions. */
-export function expelMember(target: Change, member: MemberRecord): void {
-  if (member.running || member.mayReturn) takeDown(target, member, 'stopped')
-  leaveQueues(target, member.id)
+export function* expelMember(target: Change, member: MemberRecord): Steps {
+  if (member.running || member.mayReturn) yield* takeDown(target, member, 'stopped')
+  yield* leaveQueues(target, member.id)
   countStreamRestores(target)
   target.removeMember(target.state.members.get(member.id) ?? member)
   target.state.proposers.forget(member.id, Number.POSITIVE_INFINITY)

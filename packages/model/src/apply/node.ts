@@ -38,7 +38,7 @@ import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
 import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
-import { changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
+import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { targetInGroup, withSiblings } from '../state/node-groups.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
 import {
@@ -55,14 +55,14 @@ export function decideNodeDown(state: MetadataState, command: NodeDown): Decisio
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
   if (!(member.running || member.mayReturn) || !isCurrent(member, command)) return keep()
-  return changeInSteps((target) => takeDownInSteps(target, member, command.planned === true ? 'stopped' : 'failed'))
+  return changeInSteps((target) => takeDown(target, member, command.planned === true ? 'stopped' : 'failed'))
 }
 
 export function decideNodeUnreachable(state: MetadataState, command: NodeUnreachable): Decision {
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
   if (!member.running || !isCurrent(member, command)) return keep()
-  return changeInSteps((target) => takeDownInSteps(target, member, 'unreachable'))
+  return changeInSteps((target) => takeDown(target, member, 'unreachable'))
 }
 
 export function decideNodeReturned(state: MetadataState, command: NodeReturned): Decision {
@@ -119,11 +119,7 @@ export function decideSetDraining(state: MetadataState, command: SetDraining): D
 type NodeEnd = 'stopped' | 'failed' | 'restarted' | 'unreachable'
 
 /** Marks a running or unreachable member as down. Each of its queues is deleted, moves to a mirror or goes down. */
-export function takeDown(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): void {
-  performAll(takeDownInSteps(target, member, end))
-}
-
-function* takeDownInSteps(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): Steps {
+export function* takeDown(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): Steps {
   yield* stopMember(target, member, end)
   removeLostTransientExchanges(target)
 }
@@ -132,17 +128,17 @@ function* takeDownInSteps(target: Change, member: MemberRecord, end: Exclude<Nod
  * Marks every member except the `staying` ones as down. All are marked before any queue moves, so that no queue is
  * promoted to a node that is also absent.
  */
-export function takeAllDown(target: Change, staying: readonly NodeId[], end: 'failed' | 'unreachable'): void {
+export function* takeAllDown(target: Change, staying: readonly NodeId[], end: 'failed' | 'unreachable'): Steps {
   const stopped = [...target.state.members.values()].filter(({ id, running }) => !staying.includes(id) && running)
   for (const member of stopped) markDown(target, member, end)
-  for (const queue of remaining(target, target.state.queuesNotAlone())) {
+  yield* target.state.visitNotAlone((queue) => {
     if (stopped.some(({ id }) => id === queue.leader)) loseLeader(target, queue, end)
     else {
       for (const { id } of stopped.filter((member) => queue.mirrors.includes(member.id))) {
         loseMirror(target, target.state.queueByUid(queue.uid) ?? queue, id)
       }
     }
-  }
+  })
   removeLostTransientExchanges(target)
 }
 
@@ -197,8 +193,9 @@ function failOver(target: Change, member: MemberRecord, end: NodeEnd): Steps {
  * even one that is down or out of sync, because no better one will appear. A queue without other replicas is deleted,
  * unless the standby site has one (RESORT-1).
  */
-export function leaveQueues(target: Change, node: NodeId): void {
-  for (const queue of remaining(target, queuesOn(target.state, node))) {
+export function leaveQueues(target: Change, node: NodeId): Steps {
+  return target.state.visitQueues(({ record: queue }) => {
+    if (queue.leader !== node && !queue.mirrors.includes(node) && !queue.parted.includes(node)) return
     const left = {
       ...queue,
       formerGroupSize: groupSizeToRestore(target.state, queue, node),
@@ -212,7 +209,7 @@ export function leaveQueues(target: Change, node: NodeId): void {
     }
     if (queue.leader === node) replaceRemovedLeader(target, queue, left)
     else target.replaceQueue(place(target.state, left, target.index), node)
-  }
+  })
 }
 
 /**
@@ -398,21 +395,4 @@ function removeLostTransientExchanges(target: Change): void {
       if (!exchange.record.durable && exchange.record.declaredAt < earliest) removeExchange(target, exchange)
     }
   }
-}
-
-/** Returns the queues of which this member is or was a replica, in the order of `queuesWhere`. */
-function queuesOn(state: MetadataState, node: NodeId): readonly QueueRecord[] {
-  return state.queuesWhere(({ record: { leader, mirrors, parted } }) => {
-    return leader === node || mirrors.includes(node) || parted.includes(node)
-  })
-}
-
-/**
- * Skips the queues that are deleted during the iteration: deleting one queue can delete an auto-delete exchange, and
- * with it that exchange's internal queue.
- */
-function* remaining({ state }: Change, queues: readonly QueueRecord[]): Iterable<QueueRecord> {
-  const { queuesByUid } = state
-  const { size } = queuesByUid // No caller adds a queue, so the size shows whether a lookup is needed.
-  for (const queue of queues) if (queuesByUid.size === size || queuesByUid.has(queue.uid)) yield queue
 }

@@ -20,7 +20,7 @@ import type { DomainError, PolicyProblem } from '../schema/domain-error.ts'
 import { FEATURE_FLAGS, FEDERATION, LOOK_AROUND, MIRRORED_QUEUES, NEWER_POLICIES } from '../schema/feature-flags.ts'
 import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { place, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
 
@@ -39,7 +39,7 @@ export function decideSetPolicy(state: MetadataState, command: SetPolicy): Decis
   if (hasUpstreams && !state.featureFlags.has(FEDERATION.name))
     return refuse({ kind: 'featureFlagDisabled', flag: FEDERATION.name })
   if (isAlreadySet(state.policies, policy)) return keep()
-  return change((target) => applyPolicyChange(target, target.putPolicy(policy)))
+  return changeInSteps((target) => applyPolicyChange(target, target.putPolicy(policy)))
 }
 
 /** Operator policies apply to queues only, because exchanges have no limits. */
@@ -47,7 +47,7 @@ export function decideSetOperatorPolicy(state: MetadataState, command: SetOperat
   const checked = checkedPolicy(state, command, parseOperatorPolicyDefinition(command.definition))
   if (!checked.ok) return refuse(checked.error)
   if (isAlreadySet(state.operatorPolicies, checked.value)) return keep()
-  return change((target) => applyOperatorPolicyChange(target, target.putOperatorPolicy(checked.value)))
+  return changeInSteps((target) => applyOperatorPolicyChange(target, target.putOperatorPolicy(checked.value)))
 }
 
 export function checkedPolicy(
@@ -78,9 +78,9 @@ export function decideClearPolicy(state: MetadataState, command: ClearPolicy): D
   const { vhost, name } = command
   const policy = state.policies.get(vhost)?.get(name)
   if (policy === undefined) return refuse({ kind: 'noSuchPolicy', policy: name, vhost })
-  return change((target) => {
+  return changeInSteps((target) => {
     target.removePolicy(policy.record)
-    applyPolicyChange(target, policy)
+    return applyPolicyChange(target, policy)
   })
 }
 
@@ -88,14 +88,14 @@ export function decideClearOperatorPolicy(state: MetadataState, command: ClearOp
   const { vhost, name } = command
   const policy = state.operatorPolicies.get(vhost)?.get(name)
   if (policy === undefined) return refuse({ kind: 'noSuchPolicy', policy: name, vhost })
-  return change((target) => {
+  return changeInSteps((target) => {
     target.removeOperatorPolicy(policy.record)
-    applyOperatorPolicyChange(target, policy)
+    return applyOperatorPolicyChange(target, policy)
   })
 }
 
 /** Updates every queue and exchange that `changed` applied to before or applies to now. */
-function applyPolicyChange(target: Change, changed: Policy): void {
+function* applyPolicyChange(target: Change, changed: Policy): Steps {
   const { vhost } = changed.record
   const topology = target.state.vhosts.get(vhost)
   const table = target.state.policies.get(vhost)
@@ -106,6 +106,7 @@ function applyPolicyChange(target: Change, changed: Policy): void {
   for (const node of topology?.queues.values() ?? []) {
     const found = policyAfter(table, changed, node.record.settings.type, node.record)
     if (found !== undefined) updateQueue(target, { ...node.record, policy: found.policy?.record.name })
+    yield
   }
 }
 
@@ -120,13 +121,14 @@ export function matchPoliciesAgain(target: Change): void {
 }
 
 /** Like `applyPolicyChange`, for an operator policy. */
-function applyOperatorPolicyChange(target: Change, changed: Policy): void {
+function* applyOperatorPolicyChange(target: Change, changed: Policy): Steps {
   const { vhost } = changed.record
   const table = target.state.operatorPolicies.get(vhost)
   for (const { record } of target.state.vhosts.get(vhost)?.queues.values() ?? []) {
     const { name, operatorPolicy, settings } = record
     const found = policyAfter(table, changed, settings.type, { name, policy: operatorPolicy })
     if (found !== undefined) updateQueue(target, { ...record, operatorPolicy: found.policy?.record.name })
+    yield
   }
 }
 

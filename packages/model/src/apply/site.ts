@@ -33,7 +33,7 @@ import type {
 import { settledStandbysOf } from '../standby/standby-replicas.ts'
 import { isCovered, withoutSurplusStandbys, withStandbys } from '../standby/standby-set.ts'
 import type { Change } from '../state/change.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { change, type Decision, keep, performAll, refuse } from '../state/decision.ts'
 import { fillWithAnyMember, nextEpoch, without } from '../state/placement.ts'
 import {
   assignStandbys,
@@ -121,7 +121,7 @@ export function decideReportLogLoss(state: MetadataState, { node, incarnation }:
   if (member.isStandby || incarnation <= member.incarnation) return keep()
 
   return change((target) => {
-    if (member.running || member.mayReturn) takeDown(target, member, 'failed')
+    if (member.running || member.mayReturn) performAll(takeDown(target, member, 'failed'))
     for (const queue of state.queuesNotAlone()) {
       const changed = afterLogLoss(state, queue, node, target.index)
       if (changed !== queue) target.replaceQueue(changed)
@@ -206,8 +206,8 @@ export function changePrimarySite(
   for (const member of keepsCopies ? [...state.members.values()] : []) {
     if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX }) // SITE-8
   }
-  takeAllDown(target, [], 'failed')
-  for (const member of [...state.members.values()]) if (member.mayReturn) takeDown(target, member, 'failed')
+  performAll(takeAllDown(target, [], 'failed'))
+  for (const member of [...state.members.values()]) if (member.mayReturn) performAll(takeDown(target, member, 'failed'))
 
   for (const member of [...state.members.values()]) {
     const isStandby = member.site !== site

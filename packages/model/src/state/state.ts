@@ -167,15 +167,22 @@ export class MetadataState {
     return this.#notAloneCount === 0 ? [] : this.queuesWhere(({ known }) => !livesAlone(known))
   }
 
-  /** Visits the queues of `queuesNotAlone`, and yields after every queue. `visit` may delete queues, but must add none. */
-  *visitNotAlone(visit: (queue: QueueRecord) => void): Generator<undefined, void> {
-    if (this.#notAloneCount === 0) return
+  /** Visits the queues in the order of `queuesWhere`, and yields after each. `visit` may delete queues, but must add none. */
+  *visitQueues(visit: (queue: QueueNode) => void): Generator<undefined, void> {
     for (const topology of this.vhosts.values()) {
-      for (const { known } of topology.queues.values()) {
-        if (!livesAlone(known)) visit(known)
+      for (const queue of topology.queues.values()) {
+        visit(queue)
         yield
       }
     }
+  }
+
+  /** As `visitQueues`, for the queues of `queuesNotAlone`. */
+  *visitNotAlone(visit: (queue: QueueRecord) => void): Generator<undefined, void> {
+    if (this.#notAloneCount === 0) return
+    yield* this.visitQueues(({ known }) => {
+      if (!livesAlone(known)) visit(known)
+    })
   }
 
   get aloneCount(): number {

@@ -47,23 +47,34 @@ const COMMANDS = [
   ({ id, incarnation, isDraining }) => setDraining(id, incarnation, !isDraining),
   ({ id, incarnation }) => ({ kind: 'nodeUnreachable', node: id, incarnation }),
   ({ id, incarnation }) => ({ kind: 'nodeReturned', node: id, incarnation }),
+  ({ id }) => ({ kind: 'removeMember', id }),
+  ({ id, incarnation }) => ({ kind: 'startLineage', lineage: 100 + incarnation, node: id, forgotten: [] }),
+  ({ incarnation }) => lengthPolicy('setPolicy', incarnation),
+  ({ incarnation }) => lengthPolicy('setOperatorPolicy', incarnation),
+  () => ({ kind: 'clearPolicy', vhost, name: 'two' }),
+  () => ({ kind: 'clearOperatorPolicy', vhost, name: 'length' }),
 ]
+
+function lengthPolicy(kind, length) {
+  const definition = JSON.stringify({ 'max-length': length })
+  return { kind, vhost, name: 'length', pattern: '[135]', applyTo: 'queues', priority: 1, definition }
+}
 
 test('SLICED-1: bounded slices give the events and the state of the whole command', () => {
   const anyStep = fc.tuple(fc.constantFrom(...COMMANDS), fc.constantFrom(...NODES), fc.integer({ min: 1, max: 9 }))
   const property = fc.property(fc.array(anyStep, { minLength: 8 }), (steps) => {
     const [whole, sliced] = [populated(), populated()]
     for (const [commandFor, node, sliceQueues] of steps) {
-      const command = commandFor(whole.metadata.member(node))
+      const command = commandFor(whole.metadata.member(node) ?? { id: node, incarnation: 1 })
       const slices = [...slicesOf(sliced, command, sliceQueues)]
 
-      const counts = slices.map((events) => events.filter((event) => 'queue' in event).length)
+      const counts = slices.map((events) => new Set(events.flatMap(({ queue }) => queue?.uid ?? [])).size)
       expect(Math.max(...counts), 'the queues of one slice').toBeLessThanOrEqual(sliceQueues)
       expect(JSON.stringify(slices.flat())).toBe(JSON.stringify(whole.apply(command).events))
       expect(sliced.metadata.hash()).toBe(whole.metadata.hash())
     }
   })
-  fc.assert(property, { numRuns: 15 })
+  fc.assert(property, { numRuns: 25 })
 })
 
 test('SLICED-3: only the last slice advances the applied index', () => {
@@ -71,6 +82,13 @@ test('SLICED-3: only the last slice advances the applied index', () => {
   const { metadata, index } = replica
   const indexes = Array.from(slicesOf(replica, nodeDown(hare, 1), 10), () => metadata.appliedIndex)
   expect(indexes).toEqual([index, index, index + 1])
+})
+
+test('SLICED-3: a repeated policy is not reported as applied before it has reached every queue', () => {
+  const replica = populated()
+  const command = lengthPolicy('setPolicy', 1)
+  const outcomes = Array.from(slicesOf(replica, command, 10), () => replica.metadata.evaluate(command)?.ok)
+  expect(outcomes).toEqual([undefined, undefined, true])
 })
 
 test('SLICED-5: a queue waits for its node until the return has reached the queue', () => {

@@ -1,6 +1,7 @@
 /**
- * A node's start, stop, absence, return or drain changes every replicated queue. All nodes apply that command at the same
- * moment, so a long stall would be taken for the next failure. The command is applied in slices (decision 0078).
+ * A node's start, stop, absence, return, drain or removal may change every queue, and so may a policy or a new lineage.
+ * All nodes apply such a command at the same moment, so a long stall would be taken for the next failure. The command is
+ * applied in slices (decision 0078).
  *
  * SLICED-1 The final state and the events are the same for every size of a slice. No other command is applied, and no
  * snapshot begins, until the last slice.
@@ -11,6 +12,7 @@
  * SLICED-5 A queue that waits for an unreachable node keeps waiting until the node's return has reached the queue.
  * SLICED-6 Every slice invalidates the cached routes.
  * SLICED-7 A peer that must wait for this node's records waits for the unfinished command too (`begunIndex`).
+ * SLICED-8 A member that is being removed is down until the last slice, but knows from the first that it was removed.
  */
 import type { NodeId } from '@warren/kernel'
 import type { Command } from '../../schema/command.ts'
@@ -21,6 +23,7 @@ import type { Steps } from '../decision.ts'
 
 export class SlicedCommand {
   readonly index: number
+  readonly command: Command
   /** The node of a `nodeUp`. */
   readonly startingNode: NodeId | undefined
   /** The node of a `nodeReturned`. */
@@ -31,6 +34,7 @@ export class SlicedCommand {
 
   constructor(command: Command, change: Change, steps: Steps) {
     this.index = change.index
+    this.command = command
     this.startingNode = command.kind === 'nodeUp' ? command.node : undefined
     this.returningNode = command.kind === 'nodeReturned' ? command.node : undefined
     this.#change = change
