@@ -146,7 +146,11 @@ export class PositionTable {
     const numbers = this.#sortedPageNumbers()
     for (let from = 0; from < numbers.length; from += BATCH_PAGES) {
       let size = 0
-      for (const number of numbers.subarray(from, from + BATCH_PAGES)) size = this.#takePage(number, batch, size)
+      for (const number of numbers.slice(from, from + BATCH_PAGES)) size = this.#takePage(number, batch, size)
+      if (size === slots) {
+        yield batch // A view would move a small array out of V8's heap.
+        continue
+      }
       const { indexes, positions, metas } = batch
       yield {
         indexes: indexes.subarray(0, size),

@@ -121,8 +121,10 @@ export class MessageFeed {
   /** Takes the first `max` entries of the current batch. */
   #take(max: number): PositionBatch {
     const whole = this.#batch
-    this.#batch = part(whole, max, whole.indexes.length)
-    const batch = this.#withoutRemoved(part(whole, 0, max))
+    // A view moves a small array out of V8's heap, which costs more than the few messages of a dormant queue.
+    const takesAll = max >= whole.indexes.length
+    this.#batch = takesAll ? NO_BATCH : part(whole, max, whole.indexes.length)
+    const batch = this.#withoutRemoved(takesAll ? whole : part(whole, 0, max))
     const { indexes, positions, metas } = batch
 
     let bytes = 0

@@ -80,6 +80,10 @@ class RecoveredSource implements MessageSource {
     for (let from = 0; from < bodies.length; from += BATCH_MESSAGES) {
       const to = Math.min(from + BATCH_MESSAGES, bodies.length)
       for (let i = from; i < to; i += 1) metas[i - from] = metaOfBody(bodies[i] as number) // i < length.
+      if (bodies.length <= BATCH_MESSAGES) {
+        yield { indexes, positions, metas } // A view would move a small array out of V8's heap.
+        return
+      }
       yield {
         indexes: indexes.subarray(from, to),
         positions: positions.subarray(from, to),

@@ -53,7 +53,9 @@ export class LiveRuns {
     const all = this.#buffer.locations.subarray(0, messages)
     let filled = 0
     for (const [run, { positions }] of queues.entries()) {
-      const locations = positions.subarray(froms[run], tos[run])
+      // A view would move the small array of a dormant queue out of V8's heap.
+      const isWhole = froms[run] === 0 && tos[run] === positions.length
+      const locations = isWhole ? positions : positions.subarray(froms[run], tos[run])
       all.set(locations, filled)
       filled += locations.length
       if ((run + 1) % STEP_RUNS === 0) await pause()
