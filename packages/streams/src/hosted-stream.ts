@@ -105,9 +105,9 @@ export class HostedStream {
     if (isOpen) this.#term?.check?.run()
   }
 
-  tick(nowMs: number): void {
+  tick(nowMs: number, stalledMs: number): void {
     const term = this.#term
-    term?.service?.tick(nowMs)
+    term?.service?.tick(nowMs, stalledMs)
     this.#follower?.tick()
     this.replica.repair?.tick()
     if (term?.check !== undefined) this.#checkAgain(term, term.check, nowMs)

@@ -178,7 +178,7 @@ export class StreamDirectory implements StreamPlugin {
     return 'taken'
   }
 
-  tick(): void {
+  tick(stalledMs = 0): void {
     const { clock, store, released, network, leadership } = this.#node
     const nowMs = clock.nowMs()
     store.maintain()
@@ -187,7 +187,7 @@ export class StreamDirectory implements StreamPlugin {
     this.#handleOptions.pool.tick()
     this.#chargeStore(store.cacheBytes)
     for (const hosted of this.#hosted.values()) {
-      hosted.tick(nowMs)
+      hosted.tick(nowMs, stalledMs)
       this.#releaseIfUnneeded(hosted)
     }
     for (const handle of this.#handles.values()) handle.tick(nowMs)

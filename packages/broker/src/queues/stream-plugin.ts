@@ -36,8 +36,8 @@ export interface StreamPlugin extends Streams, StreamRecords {
   /** Brings all streams in line with the metadata, at startup and after a restore. */
   reconcile(): void
   onEvents(events: readonly MetadataEvent[]): void
-  /** Called once a second. */
-  tick(): void
+  /** Called once a second. `stalledMs` is as in `MirrorRegistry.tick`. */
+  tick(stalledMs: number): void
   close(): void
 }
 

@@ -79,8 +79,9 @@ export class LeaderService {
     this.#coordinator.disconnected(node)
   }
 
-  tick(nowMs: number): void {
-    this.leader.tick(nowMs, this.#deferred.length > 0 || this.#isAppendRequested)
+  /** `stalledMs` is as in `StreamPlugin.tick`. */
+  tick(nowMs: number, stalledMs = 0): void {
+    this.leader.tick(nowMs - stalledMs, this.#deferred.length > 0 || this.#isAppendRequested)
     this.#fetches.tick(nowMs)
 
     // Marks wait for the inherited parts, which only the coordinator can end (STANDBY-STREAM-5).

@@ -336,6 +336,26 @@ describe('the first chunk (STREAM-9)', () => {
     expect(stream.tick(0, 1000)).toEqual(proposals)
   })
 
+  test("does not count the leader's own stall against a replica", async () => {
+    const stream = await leading()
+    await stream.have('b')
+    await stream.publish('x')
+    stream.service.tick(0, 0)
+    stream.service.tick(3000, 2500)
+    expect(stream.node.proposals).toEqual([])
+
+    stream.service.tick(4000, 2500)
+    expect(stream.node.proposals).toMatchObject([{ kind: 'shrinkSyncSet', node: 'c' }])
+  })
+
+  test('leaves the removal of a replica that is down to the command that has declared it down (SLICED-2)', async () => {
+    const stream = await leading()
+    await stream.have('b')
+    await stream.publish('x')
+    stream.node.stopped.add('c')
+    expect(stream.tick(0, 1000)).toEqual([])
+  })
+
   test("waits until the leader's own files are verified", async () => {
     const { log, service } = await leading(ALONE)
     expect(service.requestAppend()).toBe(true)

@@ -240,7 +240,9 @@ export class StreamLeader {
       const lacksCommitted = feed.hasReported && feed.acknowledged < this.log.commitIndex
       const hasLostData = feed.isPartial || lacksCommitted
       const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node), isAppendWaiting)
-      this.#changes.review(node, feed, { mayStay: !isOverdue && !hasLostData, mayJoin: !isOverdue })
+      // The command that has declared a node down removes it from every sync set, possibly in a later slice (SLICED-2).
+      const hasTimedOut = isOverdue && this.#node.metadata.metadata.member(node)?.running !== false
+      this.#changes.review(node, feed, { mayStay: !hasTimedOut && !hasLostData, mayJoin: !isOverdue })
     }
   }
 

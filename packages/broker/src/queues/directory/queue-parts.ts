@@ -311,7 +311,7 @@ export class QueueParts {
       this.resendBuffers.tick()
       for (const connection of this.links.all()) connection.tick()
       this.local.idBudget.update()
-      this.streams.tick()
+      this.streams.tick(this.#stalledMs)
       this.stored.tick()
       this.dispatcher.forgetQueues()
       this.groupHolders.tick(this.#directory.generation)
