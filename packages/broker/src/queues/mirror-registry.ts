@@ -27,6 +27,7 @@ import type { LocalQueue } from './local/local-queue.ts'
 import { flushSoon } from './local/views/cluster-views.ts'
 import type { DormantReplica } from './mirror/dormant-replica.ts'
 import type { FormerMembers } from './mirror/former-members.ts'
+import { LeaderRounds } from './mirror/leader-rounds.ts'
 import { MirrorLeader } from './mirror/mirror-leader.ts'
 import type { MirrorLane, MirrorLeaderHost } from './mirror/mirrored-queue.ts'
 import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
@@ -107,6 +108,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly #leaving = new Map<QueueUid, number>()
   /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
   #awaitingSync: Replica[] = []
+  readonly #leaders: LeaderRounds
   readonly #sessionLog: SummaryLog
   readonly #leaderHost: Omit<MirrorLeaderHost, 'mark'>
   /** The highest session number of any queue that has fallen asleep. One number for all of them takes no memory. */
@@ -114,6 +116,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   constructor(options: MirrorRegistryOptions) {
     this.#options = options
+    this.#leaders = new LeaderRounds(options)
     this.#sessionLog = new SummaryLog(options.log, 'info', 'mirror replication session started', options.timers)
     this.messageLog = options.messageLog
     this.turn = options.turn
@@ -145,6 +148,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** The application stops. */
   stop(): void {
+    this.#leaders.stop()
     this.#sessionLog.flush()
   }
 
@@ -292,7 +296,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** `stalledMs` is the total time of this node's own stalls, for which no mirror is removed from a sync set. */
   tick(stalledMs = 0): void {
     const nowMs = this.#options.clock.nowMs()
-    for (const queue of this.#options.localQueues()) queue.mirrors?.tick(nowMs - stalledMs)
+    this.#leaders.tick(stalledMs)
     this.#options.publisher.considerMirrors()
     this.parted.tick()
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
@@ -314,7 +318,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   opened(node: NodeId): void {
-    for (const queue of this.#options.localQueues()) queue.mirrors?.opened(node)
+    this.#leaders.opened(node)
   }
 
   closed(node: NodeId): void {

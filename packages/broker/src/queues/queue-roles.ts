@@ -47,6 +47,8 @@ const OPENING_COST = 512
 const DORMANT_PROMOTION_COST = 64
 /** A command with this many events takes a slice's time to apply, so its turn opens no queue. */
 const LONG_COMMAND_EVENTS = 2048
+/** The interval at which a policy that wakes many queues checks whether their mirrors have caught up. */
+const VISITS_POLL_MS = 10
 
 /** The components that hold state of queues. */
 export interface QueueRolesDependencies {
@@ -80,6 +82,8 @@ export class QueueRoles {
   #waitingOrder: Iterator<QueueUid, undefined> | undefined = undefined
   /** The cost, in messages, of the queues that were opened since the last slice began. */
   #spent = 0
+  /** The last slice has ended by waking a dormant queue while many others wait for their mirrors. */
+  #awaitsVisits = false
   readonly #sweeps: QueueSweeps
   readonly #backlogs: TransientBacklogs
   readonly #gainedLog: SummaryLog
@@ -209,13 +213,22 @@ export class QueueRoles {
   }
 
   #openSlice(): void {
+    const { dormant, timers } = this.#parts
+    if (this.#awaitsVisits && dormant.visits.isFull && this.#waiting.size > 0) {
+      timers.after(VISITS_POLL_MS, () => this.#openSlice()) // VISIT-4
+      return
+    }
+
+    this.#awaitsVisits = false
     this.#spent = 0
     while (this.#waiting.size > 0) {
       if (this.#spent >= this.#parts.turn.sliceMessages) return
       this.#waitingOrder ??= this.#waiting.keys()
       const uid = present(this.#waitingOrder.next().value, 'the iterator has passed only deleted entries')
+      const wakes = dormant.find(uid) !== undefined
       this.#spend(uid)
       this.openIfWaiting(uid)
+      this.#awaitsVisits = wakes && dormant.visits.isFull
     }
     this.#waitingOrder = undefined
   }

@@ -19,7 +19,13 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, SWEEPS, {
     'serves-a-queue-before-its-update': ['this.#sweeps.catchUp(uid)', '', 'SWEEP-2'],
   }),
-  ...faultsIn('slices', `${QUEUES}/mirror-registry.ts`, SWEEPS, {
+  ...faultsIn('slices', `${QUEUES}/mirror/leader-rounds.ts`, SWEEPS, {
     'own-stall-removes-a-mirror': ['nowMs - stalledMs', 'nowMs'],
+  }),
+  ...faultsIn('slices', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
+    'a-backlog-removes-a-mirror': [' || this.#queue.visit?.isBehindMany === true', '', 'VISIT-9'],
+  }),
+  ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
+    'a-policy-wakes-all-queues': ['wakes && dormant.visits.isFull', 'false', 'VISIT-4'],
   }),
 ]

@@ -208,6 +208,13 @@ export class MirrorLeader {
     if (!this.#isClosed) this.#sessions.open(node)
   }
 
+  /** Starts a replication session if the mirror has none, and its lane is not congested. */
+  ensureSession(node: NodeId): void {
+    const hasNoSession = this.#mirrors.get(node)?.phase === 'closed' && !this.#sessions.isOpening(node)
+    const mayRestart = hasNoSession && this.#host.lane(node)?.isCongested === false
+    if (mayRestart) this.opened(node)
+  }
+
   /** The lane to the node has closed. A member of the sync set stays awaited until its removal is committed. */
   closed(node: NodeId): void {
     this.#mirrors.get(node)?.closed()
@@ -343,9 +350,7 @@ export class MirrorLeader {
 
   #review(node: NodeId, progress: MirrorProgress, nowMs: number): void {
     // A session does not restart as soon as its lane is writable: comparing a long queue would congest the lane again.
-    const hasNoSession = progress.phase === 'closed' && !this.#sessions.isOpening(node)
-    const mayRestart = hasNoSession && this.#host.lane(node)?.isCongested === false
-    if (mayRestart) this.opened(node)
+    this.ensureSession(node)
 
     // A mirror that is not synchronised catches up when the messages that it lacks have left the queue.
     const hasDrained = progress.drain((index) => this.#queue.holds(index as LogIndex))
@@ -356,7 +361,7 @@ export class MirrorLeader {
     const timeoutMs = ackTimeoutMs(this.#queue.record, node)
     const isOverdue = owesAnswers && progress.isOverdue(this.#queue.lastIndex, nowMs, timeoutMs)
     // The command that has declared a node down removes it from every sync set, possibly in a later slice (SLICED-2).
-    const mayStay = !isOverdue || !this.#host.isRunning(node)
+    const mayStay = !isOverdue || !this.#host.isRunning(node) || this.#queue.visit?.isBehindMany === true // VISIT-9
     this.#changes.review(node, progress, { mayStay, mayJoin: !isOverdue })
   }
 

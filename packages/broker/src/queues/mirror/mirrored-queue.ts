@@ -34,6 +34,8 @@ export interface MirroredQueue {
   readonly epoch: Epoch
   readonly lastIndex: LogIndex
   readonly notes: QueueNotes
+  /** Defined until the mirrors of a queue that has just opened have caught up. */
+  readonly visit?: { readonly isBehindMany: boolean } | undefined
   storedRuns(): IndexRuns
   holds(index: LogIndex): boolean
   /** The message's position in the log. Undefined if it has left the queue. */

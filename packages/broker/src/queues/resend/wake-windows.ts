@@ -6,7 +6,8 @@
  * WINDOW-1 A queue counts from a publish to its empty `ResendBuffer` until the first answer. Publishers to the counted
  * queues wait while the window is full.
  * WINDOW-2 Each vhost has its own window for each leader, so that it waits for no other vhost and no other node.
- * WINDOW-3 A window that stays full is replaced, because some queues may not answer for a long time.
+ * WINDOW-3 A window that stays full is replaced, because some queues may not answer for a long time. A window that is
+ * draining stays, because further publishes would only add to its leader's overload.
  * WINDOW-4 A queue that is known to be open does not count: it has answered, and its leader has not reported since then
  * that it is dormant.
  * WINDOW-5 If a publish has a `ResendBuffer` for only one target, its publisher continues once that queue answers.
@@ -23,8 +24,9 @@ const FULL_TICKS_MAX = 5
 export class WakeWindow {
   readonly gate = new FlowGate()
   count = 0
-  /** The periodic calls since the gate was shut. */
+  /** The periodic calls since the gate was shut, or since the count reached a new low. */
   fullTicks = 0
+  #lowestCount = 0
   readonly #queuesMax: number
 
   constructor(queuesMax: number) {
@@ -33,14 +35,16 @@ export class WakeWindow {
 
   enter(): void {
     this.count += 1
+    if (!this.gate.isShut) this.#lowestCount = this.count
     if (this.count >= this.#queuesMax) this.gate.shut()
   }
 
   leave(): void {
     this.count -= 1
-    if (!this.gate.isShut || 2 * this.count > this.#queuesMax) return
+    if (!this.gate.isShut || this.count >= this.#lowestCount) return
+    this.#lowestCount = this.count
     this.fullTicks = 0
-    this.gate.open()
+    if (2 * this.count <= this.#queuesMax) this.gate.open()
   }
 }
 

@@ -84,6 +84,7 @@ export class DormantQueues {
       turn: local.turn,
       dormantAfterMs: options.dormantAfterMs,
       canReach: options.canReach,
+      hasUnfinishedCommand: () => local.hasUnfinishedCommand(),
       stateOf: (node) => {
         const member = options.metadata.metadata.member(node)
         if (member === undefined) return 'removed'
@@ -330,7 +331,7 @@ export class DormantQueues {
     handle.queue = undefined
     this.#add(handle, dormant)
 
-    this.visits.review(queue.record, 'syncSet')
+    this.visits.fellAsleep(queue.record)
     this.#options.retired(queue.record)
     this.counts.sleeps += 1
     local.turn.scheduler.charge(WORK.dormantQueue + dormant.size)

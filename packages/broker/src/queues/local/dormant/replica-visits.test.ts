@@ -7,7 +7,7 @@ const DORMANT_AFTER_MS = 1_000
 
 function open({ wokenMax = 2, sliceUnits = 100 } = {}) {
   const clock = new ManualTime({ startMs: 0 })
-  const mirror = { state: 'running', isReachable: true }
+  const mirror = { state: 'running', isReachable: true, isStarting: false }
   const scheduler = {
     units: 0,
     sliceUnits,
@@ -24,6 +24,7 @@ function open({ wokenMax = 2, sliceUnits = 100 } = {}) {
     dormantAfterMs: DORMANT_AFTER_MS,
     stateOf: () => mirror.state,
     canReach: () => mirror.isReachable,
+    hasUnfinishedCommand: () => mirror.isStarting,
     wakeFor,
   })
   visits.wokenMax = wokenMax
@@ -60,6 +61,7 @@ describe('VISIT-3: a dormant queue', () => {
 
   test.each([
     ['unreachable', { isReachable: false }, [1]],
+    ['starting', { isStarting: true }, [1]],
     ['down', { state: 'down' }, [1]],
     ['removed', { state: 'removed' }, []],
   ])('keeps a request only for a member, and sleeps on while that mirror is %s', (_, outage, later) => {
@@ -70,10 +72,21 @@ describe('VISIT-3: a dormant queue', () => {
     nextTurn()
     expect(woken()).toEqual([])
 
-    Object.assign(mirror, { state: 'running', isReachable: true })
+    Object.assign(mirror, { state: 'running', isReachable: true, isStarting: false })
     visits.tick()
     nextTurn()
     expect(woken()).toEqual(later)
+  })
+
+  test('does not wake again for a mirror that its last visit has compared', () => {
+    const { visits, wakeFor, nextTurn } = open()
+    const record = recordWith({ mirrors: [B, C], syncSet: [A, B] })
+    visits.review(record, 'noMirror')
+
+    visits.fellAsleep(record)
+    nextTurn()
+
+    expect(wakeFor.mock.calls).toEqual([[record.uid, C]])
   })
 
   test('does not wake after the application has stopped', () => {
@@ -179,6 +192,33 @@ describe('a visit', () => {
 
     clock.advance(5_000)
 
+    expect(visits.continues(queue)).toBe(false)
+  })
+
+  test.each([
+    ['has succeeded slowly', 3_000, true, true],
+    ['has succeeded quickly', 1_000, true, false],
+    ['has failed', 3_000, false, false],
+  ])('is extended only under overload: an earlier one %s (VISIT-8)', (_, durationMs, isAtRest, isExtended) => {
+    const { visits, begin, clock } = open()
+    const [earlier, queue] = [begin({ isAtRest }), begin()]
+    clock.advance(durationMs)
+    visits.end(earlier)
+
+    clock.advance(5_000 - durationMs)
+    expect(visits.continues(queue)).toBe(isExtended)
+    clock.advance(durationMs)
+    expect(visits.continues(queue), 'without further progress').toBe(false)
+  })
+
+  test('lasts at most a minute during a metadata command (VISIT-8)', () => {
+    const { visits, begin, clock, mirror } = open()
+    const [, queue] = [begin(), begin()]
+    mirror.isStarting = true
+
+    clock.advance(59_999)
+    expect(visits.continues(queue)).toBe(true)
+    clock.advance(1)
     expect(visits.continues(queue)).toBe(false)
   })
 

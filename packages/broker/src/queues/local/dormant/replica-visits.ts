@@ -16,6 +16,10 @@
  * VISIT-6 A change of leader turns a dormant replica into a dormant queue and the reverse, without opening either.
  * VISIT-7 A confirm does not wait for a mirror outside the sync set, but the visit does. So while many woken queues
  * wait, such a queue answers another node only at the end of its visit, and counts in that node's window until then.
+ * VISIT-8 A visit that times out lets another queue wake, which would add to an overload. So the timeout is longer while
+ * other visits succeed slowly, and during a metadata command, behind which the changes of sync sets wait.
+ * VISIT-9 A queue that wakes behind many others removes no mirror from its sync set during the visit. The mirror answers
+ * in order, and each removal would cost two metadata changes and another replication session.
  */
 
 import { assert, type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
@@ -26,8 +30,12 @@ import type { Visit } from '../local-queue.ts'
 
 /** An open queue with its sessions takes about 16 KB, so this many take 33 MB. */
 const WOKEN_MAX = 2048
-/** A mirror that does not respond has left the sync set by then, and a longer synchronisation must not stop others. */
+/** A mirror that does not respond, or a long synchronisation, must not stop the other visits. */
 const VISIT_MS_MAX = 5_000
+/** VISIT-8. The most by which an overload extends a visit. */
+const EXTENSION_MS_MAX = 55_000
+/** VISIT-9. A mirror needs some tens of milliseconds for this part of `WOKEN_MAX`. */
+const BACKLOG_PART = 1 / 8
 
 /** The part of an open queue that a visit concerns. */
 interface VisitedQueue {
@@ -46,6 +54,8 @@ export interface VisitOptions {
   readonly stateOf: (node: NodeId) => 'removed' | 'down' | 'running'
   /** Whether the lane to the node is open, and not congested. */
   readonly canReach: (node: NodeId) => boolean
+  /** Whether the metadata has applied only some slices of a command. */
+  readonly hasUnfinishedCommand: () => boolean
   /** Wakes the queue, if it is still dormant and has that mirror. */
   readonly wakeFor: (uid: QueueUid, mirror: NodeId) => void
 }
@@ -74,6 +84,8 @@ export class ReplicaVisits {
   /** The queues that have stayed open after their visits, since `#keptSinceMs` (VISIT-5). */
   #keptCount = 0
   #keptSinceMs = 0
+  /** VISIT-8 */
+  #overloadedUntilMs = Number.NEGATIVE_INFINITY
   #isScheduled = false
   #isStopped = false
 
@@ -86,7 +98,18 @@ export class ReplicaVisits {
     return this.#keptCount >= 2 * this.wokenMax
   }
 
-  /** VISIT-3. The queue has fallen asleep, or its record has changed while it is dormant. */
+  /** VISIT-4. True while the broker's own work should wake no further queue. */
+  get isFull(): boolean {
+    return this.#wokenCount >= this.wokenMax
+  }
+
+  /** VISIT-3. The open queue has had a session with each member of its sync set, so their earlier requests are met. */
+  fellAsleep(record: QueueRecord): void {
+    for (const mirror of record.syncSet) this.#due.get(mirror)?.uids.delete(record.uid)
+    this.review(record, 'syncSet')
+  }
+
+  /** VISIT-3. The queue has begun dormant, or its record has changed while it is dormant. */
   review({ uid, state, mirrors, syncSet }: QueueRecord, trust: 'syncSet' | 'noMirror'): void {
     if (state !== 'running') return // The queue gets another record when it runs again.
     for (const mirror of mirrors) {
@@ -107,7 +130,8 @@ export class ReplicaVisits {
   /** A replicated queue has been opened. */
   begin(queue: VisitedQueue, isWoken: boolean): void {
     const woken = isWoken ? this.#wokenOf(queue.record.vhost) : undefined
-    queue.visit = { untilMs: this.#options.clock.nowMs() + VISIT_MS_MAX, woken }
+    const isBehindMany = (woken?.count ?? 0) >= BACKLOG_PART * this.wokenMax
+    queue.visit = { untilMs: this.#options.clock.nowMs() + VISIT_MS_MAX, woken, isBehindMany }
     if (woken === undefined) return
 
     this.#wokenCount += 1
@@ -123,10 +147,18 @@ export class ReplicaVisits {
 
   /** True while the queue's visit continues, because the queue may fall asleep as soon as its mirrors have answered. */
   continues({ visit, mirrors, machine, pins }: VisitedQueue): boolean {
-    if (visit === undefined || mirrors === undefined || this.#options.clock.nowMs() >= visit.untilMs) return false
+    if (visit === undefined || mirrors === undefined || this.#hasTimedOut(visit)) return false
     const needsConsumers = mirrors.hasDrainingMirror && machine.readyCount > 0
     const staysOpen = machine.consumerCount > 0 || needsConsumers
     return !staysOpen && (pins > 0 || !mirrors.isAtRest)
+  }
+
+  /** VISIT-8 */
+  #hasTimedOut({ untilMs, isBehindMany }: Visit): boolean {
+    const nowMs = this.#options.clock.nowMs()
+    if (this.#options.hasUnfinishedCommand()) this.#overloadedUntilMs = nowMs + VISIT_MS_MAX
+    const isExtended = isBehindMany && nowMs < this.#overloadedUntilMs
+    return nowMs >= untilMs + (isExtended ? EXTENSION_MS_MAX : 0)
   }
 
   /** The queue stays open after its visit. */
@@ -137,10 +169,14 @@ export class ReplicaVisits {
 
   /** Ends the queue's visit, if it has one. */
   end(queue: VisitedQueue): void {
-    const { woken, whenEnded } = queue.visit ?? {}
+    const { woken, whenEnded, untilMs = 0 } = queue.visit ?? {}
     queue.visit = undefined
     for (const sendAnswers of whenEnded ?? []) sendAnswers()
     if (woken === undefined) return
+
+    const nowMs = this.#options.clock.nowMs()
+    const hasSucceededSlowly = nowMs >= untilMs - VISIT_MS_MAX / 2 && queue.mirrors?.isAtRest === true
+    if (hasSucceededSlowly) this.#overloadedUntilMs = nowMs + VISIT_MS_MAX
 
     assert(woken.count > 0, 'VISIT-4: each counted visit ends once')
     this.#wokenCount -= 1
@@ -174,7 +210,8 @@ export class ReplicaVisits {
       this.#isScheduled = false
       if (this.#isStopped) return
       for (const { count, gate } of this.#wokenByVhost.values()) if (count < this.wokenMax) gate.open()
-      this.#wakeSlice()
+      // No mirror can join a sync set during a command, and clients wait for its last slice. A tick resumes the visits.
+      if (!this.#options.hasUnfinishedCommand()) this.#wakeSlice()
     })
   }
 

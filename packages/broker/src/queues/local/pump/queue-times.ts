@@ -10,6 +10,8 @@ import { DueTimes } from '@warren/queue'
 const DELAY_MS_MAX = 3_600_000
 /** Further deadlines wait for a later turn, because each may open a queue. */
 const DEADLINES_AT_ONCE = 500
+/** Queues must fall asleep as fast as the clients and peers of a turn can wake them, or the open ones accumulate. */
+const IDLE_CHECK_SLICES = 3
 /**
  * A start renews all leases, so those of all offline MQTT sessions may end together. Each ended lease is a metadata
  * change, and 2,000 of them per second leave capacity for the changes of clients.
@@ -96,7 +98,7 @@ export class QueueTimes {
   #wake(): void {
     const nowMs = this.#clock.nowMs()
     const queues = this.#queues
-    this.#takeSlice(this.#idleChecks, nowMs, (uid) => queues.idleCheckCame(uid))
+    this.#takeSlice(this.#idleChecks, nowMs, (uid) => queues.idleCheckCame(uid), IDLE_CHECK_SLICES)
     this.#takeSlice(this.#deadlines, nowMs, (uid) => queues.deadlineCame(uid))
     if (nowMs >= this.#nextLeaseRoundMs) {
       takeDue(
@@ -113,9 +115,9 @@ export class QueueTimes {
     this.#wakeBy(Math.min(this.#idleChecks.nextMs, this.#deadlines.nextMs, nextLeaseMs))
   }
 
-  #takeSlice(times: DueTimes, nowMs: number, take: (uid: QueueUid) => void): void {
+  #takeSlice(times: DueTimes, nowMs: number, take: (uid: QueueUid) => void, slices = 1): void {
     const scheduler = this.#scheduler
-    const untilUnits = scheduler.units + scheduler.sliceUnits
+    const untilUnits = scheduler.units + slices * scheduler.sliceUnits
     takeDue(times, nowMs, (count) => count < DEADLINES_AT_ONCE && scheduler.units < untilUnits, take)
   }
 }
