@@ -25,8 +25,11 @@ const IDLE_CPU_SECONDS = 20
 /** As many sessions are resumed to show that they have survived. */
 const SAMPLE_COUNT = 1_000
 const QUEUES_AT_ONCE = 50
-/** The check for synchronised replicas visits every queue, so it pauses for a second for this many sessions. */
-const SESSIONS_PER_PAUSE_SECOND = 100_000
+/** The nodes count as idle while together they use less than this part of a core. */
+const IDLE_CORE_PART = 0.15
+const IDLE_SAMPLE_MS = 3_000
+/** A longer stall, in CPU time, fails the run with a node failure. */
+const STALL_MS_MAX = 1_000
 
 /** Prints the duration, the nodes' CPU time and longest stall, and their memory afterwards. Returns the seconds. */
 type Step = (title: string, work: () => Promise<unknown>) => Promise<number>
@@ -90,16 +93,14 @@ export async function runOffline(count: number, idleSeconds: number): Promise<vo
   })
 }
 
-export function runBroadcast(count: number, idleSeconds: number): Promise<void> {
+/** `isBrief` skips the second broadcast, and the return of the killed node before the full restart. */
+export function runBroadcast(count: number, idleSeconds: number, isBrief: boolean): Promise<void> {
   return withNodes(3, [], async (cluster, step, stalls) => {
     const ports = cluster.nodes.map((node) => node.port('mqtt'))
     const [victim, survivor] = [cluster.node(1), cluster.node(2)] // The first node also leads the metadata.
     const broadcast = (round: number): Promise<void> =>
       publishRound(survivor.port('mqtt'), round, [BROADCAST_TOPIC], DEADLINE_MS)
-    const isInSync = async (): Promise<boolean> => {
-      await sleep(1_000 * Math.ceil(count / SESSIONS_PER_PAUSE_SECOND))
-      return (await survivor.ctl('check_if_node_is_quorum_critical')).exitCode === 0
-    }
+    const synchronise = (): Promise<unknown> => until('every replica is in sync', () => isInSync(cluster), DEADLINE_MS)
 
     console.log(`${count} offline sessions on three nodes, all with the same filter`)
     await step('create the sessions', () => createSessions(count, ports, 'broadcast'))
@@ -113,27 +114,57 @@ export function runBroadcast(count: number, idleSeconds: number): Promise<void> 
       await victim.kill()
       await checkSessions({ ...sample, rounds: 1 }, ports.slice(1))
     })
-    await step('broadcast on two nodes, until its PUBACK', () => broadcast(1))
-    await step('start the killed node', () => start(victim))
-    await step('synchronise its replicas', () => until('every replica is in sync', isInSync, DEADLINE_MS))
-    await step('resume the sample again', () => checkSessions({ ...sample, rounds: 2 }, ports))
-    // A node that is slow to start after the full restart may rightly be declared unreachable, so that part is exempt.
-    const accuser = cluster.nodes.find(({ logFile }) =>
-      /node is down.*missed heartbeats/.test(readFileSync(logFile, 'utf8')),
-    )
-    if (accuser !== undefined) throw new Error(`${accuser.name} has declared a running node unreachable`)
+    const rounds = isBrief ? 1 : 2
+    if (!isBrief) {
+      await step('broadcast on two nodes, until its PUBACK', () => broadcast(1))
+      await step('start the killed node', () => start(victim))
+      await step('synchronise its replicas', synchronise)
+      await step('resume the sample again', () => checkSessions({ ...sample, rounds }, ports))
+    }
+    const accusationsBefore = countAccusations(cluster)
 
     await step('kill -9 all nodes, and start them', async () => {
       await Promise.all(cluster.nodes.map((node) => node.kill()))
       await Promise.all(cluster.nodes.map(start))
     })
-    await step('resume the sample after that', () => checkSessions({ ...sample, rounds: 2 }, ports))
-    await step('synchronise all replicas', () => until('every replica is in sync', isInSync, DEADLINE_MS))
+    // A node that is slow to start may rightly be declared unreachable, so that step is exempt.
+    const exemptCount = countAccusations(cluster) - accusationsBefore
+    await step('resume the sample after that', () => checkSessions({ ...sample, rounds }, ports))
+    await step('synchronise all replicas', synchronise)
 
-    const { wallMs } = longest(stalls.reports.flatMap((report) => report.stalls))
-    console.log(`ok: every sampled session has both broadcasts`)
-    console.log(`recovery took ${recoverySeconds.toFixed(1)} s, and the longest stall ${wallMs} ms`)
+    // The logs also have the stalls of a node that was starting, or was killed before it could report them.
+    const logged = findInLogs(cluster, /event loop stalled.*delayMs\W+(\d+).*cpuMs\W+(\d+)/g)
+    const { wallMs, cpuMs } = longest([
+      ...stalls.reports.flatMap((report) => report.stalls),
+      ...logged.map(([, wall, cpu]) => ({ wallMs: Number(wall), cpuMs: Number(cpu) })),
+    ])
+    console.log(`recovery took ${recoverySeconds.toFixed(1)} s; longest stall ${wallMs} ms, ${cpuMs} ms of CPU`)
+    if (countAccusations(cluster) > exemptCount) throw new Error('a running node was declared unreachable')
+    if (cpuMs > STALL_MS_MAX) throw new Error(`a node stalled for more than ${STALL_MS_MAX} ms of CPU time`)
+    console.log('ok: every sampled session has every broadcast, and no running node was declared unreachable')
   })
+}
+
+/** The health check visits every queue, so it runs only once the nodes are idle. */
+async function isInSync(cluster: ProcessCluster): Promise<boolean> {
+  const processIds = cluster.nodes.map(({ processId }) => processId)
+  const beforeMs = processorMs(processIds)
+  await sleep(IDLE_SAMPLE_MS)
+  if (processorMs(processIds) - beforeMs > IDLE_CORE_PART * IDLE_SAMPLE_MS) return false
+
+  for (const node of cluster.nodes) {
+    const { exitCode } = await node.ctl('check_if_node_is_quorum_critical')
+    if (exitCode !== 0) return false
+  }
+  return true
+}
+
+function countAccusations(cluster: ProcessCluster): number {
+  return findInLogs(cluster, /node is down.*missed heartbeats/g).length
+}
+
+function findInLogs({ nodes }: ProcessCluster, pattern: RegExp): readonly RegExpExecArray[] {
+  return nodes.flatMap(({ logFile }) => [...readFileSync(logFile, 'latin1').matchAll(pattern)])
 }
 
 async function withNodes<Value>(
