@@ -295,8 +295,8 @@ export class MembershipCoordinator {
       const { node, metadata, log } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
       if (node.commitIndex < node.configurationIndex || metadata.lineage !== this.#host.lineage) return 'again'
-      // SLICED-3. LINEAGE-2 depends on the promotions of all queues.
-      if (metadata.unfinished?.command.kind === 'startLineage') return 'again'
+      // SLICED-3. LINEAGE-2 depends on the promotions of all queues, but a node that stays running does not (LINEAGE-3).
+      if (metadata.unfinished?.command.kind === 'startLineage' && metadata.member(id)?.running !== true) return 'again'
       const kind = this.#kindOf(id)
       if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
       if (wasReplaced(metadata, id) && question.isRunning !== true)

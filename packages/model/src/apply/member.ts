@@ -78,9 +78,9 @@ export function decideRemoveMember(state: MetadataState, command: RemoveMember):
   const member = state.members.get(command.id)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.id })
   if (isOnlyDisc(state, member)) return refuse({ kind: 'lastDiscMember', node: member.name })
-  return changeInSteps((target) => {
-    if (command.isReplaced) prepareReplacement(target, member.id)
-    return expelMember(target, member)
+  return changeInSteps(function* (target) {
+    if (command.isReplaced) yield* prepareReplacement(target, member.id)
+    yield* expelMember(target, member)
   })
 }
 

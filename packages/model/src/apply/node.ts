@@ -131,13 +131,16 @@ export function* takeDown(target: Change, member: MemberRecord, end: Exclude<Nod
 export function* takeAllDown(target: Change, staying: readonly NodeId[], end: 'failed' | 'unreachable'): Steps {
   const stopped = [...target.state.members.values()].filter(({ id, running }) => !staying.includes(id) && running)
   for (const member of stopped) markDown(target, member, end)
+  const alike = new AlikeQueues(target)
   yield* target.state.visitNotAlone((queue) => {
+    if (alike.repeat(queue)) return
     if (stopped.some(({ id }) => id === queue.leader)) loseLeader(target, queue, end)
     else {
       for (const { id } of stopped.filter((member) => queue.mirrors.includes(member.id))) {
         loseMirror(target, target.state.queueByUid(queue.uid) ?? queue, id)
       }
     }
+    alike.remember(queue)
   })
   removeLostTransientExchanges(target)
 }

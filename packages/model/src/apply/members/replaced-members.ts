@@ -7,6 +7,7 @@ import { parseJson } from '../../schema/json-value.ts'
 import { REPLACED_MEMBER } from '../../schema/parameters.ts'
 import type { ParameterRecord } from '../../schema/record.ts'
 import type { Change } from '../../state/change.ts'
+import type { Steps } from '../../state/decision.ts'
 import { nodeFor } from '../../state/sites/standby-placement.ts'
 import { parameterKey } from '../../state/state.ts'
 
@@ -22,7 +23,7 @@ export function wasReplaced(
 }
 
 /** Precedes the member's removal. Each queue without other replicas gets an empty one, which the removal promotes. */
-export function prepareReplacement(target: Change, id: NodeId): void {
+export function* prepareReplacement(target: Change, id: NodeId): Steps {
   const { state } = target
   const ids = [...idsIn(state.parameters.get(parameterKey(PLACE))), id]
   target.putParameter({ ...PLACE, value: JSON.stringify(ids.slice(-IDS_MAX)) })
@@ -30,12 +31,13 @@ export function prepareReplacement(target: Change, id: NodeId): void {
   const others = state.memberIds('primary').filter((node) => node !== id)
   const choices = [others.filter((node) => state.takesReplicas(node)), others.filter((node) => state.isRunning(node))]
   const nodes = choices.find(({ length }) => length > 0) ?? others
-  for (const queue of state.queuesWhere(({ record }) => record.leader === id && record.mirrors.length === 0)) {
+  yield* state.visitQueues(({ record: queue }) => {
+    if (queue.leader !== id || queue.mirrors.length > 0) return
     const successor = nodeFor(queue, nodes)
     const hasOtherCopy = queue.parted.length > 0 || queue.standby !== undefined
     if (queue.durable && !hasOtherCopy && successor !== undefined)
       target.replaceQueue({ ...queue, mirrors: [successor] })
-  }
+  })
 }
 
 /** The node has become a member, so a later `forget_cluster_node` must be final. */

@@ -48,6 +48,7 @@ const COMMANDS = [
   ({ id, incarnation }) => ({ kind: 'nodeUnreachable', node: id, incarnation }),
   ({ id, incarnation }) => ({ kind: 'nodeReturned', node: id, incarnation }),
   ({ id }) => ({ kind: 'removeMember', id }),
+  ({ id }) => ({ kind: 'removeMember', id, isReplaced: true }),
   ({ id, incarnation }) => ({ kind: 'startLineage', lineage: 100 + incarnation, node: id, forgotten: [] }),
   ({ incarnation }) => lengthPolicy('setPolicy', incarnation),
   ({ incarnation }) => lengthPolicy('setOperatorPolicy', incarnation),

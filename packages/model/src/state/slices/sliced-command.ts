@@ -12,7 +12,7 @@
  * SLICED-5 A queue that waits for an unreachable node keeps waiting until the node's return has reached the queue.
  * SLICED-6 Every slice invalidates the cached routes.
  * SLICED-7 A peer that must wait for this node's records waits for the unfinished command too (`begunIndex`).
- * SLICED-8 A member that is being removed is down until the last slice, but knows from the first that it was removed.
+ * SLICED-8 A member that is being removed is only down until the last slice, but must not take that for a failure.
  */
 import type { NodeId } from '@warren/kernel'
 import type { Command } from '../../schema/command.ts'
