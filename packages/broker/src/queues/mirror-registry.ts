@@ -34,6 +34,7 @@ import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
 import type { Replica, ReplicaHost } from './mirror/replica.ts'
 import { ReplicaTable } from './mirror/replica-table.ts'
 import { proposeWith } from './mirror/sync-set-changes.ts'
+import { SyncSetProposals } from './mirror/sync-set-proposals.ts'
 import { requeueNotesPerSlice } from './notes/return-notes.ts'
 import type { MirrorRecords, PeerConnection } from './peers/peer-connection.ts'
 import { SummaryLog } from './summary-log.ts'
@@ -135,14 +136,14 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
         options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
           ? requeueNotesPerSlice(options.turn)
           : Number.POSITIVE_INFINITY,
-      propose: proposeWith(options.metadata),
+      propose: new SyncSetProposals(proposeWith(options.metadata)).propose,
     }
     this.parted = new PartedReplicas({
       nodeId: options.nodeId,
       metadata: () => options.metadata.metadata,
       leads: options.leads,
       lane: (node) => this.#lane(node),
-      propose: proposeWith(this.#options.metadata),
+      propose: new SyncSetProposals(proposeWith(options.metadata)).propose, // Confirms must not wait behind these.
     })
   }
 
@@ -154,7 +155,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Starts replicating a queue that this node leads. `formerMembers` is given if the queue was dormant. */
   lead(queue: LocalQueue, formerMembers: FormerMembers | undefined): MirrorLeader {
-    const propose: MirrorLeaderHost['propose'] = (command, done) => this.#proposeFor(queue, command, done)
+    const propose: MirrorLeaderHost['propose'] = (...proposal) => this.#proposeFor(queue, ...proposal)
     const host = { ...this.#leaderHost, propose, mark: () => flushSoon(queue) }
     if (formerMembers === undefined) return new MirrorLeader(queue, host)
 
@@ -177,12 +178,12 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
    * The command that puts a mirror into the sync set can also make it the leader, if it is the target of a move or this
    * node is drained (HANDOVER-1).
    */
-  #proposeFor(queue: LocalQueue, ...[command, done]: Parameters<MirrorLeaderHost['propose']>): void {
+  #proposeFor(queue: LocalQueue, ...[command, done, isWanted]: Parameters<MirrorLeaderHost['propose']>): void {
     const { move, leader } = queue.record
     const nextLeader = move?.isRequested === true || move?.from === leader ? move.to : undefined
     const isDrained = this.#options.metadata.metadata.member(leader)?.isDraining === true
     if (command.kind !== 'growSyncSet' || !(isDrained || command.node === nextLeader)) {
-      this.#leaderHost.propose(command, done)
+      this.#leaderHost.propose(command, done, isWanted)
       return
     }
 
@@ -461,6 +462,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #toLeader(queue: LocalQueue, from: NodeId, kind: number, buffer: Buffer, body: number): void {
     const { mirrors } = queue
+    if (kind !== KIND_MIRROR_ACK)
+      this.#leaders.backlogs.answered(from, kind === KIND_MIRROR_HAVE ? 'comparing' : 'closing')
     // MIRROR-4: ignore answers from an earlier replication session, because the replica may have been recreated since.
     if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return
     if (kind === KIND_MIRROR_HAVE) mirrors?.compared(from, readMirrorRuns(buffer, body + 8))

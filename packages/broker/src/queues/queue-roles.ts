@@ -4,7 +4,7 @@
  *
  * One command can make this node the leader of thousands of queues. Only a slice of them is opened per turn. For the
  * others this node behaves as if it had not applied the command yet. A waiting queue is opened first by anything that
- * needs it: a client, a peer, or its next event.
+ * needs it: a client, a peer, or its next change of leader.
  */
 
 import type { MetadataAccess } from '@warren/cluster'
@@ -76,8 +76,8 @@ const OUT_OF_SYNC_TEXT =
 
 export class QueueRoles {
   readonly #parts: QueueRolesDependencies
-  /** The queues that wait to be opened, each with the record that made this node its leader. */
-  readonly #waiting = new Map<QueueUid, QueueRecord>()
+  /** The queues that wait to be opened, each with the records that it has yet to follow. */
+  readonly #waiting = new Map<QueueUid, QueueRecord[]>()
   /** Lasts from slice to slice, because a new iterator would have to skip all deleted entries of `#waiting`. */
   #waitingOrder: Iterator<QueueUid, undefined> | undefined = undefined
   /** The cost, in messages, of the queues that were opened since the last slice began. */
@@ -170,10 +170,10 @@ export class QueueRoles {
   /** Opens or updates the queue now if it waits for its slice. */
   openIfWaiting(uid: QueueUid): void {
     this.catchUp(uid)
-    const record = this.#waiting.get(uid)
-    if (record === undefined) return
+    const records = this.#waiting.get(uid)
+    if (records === undefined) return
     this.#waiting.delete(uid)
-    this.#update(record)
+    for (const record of records) this.#update(record)
   }
 
   /** The application stops. */
@@ -188,11 +188,17 @@ export class QueueRoles {
 
   #changed(record: QueueRecord, before: QueueRecord): void {
     const { leadership, local, dormant, turn } = this.#parts
+    const earlier = this.#waiting.get(record.uid)
+    if (earlier !== undefined && dormant.find(record.uid)?.epoch === record.epoch && leadership.covers(record)) {
+      earlier.push(record) // VISIT-4: a second policy, or a mirror's failure, must not wake all waiting queues.
+      return
+    }
+
     this.openIfWaiting(record.uid)
     const needsNoOpening = local.find(record.uid) !== undefined || dormant.canFollow(record) || this.isIdle(record)
     const opens = leadership.covers(record) && !isStream(record) && !needsNoOpening
     if (opens && this.#spent >= turn.sliceMessages) {
-      this.#waiting.set(record.uid, record)
+      this.#waiting.set(record.uid, [record])
       return
     }
     if (opens) this.#spend(record.uid)

@@ -60,7 +60,7 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn(AREA, `${QUEUES}/resend/wake-windows.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
     'a-forwarded-broadcast-does-not-wait': ['this.gate.shut()', '{}', 'WINDOW-1'],
-    'a-full-window-blocks-for-ever': ['window.fullTicks += 1', '{}', 'WINDOW-3'],
+    'a-full-window-blocks-for-ever': ['this.fullTicks += 1', '{}', 'WINDOW-3'],
   }),
   ...faultsIn(AREA, `${QUEUES}/resend/resend-buffer.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
     'an-open-queue-counts-in-the-window': ['this.#isKnownOpen = true', '', 'WINDOW-4'],

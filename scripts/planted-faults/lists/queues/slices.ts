@@ -22,8 +22,11 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slices', `${QUEUES}/mirror/leader-rounds.ts`, SWEEPS, {
     'own-stall-removes-a-mirror': ['nowMs - stalledMs', 'nowMs'],
   }),
-  ...faultsIn('slices', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
-    'a-backlog-removes-a-mirror': [' || this.#queue.visit?.isBehindMany === true', '', 'VISIT-9'],
+  ...faultsIn('slices', `${QUEUES}/mirror/session-backlogs.ts`, `${QUEUES}/mirror/session-backlogs.test.ts`, {
+    'a-backlog-hides-a-failed-mirror': ['wait.isAnswered && ', '', 'ROUNDS-2'],
+  }),
+  ...faultsIn('slices', `${QUEUES}/mirror/sync-set-proposals.ts`, `${QUEUES}/mirror/sync-set-proposals.test.ts`, {
+    'a-slow-mirror-floods-the-metadata-log': ['this.#underWayCount += 1', '', 'SYNCLIMIT-1'],
   }),
   ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
     'a-policy-wakes-all-queues': ['wakes && dormant.visits.isFull', 'false', 'VISIT-4'],

@@ -114,7 +114,7 @@ export interface Visit {
    * Undefined if the queue was declared, promoted or recovered instead. Such a visit delays nobody.
    */
   readonly woken: { count: number; readonly gate: FlowGate } | undefined
-  /** VISIT-9. Many of those queues were being visited when this one woke. */
+  /** VISIT-8. Many of those queues were being visited when this one woke. */
   readonly isBehindMany: boolean
   /** VISIT-7. Each function sends the answers that were withheld from one peer. */
   whenEnded?: (() => void)[]

@@ -7,6 +7,7 @@
 import type { Clock, NodeId, Timers } from '@warren/kernel'
 import type { Turn } from '../../turn.ts'
 import type { MirrorLeader } from './mirror-leader.ts'
+import { SessionBacklogs } from './session-backlogs.ts'
 
 interface OpenQueue {
   readonly isClosed: boolean
@@ -21,6 +22,7 @@ interface LeaderRoundsDependencies {
 }
 
 export class LeaderRounds {
+  readonly backlogs = new SessionBacklogs()
   readonly #dependencies: LeaderRoundsDependencies
   #isTicking = false
   #isStopped = false
@@ -33,9 +35,10 @@ export class LeaderRounds {
   tick(stalledMs: number): void {
     if (this.#isTicking) return
     this.#isTicking = true
+    this.backlogs.beginRound()
     const nowMs = this.#dependencies.clock.nowMs()
     this.#visitAll(
-      (mirrors) => mirrors.tick(nowMs - stalledMs),
+      (mirrors) => mirrors.tick(nowMs - stalledMs, this.backlogs),
       () => {
         this.#isTicking = false
       },

@@ -32,6 +32,7 @@ import { type FormerMember, FormerMembers } from './former-members.ts'
 import { isSyncedAutomatically } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import { ReplicationSessions } from './replication-sessions.ts'
+import type { SessionBacklogs } from './session-backlogs.ts'
 import { ackTimeoutMs, keepsProgress, SyncSetChanges } from './sync-set-changes.ts'
 
 /** The state that outlasts the dormancy of a queue. */
@@ -343,12 +344,12 @@ export class MirrorLeader {
   }
 
   /** Called periodically. Proposes to remove unresponsive mirrors from the sync set, and to add those that are in sync. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, backlogs?: SessionBacklogs): void {
     this.#checkForming()
-    for (const [node, progress] of this.#mirrors) this.#review(node, progress, nowMs)
+    for (const [node, progress] of this.#mirrors) this.#review(node, progress, nowMs, backlogs)
   }
 
-  #review(node: NodeId, progress: MirrorProgress, nowMs: number): void {
+  #review(node: NodeId, progress: MirrorProgress, nowMs: number, backlogs?: SessionBacklogs): void {
     // A session does not restart as soon as its lane is writable: comparing a long queue would congest the lane again.
     this.ensureSession(node)
 
@@ -358,10 +359,10 @@ export class MirrorLeader {
 
     // A mirror that timed out while joining is still in sync by its phase. It must not join again until it answers.
     const owesAnswers = progress.isInSync || this.#changes.isAwaited(node)
-    const timeoutMs = ackTimeoutMs(this.#queue.record, node)
+    const timeoutMs = ackTimeoutMs(this.#queue.record, node) + (backlogs?.review(node, progress.phase) ?? 0)
     const isOverdue = owesAnswers && progress.isOverdue(this.#queue.lastIndex, nowMs, timeoutMs)
     // The command that has declared a node down removes it from every sync set, possibly in a later slice (SLICED-2).
-    const mayStay = !isOverdue || !this.#host.isRunning(node) || this.#queue.visit?.isBehindMany === true // VISIT-9
+    const mayStay = !isOverdue || !this.#host.isRunning(node)
     this.#changes.review(node, progress, { mayStay, mayJoin: !isOverdue })
   }
 

@@ -34,8 +34,6 @@ export interface MirroredQueue {
   readonly epoch: Epoch
   readonly lastIndex: LogIndex
   readonly notes: QueueNotes
-  /** Defined until the mirrors of a queue that has just opened have caught up. */
-  readonly visit?: { readonly isBehindMany: boolean } | undefined
   storedRuns(): IndexRuns
   holds(index: LogIndex): boolean
   /** The message's position in the log. Undefined if it has left the queue. */
@@ -58,5 +56,6 @@ export interface MirrorLeaderHost {
   requeueNotesMax(): number
   /** Schedules `MirrorLeader.flush` for the end of the turn. */
   mark(): void
-  propose(command: Command, done: (outcome: 'done' | 'refused' | 'unknown') => void): void
+  /** A proposal that had to wait is dropped unless it `isWanted` by then (SYNCLIMIT-2). */
+  propose(command: Command, done: (outcome: 'done' | 'refused' | 'unknown') => void, isWanted?: () => boolean): void
 }

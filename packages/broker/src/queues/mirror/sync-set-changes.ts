@@ -25,7 +25,8 @@ export class SyncSetChanges {
   readonly #changed: () => void
   /** Both are allocated by the first change, which most queues never have. */
   #growing = NOT_GROWING
-  #shrinking: Set<NodeId> | undefined = undefined
+  /** The value is false once the removal is no longer needed. */
+  #shrinking: Map<NodeId, boolean> | undefined = undefined
   #isClosed = false
 
   /** `changed` is called when the set of awaited mirrors may have changed. */
@@ -70,6 +71,7 @@ export class SyncSetChanges {
     if (this.#growing.get(node)?.kind === 'unknown') this.#shrink(node)
     else if (this.#queue.record.syncSet.includes(node)) {
       if (!mayStay) this.#shrink(node)
+      else if (this.#shrinking?.has(node) === true) this.#shrinking.set(node, false)
     } else if (mayJoin) this.grow(node, progress)
     else this.stopJoining(node)
   }
@@ -110,16 +112,24 @@ export class SyncSetChanges {
   }
 
   #shrink(node: NodeId): void {
-    this.#shrinking ??= new Set()
-    if (this.#shrinking.has(node) || this.#isClosed) return
-    this.#shrinking.add(node)
+    if (this.#isClosed) return
+    this.#shrinking ??= new Map()
+    const isProposed = this.#shrinking.has(node)
+    this.#shrinking.set(node, true)
+    if (isProposed) return
+
+    const isWanted = (): boolean => !this.#isClosed && this.isAwaited(node) && this.#shrinking?.get(node) === true
     const { uid, epoch } = this.#queue
-    this.#propose({ kind: 'shrinkSyncSet', uid, epoch, node }, (outcome) => {
-      this.#shrinking?.delete(node)
-      // Once this proposal has an outcome, an earlier one can no longer take effect.
-      if (outcome !== 'unknown') this.#growing.delete(node)
-      this.#changed()
-    })
+    this.#propose(
+      { kind: 'shrinkSyncSet', uid, epoch, node },
+      (outcome) => {
+        this.#shrinking?.delete(node)
+        // Once this proposal has an outcome, an earlier one can no longer take effect.
+        if (outcome !== 'unknown') this.#growing.delete(node)
+        this.#changed()
+      },
+      isWanted,
+    )
   }
 
   /** This node no longer leads the queue. */

@@ -208,28 +208,13 @@ test.each([
   const windows = new WakeWindows()
   windows.queuesMax = 20
   const enter = (length) => Array.from({ length }, () => windows.enter({ leader: 'a', vhost: 'fleet' }))
-  const [window] = enter(20)
+  const [window] = enter(30)
   for (let second = 0; second < 5; second += 1) {
     enter(laterCount)
     window.leave()
     windows.tick()
   }
   expect(window.gate.isShut).toBe(isShut)
-})
-
-test('a slow mirror stays in the sync sets of a broadcast until their visits time out (VISIT-9)', async () => {
-  const { cluster, publisher, broadcast } = await start()
-  const { directory, metadata } = cluster.node('a')
-  const removedCount = () => [...metadata.metadata.queues()].filter(({ syncSet }) => !syncSet.includes('c')).length
-  directory.dormant.visits.wokenMax = COUNT
-  cluster.node('b').directory.wakeWindows.queuesMax = 2 * COUNT
-  cluster.network.port('c').hold('a')
-  await broadcast()
-  await cluster.pass(4_000)
-  expect(removedCount(), 'only the first queues have no backlog ahead of them').toBe(COUNT / 8)
-
-  await cluster.pass(3_000)
-  expect(await publisher.kinds()).toEqual(['basic.ack'])
 })
 
 test('a policy wakes a limited number of queues while a mirror is slow (VISIT-4)', async () => {
@@ -241,6 +226,7 @@ test('a policy wakes a limited number of queues while a mirror is slow (VISIT-4)
   turn.sliceMessages = 1
   cluster.network.port('c').hold('a')
   const policy = { vhost: '/', name: 'empty', pattern: '', applyTo: 'queues', priority: 0 }
+  await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"max-length":1}' })
   await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"max-length":0}' })
   await cluster.pass(500)
   expect(directory.openCount).toBe(WINDOW)

@@ -27,6 +27,8 @@ export class WakeWindow {
   /** The periodic calls since the gate was shut, or since the count reached a new low. */
   fullTicks = 0
   #lowestCount = 0
+  /** True until the first periodic call after the gate was shut. */
+  #isFilling = true
   readonly #queuesMax: number
 
   constructor(queuesMax: number) {
@@ -35,8 +37,16 @@ export class WakeWindow {
 
   enter(): void {
     this.count += 1
-    if (!this.gate.isShut) this.#lowestCount = this.count
+    // Each publisher can add to a window that has just been shut.
+    if (!this.gate.isShut) this.#isFilling = true
+    if (this.#isFilling) this.#lowestCount = this.count
     if (this.count >= this.#queuesMax) this.gate.shut()
+  }
+
+  tick(): void {
+    if (!this.gate.isShut) return
+    this.#isFilling = false
+    this.fullTicks += 1
   }
 
   leave(): void {
@@ -74,7 +84,7 @@ export class WakeWindows {
   tick(): void {
     for (const [leader, byVhost] of this.#byLeader) {
       for (const [vhost, window] of byVhost) {
-        if (window.gate.isShut) window.fullTicks += 1
+        window.tick()
         if (window.count > 0 && window.fullTicks < FULL_TICKS_MAX) continue
         byVhost.delete(vhost)
         window.gate.open()

@@ -18,8 +18,6 @@
  * wait, such a queue answers another node only at the end of its visit, and counts in that node's window until then.
  * VISIT-8 A visit that times out lets another queue wake, which would add to an overload. So the timeout is longer while
  * other visits succeed slowly, and during a metadata command, behind which the changes of sync sets wait.
- * VISIT-9 A queue that wakes behind many others removes no mirror from its sync set during the visit. The mirror answers
- * in order, and each removal would cost two metadata changes and another replication session.
  */
 
 import { assert, type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
@@ -34,7 +32,7 @@ const WOKEN_MAX = 2048
 const VISIT_MS_MAX = 5_000
 /** VISIT-8. The most by which an overload extends a visit. */
 const EXTENSION_MS_MAX = 55_000
-/** VISIT-9. A mirror needs some tens of milliseconds for this part of `WOKEN_MAX`. */
+/** VISIT-8. A mirror needs some tens of milliseconds for this part of `WOKEN_MAX`. */
 const BACKLOG_PART = 1 / 8
 
 /** The part of an open queue that a visit concerns. */
