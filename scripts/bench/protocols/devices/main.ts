@@ -12,8 +12,9 @@ const USAGE = `Usage: npm run bench -- devices [--clients N] [--idle SECONDS] [M
   --failover                  one of three nodes with 100,000 persistent sessions is killed
   --heap                      the heap of an idle queue and of an offline session, between 10,000 and 20,000 of each
   --offline                   the memory, idle CPU time and start time of one node with 100,000 offline sessions
-  --broadcast [--brief]       three nodes with 100,000 offline sessions get a broadcast; one is killed, and then all;
-                              --brief skips a second broadcast and the killed node's return between the two
+  --broadcast                 three nodes with 100,000 offline sessions get a broadcast; one is killed, and then all
+    [--brief]                 skips a second broadcast and the killed node's return between the two
+    [--preload]               writes the sessions into the metadata snapshots instead of connecting clients
 Memory is read after --idle seconds without traffic: by default 30, or 90 in the last two modes, so that idle queues
 are closed. A node needs an open file for each of its connected clients (ulimit -Hn). With --failover, the devices that two nodes cannot hold connect in turns.`
 /** A node's own files and listeners, and the share that it keeps in reserve. */
@@ -30,6 +31,7 @@ const flags = readFlags(USAGE, {
   heap: { type: 'boolean', default: false },
   offline: { type: 'boolean', default: false },
   broadcast: { type: 'boolean', default: false },
+  preload: { type: 'boolean', default: false },
   brief: { type: 'boolean', default: false },
 })
 const clients = (byDefault: string): number =>
@@ -43,7 +45,8 @@ if (modes.filter((isChosen) => isChosen).length > 1) stop(USAGE)
 useBundle({ isAsShipped: true })
 if (flags.heap) await measureHeap(clients('10000'), idleSeconds)
 else if (flags.offline) await runOffline(clients('100000'), idleSeconds)
-else if (flags.broadcast) await runBroadcast(clients('100000'), idleSeconds, flags.brief)
+else if (flags.broadcast)
+  await runBroadcast(clients('100000'), idleSeconds, { isBrief: flags.brief, isPreloaded: flags.preload })
 else if (flags.failover) {
   const filesMax = Number(execFileSync('sh', ['-c', 'ulimit -Hn'], { encoding: 'utf8' })) || Number.MAX_SAFE_INTEGER
   await runFailover(clients('100000'), Math.floor(2 * filesMax * CLIENT_FILES_SHARE))

@@ -17,6 +17,7 @@ import { connect } from 'amqplib'
 import { longest, StallWatch } from '../../scale/stall-watch.ts'
 import { publishRound } from './fleet.ts'
 import { BROADCAST_TOPIC, checkSessions, createSessions } from './offline-devices.ts'
+import { preloadSessions } from './preloaded-sessions.ts'
 
 /** The heap limit that a node gives itself on a machine with 20 GiB. */
 const HEAP_MIB = 12_288
@@ -93,20 +94,44 @@ export async function runOffline(count: number, idleSeconds: number): Promise<vo
   })
 }
 
-/** `isBrief` skips the second broadcast, and the return of the killed node before the full restart. */
-export function runBroadcast(count: number, idleSeconds: number, isBrief: boolean): Promise<void> {
+interface BroadcastOptions {
+  /** Skips the second broadcast, and the return of the killed node before the full restart. */
+  readonly isBrief: boolean
+  /** Only the first session is created by a client. The broadcast then meets replicas that are still being synchronised. */
+  readonly isPreloaded: boolean
+}
+
+export function runBroadcast(
+  count: number,
+  idleSeconds: number,
+  { isBrief, isPreloaded }: BroadcastOptions,
+): Promise<void> {
   return withNodes(3, [], async (cluster, step, stalls) => {
     const ports = cluster.nodes.map((node) => node.port('mqtt'))
     const [victim, survivor] = [cluster.node(1), cluster.node(2)] // The first node also leads the metadata.
     const broadcast = (round: number): Promise<void> =>
       publishRound(survivor.port('mqtt'), round, [BROADCAST_TOPIC], DEADLINE_MS)
     const synchronise = (): Promise<unknown> => until('every replica is in sync', () => isInSync(cluster), DEADLINE_MS)
+    // A node that is slow to start may rightly be declared unreachable, so a full restart is exempt.
+    let exemptCount = 0
+    const restart = async (whileDown?: () => Promise<void>): Promise<void> => {
+      await Promise.all(cluster.nodes.map((node) => node.kill()))
+      const countBefore = countAccusations(cluster)
+      await whileDown?.()
+      await Promise.all(cluster.nodes.map(start))
+      exemptCount += countAccusations(cluster) - countBefore
+    }
 
     console.log(`${count} offline sessions on three nodes, all with the same filter`)
-    await step('create the sessions', () => createSessions(count, ports, 'broadcast'))
-    await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
-    await step('no traffic', () => sleep(IDLE_CPU_SECONDS * 1000))
+    await step('create the sessions', () => createSessions(isPreloaded ? 1 : count, ports, 'broadcast'))
+    if (isPreloaded)
+      await step('preload the others, and start', () => restart(() => preloadSessions(cluster.nodes, count)))
+    else {
+      await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
+      await step('no traffic', () => sleep(IDLE_CPU_SECONDS * 1000))
+    }
     await step('broadcast, until its PUBACK', () => broadcast(0))
+    if (isPreloaded) await step('synchronise the remaining replicas', synchronise)
     await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
 
     const sample = { count, sampleCount: SAMPLE_COUNT }
@@ -121,14 +146,8 @@ export function runBroadcast(count: number, idleSeconds: number, isBrief: boolea
       await step('synchronise its replicas', synchronise)
       await step('resume the sample again', () => checkSessions({ ...sample, rounds }, ports))
     }
-    const accusationsBefore = countAccusations(cluster)
 
-    await step('kill -9 all nodes, and start them', async () => {
-      await Promise.all(cluster.nodes.map((node) => node.kill()))
-      await Promise.all(cluster.nodes.map(start))
-    })
-    // A node that is slow to start may rightly be declared unreachable, so that step is exempt.
-    const exemptCount = countAccusations(cluster) - accusationsBefore
+    await step('kill -9 all nodes, and start them', () => restart())
     await step('resume the sample after that', () => checkSessions({ ...sample, rounds }, ports))
     await step('synchronise all replicas', synchronise)
 
