@@ -431,10 +431,14 @@ export class MessageLog {
     this.#usage.add(uid, -this.#memory.release(position), -1)
   }
 
-  /** Reports the recovered messages to `usage`, and from now on every `countFor` and `releaseFrom`. */
-  reportUsageTo(usage: QueueUsage): void {
-    this.#recoveredUsage.passTo(usage)
-    this.#usage = usage
+  /**
+   * Reports the recovered messages to `usage`, and from now on every `countFor` and `releaseFrom`.
+   * Returns true if more than `queuesMax` recovered queues were left, so that the call must be repeated.
+   */
+  reportUsageTo(usage: QueueUsage, queuesMax = Number.POSITIVE_INFINITY): boolean {
+    const hasMore = this.#recoveredUsage.passTo(usage, queuesMax)
+    this.#usage = hasMore ? this.#recoveredUsage : usage
+    return hasMore
   }
 
   /** The size of head and content of a live message, even if it is paged out. 0 if recovery found the message damaged. */

@@ -210,7 +210,7 @@ export class QueueParts {
       this.standby.replicas.answerMarks()
       this.#turn.hurry()
     }
-    this.#messageLog.reportUsageTo(this.stored)
+    this.#countRecovered()
     this.lengthLimits.start()
     this.#messageLog.isSettled = (uid, index) => this.#isSettled(uid, index)
     this.#turn.setLogStart(() => this.#messageLog.flush())
@@ -265,6 +265,13 @@ export class QueueParts {
     this.resendBuffers.close()
     this.streams.close()
     this.links.close()
+  }
+
+  /** After a broadcast, every MQTT session has recovered messages. */
+  #countRecovered(): void {
+    if (this.#isStopped) return
+    const hasMore = this.#messageLog.reportUsageTo(this.stored, this.#turn.sliceQueues)
+    if (hasMore) this.#timers.soon(() => this.#countRecovered())
   }
 
   /** For the log's compaction: true only when the queue certainly does not hold the message any more. */

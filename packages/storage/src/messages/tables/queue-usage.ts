@@ -9,16 +9,33 @@ export interface QueueUsage {
 /** Collects the usage from recovery until the user of the log takes over. */
 export class RecoveredUsage implements QueueUsage {
   readonly #sums = new Map<QueueUid, { bytes: number; messages: number }>()
+  #receiver: QueueUsage | undefined = undefined
+  #unpassed: Iterator<QueueUid, undefined> | undefined = undefined
 
   add(uid: QueueUid, bytes: number, messages: number): void {
     const sums = this.#sums.get(uid) ?? { bytes: 0, messages: 0 }
     sums.bytes += bytes
     sums.messages += messages
     this.#sums.set(uid, sums)
+    if (this.#receiver !== undefined) this.#pass(uid) // A release must not arrive ahead of its recovered message.
   }
 
-  passTo(usage: QueueUsage): void {
-    for (const [uid, { bytes, messages }] of this.#sums) usage.add(uid, bytes, messages)
-    this.#sums.clear()
+  /** Passes the sums of at most `queuesMax` queues, and all later changes. Returns true if some sums remain. */
+  passTo(usage: QueueUsage, queuesMax: number): boolean {
+    this.#receiver = usage
+    this.#unpassed ??= this.#sums.keys()
+    for (let left = queuesMax; left > 0; left -= 1) {
+      const uid = this.#unpassed.next().value
+      if (uid === undefined) return false
+      this.#pass(uid)
+    }
+    return true
+  }
+
+  #pass(uid: QueueUid): void {
+    const sums = this.#sums.get(uid)
+    if (sums === undefined) return
+    this.#sums.delete(uid)
+    this.#receiver?.add(uid, sums.bytes, sums.messages)
   }
 }
