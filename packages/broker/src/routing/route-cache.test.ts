@@ -1,6 +1,6 @@
 import { UNRESTRICTED } from '@warren/auth'
 import { ManualTime } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { metadataWithQueue } from '../../test-support/queue-fakes.ts'
 import { NodeMemory } from '../memory/node-memory.ts'
@@ -86,4 +86,23 @@ test.each([
   }
 
   expect(() => find()).toThrow(UnopenedQueues)
+})
+
+test('ROUTE-CACHE-2: a very wide route looks up only the handles that have become outdated since its slices', () => {
+  const { access, directory, cache, find } = open()
+  const { record } = access
+  const handles = new Array(70_000).fill({ kind: 'local', record })
+  access.metadata.router.route = (_vhost, _exchange, _key, _headers, out) => {
+    for (const i of handles.keys()) out[i] = record
+    return 'routed'
+  }
+  directory.get = vi.fn(directory.get)
+  expect(() => find()).toThrow(UnopenedQueues)
+
+  handles[1] = { kind: 'local', record: { ...record } }
+  handles[2] = { kind: 'local', record, isClosed: true }
+  handles[3] = { kind: 'remote', record, isOutdated: true }
+  cache.retryWith(handles, find)
+  expect(directory.get).toHaveBeenCalledTimes(3)
+  expect(find().targets.length).toBe(handles.length)
 })

@@ -4,6 +4,7 @@
  * user's channels share the cache, and each also remembers its last route.
  *
  * ROUTE-CACHE-1 An outdated route is dropped, because its handles would keep deleted queues in memory without a charge.
+ * ROUTE-CACHE-2 The handles of a very wide route are looked up in slices. Each is reused only while it is current.
  */
 
 import type { Principal } from '@warren/auth'
@@ -39,15 +40,20 @@ const NEVER = -1
 const OPENINGS_MAX = SLICE_UNITS / WORK.queueOpening
 /** The same for the handles of remote queues, each of which may need a resend buffer. */
 const REMOTE_OPENINGS_MAX = SLICE_UNITS / WORK.target
+/** ROUTE-CACHE-2. Among very many queues, this many lookups take about 100 ms. */
+const LOOKUPS_MAX = 65_536
 
-/** Thrown for a route with many idle queues. The caller gets their handles in slices, and then routes again. */
+/** Thrown for a route with many idle queues, or very many queues. The caller gets their handles in slices, and then routes again. */
 export class UnopenedQueues extends Error {
   override readonly name = 'UnopenedQueues'
   readonly records: readonly QueueRecord[]
+  /** The handles of the queues that precede `records` in the route. The caller adds the others. */
+  readonly handles: QueueHandle[]
 
-  constructor(records: readonly QueueRecord[]) {
+  constructor(records: readonly QueueRecord[], handles: QueueHandle[]) {
     super('the route has too many idle queues to open at once')
     this.records = records
+    this.handles = handles
   }
 }
 
@@ -99,6 +105,7 @@ export class RouteCache implements CacheHolder {
   })
   readonly #isShared: boolean
   #chargedBytes = 0
+  #lookedUp = NO_HANDLES
 
   /** Unless `isShared`, the cache belongs to one connection. */
   constructor(source: RouteSource, vhost: VhostName, user: Principal, isShared = false) {
@@ -130,6 +137,16 @@ export class RouteCache implements CacheHolder {
     this.#routes.set(key, route)
     if (this.#routes.calculatedSize - this.#chargedBytes >= CHARGE_STEP_BYTES) this.#charge()
     return route
+  }
+
+  /** ROUTE-CACHE-2. `retry` routes again, after its caller has completed the `handles` of `UnopenedQueues`. */
+  retryWith(handles: readonly QueueHandle[], retry: () => void): void {
+    this.#lookedUp = handles
+    try {
+      retry()
+    } finally {
+      this.#lookedUp = NO_HANDLES
+    }
   }
 
   reclaim(): void {
@@ -224,13 +241,24 @@ export class RouteCache implements CacheHolder {
     const handles: QueueHandle[] = []
     const lastGeneration = directory.generation + OPENINGS_MAX // Opening a queue increases the generation.
     const remoteCountMax = directory.remoteCount + REMOTE_OPENINGS_MAX
+    const lookedUp = this.#lookedUp
+    const isVeryWide = this.#records.length > LOOKUPS_MAX
+    if (isVeryWide && lookedUp.length === 0) throw new UnopenedQueues([...this.#records], handles)
+
     for (const record of this.#records) {
       const isSliceUsed = directory.generation >= lastGeneration || directory.remoteCount >= remoteCountMax
-      if (isSliceUsed) throw new UnopenedQueues(this.#records.slice(handles.length))
-      handles.push(directory.get(record))
+      if (isSliceUsed) throw new UnopenedQueues(this.#records.slice(handles.length), handles)
+      const known = isVeryWide ? lookedUp[handles.length] : undefined
+      handles.push(known !== undefined && isHandleOf(known, record) ? known : directory.get(record))
     }
     return handles
   }
+}
+
+/** Whether the directory would still return this handle. Every change of a queue replaces its record (MODEL-4). */
+function isHandleOf(handle: QueueHandle, record: QueueRecord): boolean {
+  if (handle.record !== record || handle.kind === 'stream') return false
+  return handle.kind === 'local' ? !handle.isClosed : !handle.isOutdated
 }
 
 function isRefusal(outcome: Route['outcome']): boolean {

@@ -262,8 +262,7 @@ export class ChannelPublisher implements Publisher {
       this.#send(message, route.targets, bits, NO_TTL, this.#confirms, route.isReply)
     } catch (thrown) {
       this.#isFresh = false
-      if (thrown instanceof UnopenedQueues)
-        this.#retryAfterOpening(thrown.records, this.#publishLater(source, start, end))
+      if (thrown instanceof UnopenedQueues) this.#retryAfterOpening(thrown, this.#publishLater(source, start, end))
       else this.#scope.failed(thrown)
     }
   }
@@ -496,18 +495,19 @@ export class ChannelPublisher implements Publisher {
   }
 
   /** Opens the queues from `from` on in slices. The directory charges each opening. */
-  #retryAfterOpening(records: readonly QueueRecord[], retry: () => void, from = 0): void {
+  #retryAfterOpening(unopened: UnopenedQueues, retry: () => void, from = 0): void {
+    const { records, handles } = unopened
     const scope = this.#scope
     scope.awaitTurn(() => {
       let next = from
       do {
-        scope.broker.directory.get(records[next] as QueueRecord) // next < length.
+        handles.push(scope.broker.directory.get(records[next] as QueueRecord)) // next < length.
         scope.scheduler.charge(WORK.target)
         next += 1
       } while (next < records.length && scope.mayRun())
 
-      if (next < records.length) this.#retryAfterOpening(records, retry, next)
-      else retry()
+      if (next < records.length) this.#retryAfterOpening(unopened, retry, next)
+      else scope.host.routes.retryWith(handles, retry)
     })
   }
 
