@@ -19,15 +19,25 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, SWEEPS, {
     'serves-a-queue-before-its-update': ['this.#sweeps.catchUp(uid)', '', 'SWEEP-2'],
   }),
-  ...faultsIn('slices', `${QUEUES}/mirror/leader-rounds.ts`, SWEEPS, {
+  ...faultsIn('slices', `${QUEUES}/mirror/overload/leader-rounds.ts`, SWEEPS, {
     'own-stall-removes-a-mirror': ['nowMs - stalledMs', 'nowMs'],
   }),
-  ...faultsIn('slices', `${QUEUES}/mirror/session-backlogs.ts`, `${QUEUES}/mirror/session-backlogs.test.ts`, {
-    'a-backlog-hides-a-failed-mirror': ['wait.isAnswered && ', '', 'ROUNDS-2'],
-  }),
-  ...faultsIn('slices', `${QUEUES}/mirror/sync-set-proposals.ts`, `${QUEUES}/mirror/sync-set-proposals.test.ts`, {
-    'a-slow-mirror-floods-the-metadata-log': ['this.#underWayCount += 1', '', 'SYNCLIMIT-1'],
-  }),
+  ...faultsIn(
+    'slices',
+    `${QUEUES}/mirror/overload/session-backlogs.ts`,
+    `${QUEUES}/mirror/overload/session-backlogs.test.ts`,
+    {
+      'a-backlog-hides-a-failed-mirror': ['wait.isAnswered && ', '', 'ROUNDS-2'],
+    },
+  ),
+  ...faultsIn(
+    'slices',
+    `${QUEUES}/mirror/overload/sync-set-proposals.ts`,
+    `${QUEUES}/mirror/overload/sync-set-proposals.test.ts`,
+    {
+      'a-slow-mirror-floods-the-metadata-log': ['this.#underWayCount += 1', '', 'SYNCLIMIT-1'],
+    },
+  ),
   ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
     'a-policy-wakes-all-queues': ['wakes && dormant.visits.isFull', 'false', 'VISIT-4'],
   }),

@@ -32,7 +32,6 @@ import { type FormerMember, FormerMembers } from './former-members.ts'
 import { isSyncedAutomatically } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import { ReplicationSessions } from './replication-sessions.ts'
-import type { SessionBacklogs } from './session-backlogs.ts'
 import { ackTimeoutMs, keepsProgress, SyncSetChanges } from './sync-set-changes.ts'
 
 /** The state that outlasts the dormancy of a queue. */
@@ -40,6 +39,11 @@ export interface MirrorHistory {
   readonly formerMembers: FormerMembers
   /** No replication session has had a higher number. */
   readonly lastSession: number
+}
+
+/** As `SessionBacklogs` (ROUNDS-2). */
+interface TimeoutExtensions {
+  review(node: NodeId, phase: MirrorProgress['phase']): number
 }
 
 export class MirrorLeader {
@@ -344,12 +348,12 @@ export class MirrorLeader {
   }
 
   /** Called periodically. Proposes to remove unresponsive mirrors from the sync set, and to add those that are in sync. */
-  tick(nowMs: number, backlogs?: SessionBacklogs): void {
+  tick(nowMs: number, backlogs?: TimeoutExtensions): void {
     this.#checkForming()
     for (const [node, progress] of this.#mirrors) this.#review(node, progress, nowMs, backlogs)
   }
 
-  #review(node: NodeId, progress: MirrorProgress, nowMs: number, backlogs?: SessionBacklogs): void {
+  #review(node: NodeId, progress: MirrorProgress, nowMs: number, backlogs?: TimeoutExtensions): void {
     // A session does not restart as soon as its lane is writable: comparing a long queue would congest the lane again.
     this.ensureSession(node)
 

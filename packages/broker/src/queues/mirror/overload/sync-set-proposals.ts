@@ -6,7 +6,7 @@
  * SYNCLIMIT-2 A change that has waited is dropped if its queue no longer wants it, as when the mirror has recovered.
  */
 import { Fifo, present } from '@warren/kernel'
-import type { MirrorLeaderHost } from './mirrored-queue.ts'
+import type { MirrorLeaderHost } from '../mirrored-queue.ts'
 
 /** Enough to share the Raft log's syncs. A node applies this many in about 20 ms. */
 export const UNDER_WAY_MAX = 512

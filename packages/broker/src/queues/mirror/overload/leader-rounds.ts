@@ -5,8 +5,8 @@
  * ROUNDS-1 A turn visits a bounded number of queues. Until its visit, a queue treats a new lane as closed.
  */
 import type { Clock, NodeId, Timers } from '@warren/kernel'
-import type { Turn } from '../../turn.ts'
-import type { MirrorLeader } from './mirror-leader.ts'
+import type { Turn } from '../../../turn.ts'
+import type { MirrorLeader } from '../mirror-leader.ts'
 import { SessionBacklogs } from './session-backlogs.ts'
 
 interface OpenQueue {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { A, B, recordWith } from '../../../test-support/queue-fakes.ts'
-import { SyncSetChanges } from './sync-set-changes.ts'
+import { A, B, recordWith } from '../../../../test-support/queue-fakes.ts'
+import { SyncSetChanges } from '../sync-set-changes.ts'
 import { SyncSetProposals, UNDER_WAY_MAX } from './sync-set-proposals.ts'
 
 /** A mirror has timed out in three more queues than may propose its removal at once. */
