@@ -8,7 +8,7 @@
  * MQTTCONN-4 The will is published unless the client has sent DISCONNECT with the reason code 0.
  * MQTTCONN-5 While the broker does not read, the keep-alive does not close the connection.
  * MQTTCONN-6 A takeover waits for the packets that precede a DISCONNECT. Without a DISCONNECT it waits only for the
- * read-ahead, which does not follow a client that keeps publishing.
+ * read-ahead.
  * MQTTCONN-7 If that wait is long, the client gets CONNACK and PINGRESP before its session opens, so that it does not
  * time out. Its will applies from CONNACK on. Its other packets take effect only after those of its earlier connections.
  */
@@ -149,6 +149,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       isFull: () => this.#intake.pendingBytes > READ_AHEAD_BYTES_MIN && account.isFull('input'),
       mayWaitInSocket: () => this.#mayWaitInSocket,
       isIncomplete: () => this.#intake.endsWithinPacket() || this.#transport.hasIncompleteInput?.() === true,
+      isDelayedBurst: () => wasDelayed && this.#isInBurst,
       ended: () => (this.#hasDisconnect() ? this.#driver.finishInput('orderly') : abandon()),
     })
     this.#takeover = { readAhead, abandon }

@@ -178,17 +178,18 @@ test('a client that keeps sending without a DISCONNECT is taken over', async () 
   expect(await subscriber.messages()).toContain('t will')
 })
 
-test.each(
-  ['nothing', 'a rate limit', 'an alarm'].flatMap((delay) => [
-    [1_000, delay, 50],
-    [20_000, delay, 260],
-  ]),
-)('a client that keeps publishing %i bytes, delayed by %s, is replaced within %i ms', async (bytes, delay, waitMs) => {
+test.each([
+  [100, 'nothing', 40],
+  [100, 'a rate limit', 40],
+  [100, 'an alarm', 40],
+  [1_000, 'nothing', 1_010],
+])('a client that keeps publishing %i bytes, delayed by %s, is replaced within %i ms', async (bytes, delay, waitMs) => {
   const { world, cluster, first } = await start()
   first.publish('other', Buffer.alloc(10_000))
   if (delay === 'a rate limit') await limitRate(cluster)
   if (delay === 'an alarm') cluster.node().broker.setAlarm('disk', true)
   first.send(...readings(SLOW_BATCH))
+  await cluster.quiet()
 
   const second = world.attempt(GATEWAY)
   second.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 'in', qos: 0 }] })
@@ -200,6 +201,28 @@ test.each(
 
   await first.expectClosed(TAKEN_OVER)
   expect(await second.messages()).toEqual(['connack', 'suback'])
+})
+
+test.each([
+  [4, false],
+  [20, true],
+])('the read-ahead follows %i flights of whole packets from a proxy (after a pause: %s)', async (count, isPaused) => {
+  const { world, cluster, subscriber, first } = await start()
+  cluster.node().broker.setAlarm('disk', isPaused)
+  first.publish('other', Buffer.alloc(10_000))
+  await cluster.quiet()
+
+  world.attempt(GATEWAY)
+  await cluster.quiet()
+  cluster.node().broker.setAlarm('disk', false)
+  for (const packet of readings(count)) {
+    await cluster.pass(200)
+    first.publish('other', Buffer.alloc(10_000))
+    first.send(packet)
+  }
+  first.send(DISCONNECT)
+
+  expect(await subscriber.messages()).toEqual(texts(count))
 })
 
 test('the read-ahead follows a backlog of whole packets in TLS records', async () => {

@@ -2,9 +2,9 @@
  * Decides how long a connection that is being taken over reads ahead in search of a DISCONNECT. Only the input that its
  * client sent before the takeover counts, and that can still be in the socket buffers of either side.
  *
- * TCP splits a backlog without regard to packets, whereas a client without a backlog sends whole packets. So input that
- * stops within a packet extends the read-ahead, and input that stops between packets soon ends it. The node cannot
- * probe the client instead: any output resets a closed socket, which discards the backlog.
+ * A backlog arrives in full TCP segments, so a few small, whole packets show that none is left. Larger input may be a
+ * backlog, and probably is one if it stops within a packet or follows a pause of this node. The node cannot probe the
+ * client instead: any output resets a closed socket, which discards the backlog.
  */
 import type { Timer, Timers } from '@warren/kernel'
 import type { Transport } from '@warren/session'
@@ -17,14 +17,14 @@ const ROUND_MS = 10
 const SILENT_ROUNDS_MAX = 25
 /** Enough to read the input that has reached this node's socket during a pause or a stall. */
 const SILENT_ROUNDS_MIN = 3
-/** For a client that never stops sending, faster than its link allows. */
+/** For input without a sign of a backlog. A proxy that terminates TLS passes on even a backlog in whole packets. */
+const UNCERTAIN_ROUNDS_MAX = 100
+/** For a client that never stops sending, faster than its link or this node allows. */
 const ROUNDS_MAX = 1_000
-/** A long backlog stops between packets several times in a row by chance, and has earned the credit for that. */
-const CREDIT_MAX = 100
-/** The credit that a round with a few whole packets costs. Any other round that stops between packets costs 1. */
-const LIVE_ROUND_COST = 8
-/** This much input in a round can be a backlog even if it consists of whole packets, as it does behind a TLS proxy. */
-const BULK_BYTES_MIN = 16_384
+/** A full TCP segment carries more than this, even with a TLS record for each small packet. */
+const SEGMENT_BYTES_MIN = 256
+/** One small round can be the end of a segment that the previous round began. */
+const SMALL_ROUNDS_MAX = 3
 
 interface ReadAheadHost {
   readonly timers: Timers
@@ -38,6 +38,8 @@ interface ReadAheadHost {
   mayWaitInSocket(): boolean
   /** The input so far stops within a packet, a TLS record or a WebSocket frame. */
   isIncomplete(): boolean
+  /** This node had paused the client before the takeover, and much input is arriving. */
+  isDelayedBurst(): boolean
   /** Called once, unless `cancel` comes first. */
   ended(): void
 }
@@ -48,8 +50,9 @@ export class ReadAhead {
   #timer: Timer | undefined
   #rounds = 0
   #silentRoundsLeft: number
-  /** The evidence of a backlog. Each round that stops within a packet adds 1. */
-  #credit = SILENT_ROUNDS_MAX
+  #uncertainRounds = 0
+  /** Consecutive rounds, apart from silent ones, with less than a segment of whole packets. */
+  #smallRounds = 0
   #receivedBytes = 0
   #roundBytes = 0
   #isPaused = false
@@ -97,19 +100,19 @@ export class ReadAhead {
 
     // A round in which this node does not read says nothing about the client.
     if (this.#isPaused || host.transport.hasHeldInput === true) this.received(0)
-    else {
-      this.#silentRoundsLeft -= 1
-      this.#credit = Math.min(this.#credit + this.#creditOfRound(), CREDIT_MAX)
-    }
+    else this.#countRound()
     this.#roundBytes = 0
 
-    if (this.#rounds >= ROUNDS_MAX || this.#silentRoundsLeft <= 0 || this.#credit <= 0) this.end()
+    const hasCaughtUp = this.#silentRoundsLeft <= 0 || this.#smallRounds >= SMALL_ROUNDS_MAX
+    if (hasCaughtUp || this.#uncertainRounds >= UNCERTAIN_ROUNDS_MAX || this.#rounds >= ROUNDS_MAX) this.end()
     else this.#timer = host.timers.after(ROUND_MS, () => this.#nextRound())
   }
 
-  #creditOfRound(): number {
-    if (this.#host.isIncomplete()) return 1
-    const isLive = this.#roundBytes > 0 && this.#roundBytes < BULK_BYTES_MIN
-    return isLive ? -LIVE_ROUND_COST : -1
+  #countRound(): void {
+    const isIncomplete = this.#host.isIncomplete()
+    this.#silentRoundsLeft -= 1
+    if (!isIncomplete && !this.#host.isDelayedBurst()) this.#uncertainRounds += 1
+    if (isIncomplete || this.#roundBytes >= SEGMENT_BYTES_MIN) this.#smallRounds = 0
+    else if (this.#roundBytes > 0) this.#smallRounds += 1
   }
 }
