@@ -84,7 +84,7 @@ export class DormantQueues {
       turn: local.turn,
       dormantAfterMs: options.dormantAfterMs,
       canReach: options.canReach,
-      hasUnfinishedCommand: () => local.hasUnfinishedCommand(),
+      hasUnfinishedCommand: () => options.metadata.metadata.unfinished !== undefined,
       stateOf: (node) => {
         const member = options.metadata.metadata.member(node)
         if (member === undefined) return 'removed'
