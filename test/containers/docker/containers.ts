@@ -55,10 +55,12 @@ export async function withChannel<Value>(
 ): Promise<Value> {
   // An error also rejects the operation that is in progress.
   const connection = (await connect(url, { timeout: 10_000 })).on('error', () => undefined)
+  const closed = new Promise((resolve) => connection.once('close', resolve))
   try {
     return await use((await connection.createConfirmChannel()).on('error', () => undefined))
   } finally {
-    await connection.close().catch(() => undefined)
+    // amqplib's close never settles if the socket ends first, as it can when an entry script stops the node.
+    await Promise.race([connection.close().catch(() => undefined), closed])
   }
 }
 
