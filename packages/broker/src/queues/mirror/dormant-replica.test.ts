@@ -360,7 +360,7 @@ describe('a change of leader', () => {
   test('a queue that was never used is not opened by its first restart (DORMANT-6)', async () => {
     const { cluster, kill, states } = await dormant([])
     for (const node of [c, b]) await kill(node)
-    await cluster.reboot('a', new MemoryDisk(), { peers: [] })
+    await cluster.reboot('a', cluster.node('a').disk, { peers: [] })
     expect(states(['a'])).toEqual(['dormant leader'])
   })
 
