@@ -130,7 +130,8 @@ describe('rabbitmq-stream-js-client', () => {
     await (await open(portOf(1))).createStream({ stream: 'remote', arguments: { 'initial-cluster-size': 1 } })
     const client = await open(portOf(3))
     await roundTrip(client, 'remote', { 'initial-cluster-size': 1 })
-    expect(await queueFacts(cluster.node(3), 'remote', 'members')).toMatchObject({ members: [cluster.node(1).name] })
+    const members = [expect.stringMatching(/^rabbit1(-\d+)?@/)] // The first node may be a node group.
+    expect(await queueFacts(cluster.node(3), 'remote', 'members')).toMatchObject({ members })
     const { consumer, bodies } = await consume(client, 'remote', { offset: Offset.offset(498n), consumerRef: 'r' })
     expect(await bodies(2)).toEqual(['m498', 'm499'])
     await consumer.storeOffset(499n)

@@ -5,7 +5,7 @@
 import type { ChannelConsumerFacts, Lease, Stream, StreamClientFacts, StreamDone, StreamStatus } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import { type ExchangeName, fail, ok, type QueueName } from '@warren/kernel'
-import { isReservedName, isReservedPublisher, isStream } from '@warren/model'
+import { isReservedName, isReservedPublisher, isStream, nodeGroupCount } from '@warren/model'
 import { ChannelTotals } from '../node/broker-counters.ts'
 import { Refusal } from '../node/session-error.ts'
 import { openQueue, queueRefusal } from '../requests/access.ts'
@@ -105,7 +105,7 @@ export class OpenStreams {
       const running = [...scope.broker.metadata.metadata.members()].filter((member) => member.running)
       done(
         names.map((name) => ({ name, state: stateOf(name) })),
-        running.length,
+        nodeGroupCount(running), // The nodes of a group have one address.
       )
     }
     scope.request(() => (names.every((name) => stateOf(name) === 'available') ? answer() : scope.refresh(answer)))
