@@ -22,6 +22,16 @@ const FORMATION_FILES = [
 const CHART_FILES = ['deploy/helm/', 'deploy/kubernetes/', 'deploy/compose/', 'test/containers/']
 const SERVICE_FILES = ['deploy/warren', 'deploy/ctl', 'packages/docs/install.md', 'test/service/']
 const ALERT_FILES = ['deploy/prometheus-alerts.yml', 'packages/docs/alerts.md', 'packages/testkit/src/drill/']
+const GROUP_FILES = ['packages/server/src/group/', 'packages/server/src/node/group/']
+/** The conformance tests of all five protocols that run on real processes. */
+const PROTOCOL_TESTS = [
+  'semantics/semantics',
+  'clients',
+  'amqp10/clients',
+  'mqtt/clients',
+  'protocols/pairs',
+  'streams/stream-protocol',
+].map((name) => `test/conformance/${name}.test.ts`)
 
 const WITH_NODES: Partial<Step> = { needs: ['debian'], usesTmpfs: true }
 const WITH_CONDA: Partial<Step> = { needs: ['debian', 'micromamba'] }
@@ -97,8 +107,14 @@ function processSteps(): JobStep[] {
       seconds: 270,
     }),
   )
+  const onGroup = slowTests('group-conformance', PROTOCOL_TESTS.join(' '), {
+    ...WITH_NODES,
+    seconds: 150,
+    when: GROUP_FILES,
+    env: { WARREN_TEST_GROUP: '4' },
+  })
   // The manual's examples import `dist/`, so they must not run while `installed` rebuilds it.
-  return [...shards, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 240 })]
+  return [...shards, onGroup, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 240 })]
 }
 
 function packageSteps(): JobStep[] {
