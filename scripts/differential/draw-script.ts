@@ -42,8 +42,8 @@ const BOUNDS: readonly Queue['arguments'][] = [
   { 'x-message-ttl': 100 },
 ]
 
-export function drawScript(seed: number): Script {
-  return new ScriptDraw(seed).draw()
+export function drawScript(seed: number, nodes?: number): Script {
+  return new ScriptDraw(seed, nodes).draw()
 }
 
 class ScriptDraw {
@@ -55,10 +55,10 @@ class ScriptDraw {
   readonly #workers: Worker[] = []
   #clientCount = 0
 
-  constructor(seed: number) {
+  constructor(seed: number, nodes: number | undefined) {
     this.#random = new SeededRandom(seed)
     const hasFault = this.#chance(0.7)
-    this.#nodes = this.#chance(hasFault ? 0.1 : 0.5) ? 1 : 3
+    this.#nodes = nodes ?? (this.#chance(hasFault ? 0.1 : 0.5) ? 1 : 3)
     const kind = this.#pick<Fault['kind']>([
       'stall',
       'stall',

@@ -19,6 +19,7 @@ const USAGE = `Usage: npm run soak -- differential [OPTION...]
   --seeds COUNT        the number of scripts (default 20)
   --against RELEASE    ${RELEASES.join(' or ')} (default ${LAST_RELEASE}); may be repeated
   --candidate RELEASE  tests a release instead of this checkout
+  --group SIZE         compares one machine of 2 to 8 nodes with a single node, both of this checkout
   --trace TIMING       prints the scripts and the events of one run, instead of comparing; the first timing is 0`
 /** More than a comparison uses, so that no two scripts share a timing. */
 const TIMINGS_PER_SEED = 100
@@ -28,18 +29,21 @@ const flags = readFlags(USAGE, {
   seeds: { type: 'string', default: '20' },
   against: { type: 'string', multiple: true, default: [LAST_RELEASE] },
   candidate: { type: 'string' },
+  group: { type: 'string' },
   trace: { type: 'string' },
 })
 const from = wholeNumber(flags.from, { min: 0, max: 2 ** 32 - 1, usage: USAGE })
 const seeds = wholeNumber(flags.seeds, { min: 1, max: 1_000_000, usage: USAGE })
+const groupSize = flags.group === undefined ? undefined : wholeNumber(flags.group, { min: 2, max: 8, usage: USAGE })
+if (groupSize !== undefined && flags.candidate !== undefined) stop(USAGE)
 const traced =
   flags.trace === undefined ? undefined : wholeNumber(flags.trace, { min: 0, max: TIMINGS_PER_SEED - 1, usage: USAGE })
 
 // The runs spread over so much code that V8's last optimising tier costs more time than it saves.
 setFlagsFromString('--no-turbofan')
-const releases = flags.against.map((version) => ({
+const releases = (groupSize === undefined ? flags.against : ['a single node']).map((version) => ({
   version,
-  thread: new VersionThread(folderOf(version)),
+  thread: new VersionThread(groupSize === undefined ? folderOf(version) : root),
   totals: { facts: 0, races: 0, failedSeeds: 0 },
   seedsByNote: new Map<string, number>(),
 }))
@@ -64,7 +68,7 @@ function runsOf(thread: VersionThread, script: Script, seed: number): Runs {
   const outcomes: Promise<Outcome>[] = []
   return (timing) => {
     outcomes[timing] ??= thread.run({
-      script,
+      script: thread === candidate && groupSize !== undefined ? { ...script, nodesPerMachine: groupSize } : script,
       timing: (seed * TIMINGS_PER_SEED + timing) % 2 ** 32,
       isTraced: traced !== undefined,
     })
@@ -73,10 +77,10 @@ function runsOf(thread: VersionThread, script: Script, seed: number): Runs {
 }
 
 async function compareSeed(seed: number): Promise<void> {
-  const script = drawScript(seed)
+  const script = drawScript(seed, groupSize === undefined ? undefined : 1)
   const candidateRuns = runsOf(candidate, script, seed)
   for (const { version, thread, totals, seedsByNote } of releases) {
-    const allowed = intendedBetween(version, flags.candidate)
+    const allowed = groupSize === undefined ? intendedBetween(version, flags.candidate) : []
     const { facts, races, intended, problems } = await compare(
       script,
       runsOf(thread, script, seed),
@@ -90,13 +94,14 @@ async function compareSeed(seed: number): Promise<void> {
 
     totals.failedSeeds += 1
     const versions = `--against ${version}${flags.candidate === undefined ? '' : ` --candidate ${flags.candidate}`}`
-    const command = `npm run soak -- differential --from ${seed} --seeds 1 ${versions} --trace 0`
+    const compared = groupSize === undefined ? versions : `--group ${groupSize}`
+    const command = `npm run soak -- differential --from ${seed} --seeds 1 ${compared} --trace 0`
     reportFailure([`seed ${seed} differs from ${version}: ${headline(script)}`, ...problems, command].join('\n  '))
   }
 }
 
 async function traceSeed(seed: number, timing: number): Promise<void> {
-  const script = drawScript(seed)
+  const script = drawScript(seed, groupSize === undefined ? undefined : 1)
   console.log(`seed ${seed}: ${headline(script)}`)
   for (const queue of script.queues) console.log(`queue: ${JSON.stringify(queue)}`)
   for (const [index, step] of script.steps.entries())

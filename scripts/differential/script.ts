@@ -98,6 +98,8 @@ export type Limit =
 
 export interface Script {
   readonly nodes: number
+  /** Makes each node a node group of this size. Only the checkout supports it. */
+  readonly nodesPerMachine?: number
   readonly queues: readonly Queue[]
   readonly fault: Fault | undefined
   readonly limit: Limit | undefined

@@ -50,15 +50,17 @@ async function rounds(): Promise<void> {
 
 /** Returns undefined if the run itself fails, so that the other runs continue. */
 async function roundsOf(system: System, mode: Mode): Promise<JepsenResult | undefined> {
-  const { nodes, fault, rounds: count, seed, ticktimeSeconds, keepsLogs, workloads } = options
+  const { nodes, nodesPerMachine, fault, rounds: count, seed, ticktimeSeconds, keepsLogs, workloads } = options
+  const size = nodesPerMachine === 1 ? `${nodes} nodes` : `${nodes} machines with ${nodesPerMachine} nodes`
   console.log(
-    `${system}, ${mode}, ${nodes} nodes, ${fault} faults, ${count} rounds, seed ${seed}, ticktime ${ticktimeSeconds}`,
+    `${system}, ${mode}, ${size}, ${fault} faults, ${count} rounds, seed ${seed}, ticktime ${ticktimeSeconds}`,
   )
   try {
     const result = await jepsenRounds({
       system,
       mode,
       nodes,
+      nodesPerMachine,
       seed,
       ticktimeSeconds,
       keepsLogs,

@@ -22,6 +22,7 @@ KIND is mixed (all of them in turn; the default) or one of ${FAULT_KINDS.join(',
 ROUNDS: default 20. SEED: default 1.
 --workloads LIST: the workloads beside the queue workload, on Warren only: all, none, or some of
   ${WORKLOAD_KINDS.join(',')}. The default is all, and none in a comparison with RabbitMQ.
+--nodes-per-machine COUNT: makes each of the N nodes a node group, on Warren only; 1 to 4, default 1.
 --ticktime SECONDS: net_ticktime of the nodes; default 5, as Warren has it (RabbitMQ's own default is 60).
 --json FILE keeps the results, --logs the nodes' logs also when all is well.`
 
@@ -29,6 +30,7 @@ export interface Options {
   readonly isFailover: boolean
   readonly systems: readonly System[]
   readonly nodes: number
+  readonly nodesPerMachine: number
   readonly fault: FaultKind | 'mixed'
   readonly workloads: readonly WorkloadKind[]
   readonly rounds: number
@@ -51,6 +53,7 @@ export function readOptions(): Options {
     system: { type: 'string', default: 'warren' },
     mode: { type: 'string', default: 'auto' },
     nodes: { type: 'string', default: '3' },
+    'nodes-per-machine': { type: 'string', default: '1' },
     fault: { type: 'string', default: 'mixed' },
     rounds: { type: 'string', default: '20' },
     seed: { type: 'string', default: '1' },
@@ -65,6 +68,7 @@ export function readOptions(): Options {
   const systems = flags.system === 'both' ? SYSTEMS : SYSTEMS.filter((each) => each === flags.system)
   const fault = (['mixed', ...FAULT_KINDS] as const).find((each) => each === flags.fault) ?? stop(USAGE)
   const nodes = numberOf(flags.nodes, 2, 9)
+  const nodesPerMachine = numberOf(flags['nodes-per-machine'], 1, flags.failover || flags.system !== 'warren' ? 1 : 4)
   const modesOf = (system: System) =>
     system === 'warren' ? modes : modes.filter((each) => RABBITMQ_MODES.includes(each))
   if (modes.length === 0 || systems.length === 0 || (fault === 'bridge' && nodes < BRIDGE_NODES_MIN)) stop(USAGE)
@@ -74,6 +78,7 @@ export function readOptions(): Options {
     systems,
     modesOf,
     nodes,
+    nodesPerMachine,
     fault,
     workloads: workloadsOf(flags.workloads ?? (systems.includes('rabbitmq') ? 'none' : 'all')),
     json: flags.json,

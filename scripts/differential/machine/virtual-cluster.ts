@@ -21,6 +21,8 @@ const MEMORY_BYTES = 4 * 2 ** 30
 const LANE_WINDOW_BYTES = 2 ** 20
 const LANE_RECONNECT_MS = 100
 const POLL_MS = 100
+/** The additional nodes of node 1 have the numbers 11, 21 and so on. */
+const GROUP_STRIDE = 10
 
 /** Nodes are numbered from 1. */
 export function portOf(protocol: Protocol, node: number): number {
@@ -31,7 +33,8 @@ export class VirtualCluster {
   readonly network: VirtualNetwork
   readonly #version: VersionModules
   readonly #cluster: SimCluster
-  readonly #nodes: SimNode[] = []
+  /** The nodes of each machine, beginning with its first node. */
+  readonly #machines: SimNode[][] = []
   #hasAlarm = false
 
   constructor(version: VersionModules, world: World) {
@@ -48,11 +51,21 @@ export class VirtualCluster {
     this.#cluster.fabric.reconnectMs = LANE_RECONNECT_MS
   }
 
-  async form(size: number): Promise<void> {
+  async form(size: number, nodesPerMachine = 1): Promise<void> {
     this.network.install()
     for (let number = 1; number <= size; number += 1) {
-      this.#addNode(number).start()
-      await this.serving()
+      const machine: SimNode[] = []
+      const numbers = Array.from({ length: nodesPerMachine }, (_, index) => number + index * GROUP_STRIDE)
+      this.#machines.push(machine)
+      for (const each of numbers) {
+        this.#addNode(each, machine).start()
+        await this.serving()
+      }
+      for (const port of nodesPerMachine > 1 ? Object.values(FIRST_PORTS) : [])
+        this.network.shared.set(
+          port + number,
+          numbers.map((each) => port + each),
+        )
     }
   }
 
@@ -77,32 +90,35 @@ export class VirtualCluster {
 
   /** Returns the function that ends the fault. */
   inject({ kind, node: number }: Fault): () => void {
-    const node = present(this.#nodes[number - 1])
+    const nodes = present(this.#machines[number - 1])
+    const onAll = (act: (node: SimNode) => void): void => {
+      for (const node of nodes) act(node)
+    }
     switch (kind) {
       case 'stall':
-        node.process.stop()
-        return () => node.process.resume()
+        onAll((node) => node.process.stop())
+        return () => onAll((node) => node.process.resume())
       case 'partition':
-        this.#cluster.isolate([node.id])
+        this.#cluster.isolate(nodes.map(({ id }) => id))
         return () => this.#cluster.network.healAll()
       case 'restart':
-        node.stopApp(async () => {})
-        return () => node.startApp()
+        return restart(nodes)
       case 'crash':
-        node.crash()
-        return () => node.start()
+        onAll((node) => node.crash())
+        return () => onAll((node) => node.start())
       default:
         return assertNever(kind)
     }
   }
 
-  #addNode(number: number): SimNode {
+  #addNode(number: number, machine: SimNode[]): SimNode {
     const { ClientListeners, ListenerTable, PreLoginLimiter, ...version } = this.#version
     const config = defaultConfig(this.#version, number)
-    const [first] = this.#nodes
+    const [first] = this.#machines.flat()
+    const [firstNode] = machine
     let closeListeners = (): void => {}
     const node: SimNode = this.#cluster.add(`node${number}`, {
-      role: 'disc',
+      ...(firstNode === undefined ? { role: 'disc' } : { role: 'ram', firstNode }),
       seed: first && (() => first.peer),
       hooks: {
         featureFlags: version.FEATURE_FLAG_NAMES,
@@ -128,9 +144,32 @@ export class VirtualCluster {
     })
     node.process.jumpClock(Date.now() - node.process.wallMs()) // The clocks are synchronised.
     for (const firstPort of Object.values(FIRST_PORTS)) this.network.owners.set(firstPort + number, node)
-    this.#nodes.push(node)
+    machine.push(node)
     return node
   }
+}
+
+/** As on a real machine, all clients are disconnected first, and the node with the vote stops last. */
+function restart(nodes: readonly SimNode[]): () => void {
+  const [first, ...additional] = nodes
+  const stop = (node: SimNode): Promise<void> => new Promise((stopped) => node.stopApp(async () => stopped()))
+  if (additional.length === 0) {
+    void stop(present(first))
+    return () => first?.startApp()
+  }
+  const closeClients = ({ application }: SimNode): Promise<void> =>
+    new Promise((closed) => {
+      const { listeners, broker } = present(application)
+      listeners.close('stopped')
+      broker.stopClients(closed)
+    })
+  const stopped = Promise.all(nodes.map(closeClients))
+    .then(() => Promise.all(additional.map(stop)))
+    .then(() => stop(present(first)))
+  return () =>
+    void stopped.then(() => {
+      for (const node of nodes) node.startApp()
+    })
 }
 
 /** The simulator supplies the options that a hook omits. */

@@ -16,6 +16,8 @@ type Link = { readonly host: string; readonly node: SimNode; readonly client: Vi
 export class VirtualNetwork {
   /** The node that each port belongs to. */
   readonly owners = new Map<number, SimNode>()
+  /** For the port of a node group, the ports on which its nodes listen instead of sharing that one. */
+  readonly shared = new Map<number, readonly number[]>()
   readonly #world: World
   readonly #servers = new Map<number, EventEmitter>()
   readonly #links: Link[] = []
@@ -55,9 +57,13 @@ export class VirtualNetwork {
 
   #connect({ host, port }: Address, connected: (() => void) | undefined): VirtualSocket {
     const client = new VirtualSocket((action) => this.#world.schedule(LATENCY_MS, action))
-    const server = this.#servers.get(port)
-    const node = this.owners.get(port)
-    if (server === undefined || node?.isServing !== true) {
+    const ports = this.shared.get(port)
+    const chosen = (ports && this.#world.pick(ports)) ?? port
+    const server = this.#servers.get(chosen)
+    const node = this.owners.get(chosen)
+    // A group opens its listeners when all its nodes have started.
+    const isOpen = (ports ?? [port]).every((each) => this.owners.get(each)?.isServing)
+    if (server === undefined || node === undefined || !isOpen) {
       this.#world.schedule(LATENCY_MS, () => client.destroy(socketError('ECONNREFUSED')))
       return client
     }

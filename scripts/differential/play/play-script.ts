@@ -27,7 +27,7 @@ const LIMIT_MS = 3_000
 
 export async function playScript(script: Script, cluster: VirtualCluster, note: Note): Promise<Outcome['facts']> {
   const { fault, limit, steps } = script
-  await cluster.form(script.nodes)
+  await cluster.form(script.nodes, script.nodesPerMachine)
   await define(script, cluster, note)
   const clients = new ScriptClients(cluster, note)
   const play = async (phase: Phase): Promise<void> => {

@@ -51,6 +51,8 @@ interface JepsenOptions {
   readonly system: System
   readonly mode: Mode
   readonly nodes: number
+  /** Makes each node a node group, on Warren only. */
+  readonly nodesPerMachine?: number
   /** The rounds use these faults in turn. */
   readonly faults: readonly FaultKind[]
   readonly rounds: number
@@ -102,7 +104,7 @@ export interface JepsenResult extends Pick<JepsenOptions, 'system' | 'mode' | 'n
 
 export function startUnderTest(
   system: System,
-  options: Pick<JepsenOptions, 'mode' | 'nodes' | 'ticktimeSeconds' | 'workloads'>,
+  options: Pick<JepsenOptions, 'mode' | 'nodes' | 'nodesPerMachine' | 'ticktimeSeconds' | 'workloads'>,
 ): Promise<ClusterUnderTest> {
   return system === 'warren' ? WarrenUnderTest.start(options) : RabbitmqUnderTest.start(options)
 }

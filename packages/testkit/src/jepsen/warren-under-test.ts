@@ -25,14 +25,16 @@ export class WarrenUnderTest implements ClusterUnderTest {
   static async start(options: {
     mode: Mode
     nodes: number
+    nodesPerMachine?: number
     ticktimeSeconds: number
     workloads?: readonly string[]
   }): Promise<WarrenUnderTest> {
-    const { mode, nodes, ticktimeSeconds, workloads = [] } = options
+    const { mode, nodes, nodesPerMachine = 1, ticktimeSeconds, workloads = [] } = options
     const settings = settingsOf(mode, (number) => `rabbit@warren${number}`)
     return new WarrenUnderTest(
       await NetworkCluster.start({
         count: nodes,
+        nodesPerMachine,
         settings: [...settings, `net_ticktime = ${ticktimeSeconds}`],
         ports: workloads.length > 0 ? PORTS : {},
         flags: ['--log-format', 'json'],

@@ -18,6 +18,7 @@ const UNPLUGGED_MS = 20
 
 interface NetworkClusterOptions {
   readonly count: number
+  readonly nodesPerMachine?: number
   /** Lines of the nodes' configuration files. */
   readonly settings?: readonly string[]
   readonly flags?: readonly string[]
@@ -152,6 +153,7 @@ function localNode(number: number, { namespaces, folder }: NodePlace, options: N
     cookieFile: join(folder, 'cookie'),
     amqpPort: AMQP_PORT,
     clusterPort: CLUSTER_PORT,
+    nodesPerMachine: options.nodesPerMachine ?? 1,
     ports,
     site: siteOf?.(number),
     flags: ['--config', configFile, ...flags, ...(flagsOf?.(number) ?? [])],

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { executeControl, type Json, readTlsFiles, type TlsFiles } from '@warren/rpc/client'
 import { freePort, freePortRange } from './free-ports.ts'
+import { childProcessIds } from './process-usage.ts'
 import { programFile } from './programs.ts'
 import { watchStalls } from './stall-report.ts'
 
@@ -214,6 +215,10 @@ export class LocalNode {
   }
 
   signal(signal: NodeJS.Signals): void {
+    const pid = this.#child?.pid
+    // A node group passes every other signal on by itself.
+    const freezesGroup = (this.options.nodesPerMachine ?? 1) > 1 && (signal === 'SIGSTOP' || signal === 'SIGCONT')
+    for (const child of freezesGroup && pid !== undefined ? childProcessIds(pid) : []) process.kill(child, signal)
     this.#child?.kill(signal)
   }
 

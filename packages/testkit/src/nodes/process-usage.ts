@@ -1,5 +1,5 @@
 // Reads the CPU time and memory of other processes on Linux.
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 
 const MS_PER_TICK = 10 // /proc uses this unit regardless of the kernel's tick rate.
 /** The places of `utime` and `cutime` after the name in a `stat` file, each followed by the system time. See proc(5). */
@@ -35,4 +35,15 @@ function ticks(processId: number, field = OWN_TIMES): number {
 export function residentMib(processId: number): number {
   const match = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${processId}/status`, 'latin1'))
   return match === null ? 0 : Number(match[1]) / 1024
+}
+
+export function childProcessIds(parent: number): readonly number[] {
+  const isChild = (pid: number): boolean => {
+    try {
+      return readFileSync(`/proc/${pid}/status`, 'utf8').includes(`\nPPid:\t${parent}\n`)
+    } catch {
+      return false // The process has ended meanwhile.
+    }
+  }
+  return readdirSync('/proc').map(Number).filter(Number.isInteger).filter(isChild)
 }
