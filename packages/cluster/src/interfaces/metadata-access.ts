@@ -131,7 +131,7 @@ export interface MetadataAccess {
   request(node: NodeId, name: string, payload: Uint8Array, done: RequestDone, timeoutMs?: number): void
   handle(name: string, handler: RequestHandler): void
   /** Always true for the local node. */
-  reachable(node: NodeId): boolean
+  reachable(node: NodeId, incarnation?: number): boolean
   /** Whether the member's port refuses connections, so that its running incarnation has probably exited. */
   hasExited(node: NodeId): boolean
   /** As in `status`: the node serves clients, but no metadata change can succeed and no node can be declared down. */
