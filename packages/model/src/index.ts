@@ -93,9 +93,6 @@ export type { RouteOutcome } from './routing/router.ts'
 export * from './schema/command.ts'
 export * from './schema/domain-error.ts'
 export * from './schema/feature-flags.ts'
-export { type JsonValue as Json, jsonTerm as erlangTermOfJson, parseJson } from './schema/json-value.ts'
-export * from './schema/metadata-event.ts'
-export * from './schema/names.ts'
 export {
   groupNodes,
   namedNodes,
@@ -103,7 +100,10 @@ export {
   nodeGroupOf,
   onlineGroupCount,
   siblingsOf,
-} from './schema/node-group.ts'
+} from './schema/groups/node-group.ts'
+export { type JsonValue as Json, jsonTerm as erlangTermOfJson, parseJson } from './schema/json-value.ts'
+export * from './schema/metadata-event.ts'
+export * from './schema/names.ts'
 export * from './schema/parameters.ts'
 export * from './schema/queue-types.ts'
 export {

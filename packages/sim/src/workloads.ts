@@ -2,7 +2,7 @@
 import { present } from '@warren/kernel'
 import { BackupRun } from './backup/backup-run.ts'
 import { CarriedRun } from './carried/carried-run.ts'
-import { FIRST_GROUPED_SEED } from './cluster/node-groups.ts'
+import { FIRST_GROUPED_SEED } from './cluster/groups/node-groups.ts'
 import { CombinedRun } from './combined/combined-run.ts'
 import { CommitRun } from './commits/commit-run.ts'
 import { ExpiryRun } from './expiry/expiry-run.ts'

@@ -4,7 +4,7 @@ import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from 
 import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION, WARREN_0_4 } from '../schema/feature-flags.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
-import { withSiblings } from '../state/node-groups.ts'
+import { withSiblings } from '../state/groups/node-groups.ts'
 import { partedBefore } from '../state/parted.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'

@@ -31,7 +31,7 @@ import { isStream, needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, isBelowMinimum, replicasMin } from '../schema/quorum.ts'
 import type { QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
-import { onePerFreeGroup, siblingReplica, targetInGroup, withSiblings } from '../state/node-groups.ts'
+import { onePerFreeGroup, siblingReplica, targetInGroup, withSiblings } from '../state/groups/node-groups.ts'
 import {
   cancelMove,
   grownGroup,

@@ -39,7 +39,7 @@ import { replicaCount } from '../schema/replica-count.ts'
 import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
-import { targetInGroup, withSiblings } from '../state/node-groups.ts'
+import { targetInGroup, withSiblings } from '../state/groups/node-groups.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
 import {
   needsRestore,

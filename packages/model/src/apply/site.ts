@@ -13,7 +13,7 @@
 import { type NodeId, present } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { missingFeatureFlags, WARREN_0_5 } from '../schema/feature-flags.ts'
-import { nodeGroupCount } from '../schema/node-group.ts'
+import { nodeGroupCount } from '../schema/groups/node-group.ts'
 import { isStream, needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'

@@ -1,7 +1,7 @@
 /** The losses of removing a member and of changing the primary site, as a dry run of their commands finds them. */
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import type { DomainError } from '../schema/domain-error.ts'
-import { namedNodes } from '../schema/node-group.ts'
+import { namedNodes } from '../schema/groups/node-group.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, replicasMin } from '../schema/quorum.ts'
 import type { ExchangeRecord, MemberRecord, QueueRecord } from '../schema/record.ts'

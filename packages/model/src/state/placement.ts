@@ -33,10 +33,16 @@ import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
 import { PORTABLE_QUEUE_CHANGES, WARREN_0_5 } from '../schema/feature-flags.ts'
-import { nodeGroupOf } from '../schema/node-group.ts'
+import { nodeGroupOf } from '../schema/groups/node-group.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
-import { mirrorsOnePerGroup, onePerFreeGroup, siblingReplica, targetInGroup, withSiblings } from './node-groups.ts'
+import {
+  mirrorsOnePerGroup,
+  onePerFreeGroup,
+  siblingReplica,
+  targetInGroup,
+  withSiblings,
+} from './groups/node-groups.ts'
 import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
 import type { MetadataState } from './state.ts'
 

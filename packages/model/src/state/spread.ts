@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { MemberRecord, QueueRecord, ReplicaMove } from '../schema/record.ts'
-import { onePerFreeGroup } from './node-groups.ts'
+import { onePerFreeGroup } from './groups/node-groups.ts'
 import type { MetadataState } from './state.ts'
 
 type Members = { readonly members: Pick<ReadonlyMap<NodeId, MemberRecord>, 'get'> }

@@ -65,7 +65,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('sliced', 'packages/cluster/src/consensus/metadata-copy.ts', {
     'later-slices-have-no-events': ['applySlice(sliceQueues)', 'applySlice(sliceQueues).slice(0, 0)', 'SLICED-2'],
   }),
-  ...onlyIn('groups', 'packages/model/src/state/node-groups.ts', {
+  ...onlyIn('groups', 'packages/model/src/state/groups/node-groups.ts', {
     'two-replicas-on-a-machine': ['if (!hasNodeGroups(state)) return candidates', 'return candidates', 'NODEGROUP-1'],
   }),
   ...onlyIn('once', 'packages/broker/src/queues/deduplication/deduplication.ts', {

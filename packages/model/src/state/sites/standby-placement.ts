@@ -15,7 +15,7 @@ import { settledStandbysOf } from '../../standby/standby-replicas.ts'
 import { isCovered, withStandbys } from '../../standby/standby-set.ts'
 import type { Change } from '../change.ts'
 import { change, type Decision, keep, refuse } from '../decision.ts'
-import { areSiblings } from '../node-groups.ts'
+import { areSiblings } from '../groups/node-groups.ts'
 import type { MetadataState } from '../state.ts'
 
 type QueueFacts = Pick<QueueRecord, 'vhost' | 'name' | 'durable'>

@@ -3,11 +3,15 @@
  * their groups during the faults, and checks NODEGROUP-1 after every command.
  */
 import type { NodeId } from '@warren/kernel'
-import { groupNodes, type Metadata, type QueueRecord } from '@warren/model'
-import { FIRST_SLICED_SEED } from '../process/sliced-commands.ts'
-import type { World } from '../world/world.ts'
-import type { ClusterFaults } from './cluster-faults.ts'
-import type { ClusterMetadata } from './cluster-metadata.ts'
+import { type Command, groupNodes, type Metadata, type QueueRecord } from '@warren/model'
+import { FIRST_SLICED_SEED } from '../../process/sliced-commands.ts'
+import type { World } from '../../world/world.ts'
+
+interface CommittedMetadata {
+  readonly committed: Metadata
+  onCommitted(listener: (command: Command) => void): void
+  propose(command: Command): void
+}
 
 /** The seeds from this one up to the sliced ones have node groups. */
 export const FIRST_GROUPED_SEED = 2_500_000_000
@@ -23,7 +27,7 @@ export function drawGroups(world: World, size: number | undefined): readonly num
   return Array.from({ length: size }, (_, machine) => (size <= 3 || machine < 2 ? 2 : 1))
 }
 
-export function operateGroups(world: World, metadata: ClusterMetadata, faults: ClusterFaults): void {
+export function operateGroups(world: World, metadata: CommittedMetadata, faults: { readonly isActive: boolean }): void {
   metadata.onCommitted(({ kind }) => {
     for (const queue of metadata.committed.queues()) {
       const crowded = crowdedNodes(metadata.committed, queue)

@@ -3,7 +3,7 @@
  * They start, stop and fail together, so they count as one node. Every other member is a group by itself.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
-import type { MemberRecord } from './record.ts'
+import type { MemberRecord } from '../record.ts'
 
 type Grouped = Pick<MemberRecord, 'name' | 'firstNode'>
 

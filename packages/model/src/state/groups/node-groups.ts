@@ -1,5 +1,5 @@
 /**
- * Places replicas within node groups (schema/node-group.ts). Nothing here has an effect in a cluster without them.
+ * Places replicas within node groups (node-group.ts). Nothing here has an effect in a cluster without them.
  *
  * NODEGROUP-1 A running queue has at most one replica in a node group, besides the target of a move within that group.
  * The command that puts the target in the sync set removes the other replica, so a sync set never has both.
@@ -9,40 +9,47 @@
  * would replace, and that replica returns with the messages.
  */
 import type { NodeId } from '@warren/kernel'
-import { nodeGroupOf } from '../schema/node-group.ts'
-import { isStream } from '../schema/queue-types.ts'
-import type { QueueRecord } from '../schema/record.ts'
-import type { MetadataState } from './state.ts'
+import { nodeGroupOf } from '../../schema/groups/node-group.ts'
+import { isStream } from '../../schema/queue-types.ts'
+import type { MemberRecord, QueueRecord } from '../../schema/record.ts'
 
-export function hasNodeGroups({ members }: MetadataState): boolean {
+interface PlacementState {
+  readonly members: ReadonlyMap<NodeId, MemberRecord>
+  readonly streams: Iterable<{ readonly known: QueueRecord }>
+  replicaCount(node: NodeId): number
+  leaderCount(node: NodeId): number
+  takesReplicas(node: NodeId): boolean
+}
+
+export function hasNodeGroups({ members }: PlacementState): boolean {
   for (const { firstNode } of members.values()) if (firstNode !== undefined) return true
   return false
 }
 
 /** True for two different nodes of one group. */
-export function areSiblings({ members }: MetadataState, one: NodeId, other: NodeId): boolean {
+export function areSiblings({ members }: PlacementState, one: NodeId, other: NodeId): boolean {
   const [left, right] = [members.get(one), members.get(other)]
   return one !== other && left !== undefined && right !== undefined && nodeGroupOf(left) === nodeGroupOf(right)
 }
 
 /** The node, followed by the other nodes of its group. */
-export function withSiblings(state: MetadataState, node: NodeId): readonly NodeId[] {
+export function withSiblings(state: PlacementState, node: NodeId): readonly NodeId[] {
   return [node, ...[...state.members.keys()].filter((other) => areSiblings(state, node, other))]
 }
 
 /** The queue's replica on another node of the group of `node`. */
-export function siblingReplica(state: MetadataState, queue: QueueRecord, node: NodeId): NodeId | undefined {
+export function siblingReplica(state: PlacementState, queue: QueueRecord, node: NodeId): NodeId | undefined {
   return [queue.leader, ...queue.mirrors].find((replica) => areSiblings(state, replica, node))
 }
 
 /** The target of the queue's move, if that move stays within a group. */
-export function targetInGroup(state: MetadataState, { move }: QueueRecord): NodeId | undefined {
+export function targetInGroup(state: PlacementState, { move }: QueueRecord): NodeId | undefined {
   return move !== undefined && areSiblings(state, move.from, move.to) ? move.to : undefined
 }
 
 /** NODEGROUP-1, NODEGROUP-2. Of each group without one of the `replicas`, keeps the candidate with the fewest replicas. */
 export function onePerFreeGroup(
-  state: MetadataState,
+  state: PlacementState,
   replicas: readonly NodeId[],
   candidates: readonly NodeId[],
 ): readonly NodeId[] {
@@ -56,7 +63,7 @@ export function onePerFreeGroup(
  * NODEGROUP-1. Returns the mirrors that remain if only the most complete replica of each group stays. A group has two
  * after a former replica has been promoted, or after a restore has abandoned a move.
  */
-export function mirrorsOnePerGroup(state: MetadataState, queue: QueueRecord): readonly NodeId[] {
+export function mirrorsOnePerGroup(state: PlacementState, queue: QueueRecord): readonly NodeId[] {
   const { leader, mirrors, syncSet, quorum, parted } = queue
   if (!hasNodeGroups(state)) return mirrors
   const target = targetInGroup(state, queue)
@@ -68,7 +75,7 @@ export function mirrorsOnePerGroup(state: MetadataState, queue: QueueRecord): re
   return mirrors.filter((node) => node === target || staying.includes(node))
 }
 
-function firstOfEachGroup(state: MetadataState, nodes: readonly NodeId[]): readonly NodeId[] {
+function firstOfEachGroup(state: PlacementState, nodes: readonly NodeId[]): readonly NodeId[] {
   const firsts: NodeId[] = []
   for (const node of nodes) if (!firsts.some((first) => areSiblings(state, first, node))) firsts.push(node)
   return firsts
@@ -79,7 +86,7 @@ function firstOfEachGroup(state: MetadataState, nodes: readonly NodeId[]): reado
  * streams count, so that the partitions of a super stream spread however the queues are placed.
  */
 export function spreadInGroup(
-  state: MetadataState,
+  state: PlacementState,
   queue: QueueRecord,
   mayLead: (node: NodeId) => boolean,
 ): QueueRecord {
