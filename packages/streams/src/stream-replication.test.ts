@@ -66,7 +66,10 @@ test('a replica that has lost its log leaves the sync set at the next tick, befo
   await streams.store.close()
   const acknowledge = vi.spyOn(ReplicaFeed.prototype, 'acknowledge').mockReturnValue() // The new copy is slow.
   onTestFinished(() => acknowledge.mockRestore())
-  await cluster.queues.boot('c', undefined, 2) // Its announcement alone would take it out of the sync set.
+  const { disk, dataDisk } = cluster.queues.node('c')
+  cluster.queues.damaged.add('c')
+  await dataDisk.removeDirectory('streams')
+  await cluster.queues.boot('c', disk, 2) // Its announcement alone would take it out of the sync set.
   cluster.queues.network.connect('a', 'c')
   await cluster.queues.quiet()
   expect(cluster.syncSet('b')).toBe('abc')
