@@ -188,7 +188,7 @@ export const LONG: readonly string[] = [
   'packages/server/src/links/shovel-progress.test.ts',
   'packages/server/src/links/shovel-stream.test.ts',
   'packages/server/src/listeners/proxy-header.test.ts',
-  'packages/server/src/listeners/sliced-encryption.test.ts',
+  'packages/server/src/listeners/tls/sliced-encryption.test.ts',
   'packages/server/src/node/load-definitions.test.ts',
   'packages/server/src/node/node-runtime.test.ts',
   'packages/server/src/settings/configured-limits.test.ts',

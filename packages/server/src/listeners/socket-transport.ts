@@ -4,7 +4,7 @@ import type { Credentials } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
 import type { Transport } from '@warren/session'
 import type { Fence } from '../lifecycle/fence.ts'
-import type { TlsRecords } from './tls-records.ts'
+import type { TlsRecords } from './tls/tls-records.ts'
 
 /** A socket passes all that it has buffered on in one step, so it gets only this much of a large message at a time. */
 const GATHERED_BYTES_MAX = 4_194_304
