@@ -97,7 +97,7 @@ export async function runOffline(count: number, idleSeconds: number): Promise<vo
 interface BroadcastOptions {
   /** Skips the second broadcast, and the return of the killed node before the full restart. */
   readonly isBrief: boolean
-  /** Only the first session is created by a client. The broadcast then meets replicas that are still being synchronised. */
+  /** Only the first session is created by a client. */
   readonly isPreloaded: boolean
 }
 
@@ -124,14 +124,14 @@ export function runBroadcast(
 
     console.log(`${count} offline sessions on three nodes, all with the same filter`)
     await step('create the sessions', () => createSessions(isPreloaded ? 1 : count, ports, 'broadcast'))
-    if (isPreloaded)
+    if (isPreloaded) {
       await step('preload the others, and start', () => restart(() => preloadSessions(cluster.nodes, count)))
-    else {
+      await step('synchronise their replicas', synchronise)
+    } else {
       await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
       await step('no traffic', () => sleep(IDLE_CPU_SECONDS * 1000))
     }
     await step('broadcast, until its PUBACK', () => broadcast(0))
-    if (isPreloaded) await step('synchronise the remaining replicas', synchronise)
     await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
 
     const sample = { count, sampleCount: SAMPLE_COUNT }
