@@ -187,8 +187,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       return
     }
 
+    // Deliveries pause only briefly, so this change must not wait behind others (SYNCLIMIT-1).
+    const proposeNow = proposeWith(this.#options.metadata)
     queue.prepareHandOver((resume) =>
-      this.#leaderHost.propose(command, (outcome) => {
+      proposeNow(command, (outcome) => {
         resume()
         done(outcome)
       }),

@@ -4,7 +4,7 @@
  *
  * One command can make this node the leader of thousands of queues. Only a slice of them is opened per turn. For the
  * others this node behaves as if it had not applied the command yet. A waiting queue is opened first by anything that
- * needs it: a client, a peer, or its next change of leader.
+ * needs it: a client, a peer, or its next change of replicas.
  */
 
 import type { MetadataAccess } from '@warren/cluster'
@@ -188,9 +188,10 @@ export class QueueRoles {
 
   #changed(record: QueueRecord, before: QueueRecord): void {
     const { leadership, local, dormant, turn } = this.#parts
-    const earlier = this.#waiting.get(record.uid)
+    // A waiting queue can wake with its old record, and would then wait for a mirror that has failed since.
+    const earlier = record.mirrorsChangedAt === before.mirrorsChangedAt ? this.#waiting.get(record.uid) : undefined
     if (earlier !== undefined && dormant.find(record.uid)?.epoch === record.epoch && leadership.covers(record)) {
-      earlier.push(record) // VISIT-4: a second policy, or a mirror's failure, must not wake all waiting queues.
+      earlier.push(record) // VISIT-4: a second policy must not wake all waiting queues.
       return
     }
 

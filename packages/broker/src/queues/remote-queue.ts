@@ -93,6 +93,10 @@ export class RemoteQueue implements QueueOperations {
   get resendBuffer(): ResendBuffer | undefined {
     return this.#facts.resendBuffer
   }
+  /** Whether another node than this handle's peer leads the queue now. */
+  get hasMoved(): boolean {
+    return this.#leader !== this.#facts.record.leader
+  }
   /** Whether the handle's session has ended. */
   get isOutdated(): boolean {
     return this.#sessionCount !== this.client.sessionCount

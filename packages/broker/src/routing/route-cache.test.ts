@@ -102,7 +102,8 @@ test('ROUTE-CACHE-2: a very wide route looks up only the handles that have becom
   handles[1] = { kind: 'local', record: { ...record } }
   handles[2] = { kind: 'local', record, isClosed: true }
   handles[3] = { kind: 'remote', record, isOutdated: true }
+  handles[4] = { kind: 'remote', record, hasMoved: true }
   cache.retryWith(handles, find)
-  expect(directory.get).toHaveBeenCalledTimes(3)
+  expect(directory.get).toHaveBeenCalledTimes(4)
   expect(find().targets.length).toBe(handles.length)
 })

@@ -258,7 +258,7 @@ export class RouteCache implements CacheHolder {
 /** Whether the directory would still return this handle. Every change of a queue replaces its record (MODEL-4). */
 function isHandleOf(handle: QueueHandle, record: QueueRecord): boolean {
   if (handle.record !== record || handle.kind === 'stream') return false
-  return handle.kind === 'local' ? !handle.isClosed : !handle.isOutdated
+  return handle.kind === 'local' ? !handle.isClosed : !handle.isOutdated && !handle.hasMoved
 }
 
 function isRefusal(outcome: Route['outcome']): boolean {

@@ -235,3 +235,18 @@ test('a policy wakes a limited number of queues while a mirror is slow (VISIT-4)
   await cluster.pass(10_000)
   expect(directory.localHandles().filter(({ readyCount }) => readyCount > 0)).toHaveLength(0)
 })
+
+test('a queue that waits for a policy does not miss the failure of its mirror', async () => {
+  const { cluster, broadcast } = await start()
+  const { directory, turn } = cluster.node('a')
+  await broadcast()
+  await cluster.pass(65_000)
+  directory.dormant.visits.wokenMax = WINDOW
+  turn.sliceMessages = 1
+  cluster.halt('c')
+  const policy = { vhost: '/', name: 'short', pattern: '', applyTo: 'queues', priority: 0 }
+  await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"max-length":9}' })
+  await cluster.commit({ kind: 'nodeDown', node: 'c', incarnation: cluster.node('c').incarnation })
+
+  expect(directory.localHandles().filter(({ record }) => record.syncSet.includes('c'))).toHaveLength(0)
+})
