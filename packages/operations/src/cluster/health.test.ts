@@ -30,7 +30,7 @@ test('only the certificates that expire within the period are reported', () => {
 
 test('critical queues beyond 10,000 are only counted', async () => {
   const queue = new OperatorCluster('a').declare('q', QUORUM)
-  const metadata = { queueCount: 10_002, queues: () => Array(10_002).fill(queue) }
+  const metadata = { allMembers: () => [], queueCount: 10_002, queues: () => Array(10_002).fill(queue) }
 
   expect((await criticalQueues({ app: { metadata }, node: { id: 'a' } }, 'quorum')).omittedCount).toBe(2)
 })
