@@ -263,7 +263,7 @@ async function checkObjects(space: Namespace): Promise<void> {
   assert.deepEqual(
     policy.ingress.map(({ from, ports }) => [from, ports.map(({ port }) => port)]),
     [
-      [[{ podSelector: policy.podSelector }], [25672]],
+      [[{ podSelector: policy.podSelector }], Array.from({ length: 16 }, (_, at) => 25672 + at)],
       [[{ podSelector: { matchLabels: { 'app.kubernetes.io/name': 'warren-jobs' } } }], [25672, 5671]],
       [ALL_FEATURES.networkPolicy.clients, [5671, 8883, 61614, 5551, 15677, 15676, 15673]],
     ],

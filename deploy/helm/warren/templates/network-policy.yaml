@@ -3,10 +3,9 @@
 {{- $members := concat $nodes .Values.site.networkPeers -}}
 {{- $jobs := dict "podSelector" (dict "matchLabels" (include "warren.jobSelector" . | fromYaml)) -}}
 {{- $jobPorts := list (dict "port" 25672) (dict "port" (first (include "warren.ports" . | fromYamlArray)).port) -}}
-{{- /* The range is that of the largest group, because a pod can still run more nodes than are configured. */ -}}
-{{- $hasGroups := hasKey (include "warren.settings" . | fromJson) "nodes_per_machine" -}}
+{{- /* The range is that of the largest node group. The values do not show the groups of another site, or a shrinking one. */ -}}
 {{- $nodePorts := list -}}
-{{- range until (ternary 16 1 $hasGroups) -}}
+{{- range until 16 -}}
 {{- $nodePorts = append $nodePorts (dict "port" (add 25672 .)) -}}
 {{- end -}}
 apiVersion: networking.k8s.io/v1
