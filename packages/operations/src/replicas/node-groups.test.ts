@@ -1,5 +1,5 @@
 /** A node with a capital letter is an additional node in the group of its small letter. */
-import { Metadata, nodeGroupCount, onlineGroupCount } from '@warren/model'
+import { Metadata, nodeGroupCount, onlineGroupCount, standbysOf } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { failure, namesOf, OperatorCluster, QUORUM, STREAM, unwrap } from '../../test-support/operator-cluster.ts'
 import { clusterFacts } from '../cluster/cluster-view.ts'
@@ -187,6 +187,21 @@ test('SITE-9: a standby node is retired only when its replicas have moved', asyn
   cluster.apply({ kind: 'finishRebalance', begunAt: cluster.metadata.sites.rebalanceBegunAt })
   unwrap(await retireGroupNodes(first, ['X']))
   expect(Array.from(cluster.metadata.queues(), ({ standby }) => standby)).toEqual([...'xxxx'])
+})
+
+test('SITE-7: a further standby replica moves within its group too', () => {
+  const cluster = new Groups('aAbBcC')
+  cluster.join('x', { site: 'west' })
+  cluster.declare('q', QUORUM)
+  cluster.apply({ kind: 'beginSwitchover' })
+  const { begunAt } = cluster.metadata.sites.switchover
+  for (const step of ['pause', 'finish']) cluster.apply({ kind: 'advanceSwitchover', begunAt, step })
+  cluster.start('x')
+  const before = standbysOf(cluster.queue('q'))
+  expect(before[1]).toBe('b')
+  cluster.move('q', 'B')
+  cluster.apply({ kind: 'finishRebalance', begunAt: cluster.metadata.sites.rebalanceBegunAt })
+  expect(standbysOf(cluster.queue('q')).toSorted()).toEqual(before.with(1, 'B').toSorted())
 })
 
 test('the name of the first node stands for its group in the commands for replicas', async () => {

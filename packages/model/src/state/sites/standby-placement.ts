@@ -105,10 +105,13 @@ export function beginStandbyMoves(target: Change): void {
 /** SITE-9, for one queue whose standby replica is on another node of the node group of `to`. */
 export function decideStandbyMove(state: MetadataState, queue: QueueRecord, to: NodeId): Decision {
   const { diskCount = 0, movingTo } = queue.extraStandbys ?? {}
-  if (movingTo !== undefined || queue.standby === undefined || !areSiblings(state, queue.standby, to)) return keep()
+  const settled = settledStandbysOf(queue)
+  const from = settled.find((node) => areSiblings(state, node, to))
+  if (movingTo !== undefined || from === undefined) return keep()
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
   return change((target) => {
-    putStandbys(target, withStandbys(queue, settledStandbysOf(queue), { diskCount, movingTo: state.sharedId(to) }))
+    const nodes = [from, ...settled.filter((node) => node !== from)] // The end of the move replaces the first one.
+    putStandbys(target, withStandbys(queue, nodes, { diskCount, movingTo: state.sharedId(to) }))
     target.replaceSites({ ...state.sites, rebalanceBegunAt: target.index })
   })
 }
