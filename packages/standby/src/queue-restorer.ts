@@ -3,8 +3,8 @@
  * each attempt until it succeeds.
  *
  * RESORT-6 A restore waits for the queue's first standby replica until an operator removes that member. Its other standby
- * replicas are used if they are reachable. So are the replicas that were once in sync, after a log loss. A queue without a
- * standby replica waits for all of those.
+ * replicas are used if they are reachable. After a log loss it also waits for every replica that was once in sync,
+ * because the standby site may be far behind.
  */
 import type { StandbyStore } from '@warren/broker'
 import { errorMessage, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
@@ -88,7 +88,7 @@ export class QueueRestorer {
     const isPromotion = record.restoreCause?.kind === 'promotion'
     const isUsable = (node: NodeId): boolean => node === record.standby || cluster.reachable(node) // RESORT-6
     const standbys = standbySourcesOf(cluster.metadata, record).filter(isUsable)
-    const parted = partedSourcesOf(record).filter((node) => standbys.length === 0 || cluster.reachable(node))
+    const parted = partedSourcesOf(record)
     const sources = isPromotion ? promotedReplicasOf(record) : [...standbys, ...parted]
     for (const store of stores) await store.restore(record, sources)
     if (this.#restoring(uid)?.epoch !== epoch) return

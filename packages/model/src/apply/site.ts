@@ -115,7 +115,7 @@ export function decideFinishRestore(state: MetadataState, { uid, epoch }: Finish
 }
 
 /** RESORT-9 */
-export function decideReportLogLoss(state: MetadataState, { node, incarnation }: ReportLogLoss): Decision {
+export function decideReportLogLoss(state: MetadataState, { node, incarnation, lacksFiles }: ReportLogLoss): Decision {
   const member = state.members.get(node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node })
   if (member.isStandby || incarnation <= member.incarnation) return keep()
@@ -125,7 +125,7 @@ export function decideReportLogLoss(state: MetadataState, { node, incarnation }:
     for (const queue of state.queuesNotAlone()) {
       const changed = afterLogLoss(state, queue, node, target.index)
       if (changed !== queue) target.replaceQueue(changed)
-      if (!isStream(queue)) rankLast(target, queue.uid, node)
+      if (lacksFiles === true && !isStream(queue)) rankLast(target, queue.uid, node)
     }
   })
 }

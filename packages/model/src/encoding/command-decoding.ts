@@ -249,7 +249,8 @@ const READERS: Readers = {
   },
   reportLogLoss: (command) => ({
     kind: 'reportLogLoss',
-    ...readNode(embedded<'NodeIncarnation'>(command.reportLogLoss)),
+    ...readNode(embedded<'ReportLogLoss'>(command.reportLogLoss)),
+    ...(command.reportLogLoss?.lacksFiles === true && { lacksFiles: true }),
   }),
   restoreStream(command) {
     const { uid, epoch, earlierRestores } = embedded<'RestoreStream'>(command.restoreStream)

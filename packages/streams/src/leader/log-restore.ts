@@ -106,7 +106,7 @@ export class LogRestore {
         longest,
         others.filter((other) => isPrefix(other, longest)),
       )
-    if (!isPromotion) await this.#skipUsedOffsets(log) // After a promotion, the chunk of PROMOTED-1 has the floor.
+    if (!isPromotion) await this.#skipUsedOffsets(log, logs.length > 0) // After a promotion, the chunk of PROMOTED-1 has the floor.
     await this.#sync(log)
   }
 
@@ -145,12 +145,12 @@ export class LogRestore {
   }
 
   /** OFFSETGAP-1. The chunk belongs to the epoch of the restore, so a repeated attempt finds it. */
-  async #skipUsedOffsets(log: StreamLog): Promise<void> {
+  async #skipUsedOffsets(log: StreamLog, hasSource: boolean): Promise<void> {
     const epoch = epochIdOf(this.#record)
     await log.markVerified() // STREAM-9: no other replica is complete.
     this.#ensureWanted()
     // RESORT-11. The leader of a new stream may have crashed before it created any file.
-    const isUnused = log.endIndex === 0 && this.#record.restoreCause?.kind === 'logLoss'
+    const isUnused = hasSource && log.endIndex === 0 && this.#record.restoreCause?.kind === 'logLoss'
     if (!isUnused && log.epochs.at(-1)?.epoch !== epoch) {
       const builder = new ChunkBuilder()
       builder.track(offsetFloorEntry(log, this.#node.metadata.metadata.sites, 'restore'))

@@ -128,6 +128,8 @@ export interface RestoreStream {
 /** Proposed by a starting node whose message log has lost data, before it announces this incarnation (RESORT-9). */
 export interface ReportLogLoss {
   readonly kind: 'reportLogLoss'
+  /** Files are missing or truncated. Otherwise the log may still be the best of the incomplete replicas. */
+  readonly lacksFiles?: boolean
   readonly node: NodeId
   readonly incarnation: Incarnation
 }

@@ -86,7 +86,7 @@ export function afterLogLoss(state: MetadataState, queue: QueueRecord, node: Nod
   return { ...led, state: queue.state, syncSet, quorum: without(queue.quorum, node), mirrorsChangedAt: index }
 }
 
-/** RESORT-9. The replica that has left the sync set last succeeds a removed leader, unless its log has lost data. */
+/** RESORT-9. The replica that has left the sync set last succeeds a removed leader, unless its log has lost files. */
 export function rankLast(target: Change, uid: QueueUid, node: NodeId): void {
   const queue = target.state.queueByUid(uid)
   if (queue !== undefined && queue.parted.indexOf(node) > 0)

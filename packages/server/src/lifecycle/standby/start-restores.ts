@@ -41,7 +41,7 @@ export function watchLogLoss(
     let text = ''
     for (let attempt = 0; attempt < REPORT_ATTEMPTS; attempt += 1) {
       const outcome = await new Promise<ProposeOutcome>((resolve) =>
-        service.propose({ kind: 'reportLogLoss', node, incarnation }, resolve),
+        service.propose({ kind: 'reportLogLoss', node, incarnation, lacksFiles: lost === 'files' }, resolve),
       )
       if (outcome.ok) return
       text = outcome.error.kind === 'unavailable' ? outcome.error.text : outcome.error.kind
