@@ -108,9 +108,6 @@ export function runBroadcast(
 ): Promise<void> {
   return withNodes(3, [], async (cluster, step, stalls) => {
     const ports = cluster.nodes.map((node) => node.port('mqtt'))
-    const [victim, survivor] = [cluster.node(1), cluster.node(2)] // The first node also leads the metadata.
-    const broadcast = (round: number): Promise<void> =>
-      publishRound(survivor.port('mqtt'), round, [BROADCAST_TOPIC], DEADLINE_MS)
     const synchronise = (): Promise<unknown> => until('every replica is in sync', () => isInSync(cluster), DEADLINE_MS)
     // A node that is slow to start may rightly be declared unreachable, so a full restart is exempt.
     let exemptCount = 0
@@ -131,13 +128,20 @@ export function runBroadcast(
       await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
       await step('no traffic', () => sleep(IDLE_CPU_SECONDS * 1000))
     }
+
+    // The busiest node leads the metadata, or after a restart most of the queues.
+    const cpuMsOf = ({ processId }: LocalNode): number => processorMs([processId])
+    const victim = cluster.nodes.reduce((busiest, node) => (cpuMsOf(node) > cpuMsOf(busiest) ? node : busiest))
+    const survivorPorts = ports.filter((port) => port !== victim.port('mqtt'))
+    const broadcast = (round: number): Promise<void> =>
+      publishRound(survivorPorts[0] ?? 0, round, [BROADCAST_TOPIC], DEADLINE_MS)
     await step('broadcast, until its PUBACK', () => broadcast(0))
     await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
 
     const sample = { count, sampleCount: SAMPLE_COUNT }
     const recoverySeconds = await step('kill -9, until a sample of the sessions has resumed', async () => {
       await victim.kill()
-      await checkSessions({ ...sample, rounds: 1 }, ports.slice(1))
+      await checkSessions({ ...sample, rounds: 1 }, survivorPorts)
     })
     const rounds = isBrief ? 1 : 2
     if (!isBrief) {
