@@ -62,6 +62,8 @@ export const INTENDED_IN_0_5_0: readonly IntendedDifference[] = [
     'another client has replaced its exclusive or transient queue during a stall',
     changes('owners', ['2', '1'], ({ contenders }, script) => contenders.some((client) => losesQueue(client, script))),
     changes('connection', ['kept', 'closed'], ({ client }, script) => 'lock' in client && losesQueue(client, script)),
+    changes('connection', [CANCELLED, 'closed'], ({ client }, script) => awaitsTransientQueue(client, script)),
+    changes('service', ['cancelled', 'served'], ({ client }, script) => awaitsTransientQueue(client, script)),
   ),
   intended(
     'delivers nothing to a user whose permissions were revoked meanwhile',
@@ -96,14 +98,19 @@ function isSeparated(client: Worker | Publisher | Contender, script: Script): bo
   return 'queue' in client && isUnreplicated(client.queue) && isInterrupted(client, client.queue, script)
 }
 
-/** Whether other clients may have taken over a separated consumer's turn or deliveries, or replaced its queue. */
+/** Whether other clients may have taken over a separated consumer's turn or deliveries. */
 function mayBeReplaced(client: Worker | Publisher | Contender, script: Script): boolean {
   if (!isSeparated(client, script)) return false
   if (!('queue' in client)) return true
   const { queue, acknowledges } = client
-  if (queue?.type === 'transient' && returns(queue, script)) return true
   const isSingleActive = queue?.arguments['x-single-active-consumer'] === true
   return returnsFromStall(client, script) && (isSingleActive || acknowledges !== 'auto')
+}
+
+/** A declaration replaces such a queue, whether or not its node returns later. */
+function awaitsTransientQueue(client: Worker | Publisher | Contender, script: Script): boolean {
+  const queue = 'queue' in client ? client.queue : undefined
+  return queue?.type === 'transient' && queue.node !== client.node && isUnreachable(queue, script)
 }
 
 function waitsForWorker(queue: Queue | undefined, script: Script): boolean {
