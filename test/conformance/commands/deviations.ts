@@ -168,7 +168,11 @@ const FROM_4_2: readonly CommandDeviation[] = [
     line: /list_queues name type durable/,
     at: OUTPUT,
   },
-  { why: 'The exchange `amq.rabbitmq.log` does not exist.', line: /list_exchanges/, at: OUTPUT },
+  {
+    why: 'The exchange `amq.rabbitmq.log` is created only by `log.exchange = true` or an imported binding.',
+    line: /list_exchanges/,
+    at: OUTPUT,
+  },
 ]
 
 export const COMMAND_DEVIATIONS: readonly CommandDeviation[] = [
