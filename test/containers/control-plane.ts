@@ -75,7 +75,9 @@ export class ControlPlane {
       'flex-volume-plugin-dir': join(this.folder, 'volume-plugins'),
       'pvclaimbinder-sync-period': '1s',
     })
-    this.spawn('kube-scheduler', client)
+    // A pod is unschedulable until its claim is bound. If the scheduler misses that event, it retries only after this
+    // time, whose default of five minutes is longer than the checks wait.
+    this.spawn('kube-scheduler', { ...client, 'pod-max-in-unschedulable-pods-duration': '1s' })
   }
 
   stop(): void {

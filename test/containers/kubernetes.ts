@@ -81,7 +81,7 @@ class Namespace {
     return JSON.parse(await this.pod(0).exec('ctl', '--formatter', 'json', ...args))
   }
 
-  rolledOut(): Promise<void> {
+  async rolledOut(): Promise<void> {
     const isDone = async (): Promise<boolean> => {
       const { metadata, spec, status } = await this.get<StatefulSet>('/apis/apps/v1', 'statefulsets/warren')
       const counts = [
@@ -92,7 +92,12 @@ class Namespace {
       ]
       return status.observedGeneration === metadata.generation && counts.every((count) => count === spec.replicas)
     }
-    return until('the rollout is complete', isDone, WAIT_MS)
+    try {
+      await until('the rollout is complete', isDone, WAIT_MS)
+    } catch (cause) {
+      // A pod that was never scheduled has no log.
+      throw new Error(`the rollout is stuck:\n${await this.kubectl(['get', 'events,pods,pvc'])}`, { cause })
+    }
   }
 }
 
