@@ -1,6 +1,6 @@
 import type { NodeId, PolicyName, QueueName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { QueueCluster, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
+import { consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
 
 /** A node with a queue of its own, one on a node that it reaches, and one on a node that it does not. */
 async function threeQueues() {
@@ -94,3 +94,27 @@ test('a message reaches more queues than one log entry or peer record can name',
   const { directory } = cluster.node('a')
   expect(uids.filter((uid) => directory.localQueue(uid)?.readyCount !== 2)).toEqual([])
 }, 120_000)
+
+test.each(['classic', 'quorum'])(
+  'a publish that a full queue causes does not take a remote %s target',
+  async (type) => {
+    const cluster = await QueueCluster.open('a', 'b')
+    const declare = async (name, node, table) =>
+      cluster.handle('a', await cluster.declare(name, node, { arguments: table }))
+    const outer = await declare('outer', 'b', { 'x-queue-type': type })
+    const inner = await declare('inner', 'b', { 'x-queue-type': type })
+    const full = await declare('full', 'a', { 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+    const sink = new TestSink(1)
+    consume(full, sink)
+    await cluster.quiet()
+    sink.onDeliver = () => cluster.publish('a', [inner], 'inner')
+
+    cluster.publish('a', [full], 'first', { persistent: false })
+    cluster.publish('a', [outer, full], 'outer')
+    expect(sink.seen, 'delivered during the publish').toEqual(['first'])
+    await cluster.quiet()
+
+    expect(await cluster.texts(outer, 2)).toEqual(['outer', ''])
+    expect(await cluster.texts(inner, 2)).toEqual(['inner', ''])
+  },
+)

@@ -22,11 +22,36 @@ export type QueueHandle = LocalHandle | RemoteQueue | Stream
 /** A log entry and a publish record both count their target queues in 16 bits. */
 const TARGETS_MAX = 65_535
 
+/** The targets of one publish, by the way in which they get the message. Reused, because this is the hot path. */
+class SortedTargets {
+  readonly local = new AdmittedTargets({ canBlock: true })
+  /** The numbers of the dispatcher's collected peers and buffers. */
+  clientCount = 0
+  resendCount = 0
+  /** The targets that get the message once their node is reachable. */
+  awaited: QueueHandle[] | undefined = undefined
+
+  emptied(): this {
+    this.local.emptied()
+    this.clientCount = 0
+    this.resendCount = 0
+    this.awaited = undefined
+    return this
+  }
+
+  /** The publish fails, although the target may still get the message. */
+  addAwaited(target: QueueHandle): void {
+    this.local.addRefusal()
+    this.awaited ??= []
+    this.awaited.push(target)
+  }
+}
+
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
   readonly #waiting: WaitingPublishes
   /** Undefined while in use: a full queue makes its deliveries when it is asked, and these may cause another publish. */
-  #spareTargets: AdmittedTargets | undefined = new AdmittedTargets({ canBlock: true })
+  #spareTargets: SortedTargets | undefined = new SortedTargets()
   /** The other leaders of the current publish. Reused, because this is the hot path. */
   readonly #clients: PeerClient[] = []
   /** The targets that buffer a publish themselves until it is answered. */
@@ -87,54 +112,20 @@ export class MessageDispatcher {
   ): FlowGate | undefined {
     if (targetCount > TARGETS_MAX) return this.#publishInPieces(targets.slice(0, targetCount), message, tracker, seqNo)
     if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
-    const refusesDurable = this.refusesConfirms && message.isPersistent && tracker !== undefined
 
     // WAITING-1: no message overtakes the earlier ones that wait for an unreachable node.
-    const isBehindOthers = message.mayWait && !this.#waiting.isEmpty
     if (!message.mayWait && !this.#waiting.isEmpty) this.#waiting.flush(targets.slice(0, targetCount))
 
-    // Sort the targets. Nothing is written until every local queue has answered.
-    let awaited: QueueHandle[] | undefined
-    const local = this.#spareTargets?.emptied() ?? new AdmittedTargets({ canBlock: true })
+    // Nothing is written until every local queue has answered. Asking one can cause another publish, which would
+    // overwrite the collected peers and buffers, so those are collected afterwards.
+    const sorted = this.#spareTargets?.emptied() ?? new SortedTargets()
     this.#spareTargets = undefined
-    let clientCount = 0
-    let resendCount = 0
-    for (let i = 0; i < targetCount; i += 1) {
-      const target = targets[i] as QueueHandle // i < targetCount.
-      if (refusesDurable && target.record.durable) {
-        local.addRefusal()
-        this.#refused += 1
-        continue
-      }
-      if (isBehindOthers && this.#waiting.has(target.record.uid)) {
-        local.addRefusal()
-        awaited = withTarget(awaited, target) // WAITING-1
-        continue
-      }
-      if (target.kind === 'local') {
-        target.admitTo(local, message, tracker !== undefined)
-        continue
-      }
-      const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer
-      if (resendBuffer !== undefined && target.takesPublishes) {
-        this.#resendBuffers[resendCount] = resendBuffer
-        resendCount += 1
-      } else if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
-        local.addRefusal()
-        if (message.mayWait && this.#waiting.mayReturn(target.record)) awaited = withTarget(awaited, target)
-        else this.#refused += 1
-      } else {
-        const { client, uid } = target
-        if (client.targetCount === 0) {
-          this.#clients[clientCount] = client
-          clientCount += 1
-        }
-        client.addTarget(uid)
-      }
-    }
-    this.#spareTargets = local
+    const hasOthers = this.#askLocalQueues(sorted, targets, targetCount, message, tracker !== undefined)
+    if (hasOthers) this.#collectOthers(sorted, targets, targetCount, message, tracker !== undefined)
+    this.#spareTargets = sorted
 
     // Write the local copy.
+    const { local, awaited, clientCount, resendCount } = sorted
     const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message)
     const { isRefused, reachedLimit, memoryGate, wakeGate } = local
     const publisher = this.#publisher
@@ -155,6 +146,74 @@ export class MessageDispatcher {
     const localGate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
     const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate)
     return memoryGate ?? gate ?? backlogGate
+  }
+
+  /** Hot. Returns whether any target is a stream or is led by another node. */
+  #askLocalQueues(
+    sorted: SortedTargets,
+    targets: readonly QueueHandle[],
+    targetCount: number,
+    message: MessageRef,
+    isConfirmed: boolean,
+  ): boolean {
+    let hasOthers = false
+    for (let i = 0; i < targetCount; i += 1) {
+      const target = targets[i] as QueueHandle // i < targetCount.
+      if (target.kind !== 'local') hasOthers = true
+      else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted)
+      else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
+      else target.admitTo(sorted.local, message, isConfirmed)
+    }
+    return hasOthers
+  }
+
+  /** Hot. Collects the peers and buffers of the targets that are not local queues. */
+  #collectOthers(
+    sorted: SortedTargets,
+    targets: readonly QueueHandle[],
+    targetCount: number,
+    message: MessageRef,
+    isConfirmed: boolean,
+  ): void {
+    for (let i = 0; i < targetCount; i += 1) {
+      const target = targets[i] as QueueHandle // i < targetCount.
+      if (target.kind === 'local') continue
+      if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted)
+      else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
+      else this.#collect(sorted, target, message)
+    }
+  }
+
+  #collect(sorted: SortedTargets, target: RemoteQueue | Stream, message: MessageRef): void {
+    const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer
+    if (resendBuffer !== undefined && target.takesPublishes) {
+      this.#resendBuffers[sorted.resendCount++] = resendBuffer
+      return
+    }
+
+    if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
+      if (message.mayWait && this.#waiting.mayReturn(target.record)) sorted.addAwaited(target)
+      else this.#refuse(sorted)
+      return
+    }
+
+    const { client, uid } = target
+    if (client.targetCount === 0) this.#clients[sorted.clientCount++] = client
+    client.addTarget(uid)
+  }
+
+  #cannotConfirm(target: QueueHandle, message: MessageRef, isConfirmed: boolean): boolean {
+    return this.refusesConfirms && isConfirmed && message.isPersistent && target.record.durable
+  }
+
+  /** WAITING-1 */
+  #isBehindOthers(target: QueueHandle, message: MessageRef): boolean {
+    return message.mayWait && !this.#waiting.isEmpty && this.#waiting.has(target.record.uid)
+  }
+
+  #refuse(sorted: SortedTargets): void {
+    sorted.local.addRefusal()
+    this.#refused += 1
   }
 
   /** Hot. Passes the message to the collected peers and buffers. Returns the gate that takes precedence. */
@@ -190,7 +249,7 @@ export class MessageDispatcher {
    * or have fallen asleep. It must not be called during a publish.
    */
   forgetQueues(): void {
-    this.#spareTargets?.forgetQueues()
+    this.#spareTargets?.emptied().local.forgetQueues()
     this.#clients.length = 0
     this.#resendBuffers.length = 0
     this.#publisher.forgetQueues()
@@ -266,13 +325,6 @@ export function publishingThrough(
       }
     },
   }
-}
-
-/** Most publishes need no list. */
-function withTarget(targets: QueueHandle[] | undefined, target: QueueHandle): QueueHandle[] {
-  if (targets === undefined) return [target]
-  targets.push(target)
-  return targets
 }
 
 function refusePublish(_message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): undefined {
