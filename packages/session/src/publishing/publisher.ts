@@ -236,23 +236,27 @@ export class ChannelPublisher implements Publisher {
       if (!scan.scan(source, headerPayload, headerPayload + readU32(source, header + 3))) {
         throw new Refusal({ kind: 'malformedContent', error: { kind: 'truncated' } })
       }
+
       if (!this.admitBody(scan.bodyBytes)) return
       if (this.#scope.host.holdsPublishes()) {
         this.#retryAfterAlarm(source, start, end)
         return
       }
       if (this.#scope.broker.meters.isOn && !this.#passesRateLimits(source, start, end)) return
+
       this.#scope.scheduler.charge(WORK.publish)
       const route = this.#findRoute(source, start, bits, end)
       if (route.outcome !== 'routed' && route.outcome !== 'unroutable') {
         this.#refuseRoute(route, source, start, end)
         return
       }
+
       const message = plainMessage(this.#message, scan, route, source, start, end)
       if (message === undefined) {
         this.#publishSpecial(route, source, start, bits, end)
         return
       }
+
       if (route.isReply) this.#reply(route.routingKey, message)
       else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end)) {
         message.dropSource()
@@ -307,8 +311,10 @@ export class ChannelPublisher implements Publisher {
       )
       return
     }
+
     const isReply = route.isReply || message.replyNames.length > 0
     if (message.targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
+
     const targets = this.#mode.isExpired ? message.targets.filter(keepsExpired) : message.targets
     const isGrouping = this.#mode.isGrouping && this.#scope.broker.clock.nowMs() >= this.#groupsPausedUntilMs
     const ungrouped = isGrouping ? findUngrouped(this.#scope, route.exchange, targets) : undefined
@@ -316,6 +322,7 @@ export class ChannelPublisher implements Publisher {
       this.#retryWithGroups(ungrouped, source, start, end)
       return
     }
+
     this.#routedCorrection += targets.length - route.targets.length
     // A topic may have subscribers by the time that the message is due.
     const mayBeRoutedLater = route.exchange !== '' && ((source[bits] as number) & PUBLISH_MANDATORY) === 0
@@ -323,6 +330,7 @@ export class ChannelPublisher implements Publisher {
     const deferred = isScheduled ? scheduled(this.#scope, message) : undefined
     const { trace, delayMs } = deferred ?? message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
+
     const checked = examinedMessage(this.#scope, this.#message, message, scan)
     if (route.isReply) this.#reply(route.routingKey, checked)
     for (const name of message.replyNames) this.#reply(name, checked)
@@ -359,23 +367,28 @@ export class ChannelPublisher implements Publisher {
     this.published += 1
     host.counters.messageBytes.add(message.bodyBytes)
     if (tap.isOn) tap.published(targets, source, contentStart, contentEnd)
+
     if (this.transaction !== undefined) {
       this.transaction.publish(targets, isMandatory, message, delayMs)
       message.dropSource()
       return
     }
+
     if (confirms !== undefined) this.#lastSeqNo += 1
     if (host.isForwarder === true && this.#confirms !== undefined) message.persist() // PRESERVE-1
     message.mayWait = confirms === undefined || this.isOutcomeIgnored
+
     // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
     const isReturned = isMandatory && (this.#reachesNone(targets, message) || isHistoryOnly(targets))
     if (isReturned) {
       this.returned += 1
       this.#scope.sink.returned(this.#confirms === undefined ? 0 : this.#lastSeqNo, source, contentStart, contentEnd)
     }
+
     // With confirms, a message for queues that are down is rejected, which does not count as dropped.
     const isDropped = targets.length === 0 || (confirms === undefined && this.#reachesNone(targets, message))
     if (isDropped && !isReturned) this.dropped += 1
+
     if (targets.length === 0) {
       confirms?.expect(this.#lastSeqNo, 0)
       message.dropSource()
@@ -433,6 +446,7 @@ export class ChannelPublisher implements Publisher {
     ) {
       return last
     }
+
     this.countRoute()
     const route = routes.find(source, start, bits, exactTopic)
     this.#chargeRouting()
@@ -465,10 +479,12 @@ export class ChannelPublisher implements Publisher {
       this.transaction.refuse()
       return
     }
+
     if (((source[bits] as number) & PUBLISH_MANDATORY) !== 0) {
       this.returned += 1
       sink.returned(this.#confirms === undefined ? 0 : this.#lastSeqNo + 1, source, start, end)
     } else if (this.#confirms === undefined) this.dropped += 1
+
     if (this.#confirms === undefined) return
     this.#lastSeqNo += 1
     this.#confirms.expect(this.#lastSeqNo, 1)

@@ -207,13 +207,8 @@ export class LocalPublisher {
     // The deduplication ids precede the message in the log.
     const { recordBytes, isPersistent: persistent, source, contentEnd } = message
     this.scheduler.charge(count * WORK.target + copyUnits(recordBytes))
-    let durableCount = dormant.length === 0 ? 0 : this.#prepareDormant(dormant, persistent)
-    for (let i = 0; i < count; i += 1) {
-      const target = admitted[i] as AdmittedMessage // i < count.
-      const { queue } = target
-      queue.admission.noteId(target) // DEDUP-1
-      if (persistent && queue.isDurable) durableCount += 1
-    }
+    const durableDormant = dormant.length === 0 ? 0 : this.#prepareDormant(dormant, persistent)
+    const durableCount = durableDormant + this.#prepareOpen(admitted, count, persistent)
 
     // One log entry names every durable queue, with the index that the message is about to get there.
     const messageLog = this.#messageLog
@@ -228,16 +223,8 @@ export class LocalPublisher {
     )
     const { recordBuffer, recordOffset } = messageLog
     message.writeArrived(recordBuffer, recordOffset, this.time.wallMs)
-    if (durableCount > 0) {
-      let target = 0
-      for (let i = 0; i < count; i += 1) {
-        const { queue } = admitted[i] as AdmittedMessage // i < count.
-        if (!queue.isDurable) continue
-        messageLog.setTarget(target, queue.uid, queue.epoch, queue.nextIndex as LogIndex)
-        target += 1
-      }
-      if (target < durableCount) this.#setDormantTargets(dormant, target)
-    }
+    if (durableCount > durableDormant) this.#setOpenTargets(admitted, count)
+    if (durableDormant > 0) this.#setDormantTargets(dormant, durableCount - durableDormant)
     const logSequence = messageLog.endMessage()
 
     // A queue may release its reference at once, so all references are taken before the first enqueue.
@@ -250,14 +237,8 @@ export class LocalPublisher {
       queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags, isOverflow)
       if (queue.record.standby !== undefined)
         this.#sendToStandby(queue, persistent, recordBuffer, recordOffset, recordBytes)
-      const { mirrors } = queue
-      if (mirrors === undefined) continue
-      parts.mirrored[parts.mirroredCount++] = queue
-      if (queue.isClosed) continue // The queue has released the message.
-      const recordEnd = recordOffset + recordBytes
-      const full = mirrors.append(queue.lastIndex, recordBuffer, recordOffset, recordEnd, producer, sequence)
-      this.scheduler.charge(WORK.replication + copyUnits(recordBytes))
-      if (full !== undefined) this.#shut(full)
+      if (queue.mirrors !== undefined)
+        this.#sendToMirrors(queue, recordBuffer, recordOffset, recordBytes, producer, sequence)
     }
 
     if (durableCount === 0) return parts
@@ -265,6 +246,47 @@ export class LocalPublisher {
     this.#turn.logDirty()
     if (messageLog.unsyncedBytes > this.#unsyncedBytesMax) this.#logGate.shut()
     return parts
+  }
+
+  /** Hot. Returns the number of the queues for which the message is logged. */
+  #prepareOpen(admitted: readonly AdmittedMessage[], count: number, isPersistent: boolean): number {
+    let durableCount = 0
+    for (let i = 0; i < count; i += 1) {
+      const target = admitted[i] as AdmittedMessage // i < count.
+      const { queue } = target
+      queue.admission.noteId(target) // DEDUP-1
+      if (isPersistent && queue.isDurable) durableCount += 1
+    }
+    return durableCount
+  }
+
+  /** Hot. */
+  #setOpenTargets(admitted: readonly AdmittedMessage[], count: number): void {
+    let target = 0
+    for (let i = 0; i < count; i += 1) {
+      const { queue } = admitted[i] as AdmittedMessage // i < count.
+      if (!queue.isDurable) continue
+      this.#messageLog.setTarget(target, queue.uid, queue.epoch, queue.nextIndex as LogIndex)
+      target += 1
+    }
+  }
+
+  /** Hot. The mirrors become a part of the publish. */
+  #sendToMirrors(
+    queue: LocalQueue,
+    source: Buffer,
+    start: number,
+    bytes: number,
+    producer: Producer | undefined,
+    sequence: number,
+  ): void {
+    const parts = this.#parts
+    parts.mirrored[parts.mirroredCount++] = queue
+    if (queue.isClosed) return // The queue has released the message.
+
+    const full = queue.mirrors?.append(queue.lastIndex, source, start, start + bytes, producer, sequence)
+    this.scheduler.charge(WORK.replication + copyUnits(bytes))
+    if (full !== undefined) this.#shut(full)
   }
 
   /** Hot. */
