@@ -7,7 +7,7 @@
  * because the standby site may be far behind.
  */
 import type { StandbyStore } from '@warren/broker'
-import { errorMessage, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
+import { assert, errorMessage, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
 import {
   type MetadataEvent,
   partedSourcesOf,
@@ -71,6 +71,7 @@ export class QueueRestorer {
   }
 
   async #attempt(uid: QueueUid): Promise<void> {
+    assert(!this.#active.has(uid), 'a queue has one restore at a time')
     this.#active.add(uid)
     await this.#options.nextSlice()
     const record = this.#restoring(uid)

@@ -10,7 +10,7 @@
  * QUIESCE-3 Only a cancellation ends the pause. After the switchover has finished, the node stays paused until it has
  * restarted as a standby member.
  */
-import type { Timer } from '@warren/kernel'
+import { assert, type Timer } from '@warren/kernel'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 
 const POLL_MS = 50
@@ -80,12 +80,14 @@ export class ClientPause {
   }
 
   #close(): void {
+    assert(this.#state === 'confirming', 'QUIESCE-2: the input stops before the connections close')
     const clients = this.#clients
     this.#state = 'closing'
     clients.close()
 
     const isClosed = (): boolean => clients.connectionCount === 0
     this.#waitUntil(isClosed, CLOSING_MS_MAX, () => {
+      assert(this.#state === 'closing', 'QUIESCE-1: the connections close before the node counts as paused')
       this.#state = 'paused'
       clients.seal()
     })

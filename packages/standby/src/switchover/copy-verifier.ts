@@ -12,7 +12,7 @@
  */
 import type { StandbyStore } from '@warren/broker'
 import { answerPeers, askPeer, jsonObject, type RequestType } from '@warren/cluster'
-import { errorMessage, type Incarnation, ok } from '@warren/kernel'
+import { assert, errorMessage, type Incarnation, ok } from '@warren/kernel'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { Obstacle } from '../interfaces/status.ts'
 
@@ -135,6 +135,7 @@ export class CopyVerifier {
   }
 
   async #pass(attempt: Attempt): Promise<boolean> {
+    assert(!this.#isReading, 'COPYCHECK-1: a pass begins only after the previous one has ended')
     const { log } = this.#options
     this.#isReading = true
     const isIntact = await this.#readAll(attempt).catch((error: unknown) => {

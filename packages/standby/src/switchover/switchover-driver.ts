@@ -14,7 +14,7 @@
  * SWITCH-6 Before it begins and before each of the two steps, every standby member shows that it can open its client
  * listeners. After the last step, the old site could no longer take over again.
  */
-import type { Timer } from '@warren/kernel'
+import { assert, type Timer } from '@warren/kernel'
 import { type AdvanceSwitchover, type Switchover, WARREN_0_5 } from '@warren/model'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { RoundResult } from '../rounds/round-runner.ts'
@@ -72,6 +72,7 @@ export class SwitchoverDriver {
   }
 
   async #advance(switchover: Switchover): Promise<void> {
+    assert(this.#isDue, 'SWITCH-1, SWITCH-2: a step follows a complete round')
     this.#isAdvancing = true
     const step = await this.#nextStep(switchover)
     if (step !== undefined && !this.#isStopped) await this.#propose(switchover.begunAt, step)
