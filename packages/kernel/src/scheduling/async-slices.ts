@@ -15,6 +15,8 @@ export const ITEM_US = {
   streamMessage: 1,
   /** Reading a few fields of a queue's record or statistics. */
   queueRecord: 2,
+  /** Writing or merging a line of Prometheus metrics. */
+  metricLine: 2,
   /** Deriving a queue's findings or its sort key. */
   queueAnalysis: 4,
   /** Sending a row to ctl. */

@@ -2,7 +2,8 @@
  * Merges the metrics of a node group into those of one node. Dashboards and alerts join series by their instance, and
  * expect one identity for each.
  */
-import { nextSlice } from '@warren/operations'
+import { ITEM_US } from '@warren/kernel'
+import { inSlices } from '@warren/operations'
 
 /** These describe the machine or the cluster, so the first node's samples stand for the group. */
 const OF_FIRST_NODE =
@@ -10,7 +11,6 @@ const OF_FIRST_NODE =
 /** Flags, ages and lags, of which the worst counts. All other metrics are summed. */
 const HIGHEST = /^alarms_|_(?:alarm|info|state|(?:age|lag|delay)_seconds|max_offset_lag|timestamp)$/
 const PREFIX = /^rabbitmq_(?:detailed_)?/
-export const LINES_PER_SLICE = 1000
 
 interface Family {
   readonly comments: Set<string>
@@ -22,15 +22,13 @@ interface Family {
 /** Each node's text is in parts that end with a line. The first node comes first. */
 export async function mergeMetrics(nodes: readonly Iterable<string>[]): Promise<Iterable<string>> {
   const families = new Map<string, Family>()
-  let lineCount = 0
+  const slices = inSlices()
   for (const [index, parts] of nodes.entries()) {
     let family: Family | undefined
-    for (const line of linesOf(parts)) {
+    await slices.each(linesOf(parts), ITEM_US.metricLine, (line) => {
       if (line.startsWith('#')) family = addComment(families, line)
       else if (family !== undefined && (index === 0 || family.rule !== 'first')) addSample(family, line)
-      lineCount += 1
-      if (lineCount % LINES_PER_SLICE === 0) await nextSlice()
-    }
+    })
   }
   return textOf(families.values())
 }

@@ -8,6 +8,7 @@ import {
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   healthReport,
+  inSlices,
   isStorageQueue,
   localRows,
   type NodeControl,
@@ -29,7 +30,7 @@ import {
   type Subjects,
   tableLines,
 } from './exposition.ts'
-import { LINES_PER_SLICE, mergeMetrics } from './group-metrics.ts'
+import { mergeMetrics } from './group-metrics.ts'
 import { backlogLines, findingInfoLines, healthLines, linkLines, queueStateLines } from './health-metrics.ts'
 import { limitLines } from './limit-metrics.ts'
 import {
@@ -146,11 +147,8 @@ function linesAt(node: NodeControl, app: AppControl, target: string): Promise<It
 export async function metricsText(node: NodeControl, target: string): Promise<Result<string, string>> {
   const app = node.app()
   if (app === undefined) return fail('its application is not running')
-  const parts: string[] = []
-  for (const part of (await linesAt(node, app, target)) ?? []) {
-    parts.push(part)
-    if (parts.length % LINES_PER_SLICE === 0) await nextSlice()
-  }
+  const lines = (await linesAt(node, app, target)) ?? []
+  const parts = await inSlices().map(lines, ITEM_US.metricLine, (line) => line)
   return ok(parts.join(''))
 }
 
