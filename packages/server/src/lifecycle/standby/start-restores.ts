@@ -1,6 +1,6 @@
 /** The steps of a node's start that concern the restores of its queues (decision 0074). */
 import type { LocalMember, MetadataService, ProposeOutcome } from '@warren/cluster'
-import type { Clock, Log, Timers } from '@warren/kernel'
+import { type Clock, DiskFullError, type Log, type Timers } from '@warren/kernel'
 import { completeReplicas, hasOtherCopy, isStream, type QueueRecord, WARREN_0_5 } from '@warren/model'
 import type { LossWatcher, StreamStore } from '@warren/storage'
 import { askSyncedBlock } from '../history/peer-logs.ts'
@@ -35,8 +35,7 @@ export function watchLogLoss(
     if (isMinor || !(isNeeded() || doubtful.length > 0)) return
     log.error('message log has lost data: recovering its queues from their other replicas or the standby site')
 
-    // STREAM-8. A snapshot also has older logs of the streams.
-    for (const { uid } of doubtful) await streams.markUnverified(String(uid))
+    await markUnverified(streams, doubtful)
 
     let text = ''
     for (let attempt = 0; attempt < REPORT_ATTEMPTS; attempt += 1) {
@@ -49,6 +48,23 @@ export function watchLogLoss(
     throw new Error(`cannot report the message log's data loss to the cluster: ${text}`)
   }
   return { isActive, syncedBlock, report }
+}
+
+/**
+ * STREAM-8. A snapshot also has older logs of the streams. The node must not start without these marks: its next start
+ * would not detect the snapshot, and an outdated log could then replace the other replicas.
+ */
+async function markUnverified(store: StreamStore, streams: readonly QueueRecord[]): Promise<void> {
+  try {
+    for (const { uid } of streams) await store.markUnverified(String(uid))
+  } catch (cause) {
+    if (!(cause instanceof DiskFullError)) throw cause
+    throw new DiskFullError(
+      "no disk space to record that this node's streams are from an older copy. " +
+        'Delete no file of the data directory. Add space, and start the node again while the other nodes are running',
+      { cause },
+    )
+  }
 }
 
 /** RESORT-10. Waits briefly for the promoted queues, so that the first clients do not find them down. */
