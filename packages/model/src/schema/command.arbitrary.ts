@@ -262,7 +262,15 @@ const siteCommands: fc.Arbitrary<Command>[] = [
     vhosts: fc.option(fc.array(vhosts, { maxLength: 2 }), { nil: undefined }),
   }),
   fc.record({ kind: fc.constant('finishRebalance' as const), begunAt: uids }),
-  fc.record({ kind: fc.constant('reportLogLoss' as const), node: nodes, incarnation: fc.integer({ min: 1, max: 4 }) }),
+  fc.record(
+    {
+      kind: fc.constant('reportLogLoss' as const),
+      node: nodes,
+      incarnation: fc.integer({ min: 1, max: 4 }),
+      lacksFiles: fc.constant(true),
+    },
+    { requiredKeys: ['kind', 'node', 'incarnation'] },
+  ),
   fc.record({
     kind: fc.constant('restoreStream' as const),
     uid: uids,

@@ -1,5 +1,7 @@
 /** Whole nodes that start with less data than they had synced, while other replicas have the rest. */
-import { expect, test, vi } from 'vitest'
+import { DiskFullError } from '@warren/kernel'
+import { StreamStore } from '@warren/storage'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { bodies, QUEUES, Scenario, TYPES, WAIT_MS } from '../../test-support/site-scenario.ts'
 import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
@@ -101,6 +103,65 @@ test('a node that has lost its log does not succeed a removed leader (RESORT-9)'
   await scenario.cluster.pass(3_000)
 
   for (const queue of QUEUES) expect(await scenario.consume(parted, queue), queue).toEqual(SHARED)
+})
+
+test('a restore waits for a stopped former mirror that is ahead of the standby site (RESORT-6)', async () => {
+  const scenario = await Scenario.withSites()
+  const { cluster, east, west } = scenario
+  await mirrorClassic(scenario, east[0], { 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
+  await cluster.pass(2_000)
+  const mirror = cluster.nodes.get(east[0].metadata.queue('/', 'classic').mirrors[0])
+  await mirrorClassic(scenario, east[0], { 'ha-mode': 'nodes', 'ha-params': [east[0].peer.name, mirror.peer.name] })
+  west[0].crash()
+  await scenario.publish(east[0], 'classic', NEWER)
+  await stop(scenario, mirror)
+  east[0].crash()
+
+  east[0].disk.lose('messages')
+  await start(scenario, [east[0], west[0]])
+  expect(east[0].metadata.queue('/', 'classic').state).toBe('down')
+
+  await start(scenario, [mirror])
+  expect(await scenario.consume(east[0], 'classic')).toEqual([...SHARED, ...NEWER])
+})
+
+test('a lost stream uses no offset again if its standby node is removed during the restore (RESORT-11)', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { cluster, east, west } = scenario
+  cluster.streams.damaged.add(east[0].id)
+  for (const node of [...east, ...west]) node.crash()
+  east[0].disk.lose('streams')
+  await start(scenario, east)
+
+  await scenario.propose(east[0], { kind: 'removeMember', id: west[0].id })
+  await cluster.pass(5_000)
+  await scenario.publish(east[0], 'stream', ['new'])
+
+  const stream = east[0].application.directory.get(east[0].metadata.queue('/', 'stream'))
+  const end = await scenario.await(new Promise((resolve) => stream.resolve({ kind: 'next' }, resolve)))
+  expect(end.value).toBeGreaterThan(SHARED.length + 1)
+})
+
+test('a snapshot on a full disk is detected again at the next start (PEERLOG-1)', async () => {
+  const scenario = await Scenario.withSites()
+  const { cluster, east } = scenario
+  cluster.streams.damaged.add(east[0].id)
+  for (const { id } of east.slice(1)) {
+    const { uid } = east[0].metadata.queue('/', 'stream')
+    await scenario.propose(east[0], { kind: 'removeReplica', uid, node: id })
+  }
+  await cluster.pass(1_000)
+  const restore = east[0].snapshotDisk()
+  await scenario.publishToAll(east[0], NEWER)
+  await cluster.pass(1_000)
+  restore()
+  const mark = vi.spyOn(StreamStore.prototype, 'markUnverified').mockRejectedValueOnce(new DiskFullError('full'))
+  onTestFinished(() => mark.mockRestore())
+
+  await start(scenario, [east[0]])
+
+  expect(mark).toHaveBeenCalledTimes(2)
+  await expectAll(scenario, east[0])
 })
 
 test('a policy that promotes an unsynchronised mirror announces the loss', async () => {

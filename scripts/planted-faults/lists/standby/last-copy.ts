@@ -34,6 +34,19 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('model/src/standby/standby-replicas.ts', SHORT_LOG_TEST, {
     'log-loss-ignores-former-mirrors': ['leader ? parted : []', 'leader ? [] : []', 'RESORT-9'],
   }),
+  ...faultsOf('standby/src/queue-restorer.ts', SHORT_LOG_TEST, {
+    'restore-skips-stopped-mirrors': [
+      'partedSourcesOf(record)',
+      'partedSourcesOf(record).filter(isUsable)',
+      'RESORT-6',
+    ],
+  }),
+  ...faultsOf('model/src/apply/site.ts', MODEL_TEST, {
+    'shortened-log-ranks-last': ['lacksFiles === true', 'true', 'RESORT-9'],
+  }),
+  ...faultsOf('streams/src/leader/log-restore.ts', SHORT_LOG_TEST, {
+    'stream-without-source-is-unused': ['hasSource && ', '', 'RESORT-11'],
+  }),
   ...faultsOf('streams/src/leader/lead-check.ts', LEADER_TEST, {
     'lost-stream-reuses-offsets': ['this.#needsRestore(record)', 'false', 'RESORT-11'],
   }),

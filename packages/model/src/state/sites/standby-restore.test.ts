@@ -122,6 +122,15 @@ test('after a log loss, a queue waits for a complete replica, and is restored on
   expect(replica.metadata.member(hare).running, 'a late report is ignored').toBe(true)
 })
 
+test.each([
+  ['only its end', false, [vole, mole]],
+  ['files', true, [mole, vole]],
+])('a former mirror whose log lacks %s loses its rank as a successor: %s (RESORT-9)', (_, lacksFiles, parted) => {
+  const replica = twoSites([nodeDown(vole, 1), nodeDown(mole, 1)])
+  replica.do({ kind: 'reportLogLoss', node: mole, incarnation: 2, lacksFiles })
+  expect(replica.queue('quorum').parted).toEqual(parted)
+})
+
 test('a node of the old site is a source only once it has returned from a promotion', () => {
   const replica = twoSites([startLineage(wren, { promotesSite: true })])
   expect(standbySourcesOf(replica.metadata, replica.queue('classic'))).toEqual([])
