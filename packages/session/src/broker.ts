@@ -432,7 +432,7 @@ export class Broker {
 
   /** Closes every connection for good and waits, with a deadline, until they are gone. Other nodes are still served. */
   stopClients(done: () => void): void {
-    this.#allClosed?.() // An earlier call must not wait for ever.
+    this.#allClosed?.() // An earlier call must not wait indefinitely.
     this.#state = 'stopped'
     const waiting = this.#timers.after(STOP_WAIT_MS, () => this.destroyConnections())
     const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())

@@ -106,7 +106,9 @@ export class LogRestore {
         longest,
         others.filter((other) => isPrefix(other, longest)),
       )
-    if (!isPromotion) await this.#skipUsedOffsets(log, logs.length > 0) // After a promotion, the chunk of PROMOTED-1 has the floor.
+
+    // After a promotion, the chunk of PROMOTED-1 has the floor.
+    if (!isPromotion) await this.#skipUsedOffsets(log, logs.length > 0)
     await this.#sync(log)
   }
 

@@ -217,17 +217,25 @@ test.each([
   expect(window.gate.isShut).toBe(isShut)
 })
 
-test('a policy wakes a limited number of queues while a mirror is slow (VISIT-4)', async () => {
+/** Each queue is dormant with one message, and a policy reaches one queue per turn. */
+async function startDormant() {
   const { cluster, broadcast } = await start()
   const { directory, turn } = cluster.node('a')
   await broadcast()
   await cluster.pass(65_000)
   directory.dormant.visits.wokenMax = WINDOW
   turn.sliceMessages = 1
+
+  const policy = { vhost: '/', name: 'length', pattern: '', applyTo: 'queues', priority: 0 }
+  const limitLength = (max) => cluster.commit({ kind: 'setPolicy', ...policy, definition: `{"max-length":${max}}` })
+  return { cluster, directory, limitLength }
+}
+
+test('a policy wakes a limited number of queues while a mirror is slow (VISIT-4)', async () => {
+  const { cluster, directory, limitLength } = await startDormant()
   cluster.network.port('c').hold('a')
-  const policy = { vhost: '/', name: 'empty', pattern: '', applyTo: 'queues', priority: 0 }
-  await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"max-length":1}' })
-  await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"max-length":0}' })
+  await limitLength(1)
+  await limitLength(0)
   await cluster.pass(500)
   expect(directory.openCount).toBe(WINDOW)
 
@@ -237,15 +245,9 @@ test('a policy wakes a limited number of queues while a mirror is slow (VISIT-4)
 })
 
 test('a queue that waits for a policy does not miss the failure of its mirror', async () => {
-  const { cluster, broadcast } = await start()
-  const { directory, turn } = cluster.node('a')
-  await broadcast()
-  await cluster.pass(65_000)
-  directory.dormant.visits.wokenMax = WINDOW
-  turn.sliceMessages = 1
+  const { cluster, directory, limitLength } = await startDormant()
   cluster.halt('c')
-  const policy = { vhost: '/', name: 'short', pattern: '', applyTo: 'queues', priority: 0 }
-  await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"max-length":9}' })
+  await limitLength(9)
   await cluster.commit({ kind: 'nodeDown', node: 'c', incarnation: cluster.node('c').incarnation })
 
   expect(directory.localHandles().filter(({ record }) => record.syncSet.includes('c'))).toHaveLength(0)
