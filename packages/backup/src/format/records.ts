@@ -1,5 +1,5 @@
 /**
- * The records of a backup. ctl compresses them and cuts them into blocks. packages/docs/backup-format.md describes both.
+ * The records of a backup. ctl compresses them and cuts them into blocks. packages/backup/FORMAT.md describes both.
  *
  *   u32 headBytes | u32 dataBytes | head (JSON) | data
  */

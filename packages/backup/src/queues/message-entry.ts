@@ -1,5 +1,5 @@
 /**
- * The entries in which a backup stores a queue. packages/docs/backup-format.md describes them.
+ * The entries in which a backup stores a queue. packages/backup/FORMAT.md describes them.
  *
  *   u32 recordBytes | u32 detailsBytes | u8 redelivered | f64 queueTtlMs | record | details (JSON)
  */

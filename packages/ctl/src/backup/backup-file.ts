@@ -1,5 +1,5 @@
 /**
- * The blocks of a backup file. Their contents are the node's business. packages/docs/backup-format.md describes both.
+ * The blocks of a backup file. Their contents are the node's business. packages/backup/FORMAT.md describes both.
  *
  *   file   signature | u8 version | block* | end block, whose two lengths are 0
  *   block  u32 storedBytes | u32 plainBytes | u32 CRC-32 of all stored bytes so far | u32 CRC-32 of these 12 bytes | data
