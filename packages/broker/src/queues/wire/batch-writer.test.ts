@@ -86,17 +86,13 @@ describe.each(['end', 'endWithContent', 'endWithMessage'])('a record completed b
     return body
   }
 
-  test.each([
-    [128 * KIB - 1, []],
-    [128 * KIB, [128 * KIB]],
-  ])('that makes a batch of %i bytes emits the batches %j without waiting for the end of the turn', (bytes, sizes) => {
+  test('emits the batch before the end of the turn only if it does not fit in the slab', () => {
     const opened = open()
-    // An earlier batch is in the same slab.
-    opened.writer.greet(0)
-    opened.batches.length = 0
-    opened.write(varied(64 * KIB))
-    writeOf(opened, bytes - FRONT_BYTES - 2 * 5 - 64 * KIB)
-    expect(opened.batches.map(({ length }) => length)).toEqual(sizes)
+    for (let count = 0; count < 3; count += 1) writeOf(opened, 64 * KIB)
+    expect(opened.batches).toEqual([])
+
+    writeOf(opened, 64 * KIB)
+    expect(opened.batches.map(({ length }) => length)).toEqual([FRONT_BYTES + 3 * (5 + 64 * KIB)])
   })
 
   test('is sent whole with a body of 64 KiB', () => {
@@ -142,13 +138,13 @@ test.each([
   const sizes = [64 * KIB, 64 * KIB, 64 * KIB, 1000]
   for (const bytes of sizes) write(varied(bytes))
   if (row.isSealed) writer.seal()
-  const usedBytes = (row.isSealed ? 3 : 2) * FRONT_BYTES + 5 * 5 + 3 * 64 * KIB + 1000
+  const usedBytes = (row.isSealed ? 2 : 1) * FRONT_BYTES + 5 * 5 + 3 * 64 * KIB + 1000
   sizes.push(256 * KIB - usedBytes - row.spareBytes)
   write(varied(sizes[4]))
   writer.seal()
   expect(batches.flatMap(recordsOf).map(({ body }, at) => body.equals(varied(sizes[at])))).toEqual(Array(5).fill(true))
   expect(new Set(batches.map(({ buffer }) => buffer)).size).toBe(row.slabs)
-  expect(batches.at(-1).byteOffset === 0).toBe(row.slabs === 2)
+  expect(batches.at(-1).byteOffset === 0).toBe(row.slabs === 2 || !row.isSealed)
   expect(buffers.pins).toBe(batches.length + 1)
 })
 

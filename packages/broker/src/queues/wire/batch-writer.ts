@@ -20,10 +20,7 @@ import {
   RECORD_HEADER_BYTES,
 } from './peer-codec.ts'
 
-/**
- * A batch of this size is sent before the end of the turn. It is large enough to amortise the cost of a gRPC message.
- */
-const BATCH_BYTES = 131_072
+/** A batch is emitted at the end of the turn, or when its slab is full. Each one costs a gRPC message. */
 const SLAB_BYTES = 262_144
 /** A larger record is copied into batches only as fast as the lane sends them, so that it does not stall the node. */
 const COPIED_AT_ONCE_BYTES_MAX = 524_288
@@ -100,7 +97,6 @@ export class BatchWriter {
   /** Completes the current record. */
   end(): void {
     if (this.#largeBytes > 0) this.#endLarge(NO_BUFFER)
-    else if (this.#end - this.#start >= BATCH_BYTES) this.seal()
   }
 
   /** Completes the current record with the range from `start` to `end` of `source`. */
@@ -110,7 +106,6 @@ export class BatchWriter {
       return
     }
     source.copy(this.#slab, this.#end - (end - start), start, end)
-    if (this.#end - this.#start >= BATCH_BYTES) this.seal()
   }
 
   /** Completes the current record with the head and the content of `message`, starting at `at` in `buffer`. */
@@ -121,7 +116,6 @@ export class BatchWriter {
       return
     }
     message.write(this.#slab, at)
-    if (this.#end - this.#start >= BATCH_BYTES) this.seal()
   }
 
   /** Emits the current batch, unless it is empty. */

@@ -267,12 +267,12 @@ describe('congestion', () => {
     const { lane, control, send, take } = opened()
     control.window = 1
     send(Buffer.alloc(MIB))
-    expect([take(), lane.waitingBytes]).toEqual([['send 1>77 large,large'], MIB + 1 - 2 * 65_528])
+    expect([take(), lane.waitingBytes]).toEqual([['send 1>77 large,large,large'], MIB + 1 - 4 * 65_528])
     send('later')
     control.window = Number.POSITIVE_INFINITY
     lane.writable()
     const events = take()
-    expect(events.join().match(/large/g)).toHaveLength(15)
+    expect(events.join().match(/large/g)).toHaveLength(14)
     expect([events.slice(-2), lane.waitingBytes]).toEqual([['send 1>77 later', 'writable'], 0])
   })
 
