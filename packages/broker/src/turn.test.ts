@@ -37,6 +37,33 @@ test('a turn does each kind of work once, in the order in which one feeds the ne
   expect(time.step()).toBe(false)
 })
 
+test('a continuation shares the log write and the batch of the input that caused it', () => {
+  const { time, turn, done, member } = open()
+  const link = member('link')
+  turn.linkDirty(link)
+  turn.logDirty()
+  turn.continueWith(() => {
+    turn.queueDirty(member('notes'))
+    turn.logDirty()
+    turn.linkDirty(link)
+  })
+  while (time.step());
+  expect(done).toEqual(['notes', 'log', 'link'])
+})
+
+test('an endless chain of continuations does not hold up the output', () => {
+  const { time, turn, done, member } = open()
+  const step = () => {
+    done.push('step')
+    turn.continueWith(step)
+  }
+  turn.continueWith(step)
+  turn.linkDirty(member('link'))
+  time.step()
+  time.step()
+  expect(done).toEqual(['step', 'step', 'step', 'link', 'step', 'step', 'step'])
+})
+
 test('outboxes send between queues when many are marked', () => {
   const { time, turn, done, member } = open()
   for (let i = 0; i <= MARKED_OUTBOXES_MAX; i += 1)

@@ -1,7 +1,7 @@
 /**
  * One turn of the event loop. Input (a socket read, a lane batch, a disk completion) is handled synchronously, and only
- * marks what it has changed. `run` then does each kind of work once, in the order in which one feeds the next: queues
- * deliver, the log starts its write, trackers write confirms, and lanes and outboxes send.
+ * marks what it has changed. `run` then does each kind of work once, in the order in which one feeds the next: commits
+ * continue, queues deliver, the log starts its write, trackers write confirms, and lanes and outboxes send.
  *
  * TURN-1 Deliveries and bulk work have a budget, and what exceeds it waits for later turns. Everything else that is
  * marked is done in the same turn, so the log's write has every note that belongs to its messages.
@@ -41,6 +41,8 @@ const PREPAID_SLICES_MAX = 24
 const PREPAID_TIME_FACTOR = 4
 /** Background work begins at once until it has taken this much of a turn. */
 const BACKGROUND_SLICES = 2
+/** A commit takes this many steps between two waits. A longer chain of continuations goes on in the next run. */
+const CONTINUATION_DEPTH_MAX = 3
 
 /**
  * Handles the next item and returns its cost, where dropping one message costs 1. Returns undefined to end the loop.
@@ -55,6 +57,7 @@ export class Turn {
   sliceQueues = 8192
   readonly scheduler: Scheduler
   readonly #timers: Timers
+  readonly #continuations = new MarkedList()
   readonly #queues = new MarkedList()
   readonly #deferred: DeferredDeliveries
   /** The value of the scheduler's units at which the current run defers further deliveries. */
@@ -103,6 +106,15 @@ export class Turn {
   /** Sets the function that starts the log's write (`MessageLog.flush`). Called once, at startup. */
   setLogStart(startLog: () => void): void {
     this.#startLog = startLog
+  }
+
+  /**
+   * Calls `action` outside the current call, at the start of the next run. Its output shares that run's sync and batches,
+   * whereas an action of `Timers.soon` would follow the run and need another.
+   */
+  continueWith(action: () => void): void {
+    this.#continuations.add({ marked: false, flush: action })
+    this.request()
   }
 
   /** For work that must precede this turn's log write. Its cost must be proportional to the turn's input. */
@@ -274,6 +286,8 @@ export class Turn {
     if (this.#isRunning) return
     this.#isRunning = true
     try {
+      for (let depth = 0; depth < CONTINUATION_DEPTH_MAX && this.#continuations.size > 0; depth += 1)
+        this.#continuations.flush(flushMember)
       this.#flushQueues(slices * this.scheduler.sliceUnits)
       if (this.#isLogDirty) {
         this.#isLogDirty = false
@@ -288,6 +302,7 @@ export class Turn {
     }
     const isDirty =
       this.#isLogDirty ||
+      this.#continuations.size > 0 ||
       this.#queues.size > 0 ||
       !this.#deferred.isEmpty ||
       this.#trackers.size > 0 ||

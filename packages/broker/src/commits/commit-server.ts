@@ -142,14 +142,16 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 
   opened(queue: CommitQueue): void {
+    // A queue can have many parts, whose steps must not delay the output of this turn.
+    const afterTurn = (action: () => void): void => this.#dependencies.timers.soon(() => this.#isStopped || action())
     for (const part of PreparedPart.recall(this.#directory, queue)) {
       const holdsDecision = part.head.others !== undefined
       if (holdsDecision) {
         const coordinator = this.#addCoordinator(part)
-        this.later(() => coordinator.proceed())
+        afterTurn(() => coordinator.proceed())
       } else {
         this.#addPart(part)
-        this.later(() => this.#resolve(part))
+        afterTurn(() => this.#resolve(part))
       }
     }
   }
@@ -177,7 +179,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 
   later(action: () => void): void {
-    this.#dependencies.timers.soon(() => this.#isStopped || action())
+    this.#directory.turn.continueWith(() => this.#isStopped || action())
   }
 
   ended(part: PreparedPart): void {

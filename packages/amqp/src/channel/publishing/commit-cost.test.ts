@@ -83,5 +83,5 @@ test.each([
 })
 
 test('the concurrent commits of eight workers share their syncs', async () => {
-  expect(await costOf('quorum a', ['quorum b'], 8)).toEqual({ syncs: 11, roundTrips: 5 })
+  expect(await costOf('quorum a', ['quorum b'], 8)).toEqual({ syncs: 9.5, roundTrips: 5 })
 })
