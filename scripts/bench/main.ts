@@ -9,7 +9,7 @@ const REFERENCE_RELEASE = '4.2.5'
 
 const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: string]>> = {
   messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or another checkout'],
-  memory: ['./messages/memory.ts', 'resident memory when idle and after load, in pairs with RabbitMQ'],
+  memory: ['./messages/memory.ts', 'resident memory and idle CPU time, in pairs with RabbitMQ'],
   commits: ['./commits/main.ts', 'transactions of one message on three nodes, in pairs with RabbitMQ'],
   protocols: ['./protocols/main.ts', 'STOMP, MQTT and AMQP 1.0, in pairs with RabbitMQ and Mosquitto'],
   streams: ['./streams/main.ts', 'stream publishing and replay, and their effect on a queue, beside RabbitMQ'],

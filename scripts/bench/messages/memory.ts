@@ -1,7 +1,8 @@
 // The `memory` benchmark: the resident memory of Warren and RabbitMQ when idle, under load, and a minute after the load.
-// Each pair has brokers of its own. They are loaded one at a time, so their minutes of waiting overlap.
+// Each pair has brokers of its own. They are loaded one at a time, so their minutes of waiting overlap. It then measures
+// the CPU time of the idle brokers.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { residentMib } from '@warren/testkit/nodes'
+import { processorMs, residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
 import { withRange } from './report.ts'
@@ -12,6 +13,8 @@ import { type System, startRabbitmq, startWarren } from './systems.ts'
 /** Both brokers release the memory of their start within this time. */
 const IDLE_MS = 20_000
 const AFTER_LOAD_MS = 60_000
+/** The kernel reports CPU time in steps of 10 ms, and an idle broker takes a few milliseconds per second. */
+const IDLE_CPU_SECONDS = 40
 const MOMENTS = ['idle', 'at the end of the load', 'a minute after the load'] as const
 const LOADS = SCENARIOS.filter(({ nodes }) => nodes === 1)
 
@@ -48,14 +51,26 @@ try {
     mib.push(residentAfter(system, 0), residentAfter(system, AFTER_LOAD_MS))
   }
   console.log(`Resident memory in MiB; ${pairs} pairs with ${seconds} s of ${scenario.name}: ${scenario.text}`)
-  for (const [moment, text] of MOMENTS.entries()) {
-    const [own, other] = [await figuresOf(ours, moment), await figuresOf(theirs, moment)]
-    const ratios = other.map((mib, pair) => mib / (own[pair] ?? Number.NaN))
-    const peer = `  ${theirs[0]?.system.name} ${withRange(other, 0)}  ratio ${withRange(ratios, 2)}`
-    console.log(`  ${text.padEnd(24)} Warren ${withRange(own, 0)}${other.length > 0 ? peer : ''}`)
-  }
+  for (const [moment, text] of MOMENTS.entries())
+    printRow(text, await figuresOf(ours, moment), await figuresOf(theirs, moment), 0)
+
+  console.log('CPU time in ms per second')
+  const [own, other] = await Promise.all([Promise.all(ours.map(idleCpuMs)), Promise.all(theirs.map(idleCpuMs))])
+  printRow('idle', own, other, 1)
 } finally {
   await Promise.all([...ours, ...theirs].map(({ system }) => system.stop()))
+}
+
+function printRow(text: string, own: readonly number[], other: readonly number[], digits: number): void {
+  const ratios = other.map((figure, pair) => figure / (own[pair] ?? Number.NaN))
+  const peer = `  ${theirs[0]?.system.name} ${withRange(other, digits)}  ratio ${withRange(ratios, 2)}`
+  console.log(`  ${text.padEnd(24)} Warren ${withRange(own, digits)}${other.length > 0 ? peer : ''}`)
+}
+
+async function idleCpuMs({ system }: Broker): Promise<number> {
+  const beforeMs = processorMs(system.processIds())
+  await sleep(IDLE_CPU_SECONDS * 1000)
+  return (processorMs(system.processIds()) - beforeMs) / IDLE_CPU_SECONDS
 }
 
 function idle(system: System): Broker {

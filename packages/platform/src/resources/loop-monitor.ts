@@ -13,6 +13,8 @@ import { type Stall, StallRecorder } from './stall-recorder.ts'
 const PERIOD_MS = 10
 /** With less work since the last sample, the node is idle. A timer would then cause most of its CPU time. */
 const IDLE_MS_MAX = 2
+/** A loop that has waited for longer between two samples is idle too: its own timers have added up to that work. */
+const BUSY_WAIT_MS_MAX = 50
 const SECOND_MS = 1000
 const WINDOW_SECONDS = 60
 /** Stalls of this length are logged: no turn of a healthy node takes this long. */
@@ -45,6 +47,7 @@ export class LoopMonitor {
   /** The maxima of the current second. */
   #longest = NOTHING
   #activeMs = activeMs()
+  #idleMs = 0
   #cpuMs = threadCpuMs()
   #stalls: StallRecorder | undefined = undefined
   /** A long stall in the current second. */
@@ -100,12 +103,16 @@ export class LoopMonitor {
   }
 
   readonly #poll = (): void => {
-    if (activeMs() - this.#activeMs < IDLE_MS_MAX) {
-      this.#wakeUp = setImmediate(this.#poll).unref() // It does not wake the loop, but runs after the next event.
-      return
+    const { active, idle } = performance.eventLoopUtilization()
+    const hasWorked = active - this.#activeMs >= IDLE_MS_MAX
+    const isBusy = hasWorked && idle - this.#idleMs < BUSY_WAIT_MS_MAX
+    if (hasWorked) {
+      this.#idleMs = idle
+      this.#sample()
     }
-    this.#sample()
-    this.#timer.refresh()
+
+    if (isBusy) this.#timer.refresh()
+    else this.#wakeUp = setImmediate(this.#poll).unref() // It does not wake the loop, but runs after the next event.
   }
 
   #sample(): void {

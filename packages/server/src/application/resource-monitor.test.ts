@@ -325,3 +325,26 @@ test("a blocked vhost does not delay the node's alarm beyond 85 % of the configu
   monitor.stop()
   expect(monitor.alarms).toEqual(['memory'])
 })
+
+test.each([
+  { node: 'an idle node', workMs: 1, limits: PLENTY, samples: 1 },
+  { node: 'a busy node', workMs: 10, limits: PLENTY, samples: 8 },
+  { node: 'an idle node with an alarm', workMs: 1, limits: { ...PLENTY, memoryAbsolute: 1 }, samples: 8 },
+])('$node takes $samples samples in eight periods', ({ workMs, limits, samples }) => {
+  const setTimer = vi.spyOn(globalThis, 'setInterval')
+  const utilization = vi.spyOn(performance, 'eventLoopUtilization')
+  const others = { alarms: vi.fn(() => new Set()), vhostAlarms: () => [], tell: () => {} }
+  const monitor = new ResourceMonitor({ limits, broker: DEAF, stores: NO_MESSAGES, others })
+  const sample = vi.spyOn(monitor, 'sample')
+  const [endPeriod] = setTimer.mock.lastCall
+  others.alarms.mockClear()
+
+  for (let period = 1; period <= 8; period += 1) {
+    utilization.mockReturnValue({ active: period * workMs })
+    endPeriod()
+  }
+  monitor.stop()
+
+  expect(sample).toHaveBeenCalledTimes(samples)
+  expect(others.alarms, 'the alarms of other nodes apply in each period').toHaveBeenCalledTimes(8)
+})

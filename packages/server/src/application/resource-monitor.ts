@@ -22,6 +22,10 @@ import type { Broker, RaisedVhostAlarm, VhostPressure } from '@warren/session'
 import { SEGMENT_BYTES } from '@warren/storage'
 
 const SAMPLE_MS = 250
+/** A node that has worked less than this in one period has hardly used more memory or disk space. */
+const IDLE_MS_MAX = 5
+/** An idle node samples once in this many periods, because other programs may fill the disk. */
+const IDLE_PERIODS = 8
 /**
  * A garbage collection pauses the node for some tenths of a second, so it has a minimum interval and a minimum gain.
  */
@@ -127,6 +131,9 @@ export class ResourceMonitor {
   #collectsAtMs = Number.NEGATIVE_INFINITY
   /** The time of the last sample at which a vhost was blocked for memory. */
   #vhostBlockedAtMs = Number.NEGATIVE_INFINITY
+  /** The event loop's active time at the end of the last period. */
+  #activeMs = 0
+  #periods = 0
   #isStopped = false
   readonly #heapBytesMax: number
   readonly #collect: () => void
@@ -149,7 +156,7 @@ export class ResourceMonitor {
     this.#others = others
     this.#vhosts = vhosts
     this.#log = log
-    this.#timer = setInterval(() => void this.sample(), SAMPLE_MS)
+    this.#timer = setInterval(() => this.#periodEnded(), SAMPLE_MS)
     this.#timer.unref()
     void this.sample()
   }
@@ -213,6 +220,19 @@ export class ResourceMonitor {
   stop(): void {
     this.#isStopped = true
     clearInterval(this.#timer)
+  }
+
+  /** Sampling would be a quarter of an idle node's CPU time. The alarms of other nodes apply in every period. */
+  #periodEnded(): void {
+    const { active } = performance.eventLoopUtilization()
+    const isIdle = active - this.#activeMs < IDLE_MS_MAX
+    this.#activeMs = active
+    this.#periods += 1
+
+    const isVhostShort = this.vhostAlarms.length > 0 || this.#vhosts?.has('memory') === true
+    const isShort = this.#raised.size > 0 || isVhostShort || this.#stores.isDiskFull
+    if (isIdle && !isShort && this.#periods % IDLE_PERIODS !== 0) this.#blockAll()
+    else void this.sample()
   }
 
   /** Garbage should not count, so it is collected first, as often as the node can afford. */
