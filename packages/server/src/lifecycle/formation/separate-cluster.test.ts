@@ -98,3 +98,28 @@ test('SEPARATE-2: a node resumes if its rival has been reset, and has joined bet
   await new SeparateClusterGuard(host, 1).awaitClearance(onWait, new AbortController().signal)
   expect(onWait).toHaveBeenCalledOnce()
 })
+
+test.each([
+  ['was reset and has joined its rival', { ...PAIR, id: 'reset', founding: { atMs: 10, members: ['rabbit@b'] } }],
+  ['was reset and has joined a third cluster', { ...PAIR, id: 'reset', founding: { atMs: 5, members: [] } }],
+  ['has gained its rival as a member', { ...PAIR, founding: { atMs: 20, members: ['rabbit@b'] } }],
+])('SEPARATE-2: a node keeps serving after it %s', async (_, own) => {
+  const host = {
+    log: SILENT_LOG,
+    timers: NODE_TIMERS,
+    own: () => OWN,
+    probe: async () => member([FORMER]),
+    takeCallers: () => ['rabbit@b:25673'],
+    missingPeers: () => [],
+  }
+  const guard = new SeparateClusterGuard(host, 1)
+  const { signal } = new AbortController()
+  await guard.watch(() => true, vi.fn(), signal)
+
+  host.own = () => own
+  host.probe = vi.fn(async () => SILENT)
+  const onSeparate = vi.fn()
+  let checks = 0
+  await guard.watch(() => ++checks < 4, onSeparate, signal)
+  expect(onSeparate).not.toHaveBeenCalled()
+})

@@ -90,6 +90,8 @@ export class SeparateClusterGuard {
   readonly #roundMs: number
   /** The peers to which this node has given way, as they were probed. */
   readonly #rivals = new Set<NodeName>()
+  /** The identity that has given way to them. A reset gives the node another. */
+  #yieldingId: NodeId | undefined = undefined
 
   constructor(host: GuardHost, roundMs = ROUND_MS) {
     this.#host = host
@@ -162,17 +164,24 @@ export class SeparateClusterGuard {
 
   async #isSeparate(usesDiscovery: boolean): Promise<boolean> {
     const host = this.#host
-    const { founding } = host.own()
+    const { id, founding } = host.own()
     const isAlone = isProvisional(host.own())
     if (!isAlone && founding === undefined) {
       this.#rivals.clear()
       return false
     }
+
+    // Members are not probed, so no response could remove one from the rivals.
+    const hasBeenMember = (name: NodeName): boolean => !isAlone && founding?.members.includes(name) === true
+    for (const rival of this.#rivals)
+      if (id !== this.#yieldingId || hasBeenMember(withoutPort(rival))) this.#rivals.delete(rival)
+    this.#yieldingId = id
+
     const listed = usesDiscovery ? await host.discover() : undefined
     const names = [...host.takeCallers(), ...(listed?.ok ? listed.value : []), ...this.#rivals]
     const byName = new Map(names.map((name) => [withoutPort(name), name]))
     byName.delete(host.own().name)
-    for (const name of byName.keys()) if (!isAlone && founding?.members.includes(name)) byName.delete(name)
+    for (const name of byName.keys()) if (hasBeenMember(name)) byName.delete(name)
 
     for (const [name, peer] of await probeAll(host, [...byName.values()])) {
       const probed = byName.get(name) ?? name
