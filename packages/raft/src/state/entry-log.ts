@@ -76,11 +76,16 @@ export class EntryLog {
 
   /** The active configuration: the latest in the log, whether committed or not (dissertation §4.1). */
   get configuration(): Configuration {
-    return present(this.#configurations.at(-1)).configuration
+    return this.#active.configuration
   }
 
   get configurationIndex(): number {
-    return present(this.#configurations.at(-1)).index
+    return this.#active.index
+  }
+
+  /** With `at(-1)`, V8 repeatedly discards the optimised code of the callers. */
+  get #active(): IndexedConfiguration {
+    return present(this.#configurations[this.#configurations.length - 1])
   }
 
   /**
@@ -150,7 +155,7 @@ export class EntryLog {
     for (const entry of this.#entries.splice(index - this.#baseIndex - 1)) this.#bytes -= entryBytes(entry)
     this.#stableIndex = Math.min(this.#stableIndex, index - 1)
     this.#persistingTo = Math.min(this.#persistingTo, index - 1)
-    while (present(this.#configurations.at(-1)).index >= index) this.#configurations.pop()
+    while (this.#active.index >= index) this.#configurations.pop()
   }
 
   /** Returns the entries from `from` to `to` inclusive, up to `bytesMax`, but at least one if the range has any. */
