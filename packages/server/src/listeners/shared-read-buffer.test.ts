@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:tls'
 import { Authority } from '@warren/testkit/certificates'
 import { expect, onTestFinished, test } from 'vitest'
-import { decryptInto } from './shared-read-buffer.ts'
+import { readInto } from './shared-read-buffer.ts'
 
 test('a TLS socket decrypts all input into the buffer, in order, and stops reading while it is paused', async () => {
   const authority = new Authority()
@@ -16,7 +16,7 @@ test('a TLS socket decrypts all input into the buffer, in order, and stops readi
   const chunks = []
   const bytesPerPause = [0]
   const server = createServer({ cert, key }, (socket) => {
-    decryptInto(socket, buffer, (bytes) => {
+    readInto(socket, buffer, (bytes) => {
       chunks.push(Buffer.from(buffer.subarray(0, bytes)))
       bytesPerPause[0] += bytes
       if (socket.isPaused()) return

@@ -14,7 +14,7 @@ import type { PreLoginLimiter } from './pre-login-limiter.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
 import { resetSocket } from './reset-socket.ts'
-import { decryptInto, readingInto } from './shared-read-buffer.ts'
+import { readInto } from './shared-read-buffer.ts'
 import { SocketTransport, type TransportDependencies } from './socket-transport.ts'
 import { encryptInSlices } from './tls/sliced-encryption.ts'
 import { TlsRecords } from './tls/tls-records.ts'
@@ -223,7 +223,7 @@ export class TcpListener {
       this.#refuse(accepted, endpoints)
       return
     }
-    accepted.once('close', settled)
+    accepted.on('close', settled)
     const acceptedClient = { endpoints, settled }
     if (this.#tls !== undefined) this.#tls.accept(accepted, acceptedClient, rest)
     else if (this.#webSocket !== undefined) this.#upgrade(accepted, acceptedClient, rest, undefined)
@@ -235,14 +235,14 @@ export class TcpListener {
     this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, reason)
   }
 
-  #accept(accepted: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
+  #accept(socket: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
     const client: Client = { connection: undefined, transport: undefined }
-    const socket = readingInto(accepted, this.#readBuffer, this.#onRead(client), this.#dependencies.log)
+    const sharesBuffer = readInto(socket, this.#readBuffer, this.#onRead(client))
     this.#connect(socket, socket, client, acceptedClient, undefined)
     if (client.transport !== undefined) client.transport.descriptor = descriptorOf(socket)
     if (rest.length > 0 && !socket.destroyed) this.#received(client, rest, rest.length)
-    if (socket === accepted) this.#listenTo(socket, client)
-    else this.#readBeforeFailure(socket, client)
+    if (sharesBuffer) this.#readBeforeFailure(socket, client)
+    else this.#listenTo(socket, client)
     socket.resume()
   }
 
@@ -274,7 +274,7 @@ export class TcpListener {
       records.decrypted(bytes)
       this.#received(client, this.#readBuffer, bytes)
     }
-    if (!decryptInto(socket, this.#readBuffer, onRead)) this.#listenTo(socket, client)
+    if (!readInto(socket, this.#readBuffer, onRead)) this.#listenTo(socket, client)
     socket.resume()
   }
 
