@@ -62,7 +62,7 @@ export {
 } from './queue-traits.ts'
 export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './routing/delay/delay-headers.ts'
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
-export { bindingIdentity } from './routing/graph/binding-identity.ts'
+export { isSameBinding } from './routing/graph/binding-identity.ts'
 export { routingProperties } from './routing/graph/node.ts'
 export {
   PARTITION_ORDER_ARGUMENT,

@@ -419,7 +419,7 @@ export class Metadata {
   /** The explicit bindings to one queue, oldest first, even if the queue is down. */
   bindingsTo({ uid }: QueueRecord): readonly BindingRecord[] {
     const node = this.#state.queuesByUid.get(uid)
-    return node?.isBound === true ? Array.from(node.inbound.values(), ({ record }) => record) : []
+    return node?.isBound === true ? [...node.inbound.values()].map(({ record }) => record) : []
   }
 
   /** Iterates over the policies of one vhost, or of all, in order of creation. */

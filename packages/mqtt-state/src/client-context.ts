@@ -1,5 +1,6 @@
 /** The state that the parts of one MQTT connection share. `MqttClient` implements it. */
 
+import type { QueueName } from '@warren/kernel'
 import type { BrokerContext } from '@warren/session'
 import type { NodePublisher } from './cluster/node-publisher.ts'
 import type { Wills } from './cluster/wills.ts'
@@ -35,6 +36,8 @@ export interface ClientContext extends SourceClient {
   readonly session: HostSession
   readonly space: TopicSpace
   readonly clientId: string
+  /** The results of `sessionQueueName`, by QoS. */
+  readonly queueNames: readonly [QueueName, QueueName]
   readonly sink: MqttSink
   readonly permissions: MqttPermissions
   readonly expirySeconds: number

@@ -63,6 +63,8 @@ export class MqttClient implements MqttSession, ClientContext {
   readonly output: Backpressure
   readonly permissions: MqttPermissions
   readonly clientId: string
+  readonly key: string
+  readonly queueNames: ClientContext['queueNames']
   readonly receiveMaximum: number
   readonly backlogBytesMax: number
   readonly qos0BacklogMax: number | undefined
@@ -82,8 +84,9 @@ export class MqttClient implements MqttSession, ClientContext {
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined
   #subscriptions: MqttSubscriptions | undefined = undefined
-  /** Created by the first publish, unless the session has a queue. */
+  /** Created by the first PUBLISH or PUBREL, or for the open QoS 2 exchanges of a resumed session. */
   #inbound: Inbound | undefined = undefined
+  #store: SessionStore | undefined = undefined
   #queue: QueueRecord | undefined = undefined
   #source: QueueSource | undefined = undefined
   #importedSource: QueueSource | undefined = undefined
@@ -107,16 +110,14 @@ export class MqttClient implements MqttSession, ClientContext {
     this.output = session.output
     this.permissions = new MqttPermissions(node.broker, vhost.space, session)
     this.clientId = options.clientId
+    this.key = mqttClientKey(vhost.space.vhost, options.clientId)
+    this.queueNames = [sessionQueueName(options.clientId, 0), sessionQueueName(options.clientId, 1)]
     this.receiveMaximum = options.receiveMaximum
     this.backlogBytesMax = options.backlogBytesMax
     this.qos0BacklogMax = options.qos0BacklogMax
     this.sessionQueueType = options.sessionQueueType
     this.defersQueue = options.defersQueue
     this.expirySeconds = options.expirySeconds
-  }
-
-  get key(): string {
-    return mqttClientKey(this.space.vhost, this.clientId)
   }
 
   get ownerId(): string {
@@ -165,7 +166,7 @@ export class MqttClient implements MqttSession, ClientContext {
   open({ cleanStart, will }: MqttOptions): void {
     const check = () => {
       const refusal = sessionRefusal(this)
-      const mayStore = this.expirySeconds === 0 || this.permissions.toUseQueue(sessionQueueName(this.clientId)).ok
+      const mayStore = this.expirySeconds === 0 || this.permissions.toUseQueue(this.queueNames[1]).ok
       return { ok: refusal === undefined && mayStore, refusal, mayStore }
     }
     this.#requestedWill = will
@@ -192,7 +193,7 @@ export class MqttClient implements MqttSession, ClientContext {
   publish(source: Buffer, start: number, end: number, packetId: number): void {
     this.#checkTopic(source, end)
     if (!this.isOpen) return
-    this.#inbound ??= new Inbound(this)
+    this.#inbound ??= this.#createInbound()
     const stamped = this.#stamp(source, start, end)
     if (stamped === undefined) this.#inbound.publish(source, start, end, packetId)
     else this.#inbound.publish(stamped, 0, stamped.length, packetId)
@@ -200,8 +201,8 @@ export class MqttClient implements MqttSession, ClientContext {
 
   release(packetId: number, done: (wasKnown: boolean) => void): void {
     if (!this.isOpen) return
-    if (this.#inbound === undefined) done(false)
-    else this.#inbound.release(packetId, done)
+    this.#inbound ??= this.#createInbound()
+    this.#inbound.release(packetId, done)
   }
 
   acknowledged(packetId: number, isError: boolean): void {
@@ -241,7 +242,7 @@ export class MqttClient implements MqttSession, ClientContext {
         done()
       })
     this.permissions.decide(
-      () => this.permissions.toUseQueue(sessionQueueName(this.clientId)),
+      () => this.permissions.toUseQueue(this.queueNames[1]),
       (decision) => (decision.ok ? openSession(this, 'create', created) : this.end(decision.error)),
     )
   }
@@ -349,6 +350,12 @@ export class MqttClient implements MqttSession, ClientContext {
       this.end({ kind: 'longTopic', flag })
   }
 
+  #createInbound(): Inbound {
+    const inbound = new Inbound(this)
+    if (this.#store !== undefined) inbound.useStore(this.#store, [])
+    return inbound
+  }
+
   #registerWill(): void {
     if (this.#requestedWill === undefined) return
     this.discardWill() // The will of an early CONNACK has a provisional `connectedMs`.
@@ -381,8 +388,9 @@ export class MqttClient implements MqttSession, ClientContext {
       done()
       return
     }
-    this.#inbound ??= new Inbound(this)
-    this.#inbound.useStore(store, claimed.state.incoming)
+    this.#store = store
+    if (claimed.state.incoming.length > 0) this.#inbound ??= new Inbound(this)
+    this.#inbound?.useStore(store, claimed.state.incoming)
     this.#source = new QueueSource(this, claimed.queue.uid, {
       termsFor: (message) => subscriptions.termsFor(message),
       confirmOwner: (done) => store.write([], done),

@@ -8,7 +8,7 @@ import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
 import type { SessionState } from './leader/session-notes.ts'
 import type { MqttSubscription } from './rules/contract.ts'
-import { sessionQueueName, subscriptionOf } from './rules/names.ts'
+import { subscriptionOf } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
 
@@ -20,20 +20,16 @@ export interface ClaimedSession {
 
 export type GrantedSubscription = MqttSubscription & { readonly grants: readonly Grant[] }
 
-type SessionClient = Pick<ClientContext, 'broker' | 'space' | 'clientId'>
-
-/** The queues of a client's persistent session that exist, the `qos1` queue last. */
-export function sessionQueues({ broker, space, clientId }: SessionClient): readonly QueueRecord[] {
-  return ([0, 1] as const).flatMap(
-    (qos) => broker.metadata.metadata.queue(space.vhost, sessionQueueName(clientId, qos)) ?? [],
-  )
+/** A subscription of a persistent session, and the binding that stands for it. */
+export interface StoredSubscription {
+  readonly binding: BindingRecord
+  readonly subscription: GrantedSubscription
 }
 
-/** The bindings that stand for the subscriptions of a client's persistent session. */
-export function sessionBindings(client: SessionClient): readonly BindingRecord[] {
-  const { metadata } = client.broker.metadata
-  const bindings = sessionQueues(client).flatMap((queue) => metadata.bindingsTo(queue))
-  return bindings.filter(({ source }) => source === client.space.exchange)
+/** The queues of a client's persistent session that exist, the `qos1` queue last. */
+export function sessionQueues({ broker, space, queueNames }: ClientContext): readonly QueueRecord[] {
+  const { metadata } = broker.metadata
+  return queueNames.map((name) => metadata.queue(space.vhost, name)).filter((queue) => queue !== undefined)
 }
 
 /**
@@ -42,21 +38,39 @@ export function sessionBindings(client: SessionClient): readonly BindingRecord[]
  */
 export function permittedSubscriptions(
   client: ClientContext,
-  done: (subscriptions: readonly GrantedSubscription[]) => void,
+  done: (subscriptions: readonly StoredSubscription[]) => void,
 ): void {
-  const { permissions, space } = client
-  const bindings = sessionBindings(client)
-  const check = (binding: BindingRecord): Decision =>
-    permissions.toSubscribe(binding.destination.name, subscriptionOf(binding, space).filter)
-  permissions.decideEach(bindings, check, (decisions) => {
-    const refusal = decisions.find((decision) => !decision.ok)
-    if (refusal !== undefined) client.end(refusal.error)
-    const granted = bindings.flatMap((binding, i) => {
-      const decision = decisions[i]
-      return decision?.ok ? { ...subscriptionOf(binding, space), grants: decision.value } : []
-    })
-    if (client.isOpen) done(granted)
-  })
+  const { broker, permissions, space } = client
+  const found: { readonly binding: BindingRecord; readonly subscription: MqttSubscription }[] = []
+  for (const queue of sessionQueues(client)) {
+    for (const binding of broker.metadata.metadata.bindingsTo(queue))
+      if (binding.source === space.exchange) found.push({ binding, subscription: subscriptionOf(binding, space) })
+  }
+
+  permissions.decideEach(
+    found,
+    ({ binding, subscription }) => permissions.toSubscribe(binding.destination.name, subscription.filter),
+    (decisions) => {
+      const refusal = decisions.find((decision) => !decision.ok)
+      if (refusal !== undefined) client.end(refusal.error)
+
+      const stored = found.map(({ binding, subscription }, i) => {
+        const decision = decisions[i]
+        return decision?.ok ? { binding, subscription: withGrants(subscription, decision.value) } : undefined
+      })
+      if (client.isOpen) done(stored.filter((each) => each !== undefined))
+    },
+  )
+}
+
+/** Names each field, because V8 is slow to add a field to the result of a spread. */
+export function withGrants(
+  subscription: MqttSubscription,
+  grants: readonly Grant[],
+  qos: MqttSubscription['qos'] = subscription.qos,
+): GrantedSubscription {
+  const { filter, noLocal, retainAsPublished, retainHandling, id } = subscription
+  return { filter, qos, noLocal, retainAsPublished, retainHandling, id, grants }
 }
 
 export function deletionOf({ vhost, name, uid }: QueueRecord): Command {
@@ -90,7 +104,7 @@ export function openSession(
   done: (claimed: ClaimedSession | undefined) => void,
 ): void {
   const { broker, space, clientId, expirySeconds } = client
-  const name = sessionQueueName(clientId)
+  const name = client.queueNames[1]
   const failed = (error: SessionError): void => client.end(error)
   /** The queue that this connection has declared. */
   let created: QueueRecord | undefined
@@ -145,8 +159,15 @@ export function openSession(
   })
 }
 
-function declarationOf({ broker, space, session, clientId, expirySeconds, sessionQueueType }: ClientContext): Command {
-  const queue = { vhost: space.vhost, name: sessionQueueName(clientId), user: session.user }
+function declarationOf({
+  broker,
+  space,
+  session,
+  queueNames,
+  expirySeconds,
+  sessionQueueType,
+}: ClientContext): Command {
+  const queue = { vhost: space.vhost, name: queueNames[1], user: session.user }
   const command = declareQuorumQueue(broker, queue, expiryArguments(expirySeconds))
   if (sessionQueueType === 'quorum' || command.kind !== 'declareQueue') return command
   const common = command.arguments.filter(({ name }) => name !== 'x-queue-type' && !name.startsWith('x-quorum-'))

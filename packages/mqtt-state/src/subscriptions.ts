@@ -31,9 +31,14 @@ import type { Hub } from './delivery/hub.ts'
 import { type OfferedMessage, type Terms, termsOf } from './delivery/offered-message.ts'
 import { CONSUMER_TAG, QueueSource, type SourceClient } from './delivery/queue-source.ts'
 import { RetainedReplay } from './delivery/retained-replay.ts'
-import { type GrantedSubscription, permittedSubscriptions, sessionBindings } from './open-session.ts'
+import {
+  type GrantedSubscription,
+  permittedSubscriptions,
+  type StoredSubscription,
+  withGrants,
+} from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
-import { isLongFilter, isShared, sessionQueueName, sharedQueueName, topicFilterOf } from './rules/names.ts'
+import { isLongFilter, isShared, sharedQueueName, topicFilterOf } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
 import { subscriptionBytes } from './subscription-memory.ts'
@@ -94,9 +99,11 @@ export class MqttSubscriptions {
    */
   load(done: () => void): void {
     const client = this.#client
-    const activate = (subscriptions: readonly GrantedSubscription[]): void => {
-      for (const subscription of subscriptions) this.#activate(subscription)
-      this.#bindings?.load(sessionBindings(client))
+    const activate = (stored: readonly StoredSubscription[]): void => {
+      for (const { binding, subscription } of stored) {
+        this.#activate(subscription)
+        this.#bindings?.load(subscription.filter, binding)
+      }
       this.#holdQueue(done)
     }
     const failed = (error: SessionError): void => client.end(error)
@@ -132,7 +139,7 @@ export class MqttSubscriptions {
       const outcomes = this.#decide(requested, decisions)
       const granted = requested.flatMap((each, i) => {
         const [qos, decision] = [outcomes[i], decisions[i]]
-        return typeof qos === 'number' && decision?.ok ? [{ ...each, qos, grants: decision.value }] : []
+        return typeof qos === 'number' && decision?.ok ? [withGrants(each, decision.value, qos)] : []
       })
       const replayed = granted.filter((subscription) => this.#receivesRetained(subscription))
       // A message may be routed as soon as one node has applied its binding.
@@ -187,9 +194,8 @@ export class MqttSubscriptions {
 
   /** The session receives whatever is in its queue, so it needs the permission to read that even without subscriptions. */
   #holdQueue(done: () => void): void {
-    const { permissions, session, clientId } = this.#client
-    const check = (): Decision =>
-      session.grants.check([{ access: 'read', kind: 'queue', name: sessionQueueName(clientId) }])
+    const { permissions, session, queueNames } = this.#client
+    const check = (): Decision => session.grants.check([{ access: 'read', kind: 'queue', name: queueNames[1] }])
     permissions.decide(check, (decision) => {
       if (!decision.ok) this.#client.end(decision.error)
       if (!decision.ok || !this.#client.isOpen) return
@@ -199,11 +205,8 @@ export class MqttSubscriptions {
   }
 
   #authorize({ filter, qos }: MqttSubscription): Decision {
-    const { permissions, clientId, mayStoreSession } = this.#client
-    return permissions.toSubscribe(
-      this.#queue?.name ?? sessionQueueName(clientId, qos === 0 && mayStoreSession ? 0 : 1),
-      filter,
-    )
+    const { permissions, queueNames, mayStoreSession } = this.#client
+    return permissions.toSubscribe(this.#queue?.name ?? queueNames[qos === 0 && mayStoreSession ? 0 : 1], filter)
   }
 
   /** A group's queue passes an unacknowledged message on to another member, which QoS 2 forbids. So it grants QoS 1. */

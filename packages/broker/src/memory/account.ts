@@ -48,9 +48,10 @@ export class Account {
   /** Moves the account, with its present and future leases, into the vhost. */
   enter(name: VhostName): void {
     if (this.#isClosed) return
-    for (const use of MEMORY_USE_NAMES) this.#addToTotals(use, -this.#bytes[use])
+    const charged = MEMORY_USE_NAMES.filter((use) => this.#bytes[use] !== 0)
+    for (const use of charged) this.#addToTotals(use, -this.#bytes[use])
     this.#vhost = this.node.vhost(name)
-    for (const use of MEMORY_USE_NAMES) this.#addToTotals(use, this.#bytes[use])
+    for (const use of charged) this.#addToTotals(use, this.#bytes[use])
   }
 
   /** This owner's part of the use. */

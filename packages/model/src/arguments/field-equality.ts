@@ -109,3 +109,18 @@ function areEquivalent(left: FieldValue | undefined, right: FieldValue | undefin
 function isFloat(type: FieldType): boolean {
   return type === 'float' || type === 'double'
 }
+
+/** True only for tables with the same encoding. May be false for equal values of rare types. */
+export function isIdenticalTable(one: FieldTable, other: FieldTable): boolean {
+  const isIdenticalEntry = ({ name, value }: FieldTable[number], i: number): boolean => {
+    const entry = other[i]
+    return entry?.name === name && isIdenticalValue(entry.value, value)
+  }
+  return one === other || (one.length === other.length && one.every(isIdenticalEntry))
+}
+
+export function isIdenticalValue(one: FieldValue, other: FieldValue): boolean {
+  if (one.type === 'table' && other.type === 'table') return isIdenticalTable(one.value, other.value)
+  const isPlain = Object.keys(one).length === 2 && Object.keys(other).length === 2
+  return isPlain && one.type === other.type && 'value' in one && 'value' in other && Object.is(one.value, other.value)
+}

@@ -32,7 +32,8 @@ export function checkQueueArguments(
     return { kind: 'invalidArgumentType', argument: DEAD_LETTER_EXCHANGE, type: exchange.type }
   }
   const queueType = queueTypeOf(declared)
-  for (const { argument, type, flag, [queueType]: support } of ALL_SETTINGS) {
+  const given = declared.map(({ name }) => settingOf(name))
+  for (const { argument, type, flag, [queueType]: support } of ALL_SETTINGS.filter((row) => given.includes(row))) {
     const isValidated = support === 'checked' || support === 'uncompared'
     const value = tableLookup(declared, argument)
     if (value === undefined || !isValidated) continue

@@ -298,8 +298,9 @@ function readPolicyNames({ name, vhost }: Read<'ClearPolicy'> | Read<'Policy'>):
 }
 
 export function readCommand(command: Read<'Command'>): Command {
-  if (command.kind === undefined) throw new UnknownCommandError()
-  return READERS[command.kind](command)
+  const { kind } = command // The getter searches the message's fields.
+  if (kind === undefined) throw new UnknownCommandError()
+  return READERS[kind](command)
 }
 
 function readDeclareExchange(message: Read<'DeclareExchange'>): DeclareExchange {

@@ -18,8 +18,8 @@ const WRITERS: Writers = {
     const written = result === undefined ? null : writeDeclareQueue(result)
     return { changeQueue: { ...command, arguments: tableToBytes(command.arguments), result: written } }
   },
-  bind: (command) => ({ bind: { ...writeBinding(command), connection: command.connection ?? null } }),
-  unbind: (command) => ({ unbind: { ...writeBinding(command), connection: command.connection ?? null } }),
+  bind: (command) => ({ bind: { connection: command.connection ?? null, ...writeBinding(command) } }),
+  unbind: (command) => ({ unbind: { connection: command.connection ?? null, ...writeBinding(command) } }),
   changeBindings: ({ changes }) => ({ changeBindings: { changes: changes.map(writeCommand) } }),
   addVhost: (command) => ({ addVhost: writeVhost(command) }),
   deleteVhost: (command) => ({ deleteVhost: command }),

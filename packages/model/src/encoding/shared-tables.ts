@@ -2,7 +2,8 @@
  * Makes equal field tables one object. Thousands of queues are often declared with the same arguments, and the bindings
  * of MQTT sessions differ in one entry. A decoded table takes about ten times its encoded size.
  */
-import type { FieldTable, FieldValue } from '@warren/codec'
+import type { FieldTable } from '@warren/codec'
+import { isIdenticalValue } from '../arguments/field-equality.ts'
 
 /** Enough for the kinds of queues that clients declare at the same time, with their bindings in between. */
 const TABLES_MAX = 256
@@ -30,21 +31,8 @@ export class SharedTables {
     this.#latest = table.map((entry, i) => {
       const other = latest[i]
       if (other?.name !== entry.name) return entry
-      return isSameValue(other.value, entry.value) ? other : { name: other.name, value: entry.value }
+      return isIdenticalValue(other.value, entry.value) ? other : { name: other.name, value: entry.value }
     })
     return this.#latest
   }
-}
-
-/** May be false for equal values of rare types. */
-function isSameValue(one: FieldValue, other: FieldValue): boolean {
-  if (one.type === 'table' && other.type === 'table') {
-    const isSameEntry = ({ name, value }: FieldTable[number], i: number): boolean => {
-      const entry = other.value[i]
-      return entry?.name === name && isSameValue(entry.value, value)
-    }
-    return one.value.length === other.value.length && one.value.every(isSameEntry)
-  }
-  const isPlain = Object.keys(one).length === 2 && Object.keys(other).length === 2
-  return isPlain && one.type === other.type && 'value' in one && 'value' in other && Object.is(one.value, other.value)
 }

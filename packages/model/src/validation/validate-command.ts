@@ -51,9 +51,9 @@ function unencodable(field: string, value: unknown): InvalidCommand | undefined 
   if (typeof value === 'string') return invalid(field, textProblem(value))
   if (typeof value === 'number' || typeof value === 'bigint') return invalid(field, integerProblem(Number(value)))
   if (typeof value !== 'object' || value === null) return undefined
-  for (const [key, inner] of Object.entries(value)) {
+  for (const key of Object.keys(value)) {
     const itemField = field === 'declarations' ? 'arguments' : field
-    const problem = unencodable(Array.isArray(value) ? itemField : key, inner)
+    const problem = unencodable(Array.isArray(value) ? itemField : key, Reflect.get(value, key))
     if (problem !== undefined) return problem
   }
   return undefined
@@ -64,7 +64,7 @@ function hasSameTypes(given: unknown, decoded: unknown): boolean {
   if (given === undefined || decoded === undefined) return true // An optional field.
   if (typeof given !== typeof decoded || given === null) return false
   if (typeof given !== 'object') return true
-  return Object.entries(given).every(
-    ([key, inner]) => TABLE_FIELDS.includes(key) || hasSameTypes(inner, Reflect.get(Object(decoded), key)),
+  return Object.keys(given).every(
+    (key) => TABLE_FIELDS.includes(key) || hasSameTypes(Reflect.get(given, key), Reflect.get(Object(decoded), key)),
   )
 }

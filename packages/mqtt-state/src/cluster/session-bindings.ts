@@ -1,9 +1,9 @@
 /** The bindings of one persistent MQTT session by filter, so that a change does not have to read all of them. */
 
-import { type BindingRecord, bindingIdentity, type Command, isExactSubscription, type QueueRecord } from '@warren/model'
+import { type BindingRecord, type Command, isExactSubscription, isSameBinding, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
 import type { MqttSubscription } from '../rules/contract.ts'
-import { bindingFor, subscriptionOf, type TopicSpace } from '../rules/names.ts'
+import { bindingFor, type TopicSpace } from '../rules/names.ts'
 
 export class SessionBindings {
   readonly #broker: Pick<BrokerContext, 'metadata'>
@@ -20,14 +20,11 @@ export class SessionBindings {
     this.#queue = queue
   }
 
-  load(bindings: readonly BindingRecord[]): void {
-    for (const binding of bindings) {
-      const { filter } = subscriptionOf(binding, this.#space)
-      this.#byFilter.set(filter, (this.#byFilter.get(filter) ?? []).concat(binding))
-      if (isExactSubscription(binding, this.#queue)) continue
-      this.#byKey ??= new Set()
-      this.#byKey.add(filter)
-    }
+  load(filter: string, binding: BindingRecord): void {
+    this.#byFilter.set(filter, this.#byFilter.get(filter)?.concat(binding) ?? [binding])
+    if (isExactSubscription(binding, this.#queue)) return
+    this.#byKey ??= new Set()
+    this.#byKey.add(filter)
   }
 
   matchesByKey(filter: string): boolean {
@@ -43,12 +40,15 @@ export class SessionBindings {
     subscriptions: readonly MqttSubscription[],
   ): { next(): Command | undefined; applied(): void } {
     const wanted = new Map(subscriptions.map((each) => [each.filter, bindingFor(this.#space, this.#queue, each)]))
-    const wantedKeys = new Set(Array.from(wanted.values(), keyOf))
-    const isObsolete = (binding: BindingRecord): boolean => !wantedKeys.has(keyOf(binding))
-    const obsolete = [...new Set(filters)].flatMap((filter) => this.#byFilter.get(filter) ?? []).filter(isObsolete)
+    const obsolete: BindingRecord[] = []
+    for (const filter of new Set(filters)) {
+      const binding = wanted.get(filter)
+      const others = this.#byFilter.get(filter)?.filter((each) => binding === undefined || !isSame(each, binding)) ?? []
+      for (const other of others) obsolete.push(other)
+      if (binding !== undefined) this.#byFilter.set(filter, [...others, binding])
+    }
+
     const exists = (binding: BindingRecord): boolean => this.#broker.metadata.metadata.hasBinding(binding)
-    for (const [filter, binding] of wanted)
-      this.#byFilter.set(filter, [...(this.#byFilter.get(filter) ?? []).filter(isObsolete), binding])
     return {
       next: () => {
         const changes = [
@@ -70,6 +70,6 @@ export class SessionBindings {
   }
 }
 
-function keyOf(binding: BindingRecord): string {
-  return `${binding.destination.name}\0${bindingIdentity(binding)}`
+function isSame(one: BindingRecord, other: BindingRecord): boolean {
+  return one.destination.name === other.destination.name && isSameBinding(one, other)
 }

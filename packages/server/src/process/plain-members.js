@@ -16,6 +16,7 @@ const MESSAGE_PATH = [
   'codec/src/',
   'kernel/src/',
   'mqtt/src/',
+  'mqtt-state/src/',
   'queue/src/',
   'rpc/src/(?:lanes|streams)/',
   'server/src/(?:lifecycle/fence|listeners/(?:socket-transport|tcp-listener))',

@@ -1,5 +1,6 @@
 /** As in RabbitMQ, two bindings are the same if their source, destination, key and sorted arguments are equal. */
 import { ByteWriter, encodeTable, type FieldTable, type FieldValue } from '@warren/codec'
+import { isIdenticalTable } from '../../arguments/field-equality.ts'
 import type { BindingRecord } from '../../schema/record.ts'
 
 export type BindingKey = Pick<BindingRecord, 'source' | 'routingKey' | 'arguments'>
@@ -15,6 +16,12 @@ export function bindingIdentity(binding: BindingKey): string {
   const { source, routingKey } = binding
   const ends = [source.length, routingKey.length, source, routingKey].join(',')
   return binding.arguments.length === 0 ? ends : ends + argumentsIdentity(binding.arguments)
+}
+
+/** Whether two bindings to one destination have the same identity. Most comparisons need not compute it. */
+export function isSameBinding(one: BindingKey, other: BindingKey): boolean {
+  if (one.routingKey !== other.routingKey || one.source !== other.source) return false
+  return isIdenticalTable(one.arguments, other.arguments) || bindingIdentity(one) === bindingIdentity(other)
 }
 
 function argumentsIdentity(bindingArguments: FieldTable): string {

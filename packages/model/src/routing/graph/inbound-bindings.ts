@@ -2,7 +2,7 @@
  * The bindings to one destination, in order of creation. Most queues have a single binding. Such a queue needs neither
  * a map nor the binding's identity, which together take more memory than the queue's record.
  */
-import { type BindingKey, bindingIdentity } from './binding-identity.ts'
+import { type BindingKey, bindingIdentity, isSameBinding } from './binding-identity.ts'
 
 interface Inbound {
   readonly record: BindingKey
@@ -60,9 +60,4 @@ export class InboundBindings<Binding extends Inbound> {
     if (this.#only === binding) this.#only = undefined
     else this.#byIdentity?.delete(binding.identity)
   }
-}
-
-function isSameBinding(one: BindingKey, other: BindingKey): boolean {
-  if (one.routingKey !== other.routingKey || one.source !== other.source) return false
-  return one.arguments === other.arguments || bindingIdentity(one) === bindingIdentity(other)
 }

@@ -45,7 +45,8 @@ export function keyOfLevels(levels: string): RoutingKey {
 
 /** The inverse of `keyOfLevels`, unless a level is a literal `*` or the filter is long. */
 export function levelsOfKey(key: string): string {
-  return swapSeparators(key).replace(/(?<=^|\/)\*(?=\/|$)/g, '+')
+  const levels = swapSeparators(key)
+  return levels.includes('*') ? levels.replace(/(?<=^|\/)\*(?=\/|$)/g, '+') : levels
 }
 
 /** Whether the binding matches by MQTT's rules. Any other binding of a session matches by its key, as in RabbitMQ. */
@@ -82,5 +83,7 @@ function isFilter(text: string): boolean {
 }
 
 function swapSeparators(text: string): string {
+  if (!text.includes('.')) return text.replace(/\//g, '.')
+  if (!text.includes('/')) return text.replace(/\./g, '/')
   return text.replace(/[./]/g, (separator) => (separator === '.' ? '/' : '.'))
 }

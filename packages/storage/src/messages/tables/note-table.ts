@@ -34,7 +34,11 @@ export class NoteTable {
 
   of(uid: number): Notes {
     const notes = this.#queues.get(uid)
-    return notes === undefined ? NO_NOTES : new Map(Array.from(notes, ([key, { value }]) => [key, value]))
+    if (notes === undefined) return NO_NOTES
+
+    const values = new Map<string, string>()
+    for (const [key, { value }] of notes) values.set(key, value)
+    return values
   }
 
   forget(uid: QueueUid): void {
