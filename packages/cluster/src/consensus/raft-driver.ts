@@ -123,7 +123,8 @@ export class RaftDriver {
   wake(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.#isScheduled = true
-    this.#whenFree(() => {
+    // DRIVER-11: each slice fills its round, so a turn that waited for a free round would send no heartbeat until the last.
+    this.#timers.soon(() => {
       this.#isScheduled = false
       this.#turn()
     })

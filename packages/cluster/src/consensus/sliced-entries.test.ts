@@ -11,7 +11,7 @@ const TURN_MS = 200
 const QUORUM = { vhost: '/', durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }), mirrors: [] }
 
 /** The first node has crashed, and `follower` has applied the first slice of that. */
-function failing() {
+function failing(turnMs = TURN_MS) {
   const cluster = new TestCluster({ settings: { sliceQueues: SLICE_QUEUES } })
   const [victim, ...survivors] = cluster.running('a', 'b', 'c')
   const plain = { kind: 'declareQueue', autoDelete: false, exclusive: false, serverNamed: false }
@@ -19,7 +19,7 @@ function failing() {
 
   const { time } = cluster
   const isUnfinished = ({ service }) => service.metadata.unfinished !== undefined
-  time.soon = (callback) => void time.after(survivors.some(isUnfinished) ? TURN_MS : 0, callback)
+  time.soon = (callback) => void time.after(survivors.some(isUnfinished) ? turnMs : 0, callback)
   for (const node of survivors) node.events.length = 0
   victim.crash()
   cluster.until(() => survivors.every(isUnfinished), 'the failover begins')
@@ -40,6 +40,14 @@ test('DRIVER-11: a turn applies one slice, and no other node is declared down', 
     expect(service.metadata.leaderCount(victim.id)).toBe(0)
     expect(events.filter((kind) => kind === 'nodeDown')).toHaveLength(1)
   }
+})
+
+test('DRIVER-11: the Raft leader keeps its followers during the slices', () => {
+  const { cluster, survivors } = failing(TURN_MS / 4)
+  const leader = survivors.find(({ service }) => service.isLeader)
+  const { term } = leader.service.status()
+  cluster.run(30_000)
+  expect(leader.service.status().term).toBe(term)
 })
 
 test('SLICED-3: a barrier and a proposal wait for the last slice, beyond their usual deadline', () => {
