@@ -55,7 +55,10 @@ export class FakeQueue {
     this.kind = kind
     this.record = record
     this.uid = record.uid
-    this.#admission = new Admission(fake({ record }), fake({ lengthLimits: { isOn: true, takes: () => false } }))
+    this.#admission = new Admission(
+      fake({ record }),
+      fake({ isStored: () => true, lengthLimits: { isOn: true, takes: () => false } }),
+    )
   }
 
   get handle(): QueueHandle & CommitQueue {
@@ -161,7 +164,7 @@ export class FakeQueue {
   }
   /** Records `index body`, and `*` for a redelivered message. */
   write(message: MessageRef, isRedelivered: boolean): void {
-    const isAdmitted = this.#admission.askAll({ count: 1, bodyBytes: 1 }, false) !== 'refused'
+    const isAdmitted = this.#admission.askAll({ count: 1, bodyBytes: 1 }) !== 'refused'
     this.effects.push(isAdmitted ? `${this.nextIndex} ${bodyOf(message)}${isRedelivered ? '*' : ''}` : 'refused')
     this.held.add(this.nextIndex)
     this.skipIndex()

@@ -254,15 +254,17 @@ describe('deduplication', () => {
 describe('a commit', () => {
   const ONE = { count: 1, bodyBytes: 10 }
 
-  test('needs the replicas only if its caller says so', () => {
-    const { admission, state } = open()
+  test('needs a stored queue, also while the queue expects its majority (DRIVER-8)', () => {
+    const queue = Object.assign(new LimitedQueue(recordWith({})), { mirrors: { expectsMajority: true } })
+    const { admission, state } = open({}, queue)
+    expect(admission.askAll(ONE)).toEqual({ admittedBy: admission })
     state.isStored = false
-    expect([admission.askAll(ONE, true), admission.askAll(ONE, false)]).toEqual(['unsafe', { admittedBy: admission }])
+    expect(admission.askAll(ONE)).toBe('unsafe')
   })
 
   test('is written without a second check of the limits, which then apply again', () => {
     const { admission, publish } = open({ settings: ONE_MESSAGE })
-    const demand = admission.askAll(ONE, true) as AdmittedDemand
+    const demand = admission.askAll(ONE) as AdmittedDemand
     const answers = [publish()]
     Admission.writeAdmitted([demand], () => answers.push(publish()))
     expect([...answers, publish()]).toEqual(['taken', 'taken', 'refused'])
@@ -284,14 +286,14 @@ describe('a commit', () => {
     const { admission, state } = open({ name: OF_EXCHANGE })
     const demand = { count: 0, bodyBytes: 0, entries: [COMMIT] }
     state.ownerAllows = false
-    expect(admission.askAll(demand, true)).toEqual({ admittedBy: admission })
+    expect(admission.askAll(demand)).toEqual({ admittedBy: admission })
     state.acceptsAll = false
-    expect(admission.askAll(demand, true)).toBe('refused')
+    expect(admission.askAll(demand)).toBe('refused')
   })
 
   test('that has reserved a decision excludes the contrary one, but no message of that transaction', () => {
     const { admission } = open({ name: OF_EXCHANGE })
-    const isRefused = (entry: TransactionHeaders) => admission.askAll({ ...ONE, entries: [entry] }, true) === 'refused'
+    const isRefused = (entry: TransactionHeaders) => admission.askAll({ ...ONE, entries: [entry] }) === 'refused'
     const reservation = admission.reserve({ ...ONE, entries: [STAGE, COMMIT] })
     expect([STAGE, COMMIT, ROLLBACK].map(isRefused)).toEqual([false, false, true])
     reservation.release()
@@ -335,7 +337,7 @@ describe('when its vhost is full', () => {
     const { admission, state } = open()
     state.ownerAllows = false
 
-    expect(admission.askAll({ count, bodyBytes: count }, true) === 'refused').toBe(isRefused)
+    expect(admission.askAll({ count, bodyBytes: count }) === 'refused').toBe(isRefused)
   })
 
   test.each([
@@ -359,8 +361,8 @@ test("a setting's rule refuses a publish, and a commit with that message", () =>
   expect(publish(large)).toBe('refused')
 
   for (const message of [small, small]) addDemand(demand, queue, message)
-  expect(admission.askAll(demand, true), 'the rule does not apply to the total').toEqual({ admittedBy: admission })
+  expect(admission.askAll(demand), 'the rule does not apply to the total').toEqual({ admittedBy: admission })
 
   addDemand(demand, queue, large)
-  expect(admission.askAll(demand, true)).toBe('refused')
+  expect(admission.askAll(demand)).toBe('refused')
 })

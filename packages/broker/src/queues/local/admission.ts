@@ -131,7 +131,7 @@ export interface DeduplicationFacts {
 
 interface AdmittingQueue extends DeduplicatingQueue {
   readonly isSealed: boolean
-  readonly mirrors: { readonly cannotForm: boolean } | undefined
+  readonly mirrors: { readonly cannotForm: boolean; readonly expectsMajority: boolean } | undefined
   readonly machine: {
     readonly counts: QueueCounts
     readonly readyCount: number
@@ -274,10 +274,10 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   }
 
   /** Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. */
-  askAll(demand: Demand, needsReplicas: boolean): AdmittedDemand | 'refused' | 'unsafe' {
+  askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
     if (this.#queue.isSealed) return 'refused' // EXPIRY-2
-    if (needsReplicas && this.#lacksReplicas) return 'unsafe'
+    if (this.#lacksReplicas) return 'unsafe'
     if (
       entries !== undefined &&
       this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)?.acceptsAll(entries) !== true
@@ -351,7 +351,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   }
 
   get #lacksReplicas(): boolean {
-    if (this.#isBelowMinimum || this.#queue.mirrors?.cannotForm === true) return true
+    const { mirrors } = this.#queue
+    if (this.#isBelowMinimum && mirrors?.expectsMajority !== true) return true
+    if (mirrors?.cannotForm === true) return true
     const { uid, durable } = this.#queue.record
     return durable && !this.#dependencies.isStored(uid)
   }

@@ -99,7 +99,7 @@ export class CommitQueue {
   /** As `LocalQueue.admit`, for all messages of a commit. */
   admitAll(demand: Demand): ReturnType<Admission['askAll']> {
     if (!this.#handle.awakeFor('publish').ok) return 'refused'
-    return this.#queue.admission.askAll(demand, this.#queue.mirrors?.awaitsFormerLeader !== true)
+    return this.#queue.admission.askAll(demand)
   }
 
   /** Reserves the space and the decisions of an admitted demand. */

@@ -356,7 +356,7 @@ export class LocalQueue {
     // The publisher's node may not know yet that this is a quorum queue.
     if (!message.isPersistent && this.isAlwaysDurable) message.persist()
     notePriority(this, message.priority)
-    return this.admission.ask(message, isConfirmed && this.mirrors?.awaitsFormerLeader !== true)
+    return this.admission.ask(message, isConfirmed)
   }
 
   note(key: string, text: string, index?: LogIndex): void {

@@ -442,3 +442,25 @@ describe('mirrors that are out of sync (VISIT-3)', () => {
     expect(directoryOf('c').replicas.dormantCount).toBe(12)
   })
 })
+
+test.each(['a', 'b'])('a publish on %s waits for a running mirror that has yet to rejoin (MIRROR-8)', async (node) => {
+  const { cluster, directoryOf, kill, publish, rest, syncSet, drain } = await dormant()
+  await kill(b)
+  await kill(c)
+  expect((await publish('a', 'refused')).state, 'without a running majority').toBe('n')
+  await rest()
+
+  vi.spyOn(directoryOf('a').dormant.visits, 'request').mockImplementation(() => {}) // Other queues come first.
+  await cluster.reboot('b', cluster.node('b').disk, { peers: [a] })
+  await rest()
+  expect(syncSet()).toEqual([a])
+
+  cluster.network.port(a).hold(b)
+  const tracker = await publish(node, 'three')
+  await cluster.pass(100)
+  expect(tracker.state, 'before the mirror has the message').toBe('w')
+  cluster.network.port(a).release(b)
+  await rest()
+  expect(tracker.state).toBe('a')
+  expect(await drain('a', 3)).toEqual(['one', 'two', 'three', ''])
+})

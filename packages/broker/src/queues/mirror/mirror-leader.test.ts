@@ -433,3 +433,22 @@ test.each([
   update(record)
   expect(leader.awaitsFormerLeader).toBe(isAwaited)
 })
+
+test.each([
+  ['one of two mirrors is running', { down: [c] }, true],
+  ['no mirror is running', { down: [b, c] }, false],
+  ['the running mirror is unreachable', { down: [c], isReachable: false }, false],
+  ['the running mirror was never in sync', { down: [c], record: { parted: [c] } }, false],
+  ['it woke a minute ago', { awakeMs: 60_000 }, false],
+  ['it is a mirrored classic queue', { record: { settings: { type: 'classic', mirroring: { minInSync: 2 } } } }, false],
+])('whether a woken queue expects its majority if %s (MIRROR-8)', (_, facts, isExpected) => {
+  const { down = [], isReachable = true, awakeMs = 0, record } = facts
+  const { leader, nodes, lane, time } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c], ...record })
+  expect(leader.expectsMajority, 'a queue that was never dormant').toBe(false)
+
+  leader.woke()
+  nodes.down = down
+  lane.isOpen = isReachable
+  time.advance(awakeMs)
+  expect(leader.expectsMajority).toBe(isExpected)
+})

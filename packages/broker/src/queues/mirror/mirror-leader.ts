@@ -16,6 +16,8 @@
  * If that costs a quorum queue its majority, publishes wait by MIRROR-5 instead of being refused.
  * MIRROR-7 While a converted queue cannot form its group (QUORUM-4), its publishes are refused, and those that wait are
  * failed.
+ * MIRROR-8 Mirrors rejoin a dormant queue only when it wakes, which may be minutes after their start. So publishes to a
+ * quorum queue that has just woken wait as in MIRROR-6, if a majority of its replicas is running and reachable.
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by MIRROR-1.
@@ -33,6 +35,9 @@ import { isSyncedAutomatically } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import { ReplicationSessions } from './replication-sessions.ts'
 import { ackTimeoutMs, keepsProgress, SyncSetChanges } from './sync-set-changes.ts'
+
+/** MIRROR-8. As long as the longest visit (VISIT-8). Later publishes are refused until the queue has its majority. */
+const REJOIN_MS_MAX = 60_000
 
 /** The state that outlasts the dormancy of a queue. */
 export interface MirrorHistory {
@@ -62,6 +67,8 @@ export class MirrorLeader {
   readonly #formerMembers: FormerMembers
   /** The record's `mirrorsChangedAt` at the last `update`. */
   #mirrorsChangedAt = 0
+  /** MIRROR-8 */
+  #wokeAtMs: number | undefined = undefined
   #isClosed = false
 
   constructor(queue: MirroredQueue, host: MirrorLeaderHost, history?: MirrorHistory) {
@@ -105,6 +112,23 @@ export class MirrorLeader {
   /** True if a mirror waits for an operator's command, or until the messages that it lacks have been consumed. */
   get hasDrainingMirror(): boolean {
     return Array.from(this.#mirrors.values()).some(({ phase }) => phase === 'draining')
+  }
+
+  /** MIRROR-6, MIRROR-8. For a queue with too few replicas in sync: whether publishes wait instead of being refused. */
+  get expectsMajority(): boolean {
+    if (this.awaitsFormerLeader) return true
+    const { record } = this.#queue
+    const hasJustWoken = this.#wokeAtMs !== undefined && this.#host.clock.nowMs() < this.#wokeAtMs + REJOIN_MS_MAX
+    if (!hasJustWoken || !needsMajority(record)) return false
+
+    const isOfGroup = (node: NodeId): boolean => record.syncSet.includes(node) || record.parted.includes(node) // QUORUM-1
+    const isReachable = (node: NodeId): boolean => this.#host.isRunning(node) && this.#host.lane(node) !== undefined
+    return 1 + record.mirrors.filter((node) => isOfGroup(node) && isReachable(node)).length >= replicasMin(record)
+  }
+
+  /** The queue was dormant until now. */
+  woke(): void {
+    this.#wokeAtMs = this.#host.clock.nowMs()
   }
 
   /** VISIT-1. Whether replication has nothing left to do, so that the queue may fall asleep. */
