@@ -136,14 +136,14 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
         options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
           ? requeueNotesPerSlice(options.turn)
           : Number.POSITIVE_INFINITY,
-      propose: new SyncSetProposals(proposeWith(options.metadata)).propose,
+      propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
     }
     this.parted = new PartedReplicas({
       nodeId: options.nodeId,
       metadata: () => options.metadata.metadata,
       leads: options.leads,
       lane: (node) => this.#lane(node),
-      propose: new SyncSetProposals(proposeWith(options.metadata)).propose, // Confirms must not wait behind these.
+      propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose, // Confirms must not wait behind these.
     })
   }
 
