@@ -33,7 +33,7 @@ import type {
 import { settledStandbysOf } from '../standby/standby-replicas.ts'
 import { isCovered, withoutSurplusStandbys, withStandbys } from '../standby/standby-set.ts'
 import type { Change } from '../state/change.ts'
-import { change, type Decision, keep, performAll, refuse } from '../state/decision.ts'
+import { change, changeInSteps, type Decision, keep, performAll, refuse } from '../state/decision.ts'
 import { fillWithAnyMember, nextEpoch, without } from '../state/placement.ts'
 import {
   assignStandbys,
@@ -120,13 +120,13 @@ export function decideReportLogLoss(state: MetadataState, { node, incarnation, l
   if (member === undefined) return refuse({ kind: 'noSuchMember', node })
   if (member.isStandby || incarnation <= member.incarnation) return keep()
 
-  return change((target) => {
-    if (member.running || member.mayReturn) performAll(takeDown(target, member, 'failed'))
-    for (const queue of state.queuesNotAlone()) {
+  return changeInSteps(function* (target) {
+    if (member.running || member.mayReturn) yield* takeDown(target, member, 'failed')
+    yield* state.visitNotAlone((queue) => {
       const changed = afterLogLoss(state, queue, node, target.index)
       if (changed !== queue) target.replaceQueue(changed)
       if (lacksFiles === true && !isStream(queue)) rankLast(target, queue.uid, node)
-    }
+    })
   })
 }
 

@@ -47,6 +47,7 @@ const COMMANDS = [
   ({ id, incarnation, isDraining }) => setDraining(id, incarnation, !isDraining),
   ({ id, incarnation }) => ({ kind: 'nodeUnreachable', node: id, incarnation }),
   ({ id, incarnation }) => ({ kind: 'nodeReturned', node: id, incarnation }),
+  ({ id, incarnation }) => ({ kind: 'reportLogLoss', node: id, incarnation: incarnation + 1, lacksFiles: true }),
   ({ id }) => ({ kind: 'removeMember', id }),
   ({ id }) => ({ kind: 'removeMember', id, isReplaced: true }),
   ({ id, incarnation }) => ({ kind: 'startLineage', lineage: 100 + incarnation, node: id, forgotten: [] }),
