@@ -144,7 +144,8 @@ export class QueueRoles {
         local.history.bound(event.binding)
         break
       case 'vhostDeleted':
-        this.#removeGone(false)
+        if (event.queues.length > this.#parts.turn.sliceQueues) this.#removeGoneInSlices()
+        else this.#removeGone(false)
         break
       case 'nodeUp':
         mirrors.forgetProducers(event.member.id, event.member.incarnation)
@@ -446,6 +447,14 @@ export class QueueRoles {
 
   #removeGone(isLost: boolean): void {
     performAll(this.#removeInSteps(this.#inUse(), isLost))
+  }
+
+  /** For a deleted vhost. Only the queues that have users, or wait to be opened, are removed at once. */
+  #removeGoneInSlices(): void {
+    for (const uid of [...this.#inActiveUse(), ...this.#waiting.keys()])
+      if (!this.#isKnown(uid)) this.#remove(uid, false)
+    const rest = this.#removeInSteps(this.#inUse(), false)
+    this.#sweeps.start('vhostDeleted', { concerns: () => false, update: () => {}, rest }, [])
   }
 
   /** Removes the deleted queues among `inUse`, the replicas and the unclaimed messages. */

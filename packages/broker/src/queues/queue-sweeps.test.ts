@@ -61,6 +61,21 @@ test('SWEEP-1: after a snapshot, a turn demotes one slice of the queues', async 
   expect(uids.map((uid) => directory.replicaSize(uid))).toEqual([0, 1, 1, 1, 1, 1, 1])
 })
 
+test('SWEEP-1: after the deletion of a vhost, a turn removes one slice of its dormant queues', async () => {
+  const { cluster, uids } = await dormantQueues(QUORUM)
+  for (const { turn } of cluster.nodes) turn.sliceQueues = SLICE_QUEUES
+  const sink = new TestSink()
+  consume(cluster.handle('a', uids.at(-1)), sink)
+  await cluster.quiet()
+  cluster.shared.commit({ kind: 'deleteVhost', name: VHOST })
+  await cluster.shared.step()
+
+  expect(sink.cancellation, 'a consumer is cancelled at once').toBeDefined()
+  expect(countsByTurn(cluster)).toEqual([6, 4, 2, 0])
+  await cluster.quiet()
+  expect(cluster.node('b').directory.replicas.dormantCount).toBe(0)
+})
+
 test('SWEEP-2: a client never gets the former leader of a queue that the sweep has yet to reach', async () => {
   const { cluster, uids } = await afterSnapshot()
   expect(cluster.handle('a', uids.at(-1)).kind).toBe('remote')

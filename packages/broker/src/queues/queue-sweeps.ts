@@ -1,6 +1,6 @@
 /**
- * Brings the queues in line with a change that has no event for each of them: a metadata snapshot, or the start or stop of
- * a node with unreplicated queues. With many queues, that takes many turns.
+ * Brings the queues in line with a change that has no event for each of them: a metadata snapshot, the deletion of a
+ * vhost, or the start or stop of a node with unreplicated queues. With many queues, that takes many turns.
  *
  * SWEEP-1 A turn updates a bounded number of queues. For the others, this node is like one that lags.
  * SWEEP-2 A sweep updates each queue once, and before a client, a peer or an event uses the queue's newer record.
@@ -12,6 +12,8 @@ import type { Turn } from '../turn.ts'
 
 /** Opening a queue costs far more than passing one, so a turn also ends after this much counted work. */
 const SLICES_PER_TURN = 32
+
+type SweepCause = NodeId | 'snapshot' | 'vhostDeleted'
 
 interface Sweep {
   concerns(record: QueueRecord): boolean
@@ -34,14 +36,14 @@ interface QueueSweepsDependencies {
 export class QueueSweeps {
   readonly #dependencies: QueueSweepsDependencies
   /** By cause, oldest first. */
-  readonly #running = new Map<NodeId | 'snapshot', RunningSweep>()
+  readonly #running = new Map<SweepCause, RunningSweep>()
 
   constructor(dependencies: QueueSweepsDependencies) {
     this.#dependencies = dependencies
   }
 
   /** Replaces the sweep of the same cause. The open queues are updated at once, because their users do not look them up. */
-  start(cause: NodeId | 'snapshot', sweep: Sweep, open: readonly QueueUid[]): void {
+  start(cause: SweepCause, sweep: Sweep, open: readonly QueueUid[]): void {
     const running = { ...sweep, updated: new Set<QueueUid>() }
     this.#running.set(cause, running)
     for (const uid of open) this.catchUp(uid)
@@ -81,7 +83,7 @@ export class QueueSweeps {
   }
 
   /** SWEEP-1 */
-  #continueSoon(cause: NodeId | 'snapshot', sweep: RunningSweep, steps: Iterator<undefined>): void {
+  #continueSoon(cause: SweepCause, sweep: RunningSweep, steps: Iterator<undefined>): void {
     const { turn, timers, links } = this.#dependencies
     timers.soon(() => {
       if (this.#running.get(cause) !== sweep) return
