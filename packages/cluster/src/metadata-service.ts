@@ -137,7 +137,12 @@ export class MetadataService implements MetadataAccess {
     this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
-    this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
+    this.#duties = new LeaderDuties(
+      this.#host,
+      this.#absences,
+      () => this.#partition.startsLineages,
+      this.#settings.sliceQueues,
+    )
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
