@@ -18,6 +18,19 @@ const OPTIONS = [
   ...['--target', 'static-module', '--wrap', 'esm', '--dts'],
   ...['--no-convert', '--no-delimited', '--no-verify', '--no-typeurl', '--no-service'],
 ]
+/**
+ * To decode one case of a oneof, protobufjs deletes every other case from the message, and a metadata command has about
+ * 60. This replacement has the same effect, but visits only the fields that the message has.
+ */
+const ONE_OF_SETTER = `
+function oneOfSetter(names) {
+  if (names.length <= 2) return $util.oneOfSetter(names)
+  const cases = new Set(names)
+  return function (name) {
+    for (const key of Object.keys(this)) if (key !== name && cases.has(key)) delete this[key]
+  }
+}
+`
 
 /** Generates the files that are missing or outdated. If that fails, it prints the reason and ends the process. */
 export function generateProto() {
@@ -25,6 +38,7 @@ export function generateProto() {
     const source = `proto/${name}.proto`
     const hash = createHash('sha256')
       .update(OPTIONS.join(' '))
+      .update(ONE_OF_SETTER)
       .update(readFileSync(join(ROOT, source)))
     const header = `// Written by scripts/generate/generate-proto.js from ${source} (${hash.digest('hex')}).\n`
     const files = [`${name}.js`, `${name}.d.ts`]
@@ -55,7 +69,8 @@ function write({ name, source, folder, files, header }) {
     if (run.status !== 0) throw run.error ?? new Error(/^\w*Error: .*/m.exec(run.stderr)?.[0] ?? run.stderr)
     for (const file of files) {
       const path = join(scratch, file)
-      writeFileSync(path, header + readFileSync(path, 'utf8'))
+      const text = readFileSync(path, 'utf8').replaceAll('$util.oneOfSetter(', 'oneOfSetter(')
+      writeFileSync(path, header + text + (file.endsWith('.js') ? ONE_OF_SETTER : ''))
       renameSync(path, join(folder, file))
     }
   } finally {
