@@ -65,13 +65,13 @@ export function topicsOf(first: number, count: number): string[] {
 
 /**
  * Publishes a message of `round` to each topic at QoS 1, and resolves when all are acknowledged. Like any client, it
- * repeats the unacknowledged ones after a reconnect.
+ * repeats the unacknowledged ones after a reconnect, unless `mayRepeat` is false.
  */
 export async function publishRound(
   port: number,
   round: number,
   topics: readonly string[],
-  deadlineMs = PUBLISH_MS_MAX,
+  { deadlineMs = PUBLISH_MS_MAX, mayRepeat = true } = {},
 ): Promise<void> {
   const payload = Buffer.alloc(PAYLOAD_BYTES, round)
   const unsent = topics.toReversed()
@@ -95,6 +95,7 @@ export async function publishRound(
       for (let id = 1; id <= WINDOW; id += 1) send(id)
       await new Promise((closed) => socket.once('close', closed))
     }
+    if (inFlight.size > 0 && !mayRepeat) throw new Error('the connection closed before a publish was acknowledged')
     unsent.push(...inFlight.values())
     if (unsent.length > 0) await sleep(100)
   }

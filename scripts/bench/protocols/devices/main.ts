@@ -13,7 +13,8 @@ const USAGE = `Usage: npm run bench -- devices [--clients N] [--idle SECONDS] [M
   --heap                      the heap of an idle queue and of an offline session, between 10,000 and 20,000 of each
   --offline                   the memory, idle CPU time and start time of one node with 100,000 offline sessions
   --broadcast                 three nodes with 100,000 offline sessions get a broadcast; one is killed, and then all
-    [--brief]                 skips a second broadcast and the killed node's return between the two
+    [--brief]                 skips a broadcast and the killed node's return between the two
+    [--sample-only]           skips all broadcasts and waits for replicas: only resumes a sample after each failure
     [--preload]               writes the sessions into the metadata snapshots instead of connecting clients
 Memory is read after --idle seconds without traffic: by default 30, or 90 in the last two modes, so that idle queues
 are closed. A node needs an open file for each of its connected clients (ulimit -Hn). With --failover, the devices that two nodes cannot hold connect in turns.`
@@ -32,6 +33,7 @@ const flags = readFlags(USAGE, {
   offline: { type: 'boolean', default: false },
   broadcast: { type: 'boolean', default: false },
   preload: { type: 'boolean', default: false },
+  'sample-only': { type: 'boolean', default: false },
   brief: { type: 'boolean', default: false },
 })
 const clients = (byDefault: string): number =>
@@ -46,7 +48,11 @@ useBundle({ isAsShipped: true })
 if (flags.heap) await measureHeap(clients('10000'), idleSeconds)
 else if (flags.offline) await runOffline(clients('100000'), idleSeconds)
 else if (flags.broadcast)
-  await runBroadcast(clients('100000'), idleSeconds, { isBrief: flags.brief, isPreloaded: flags.preload })
+  await runBroadcast(clients('100000'), idleSeconds, {
+    isBrief: flags.brief,
+    isSampleOnly: flags['sample-only'],
+    isPreloaded: flags.preload,
+  })
 else if (flags.failover) {
   const filesMax = Number(execFileSync('sh', ['-c', 'ulimit -Hn'], { encoding: 'utf8' })) || Number.MAX_SAFE_INTEGER
   await runFailover(clients('100000'), Math.floor(2 * filesMax * CLIENT_FILES_SHARE))

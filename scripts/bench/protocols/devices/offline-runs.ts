@@ -95,8 +95,10 @@ export async function runOffline(count: number, idleSeconds: number): Promise<vo
 }
 
 interface BroadcastOptions {
-  /** Skips the second broadcast, and the return of the killed node before the full restart. */
+  /** Skips the broadcast on two nodes, and the return of the killed node before the full restart. */
   readonly isBrief: boolean
+  /** Skips every step that visits all queues: the broadcasts, and the waits for the replicas. */
+  readonly isSampleOnly: boolean
   /** Only the first session is created by a client. */
   readonly isPreloaded: boolean
 }
@@ -104,7 +106,7 @@ interface BroadcastOptions {
 export function runBroadcast(
   count: number,
   idleSeconds: number,
-  { isBrief, isPreloaded }: BroadcastOptions,
+  { isBrief, isSampleOnly, isPreloaded }: BroadcastOptions,
 ): Promise<void> {
   return withNodes(3, [], async (cluster, step, stalls) => {
     const ports = cluster.nodes.map((node) => node.port('mqtt'))
@@ -123,37 +125,49 @@ export function runBroadcast(
     await step('create the sessions', () => createSessions(isPreloaded ? 1 : count, ports, 'broadcast'))
     if (isPreloaded) {
       await step('preload the others, and start', () => restart(() => preloadSessions(cluster.nodes, count)))
-      await step('synchronise their replicas', synchronise)
     } else {
       await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
       await step('no traffic', () => sleep(IDLE_CPU_SECONDS * 1000))
     }
 
-    // The busiest node leads the metadata, or after a restart most of the queues.
+    let rounds = 0
+    const broadcast = async (port = 0): Promise<void> => {
+      await publishRound(port, rounds, [BROADCAST_TOPIC], { deadlineMs: DEADLINE_MS, mayRepeat: false })
+      rounds += 1
+    }
+    const resume = (through = ports): Promise<void> =>
+      checkSessions({ count, sampleCount: SAMPLE_COUNT, rounds }, through)
+
+    if (isSampleOnly) await step('resume a sample of the sessions', resume)
+    else {
+      await step('broadcast, until its PUBACK', () => broadcast(ports[0]))
+      await step('synchronise the replicas', synchronise)
+      await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
+    }
+
     const cpuMsOf = ({ processId }: LocalNode): number => processorMs([processId])
     const victim = cluster.nodes.reduce((busiest, node) => (cpuMsOf(node) > cpuMsOf(busiest) ? node : busiest))
     const survivorPorts = ports.filter((port) => port !== victim.port('mqtt'))
-    const broadcast = (round: number): Promise<void> =>
-      publishRound(survivorPorts[0] ?? 0, round, [BROADCAST_TOPIC], DEADLINE_MS)
-    await step('broadcast, until its PUBACK', () => broadcast(0))
-    await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
-
-    const sample = { count, sampleCount: SAMPLE_COUNT }
+    const promotionsBefore = countPromotions(cluster)
     const recoverySeconds = await step('kill -9, until a sample of the sessions has resumed', async () => {
       await victim.kill()
-      await checkSessions({ ...sample, rounds: 1 }, survivorPorts)
+      await resume(survivorPorts)
     })
-    const rounds = isBrief ? 1 : 2
-    if (!isBrief) {
-      await step('broadcast on two nodes, until its PUBACK', () => broadcast(1))
+    console.log(`  in-memory replicas promoted since the kill: ${countPromotions(cluster) - promotionsBefore}`)
+    if (!isBrief && !isSampleOnly) {
+      await step('broadcast on two nodes, until its PUBACK', () => broadcast(survivorPorts[0]))
       await step('start the killed node', () => start(victim))
       await step('synchronise its replicas', synchronise)
-      await step('resume the sample again', () => checkSessions({ ...sample, rounds }, ports))
+      await step('resume the sample again', resume)
     }
 
     await step('kill -9 all nodes, and start them', () => restart())
-    await step('resume the sample after that', () => checkSessions({ ...sample, rounds }, ports))
-    await step('synchronise all replicas', synchronise)
+    await step('resume the sample after that', resume)
+    if (!isSampleOnly) {
+      await step('broadcast while the replicas rejoin, until its PUBACK', () => broadcast(ports[0]))
+      await step('synchronise all replicas', synchronise)
+      await step('resume the sample at the end', resume)
+    }
 
     // The logs also have the stalls of a node that was starting, or was killed before it could report them.
     const logged = findInLogs(cluster, /event loop stalled.*delayMs\W+(\d+).*cpuMs\W+(\d+)/g)
@@ -184,6 +198,11 @@ async function isInSync(cluster: ProcessCluster): Promise<boolean> {
 
 function countAccusations(cluster: ProcessCluster): number {
   return findInLogs(cluster, /node is down.*missed heartbeats/g).length
+}
+
+function countPromotions(cluster: ProcessCluster): number {
+  const lines = findInLogs(cluster, /replica promoted to queue leader(?:.*andOthers\W+(\d+))?/g)
+  return lines.reduce((sum, [, others = '0']) => sum + 1 + Number(others), 0)
 }
 
 function findInLogs({ nodes }: ProcessCluster, pattern: RegExp): readonly RegExpExecArray[] {
