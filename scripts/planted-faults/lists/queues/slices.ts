@@ -21,8 +21,8 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
       'RESTART-1',
     ],
   }),
-  ...faultsIn('slices', `${QUEUES}/local/dormant/dormant-queues.ts`, `${QUEUES}/mirror/dormant-replica.test.ts`, {
-    'refuses-publishes-until-a-mirror-rejoins': ['queue.mirrors?.woke()', '', 'MIRROR-8'],
+  ...faultsIn('slices', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/mirror/dormant-replica.test.ts`, {
+    'refuses-publishes-until-a-mirror-rejoins': [' + REJOIN_MS_MAX', '', 'MIRROR-8'],
   }),
   ...faultsIn('slices', `${QUEUES}/own-leadership.ts`, `${QUEUES}/own-leadership.test.ts`, {
     'continues-the-previous-epoch': [' && !awaitsEpoch', '', 'SLICED-4'],

@@ -444,11 +444,19 @@ test.each([
 ])('whether a woken queue expects its majority if %s (MIRROR-8)', (_, facts, isExpected) => {
   const { down = [], isReachable = true, awakeMs = 0, record } = facts
   const { leader, nodes, lane, time } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c], ...record })
-  expect(leader.expectsMajority, 'a queue that was never dormant').toBe(false)
-
-  leader.woke()
   nodes.down = down
   lane.isOpen = isReachable
   time.advance(awakeMs)
   expect(leader.expectsMajority).toBe(isExpected)
+})
+
+test('an open queue expects its majority again only after a mirror has restarted (MIRROR-8)', () => {
+  const { leader, nodes, time, update } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c] })
+  time.advance(60_000)
+  update({ mirrorsChangedAt: 6 })
+  expect(leader.expectsMajority).toBe(false)
+
+  nodes.incarnation = 2
+  update({ mirrorsChangedAt: 7 })
+  expect(leader.expectsMajority).toBe(true)
 })

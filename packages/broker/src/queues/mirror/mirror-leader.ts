@@ -16,8 +16,9 @@
  * If that costs a quorum queue its majority, publishes wait by MIRROR-5 instead of being refused.
  * MIRROR-7 While a converted queue cannot form its group (QUORUM-4), its publishes are refused, and those that wait are
  * failed.
- * MIRROR-8 Mirrors rejoin a dormant queue only when it wakes, which may be minutes after their start. So publishes to a
- * quorum queue that has just woken wait as in MIRROR-6, if a majority of its replicas is running and reachable.
+ * MIRROR-8 Restarted mirrors rejoin many queues over minutes, and a dormant queue only when it wakes. So for a limited
+ * time after a quorum queue has opened or woken, or one of its mirrors has restarted, it accepts publishes if a majority
+ * of its replicas is running and reachable. They wait by MIRROR-5, like those in transit when a majority is lost.
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by MIRROR-1.
@@ -68,7 +69,7 @@ export class MirrorLeader {
   /** The record's `mirrorsChangedAt` at the last `update`. */
   #mirrorsChangedAt = 0
   /** MIRROR-8 */
-  #wokeAtMs: number | undefined = undefined
+  #rejoinUntilMs = 0
   #isClosed = false
 
   constructor(queue: MirroredQueue, host: MirrorLeaderHost, history?: MirrorHistory) {
@@ -118,17 +119,11 @@ export class MirrorLeader {
   get expectsMajority(): boolean {
     if (this.awaitsFormerLeader) return true
     const { record } = this.#queue
-    const hasJustWoken = this.#wokeAtMs !== undefined && this.#host.clock.nowMs() < this.#wokeAtMs + REJOIN_MS_MAX
-    if (!hasJustWoken || !needsMajority(record)) return false
+    if (!needsMajority(record) || this.#host.clock.nowMs() >= this.#rejoinUntilMs) return false
 
     const isOfGroup = (node: NodeId): boolean => record.syncSet.includes(node) || record.parted.includes(node) // QUORUM-1
     const isReachable = (node: NodeId): boolean => this.#host.isRunning(node) && this.#host.lane(node) !== undefined
     return 1 + record.mirrors.filter((node) => isOfGroup(node) && isReachable(node)).length >= replicasMin(record)
-  }
-
-  /** The queue was dormant until now. */
-  woke(): void {
-    this.#wokeAtMs = this.#host.clock.nowMs()
   }
 
   /** VISIT-1. Whether replication has nothing left to do, so that the queue may fall asleep. */
@@ -207,6 +202,8 @@ export class MirrorLeader {
 
     for (const node of record.mirrors) {
       if (this.#mirrors.has(node)) continue
+      const isNew = before.get(node)?.incarnation !== this.#host.incarnationOf(node)
+      if (isNew) this.#rejoinUntilMs = this.#host.clock.nowMs() + REJOIN_MS_MAX
       this.#mirrors.set(node, new MirrorProgress(this.#host.incarnationOf(node), before.get(node)))
       this.opened(node)
     }

@@ -195,7 +195,6 @@ export class DormantQueues {
     this.counts.wakes += 1
 
     const queue = this.#local.reopen(handle, dormant)
-    queue.mirrors?.woke()
     counts.trends.resume(queue)
     this.watch(queue, 'woken')
     turn.scheduler.charge(dormant.size)
