@@ -240,6 +240,11 @@ export class MetadataService implements MetadataAccess {
     return this.#standing.isStandby
   }
 
+  /** RESTART-3 */
+  get awaitsRestartedMembers(): boolean {
+    return this.#state === 'started' && this.#duties.fullRestart.delaysClients
+  }
+
   get leaderId(): NodeId | undefined {
     return this.#replica.node.leader as NodeId | undefined
   }

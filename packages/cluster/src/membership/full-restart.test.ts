@@ -4,12 +4,16 @@ import { TestCluster } from '../../test-support/test-cluster.ts'
 
 const QUORUM = { vhost: '/', durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }), mirrors: [] }
 const DECLARE = { kind: 'declareQueue', autoDelete: false, exclusive: false, serverNamed: false, ...QUORUM }
+const POLICY = { kind: 'setPolicy', vhost: '/', name: 'ha', pattern: '', applyTo: 'queues', priority: 0 }
+const MIRRORING = { 'ha-mode': 'exactly', 'ha-params': 2, 'ha-promote-on-failure': 'always' }
 
-/** Each of three nodes leads two quorum queues. The chosen nodes have crashed, and are recovering their messages. */
-function restarting(isChosen = (_node) => true) {
+/** Each of three nodes leads two replicated queues. The chosen nodes have crashed, and are recovering their messages. */
+function restarting({ isChosen = (_node) => true, isClassic = false } = {}) {
   const cluster = new TestCluster({ settings: { sliceQueues: 2 } })
   const nodes = cluster.running('a', 'b', 'c')
-  for (const [i, node] of [...nodes, ...nodes].entries()) node.commit({ ...DECLARE, name: `q${i}`, leader: node.id })
+  if (isClassic) nodes[0].commit({ ...POLICY, definition: JSON.stringify(MIRRORING) })
+  const declare = isClassic ? { ...DECLARE, arguments: [] } : DECLARE
+  for (const [i, node] of [...nodes, ...nodes].entries()) node.commit({ ...declare, name: `q${i}`, leader: node.id })
   const chosen = nodes.filter(isChosen)
   for (const node of chosen) node.crash()
   const starts = chosen.map((node) => node.boot())
@@ -47,7 +51,25 @@ test('RESTART-2: the queues of a node that starts late fail over', () => {
 })
 
 test('RESTART-2: restarted nodes are declared down at once while another node serves', () => {
-  const { cluster, followers, metadata } = restarting(({ service }) => !service.isLeader)
+  const { cluster, followers, metadata } = restarting({ isChosen: ({ service }) => !service.isLeader })
   cluster.run(500)
   expect(followers.map(({ id }) => metadata.member(id).running)).toEqual([false, false])
 })
+
+test('RESTART-3: clients wait until the last previous incarnation has ended', () => {
+  const { nodes, announce } = restarting()
+  const waits = nodes.map((node) => {
+    announce(node)
+    return nodes[0].service.awaitsRestartedMembers
+  })
+  expect(waits).toEqual([true, true, false])
+})
+
+test.each(['012', '021', '102', '120', '201', '210'])(
+  'RESTART-1: starts in the order %s promote no empty mirror, although the policy allows that',
+  (order) => {
+    const { nodes, announce, metadata } = restarting({ isClassic: true })
+    for (const position of order) announce(nodes[position])
+    expect(Array.from(metadata.queues(), ({ leader }) => leader)).toEqual([...nodes, ...nodes].map(({ id }) => id))
+  },
+)

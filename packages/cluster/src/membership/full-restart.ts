@@ -4,6 +4,8 @@
  *
  * RESTART-2 The Raft leader leaves a restarted member to its own `nodeUp` (RESTART-1) while no member serves clients.
  * Once one does, the others have `GRACE_MS` after each `nodeUp` to propose theirs.
+ * RESTART-3 A node waits for that before it accepts clients. The end of the last previous incarnation deletes transient
+ * exchanges and queues, which clients would have declared and bound again by then.
  */
 import { type MemberRecord, WARREN_0_5 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -28,9 +30,23 @@ export class FullRestart {
     return this.#host.clock.nowMs() < this.#untilMs
   }
 
+  /** RESTART-3. Valid on every node. */
+  get delaysClients(): boolean {
+    const { metadata } = this.#host
+    if (!this.#applies) return false
+    const isEnding = (member: MemberRecord): boolean => member.running && this.#hasRestarted(member)
+    return metadata.unfinished !== undefined || [...metadata.members()].some(isEnding)
+  }
+
+  get #applies(): boolean {
+    const { metadata } = this.#host
+    return metadata.featureFlags.has(WARREN_0_5.name) && metadata.queueCount >= this.#queuesMin
+  }
+
+  /** Called on the Raft leader, before it checks the members. */
   update(): void {
     const { metadata, clock } = this.#host
-    if (!metadata.featureFlags.has(WARREN_0_5.name) || metadata.queueCount < this.#queuesMin) return
+    if (!this.#applies) return
 
     const running = [...metadata.members()].filter((member) => member.running)
     const isServing = running.some((member) => this.#serves(member))

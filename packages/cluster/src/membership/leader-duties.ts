@@ -37,11 +37,11 @@ const SETTLE_COUNT = 1000
 const LATE_MERGE_MS = 60_000
 
 export class LeaderDuties {
+  readonly fullRestart: FullRestart
   readonly #host: ClusterHost
   /** Whether a disc node without a majority continues in a new lineage. */
   readonly #startsLineages: () => boolean
   readonly #absences: Absences
-  readonly #fullRestart: FullRestart
   readonly #voteHandover: VoteHandover
   /** Members with a pending nodeDown or nodeUnreachable proposal. */
   readonly #proposed = new Set<NodeId>()
@@ -61,7 +61,7 @@ export class LeaderDuties {
   constructor(host: ClusterHost, absences: Absences, startsLineages: () => boolean, sliceQueues: number) {
     this.#host = host
     this.#absences = absences
-    this.#fullRestart = new FullRestart(host, sliceQueues)
+    this.fullRestart = new FullRestart(host, sliceQueues)
     this.#voteHandover = new VoteHandover(host)
     this.#startsLineages = startsLineages
   }
@@ -100,7 +100,7 @@ export class LeaderDuties {
   checkMembers(): void {
     const { node, self, metadata } = this.#host
     if (node.role !== 'leader') return
-    this.#fullRestart.update()
+    this.fullRestart.update()
     for (const member of metadata.members()) {
       if (member.id === self.id || this.#proposed.has(member.id)) continue
       if (member.running) this.#check(member)
@@ -183,7 +183,7 @@ export class LeaderDuties {
     const hasRestarted = detector.incarnation(id) > incarnation
     const isElsewhere = this.#host.isInOtherLineage(id)
     if (isElsewhere && !hasRestarted && this.#awaitsFollower(id)) return
-    if (hasRestarted && !isElsewhere && this.#fullRestart.isUnderWay) return // RESTART-2
+    if (hasRestarted && !isElsewhere && this.fullRestart.isUnderWay) return // RESTART-2
     const isOnlyUnreachable = !hasRestarted && !isElsewhere
     if (isOnlyUnreachable && !detector.isSuspected(id)) {
       this.#reachableByOthers.delete(id)

@@ -11,8 +11,9 @@
  * An incarnation that `nodeDown` has ended never returns. The node comes back with a newer one, and a `nodeUp` that
  * finds the old one not ended takes it down first. So a restarted node loses the transient queues that it led.
  *
- * RESTART-1 Such a `nodeUp` does not move a quorum queue to a replica that has restarted too, or all queues would end on
+ * RESTART-1 Such a `nodeUp` does not move a durable queue to a replica that has restarted too, or all queues would end on
  * one node after a crash of the whole cluster. The queue resumes as if it had been down, with only its leader in sync.
+ * Streams are exempt.
  *
  * An unreachable node may only be slow, so it goes down in two stages (decision 0058).
  *
@@ -109,13 +110,13 @@ type QueueFilter = (queue: QueueRecord) => boolean
 
 const NO_QUEUE: QueueFilter = () => false
 
-/** RESTART-1. Selects the starting node's quorum queues whose other in-sync replicas, if any, have all restarted. */
+/** RESTART-1. Selects the starting node's durable queues whose other in-sync replicas, if any, have all restarted. */
 function keptInRestart(state: MetadataState, { node, reachableNodes }: NodeUp): QueueFilter {
   if (!state.featureFlags.has(WARREN_0_5.name)) return NO_QUEUE
   const peers = reachableNodes.filter((peer) => peer.incarnation > (state.members.get(peer.node)?.incarnation ?? 0))
   const restarted = new Set([node, ...peers.map((peer) => peer.node)])
   return (queue) =>
-    queue.leader === node && needsMajority(queue) && !isStream(queue) && queue.syncSet.every((id) => restarted.has(id))
+    queue.leader === node && queue.durable && !isStream(queue) && queue.syncSet.every((id) => restarted.has(id))
 }
 
 export function decideSetDraining(state: MetadataState, command: SetDraining): Decision {
