@@ -13,7 +13,7 @@ const USAGE = `Usage: npm run bench -- devices [--clients N] [--idle SECONDS] [M
   --heap                      the heap of an idle queue and of an offline session, between 10,000 and 20,000 of each
   --offline                   the memory, idle CPU time and start time of one node with 100,000 offline sessions
   --broadcast                 three nodes with 100,000 offline sessions get a broadcast; one is killed, and then all
-    [--brief]                 skips a broadcast and the killed node's return between the two
+    [--brief]                 skips two more broadcasts, and the killed node's return between the two
     [--sample-only]           skips all broadcasts and waits for replicas: only resumes a sample after each failure
     [--preload]               writes the sessions into the metadata snapshots instead of connecting clients
 Memory is read after --idle seconds without traffic: by default 30, or 90 in the last two modes, so that idle queues

@@ -95,7 +95,7 @@ export async function runOffline(count: number, idleSeconds: number): Promise<vo
 }
 
 interface BroadcastOptions {
-  /** Skips the broadcast on two nodes, and the return of the killed node before the full restart. */
+  /** Skips the later broadcasts, and the return of the killed node before the full restart. */
   readonly isBrief: boolean
   /** Skips every step that visits all queues: the broadcasts, and the waits for the replicas. */
   readonly isSampleOnly: boolean
@@ -163,11 +163,11 @@ export function runBroadcast(
 
     await step('kill -9 all nodes, and start them', () => restart())
     await step('resume the sample after that', resume)
-    if (!isSampleOnly) {
+    if (!isBrief && !isSampleOnly) {
       await step('broadcast while the replicas rejoin, until its PUBACK', () => broadcast(ports[0]))
-      await step('synchronise all replicas', synchronise)
       await step('resume the sample at the end', resume)
     }
+    if (!isSampleOnly) await step('synchronise all replicas', synchronise)
 
     // The logs also have the stalls of a node that was starting, or was killed before it could report them.
     const logged = findInLogs(cluster, /event loop stalled.*delayMs\W+(\d+).*cpuMs\W+(\d+)/g)
