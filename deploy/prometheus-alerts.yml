@@ -48,8 +48,9 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space, less than twice its disk_free_limit'
           runbook: packages/docs/alerts.md#brokerdisklow
+      # One node of a node group can reach its watermark while the sums of the group are low.
       - alert: BrokerMemoryHigh
-        expr: rabbitmq_process_resident_memory_bytes / (rabbitmq_resident_memory_limit_bytes > 0) > 0.8
+        expr: (rabbitmq_memory_watermark_ratio or rabbitmq_process_resident_memory_bytes / (rabbitmq_resident_memory_limit_bytes > 0)) > 0.8
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -158,5 +158,5 @@ export class HttpServer {
 
 /** The metrics of a node that has no port for them. Their code is loaded at the first call. */
 export async function scrapeNode(node: NodeControl, target: string): Promise<Result<string, string>> {
-  return (await import('./metrics/metrics.ts')).metricsText(node, target)
+  return (await import('./metrics/metrics.ts')).packedMetrics(node, target)
 }

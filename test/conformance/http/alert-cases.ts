@@ -115,6 +115,18 @@ export const ALERT_CASES: readonly AlertCase[] = [
     ],
   },
   {
+    alert: 'BrokerMemoryHigh',
+    fires: {
+      rabbitmq_memory_watermark_ratio: '0.9x15',
+      rabbitmq_process_resident_memory_bytes: '300x15',
+      rabbitmq_resident_memory_limit_bytes: '1000x15',
+    },
+    afterMinutes: 12,
+    labels: { ...WARNING, ...HARE },
+    summary: 'hare:15692 uses more than 80 % of its memory high watermark',
+    silent: [{ rabbitmq_memory_watermark_ratio: '0.7x15' }],
+  },
+  {
     alert: 'BrokerFilesRunOut',
     fires: { rabbitmq_process_open_fds: '95x15', rabbitmq_process_max_fds: '100x15' },
     afterMinutes: 7,

@@ -1,14 +1,19 @@
+import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { familyLines } from './exposition.ts'
-import { mergeMetrics } from './group-metrics.ts'
+import { mergeMetrics, packMetrics } from './group-metrics.ts'
 
 function family(name: string, values: Record<string, number>): string {
   const samples = Object.entries(values).map(([labels, value]) => ({ labels, value }))
   return [...familyLines('rabbitmq_', { name, type: 'gauge', help: 'Help text' }, samples)].join('')
 }
 
+function packed(text: string): Promise<string> {
+  return packMetrics(text.match(/(?:# TYPE .*\n)?.+\n/g) ?? [])
+}
+
 async function merged(...nodes: string[]): Promise<string> {
-  return [...(await mergeMetrics(nodes.map((text) => [text])))].join('')
+  return gunzipSync(await mergeMetrics(await Promise.all(nodes.map(packed)))).toString()
 }
 
 test.for<[string, number]>([
@@ -19,6 +24,10 @@ test.for<[string, number]>([
   ['vhost_alarm', 3],
   ['event_loop_delay_seconds', 3],
   ['node_backlog_age_seconds', 3],
+  ['memory_watermark_ratio', 3],
+  ['stream_group_lag_messages', 3],
+  ['stream_consumer_max_offset_lag', 3],
+  ['stream_group_missed_messages', 6],
   ['vhost_limit', 1],
   ['cluster_queues', 1],
   ['raft_term_total', 1],
@@ -37,4 +46,11 @@ test('the objects of all nodes are listed together, also in a family that the fi
   const channels = family('channels', { '': 1 })
   const text = await merged('', family('queue_messages', one) + channels, family('queue_messages', other))
   expect(text).toBe(family('queue_messages', { ...one, ...other }) + channels)
+})
+
+test('a large family stays compressed until it is merged', async () => {
+  const large = (value: number) =>
+    family('queue_messages', Object.fromEntries(Array.from({ length: 3100 }, (_, i) => [`{queue="ü${i}"}`, value])))
+  expect((await packed(large(1))).length).toBeLessThan(large(1).length / 5)
+  expect(await merged(large(1), large(2))).toBe(large(3))
 })

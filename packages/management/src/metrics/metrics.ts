@@ -8,7 +8,6 @@ import {
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   healthReport,
-  inSlices,
   isStorageQueue,
   localRows,
   type NodeControl,
@@ -30,7 +29,7 @@ import {
   type Subjects,
   tableLines,
 } from './exposition.ts'
-import { mergeMetrics } from './group-metrics.ts'
+import { mergeMetrics, packMetrics } from './group-metrics.ts'
 import { backlogLines, findingInfoLines, healthLines, linkLines, queueStateLines } from './health-metrics.ts'
 import { limitLines } from './limit-metrics.ts'
 import {
@@ -81,7 +80,7 @@ export interface MetricsOptions {
   readonly isPerObject: boolean
   /** Whether a scrape needs the credentials of a user with the `monitoring` tag. */
   readonly requiresLogin: boolean
-  /** Resolves to the `metricsText` of each additional node. Undefined without a node group. */
+  /** Resolves to the `packedMetrics` of each additional node. */
   readonly scrapeGroup?: ((target: string) => Promise<Result<readonly string[], string>>) | undefined
 }
 
@@ -128,11 +127,12 @@ export class Metrics {
     if (own === undefined)
       return { kind: 'json', status: 404, value: { error: 'Object Not Found', reason: 'Not Found' } }
 
-    const others = await this.#options.scrapeGroup?.(target)
-    if (others === undefined) return { kind: 'text', type: TYPE, parts: own }
+    const others = (await this.#options.scrapeGroup?.(target)) ?? ok([])
     // A sum without one node would look like a reset of all counters.
     if (!others.ok) return { kind: 'json', status: 503, value: { error: 'Service Unavailable', reason: others.error } }
-    return { kind: 'text', type: TYPE, parts: await mergeMetrics([own, ...others.value.map((text) => [text])]) }
+    if (others.value.length === 0) return { kind: 'text', type: TYPE, parts: own }
+    const bytes = await mergeMetrics([await packMetrics(own), ...others.value])
+    return { kind: 'gzipped', type: TYPE, bytes, headers: { 'cache-control': 'no-cache' } }
   }
 }
 
@@ -144,12 +144,10 @@ function linesAt(node: NodeControl, app: AppControl, target: string): Promise<It
   return path === '/metrics/detailed' ? detailed(node, app, new URLSearchParams(target.slice(path.length))) : undefined
 }
 
-export async function metricsText(node: NodeControl, target: string): Promise<Result<string, string>> {
+export async function packedMetrics(node: NodeControl, target: string): Promise<Result<string, string>> {
   const app = node.app()
   if (app === undefined) return fail('its application is not running')
-  const lines = (await linesAt(node, app, target)) ?? []
-  const parts = await inSlices().map(lines, ITEM_US.metricLine, (line) => line)
-  return ok(parts.join(''))
+  return ok(await packMetrics((await linesAt(node, app, target)) ?? []))
 }
 
 /** Returns undefined if the client may read the metrics. */

@@ -55,6 +55,10 @@ export const RESOURCE_LIMITS = metrics<NodeSubject>('gauge', {
   disk_space_available_limit_bytes: ['Free disk space low watermark', ({ snapshot }) => snapshot.diskFreeLimitBytes],
   erlang_net_ticktime_seconds: ['Inter-node heartbeat interval', ({ snapshot }) => snapshot.netTicktimeSeconds],
   erlang_uptime_seconds: ['Node uptime', ({ snapshot }) => snapshot.uptimeSeconds],
+  memory_watermark_ratio: [
+    'Memory used, relative to the high watermark; in a node group, that of the fullest node',
+    ({ snapshot: { memory, memoryLimitBytes } }) => (memoryLimitBytes > 0 ? memory.totalBytes / memoryLimitBytes : 0),
+  ],
   event_loop_delay_seconds: [
     'Longest event loop stall in the last minute',
     ({ snapshot }) => Math.max(0, ...snapshot.loopDelayMsBySecond) / 1000,
