@@ -6,7 +6,7 @@ export { type BackupFilters, catalogOf, selectionOf } from './backup/backup-sele
 export { type PlannedRestore, planRestore } from './backup/restore-plan.ts'
 export { filterProblem } from './backup/restore-selection.ts'
 export * from './cluster/failure-domains.ts'
-export { groupSnapshot } from './cluster/group-snapshots.ts'
+export { groupLogins, groupSnapshot } from './cluster/group-snapshots.ts'
 export { commandsFor } from './definitions/commands-for.ts'
 export * from './definitions/definition-document.ts'
 export { definitionOf, type TranslatedPolicy, translatePolicy } from './definitions/rabbitmq-policy.ts'

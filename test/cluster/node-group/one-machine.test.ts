@@ -76,6 +76,9 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
       totals: { connection_count: length },
       vm_memory_high_watermark_limit: 2 * GIB,
     })
+    const { memory_by_use: uses, file_descriptors: files } = await machine.run('status')
+    const { attempts } = await machine.run('list_node_auth_attempt_stats')
+    expect(attempts).toContainEqual(expect.objectContaining({ protocol: 'amqp091', auth_attempts: length }))
     const nodes = await (await get(ports.http, '/api/nodes')).json()
     expect(nodes.map((node) => node.mem_limit)).toEqual(Array(4).fill(GIB / 2))
     expect(await machine.run('cluster_status')).toMatchObject({ running_nodes: ['rabbit@localhost'], ram_nodes: [] })
@@ -85,6 +88,8 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
 
     const metrics = await (await get(ports.metrics, '/metrics')).text()
     expect(metrics).toContain(`\nrabbitmq_connections ${length}\n`)
+    expect(metrics).toContain(`\nrabbitmq_process_max_fds ${files.total_limit}\n`)
+    expect(metrics).toContain(`\nrabbitmq_memory_use_limit_bytes{use="heap"} ${uses.heap.limit}\n`)
     expect(metrics.match(/^rabbitmq_identity_info/gm)).toHaveLength(1)
     const detailed = await (await get(ports.metrics, '/metrics/detailed?family=queue_coarse_metrics')).text()
     expect(detailed.match(/^rabbitmq_detailed_queue_messages\{/gm)).toHaveLength(4)
@@ -109,6 +114,7 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
   test('the health checks fail for an alarm or a stall of an additional node', async () => {
     await additionalNode(3).control('set_vm_memory_high_watermark', ['0'])
     expect(await (await get(ports.http, '/api/health/checks/local-alarms')).text()).toContain('rabbit-3@localhost')
+    expect((await machine.run('eval', 'rabbit:alarms().')).term).toContain('memory')
     await machine.run('set_vm_memory_high_watermark', 'absolute', '2GiB')
     await machine.run('check_local_alarms')
 

@@ -5,6 +5,7 @@ import {
   clearPermissions,
   clearTopicPermissions,
   deleteVhost,
+  groupLogins,
   listPermissions,
   listTopicPermissions,
   loginRows,
@@ -74,7 +75,7 @@ async function authenticateUser({ app }: AppContext, name: string, password: str
 
 /** By protocol; user names are not recorded. */
 async function listLogins({ app, node }: AppContext): Promise<ControlReply> {
-  return done({ attempts: [...loginRows(app.totals())], node: node.name, result: 'ok' })
+  return done({ attempts: [...loginRows(await groupLogins({ node, app }))], node: node.name, result: 'ok' })
 }
 
 async function forgetLogins(context: AppContext): Promise<ControlReply> {

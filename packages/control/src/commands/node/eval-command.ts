@@ -11,7 +11,7 @@ import { EXIT_BAD_DATA, refused } from '../../adapter/failures.ts'
 
 export const EVAL_COMMANDS: ControlCommandTable = { eval: { needs: 'running', arguments: 1, run: evaluate } }
 
-type Answer = (context: AppContext) => string
+type Answer = (context: AppContext) => string | Promise<string>
 type Choice = (member: MemberRecord, context: AppContext) => boolean
 
 /** Expressions that list nodes. Each may be wrapped in `length(...)`. */
@@ -39,11 +39,11 @@ const ANSWERS: Readonly<Record<string, Answer>> = {
   'rabbit_misc:version()': ({ node }) => text(node.snapshot().rabbitmqVersion),
   'rabbit:base_product_version()': ({ node }) => text(node.snapshot().rabbitmqVersion),
   'rabbit:log_locations()': ({ node }) => `[${node.snapshot().logFiles.map(text).join(',')}]`,
-  'vm_memory_monitor:get_memory_limit()': ({ node }) => String(node.snapshot().memoryLimitBytes),
+  'vm_memory_monitor:get_memory_limit()': async (context) => String((await groupSnapshot(context)).memoryLimitBytes),
   'net_kernel:get_net_ticktime()': ({ node }) => String(node.snapshot().netTicktimeSeconds),
   // Certificate renewal scripts call this function. A node reloads changed certificate files automatically.
   'ssl:clear_pem_cache()': () => 'ok',
-  'rabbit:alarms()': ({ node }) => alarmsTerm(node.snapshot().alarms),
+  'rabbit:alarms()': async (context) => alarmsTerm((await groupSnapshot(context)).alarms),
 }
 
 /** The health check of the official Docker image, which fails unless each of its parts matches. */
@@ -72,7 +72,7 @@ async function evaluate(context: AppContext, given: string): Promise<ControlRepl
   await context.app.barrier() // Best effort.
   const expression = given.replace(/\s+/g, '').replace(/\.$/, '')
   if (HEALTH_CHECK.test(expression)) return healthCheck(context)
-  const answer = answerTo(expression, context)
+  const answer = await answerTo(expression, context)
   if (answer !== undefined) return done({ term: answer })
   const instead = INSTEAD.find(([pattern]) => pattern.test(expression))?.[1]
   return refused(
@@ -81,7 +81,7 @@ async function evaluate(context: AppContext, given: string): Promise<ControlRepl
   )
 }
 
-function answerTo(expression: string, context: AppContext): string | undefined {
+function answerTo(expression: string, context: AppContext): ReturnType<Answer> | undefined {
   const counted = /^length\((.*)\)$/.exec(expression)?.[1]
   const names = nodeNames(counted ?? expression, context)
   if (names !== undefined) return counted === undefined ? `[${names.map(atom).join(',')}]` : String(names.length)
