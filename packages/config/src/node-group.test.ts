@@ -13,6 +13,8 @@ test('the count comes from the file, the environment or the flag, and is 1 by de
 
 test.for(['0', '-1', '17', '2.5', 'auto'])('the count %s is refused', (count) => {
   expect(problems(`nodes_per_machine = ${count}`)).toEqual([expect.stringMatching(/nodes_per_machine.*1 to 16/)])
+  const environment = { WARREN_NODES_PER_MACHINE: count }
+  expect(problems({ environment })).toEqual([expect.stringMatching(/WARREN_NODES_PER_MACHINE.*1 to 16/)])
 })
 
 test.for([

@@ -160,6 +160,20 @@ describe.runIf(process.platform === 'linux')('a node group', () => {
     await awaitFolders(machine, [])
   })
 
+  test('a bad count or another platform ends the command with the reason, before it writes any data', async () => {
+    const machine = await create('rabbit')
+    machine.launch(17)
+    expect(await machine.node.exited()).toBe(64)
+    expect(machine.log).toMatch(/warren: .*--nodes-per-machine.*1 to 16/)
+
+    const preload = join(folder, 'darwin.cjs')
+    writeFileSync(preload, "Object.defineProperty(process, 'platform', { value: 'darwin' })")
+    machine.launch(2, { launcher: ['env', `NODE_OPTIONS=--require ${preload}`] })
+    expect(await machine.node.exited()).toBe(78)
+    expect(machine.log).toContain('warren: nodes_per_machine = 2: only Linux')
+    expect(existsSync(machine.folderOf(1))).toBe(false)
+  })
+
   test('the additional nodes follow a new name and port of the first', async () => {
     const machine = await create('rabbit')
     await machine.start(2)
@@ -204,6 +218,27 @@ describe.runIf(process.platform === 'linux')('a node group', () => {
     await other.run('start_app')
     expect(await additionalNodes(one)).toEqual(['other-2@localhost'])
     await awaitFolders(other, ['2', expect.stringMatching(/^2\.forgotten-/)])
+  })
+
+  test('a wiped machine with a lower count takes over the queues of its former nodes, until its volume returns', async () => {
+    const [one, other] = [await create('one'), await create('other')]
+    await Promise.all([one.start(1), other.start(2)])
+    await other.run('join_cluster', one.address)
+    const queues = await fill(other, 'joined', 2)
+    const volume = other.folderOf(1)
+    await other.node.stop()
+    renameSync(volume, `${volume}.old`)
+
+    await other.start(1)
+    await other.run('join_cluster', one.address)
+    await expect.poll(() => additionalNodes(one), { timeout: 90_000 }).toEqual([])
+    await expect.poll(() => one.column('list_queues', 'state')).toEqual(queues.map(() => 'running'))
+    await other.node.stop()
+
+    rmSync(volume, { recursive: true })
+    renameSync(`${volume}.old`, volume)
+    await other.start(2)
+    await expectFilled(one, queues)
   })
 
   test('a group with peer discovery does not count its own nodes as peers', async () => {

@@ -83,6 +83,7 @@ test('settings and the HTTP API are those of the program', async () => {
 
 test('what is wrong is said, and nothing is left running', async () => {
   await expect(startBroker({ settings: { chanel_max: 5 } })).rejects.toThrow(/chanel_max/)
+  await expect(startBroker({ settings: { nodes_per_machine: 2 } })).rejects.toThrow('use the option nodes')
   await expect(startBroker({ nodes: 0 })).rejects.toThrow('from 1 to 16')
   const other = createServer().listen(0, '127.0.0.1')
   await new Promise((resolve) => other.once('listening', resolve))

@@ -225,6 +225,8 @@ function embeddedConfig(
   const unknown = protocols.find((protocol) => !Object.hasOwn(URL_SCHEMES, protocol))
   if (unknown !== undefined)
     throw new Error(`protocols must be among ${Object.keys(URL_SCHEMES).join(', ')}, not ${unknown}`)
+  if (Number(settings['nodes_per_machine'] ?? 1) !== 1)
+    throw new Error('nodes_per_machine starts processes, so startBroker does not support it; use the option nodes')
   const flags = {
     name,
     config: FILE,
@@ -253,7 +255,5 @@ function embeddedConfig(
   })
   if (!loaded.ok) throw new Error(loaded.error.problems.join('\n'))
   if (loaded.value.kind !== 'config') throw new Error('the settings did not produce a configuration')
-  if (loaded.value.config.nodesPerMachine > 1)
-    throw new Error('nodes_per_machine starts processes, so startBroker does not support it; use the option nodes')
   return loaded.value.config
 }

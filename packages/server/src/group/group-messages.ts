@@ -8,6 +8,9 @@ import type { ControlRequest } from '@warren/rpc'
 /** The only argument of an additional node's process. Its configuration has secrets, and arrives on the channel. */
 export const ADDITIONAL_NODE_FLAG = '--additional-node'
 
+/** An additional node's descriptor for the first node's standard error. Inheriting it as 0 to 2 would make it blocking. */
+export const FIRST_NODE_STDERR = 4
+
 /** The response to a start if the cluster has removed the node. */
 export const NOT_A_MEMBER = 'notMember'
 

@@ -26,7 +26,7 @@ export async function askAll(
 export function groupReply(own: ControlReply, others: Result<readonly string[], string>): ControlReply {
   if (own.kind !== 'ok') return own
   if (!others.ok) {
-    const text = `Error:\nThe command has not taken effect on all nodes of the group: ${others.error}`
+    const text = `Error:\nThe command has not succeeded on all nodes of the group: ${others.error}`
     return { kind: 'error', exitCode: EXIT_UNAVAILABLE, text }
   }
   const added = others.value.flatMap((lines) => (lines === '' ? [] : lines.split('\n')))

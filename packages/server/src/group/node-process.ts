@@ -1,8 +1,10 @@
 /** The process of one additional node, as the first node controls it. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { constants } from 'node:os'
+import type { Config } from '@warren/config'
 import { assertNever, fail, type Log, type NodeName } from '@warren/kernel'
 import { EXIT_UNAVAILABLE } from '../node/start-error.ts'
+import { runTimeNs, watchForFreeze } from './freeze-watch.ts'
 import { ADDITIONAL_NODE_FLAG, type GroupRequest, type GroupResponse, type ToFirstNode } from './group-messages.ts'
 
 /** A process that takes longer is killed, so that the first node has time for its own stop. */
@@ -12,6 +14,7 @@ export interface ProcessEvents {
   /** The process was asked to end by a signal. */
   onSignal(): void
   onHalt(name: NodeName): void
+  onFrozen(name: NodeName): void
   /** The process has ended without `stop`. The exit code is not 0. */
   onFailure(name: NodeName, exitCode: number): void
 }
@@ -26,14 +29,15 @@ export class NodeProcess {
   #nextId = 0
   #isStopping = false
 
-  constructor(name: NodeName, log: Log, events: ProcessEvents) {
+  constructor(config: Config, log: Log, events: ProcessEvents) {
+    const name = config.nodeName
     this.name = name
     this.#log = log
     this.#events = events
     // The flags and the environment carry the first node's heap limit, allocator settings and thread pool size.
     const flags = process.execArgv.filter((flag) => !flag.startsWith('--inspect'))
     this.#child = spawn(process.execPath, [...flags, process.argv[1] ?? '', ADDITIONAL_NODE_FLAG], {
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc', 2], // The last is FIRST_NODE_STDERR.
       serialization: 'advanced',
     })
     this.#child.on('error', ({ message }) =>
@@ -46,6 +50,10 @@ export class NodeProcess {
     )
     // Unlike `exit`, this event follows the last messages of the process.
     this.#child.once('close', (code, signal) => this.#closed(code, signal))
+
+    const onFrozen = (): void => (this.#isStopping ? this.kill() : events.onFrozen(name))
+    const watch = watchForFreeze(() => runTimeNs(this.#child.pid), config, onFrozen)
+    this.#child.once('exit', () => clearInterval(watch))
   }
 
   get isStopping(): boolean {

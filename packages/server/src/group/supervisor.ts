@@ -19,7 +19,7 @@ import type { LogControl } from '@warren/platform'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
 import { memoryLimitBytes, WORKING_WATERMARK_BYTES_MIN } from '../application/resource-monitor.ts'
 import { awaitGroup } from '../node/group/await-group.ts'
-import { openGroupFolder } from '../node/group/group-folders.ts'
+import { hasGroup, openGroupFolder } from '../node/group/group-folders.ts'
 import type { AdditionalNodes } from '../node/group/group-ports.ts'
 import type { OpenNode } from '../node/open-node.ts'
 import { EXIT_UNAVAILABLE } from '../node/start-error.ts'
@@ -30,8 +30,9 @@ import { allSucceed, askAll, groupReply } from './group-requests.ts'
 import { NodeProcess, type ProcessEvents } from './node-process.ts'
 import { SurplusNodes } from './surplus-nodes.ts'
 
-/** The commands that change only the process that runs them. */
+/** The commands that change or probe only the process that runs them. */
 const REPEATED_COMMANDS: ReadonlySet<string> = new Set([
+  'ping',
   'set_vm_memory_high_watermark',
   'set_disk_free_limit',
   'set_log_level',
@@ -86,6 +87,7 @@ export class Supervisor implements AdditionalNodes {
     const { config, log, node } = this.#dependencies
     await this.#shrinking
     if (this.#children.size === 0) {
+      if (!hasGroup(config)) return
       checkCluster(config, app.metadata)
       await this.#takeOwnName(app)
       await this.#surplus.dropUnused(app)
@@ -217,12 +219,13 @@ export class Supervisor implements AdditionalNodes {
     const events: ProcessEvents = {
       onSignal,
       onFailure: (node, exitCode) => this.#exit('node group: a process has exited', { node, exitCode }, exitCode),
+      onFrozen: (node) => this.#exit('node group: a process is frozen', { node }, EXIT_UNAVAILABLE),
       onHalt: (node) => {
         log.error('node group: a node has stopped its application: stopping the others', { node })
         void runtime.stopApp()
       },
     }
-    const spawned = new NodeProcess(config.nodeName, log, events)
+    const spawned = new NodeProcess(config, log, events)
     const start = { version: VERSION, config, cookie: cookie.secret, logLevel: logControl.level, first: this.#first() }
     const child: Child = { process: spawned, started: spawned.ask({ kind: 'start', ...start }) }
     void child.started.then((outcome) => {
@@ -232,6 +235,7 @@ export class Supervisor implements AdditionalNodes {
   }
 
   async #openListeners(app: RunningApp, signal: AbortSignal): Promise<void> {
+    if (this.#children.size === 0) return
     while (app.refusesConnections) await sleep(REFUSAL_POLL_MS, undefined, { signal })
     await allSucceed(
       this.#serving().map((one) => one.ask({ kind: 'serve' })),
@@ -244,6 +248,7 @@ export class Supervisor implements AdditionalNodes {
     while (!signal.aborted) {
       try {
         await this.#surplus.removeVacated(app)
+        await this.#surplus.addMissing(app)
         this.#divideMemory()
         if (this.#surplus.numbers.length === 0) return
         await this.#vacate(app, signal)

@@ -44,6 +44,26 @@ export class SurplusNodes {
     await this.removeVacated(app)
   }
 
+  /**
+   * A machine can return with an empty disk and a lower count. Each of its former nodes then gets an empty folder, so that
+   * it replaces its member as any wiped node does (WIPED-1), and its queues can move.
+   */
+  async addMissing(app: App): Promise<void> {
+    const { config, disk, log } = this.#dependencies
+    const missing = (): readonly number[] =>
+      [...app.metadata.allMembers()]
+        .flatMap(({ name, firstNode }) => (firstNode === config.nodeName ? additionalNodeNumber(name) : []))
+        .filter((number) => number > config.nodesPerMachine && !this.numbers.includes(number))
+    if (missing().length === 0) return
+
+    const barrier = await app.barrier()
+    if (!barrier.ok) throw new Error(barrier.error.text)
+    for (const number of missing()) {
+      log.warn('node group: a surplus node has lost its folder: starting it empty', { folder: this.#path(number) })
+      await openGroupFolder(disk, number)
+    }
+  }
+
   /** The folder of a node that the cluster has removed may have messages that no other node has. */
   async setAside(app: App, number: number): Promise<void> {
     const member = this.member(app, number)

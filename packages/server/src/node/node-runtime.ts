@@ -57,7 +57,7 @@ import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { savedOnDisk } from '../partitions/saved-on-disk.ts'
 import { awaitGroup } from './group/await-group.ts'
-import { logNodesWithoutFolder, openGroupFolders } from './group/group-folders.ts'
+import { openGroupFolders } from './group/group-folders.ts'
 import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
 import { OwnData } from './own-data.ts'
@@ -354,7 +354,6 @@ export class NodeRuntime implements NodeControl {
     if (firstNode !== undefined) return this.#serveInGroup(control, firstNode, state)
     state.waitsFor = 'the additional nodes to start'
     await additionalNodes?.start(control, state.stopAsked.signal) // NODE-GROUP-2
-    logNodesWithoutFolder(this.#options.config, control.metadata, log)
     state.waitsFor = 'the definitions to load'
     const pending = await this.#loadAndServe(control, state.stopAsked.signal)
     return (running) => {

@@ -47,9 +47,9 @@ interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
   readonly logControl: LogControl
   readonly names: NodeNames
   readonly loopMonitor: LoopMonitor
-  /** Set for the first node of a node group. */
+  /** Absent for an additional or embedded node. */
   readonly additionalNodes?: AdditionalNodes | undefined
-  /** Set for the other nodes of a node group. */
+  /** Set for the additional nodes of a node group. */
   readonly firstNode?: FirstNode
   /** Called when the node has stopped for good: on request (exit code 0), or because its disk failed. */
   readonly onEnd: (exitCode: number) => void

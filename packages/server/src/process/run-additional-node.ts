@@ -1,12 +1,15 @@
 /** Runs an additional node of a node group as a process, on the requests of the first node. */
 
+import { write } from 'node:fs'
 import { VERSION } from '@warren/config'
 import { assertNever, fail, ok, present, SILENT_LOG } from '@warren/kernel'
 import { scrapeNode } from '@warren/management'
 import type { DirectoryLock } from '@warren/node-files'
 import { errorWithAdvice, LogControl, LoopMonitor, NodeNames, openLog, StartReserve } from '@warren/platform'
 import { FirstNodeLink, logForwarder, sendToFirstNode } from '../group/first-node-link.ts'
+import { runTimeNs, watchForFreeze } from '../group/freeze-watch.ts'
 import {
+  FIRST_NODE_STDERR,
   type GroupRequest,
   type GroupResponse,
   NOT_A_MEMBER,
@@ -20,7 +23,10 @@ import { startRefusalText } from '../node/start-error.ts'
 import { openDisk, readTls, takeDirectory, tuneRuntime, watchProcess } from './run-node.ts'
 
 const DONE: GroupResponse = ok('')
+const FIRST_NODE_PID = process.ppid
 const RUNNING_POLL_MS = 1000
+/** The time for writing the last line, which a full pipe would block. */
+const LAST_LINE_MS = 500
 
 interface AdditionalNode extends OpenNode {
   readonly link: FirstNodeLink
@@ -28,8 +34,6 @@ interface AdditionalNode extends OpenNode {
 }
 
 export function runAdditionalNode(): void {
-  // NODE-GROUP-1. An orderly exit could wait for a blocked disk, while the shared ports still accept connections.
-  const endNow = (): void => void process.kill(process.pid, 'SIGKILL')
   process.once('disconnect', endNow)
   if (!process.connected) endNow()
   // systemd and terminals signal all processes at once, but the nodes must stop in order (NODE-GROUP-3).
@@ -47,7 +51,24 @@ export function runAdditionalNode(): void {
   })
 }
 
+/** NODE-GROUP-1. An orderly exit could wait for a blocked disk, while the shared ports still accept connections. */
+function endNow(): void {
+  process.kill(process.pid, 'SIGKILL')
+}
+
+/** NODE-GROUP-6. The first node writes the log, so the reason goes to its standard error. */
+function endFrozenGroup(): void {
+  const line = 'warren: node group: the first node is frozen: stopping all nodes of the group\n'
+  write(FIRST_NODE_STDERR, line, () => undefined)
+  setTimeout(() => {
+    // Process 1 of a container ignores this signal. It exits when it continues, because this process has ended.
+    if (process.ppid === FIRST_NODE_PID) process.kill(FIRST_NODE_PID, 'SIGKILL')
+    endNow()
+  }, LAST_LINE_MS)
+}
+
 async function open({ version, config, cookie, logLevel, first }: StartRequest): Promise<AdditionalNode> {
+  watchForFreeze(() => runTimeNs(FIRST_NODE_PID), config, endFrozenGroup)
   if (version !== VERSION) throw new Error(`version ${VERSION} is installed, but ${version} is running; restart Warren`)
   const { nodeName, dataDirectory, logOutputs: outputs, scopeLevels } = config
   const names = new NodeNames()

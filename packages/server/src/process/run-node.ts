@@ -34,10 +34,10 @@ import {
 } from '@warren/platform'
 import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
 import { logScarceMemory, memoryLimitBytes } from '../application/resource-monitor.ts'
+import { Supervisor } from '../group/supervisor.ts'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { removals } from '../node/data-removal.ts'
-import { hasGroup } from '../node/group/group-folders.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
 import { reportReachable } from './detach.ts'
@@ -101,7 +101,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   logStart(config, log)
   const group = { config, disk, log, logControl, node: () => node, onSignal: () => void end(0) }
   const node: OpenNode = await openNode({
-    additionalNodes: hasGroup(config) ? new (await import('../group/supervisor.ts')).Supervisor(group) : undefined,
+    additionalNodes: new Supervisor(group), // Even a single node can find former nodes of its group in the metadata.
     config,
     disk,
     cookie: cookie.value,

@@ -1,9 +1,8 @@
 /** The folders of the additional nodes in the data directory. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { additionalNodeNumber, type Config, GROUP_FOLDER } from '@warren/config'
-import type { Disk, Log } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import { type Config, GROUP_FOLDER } from '@warren/config'
+import type { Disk } from '@warren/kernel'
 
 /** Ends the name of a folder whose node holds nothing any more, but may still be a member (NODE-GROUP-5). */
 export const VACATED_SUFFIX = '.vacated'
@@ -36,18 +35,4 @@ export async function openGroupFolder(disk: Disk, number: number): Promise<Disk>
 /** Only while the additional nodes are stopped. */
 export function openGroupFolders(disk: Disk, dataDirectory: string): Promise<readonly Disk[]> {
   return Promise.all(groupFolderNumbers(dataDirectory).map((number) => openGroupFolder(disk, number)))
-}
-
-/** A machine can return with an empty disk and a lower count. Its former nodes then stay members, and their queues down. */
-export function logNodesWithoutFolder(config: Config, metadata: Metadata, log: Log): void {
-  for (const { name, firstNode } of metadata.allMembers()) {
-    if (firstNode !== config.nodeName) continue
-    const number = additionalNodeNumber(name)
-    if (groupFolderNumbers(config.dataDirectory).includes(number)) continue
-    const help = `start once with nodes_per_machine = ${number} to keep its queues without their messages, or run forget_cluster_node ${name}`
-    log.error('node group: a member of this group has no folder: its unreplicated queues are down', {
-      node: name,
-      help,
-    })
-  }
 }
