@@ -8,6 +8,7 @@ import type { Requirement, Step } from './step.ts'
 /** The steps share one list, because two runs of `apt-get update` at once would fail on their lock. */
 const DEBIAN_PACKAGES = [
   'chromium-headless-shell',
+  'e2fsprogs',
   'haproxy',
   'iproute2',
   'mmdebstrap',

@@ -89,6 +89,12 @@ function regressionSteps(firstSeed: number): JobStep[] {
       when: 'always',
       usesPackageBundle: false,
     }),
+    soak(`differential --group 4 --from ${firstSeed} --seeds 5`, {
+      name: 'group-differential',
+      seconds: 45,
+      when: GROUP_FILES,
+      usesPackageBundle: false,
+    }),
     soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
     slowTests('upgrade', 'test/cluster/rolling-upgrade.test.ts', {
       ...WITH_NODES,
@@ -152,6 +158,7 @@ function deploymentSteps(): JobStep[] {
 function soakSteps(): JobStep[] {
   return [
     soak('kill 20', { seconds: 90 }),
+    soak('power 3', { ...WITH_NODES, seconds: 45, when: [...GROUP_FILES, 'scripts/soak/power/'] }),
     soak('drop 20000', { seconds: 90 }),
     soak('churn 150', { seconds: 200 }),
     soak('memory 45', { seconds: 90 }),

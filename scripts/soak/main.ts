@@ -14,6 +14,7 @@ import { root, runOnNode24 } from '../with-node-24.js'
 import { sendBursts } from './bursts.ts'
 import { churn } from './churn/churn.ts'
 import { greedyMemory } from './greedy-memory.ts'
+import { failPower } from './power/power-failures.ts'
 import { dropConnections, killNodes } from './runs.ts'
 import { steadyLoad } from './steady-load.ts'
 import { tenants } from './tenants.ts'
@@ -32,6 +33,7 @@ const REPEATABLE_HEAP = ['--no-turbofan', '--no-maglev', '--no-flush-bytecode', 
 const { log } = console
 const RUNS: Readonly<Record<string, Run>> = {
   kill: counted('[ROUNDS] [SEED]', 200, 'kill -9 of a node under confirmed load', killNodes),
+  power: counted('[ROUNDS] [SEED]', 20, 'power failures of a node group; needs Linux and root', failPower),
   paged: counted('[ROUNDS] [SEED]', 30, 'kill -9 of a node whose backlog is paged out', async ({ count, seed }) =>
     log(JSON.stringify(await pagedKills({ rounds: count, seed, log }))),
   ),
