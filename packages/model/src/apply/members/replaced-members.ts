@@ -2,12 +2,14 @@
  * The members that a node of the same name has replaced (decision 0076). Their disks may only be unmounted, so unlike
  * forgotten members they may join again under their old ids, and republish their messages (WIPED-5).
  */
+
 import type { NodeId } from '@warren/kernel'
 import { parseJson } from '../../schema/json-value.ts'
 import { REPLACED_MEMBER } from '../../schema/parameters.ts'
 import type { ParameterRecord } from '../../schema/record.ts'
 import type { Change } from '../../state/change.ts'
 import type { Steps } from '../../state/decision.ts'
+import { areSiblings } from '../../state/groups/node-groups.ts'
 import { nodeFor } from '../../state/sites/standby-placement.ts'
 import { parameterKey } from '../../state/state.ts'
 
@@ -29,7 +31,13 @@ export function* prepareReplacement(target: Change, id: NodeId): Steps {
   target.putParameter({ ...PLACE, value: JSON.stringify(ids.slice(-IDS_MAX)) })
 
   const others = state.memberIds('primary').filter((node) => node !== id)
-  const choices = [others.filter((node) => state.takesReplicas(node)), others.filter((node) => state.isRunning(node))]
+  const open = others.filter((node) => state.takesReplicas(node))
+  // The other nodes of its group have the same empty disk, where a queue would delay the old disk's return (WIPED-6).
+  const choices = [
+    open.filter((node) => !areSiblings(state, id, node)),
+    open,
+    others.filter((node) => state.isRunning(node)),
+  ]
   const nodes = choices.find(({ length }) => length > 0) ?? others
   yield* state.visitQueues(({ record: queue }) => {
     if (queue.leader !== id || queue.mirrors.length > 0) return
