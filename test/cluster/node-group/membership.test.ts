@@ -24,10 +24,15 @@ async function create(head: string, options: Partial<LocalNodeOptions> = {}): Pr
 }
 
 /** Declares and fills `count` queues of each type, and returns their names. */
-function fill(machine: Machine, prefix: string, count: number): Promise<string[]> {
+function fill(
+  machine: Machine,
+  prefix: string,
+  count: number,
+  types = ['classic', 'quorum', 'stream'],
+): Promise<string[]> {
   return machine.withChannel(async (channel) => {
     const queues: string[] = []
-    for (const type of ['classic', 'quorum', 'stream']) {
+    for (const type of types) {
       for (let i = 0; i < count; i += 1) {
         const { queue } = await channel.assertQueue(`${type}.${prefix}.${i}`, { arguments: { 'x-queue-type': type } })
         for (const body of BODIES) channel.sendToQueue(queue, Buffer.from(body), { persistent: true })
@@ -163,7 +168,7 @@ describe.runIf(process.platform === 'linux')('a node group', () => {
   test('a bad count or another platform ends the command with the reason, before it writes any data', async () => {
     const machine = await create('rabbit')
     machine.launch(17)
-    expect(await machine.node.exited()).toBe(64)
+    expect(await machine.node.exited()).toBe(78)
     expect(machine.log).toMatch(/warren: .*--nodes-per-machine.*1 to 16/)
 
     const preload = join(folder, 'darwin.cjs')
@@ -220,18 +225,19 @@ describe.runIf(process.platform === 'linux')('a node group', () => {
     await awaitFolders(other, ['2', expect.stringMatching(/^2\.forgotten-/)])
   })
 
-  test('a wiped machine with a lower count takes over the queues of its former nodes, until its volume returns', async () => {
+  test('a wiped machine with a lower count leaves no dead member, and its old volume can return', async () => {
     const [one, other] = [await create('one'), await create('other')]
     await Promise.all([one.start(1), other.start(2)])
     await other.run('join_cluster', one.address)
-    const queues = await fill(other, 'joined', 2)
+    const queues = await fill(other, 'joined', 8, ['classic'])
     const volume = other.folderOf(1)
     await other.node.stop()
     renameSync(volume, `${volume}.old`)
 
     await other.start(1)
     await other.run('join_cluster', one.address)
-    await expect.poll(() => additionalNodes(one), { timeout: 90_000 }).toEqual([])
+    await until('the surplus node is removed', () => other.log.includes('surplus node removed'), 90_000)
+    await expect.poll(() => additionalNodes(one)).toEqual([])
     await expect.poll(() => one.column('list_queues', 'state')).toEqual(queues.map(() => 'running'))
     await other.node.stop()
 
@@ -239,6 +245,22 @@ describe.runIf(process.platform === 'linux')('a node group', () => {
     renameSync(`${volume}.old`, volume)
     await other.start(2)
     await expectFilled(one, queues)
+  })
+
+  test('a surplus node that has lost the only replica of a stream stays a member, and prevents no start', async () => {
+    const machine = await create('rabbit')
+    await machine.start(2)
+    await fill(machine, 'group', 2, ['stream'])
+    await machine.node.stop()
+    rmSync(machine.folderOf(2), { recursive: true })
+
+    for (const starts of [1, 2]) {
+      await machine.start(1)
+      const refusals = () => machine.log.match(/was not replaced.*forget_cluster_node rabbit-2@localhost/g)?.length
+      await expect.poll(refusals, { timeout: 90_000 }).toBe(starts)
+      expect(await additionalNodes(machine)).toEqual(['rabbit-2@localhost is down'])
+      await machine.node.stop()
+    }
   })
 
   test('a group with peer discovery does not count its own nodes as peers', async () => {

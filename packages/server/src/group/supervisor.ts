@@ -245,13 +245,19 @@ export class Supervisor implements AdditionalNodes {
 
   /** Never rejects. It ends soon after `signal` is aborted. */
   async #shrink(app: RunningApp, signal: AbortSignal): Promise<void> {
+    const tried = new Set<number>()
     while (!signal.aborted) {
       try {
         await this.#surplus.removeVacated(app)
-        await this.#surplus.addMissing(app)
         this.#divideMemory()
-        if (this.#surplus.numbers.length === 0) return
-        await this.#vacate(app, signal)
+        if (this.#surplus.numbers.length > 0) {
+          await this.#vacate(app, signal)
+          continue
+        }
+        const wiped = (await this.#surplus.wiped(app)).find((number) => !tried.has(number))
+        if (wiped === undefined) return
+        tried.add(wiped)
+        await this.#replace(wiped, signal)
       } catch (error) {
         if (signal.aborted) return
         this.#dependencies.log.warn('node group: surplus node not removed yet: retrying', {
@@ -261,6 +267,26 @@ export class Supervisor implements AdditionalNodes {
           if (this.#children.get(number)?.hasFailed) await this.#remove(number)
         await sleep(REMOVAL_RETRY_MS, undefined, { signal }).catch(() => undefined) // The loop checks the signal.
       }
+    }
+  }
+
+  /** An empty node replaces the member, which keeps its queues' definitions (WIPED-1). A refusal needs an operator. */
+  async #replace(number: number, signal: AbortSignal): Promise<void> {
+    const { disk, log } = this.#dependencies
+    this.#surplus.unjoined.add(number)
+    await openGroupFolder(disk, number)
+    signal.throwIfAborted()
+    const child = this.#spawn(number)
+    this.#children.set(number, child)
+    try {
+      await allSucceed([child.started], signal)
+      this.#surplus.unjoined.delete(number)
+    } catch (error) {
+      await this.#remove(number)
+      if (signal.aborted) return
+      log.error('node group: a surplus node without data was not replaced: its unreplicated queues stay down', {
+        reason: errorMessage(error),
+      })
     }
   }
 

@@ -23,6 +23,8 @@ interface SurplusDependencies {
 }
 
 export class SurplusNodes {
+  /** The nodes that have lost their data, and have yet to replace their member. No start waits for them. */
+  readonly unjoined = new Set<number>()
   readonly #dependencies: SurplusDependencies
 
   constructor(dependencies: SurplusDependencies) {
@@ -31,37 +33,33 @@ export class SurplusNodes {
 
   get numbers(): readonly number[] {
     const { dataDirectory, nodesPerMachine } = this.#dependencies.config
-    return groupFolderNumbers(dataDirectory).filter((number) => number > nodesPerMachine)
+    return groupFolderNumbers(dataDirectory).filter((number) => number > nodesPerMachine && !this.unjoined.has(number))
   }
 
   /** A node that has never joined is not started again, because the operator may have lowered the count after its failure. */
   async dropUnused(app: App): Promise<void> {
+    this.unjoined.clear()
     for (const number of this.numbers) {
       const identity = await readAnyIdentity(await openGroupFolder(this.#dependencies.disk, number))
       const isUnused = identity === undefined ? this.member(app, number) === undefined : isBlank(identity)
       if (isUnused && !(await this.#hasReplica(app, number))) await this.#mark(number)
+      else if (identity === undefined || isBlank(identity)) this.unjoined.add(number)
     }
     await this.removeVacated(app)
   }
 
-  /**
-   * A machine can return with an empty disk and a lower count. Each of its former nodes then gets an empty folder, so that
-   * it replaces its member as any wiped node does (WIPED-1), and its queues can move.
-   */
-  async addMissing(app: App): Promise<void> {
-    const { config, disk, log } = this.#dependencies
-    const missing = (): readonly number[] =>
+  /** The surplus members without data, as on a machine that has returned with an empty disk and a lower count. */
+  async wiped(app: App): Promise<readonly number[]> {
+    const { config } = this.#dependencies
+    const find = (): readonly number[] =>
       [...app.metadata.allMembers()]
         .flatMap(({ name, firstNode }) => (firstNode === config.nodeName ? additionalNodeNumber(name) : []))
         .filter((number) => number > config.nodesPerMachine && !this.numbers.includes(number))
-    if (missing().length === 0) return
+    if (find().length === 0) return []
 
     const barrier = await app.barrier()
     if (!barrier.ok) throw new Error(barrier.error.text)
-    for (const number of missing()) {
-      log.warn('node group: a surplus node has lost its folder: starting it empty', { folder: this.#path(number) })
-      await openGroupFolder(disk, number)
-    }
+    return find()
   }
 
   /** The folder of a node that the cluster has removed may have messages that no other node has. */

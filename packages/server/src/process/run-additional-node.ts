@@ -58,10 +58,11 @@ function endNow(): void {
 
 /** NODE-GROUP-6. The first node writes the log, so the reason goes to its standard error. */
 function endFrozenGroup(): void {
+  // Process 1 of a container cannot be killed from inside, and would get all connections if the others ended.
+  if (FIRST_NODE_PID === 1) return
   const line = 'warren: node group: the first node is frozen: stopping all nodes of the group\n'
   write(FIRST_NODE_STDERR, line, () => undefined)
   setTimeout(() => {
-    // Process 1 of a container ignores this signal. It exits when it continues, because this process has ended.
     if (process.ppid === FIRST_NODE_PID) process.kill(FIRST_NODE_PID, 'SIGKILL')
     endNow()
   }, LAST_LINE_MS)
