@@ -12,7 +12,19 @@ import type { Entry, Snapshot } from '../protocol/message.ts'
 
 const ENTRY_OVERHEAD_BYTES = 64 // The approximate overhead of an entry in memory and in messages.
 
-type IndexedConfiguration = { readonly index: number; readonly configuration: Configuration }
+/**
+ * A literal would share its hidden class with others that begin with `index`. V8 deprecates that class at the first large
+ * message index, and then deoptimises the readers of an older object again and again.
+ */
+class IndexedConfiguration {
+  readonly index: number
+  readonly configuration: Configuration
+
+  constructor(index: number, configuration: Configuration) {
+    this.index = index
+    this.configuration = configuration
+  }
+}
 
 export class EntryLog {
   #baseIndex: number
@@ -36,7 +48,7 @@ export class EntryLog {
   }) {
     this.#baseIndex = options.baseIndex
     this.#baseTerm = options.baseTerm
-    this.#configurations = [{ index: options.baseIndex, configuration: options.configuration }]
+    this.#configurations = [new IndexedConfiguration(options.baseIndex, options.configuration)]
     this.#commitIndex = options.baseIndex
     this.#appliedIndex = Math.max(options.appliedIndex, options.baseIndex)
     this.#stableIndex = options.baseIndex
@@ -76,16 +88,11 @@ export class EntryLog {
 
   /** The active configuration: the latest in the log, whether committed or not (dissertation §4.1). */
   get configuration(): Configuration {
-    return this.#active.configuration
+    return present(this.#configurations.at(-1)).configuration
   }
 
   get configurationIndex(): number {
-    return this.#active.index
-  }
-
-  /** With `at(-1)`, V8 repeatedly discards the optimised code of the callers. */
-  get #active(): IndexedConfiguration {
-    return present(this.#configurations[this.#configurations.length - 1])
+    return present(this.#configurations.at(-1)).index
   }
 
   /**
@@ -134,7 +141,7 @@ export class EntryLog {
       this.#entries.push(entry)
       this.#bytes += entryBytes(entry)
       if (entry.kind === 'configuration') {
-        this.#configurations.push({ index: entry.index, configuration: present(entry.configuration) })
+        this.#configurations.push(new IndexedConfiguration(entry.index, present(entry.configuration)))
       }
     }
   }
@@ -155,7 +162,7 @@ export class EntryLog {
     for (const entry of this.#entries.splice(index - this.#baseIndex - 1)) this.#bytes -= entryBytes(entry)
     this.#stableIndex = Math.min(this.#stableIndex, index - 1)
     this.#persistingTo = Math.min(this.#persistingTo, index - 1)
-    while (this.#active.index >= index) this.#configurations.pop()
+    while (present(this.#configurations.at(-1)).index >= index) this.#configurations.pop()
   }
 
   /** Returns the entries from `from` to `to` inclusive, up to `bytesMax`, but at least one if the range has any. */
@@ -233,7 +240,10 @@ export class EntryLog {
     for (const entry of this.#entries.splice(0, index - this.#baseIndex)) this.#bytes -= entryBytes(entry)
     this.#baseIndex = index
     this.#baseTerm = term
-    this.#configurations = [{ index, configuration }, ...this.#configurations.filter((placed) => placed.index > index)]
+    this.#configurations = [
+      new IndexedConfiguration(index, configuration),
+      ...this.#configurations.filter((placed) => placed.index > index),
+    ]
   }
 
   /** Replaces the log with a snapshot from the leader. The host must still persist and apply it. */
@@ -246,7 +256,7 @@ export class EntryLog {
     this.#stableIndex = snapshot.index
     this.#persistingTo = 0
     this.#commitIndex = snapshot.index
-    this.#configurations = [{ index: snapshot.index, configuration: snapshot.configuration }]
+    this.#configurations = [new IndexedConfiguration(snapshot.index, snapshot.configuration)]
   }
 }
 
