@@ -37,7 +37,6 @@ import { encodeFilterAck, type Output, PINGRESP_PACKET, writeAck } from '../code
 import { isSharedFilter, isWithinLimits, KEY_BYTES_MAX } from '../codec/topics.ts'
 import type { Recipient } from '../content/delivery-writer.ts'
 import { PublishResponses } from './publish-responses.ts'
-import type { RoundTrip } from './round-trip.ts'
 import { toMqttError } from './session-errors.ts'
 import type { SharedState } from './shared-state.ts'
 import { grantedExpiry, type Terms } from './terms.ts'
@@ -74,8 +73,6 @@ export class ConnectedClient implements MqttSink, Recipient {
   sentAliases: Map<string, number> | undefined = undefined
   /** DISCONNECT has been read, and waits behind the publishes that an alarm blocks. */
   isDisconnecting = false
-  /** Set while a takeover waits for this connection. */
-  roundTrip: RoundTrip | undefined = undefined
   readonly session: MqttSession
   readonly #shared: SharedState
   readonly #host: ClientHost
@@ -160,7 +157,6 @@ export class ConnectedClient implements MqttSink, Recipient {
   }
 
   deliver(delivery: MqttDelivery, source: Buffer, start: number, end: number): boolean {
-    this.roundTrip?.delivered(delivery.packetId, delivery.isDuplicate)
     return this.#shared.deliveryWriter.write(this, delivery, source, start, end)
   }
 
@@ -190,7 +186,6 @@ export class ConnectedClient implements MqttSink, Recipient {
     if (message.qos > 0) {
       this.#responses ??= new PublishResponses(this.output, this.packetBytesMax)
       this.#responses.expect(message.packetId, message.qos)
-      this.roundTrip?.published(message.packetId, message.qos, (first & FLAG_DUP) !== 0)
     }
     this.session.publish(content.buffer, 0, content.length, message.packetId)
   }
@@ -220,7 +215,6 @@ export class ConnectedClient implements MqttSink, Recipient {
   #ack(first: number, reader: MqttFieldReader): void {
     const packetId = reader.packetId()
     const isError = readAckReason(first, reader, this.version) >= FAILURE_MIN
-    this.roundTrip?.acknowledged(first, packetId)
     if (first === PUBACK) this.session.acknowledged(packetId, isError)
     else if (first === PUBCOMP) this.session.completed(packetId)
     else if (first === PUBREL) this.#releaseReceived(packetId)

@@ -39,7 +39,6 @@ import { DelayedOpening } from './delayed-opening.ts'
 import { chooseClientId, chooseLogin } from './login.ts'
 import type { MqttConfig } from './mqtt-config.ts'
 import { ReadAhead } from './read-ahead.ts'
-import { RoundTrip } from './round-trip.ts'
 import { toMqttError } from './session-errors.ts'
 import { SharedState } from './shared-state.ts'
 import {
@@ -143,8 +142,6 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const isAdmitted = this.#reportedPresent !== undefined || !account.isFull('input')
     if (!mayHaveInput || !isAdmitted) return false
 
-    const roundTrip = new RoundTrip()
-    if (this.#client !== undefined) this.#client.roundTrip = roundTrip
     const readAhead = new ReadAhead({
       timers: this.#broker.services.timers,
       transport: this.#transport,
@@ -153,7 +150,6 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       mayWaitInSocket: () => this.#mayWaitInSocket,
       isIncomplete: () => this.#intake.endsWithinPacket() || this.#transport.hasIncompleteInput?.() === true,
       isDelayedBurst: () => wasDelayed && this.#isInBurst,
-      isPastBacklog: () => roundTrip.isComplete && !this.#connection.isBlocked && !this.#intake.isPaused,
       ended: () => (this.#hasDisconnect() ? this.#driver.finishInput('orderly') : abandon()),
     })
     this.#takeover = { readAhead, abandon }

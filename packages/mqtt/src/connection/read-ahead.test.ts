@@ -239,38 +239,6 @@ test('the read-ahead follows a backlog of whole packets in TLS records', async (
   expect(await subscriber.messages()).toEqual(texts(30))
 })
 
-test.each([
-  ['puback', 'after', false, true],
-  ['puback', 'before', false, false],
-  ['puback', 'after', true, false],
-  ['pubrel', 'after', false, true],
-  ['pubrel', 'before', false, false],
-])(
-  'a busy client sends %s for a packet from %s the takeover (alarm: %s, replaced: %s)',
-  async (cmd, when, hasAlarm, isReplaced) => {
-    const { world, cluster, subscriber } = await start()
-    const first = await world.subscriber('in', 1, GATEWAY)
-    const exchange = () => {
-      const sender = cmd === 'puback' ? subscriber : first
-      sender.send({ cmd: 'publish', topic: cmd === 'puback' ? 'in' : 't', payload: 'x', qos: 2, messageId: 7 })
-      return first.next()
-    }
-    const earlier = when === 'before' ? await exchange() : undefined
-    first.publish('other', Buffer.alloc(10_000))
-    await cluster.quiet()
-    world.attempt(GATEWAY)
-    await cluster.quiet()
-
-    const { messageId } = earlier ?? (await exchange())
-    cluster.node().broker.setAlarm('disk', hasAlarm)
-    first.publish('other', Buffer.alloc(10_000))
-    first.send({ cmd, messageId })
-    await cluster.pass(20)
-
-    expect(first.isClosed).toBe(isReplaced)
-  },
-)
-
 const HALF_PACKET = [0x30, 100, 0]
 
 test.each(

@@ -40,8 +40,6 @@ interface ReadAheadHost {
   isIncomplete(): boolean
   /** This node had paused the client before the takeover, and much input is arriving. */
   isDelayedBurst(): boolean
-  /** The input from before the takeover is certain to have been processed. */
-  isPastBacklog(): boolean
   /** Called once, unless `cancel` comes first. */
   ended(): void
 }
@@ -105,7 +103,7 @@ export class ReadAhead {
     else this.#countRound()
     this.#roundBytes = 0
 
-    const hasCaughtUp = this.#silentRoundsLeft <= 0 || this.#smallRounds >= SMALL_ROUNDS_MAX || host.isPastBacklog()
+    const hasCaughtUp = this.#silentRoundsLeft <= 0 || this.#smallRounds >= SMALL_ROUNDS_MAX
     if (hasCaughtUp || this.#uncertainRounds >= UNCERTAIN_ROUNDS_MAX || this.#rounds >= ROUNDS_MAX) this.end()
     else this.#timer = host.timers.after(ROUND_MS, () => this.#nextRound())
   }
