@@ -89,7 +89,8 @@ function regressionSteps(firstSeed: number): JobStep[] {
       when: 'always',
       usesPackageBundle: false,
     }),
-    soak(`differential --group 4 --from ${firstSeed} --seeds 5`, {
+    // The last seed restarts a group that has a consumer of an auto-delete queue on another node.
+    soak('differential --group 4 --from 5000021 --seeds 10', {
       name: 'group-differential',
       seconds: 45,
       when: GROUP_FILES,

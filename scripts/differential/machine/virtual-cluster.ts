@@ -20,6 +20,8 @@ const MEMORY_BYTES = 4 * 2 ** 30
 /** The simulator's own window is so small that every burst fills it. */
 const LANE_WINDOW_BYTES = 2 ** 20
 const LANE_RECONNECT_MS = 100
+/** As in the supervisor of a node group. */
+const LAST_RECORDS_MS = 250
 const POLL_MS = 100
 /** The additional nodes of node 1 have the numbers 11, 21 and so on. */
 const GROUP_STRIDE = 10
@@ -164,6 +166,7 @@ function restart(nodes: readonly SimNode[]): () => void {
       broker.stopClients(closed)
     })
   const stopped = Promise.all(nodes.map(closeClients))
+    .then(() => sleep(LAST_RECORDS_MS))
     .then(() => Promise.all(additional.map(stop)))
     .then(() => stop(present(first)))
   return () =>

@@ -46,6 +46,11 @@ const REPEATED_COMMANDS: ReadonlySet<string> = new Set([
 const MAINTENANCE_COMMANDS: ReadonlySet<string> = new Set(['drain', 'revive'])
 /** Longer than a node waits for its clients to close. */
 const RESPONSE_MS = 15_000
+/**
+ * The time for the closed clients' last acknowledgements and cancels to reach the other nodes. If that takes longer, a
+ * message is redelivered or an auto-delete queue survives, as after a crash.
+ */
+const LAST_RECORDS_MS = 250
 const REMOVAL_RETRY_MS = 10_000
 const REFUSAL_POLL_MS = 100
 
@@ -116,6 +121,7 @@ export class Supervisor implements AdditionalNodes {
     if (processes.length > 0) {
       // NODE-GROUP-3
       await Promise.all([app?.closeClients(), askAll(processes, { kind: 'closeClients' }, RESPONSE_MS)])
+      await sleep(LAST_RECORDS_MS)
       await Promise.all(processes.map((one) => one.stop()))
     }
     await this.#shrinking
