@@ -42,7 +42,13 @@ const REQUIREMENTS: readonly { name: Requirement; text: string; isMet(): boolean
     text: 'micromamba on the PATH, with which CI installs programs from conda-forge',
     isMet: () => spawnSync('micromamba', ['--version']).status === 0,
   },
+  { name: 'loopDevice', text: 'a free loop device, and ext4 in the kernel', isMet: hasLoopDevice },
 ]
+
+export function hasLoopDevice(): boolean {
+  const { status, stdout } = spawnSync('losetup', ['--find'], { encoding: 'utf8' })
+  return status === 0 && existsSync(stdout.trim()) && readFileSync('/proc/filesystems', 'utf8').includes('ext4')
+}
 
 /** Returns a line for each requirement that the machine lacks and that CI cannot install. */
 export function missingRequirements(steps: readonly Step[]): string[] {

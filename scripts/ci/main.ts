@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { exitOnSignals, stop } from '../command-line.ts'
 import { executeStep } from './execute-step.ts'
-import { missingRequirements, prepareMachine } from './machine.ts'
+import { hasLoopDevice, missingRequirements, prepareMachine } from './machine.ts'
 import { type Plan, planForCommit, planForNames } from './plan.ts'
 import { type Outcome, runPlan } from './run-plan.ts'
 import type { Step } from './step.ts'
@@ -43,8 +43,15 @@ if (names.includes('--help')) console.log(USAGE)
 else {
   // The changed files and the released versions come from the history.
   if (git('rev-parse', '--is-shallow-repository') === 'true') git('fetch', '--quiet', '--unshallow')
-  const plan = names.length === 0 ? planForCommit(steps, commit, changedFiles()) : planForNames(steps, names)
+  const plan = names.length === 0 ? planForCommit(possibleSteps(), commit, changedFiles()) : planForNames(steps, names)
   await run(plan ?? stop(USAGE))
+}
+
+/** Many sandboxes have no loop device. Only a run that names such a step, its job or `all` fails without one. */
+function possibleSteps(): readonly Step[] {
+  const skipped = hasLoopDevice() ? [] : steps.filter(({ needs }) => needs?.includes('loopDevice'))
+  for (const { name } of skipped) console.log(`== ${name}: skipped, because this machine has no loop device with ext4`)
+  return steps.filter((step) => !skipped.includes(step))
 }
 
 async function run(plan: Plan): Promise<void> {

@@ -1,5 +1,5 @@
 /** `debian` is root on Debian, with the packages that `machine.ts` installs. */
-export type Requirement = 'debian' | 'micromamba'
+export type Requirement = 'debian' | 'micromamba' | 'loopDevice'
 
 export interface Step {
   readonly name: string

@@ -159,7 +159,12 @@ function deploymentSteps(): JobStep[] {
 function soakSteps(): JobStep[] {
   return [
     soak('kill 20', { seconds: 90 }),
-    soak('power 3', { ...WITH_NODES, seconds: 45, when: [...GROUP_FILES, 'scripts/soak/power/'] }),
+    soak('power 3', {
+      usesTmpfs: true,
+      needs: ['debian', 'loopDevice'],
+      seconds: 45,
+      when: [...GROUP_FILES, 'scripts/soak/power/'],
+    }),
     soak('drop 20000', { seconds: 90 }),
     soak('churn 150', { seconds: 200 }),
     soak('memory 45', { seconds: 90 }),
