@@ -270,13 +270,16 @@ export class RaftNode {
     if (message.to === this.id) this.#member.step(message)
   }
 
-  /** Returns undefined if there is no work, or if the previous Ready has not been advanced. */
-  ready(): Ready | undefined {
+  /**
+   * Returns undefined if there is no work, or if the previous Ready has not been advanced. `scale` multiplies
+   * `applyEntriesMax`.
+   */
+  ready(scale = 1): Ready | undefined {
     if (this.#inFlight !== undefined) return undefined
     this.#member.flush()
     const { log, pendingSnapshot } = this.#state
     const hardState = this.#state.changedHardState()
-    const committed = pendingSnapshot === undefined ? log.applicable(this.#state.limits.applyEntriesMax) : []
+    const committed = pendingSnapshot === undefined ? log.applicable(scale * this.#state.limits.applyEntriesMax) : []
     const roleChange = this.#changedRole()
     const configuration = this.#changedConfiguration()
     const snapshotNeeded = this.#leadership?.replication.snapshotNeeded ?? false

@@ -91,6 +91,9 @@ const READ_RETRY_MS = 500 // A read takes one round trip, so no response by then
 const BARRIER_WAITERS_MAX = 100_000
 /** Half the failure detection time, so that the previous leader's leases end soon after an election. */
 const LEASE_HEARTBEATS = 2
+/** DRIVER-12. Each step adds a few milliseconds to a turn, less than these queues add to a garbage collection. */
+const QUEUES_PER_BATCH_SCALE = 16_384
+const BATCH_SCALE_MAX = 16
 
 export class MetadataReplica {
   readonly node: RaftNode
@@ -365,6 +368,7 @@ export class MetadataReplica {
       send: (message) => this.#options.send(message),
       apply: (entry) => this.#apply(entry),
       hasUnfinishedEntry: () => this.metadata.unfinished !== undefined,
+      batchScale: () => Math.min(BATCH_SCALE_MAX, 1 + Math.floor(this.metadata.queueCount / QUEUES_PER_BATCH_SCALE)),
       storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
       setAheadOfStore: (isAhead) => {
         this.#storedQueues = isAhead ? (this.#storedQueues ?? this.#ownQueues()) : undefined

@@ -280,3 +280,10 @@ test('a snapshot is restored over several turns, and its Ready ends with the las
   time.advance(10)
   expect([steps, node.advance.mock.calls.length]).toEqual([3, 1])
 })
+
+test('a large state applies more entries in a turn than an ordinary Ready has (DRIVER-12)', () => {
+  const { time, node, turns } = driverOf(1, { batchScale: () => 16 })
+  for (let i = COMMANDS; i < 100; i += 1) node.propose(Uint8Array.of(i))
+  time.advance(10)
+  expect(turns.map((turn) => turn.length)).toEqual([80, 20])
+})

@@ -19,6 +19,8 @@
  * DRIVER-9 A snapshot of a large state collects its records over several turns. No entry is applied meanwhile.
  * DRIVER-10 If the host asks for it, entries are applied only after the commit index that covers them is durable.
  * DRIVER-11 An entry that the host applies in slices gets one slice per turn. Its Ready stays in flight, as in DRIVER-5.
+ * DRIVER-12 A large state applies more entries per turn. While its replicas rejoin, turns are long and each queue adds
+ * entries. A node that has fallen behind would not catch up until the end, and serves no client without its lease.
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
@@ -33,6 +35,8 @@ export interface RaftDriverHost {
   apply(entry: Entry): number
   /** Whether the last call of `apply` has left slices, and must be repeated with the same entry (DRIVER-11). */
   hasUnfinishedEntry?(): boolean
+  /** DRIVER-12. Multiplies the limits on the entries of a Ready and on the changes of a turn. Default: 1. */
+  batchScale?(): number
   /** Whether a restart without a leader must reach the state that was applied before (DRIVER-10). */
   storesCommitFirst(): boolean
   /** Called with true before each unstored entry or snapshot is applied, and with false once all are stored. */
@@ -193,7 +197,7 @@ export class RaftDriver {
       this.wake()
       return undefined
     }
-    const ready = this.#node.ready()
+    const ready = this.#node.ready(this.#host.batchScale?.())
     if (ready === undefined) return undefined
     const { length } = ready.entries
     this.commits.note(ready, this.#clock.nowMs())
@@ -228,6 +232,7 @@ export class RaftDriver {
 
   /** Applies the committed entries from position `at` on, then completes the Ready. */
   #apply(ready: Ready, at: number): void {
+    const changesMax = this.#turnChangesMax * (this.#host.batchScale?.() ?? 1)
     let changes = 0
     for (let i = at; i < ready.committed.length; i += 1) {
       if (this.#isStopped) return // A listener may have stopped the driver.
@@ -245,7 +250,7 @@ export class RaftDriver {
         return
       }
       changes += made
-      if (changes >= this.#turnChangesMax) this.#fillRound()
+      if (changes >= changesMax) this.#fillRound()
     }
     if (!this.#isStopped) this.#applied(ready)
   }

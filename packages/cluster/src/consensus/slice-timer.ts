@@ -6,6 +6,8 @@ import type { Clock } from '@warren/kernel'
 
 /** One Raft tick. Metadata changes wait for the last slice, so shorter slices would leave too much time to other work. */
 const SLICE_MS = 100
+/** A slice may last as long as the other work before it, or that work would starve the command. Raft times out at 1 s. */
+const BUSY_SLICE_MS_MAX = 300
 /** A slice shrinks at most to this part of its full size. */
 const SMALLEST_PART = 1 / 16
 
@@ -32,7 +34,9 @@ export class SliceTimer {
   end(isLast: boolean): number {
     const nowMs = this.#clock.nowMs()
     const passedMs = nowMs - (this.#endedAtMs ?? nowMs)
-    const fittingPart = this.#part * Math.min(2, SLICE_MS / (nowMs - this.#beganAtMs))
+    const otherWorkMs = this.#beganAtMs - (this.#endedAtMs ?? this.#beganAtMs)
+    const targetMs = Math.max(SLICE_MS, Math.min(BUSY_SLICE_MS_MAX, otherWorkMs))
+    const fittingPart = this.#part * Math.min(2, targetMs / (nowMs - this.#beganAtMs))
     this.#part = isLast ? 1 : Math.min(1, Math.max(SMALLEST_PART, fittingPart))
     this.#endedAtMs = isLast ? undefined : nowMs
     return passedMs
