@@ -137,12 +137,7 @@ export class MetadataService implements MetadataAccess {
     this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
-    this.#duties = new LeaderDuties(
-      this.#host,
-      this.#absences,
-      () => this.#partition.startsLineages,
-      this.#settings.sliceQueues,
-    )
+    this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
@@ -238,11 +233,6 @@ export class MetadataService implements MetadataAccess {
   /** Whether the node has started as a standby member. It does not change until the service stops (LEARNER-5). */
   get isStandby(): boolean {
     return this.#standing.isStandby
-  }
-
-  /** RESTART-3 */
-  get awaitsRestartedMembers(): boolean {
-    return this.#state === 'started' && this.#duties.fullRestart.delaysClients
   }
 
   get leaderId(): NodeId | undefined {

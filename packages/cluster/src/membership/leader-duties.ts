@@ -3,7 +3,7 @@
  * node that has caught up. This puts one decision in the log instead of leaving an opinion to each node.
  *
  * A member that has only missed its heartbeats gets nodeUnreachable, and nodeDown when its absence is overdue. A member
- * that has exited, has restarted or follows another lineage gets nodeDown at once (decision 0058), except under RESTART-2.
+ * that has exited, has restarted or follows another lineage gets nodeDown at once (decision 0058).
  *
  * A member whose process has exited is declared down without waiting for a tick or for its lease (decision 0043).
  *
@@ -17,7 +17,6 @@ import { replacementRecord } from '../replicas/member-replacement.ts'
 import { VoteHandover } from '../sites/vote-handover.ts'
 import type { Absences } from './absences.ts'
 import { isAboutToFollow } from './follow-lineage.ts'
-import { FullRestart } from './full-restart.ts'
 import { voterToRestore } from './membership-rules.ts'
 
 /** Nodes notice a partition at slightly different times, so a report that a node is reachable must last this long. */
@@ -37,7 +36,6 @@ const SETTLE_COUNT = 1000
 const LATE_MERGE_MS = 60_000
 
 export class LeaderDuties {
-  readonly fullRestart: FullRestart
   readonly #host: ClusterHost
   /** Whether a disc node without a majority continues in a new lineage. */
   readonly #startsLineages: () => boolean
@@ -58,10 +56,9 @@ export class LeaderDuties {
   /** The changes up to `upTo` were announced as shared by an entry at or before `index`, and are discarded next. */
   #announced: { readonly upTo: number; readonly index: number } | undefined = undefined
 
-  constructor(host: ClusterHost, absences: Absences, startsLineages: () => boolean, sliceQueues: number) {
+  constructor(host: ClusterHost, absences: Absences, startsLineages: () => boolean) {
     this.#host = host
     this.#absences = absences
-    this.fullRestart = new FullRestart(host, sliceQueues)
     this.#voteHandover = new VoteHandover(host)
     this.#startsLineages = startsLineages
   }
@@ -100,7 +97,6 @@ export class LeaderDuties {
   checkMembers(): void {
     const { node, self, metadata } = this.#host
     if (node.role !== 'leader') return
-    this.fullRestart.update()
     for (const member of metadata.members()) {
       if (member.id === self.id || this.#proposed.has(member.id)) continue
       if (member.running) this.#check(member)
@@ -183,7 +179,6 @@ export class LeaderDuties {
     const hasRestarted = detector.incarnation(id) > incarnation
     const isElsewhere = this.#host.isInOtherLineage(id)
     if (isElsewhere && !hasRestarted && this.#awaitsFollower(id)) return
-    if (hasRestarted && !isElsewhere && this.fullRestart.isUnderWay) return // RESTART-2
     const isOnlyUnreachable = !hasRestarted && !isElsewhere
     if (isOnlyUnreachable && !detector.isSuspected(id)) {
       this.#reachableByOthers.delete(id)

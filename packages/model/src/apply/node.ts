@@ -11,10 +11,6 @@
  * An incarnation that `nodeDown` has ended never returns. The node comes back with a newer one, and a `nodeUp` that
  * finds the old one not ended takes it down first. So a restarted node loses the transient queues that it led.
  *
- * RESTART-1 Such a `nodeUp` does not move a durable queue to a replica that has restarted too, or all queues would end on
- * one node after a crash of the whole cluster. The queue resumes as if it had been down, with only its leader in sync.
- * Streams are exempt.
- *
  * An unreachable node may only be slow, so it goes down in two stages (decision 0058).
  *
  * ABSENCE-1 `nodeUnreachable` has the effects of `nodeDown`, except that a transient queue is `down` instead of deleted.
@@ -35,8 +31,8 @@
 import type { NodeId } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
-import { missingFeatureFlags, QUEUE_MAINTENANCE, REPLICA_SUCCESSION, WARREN_0_5 } from '../schema/feature-flags.ts'
-import { isStream, needsMajority } from '../schema/queue-types.ts'
+import { missingFeatureFlags, QUEUE_MAINTENANCE, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
+import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
@@ -97,26 +93,12 @@ export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   const missing = missingFeatureFlags(state.featureFlags, command.featureFlags ?? [])
   if (missing.length > 0) return refuse({ kind: 'featureFlagsMissing', node: member.name, flags: missing })
   return changeInSteps(function* (target) {
-    const keepsLeader = running ? keptInRestart(state, command) : NO_QUEUE
-    if (running || member.mayReturn) yield* stopMember(target, member, 'restarted', keepsLeader)
+    if (running || member.mayReturn) yield* stopMember(target, member, 'restarted')
     startMember(target, member, command)
     removeLostTransientExchanges(target)
     state.proposers.forget(member.id, received)
-    yield* restoreQueues(target, member.id, keepsLeader)
+    yield* restoreQueues(target, member.id)
   })
-}
-
-type QueueFilter = (queue: QueueRecord) => boolean
-
-const NO_QUEUE: QueueFilter = () => false
-
-/** RESTART-1. Selects the starting node's durable queues whose other in-sync replicas, if any, have all restarted. */
-function keptInRestart(state: MetadataState, { node, reachableNodes }: NodeUp): QueueFilter {
-  if (!state.featureFlags.has(WARREN_0_5.name)) return NO_QUEUE
-  const peers = reachableNodes.filter((peer) => peer.incarnation > (state.members.get(peer.node)?.incarnation ?? 0))
-  const restarted = new Set([node, ...peers.map((peer) => peer.node)])
-  return (queue) =>
-    queue.leader === node && queue.durable && !isStream(queue) && queue.syncSet.every((id) => restarted.has(id))
 }
 
 export function decideSetDraining(state: MetadataState, command: SetDraining): Decision {
@@ -186,9 +168,9 @@ function markDown(target: Change, member: MemberRecord, end: NodeEnd): void {
   target.replaceMember(member.running ? 'nodeDown' : 'memberChanged', { ...member, running: false, ...fate })
 }
 
-function* stopMember(target: Change, member: MemberRecord, end: NodeEnd, keepsLeader = NO_QUEUE): Steps {
+function* stopMember(target: Change, member: MemberRecord, end: NodeEnd): Steps {
   markDown(target, member, end)
-  yield* member.running ? failOver(target, member, end, keepsLeader) : removeWaitingQueues(target, member.id)
+  yield* member.running ? failOver(target, member, end) : removeWaitingQueues(target, member.id)
 }
 
 /** ABSENCE-3 */
@@ -198,11 +180,11 @@ function removeWaitingQueues(target: Change, node: NodeId): Steps {
   })
 }
 
-function failOver(target: Change, member: MemberRecord, end: NodeEnd, keepsLeader: QueueFilter): Steps {
+function failOver(target: Change, member: MemberRecord, end: NodeEnd): Steps {
   const alike = new AlikeQueues(target)
   return target.state.visitNotAlone((queue) => {
     const isLeader = queue.leader === member.id
-    if (!(isLeader || queue.mirrors.includes(member.id)) || keepsLeader(queue) || alike.repeat(queue)) return
+    if (!(isLeader || queue.mirrors.includes(member.id)) || alike.repeat(queue)) return
     if (isLeader) loseLeader(target, queue, end)
     else loseMirror(target, queue, member.id)
     alike.remember(queue)
@@ -363,11 +345,11 @@ function hasInheritedChain({ running, mayReturn, upSince }: MemberRecord): boole
 }
 
 /** Restarts the down queues that this node led or may now lead, and places mirrors on it. */
-function restoreQueues(target: Change, node: NodeId, keepsLeader = NO_QUEUE): Steps {
+function restoreQueues(target: Change, node: NodeId): Steps {
   const alike = new AlikeQueues(target)
   return target.state.visitNotAlone((queue) => {
     if (alike.repeat(queue)) return
-    restoreQueue(target, keepsLeader(queue) ? { ...queue, syncSet: [node] } : queue, node)
+    restoreQueue(target, queue, node)
     alike.remember(queue)
   })
 }

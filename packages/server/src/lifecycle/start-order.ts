@@ -72,8 +72,6 @@ const START_TIMEOUT_MS = 24 * 3600 * 1000
 const ANNOUNCE_ATTEMPTS = 6
 const SETTLE_WAIT_MS = 3_000
 const SETTLE_POLL_MS = 20
-/** RESTART-3. Two other nodes can apply their starts to 500,000 queues in this time. */
-const FULL_RESTART_WAIT_MS = 60_000
 
 type ServiceOptions = ConstructorParameters<typeof MetadataService>[0]
 type LogOptions = Parameters<typeof MessageLog.open>[0]
@@ -450,9 +448,6 @@ async function announce(service: MetadataService): Promise<void> {
 async function settled(service: MetadataService, broker: Broker, options: CoreOptions): Promise<void> {
   const { clock, timers } = options
   const { id: self, role } = options.self
-  const restartDeadlineMs = clock.nowMs() + FULL_RESTART_WAIT_MS
-  while (service.awaitsRestartedMembers && clock.nowMs() < restartDeadlineMs) await sleep(timers, SETTLE_POLL_MS)
-
   const deadlineMs = clock.nowMs() + SETTLE_WAIT_MS
   const isPending = (): boolean =>
     (role === 'disc' && !service.status().voters.includes(self)) || !isLinked(service, broker)

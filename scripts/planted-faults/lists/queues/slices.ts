@@ -3,7 +3,6 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const MODEL = 'packages/model/src/state/slices/sliced-command.test.ts'
 const ENTRIES = 'packages/cluster/src/consensus/sliced-entries.test.ts'
-const RESTARTS = 'packages/cluster/src/membership/full-restart.test.ts'
 const QUEUES = 'packages/broker/src/queues'
 const SWEEPS = `${QUEUES}/queue-sweeps.test.ts`
 
@@ -13,13 +12,6 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('slices', 'packages/cluster/src/consensus/metadata-replica.ts', ENTRIES, {
     'slices-time-proposals-out': ['this.#book.postpone(delayMs)', '', 'SLICED-3'],
-  }),
-  ...faultsIn('slices', 'packages/model/src/apply/node.ts', RESTARTS, {
-    'restarted-mirrors-stay-in-sync': [
-      'keepsLeader(queue) ? { ...queue, syncSet: [node] } : queue',
-      'queue',
-      'RESTART-1',
-    ],
   }),
   ...faultsIn('slices', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/mirror/dormant-replica.test.ts`, {
     'refuses-publishes-until-a-mirror-rejoins': [' + REJOIN_MS_MAX', '', 'MIRROR-8'],
