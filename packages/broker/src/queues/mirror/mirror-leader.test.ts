@@ -460,3 +460,10 @@ test('an open queue expects its majority again only after a mirror has restarted
   update({ mirrorsChangedAt: 7 })
   expect(leader.expectsMajority).toBe(true)
 })
+
+test('a queue that has regained its majority refuses publishes as soon as it loses it again (MIRROR-8)', () => {
+  const { leader, update } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c] })
+  update({ syncSet: [a, b], parted: [c] })
+  update({ syncSet: [a], parted: [c, b], mirrorsChangedAt: 6 })
+  expect(leader.expectsMajority).toBe(false)
+})

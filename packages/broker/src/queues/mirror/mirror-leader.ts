@@ -181,6 +181,7 @@ export class MirrorLeader {
     // A committed member is awaited through the record, so its addition is over.
     for (const node of syncSet) this.#changes.end(node)
 
+    if (!isBelowMinimum(this.#queue.record)) this.#rejoinUntilMs = 0 // MIRROR-8 does not cover a later failure.
     this.awaitsFormerLeader = this.#isAfterHandOver()
     this.#advance()
     this.#checkForming()
