@@ -431,7 +431,9 @@ test('a congested lane stops consumers and shuts the publishers gate, and both g
       opened += 1
     },
   })
-  expect(cluster.node('a').directory.links.get(B).lane.waitingBytes).toBeGreaterThan(300_000)
+  const { lane } = cluster.node('a').directory.links.get(B)
+  lane.flush() // The last batch is not full.
+  expect(lane.waitingBytes).toBeGreaterThan(300_000)
   cluster.node('b').lanes.hold(A)
   cluster.node('a').lanes.release(B)
   await cluster.quiet()
