@@ -53,7 +53,8 @@ function outdatedAdvice(peer: NodeName): string {
   return (
     `an operator: ${peer} has been in a newer cluster for more than a week. ` +
     "To join that cluster, which deletes this node's data, run stop_app, force_reset and start_app. " +
-    'To keep this cluster instead, stop all nodes of the newer one before resetting them, which deletes their data'
+    'To keep this cluster instead, run stop_app on all nodes of the newer one, and then force_reset and start_app, ' +
+    'which deletes their data'
   )
 }
 
