@@ -52,7 +52,7 @@ test.each([true, false])(
   async (persistent) => {
     const { cluster, uid } = await open([a, b])
     const published = await publish(cluster, uid, { persistent })
-    expect(published()).toBeLessThan(20)
+    expect(published(), 'one batch of 256 KiB fills the lane').toBeLessThanOrEqual(27)
     cluster.network.port(a).release(b)
     await cluster.quiet()
     expect(published()).toBe(COUNT)
