@@ -36,5 +36,10 @@ test('turns still end during a flood of connections', () => {
 })
 
 test('slow iterations end an extended turn earlier', () => {
-  expect(turnEndsWith(1000, 2)).toEqual([3, 6, 9])
+  expect(turnEndsWith(1000, 8)).toEqual([3, 6, 9])
+})
+
+test('500 clients that each take 0.25 ms to accept wait for at most eight turns', () => {
+  const [acceptedPerTurn] = turnEndsWith(500, 0.25)
+  expect(500 / acceptedPerTurn).toBeLessThanOrEqual(8)
 })

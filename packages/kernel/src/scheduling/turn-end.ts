@@ -8,9 +8,12 @@
 import type { Clock, Timers } from '../clock.ts'
 
 /** Accepting this many connections takes about as long as a turn of many busy clients. */
-export const ITERATIONS_PER_TURN_MAX = 32
-/** Other work in the further iterations must not delay the output of established clients for longer than this. */
-const EXTENSION_MS_MAX = 4
+export const ITERATIONS_PER_TURN_MAX = 64
+/**
+ * Other work in the further iterations must not delay the output of established clients for longer than this. Those
+ * iterations also read the busy clients, so a limit far below the length of their turn would admit few connections.
+ */
+const EXTENSION_MS_MAX = 16
 
 export class TurnEnd {
   readonly #timers: Timers
