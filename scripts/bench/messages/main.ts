@@ -4,6 +4,7 @@
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { connectIdleClients } from './idle-clients.ts'
 import { ARGUMENTS, startOther, startWithArguments } from './own-systems.ts'
 import { report, type Series } from './report.ts'
 import { takeSample } from './sample.ts'
@@ -97,6 +98,11 @@ async function runScenario(scenario: Scenario, systems: readonly System[], allSe
     if (values.together) await Promise.all(runs.map(work))
     else for (const run of runs) await work(run)
   }
+
+  const disconnects: (() => Promise<void>)[] = []
+  const killsNodes = scenario.figure === 'longestGapMs'
+  if (!killsNodes) await forEachRun(async ({ system }) => disconnects.push(await connectIdleClients(scenario, system)))
+
   const warmUp = scenario.warmUpSeconds ?? WARM_UP_SECONDS[scenario.figure]
   if (warmUp > 0) await forEachRun(({ system }) => takeSample(scenario, system, warmUp))
   for (let pair = 0; pair < pairs; pair += 1) {
@@ -108,4 +114,5 @@ async function runScenario(scenario: Scenario, systems: readonly System[], allSe
     const sizes = system.processIds().map((id) => (id === undefined ? '-' : residentMib(id).toFixed(0)))
     series.residentMib = sizes.join('+')
   }
+  for (const disconnect of disconnects) await disconnect()
 }

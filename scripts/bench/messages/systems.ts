@@ -46,6 +46,8 @@ function stateOf(row: { leader?: unknown; online?: unknown } | undefined, nodes:
   return { leader: nodes.findIndex(({ name }) => name === row?.leader), online }
 }
 
+export const IDLE_QUEUE_SUFFIX = '-idle'
+
 /** The queue's name selects its mirroring policy. */
 export function queueOf(replicas: Replicas): string {
   return replicas === 1 ? 'bench' : `bench-on-${replicas}`
@@ -53,9 +55,10 @@ export function queueOf(replicas: Replicas): string {
 
 function policies(): readonly (readonly string[])[] {
   const automatic = { 'ha-sync-mode': 'automatic' }
+  const patternOf = (replicas: Replicas): string => `^${queueOf(replicas)}(${IDLE_QUEUE_SUFFIX})?$`
   return [
-    ['mirrored', `^${queueOf('all')}$`, JSON.stringify({ 'ha-mode': 'all', ...automatic })],
-    ['on-two', `^${queueOf(2)}$`, JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, ...automatic })],
+    ['mirrored', patternOf('all'), JSON.stringify({ 'ha-mode': 'all', ...automatic })],
+    ['on-two', patternOf(2), JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, ...automatic })],
   ]
 }
 
