@@ -44,7 +44,8 @@ function adviceFor({ contacts }: OwnCluster): string {
   const reset = contacts.length === 0 ? 'reset' : 'force_reset'
   return (
     `To join that cluster, which deletes this node's data, run stop_app, ${reset} and start_app. ` +
-    'To keep this cluster instead, run those commands with force_reset on the named peers, which deletes their data. ' +
+    'To keep this cluster instead, first run stop_app on all of the named peers. ' +
+    'Then run force_reset and start_app on each of them, which deletes their data. ' +
     'To use the data of both first, restart this process, without cluster_formation settings if it has any'
   )
 }
