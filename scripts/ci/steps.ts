@@ -126,7 +126,9 @@ function processSteps(): JobStep[] {
 
 function packageSteps(): JobStep[] {
   const nodeRelease = ['node', 'scripts/bootstrap.js', 'scripts/node-release/check.ts']
+  const ownVersion = ['node', 'scripts/bootstrap.js', 'scripts/release/check.ts']
   return [
+    { name: 'own-version', command: ownVersion, seconds: 5, cores: 1, when: 'always' },
     { name: 'node-release', command: nodeRelease, seconds: 5, cores: 1, when: 'always' },
     soak('installed', { seconds: 190, when: PACKAGE_FILES, usesPackageBundle: false }),
     soak('node-versions', {

@@ -1,0 +1,17 @@
+// A release is the commit with the subject `Release VERSION`. Every other commit has a version that ends with `-dev`.
+import { execFileSync } from 'node:child_process'
+
+/** Returns what is wrong with the version of the commit that is checked out in `root`, or undefined. */
+export function versionProblem(root: string): string | undefined {
+  const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
+  const { version } = JSON.parse(git('show', 'HEAD:package.json')) as { version: string }
+  if (version.endsWith('-dev')) return undefined
+
+  // Trees are compared, because the merge commit of a pull request has the release's files under another subject.
+  const subject = `Release ${version}`
+  const releases = git('log', '--format=%T %s', '--fixed-strings', `--grep=${subject}`)
+    .split('\n')
+    .filter((line) => line.slice(line.indexOf(' ') + 1) === subject)
+  if (releases.length === 1 && releases[0] === `${git('rev-parse', 'HEAD^{tree}')} ${subject}`) return undefined
+  return `Only one commit, with the subject "${subject}", may have that version. Set a version that ends with -dev: see "Releasing" in packages/docs/contributing.md.`
+}
