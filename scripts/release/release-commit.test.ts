@@ -37,3 +37,8 @@ test.each([
 ])('%s fails', (_, commits) => {
   expect(problemAfter(commits)).toContain('Only one commit')
 })
+
+test('a later subject that begins like that of the release fails', () => {
+  const followUp = { subject: 'Release 1.0.0 follow-up', version: '1.1.0-dev' }
+  expect(problemAfter([RELEASE, followUp])).toContain('would be mistaken')
+})

@@ -4,6 +4,13 @@ import { execFileSync } from 'node:child_process'
 /** Returns what is wrong with the version of the commit that is checked out in `root`, or undefined. */
 export function versionProblem(root: string): string | undefined {
   const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
+
+  // The manual finds a release by the beginning of its subject.
+  const ambiguous = git('log', '--format=%s', '--grep=^Release [0-9]')
+    .split('\n')
+    .find((line) => /^Release \d/.test(line) && !/^Release \d+\.\d+\.\d+$/.test(line))
+  if (ambiguous !== undefined) return `The subject "${ambiguous}" would be mistaken for that of a release. Reword it.`
+
   const { version } = JSON.parse(git('show', 'HEAD:package.json')) as { version: string }
   if (version.endsWith('-dev')) return undefined
 
