@@ -61,7 +61,10 @@ export class StreamHistory {
   committed(log: StreamLog, index: number): readonly StoredMessage[] {
     const epochOf = (at: number) => log.epochs.findLast(({ firstIndex }) => firstIndex <= at)?.epoch
     const known = Math.min(index, this.commitIndex)
-    if (this.#epochAt.has(known) && this.#epochAt.get(known) !== epochOf(known - 1)) {
+    // A log that was opened with a damaged chunk learns that chunk's epoch only from the repair.
+    const isEpochHidden =
+      log.isStateIncomplete && log.damaged.some(({ firstIndex, endIndex }) => firstIndex < known && known <= endIndex)
+    if (!isEpochHidden && this.#epochAt.has(known) && this.#epochAt.get(known) !== epochOf(known - 1)) {
       this.#world.fail(
         `SIM-STREAM-1: two replicas of ${this.name} have committed different chunks below index ${known}`,
       )
