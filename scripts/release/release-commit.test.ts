@@ -33,12 +33,11 @@ test.each([
 test.each([
   ['a version without a release', [{ ...RELEASE, subject: 'Raise the version' }]],
   ['a change after the release', [RELEASE, { ...RELEASE, subject: 'Fix a bug', description: 'fixed' }]],
-  ['a second release of one version', [RELEASE, { ...RELEASE, description: 'fixed' }]],
 ])('%s fails', (_, commits) => {
   expect(problemAfter(commits)).toContain('Only one commit')
 })
 
-test('a later subject that begins like that of the release fails', () => {
-  const followUp = { subject: 'Release 1.0.0 follow-up', version: '1.1.0-dev' }
+test.each(['Release 1.0.0 follow-up', 'Release 1.0.0'])('a later commit with the subject %s fails', (subject) => {
+  const followUp = { subject, version: '1.1.0-dev' }
   expect(problemAfter([RELEASE, followUp])).toContain('would be mistaken')
 })

@@ -6,9 +6,10 @@ export function versionProblem(root: string): string | undefined {
   const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
 
   // The manual finds a release by the beginning of its subject.
-  const ambiguous = git('log', '--format=%s', '--grep=^Release [0-9]')
+  const subjects = git('log', '--format=%s', '--grep=^Release [0-9]')
     .split('\n')
-    .find((line) => /^Release \d/.test(line) && !/^Release \d+\.\d+\.\d+$/.test(line))
+    .filter((line) => /^Release \d/.test(line))
+  const ambiguous = subjects.find((line, at) => !/^Release \d+\.\d+\.\d+$/.test(line) || subjects.indexOf(line) < at)
   if (ambiguous !== undefined) return `The subject "${ambiguous}" would be mistaken for that of a release. Reword it.`
 
   const { version } = JSON.parse(git('show', 'HEAD:package.json')) as { version: string }
@@ -19,6 +20,6 @@ export function versionProblem(root: string): string | undefined {
   const releases = git('log', '--format=%T %s', '--fixed-strings', `--grep=${subject}`)
     .split('\n')
     .filter((line) => line.slice(line.indexOf(' ') + 1) === subject)
-  if (releases.length === 1 && releases[0] === `${git('rev-parse', 'HEAD^{tree}')} ${subject}`) return undefined
+  if (releases[0] === `${git('rev-parse', 'HEAD^{tree}')} ${subject}`) return undefined
   return `Only one commit, with the subject "${subject}", may have that version. Set a version that ends with -dev: see "Releasing" in packages/docs/contributing.md.`
 }
