@@ -336,8 +336,10 @@ export class MirrorRun {
     let least = Number.POSITIVE_INFINITY
     let inVain = 0
     for (let left = this.#drain.take(1); left > 0; left = this.#drain.take(1)) {
-      inVain = left < least ? 0 : inVain + 1
-      least = Math.min(least, left)
+      // A deleted queue can refill its dead-letter target for many rounds, and `left` does not count its messages.
+      const remaining = left - this.#endings.afterDeletion
+      inVain = remaining < least ? 0 : inVain + 1
+      least = Math.min(least, remaining)
       if (inVain > DRAINS_MAX) this.#drain.failForLeft()
       await this.#cluster.pass(DEAD_LETTER_RETRY_MS)
     }

@@ -54,10 +54,12 @@ export class ProbeVhost {
     ])
   }
 
-  /** The command that declares a durable queue on any node. */
+  /** The command that declares a durable queue on any running node. */
   declaration(name: string, table: PlainTable = {}, autoDelete = false): Command {
     const flags = { durable: true, autoDelete, exclusive: false, serverNamed: false }
-    const placement = { leader: this.pickNode().id, mirrors: [] }
+    // A node that returns from a stall holds its clients' requests until it is running again. This command bypasses that.
+    const running = this.nodes.filter(({ id }) => this.cluster.newestMetadata.member(id)?.running === true)
+    const placement = { leader: present(this.world.pick(running), 'a node is running').id, mirrors: [] }
     return {
       kind: 'declareQueue',
       vhost: this.name,

@@ -52,6 +52,8 @@ export class Endings {
   }
 
   queuesExpired = 0
+  /** The messages that have left a queue after its deletion, because they were waiting for a dead-letter target. */
+  afterDeletion = 0
 
   constructor(options: {
     readonly world: World
@@ -88,6 +90,7 @@ export class Endings {
       queue.byIndex.get(index) ?? this.#world.fail(`queue ${queue.name} has let go ${index}, which it had not`)
     this.#world.note('gone', node.id, queue.name, copy, index, ending)
     if (ending === 'deleted') return
+    if (queue.isDeleted) this.afterDeletion += 1
     if (ending === 'damaged') this.#losses.lost(node, messageLog, queue, local, index, position)
     const entry = this.#ledger.entry(local.uid, copy)
     const isLeading = local.epoch === queue.record.epoch && !queue.isDeleted
