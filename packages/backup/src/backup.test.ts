@@ -290,6 +290,19 @@ test('a dead letter that waits for a full queue is dead-lettered after the resto
   expect(await target.bodies('q')).toEqual(['3'])
 })
 
+test('EXPIRY-8: the backlog of an expiring queue that waits for a target is restored as ready', async () => {
+  const source = await site({
+    q: { 'x-expires': 1000, 'x-expires-strategy': 'dead-letter', 'x-dead-letter-exchange': 'missing' },
+  })
+  await source.publish('q', ['1', '2'])
+  for (let step = 0; step < 15; step += 1) await source.cluster.pass(100)
+
+  const target = await site({})
+  await target.restore(await source.backUp())
+
+  expect(await target.bodies('q')).toEqual(['1', '2'])
+})
+
 test('a commit that only one of its queues has accepted is restored to the other one only', async () => {
   async function withExchange(full: object) {
     const each = await site({ open: {}, full })

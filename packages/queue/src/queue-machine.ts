@@ -240,6 +240,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#setOrder(ready, groups)
     this.stored.load(loadedMax)
     this.#unacked.reorder(priorityOf, this.#lastIndex)
+    this.endings.revocable?.reorder(priorityOf, this.#lastIndex)
     if (groups !== undefined) this.#unacked.markOutIn(groups)
     this.delayed.reorder(groups, priorityOf, this.lastIndex)
     this.reach.reshape(levels)
@@ -464,12 +465,17 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** Drops up to `max` messages, the delayed ones and those ready up to index `last`, and returns their number. */
   purge(last = this.lastIndex, max = Number.POSITIVE_INFINITY): number {
     this.stored.load(max) // The queue may have been reordered since the previous slice of this purge.
-    return this.#drops.purge(last, max, 'purged')
+    return this.#drops.purge(last, max)
   }
 
   /** Ends up to `max` delayed and ready messages as if their TTL had passed. No message may be unloaded. */
   expireBacklog(max: number): void {
-    this.#drops.purge(this.lastIndex, max, 'expired')
+    this.#drops.expireBacklog(this.lastIndex, max)
+  }
+
+  /** Makes a message of `expireBacklog` ready again, unless it is gone. No attempt to dead-letter it may be pending. */
+  revokeExpiry(index: LogIndex): void {
+    this.#drops.revokeExpiry(index)
   }
 
   /** Empties a deleted queue (see `StoredMessages.clear`). The removed messages need no settle records. */

@@ -66,7 +66,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
     name: 'dead-letter/forgets-blocked-messages-at-a-leader-change',
     rules: ['DEADLETTER-4'],
     file: 'packages/broker/src/dead-letters/dead-letter-writer.ts',
-    original: 'this.#notes.add(messages)',
+    original: 'this.#notes.add(recorded)',
     faulty: '',
     test: 'packages/broker/src/queues/notes/dead-letter-notes.test.ts',
   },

@@ -78,7 +78,6 @@ function setUp(count: number, name = 'q') {
     record: { name },
     notes,
     lastIndex: count,
-    storedBytes: 100,
     ttlEras: { ttlOf: () => 5_000 },
     departures: { hasUnreportedDepartures: false },
     holds: (index) => stored.has(index),
@@ -89,6 +88,7 @@ function setUp(count: number, name = 'q') {
     get liveCount() {
       return stored.size - this.deadLetterCount
     },
+    liveBytes: 100,
     deadLetterCount: 0,
     indexesFrom: (from, max) => [...stored].filter((index) => index >= from).slice(0, max),
     isUndelivered: queue.holds,

@@ -110,7 +110,7 @@ export class QueueSnapshot {
     // A queue that leaves this node deletes its notes before it releases its messages.
     if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
     let ready = source.liveCount
-    let readyBytes = queue.storedBytes
+    let readyBytes = source.liveBytes
     const messages = ready + source.deadLetterCount + this.#retained.size
     this.#retained.forEach((index, position) => {
       const ending = this.#endings.get(index)

@@ -9,13 +9,13 @@
  * (`RefusedSources`).
  * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it
  * is dropped, unless the queue `keepsUnroutable`. It then waits, counts towards the length limits, and may be overtaken.
- * A message under EXPIRY-5 always waits.
+ * A message under EXPIRY-5 always waits, and one under EXPIRY-8 becomes ready again.
  * DEADLETTER-4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
  * DEADLETTER-5 A target that is full or does not respond holds up only its own messages (`BlockedTargets`). They are
  * routed again at each retry, so that a new binding takes effect, but skip the targets that they have been given to.
  */
 import { contentBodyBytes } from '@warren/codec'
-import type { Position, QueueUid, Timer } from '@warren/kernel'
+import { type Position, present, type QueueUid, type Timer } from '@warren/kernel'
 import { expiryStrategyOf, type QueueRecord } from '@warren/model'
 import type { DeadMessage, Endings } from '@warren/queue'
 import {
@@ -71,6 +71,7 @@ interface WaitingNotes {
   readonly lastTurn: number
   readonly capacity: number
   add(messages: readonly DeadMessage[]): void
+  skipTo(turn: number): void
   forget(turn: number): void
 }
 
@@ -201,7 +202,9 @@ export class DeadLetterWriter {
         this.#blocked.after(lastTurn, max),
       ),
     )
-    this.#notes.add(messages)
+    const recorded = messages.filter(({ index }) => !this.#endings.isRevocable(index)) // EXPIRY-8
+    this.#notes.add(recorded)
+    if (recorded.length < messages.length) this.#notes.skipTo(present(messages.at(-1)).turn)
     if (messages.length === RECORDED_AT_ONCE) this.#source.mark()
   }
 
@@ -251,7 +254,8 @@ export class DeadLetterWriter {
     const bodyCopy = this.#contents.takeBodyCopy(index)
     const keepDropped = isRetained ? this.#keepDropped.settings : undefined
     const hadExchange = this.#refused.has(index) || dead.wasBlocked || keepDropped === undefined
-    if (isRetained && hadExchange && this.#needsTarget(dead) && endings.table.has(index)) {
+    const mustStay = endings.isRevocable(index) || (hadExchange && this.#needsTarget(dead))
+    if (isRetained && mustStay && endings.table.has(index)) {
       // The queue has lost its dead-letter exchange since the message died.
       bodyCopy?.release()
       this.#unroutable.delete(index)
@@ -381,6 +385,7 @@ export class DeadLetterWriter {
     if (dead.wasBlocked) this.#wereBlockedCount -= 1
     if (dead.wasBlocked && !dead.isTaken) this.#refused.add(dead.index)
     if (dead.isTaken) this.#leave(dead)
+    else if (this.#isExpiryRevoked(dead)) this.#leave(dead, 'readyAgain')
     else if (this.#needsTarget(dead)) this.#postpone(dead)
     else if (this.#keepDropped.settings !== undefined) this.#retain(dead)
     else if (this.#source.record.settings.keepsUnroutable) this.#postpone(dead)
@@ -392,12 +397,22 @@ export class DeadLetterWriter {
     return ending === 'expired' && expiryStrategyOf(this.#source.record) === 'dead-letter'
   }
 
-  #leave({ index, ending, turn }: DeadMessage): void {
+  /** EXPIRY-8 */
+  #isExpiryRevoked(dead: DeadMessage): boolean {
+    if (!this.#endings.isRevocable(dead.index)) return false
+    return !this.#needsTarget(dead) || this.#source.record.settings.deadLetterExchange === undefined
+  }
+
+  #leave({ index, ending, turn }: DeadMessage, outcome: 'gone' | 'readyAgain' = 'gone'): void {
     this.#refused.delete(index)
     this.#unroutable.delete(index)
     if (this.#refused.size === 0) this.#endings.lacksTarget = false
-    this.#endings.leave(index, ending)
-    this.#notes.forget(turn)
+
+    const mayBeRecorded = !this.#endings.isRevocable(index)
+    if (outcome === 'readyAgain') this.#source.revokeExpiry(index)
+    this.#endings.leave(index, ending) // It has no effect on a message that is ready again.
+    if (mayBeRecorded) this.#notes.forget(turn)
+
     this.#progressAtMs = this.#endings.table.size === 0 ? Number.POSITIVE_INFINITY : this.#dependencies.clock.nowMs()
     this.#source.mark()
   }

@@ -28,6 +28,8 @@ export interface DeadLetterSource {
   mark(): void
   /** The content with the annotations that consumers have added. */
   annotated(index: LogIndex, stored: Content): Content
+  /** As `QueueMachine.revokeExpiry`. It has no effect once the queue is closed. */
+  revokeExpiry(index: LogIndex): void
 }
 
 const REASONS: Readonly<Record<DeadEnding, DeathReason>> = {

@@ -124,6 +124,13 @@ export class DelayedMessages {
     this.#end(index, Number.NEGATIVE_INFINITY, 'expired')
   }
 
+  /** Makes the earliest delayed message ready, and returns its index. Returns undefined if no message is delayed. */
+  wakeFirst(): number | undefined {
+    const index = this.#tables?.times.takeDue(Number.POSITIVE_INFINITY)
+    if (index !== undefined) this.#end(index, Number.NEGATIVE_INFINITY, 'expired')
+    return index
+  }
+
   /** Ends the earliest delayed message, for a purge or an overflow. Returns false if no message is delayed. */
   endFirst(ending: Ending): boolean {
     const index = this.#tables?.times.takeDue(Number.POSITIVE_INFINITY)

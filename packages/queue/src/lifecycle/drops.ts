@@ -3,11 +3,13 @@
  * the length limits and are dropped first, because they were at the head of the queue.
  */
 
+import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import { MessageRing } from '../order/message-ring.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
 import type { DelayedMessages } from './delayed-messages.ts'
 import type { Endings } from './endings.ts'
 import type { QueueRules } from './queue-rules.ts'
+import { ReturnableMessages } from './returnable-messages.ts'
 
 /** Bounds the work of one call. The caller checks whether more must be dropped. */
 const DROPS_MAX = 4096
@@ -56,11 +58,38 @@ export class Drops {
   }
 
   /** See `QueueMachine.purge`. */
-  purge(last: number, max: number, ending: 'purged' | 'expired'): number {
+  purge(last: number, max: number): number {
     let count = 0
-    while (count < max && this.#delayed.endFirst(ending)) count += 1
-    for (; count < max && this.ready.takeUpTo(last); count += 1) this.#endTaken(ending)
+    while (count < max && this.#delayed.endFirst('purged')) count += 1
+    for (; count < max && this.ready.takeUpTo(last); count += 1) this.#endTaken('purged')
     return count
+  }
+
+  /** See `QueueMachine.expireBacklog`. */
+  expireBacklog(last: number, max: number): void {
+    const { ready } = this
+    this.#endings.revocable ??= new ReturnableMessages()
+    const { revocable } = this.#endings
+
+    for (let left = max; left > 0; left -= 1) {
+      const delayedIndex = this.#delayed.wakeFirst()
+      const isTaken = delayedIndex === undefined ? ready.takeUpTo(last) : ready.pull(delayedIndex)
+      if (!isTaken) return
+      revocable.add(ready.takenIndex, ready.takenPosition, ready.takenMeta, ready.takenPriority, ready.takenDeadlineMs)
+      this.#endTaken('expired')
+    }
+  }
+
+  /** See `QueueMachine.revokeExpiry`. */
+  revokeExpiry(index: number): void {
+    const { revocable, table, exempt } = this.#endings
+    if (revocable === undefined || !revocable.table.has(index) || !table.has(index)) return
+
+    revocable.take(index)
+    table.take(index)
+    const meta = (table.takenMeta | MESSAGE_REDELIVERED) >>> 0 // As `StoredMessages.find` has reported it meanwhile.
+    exempt?.add(index, meta) // QUEUE-14
+    this.ready.giveBack(index, table.takenPosition, meta, revocable.takenPriority, revocable.takenDeadlineMs)
   }
 
   #endTaken(ending: 'overflow' | 'purged' | 'expired'): void {

@@ -8,6 +8,7 @@ import { MESSAGE_LOGGED } from '../messages/message-meta.ts'
 import { MessageTable } from '../messages/message-table.ts'
 import type { GroupOrder } from '../order/group-order.ts'
 import type { ExemptMessages } from './exempt-messages.ts'
+import type { ReturnableMessages } from './returnable-messages.ts'
 import type { Returns } from './returns.ts'
 
 /** The reason why a message left its queue. `damaged` means that its contents can no longer be read. */
@@ -53,6 +54,8 @@ export class Endings {
   lacksTarget = false
   /** QUEUE-14. The host sets it, and adds each message that it adopts. */
   exempt: ExemptMessages | undefined = undefined
+  /** The leaving messages of `QueueMachine.expireBacklog`, which can become ready again. Allocated with the first. */
+  revocable: ReturnableMessages | undefined = undefined
   readonly #host: EndingHost
   readonly #returns: Returns
   /** Undefined if the queue has no message groups. */
@@ -79,6 +82,10 @@ export class Endings {
   /** The number of dead letters that have yet to be published. */
   get waitingCount(): number {
     return this.#waiting.size + this.#retries.length
+  }
+
+  isRevocable(index: number): boolean {
+    return this.revocable?.table.has(index) === true
   }
 
   end(index: number, position: number, meta: number, ending: Ending): void {
@@ -187,6 +194,7 @@ export class Endings {
 
   /** Removes the message after its dead letter was confirmed or is no longer needed. */
   leave(index: LogIndex, ending: DeadEnding): void {
+    this.revocable?.take(index)
     if (!this.table.take(index)) return
     const { takenPosition, takenMeta } = this.table
     this.#gone(index, takenPosition, takenMeta, ending)

@@ -200,11 +200,17 @@ export class GroupLines {
     group.apart += 1
   }
 
-  /** Makes a message that was out ready again. */
+  /** Makes a message ready again that was out, or that has ended and is still linked. */
   giveBack(index: number): void {
     const group = this.#groupOf(index) as Group // A message that is out has a link.
     const flags = this.#links.takenMeta
     group.waiting += 1
+    if ((flags & GONE) !== 0) {
+      this.#flag(index, 0, GONE) // It is not the first of its line, so the group's state does not change.
+      group.gone -= 1
+      return
+    }
+
     if ((flags & LINED) === 0) {
       this.#links.take(index)
       this.#insert(group, index)

@@ -1,7 +1,7 @@
 /**
  * One seed of queues with a lossless `x-expires-strategy`. Classic, mirrored and quorum queues expire and are declared
  * again all the time, while clients publish to them, leaders move and nodes fail. In some runs the dead-letter target
- * exists only after the faults.
+ * exists only after the faults. An operator policy switches half of the queues between the two strategies.
  *
  * SIM-EXPIRY-1 A mandatory message that was confirmed or committed, and not returned, is received from its queue or from
  * the dead-letter target.
@@ -55,7 +55,7 @@ export class ExpiryRun {
     const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
     const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored', applyTo: 'queues', priority: 0 } as const
     cluster.metadata.propose({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
-    if (world.chance(0.8)) this.#declare(DEAD_QUEUE, {})
+    if (world.chance(0.6)) this.#declare(DEAD_QUEUE, {})
     await cluster.settle('all nodes know the policy')
 
     this.#isRunning = true
@@ -63,8 +63,10 @@ export class ExpiryRun {
     cluster.faults.begin(this.mode)
     await cluster.pass(FAULT_MS)
     this.#isRunning = false
-    this.#declare(DEAD_QUEUE, {})
+    if (world.chance(0.4)) this.#declare(DEAD_QUEUE, {}) // EXPIRY-5
     const recoveryMs = await cluster.heal()
+    if (this.#find(DEAD_QUEUE) === undefined) await this.#suspendDeadLettering()
+    this.#declare(DEAD_QUEUE, {})
 
     await this.#drain()
     const missing = ledger.missing()
@@ -92,11 +94,12 @@ export class ExpiryRun {
     })
   }
 
-  /** Declares an expired queue again, or moves a leader. */
+  /** Declares an expired queue again, moves a leader, or changes the strategy. */
   #operate(): void {
     if (!this.#isRunning) return
     const world = this.#world
     world.schedule(world.between(1, OPERATOR_GAP_MS_MAX), () => this.#operate())
+    if (world.chance(0.1)) this.#setStrategy(present(world.pick(PLANS)).strategy, 'when-empty$')
 
     const { name, kind, strategy } = present(world.pick(PLANS))
     const queue = this.#find(name)
@@ -110,6 +113,19 @@ export class ExpiryRun {
       'x-dead-letter-exchange': '',
       'x-dead-letter-routing-key': DEAD_QUEUE,
     })
+  }
+
+  /** EXPIRY-8. Every queue loses the strategy `dead-letter` for a while, although its backlog waits for the target. */
+  async #suspendDeadLettering(): Promise<void> {
+    this.#setStrategy('when-empty', '.*')
+    await this.#cluster.pass(DRAIN_GAP_MS)
+    this.#setStrategy('when-empty', 'when-empty$')
+  }
+
+  #setStrategy(strategy: string, pattern: string): void {
+    const definition = JSON.stringify({ 'expires-strategy': strategy })
+    const policy = { name: 'strategy' as PolicyName, pattern, applyTo: 'queues', priority: 0 } as const
+    this.#cluster.metadata.propose({ kind: 'setOperatorPolicy', vhost: VHOST, ...policy, definition })
   }
 
   #declare(name: string, table: PlainTable): void {

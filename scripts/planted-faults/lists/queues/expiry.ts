@@ -17,6 +17,10 @@ export const EXPIRY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('expiry', `${BROKER}/dead-letters/dead-letter-writer.ts`, SCRIPTED, {
     'an-unroutable-backlog-is-dropped': ['else if (this.#needsTarget(dead))', 'else if (false)', 'EXPIRY-5'],
+    'the-next-leader-inherits-an-expiry': ['=> !this.#endings.isRevocable(index))', '=> true)', 'EXPIRY-8'],
+  }),
+  ...faultsIn('expiry', `${BROKER}/dead-letters/dead-letter-writer.ts`, SIMULATION, {
+    'a-new-strategy-drops-the-batch': ['else if (this.#isExpiryRevoked(dead))', 'else if (false)', 'EXPIRY-8'],
   }),
   ...faultsIn('expiry', CHECK, 'packages/sim/src/sites/standby-expiry.test.ts', {
     'the-deletion-overtakes-the-standby': ['hasReachedStandby && ', '', 'EXPIRY-6'],

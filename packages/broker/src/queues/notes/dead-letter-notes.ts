@@ -5,7 +5,8 @@
  * The key is `dead ` and a number that orders the notes. The text is the writer's epoch, that epoch's `begunAt`, and a
  * word per message: a letter for the reason, and the difference between its index and the previous one.
  *
- * DEADNOTE-1 Every leaving message up to `lastTurn` is in exactly one note, and no later message is in any.
+ * DEADNOTE-1 Every leaving message up to `lastTurn` is in exactly one note, and no later message is in any. The
+ * exception is a message that has expired with its queue: it is in none, so the next leader has it ready (EXPIRY-8).
  * DEADNOTE-2 A note is deleted when its last message has left. Until then it also names messages that are gone, which
  * is harmless because one history never uses an index again.
  * DEADNOTE-3 The winning side of a partition may use the losing side's indexes for other messages. So a leader deletes
@@ -103,6 +104,11 @@ export class DeadLetterNotes {
         this.#queue.note(NOTES.dead + batch.number, noteText(this.#tail, this.#queue.record))
       }
     }
+  }
+
+  /** The messages up to `turn` that `add` has not received need no note. `forget` must not be called for them. */
+  skipTo(turn: number): void {
+    this.lastTurn = turn
   }
 
   /** Hot. The message with this turn has left the queue (DEADNOTE-2). */

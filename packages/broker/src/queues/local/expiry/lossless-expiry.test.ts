@@ -10,6 +10,7 @@ import { decisionEntry, entryMessage, stagedEntry } from '../../../transactional
 const WAITING = { 'x-expires': 1000, 'x-expires-strategy': 'when-empty' }
 const NO_EXCHANGE = { 'x-expires': 1000, 'x-expires-strategy': 'dead-letter' }
 const TO_DEAD = { ...NO_EXCHANGE, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' }
+const EXPIRY_POLICY = { expires: 1000, 'expires-strategy': 'dead-letter', 'dead-letter-exchange': 'missing' }
 
 /** `a` leads the queue `q`, and `c` the queue `dead`. */
 async function open(table, { kind = 'classic', dormantAfterMs = Number.POSITIVE_INFINITY, hasTarget = true } = {}) {
@@ -128,6 +129,72 @@ describe.each(['classic', 'mirrored', 'quorum'])('a %s queue', (kind) => {
     expect(exists()).toBe(false)
     expect(await drain('dead')).toEqual(['one', 'two'])
   })
+})
+
+describe.each(['classic', 'quorum'])('EXPIRY-8: the unroutable backlog of a %s queue is ready again', (kind) => {
+  test.each([
+    ['without the policy', { 'max-length': 9 }],
+    ['with when-empty', { ...EXPIRY_POLICY, 'expires-strategy': 'when-empty' }],
+    ['without the period', { ...EXPIRY_POLICY, expires: undefined }],
+    ['without the exchange', { ...EXPIRY_POLICY, 'dead-letter-exchange': undefined }],
+    ['with retain-dropped instead', { 'retain-dropped': 60_000 }],
+  ])('%s', async (_, definition) => {
+    const { handle, setPolicy, publish, pass, drain } = await open({}, { kind })
+    await setPolicy(EXPIRY_POLICY)
+    await publish('one', 'two')
+    await pass(1500)
+    expect(handle().readyCount).toBe(0)
+
+    await setPolicy(definition)
+    await publish('three')
+    await pass(1500)
+
+    expect(await drain('q')).toEqual(['one', 'two', 'three'])
+  })
+
+  test('after a restart or a leader change', async () => {
+    const { cluster, uid, setPolicy, publish, pass, drain } = await open({}, { kind })
+    await setPolicy(EXPIRY_POLICY)
+    await publish('one', 'two')
+    await pass(1500)
+
+    if (kind === 'classic') await restart(cluster)
+    else await cluster.commit({ kind: 'transferLeader', uid, to: 'b' })
+    await pass(200)
+    await setPolicy({ 'dead-letter-exchange': 'missing' })
+    await pass(1500)
+
+    expect(await drain('q')).toEqual(['one', 'two'])
+  })
+})
+
+test.each([{}, { 'x-max-priority': 5 }, { 'x-message-group-key': 'g' }])(
+  'EXPIRY-8: a whole batch returns to its place in a queue with %j',
+  async (table) => {
+    const { setPolicy, publish, pass, drain } = await open(table)
+    const texts = Array.from({ length: 1030 }, (_, at) => `m${at}`)
+    await setPolicy(EXPIRY_POLICY)
+    await publish(...texts)
+    await pass(1500)
+
+    await setPolicy({ 'max-length': 2000 })
+    await pass(1500)
+
+    expect(await drain('q')).toEqual(texts)
+  },
+)
+
+test('EXPIRY-8: a message that is ready again keeps its TTL', async () => {
+  const { handle, setPolicy, publish, pass } = await open({ 'x-message-ttl': 4000 })
+  await setPolicy(EXPIRY_POLICY)
+  await publish('one')
+  await pass(1500)
+  await setPolicy({ 'dead-letter-exchange': 'missing' })
+
+  await pass(2300)
+  expect(handle().readyCount).toBe(1)
+  await pass(400)
+  expect(handle().readyCount).toBe(0)
 })
 
 async function restart(cluster) {

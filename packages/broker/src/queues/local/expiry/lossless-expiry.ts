@@ -13,6 +13,9 @@
  * confirmed before the queue became empty, which includes the dead-lettered messages.
  * EXPIRY-7 Staged messages arrive after their commit's part has ended. So the deletion also waits until the commit queue
  * has released those that it had when the queue became empty.
+ * EXPIRY-8 A message that has expired only with its queue is never dropped for lack of a target. It becomes ready again
+ * if the queue loses its strategy or its dead-letter exchange, and for the next leader and in a backup it is ready.
+ * Its TTL and the length limits then apply to it again.
  *
  * Each step sets a short lease for the next one, so a use of the queue ends the expiry by renewing the lease. Nothing is
  * stored: after a restart or a failover, the period starts again, and DELETE-1 voids the earlier leader's proposal.

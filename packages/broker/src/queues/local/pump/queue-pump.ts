@@ -332,6 +332,12 @@ export class QueuePump implements TurnMember {
     return this.#host.annotated(index, stored)
   }
 
+  revokeExpiry(index: LogIndex): void {
+    if (this.#host.end !== undefined) return
+    this.#machine.revokeExpiry(index)
+    this.#host.countDeadLetters()
+  }
+
   #writeDeadLetters(): void {
     if (this.#isStopped) return // A writer that is created now would never be closed.
     this.#deadLetterNotes ??= new DeadLetterNotes(this.#queue)

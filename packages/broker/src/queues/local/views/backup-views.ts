@@ -26,17 +26,28 @@ export class SnapshotSource {
     return this.#handle.awake()
   }
 
-  get queue(): NotingQueue & Pick<LocalQueue, 'lastIndex' | 'storedBytes' | 'ttlEras' | 'positionOf' | 'departures'> {
+  get queue(): NotingQueue & Pick<LocalQueue, 'lastIndex' | 'ttlEras' | 'positionOf' | 'departures'> {
     return this.#local
   }
 
-  /** The ready, unacknowledged and delayed messages. */
+  /** The ready, unacknowledged and delayed messages, and those under EXPIRY-8. */
   get liveCount(): number {
-    return liveCountOf(this.#local)
+    return liveCountOf(this.#local) + this.#revocableCount
+  }
+
+  /** The body bytes of the messages in `liveCount`. */
+  get liveBytes(): number {
+    return this.#local.storedBytes + (this.#local.machine.endings.revocable?.table.bytes ?? 0)
   }
 
   get deadLetterCount(): number {
-    return this.#local.machine.endings.table.size
+    return this.#local.machine.endings.table.size - this.#revocableCount
+  }
+
+  /** A damaged message stays in `revocable` until its next attempt. */
+  get #revocableCount(): number {
+    const { revocable, table } = this.#local.machine.endings
+    return revocable?.table.sortedIndexes().filter((index) => table.has(index)).length ?? 0
   }
 
   /** Up to `max` indexes of stored messages, ascending from `from`. */
@@ -51,8 +62,12 @@ export class SnapshotSource {
   }
 
   /** Visits each pending dead letter as `unknown`, and again with its reason unless it is being published. */
-  forEachDeadLetter(take: (index: number, ending: DeadEnding | 'unknown') => void): void {
+  forEachDeadLetter(visit: (index: number, ending: DeadEnding | 'unknown') => void): void {
     const { endings } = this.#local.machine
+    const take: typeof visit = (index, ending) => {
+      if (!endings.isRevocable(index)) visit(index, ending) // EXPIRY-8
+    }
+
     for (const index of endings.table.sortedIndexes()) take(index, 'unknown')
     endings.forEachWaiting((index, ending) => take(index, ending))
     for (const { index, ending } of this.#local.pump.deadLetters?.blockedMessages() ?? [])
