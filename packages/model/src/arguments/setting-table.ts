@@ -75,6 +75,7 @@ export const SETTINGS = {
     quorum: 'checked',
     stream: 'foreign',
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: 'rate limit',
     form: {
@@ -93,6 +94,7 @@ export const SETTINGS = {
     quorum: 'checked',
     stream: 'foreign',
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: {
@@ -114,6 +116,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'staysOpen',
     label: 'message groups',
     form: {
@@ -135,6 +138,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: 'delayed retry',
     form: {
@@ -156,6 +160,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: { title: 'Minimum retry delay', kind: 'duration', help: 'The delay before the first retry.' },
@@ -173,6 +178,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: { title: 'Maximum retry delay', kind: 'duration', help: 'Without a maximum, the delay is constant.' },
@@ -190,6 +196,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: {
@@ -211,6 +218,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: 'retain dropped',
     form: {
@@ -232,6 +240,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: 'retain dropped bytes',
     form: {
@@ -249,6 +258,7 @@ export const SETTINGS = {
     flag: undefined,
     ...QUEUES_ONLY,
     admission: 'discards',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: 'deduplication',
     form: {
@@ -266,6 +276,7 @@ export const SETTINGS = {
     flag: undefined,
     ...ALL_TYPES,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: { title: 'Deduplication cache size', kind: 'count', help: 'The number of recent IDs to cache.' },
@@ -279,6 +290,7 @@ export const SETTINGS = {
     flag: undefined,
     ...ALL_TYPES,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: {
@@ -300,6 +312,7 @@ export const SETTINGS = {
     isAcceptedBeforeFlag: true,
     ...ALL_TYPES,
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: 'traced',
     form: {
@@ -316,6 +329,7 @@ export const SETTINGS = {
     flag: MESSAGE_SELECTORS,
     ...ALL_TYPES,
     admission: 'discards',
+    removesMessages: false,
     dormancy: 'wakesOnPublish',
     label: 'selector',
     form: undefined,
@@ -328,6 +342,7 @@ export const SETTINGS = {
     flag: MESSAGE_SELECTORS,
     ...ALL_TYPES,
     admission: 'discards',
+    removesMessages: false,
     dormancy: 'wakesOnPublish',
     label: 'no local',
     form: undefined,
@@ -335,12 +350,13 @@ export const SETTINGS = {
   },
   expiresStrategy: {
     argument: 'x-expires-strategy',
-    // The policy wins, so that a client cannot defeat an operator's `expires`.
+    // The policy wins, so that an operator can enforce `expires` with the strategy `drop`.
     type: policyFirst(oneOf(['drop', 'dead-letter', 'when-empty'])),
     policy: { key: 'expires-strategy', invalid: mustBe('"drop", "dead-letter" or "when-empty"'), operator: {} },
     flag: WARREN_0_5,
     ...QUEUES_ONLY,
     admission: 'none',
+    removesMessages: true,
     dormancy: 'sleeps',
     label: undefined,
     form: {
@@ -368,6 +384,11 @@ export const ALL_SETTINGS: readonly Setting<unknown>[] = Object.values(SETTINGS)
 
 /** The arguments that have an effect on a queue of some type. */
 export const QUEUE_ARGUMENTS: readonly string[] = ALL_SETTINGS.map(({ argument }) => argument)
+
+/** A policy with one of these keys can remove messages, or the queue. */
+export const REMOVING_POLICY_KEYS: readonly string[] = ALL_SETTINGS.flatMap(({ policy, removesMessages }) =>
+  removesMessages && policy !== undefined ? [policy.key] : [],
+)
 
 const BY_ARGUMENT = new Map(ALL_SETTINGS.map((setting) => [setting.argument, setting]))
 

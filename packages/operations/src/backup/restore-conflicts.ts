@@ -9,6 +9,7 @@ import {
   type Metadata,
   MQTT_SESSION_PREFIX,
   type PreviewedQueue,
+  REMOVING_POLICY_KEYS,
   retainedFrom,
   type SetOperatorPolicy,
   type SetPolicy,
@@ -23,16 +24,6 @@ import { addressOf, addUpstream, routeOf, sourceOf } from './backup-catalog.ts'
 import { keyOf } from './backup-selection.ts'
 
 const GUEST = 'guest' as UserName
-/** A policy with one of these keys removes messages, or the queue. */
-const REMOVING_KEYS = [
-  'max-length',
-  'max-length-bytes',
-  'message-ttl',
-  'expires',
-  'expires-strategy',
-  'max-age',
-  'delivery-limit',
-]
 const EXCHANGE_KEY = /^(?:alternate-exchange|federation-)/
 
 interface ConflictRules extends Pick<BackupOutline, 'hasSessionOwner'> {
@@ -132,7 +123,7 @@ export class RestoreConflicts {
     const displaced = [...queues.map(({ before }) => before[field]), ...exchanges.map(({ before }) => before.policy)]
     const displacedName = displaced.find((name) => name !== undefined)
     if (displacedName !== undefined) return `it takes precedence over policy '${displacedName}'`
-    const limited = REMOVING_KEYS.some((key) => key in policy.definition) ? queues[0] : undefined
+    const limited = REMOVING_POLICY_KEYS.some((key) => key in policy.definition) ? queues[0] : undefined
     if (limited !== undefined) return `it can remove messages from the existing queue '${limited.before.name}'`
     const isRouting = targets !== undefined && Object.keys(policy.definition).some((key) => EXCHANGE_KEY.test(key))
     const exchange = isRouting ? exchanges[0] : undefined

@@ -1,6 +1,7 @@
+import { REMOVING_POLICY_KEYS } from '@warren/model'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { stricterLimit, withSummedLengths } from './drop-limits.ts'
+import { DROP_LIMIT_KEYS, stricterLimit, withSummedLengths } from './drop-limits.ts'
 import { readLostHistory, sumSharedLimits, writeHistory } from './lost-history.ts'
 
 test('a lower length limit keeps the messages out only if it drops messages', () => {
@@ -25,4 +26,8 @@ test('messages that reach a renamed queue by name need the length limits of both
   await sumSharedLimits(disk, { queueByUid: (uid) => (uid === 1 ? renamed : undefined), queue: () => renamed })
 
   expect((await readLostHistory(disk)).queues.map(({ limits }) => limits['max-length'])).toEqual([10, 30])
+})
+
+test('every policy key that removes messages is a drop limit, or part of one', () => {
+  expect(new Set([...DROP_LIMIT_KEYS, 'expires-strategy'])).toEqual(new Set(REMOVING_POLICY_KEYS))
 })

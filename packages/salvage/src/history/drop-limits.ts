@@ -5,9 +5,16 @@
 import { droppingExpiryMs, type QueueSettings } from '@warren/model'
 
 /** By the name of the policy key. An absent limit is unlimited. */
-export type DropLimits = { readonly [Key in (typeof KEYS)[number]]?: number | undefined }
+export type DropLimits = { readonly [Key in (typeof DROP_LIMIT_KEYS)[number]]?: number | undefined }
 
-const KEYS = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'delivery-limit', 'max-age'] as const
+export const DROP_LIMIT_KEYS = [
+  'max-length',
+  'max-length-bytes',
+  'message-ttl',
+  'expires',
+  'delivery-limit',
+  'max-age',
+] as const
 
 /** A length limit that rejects publishes drops nothing, because salvage retries them. */
 export function dropLimitsOf(settings: QueueSettings): DropLimits {
@@ -35,6 +42,8 @@ export function withSummedLengths(own: DropLimits | undefined, all: readonly Dro
 export function stricterLimit(lost: DropLimits | undefined, settings: QueueSettings): string | undefined {
   if (lost === undefined) return undefined
   const limits = dropLimitsOf(settings)
-  const key = KEYS.find((each) => (limits[each] ?? Number.POSITIVE_INFINITY) < (lost[each] ?? Number.POSITIVE_INFINITY))
+  const key = DROP_LIMIT_KEYS.find(
+    (each) => (limits[each] ?? Number.POSITIVE_INFINITY) < (lost[each] ?? Number.POSITIVE_INFINITY),
+  )
   return key && `${key} is ${limits[key]}, but was ${lost[key] ?? 'not set'} on the losing side: raise or remove it`
 }

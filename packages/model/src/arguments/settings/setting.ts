@@ -23,6 +23,11 @@ export interface Setting<Value> extends Readonly<Record<QueueType, TypeSupport>>
    * - `{ refuses }`: a pure rule by which `admittanceOf` refuses single messages. Streams do not apply it.
    */
   readonly admission: 'none' | 'length' | 'discards' | { refuses(value: Value, message: OfferedMessage): boolean }
+  /**
+   * The setting can remove stored messages, or the queue, so a restore does not apply such a policy to an existing queue.
+   * A numeric limit also belongs in `dropLimitsOf` of the package `salvage`, whose test checks that.
+   */
+  readonly removesMessages: boolean
   readonly dormancy: SettingDormancy
   /** The label that the console shows on a queue with this argument. Undefined if it only refines another setting. */
   readonly label: string | undefined

@@ -14,6 +14,7 @@ export const STREAM_SETTINGS = {
     quorum: 'foreign',
     stream: 'checked',
     admission: 'none',
+    removesMessages: true,
     dormancy: 'sleeps',
     label: 'max age',
     form: { title: 'Max age', kind: 'text', help: 'How long a stream keeps messages, for example 12h or 7D.' },
@@ -28,6 +29,7 @@ export const STREAM_SETTINGS = {
     quorum: 'foreign',
     stream: 'checked',
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: {
@@ -52,6 +54,7 @@ export const STREAM_SETTINGS = {
     quorum: 'ignored',
     stream: 'checked',
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: undefined,
@@ -66,6 +69,7 @@ export const STREAM_SETTINGS = {
     quorum: 'foreign',
     stream: 'checked',
     admission: 'none',
+    removesMessages: false,
     dormancy: 'sleeps',
     label: undefined,
     form: {
@@ -84,6 +88,7 @@ export const STREAM_SETTINGS = {
     quorum: 'ignored',
     stream: 'checked',
     admission: 'none',
+    removesMessages: true,
     dormancy: 'sleeps',
     label: 'compacted',
     form: {
