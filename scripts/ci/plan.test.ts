@@ -21,6 +21,12 @@ test('a step is required when one of its files changes, and rotates otherwise', 
   expect(namesOf(plan.rotating)).toContain('docker')
 })
 
+test("a package's new version does not require the steps of its code", () => {
+  const plan = planForCommit(steps, 'abcdef', ['package.json', 'packages/console/package.json'])
+  expect(namesOf(plan.required)).toContain('installed')
+  expect(namesOf(plan.rotating)).toContain('browser')
+})
+
 test('every rotating step comes first for some commit', () => {
   const plans = Array.from({ length: 200 }, (_, commit) => planForCommit(steps, String(commit), []))
   expect(new Set(plans.map(({ rotating }) => rotating[0]))).toEqual(new Set(plans[0].rotating))

@@ -9,9 +9,13 @@ export interface Plan {
   readonly rotating: readonly Step[]
 }
 
+/** A new version changes all of these files. Any change of dependencies also shows in the lock file. */
+const WORKSPACE_MANIFEST = /^packages\/[^/]+\/package\.json$/
+
 export function planForCommit(steps: readonly Step[], commit: string, changedFiles: readonly string[]): Plan {
+  const inputs = changedFiles.filter((file) => !WORKSPACE_MANIFEST.test(file))
   const isRequired = ({ when = [] }: Step): boolean =>
-    when === 'always' || when.some((prefix) => changedFiles.some((file) => file.startsWith(prefix)))
+    when === 'always' || when.some((prefix) => inputs.some((file) => file.startsWith(prefix)))
   const rankOf = ({ name }: Step): number => createHash('sha256').update(`${commit} ${name}`).digest().readUInt32BE()
 
   return {
