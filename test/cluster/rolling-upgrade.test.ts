@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit, RELEASED_COMMIT, UPGRADABLE_COMMITS } from '@warren/testkit/stored-data'
+import {
+  extractRelease,
+  hasReleasedCommit,
+  RELEASE_COMMITS,
+  RELEASED_COMMIT,
+  UPGRADABLE_COMMITS,
+} from '@warren/testkit/stored-data'
 import { type ConfirmChannel, connect } from 'amqplib'
 import mqtt from 'mqtt'
 import { connect as connectStream } from 'rabbitmq-stream-js-client'
@@ -106,6 +112,8 @@ test('the Kubernetes manifest waits for the same queues as the manual before it 
 
 /** CI selects the last release for every commit, and runs the others in rotation. */
 const RELEASES = process.env['WARREN_UPGRADE_FROM']?.split(',') ?? UPGRADABLE_COMMITS
+/** The releases that have every current feature flag. */
+const WITH_CURRENT_FLAGS = [RELEASE_COMMITS['0.5.0']]
 
 test.for(RELEASES)(
   'a rolling upgrade from %s nacks and loses nothing',
@@ -189,7 +197,6 @@ test.for(RELEASES)(
   },
 )
 
-// Every release lacks some of the current feature flags.
 test.for(RELEASES)(
   'a node can return to release %s until the feature flags are enabled',
   {
@@ -228,6 +235,11 @@ test.for(RELEASES)(
     await current.mustCtl('enable_feature_flag', 'all')
     expect(await current.stop()).toBe(0)
     released.start()
+    if (WITH_CURRENT_FLAGS.includes(commit)) {
+      await released.ready(WAIT_MS)
+      return
+    }
+
     expect(await released.exited()).not.toBe(0)
     // The release notices the unknown flag in its log, or when it announces itself.
     expect(released.logTail()).toMatch(/feature flag|featureFlagsMissing/)

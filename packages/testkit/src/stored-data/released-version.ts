@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path'
 import type { LocalNodeOptions } from '../nodes/index.ts'
 
 export const RELEASED_COMMIT = '2bea9aa6'
+/** The last release of the previous minor version, with which CI compares every commit. */
 export const LAST_RELEASE = '0.4.0'
 export const LAST_RELEASE_COMMIT = 'a1699b732'
 export const RELEASE_COMMITS: Readonly<Record<string, string>> = {
@@ -12,6 +13,7 @@ export const RELEASE_COMMITS: Readonly<Record<string, string>> = {
   '0.2.0': 'd92283d5',
   '0.3.0': '29d90f95',
   [LAST_RELEASE]: LAST_RELEASE_COMMIT,
+  '0.5.0': '5ac65c47b',
 }
 /** A cluster upgrades node by node from every release. */
 export const UPGRADABLE_COMMITS: readonly string[] = Object.values(RELEASE_COMMITS)
