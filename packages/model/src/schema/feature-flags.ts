@@ -286,6 +286,12 @@ export const WARREN_0_5 = stableFlag(
   ['finishRestore', 'finishRebalance', 'reportLogLoss', 'restoreStream', 'moveReplica'],
 )
 
+/** One flag for all changes of 0.6.0 that an older member would misread. */
+export const WARREN_0_6 = stableFlag(
+  'warren_0.6.0',
+  'The changes of Warren 0.6.0 that every node must support; upgrading.md lists them',
+)
+
 /** The queue argument that selects 2 or 32 priorities. It needs `WARREN_0_4`. */
 export const QUORUM_PRIORITIES_ARGUMENT = 'x-quorum-priorities'
 
@@ -347,6 +353,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   SHOVEL_PROGRESS_FLAG,
   WARREN_0_4,
   WARREN_0_5,
+  WARREN_0_6,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 
