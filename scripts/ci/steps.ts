@@ -1,5 +1,5 @@
 // The steps of CI, by job.
-import { LAST_RELEASE_COMMIT } from '@warren/testkit/stored-data'
+import { LAST_RELEASE } from '@warren/testkit/stored-data'
 import type { Step } from './step.ts'
 
 type Details = Partial<Step> & Pick<Step, 'seconds'>
@@ -102,7 +102,7 @@ function regressionSteps(firstSeed: number): JobStep[] {
       seconds: 120,
       cores: 1,
       when: 'always',
-      env: { WARREN_UPGRADE_FROM: LAST_RELEASE_COMMIT },
+      env: { WARREN_UPGRADE_FROM: LAST_RELEASE.commit },
     }),
   ]
 }

@@ -1,7 +1,7 @@
 // `npm run soak -- differential`: plays seeded scripts on a release and on this checkout, and compares the outcomes.
 import { readFileSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
-import { hasReleasedCommit, LAST_RELEASE, RELEASE_COMMITS, releaseFolder } from '@warren/testkit/stored-data'
+import { hasReleasedCommit, LAST_RELEASE, RELEASES, releaseFolder } from '@warren/testkit/stored-data'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 import { root } from '../with-node-24.js'
 import { compare, type Runs } from './compare.ts'
@@ -12,12 +12,12 @@ import type { Script } from './script.ts'
 import { VersionThread } from './version-thread.ts'
 
 /** `machine/version-modules.ts` supports the releases from 0.3.0 on. */
-const RELEASES = Object.keys(RELEASE_COMMITS).filter((version) => !isNewer('0.3.0', version))
+const COMPARABLE = RELEASES.filter(({ version }) => !isNewer('0.3.0', version))
 const USAGE = `Usage: npm run soak -- differential [OPTION...]
 
   --from SEED          the first seed (default 1)
   --seeds COUNT        the number of scripts (default 20)
-  --against RELEASE    ${RELEASES.join(' or ')} (default ${LAST_RELEASE}); may be repeated
+  --against RELEASE    ${COMPARABLE.map(({ version }) => version).join(', ')} (default ${LAST_RELEASE.version}); may be repeated
   --candidate RELEASE  tests a release instead of this checkout
   --group SIZE         compares one machine of 2 to 8 nodes with a single node, both of this checkout
   --trace TIMING       prints the scripts and the events of one run, instead of comparing; the first timing is 0`
@@ -27,7 +27,7 @@ const TIMINGS_PER_SEED = 100
 const flags = readFlags(USAGE, {
   from: { type: 'string', default: '1' },
   seeds: { type: 'string', default: '20' },
-  against: { type: 'string', multiple: true, default: [LAST_RELEASE] },
+  against: { type: 'string', multiple: true, default: [LAST_RELEASE.version] },
   candidate: { type: 'string' },
   group: { type: 'string' },
   trace: { type: 'string' },
@@ -59,7 +59,7 @@ for (const { version, totals, seedsByNote } of traced === undefined ? releases :
 await Promise.all([candidate, ...releases.map(({ thread }) => thread)].map((thread) => thread.close()))
 
 function folderOf(version: string): string {
-  const commit = (RELEASES.includes(version) ? RELEASE_COMMITS[version] : undefined) ?? stop(USAGE)
+  const { commit } = COMPARABLE.find((release) => release.version === version) ?? stop(USAGE)
   if (!hasReleasedCommit(commit)) stop(`This clone lacks the commit of ${version}. Run git fetch --unshallow.`)
   return releaseFolder(commit)
 }

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
-const COMMIT = 'd92283d5'
+const COMMIT = commitOf('0.2.0')
 const WAIT_MS = 90_000
 const TEST_MS = 300_000
 

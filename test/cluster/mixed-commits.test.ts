@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
-const RELEASE_0_3 = '29d90f95'
+const RELEASE_0_3 = commitOf('0.3.0')
 const WAIT_MS = 90_000
 const TX_SELECT = (90 << 16) | 10
 const TX_COMMIT = (90 << 16) | 20

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '@warren/testkit/stored-data'
+import { extractRelease, FIRST_RELEASE, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
 const WAIT_MS = 90_000
@@ -16,7 +16,7 @@ const TX_COMMIT = (90 << 16) | 20
 test('each version runs the actions that the other forwards', { timeout: TEST_MS }, async (context) => {
   context.skip(
     !hasReleasedCommit(),
-    `this clone lacks the released commit ${RELEASED_COMMIT}: run git fetch --unshallow`,
+    `this clone lacks the released commit ${FIRST_RELEASE.commit}: run git fetch --unshallow`,
   )
   const folder = mkdtempSync(join(tmpdir(), 'warren-mixed-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })

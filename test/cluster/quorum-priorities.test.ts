@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
 import { LocalNode, localNodes, nodeNumber, queueFacts } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '@warren/testkit/stored-data'
+import { extractRelease, FIRST_RELEASE, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
 const WAIT_MS = 90_000
@@ -40,7 +40,7 @@ test('existing quorum queues keep their order, and new ones have strict prioriti
 }, async (context) => {
   context.skip(
     !hasReleasedCommit(),
-    `this clone lacks the released commit ${RELEASED_COMMIT}: run git fetch --unshallow`,
+    `this clone lacks the released commit ${FIRST_RELEASE.commit}: run git fetch --unshallow`,
   )
   const folder = mkdtempSync(join(tmpdir(), 'warren-priorities-'))
   const file = (name: string): string => join(folder, name)

@@ -4,13 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
-import {
-  extractRelease,
-  hasReleasedCommit,
-  RELEASE_COMMITS,
-  RELEASED_COMMIT,
-  UPGRADABLE_COMMITS,
-} from '@warren/testkit/stored-data'
+import { extractRelease, FIRST_RELEASE, hasReleasedCommit, RELEASES } from '@warren/testkit/stored-data'
 import { type ConfirmChannel, connect } from 'amqplib'
 import mqtt from 'mqtt'
 import { connect as connectStream } from 'rabbitmq-stream-js-client'
@@ -111,11 +105,17 @@ test('the Kubernetes manifest waits for the same queues as the manual before it 
 })
 
 /** CI selects the last release for every commit, and runs the others in rotation. */
-const RELEASES = process.env['WARREN_UPGRADE_FROM']?.split(',') ?? UPGRADABLE_COMMITS
-/** The releases that have every current feature flag. */
-const WITH_CURRENT_FLAGS = [RELEASE_COMMITS['0.5.0']]
+const COMMITS = process.env['WARREN_UPGRADE_FROM']?.split(',') ?? RELEASES.map(({ commit }) => commit)
 
-test.for(RELEASES)(
+test('every release in the manual is in the list from which the upgrade tests start', () => {
+  const page = readFileSync(join(ROOT, 'packages/docs/upgrading.md'), 'utf8')
+  const { version: current } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+  // The commit of a release cannot contain its own hash.
+  const listed = (page.match(/(?<=^\| )\d+\.\d+\.\d+/gm) ?? []).filter((version) => version !== current)
+  expect(listed.reverse()).toEqual(RELEASES.map(({ version }) => version))
+})
+
+test.for(COMMITS)(
   'a rolling upgrade from %s nacks and loses nothing',
   { timeout: TEST_MS },
   async (commit, context) => {
@@ -126,7 +126,7 @@ test.for(RELEASES)(
     const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
     writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
     const programs = extractRelease(commit)
-    const hasMqtt = commit !== RELEASED_COMMIT
+    const hasMqtt = commit !== FIRST_RELEASE.commit
     const upgraded = await localNodes(3, folder, ['--zone', 'a'], ['mqtt', 'stomp', 'stream'])
     const nodes = upgraded.map(
       ({ options }) =>
@@ -166,7 +166,7 @@ test.for(RELEASES)(
         await deadLetter(`forward.${number}`, node(number), node(number + 1))
         await deadLetter(`backward.${number}`, node(number + 1), node(number))
         if (number > 1) return
-        if (commit === RELEASED_COMMIT)
+        if (commit === FIRST_RELEASE.commit)
           for (const [refusal, use] of NEW_FEATURES) await expect(use(node(1))).rejects.toThrow(refusal)
         await useStomp(node(1), node(2))
       })
@@ -197,7 +197,7 @@ test.for(RELEASES)(
   },
 )
 
-test.for(RELEASES)(
+test.for(COMMITS)(
   'a node can return to release %s until the feature flags are enabled',
   {
     timeout: TEST_MS,
@@ -232,10 +232,11 @@ test.for(RELEASES)(
 
     current.start()
     await current.ready(WAIT_MS)
+    const hasNewFlags = (await current.mustCtl('list_feature_flags')).includes('disabled')
     await current.mustCtl('enable_feature_flag', 'all')
     expect(await current.stop()).toBe(0)
     released.start()
-    if (WITH_CURRENT_FLAGS.includes(commit)) {
+    if (!hasNewFlags) {
       await released.ready(WAIT_MS)
       return
     }

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { LocalNode, localNodes } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
 /** Version 0.3.0, the last without standby sites. */
-const OLD_COMMIT = '29d90f95'
+const OLD_COMMIT = commitOf('0.3.0')
 const TEST_MS = 300_000
 
 test('a standby node is refused by 0.3.0, without the feature flag, and with a wrong cookie', {

@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { LocalNode, localNodes, until } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit, RELEASE_COMMITS } from '@warren/testkit/stored-data'
+import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
 
-const COMMIT = RELEASE_COMMITS['0.4.0']
+const COMMIT = commitOf('0.4.0')
 const QUORUM = { 'x-queue-type': 'quorum' }
 /** The second node of the old site leads `second`, and its first node the others. */
 const TYPES = {

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Authority } from '@warren/testkit/certificates'
 import { until } from '@warren/testkit/nodes'
-import { RELEASED_COMMIT } from '@warren/testkit/stored-data'
+import { FIRST_RELEASE } from '@warren/testkit/stored-data'
 import { connect } from 'amqplib'
 import { ALL_FEATURES, AWKWARD_LINE, AWKWARD_LINES, CHART, MANIFEST, manualSection, render } from './chart.ts'
 import { ControlPlane, MACHINES } from './control-plane.ts'
@@ -119,7 +119,7 @@ async function publish(url: string, count: number, tls?: object): Promise<number
 async function checkManifest(space: Namespace): Promise<void> {
   const stringData = { username: 'anna', password: 'secret', cookie: 'COOKIEOFTHISTEST' }
   await space.create('secrets', { metadata: { name: 'warren' }, stringData })
-  const released = execFileSync('git', ['show', `${RELEASED_COMMIT}:deploy/kubernetes/warren.yaml`], { cwd: ROOT })
+  const released = execFileSync('git', ['show', `${FIRST_RELEASE.commit}:deploy/kubernetes/warren.yaml`], { cwd: ROOT })
   await space.kubectl(['apply', '-f', '-'], released.toString())
   await space.rolledOut()
   const url = `amqp://anna:secret@${podAddress(2)}`

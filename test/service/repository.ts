@@ -2,10 +2,11 @@
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
+import { commitOf } from '@warren/testkit/stored-data'
 import { ROOT } from '../containers/programs.ts'
 
 /** Version 0.3.0, the last one whose service had no console and no sandbox. */
-const RELEASED_COMMIT = '29d90f95'
+const RELEASED_COMMIT = commitOf('0.3.0')
 /** The commit `next` adds this text to the console's page and to the unit. */
 export const NEXT_MARK = 'next release'
 

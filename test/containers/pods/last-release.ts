@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { LAST_RELEASE_COMMIT } from '@warren/testkit/stored-data'
+import { LAST_RELEASE } from '@warren/testkit/stored-data'
 import { present, ROOT } from '../programs.ts'
 
 const SOURCES = 'last-release'
@@ -10,7 +10,7 @@ const SOURCES = 'last-release'
 export function extractLastRelease(folder: string): void {
   mkdirSync(join(folder, SOURCES))
   const script = 'git archive "$1" | tar -x -C "$2"'
-  execFileSync('bash', ['-o', 'pipefail', '-c', script, 'bash', LAST_RELEASE_COMMIT, join(folder, SOURCES)], {
+  execFileSync('bash', ['-o', 'pipefail', '-c', script, 'bash', LAST_RELEASE.commit, join(folder, SOURCES)], {
     cwd: ROOT,
   })
 }

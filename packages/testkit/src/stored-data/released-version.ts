@@ -3,28 +3,16 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { LocalNodeOptions } from '../nodes/index.ts'
+import { FIRST_RELEASE } from './releases.ts'
 
-export const RELEASED_COMMIT = '2bea9aa6'
-/** The last release of the previous minor version, with which CI compares every commit. */
-export const LAST_RELEASE = '0.4.0'
-export const LAST_RELEASE_COMMIT = 'a1699b732'
-export const RELEASE_COMMITS: Readonly<Record<string, string>> = {
-  '0.1.0': RELEASED_COMMIT,
-  '0.2.0': 'd92283d5',
-  '0.3.0': '29d90f95',
-  [LAST_RELEASE]: LAST_RELEASE_COMMIT,
-  '0.5.0': '5ac65c47b',
-}
-/** A cluster upgrades node by node from every release. */
-export const UPGRADABLE_COMMITS: readonly string[] = Object.values(RELEASE_COMMITS)
 /** From 0.3.0 on, the code for `proto/` is not committed, and this script writes it. */
 const PROTO_GENERATOR = 'scripts/generate/generate-proto.js'
 const ROOT = resolve(import.meta.dirname, '../../../..')
 /** Not below node_modules, where Node strips no types. */
-const RELEASES = join(ROOT, '.warren', 'releases')
+const EXTRACTED = join(ROOT, '.warren', 'releases')
 
 /** False in a shallow clone or a source archive. */
-export function hasReleasedCommit(commit: string = RELEASED_COMMIT): boolean {
+export function hasReleasedCommit(commit: string = FIRST_RELEASE.commit): boolean {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0
 }
 
@@ -32,15 +20,15 @@ export function hasReleasedCommit(commit: string = RELEASED_COMMIT): boolean {
  * Returns the programs of a release, which is extracted on first use. All tests share one copy, because Node's compile
  * cache is keyed by path, and a start without it takes several times as long.
  */
-export function extractRelease(commit: string = RELEASED_COMMIT): NonNullable<LocalNodeOptions['programs']> {
-  const release = join(RELEASES, commit)
+export function extractRelease(commit: string = FIRST_RELEASE.commit): NonNullable<LocalNodeOptions['programs']> {
+  const release = join(EXTRACTED, commit)
   const programs = {
     server: join(release, 'packages/server/src/main.ts'),
     ctl: join(release, 'packages/ctl/src/main.ts'),
   }
   if (existsSync(release)) return programs
 
-  mkdirSync(RELEASES, { recursive: true })
+  mkdirSync(EXTRACTED, { recursive: true })
   const draft = mkdtempSync(`${release}-`)
   try {
     extractInto(draft, commit)
@@ -59,7 +47,7 @@ export function extractRelease(commit: string = RELEASED_COMMIT): NonNullable<Lo
 /** Returns the root of a release's source tree, which is extracted on first use. */
 export function releaseFolder(commit: string): string {
   extractRelease(commit)
-  return join(RELEASES, commit)
+  return join(EXTRACTED, commit)
 }
 
 /** The release uses its own workspace packages, and finds this checkout's other dependencies in a parent folder. */
