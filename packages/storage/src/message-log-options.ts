@@ -30,6 +30,11 @@ export interface MessageLogOptions {
   /** Default 1 MiB, at most 4 MiB. */
   readonly pageBytes?: number
   /**
+   * The length of the cycle of page numbers: a power of two, by default 2^31. A shorter cycle uses the highest numbers and
+   * reuses them soon, as on a node that has run for years. It grows when more than half of it is in use.
+   */
+  readonly pageNumbers?: number
+  /**
    * The disk space and memory that dead messages may occupy, beyond twice the live bytes, before compaction starts. The
    * defaults are 8 segments and 64 pages. The disk slack applies to recently filled segments only.
    */

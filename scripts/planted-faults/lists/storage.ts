@@ -156,6 +156,22 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     test: 'packages/storage/src/messages/message-log.test.ts',
   },
   {
+    name: 'storage/reuses-the-number-of-a-paged-out-page',
+    rules: ['PAGENUMBER-2'],
+    file: 'packages/storage/src/messages/segments/page-numbers.ts',
+    original: ' || this.#pagedOut.has(number)',
+    faulty: '',
+    test: 'packages/sim/src/disk/message-log-crash.test.ts',
+  },
+  {
+    name: 'storage/reuses-the-position-of-a-moved-message',
+    rules: ['PAGENUMBER-3'],
+    file: 'packages/storage/src/messages/segments/page-numbers.ts',
+    original: 'return this.#reserved.has(number)',
+    faulty: 'return false',
+    test: 'packages/sim/src/disk/message-log-crash.test.ts',
+  },
+  {
     name: 'storage/retires-the-torn-segment-after-damage',
     file: 'packages/storage/src/messages/recovery/log-recovery.ts',
     original: ' || each === this.#afterDamage?.segment',

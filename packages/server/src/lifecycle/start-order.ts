@@ -90,7 +90,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly log: Log
   readonly heartbeatMs: number
   readonly cluster: Pick<ServiceOptions, 'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters'>
-  readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`>>
+  readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`> | 'pageNumbers'>
   readonly streams: Pick<StoreOptions, 'threads' | Extract<keyof StoreOptions, `${string}Bytes`>>
   readonly salvage: 'republish' | 'keep'
   /** For tests that stop the time of the broker and its logs while Raft goes on. Default: `clock` and `timers`. */

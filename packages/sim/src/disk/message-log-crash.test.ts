@@ -63,6 +63,7 @@ class Run {
   #disk: SimDisk
   readonly #segmentBytes: number
   readonly #pageBytes: number
+  readonly #pageNumbers: number
   /** Large: queues are drained, and segments go. */
   readonly #settledMax: number
   readonly #numbersSettles: boolean
@@ -92,6 +93,7 @@ class Run {
     this.#disk = new SimDisk({ timers: this.#timers, random: this.#random, sectorBytes: this.#pick([512, 4096]) })
     this.#segmentBytes = this.#pick([1500, 4096, 10_000])
     this.#pageBytes = this.#pick([256, 1024, 4096])
+    this.#pageNumbers = seed % 2 === 0 ? 2 : 2 ** 31 // Half of the runs reuse page numbers as soon as possible.
     this.#settledMax = this.#pick([10, 30, 300])
     this.#slack = this.#pick([0, 2, 1000])
     this.#numbersSettles = this.#random.next() < 0.5
@@ -179,6 +181,7 @@ class Run {
       salt: this.#random.below(2 ** 32),
       segmentBytes: this.#segmentBytes,
       pageBytes: this.#pageBytes,
+      pageNumbers: this.#pageNumbers,
       diskSlackBytes: this.#slack * this.#segmentBytes,
       memorySlackBytes: this.#slack * this.#pageBytes,
       memoryBytes: this.#memoryBytes,

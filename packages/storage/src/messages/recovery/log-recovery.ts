@@ -73,7 +73,7 @@ export async function openLog(options: MessageLogOptions): Promise<OpenedLog> {
     pause: options.pause,
     recordsRange: options.lossWatcher?.isActive,
   })
-  const pages = new PageStore(options.pageBytes ?? PAGE_BYTES)
+  const pages = new PageStore(options.pageBytes ?? PAGE_BYTES, options.pageNumbers)
   try {
     return await new LogRecovery(files, pages, options.log, options).run()
   } catch (error) {

@@ -366,6 +366,7 @@ export class MessageMemory {
     if (now === position) return
     this.#movedTo.delete(position)
     this.#movedFrom.delete(now)
+    this.#pages.releasePosition(position)
   }
 
   #moved(old: Position, now: Position, isShared: boolean): void {
@@ -375,7 +376,8 @@ export class MessageMemory {
       this.#extraReferences.set(now, extra)
     }
     const original = this.#movedFrom.get(old) ?? old
-    this.#movedFrom.delete(old)
+    if (original === old) this.#pages.reservePosition(old)
+    else this.#movedFrom.delete(old)
     this.#movedFrom.set(now, original)
     this.#movedTo.set(original, now)
   }

@@ -1,11 +1,9 @@
-/**
- * Holds all pages by number, in memory or paged out, and the pool of free pages. Page numbers are never reused, so a
- * position that outlives its message is detected.
- */
+/** Holds all pages by number, in memory or paged out, and the pool of free pages. */
 import { assert, type Position } from '@warren/kernel'
 import { BufferPool } from './buffer-pool.ts'
 import { EvictedPage } from './evicted-page.ts'
 import { Page } from './page.ts'
+import { PageNumbers } from './page-numbers.ts'
 import type { Segment } from './segment.ts'
 import { SLAB_PAGES, Slab } from './slab.ts'
 
@@ -27,6 +25,7 @@ export class PageStore {
   readonly #pageBytes: number
   readonly #pages = new Map<number, Page>()
   readonly #evicted = new Map<number, EvictedPage>()
+  readonly #numbers: PageNumbers
   #evictedLiveBytes = 0
   /** Oldest first. Older slabs are filled first, so that the newer ones can become free. */
   #slabs: readonly Slab[] = []
@@ -36,14 +35,15 @@ export class PageStore {
   #idleCalls = 0
   /** The periodic calls since a pooled page was last taken. */
   #unusedCalls = 0
-  #nextNumber = 1
   #bytes = 0
   /** Consecutive lookups usually hit the same page. */
   #latest: Page | undefined = undefined
 
-  constructor(pageBytes: number) {
+  /** For `numbersPerCycle`, see `MessageLogOptions.pageNumbers`. */
+  constructor(pageBytes: number, numbersPerCycle?: number) {
     assert(pageBytes <= PAGE_SPAN, 'a page is at most 4 MiB')
     this.#pageBytes = pageBytes
+    this.#numbers = new PageNumbers(this.#pages, this.#evicted, numbersPerCycle)
   }
 
   /** The size of all pages in memory, including free ones. */
@@ -138,8 +138,16 @@ export class PageStore {
   }
 
   newNumber(): number {
-    this.#nextNumber += 1
-    return this.#nextNumber - 1
+    return this.#numbers.next()
+  }
+
+  /** Keeps the position of a moved message unique until `releasePosition`, even if its page is freed (PAGENUMBER-3). */
+  reservePosition(position: Position): void {
+    this.#numbers.reserve(Math.floor(position / PAGE_SPAN))
+  }
+
+  releasePosition(position: Position): void {
+    this.#numbers.release(Math.floor(position / PAGE_SPAN))
   }
 
   /** Evicts a page. Its contents must be on disk. */
@@ -208,10 +216,15 @@ export class PageStore {
     return this.#pages.values()
   }
 
-  /** The numbers above `number` of the pages in memory and of those that are paged out, ascending. O(pages). */
-  numbersAbove(number: number): Float64Array {
-    const all = [...this.#pages.keys(), ...this.#evicted.keys()]
-    return Float64Array.from(all.filter((other) => other > number)).sort()
+  /**
+   * The pages in memory or paged out whose serial is above `serial`, in that order. They include all pages that were
+   * created since a page had that serial (`PageNumbers.serialOf`). O(pages).
+   */
+  pagesAfter(serial: number): { readonly serials: Float64Array; readonly numbers: Float64Array } {
+    const all = Float64Array.from([...this.#pages.keys(), ...this.#evicted.keys()])
+    const serials = all.map((number) => this.#numbers.serialOf(number)).filter((other) => other > serial)
+    serials.sort()
+    return { serials, numbers: serials.map((each) => this.#numbers.numberAt(each)) }
   }
 
   offsetIn(page: { readonly number: number }, position: Position): number {

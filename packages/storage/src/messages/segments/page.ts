@@ -17,7 +17,7 @@ export const MESSAGE_BYTES_MIN = 1 << GRANULE_SHIFT
 export class Page {
   readonly buffer: Buffer
   readonly view: DataView
-  /** Never reused. 0 while the page is free. */
+  /** Unique among the pages in use (PAGENUMBER-2). 0 while the page is free. */
   number = 0
   /** The offset for the next entry. */
   used = 0

@@ -68,6 +68,20 @@ test('a later pass reads only the new messages, and waits for their sync (READBA
   expect(await step).toEqual({ done: false, value: 256 })
 })
 
+test('a later pass reads the new messages although their page numbers have wrapped around (READBACK-1)', async () => {
+  const { log, positions, found, damage } = await withMessages(0, { pageNumbers: 8 })
+  const verification = log.verification()
+  for (let index = 1; index <= 20; index += 1) {
+    positions.push(append(log, index))
+    await flush(log)
+    damage(`message ${index} `)
+    await run(log, verification.pass())
+    log.release(positions.at(-1))
+    positions[index - 1] = undefined
+  }
+  expect(found).toHaveLength(20)
+})
+
 test('a restart after a pass recovers a note that was damaged on disk (READBACK-2)', async () => {
   const { log, disk, damage } = await withMessages(1)
   log.appendNote(QUEUE, 0, 0, 'key', 'the text')

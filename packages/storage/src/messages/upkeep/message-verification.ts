@@ -35,8 +35,8 @@ interface MessageVerificationOptions {
 
 export class MessageVerification implements LogVerification {
   readonly #options: MessageVerificationOptions
-  /** The pages up to this number have been read. */
-  #verifiedNumber = 0
+  /** The pages up to this serial have been read. Page numbers wrap around, but serials do not. */
+  #verifiedSerial = 0
   /** The headers of the segments up to this id have been read. */
   #verifiedSegmentId = 0
   #hasRepeatedNotes = false
@@ -52,14 +52,15 @@ export class MessageVerification implements LogVerification {
     const resumeMerging = compaction.pauseMerging() // READBACK-3
     try {
       memory.sealDiskPage() // READBACK-1
-      for (const number of memory.pages.numbersAbove(this.#verifiedNumber)) {
+      const { serials, numbers } = memory.pages.pagesAfter(this.#verifiedSerial)
+      for (const [i, number] of numbers.entries()) {
         const position = memory.pages.positionOf({ number }, 0)
         await this.#pageOut(position) // READBACK-1
 
         const evicted = memory.pages.findEvicted(position)
         const isRead = evicted?.segment !== undefined && !evicted.isDamaged
         if (isRead) await paging.readBack(evicted)
-        this.#verifiedNumber = number
+        this.#verifiedSerial = serials[i] as number // Each number has a serial.
         yield isRead ? evicted.used : 0
 
         // The page has stayed until the end of its turn, as another reader of it may expect.
