@@ -64,7 +64,7 @@ export const FORMATION_SETTINGS = {
   formationHostname: optional({
     key: 'cluster_formation.dns.hostname',
     type: { ...HOST, example: 'warren.example.com' },
-    text: "Host name whose A and AAAA records list the nodes. A reverse lookup of each address gives the host part of a node name; the part before the @ is the same as in this node's name.",
+    text: "Host name whose A and AAAA records list the nodes. A reverse lookup of each address, in the hosts file and then in DNS, gives the host part of a node name; the part before the @ is the same as in this node's name. An address without a name counts as a peer that does not respond.",
   }),
   formationFirstPod: single({
     key: 'cluster_formation.k8s.ordinal_start',

@@ -71,7 +71,8 @@ export class NodeDiscovery {
     const { formation, nodeName: self, site } = config
     this.#blankId = isBlank(identity.now) ? identity.now.id : undefined
 
-    const discover = async () => (formation === undefined ? ok(this.#rivals) : discoverPeers(formation, self))
+    const discover = async () =>
+      formation === undefined ? ok({ nodes: this.#rivals }) : discoverPeers(formation, self)
     const ports = {
       log: log.scope('formation'),
       clock,

@@ -1,55 +1,22 @@
 /** Lists the cluster's peers from the configuration or from DNS, and asks each whether it is in a cluster. */
-import { promises as dns, type LookupAddress } from 'node:dns'
 import type { FormationConfig } from '@warren/config'
 import { FORMATION_STATE, type FormationState } from '@warren/control'
-import { errorMessage, fail, type NodeName, ok, parseNodeName, type Result } from '@warren/kernel'
+import { type NodeName, ok, type Result } from '@warren/kernel'
+import { type NameService, SystemNames } from '@warren/platform'
 import { type ControlFailure, executeControl, findNode, type TlsIdentity } from '@warren/rpc/client'
-import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
+import type { DiscoveredPeers, PeerState } from '../lifecycle/formation/formation-rules.ts'
+import { discoverInDns } from './dns-discovery.ts'
 
 const PROBE_MS = 2_000
 
-export interface NameService {
-  /** A and AAAA records. */
-  addresses(hostname: string): Promise<readonly string[]>
-  hostNames(address: string): Promise<readonly string[]>
-}
-
-const SYSTEM_NAMES: NameService = {
-  addresses: async (hostname) =>
-    (await dns.lookup(hostname, { all: true })).map(({ address }: LookupAddress) => address),
-  hostNames: (address) => dns.reverse(address),
-}
-
-/** Returns distinct node names, possibly with ports. A failure is a text for the log, and the caller retries. */
+/** A failure is a text for the log, and the caller retries. */
 export async function discoverPeers(
   config: FormationConfig,
   self: NodeName,
-  names: NameService = SYSTEM_NAMES,
-): Promise<Result<readonly NodeName[], string>> {
-  if (config.backend === 'classic_config') return ok(config.nodes)
-  const prefix = self.slice(0, self.indexOf('@'))
-  const isShort = !self.slice(prefix.length).includes('.')
-  /** The host name from which each node name was derived. */
-  const found = new Map<NodeName, string>()
-  try {
-    // DNS rotates the addresses, and a reason for waiting is logged whenever its text changes.
-    for (const address of (await names.addresses(config.hostname)).toSorted()) {
-      const [hostName = ''] = await names.hostNames(address)
-      // Node names of one cluster are all short or all long (RabbitMQ, Clustering Guide: node names).
-      const name = parseNodeName(`${prefix}@${isShort ? hostName.split('.')[0] : hostName}`)
-      if (!name.ok) return fail(`${address} has no host name that is valid in a node name: ${hostName}`)
-      const other = found.get(name.value) ?? hostName
-      // Each of those nodes would find only its own name. One host may have a name with and without its domain.
-      if (!`${other}.`.startsWith(`${hostName}.`) && !`${hostName}.`.startsWith(`${other}.`))
-        return fail(
-          `distinct node names: ${other} and ${hostName} are both ${name.value}. Set RABBITMQ_USE_LONGNAME=true`,
-        )
-      found.set(name.value, hostName)
-    }
-  } catch (error) {
-    return fail(`${config.hostname} cannot be resolved: ${errorMessage(error)}`)
-  }
-  return ok([...found.keys()])
+  names?: NameService,
+): Promise<Result<DiscoveredPeers, string>> {
+  if (config.backend === 'classic_config') return ok({ nodes: config.nodes })
+  return discoverInDns(config.hostname, self, names ?? new SystemNames())
 }
 
 interface ProbeOptions {

@@ -44,7 +44,7 @@ export class Deployment {
             formationRefusal: undefined,
             site: undefined,
           },
-          discoverPeers: async ({ nodes }) => ok(nodes),
+          discoverPeers: async ({ nodes }) => ok({ nodes }),
           probePeer: (peer) => this.#probe(node, peer),
           isEmpty: async () => last?.metadata().queueCount === 0,
         },

@@ -38,7 +38,7 @@ function form(self = A, nodeType: 'disc' | 'ram' = 'disc', more = {}, overrides 
     config: { ...config, retryIntervalMs: 1, ...more },
     onWait: (waitsFor) => waits.push(waitsFor),
     takeCallers: () => [],
-    discover: async () => list,
+    discover: async () => (list.ok ? ok({ nodes: list.value }) : list),
     probe: async () => probes.shift() ?? { kind: 'silent', reason: 'refused', responds: false },
     join: async (address) => {
       asked.push(address)
@@ -168,4 +168,14 @@ test('a node that has given way waits until the member of its name is forgotten 
 
 test('FORMATION-7: a single pod serves although wildcard DNS resolves the names of all other pods', async () => {
   expect((await form(A, 'disc', { founder: A, possibleNodes: ['rabbit@c'] })).value.awaitsPeer).toBeUndefined()
+})
+
+test('a node that finds only itself and an address without a name awaits a peer (FORMATION-8)', async () => {
+  const discover = async () => ok({ nodes: [A], unnamed: ['10.0.0.9'] })
+  let nowMs = 0
+  const clock = { nowMs: () => (nowMs += 1000) }
+  expect(await form(A, 'disc', { backend: 'dns' }, { discover, clock })).toEqual(
+    ok({ kind: 'founder', awaitsPeer: true }),
+  )
+  expect(waits[0]).toBe('host names for these addresses: 10.0.0.9 (10.0.0.9 reverse lookup failed)')
 })

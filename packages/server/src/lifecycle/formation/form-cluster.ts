@@ -3,7 +3,7 @@ import type { JoinError, Joined, PeerAddress } from '@warren/cluster'
 import type { FormationConfig } from '@warren/config'
 import { type Clock, fail, type Log, type NodeName, ok, type Result, type Timers, withoutPort } from '@warren/kernel'
 import type { StartRefusal, StoredMembership } from '@warren/operations'
-import { awaitsPeer, type FormationFacts, nextStep, type PeerState } from './formation-rules.ts'
+import { awaitsPeer, type DiscoveredPeers, type FormationFacts, nextStep, type PeerState } from './formation-rules.ts'
 import { retryDelay } from './retry-delay.ts'
 
 export interface FormationHost {
@@ -17,7 +17,7 @@ export interface FormationHost {
   readonly hasGivenWay?: boolean
   /** Called with the reason after each attempt that ends in waiting. */
   readonly onWait?: (waitsFor: string) => void
-  discover(): Promise<Result<readonly NodeName[], string>>
+  discover(): Promise<Result<DiscoveredPeers, string>>
   /** `peer` may include a port. */
   probe(peer: NodeName): Promise<PeerState>
   /** The nodes that have probed this one since the last call. */
@@ -69,10 +69,12 @@ async function attemptOnce(
   const { self, config, log } = host
   const list = await host.discover()
   if (!list.ok) return waiting.say(list.error, [])
-  const { peers, isListed } = await probeLists(host, list.value)
+  const { nodes, unnamed } = list.value
+  const { peers, isListed } = await probeLists(host, nodes)
   const facts = {
     self,
     peers,
+    unnamed,
     attempt,
     founder: config.founder,
     site: host.site,
@@ -95,11 +97,11 @@ async function attemptOnce(
   const step = nextStep(facts)
   switch (step.kind) {
     case 'wait':
-      return waiting.say(step.text, describe(peers))
+      return waiting.say(step.text, describe(facts))
     case 'found':
       // A node that lists only itself can learn of its former cluster only from the members (SEPARATE-3).
       if (peers.size === 0 && config.possibleNodes === undefined && elapsedMs < CALLERS_WAIT_MS) return ok('wait')
-      log.info('forming a new cluster', { node: self, peers: describe(peers) })
+      log.info('forming a new cluster', { node: self, peers: describe(facts) })
       if (step.without.length > 0)
         log.warn('formed a new cluster: some configured peers did not respond', { nodes: step.without })
       if (config.nodeType === 'ram')
@@ -210,6 +212,7 @@ export class WaitingLog {
   }
 }
 
-function describe(peers: ReadonlyMap<NodeName, PeerState>): string[] {
-  return [...peers].map(([name, peer]) => `${name} ${peer.kind === 'silent' ? peer.reason : peer.kind}`)
+function describe({ peers, unnamed = [] }: FormationFacts): string[] {
+  const named = [...peers].map(([name, peer]) => `${name} ${peer.kind === 'silent' ? peer.reason : peer.kind}`)
+  return [...named, ...unnamed.map((address) => `${address} reverse lookup failed`)]
 }

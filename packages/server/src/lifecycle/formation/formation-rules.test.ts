@@ -99,3 +99,18 @@ test.each([{}, { site: 'east', primarySite: 'east' }])(
     expect(nextStep({ ...facts, ...own, peers }).kind).toBe('found')
   },
 )
+
+test('an address without a name delays the first node like an unreachable peer (FORMATION-8)', () => {
+  const dns = { mayGrow: true, unnamed: ['10.0.0.9'] }
+  expect(step(A, { [B]: BLANK }, { ...dns, attempt: 9 })).toMatchObject({ kind: 'wait' })
+  expect(step(A, { [B]: BLANK }, { ...dns, attempt: 10 })).toEqual({ kind: 'found', without: [] })
+})
+
+test('a stale record that sorts first gives way to the first node that reaches another (FORMATION-8)', () => {
+  const late = { mayGrow: true, attempt: 10 }
+  expect(step(B, { [A]: GONE, [C]: BLANK }, late)).toEqual({ kind: 'found', without: [A] })
+  expect(step(B, { [A]: GONE, [C]: BLANK }, { ...late, attempt: 9 }), 'too early').toMatchObject({ kind: 'wait' })
+  expect(step(C, { [A]: GONE, [B]: BLANK }, late), 'not the first').toMatchObject({ kind: 'wait' })
+  expect(step(B, { [A]: GONE, [C]: GONE }, late), 'isolated').toMatchObject({ kind: 'wait' })
+  expect(step(B, { [A]: STRANGE, [C]: BLANK }, late), 'incompatible').toMatchObject({ kind: 'wait' })
+})

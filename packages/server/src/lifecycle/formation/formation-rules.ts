@@ -14,6 +14,8 @@
  * while a blank peer's list does not lead back to it, because that peer would not wait for it.
  * FORMATION-7 A node that is configured to have peers, and forms a cluster although none responds, refuses clients until
  * one has joined. It passes health checks meanwhile, because the peers may be started only after those.
+ * FORMATION-8 DNS may list machines that no longer exist. An address without a name counts as an unreachable peer. After
+ * the attempts of FORMATION-3, a node that reaches another one leaves the unreachable ones out of the order of FORMATION-1.
  */
 import type { PeerAddress } from '@warren/cluster'
 import { type NodeName, withoutPort } from '@warren/kernel'
@@ -36,7 +38,14 @@ export type PeerState =
   /** `responds`: the peer responds, but its state cannot be read. */
   | { readonly kind: 'silent'; readonly reason: string; readonly responds: boolean }
 
-export interface FormationFacts {
+export interface DiscoveredPeers {
+  /** Distinct, and possibly with ports. */
+  readonly nodes: readonly NodeName[]
+  /** The addresses in DNS for which no node name was found. */
+  readonly unnamed?: readonly string[] | undefined
+}
+
+export interface FormationFacts extends Pick<DiscoveredPeers, 'unnamed'> {
   readonly self: NodeName
   /** By name without a port. */
   readonly peers: ReadonlyMap<NodeName, PeerState>
@@ -47,7 +56,7 @@ export interface FormationFacts {
   readonly primarySite?: string | undefined
   /** Whether this node is in its own list, or in that of a blank peer. */
   readonly isListed: boolean
-  /** Whether the list may still grow, as DNS records are added one by one. */
+  /** Whether the list may still grow, as DNS records are added one by one. It may then be outdated too. */
   readonly mayGrow: boolean
   /** 1-based. */
   readonly attempt: number
@@ -61,7 +70,7 @@ type FormationStep =
   | { readonly kind: 'wait'; readonly text: string }
 
 export function nextStep(facts: FormationFacts): FormationStep {
-  const { self, peers, isListed, mayGrow, attempt, retryLimit } = facts
+  const { self, peers, isListed, mayGrow, attempt, retryLimit, unnamed = [] } = facts
   const members = [...peers].flatMap(([name, peer]) => (peer.kind === 'member' ? [{ name, ...peer }] : []))
   const memberships = members.flatMap(({ name, isRunning, membership }) =>
     membership ? [{ name, isRunning, ...membership }] : [],
@@ -75,7 +84,8 @@ export function nextStep(facts: FormationFacts): FormationStep {
   const siteWait = waitForOtherSite(facts, otherSite)
   if (siteWait !== undefined) return siteWait
 
-  const candidates = [...peers.keys()].filter((name) => !otherSite.some((other) => other.name === name))
+  const ofOwnSite = [...peers.keys()].filter((name) => !otherSite.some((other) => other.name === name))
+  const candidates = withoutStaleRecords(ofOwnSite, facts)
   const first = facts.founder ?? [...candidates, ...(isListed ? [self] : [])].sort()[0]
   if (first === undefined) return wait('peer discovery to return a node')
   if (first !== self) return wait(`${first}, the first configured peer, to form the cluster`)
@@ -85,12 +95,21 @@ export function nextStep(facts: FormationFacts): FormationStep {
   const unreachable = [...peers].flatMap(([name, peer]) => (peer.kind === 'silent' ? [{ name, ...peer }] : []))
   const unreadable = unreachable.filter((peer) => peer.responds)
   if (unreadable.length > 0) return wait(`peers with an incompatible cookie or protocol: ${namesOf(unreadable)}`)
-  const isSettled = unreachable.length === 0 && !(mayGrow && peers.size === 0)
+  const missingCount = unreachable.length + unnamed.length
+  const isSettled = missingCount === 0 && !(mayGrow && peers.size === 0)
   const mayBeStandby = facts.primarySite === undefined && (facts.site ?? DEFAULT_SITE) !== DEFAULT_SITE // FORMATION-5
-  if (isSettled || (attempt >= retryLimit && !(mayBeStandby && unreachable.length > 0)))
+  if (isSettled || (attempt >= retryLimit && !(mayBeStandby && missingCount > 0)))
     return { kind: 'found', without: unreachable.map(({ name }) => name) }
-  if (unreachable.length === 0) return wait('peer discovery to return more nodes')
+  if (missingCount === 0) return wait('peer discovery to return more nodes')
+  if (unreachable.length === 0) return wait(`host names for these addresses: ${unnamed.join(', ')}`)
   return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
+}
+
+/** FORMATION-8 */
+function withoutStaleRecords(names: readonly NodeName[], facts: FormationFacts): readonly NodeName[] {
+  if (!facts.mayGrow || facts.attempt < facts.retryLimit) return names
+  const reachable = names.filter((name) => facts.peers.get(name)?.kind === 'blank')
+  return reachable.length > 0 ? reachable : names
 }
 
 type NamedMembership = StoredMembership & { readonly name: NodeName }
@@ -113,10 +132,10 @@ export function isSecondCluster(node: NamedMembership, other: NamedMembership): 
  * FORMATION-7. Without a target size, the first pod of a StatefulSet may be its only one. A refused connection shows that
  * another pod exists. A timeout does not, because the name lookup may have caused it.
  */
-export function awaitsPeer({ peers, founder }: FormationFacts, targetSize: number | undefined): boolean {
+export function awaitsPeer({ peers, founder, unnamed = [] }: FormationFacts, targetSize: number | undefined): boolean {
   if ([...peers.values()].some(({ kind }) => kind !== 'silent')) return false
   if (targetSize !== undefined) return targetSize > 1
-  if (founder === undefined) return peers.size > 0
+  if (founder === undefined) return peers.size + unnamed.length > 0
   const reasons = [...peers.values()].map((peer) => peer.kind === 'silent' && peer.reason)
   return reasons.includes('refused') && reasons.includes('unknownHost') // With wildcard DNS, every name resolves.
 }

@@ -48,7 +48,7 @@ test('SEPARATE-2: a node that gave way to a caller waits until that cluster is g
     timers: NODE_TIMERS,
     resetIfEmpty: async () => false,
     own: () => OWN,
-    discover: async () => ok([OWN.name]),
+    discover: async () => ok({ nodes: [OWN.name] }),
     probe: async () => answers.shift(),
     takeCallers: () => callers.splice(0),
     missingPeers: () => [],
@@ -90,7 +90,7 @@ test('SEPARATE-2: a node resumes if its rival has been reset, and has joined bet
     timers: NODE_TIMERS,
     resetIfEmpty: async () => false,
     own: () => PAIR,
-    discover: async () => ok(['rabbit@b']),
+    discover: async () => ok({ nodes: ['rabbit@b'] }),
     probe: async () => answers.shift(),
     takeCallers: () => [],
   }

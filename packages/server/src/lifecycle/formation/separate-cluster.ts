@@ -180,7 +180,7 @@ export class SeparateClusterGuard {
     this.#yieldingId = id
 
     const listed = usesDiscovery ? await host.discover() : undefined
-    const names = [...host.takeCallers(), ...(listed?.ok ? listed.value : []), ...this.#rivals]
+    const names = [...host.takeCallers(), ...(listed?.ok ? listed.value.nodes : []), ...this.#rivals]
     const byName = new Map(names.map((name) => [withoutPort(name), name]))
     byName.delete(host.own().name)
     for (const name of byName.keys()) if (hasBeenMember(name)) byName.delete(name)

@@ -1,26 +1,27 @@
-/**
- * `reverse_dns_lookups`. No connection waits for a name, and no permission depends on one. Unlike `dns.lookupService`,
- * a resolver does not occupy the threads that sync the logs.
- */
-import { Resolver } from 'node:dns/promises'
+/** `reverse_dns_lookups`. No connection waits for a name, and no permission depends on one. */
 import type { HostName } from '@warren/broker'
+import { type NameService, SystemNames } from '@warren/platform'
 
 const CACHE_MS = 60_000
 /** Further addresses in one period of the cache are not looked up. */
 const LOOKUPS_MAX = 10_000
 
 export class HostNames {
-  readonly #resolver: Pick<Resolver, 'reverse'>
+  readonly #newService: () => Pick<NameService, 'hostNames'>
+  /** Replaced with the cache, so that a changed hosts file is read. */
+  #service: Pick<NameService, 'hostNames'>
   readonly #cache = new Map<string, HostName>()
   #clearedAtMs = performance.now()
 
-  constructor(resolver: Pick<Resolver, 'reverse'> = new Resolver({ timeout: 2000, tries: 2 })) {
-    this.#resolver = resolver
+  constructor(newService: () => Pick<NameService, 'hostNames'> = () => new SystemNames()) {
+    this.#newService = newService
+    this.#service = newService()
   }
 
   of(address: string): HostName {
     if (performance.now() - this.#clearedAtMs > CACHE_MS) {
       this.#cache.clear()
+      this.#service = this.#newService()
       this.#clearedAtMs = performance.now()
     }
     const cached = this.#cache.get(address)
@@ -29,7 +30,7 @@ export class HostNames {
     const host = { name: address }
     if (this.#cache.size >= LOOKUPS_MAX) return host
     this.#cache.set(address, host)
-    this.#resolver.reverse(address).then(
+    this.#service.hostNames(address).then(
       ([name = address]) => {
         host.name = name
       },
