@@ -4,11 +4,12 @@
  */
 
 import { parseArgs } from 'node:util'
+import { FIRST_AGED_SEED } from './cluster/age/age-plan.ts'
 import { type Report, WORKLOADS } from './workloads.ts'
 import { TRACE_EVENTS } from './world/trace.ts'
 import { SimulationError } from './world/world.ts'
 
-const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--trace N] [--failures N]
+const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--age] [--trace N] [--failures N]
 KIND is one of these, or all (the default):
   raft       bare Raft nodes
   metadata   changes of the metadata and the membership, in all partition modes (alias: stored)
@@ -38,16 +39,17 @@ KIND is one of these, or all (the default):
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata) or those
 faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults; for commits also pair and trio).
+--age: takes the seeds from ${FIRST_AGED_SEED} on, whose clusters are close to the end of every range.
 --trace: the last N events of a failure, default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 const options = readOptions()
 
 function readOptions() {
-  const { kind, mode, seeds, from, trace, failures } = parse()
+  const { kind, mode, age, seeds, from, trace, failures } = parse()
   const kinds = kind === 'all' ? Object.keys(WORKLOADS) : [kind === 'stored' ? 'metadata' : kind]
   const numbers = {
     seeds: Number(seeds),
-    from: Number(from),
+    from: Number(from) + (age ? FIRST_AGED_SEED : 0),
     traceEvents: Number(trace),
     failuresMax: Number(failures),
   }
@@ -61,6 +63,7 @@ function parse() {
       options: {
         kind: { type: 'string', default: 'all' },
         mode: { type: 'string', default: 'all' },
+        age: { type: 'boolean', default: false },
         seeds: { type: 'string', default: '100' },
         from: { type: 'string', default: '1' },
         trace: { type: 'string', default: String(TRACE_EVENTS) },

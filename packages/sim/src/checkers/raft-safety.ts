@@ -29,10 +29,12 @@ export class RaftSafety {
   readonly #placed = new Map<string, Placed>()
   readonly #committed: (Committed | undefined)[] = []
   readonly #hashes = new Map<number, number | string>()
-  #lastCommitted = 0
+  #lastCommitted: number
 
-  constructor(world: World) {
+  /** `snapshotIndex` is the index after which the logs begin. */
+  constructor(world: World, snapshotIndex = 0) {
     this.#world = world
+    this.#lastCommitted = snapshotIndex
   }
 
   /** The highest index that anyone has applied. */

@@ -12,11 +12,9 @@ export function blankIdentity(id: NodeId, host: string, role: MemberRole): Ident
   return { id, name, role, incarnation: 0 as Incarnation, contacts: [], isOnlyDisc: true }
 }
 
-export function found(
-  self: LocalMember,
-  store: RaftStore,
-  state = { clusterName: 'sim', guestPasswordHash: 'none' },
-): Promise<RaftRecovery> {
+export const FOUNDING_STATE = { clusterName: 'sim', guestPasswordHash: 'none' }
+
+export function found(self: LocalMember, store: RaftStore, state = FOUNDING_STATE): Promise<RaftRecovery> {
   return new Promise((resolve, reject) => {
     const founder = { self, store, ...state }
     const recovery = foundCluster(founder, (error) => (error === undefined ? resolve(recovery) : reject(error)))

@@ -1,7 +1,7 @@
 /** The settings of a simulated node, and the hooks through which a workload observes and operates it. */
 import type { WatchEndings } from '@warren/broker'
 import type { MetadataService, PartitionHandling } from '@warren/cluster'
-import type { MemberRole } from '@warren/model'
+import type { MemberRole, Metadata } from '@warren/model'
 import type {
   CoreOptions,
   DiscoveryDependencies,
@@ -12,6 +12,7 @@ import type {
 import type { MessageLog, StreamStore } from '@warren/storage'
 import type { ControlFabric } from '../network/control-fabric.ts'
 import type { World } from '../world/world.ts'
+import type { ClusterAge } from './age/cluster-age.ts'
 import type { LaneFabric } from './lane-fabric.ts'
 import type { Seed } from './node-installation.ts'
 import type { SimBroker } from './sim-broker.ts'
@@ -73,6 +74,9 @@ export interface SimNodeOptions {
   readonly control: ControlFabric
   readonly data: LaneFabric
   readonly settings: NodeSettings
+  readonly age: ClusterAge
+  /** The metadata that the checks read, if the cluster has one history. */
+  readonly committed: Metadata | undefined
   readonly hooks: NodeHooks
   readonly role: MemberRole
   /** The configured `cluster_site`. */

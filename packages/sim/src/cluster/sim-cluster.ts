@@ -9,6 +9,7 @@ import { storedTotalsDifference } from '../checkers/stored-totals-check.ts'
 import { ControlFabric } from '../network/control-fabric.ts'
 import { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
+import { ClusterAge } from './age/cluster-age.ts'
 import { ClusterFaults } from './cluster-faults.ts'
 import { ClusterMetadata } from './cluster-metadata.ts'
 import { drawGroups, isGrouped, operateGroups } from './groups/node-groups.ts'
@@ -44,6 +45,7 @@ export class SimCluster {
   readonly metadata: ClusterMetadata
   readonly faults: ClusterFaults
   readonly streams: StreamSyncCheck
+  readonly age: ClusterAge
   /** By their first ids. */
   readonly nodes = new Map<NodeId, SimNode>()
   /** Runs after each event. */
@@ -58,6 +60,7 @@ export class SimCluster {
   constructor(world: World, settings = DEFAULT_SETTINGS) {
     this.#settings = settings
     this.#world = world
+    this.age = new ClusterAge(world)
     this.network = new SimNetwork(world)
     this.fabric = new LaneFabric(world, this.network, settings.hasManualLanes)
     this.control = new ControlFabric(world, this.network)
@@ -133,10 +136,15 @@ export class SimCluster {
       control: this.control,
       data: this.fabric,
       settings,
+      age: this.age,
+      committed: settings.hasOneHistory ? this.metadata.committed : undefined,
       onMetadata: (service) =>
         settings.hasOneHistory ? this.metadata.observe(service) : this.streams.follow(node.id, service),
       onStreamStore: (store) => this.streams.observe(node.id, store),
-      onBroker: (host) => this.onBroker(host),
+      onBroker: (host) => {
+        this.age.observe(host)
+        this.onBroker(host)
+      },
     })
     this.nodes.set(node.id, node)
     if (options.site !== undefined) this.network.sites.set(name, options.site)

@@ -2,7 +2,7 @@
  * One real node on simulated ports. The server's `ApplicationRunner` starts, stops and restarts its application, with
  * Raft, `node.json` and all logs on a simulated disk. This class is the machine and the process supervisor.
  */
-import type { LocalMember, MetadataService, Peer } from '@warren/cluster'
+import type { LocalMember, MetadataService, Peer, RaftRecovery, RaftStore } from '@warren/cluster'
 import {
   DiskFullError,
   errorMessage,
@@ -40,9 +40,10 @@ import type { SimControlLanes } from '../network/control-fabric.ts'
 import { SimProcess } from '../process/sim-process.ts'
 import { isSliced, withSlices } from '../process/sliced-commands.ts'
 import type { World } from '../world/world.ts'
+import { foundOld } from './age/old-raft-log.ts'
 import { checksum } from './checksum.ts'
 import type { LanePort } from './lane-network.ts'
-import { blankIdentity, found, identityFiles } from './node-installation.ts'
+import { blankIdentity, FOUNDING_STATE, found, identityFiles } from './node-installation.ts'
 import { type SimNodeOptions, unreachableTimeoutMs } from './node-options.ts'
 import { SimBroker } from './sim-broker.ts'
 import { dormantAfterMs, lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BYTES_MAX } from './storage-sizes.ts'
@@ -407,7 +408,7 @@ export class SimNode {
   }
 
   #startApplication(identity: Identity, options: StartOptions): Promise<Result<Started, ApplicationRefusal>> {
-    const { world, data, settings, hooks, onMetadata } = this.#options
+    const { world, data, settings, age, hooks, onMetadata } = this.#options
     const { process } = this
     const { random } = world
     const self = this.#member(identity)
@@ -428,7 +429,7 @@ export class SimNode {
       crc32: checksum,
       drawSalt: () => random.below(2 ** 32),
       describeError: (error) => this.#describe(error),
-      found: (store) => found(self, store),
+      found: (store) => this.#found(self, store),
       heartbeatMs: settings.heartbeatMs,
       cluster: {
         partitionHandling: settings.partitionHandling,
@@ -439,7 +440,7 @@ export class SimNode {
         },
       },
       raftLog: RAFT_LOG_SIZES,
-      messageLog: messageLogSizes(random.below(2 ** 16)),
+      messageLog: { ...messageLogSizes(random.below(2 ** 16)), ...age.messageLog() },
       streams: STREAM_SIZES,
       salvage: settings.salvage ?? 'republish',
       onRaftSource: (source) => hooks.onRaftSource?.(source),
@@ -473,6 +474,14 @@ export class SimNode {
         return { ...started, host }
       },
     })
+  }
+
+  #found(self: LocalMember, store: RaftStore): Promise<RaftRecovery> {
+    const { age, committed } = this.#options
+    const { raftIndex } = age.plan
+    return raftIndex === undefined
+      ? found(self, store)
+      : foundOld({ self, store, ...FOUNDING_STATE }, raftIndex, committed)
   }
 
   #openBroker({ metadata, messageLog, streams, openBroker }: StoredParts, onStop: OnStop): SimBroker {

@@ -81,6 +81,12 @@ export class RaftDisk {
     this.#enqueue({ changes: [change], done })
   }
 
+  /** Gives a new disk a log that has been compacted up to this snapshot. */
+  beginAt(snapshot: Snapshot): void {
+    this.#install(snapshot)
+    this.hardState = { term: snapshot.term, votedFor: undefined, commitIndex: snapshot.index }
+  }
+
   repair(): void {
     this.syncMsMax = SYNC_MS_MAX
     this.failsNext = false

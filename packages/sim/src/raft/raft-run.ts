@@ -5,10 +5,12 @@
 import { ok } from '@warren/kernel'
 import type { Configuration, Entry, Message, RaftLimits } from '@warren/raft'
 import { RaftSafety } from '../checkers/raft-safety.ts'
+import { drawAge } from '../cluster/age/age-plan.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
 import { HEALTHY_NETWORK, SimNetwork } from '../network/sim-network.ts'
 import { World } from '../world/world.ts'
 import { RaftServer, type RaftServerHost } from './raft-server.ts'
+import { ToyMachine } from './toy-machine.ts'
 
 const FAULTS_MS = 40_000
 const PROGRESS_MS = 30_000 // This allows fifteen of the longest election timeouts.
@@ -43,6 +45,8 @@ export class RaftRun implements RaftServerHost {
   readonly #configurations = new Set<number>()
   /** The servers that were ever in a committed configuration. */
   readonly #everMembers = new Set<string>()
+  /** The index after which the logs begin. */
+  readonly #firstIndex: number
   #committedConfiguration: Configuration
   #commands = 0
   #snapshots = 0
@@ -53,7 +57,9 @@ export class RaftRun implements RaftServerHost {
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#safety = new RaftSafety(world)
+    const { raftIndex: index } = drawAge(seed)
+    this.#firstIndex = index ?? 0
+    this.#safety = new RaftSafety(world, index)
     this.#network = new SimNetwork(world)
     this.#isRestless = world.chance(0.25)
     this.limits = {
@@ -73,7 +79,9 @@ export class RaftRun implements RaftServerHost {
     this.#committedConfiguration = this.#first
     for (const name of voters) {
       this.#everMembers.add(name)
-      this.#add(name, this.#first, false)
+      const { disk } = this.#add(name, this.#first, false)
+      if (index !== undefined)
+        disk.beginAt({ index, term: 1, configuration: this.#first, state: new ToyMachine(index).snapshot() })
     }
   }
 
@@ -101,7 +109,7 @@ export class RaftRun implements RaftServerHost {
     return {
       seed: this.#world.seed,
       events: this.#world.ran,
-      committed: this.#safety.lastCommitted,
+      committed: this.#safety.lastCommitted - this.#firstIndex,
       confirmed: this.#confirmed.size,
       terms: this.#safety.terms,
       reads: [...this.#servers.values()].reduce((sum, server) => sum + server.readsServed, 0),

@@ -16,6 +16,7 @@
  * The rules apply to the workload's clients and queues. Many workloads call the broker without a connection, so probes
  * then use the cluster that the workload has left behind. The `service` workload runs the same probes during faults.
  */
+import type { AgeReport } from '../cluster/age/cluster-age.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
 import { checkAlarmEnds } from './alarm-probe.ts'
@@ -26,19 +27,24 @@ import { MemoryAudit } from './memory-audit.ts'
 import { ProbeVhost } from './probe-vhost.ts'
 import { WorkerProbe } from './worker-probe.ts'
 
-/** Runs a workload from before its cluster forms, and then checks the rules. The workload must heal its faults. */
-export async function withServiceRules<Report>(
+/**
+ * Runs a workload from before its cluster forms, at the age that its seed draws, and then checks the rules. The workload
+ * must heal its faults.
+ */
+export async function withServiceRules<Report extends object>(
   world: World,
   cluster: SimCluster,
   workload: () => Promise<Report>,
-): Promise<Report> {
+): Promise<Report & AgeReport> {
+  cluster.age.draw()
   const memory = new MemoryAudit(world, cluster)
   const report = await workload()
+  const age = cluster.age.report(cluster.newestMetadata.appliedIndex)
   cluster.endWorkload()
   await checkOpenConnections(cluster)
   await runProbes(await ProbeVhost.create(world, cluster, 'probes'))
   await memory.check()
-  return report
+  return { ...report, ...age }
 }
 
 async function runProbes(vhost: ProbeVhost): Promise<void> {

@@ -1,0 +1,51 @@
+/**
+ * The age of a run's cluster, which its seed draws. An old cluster begins so close to the end of a range that the range
+ * ends, or is renewed, during the workload. The draw has a generator of its own, so a young seed is not affected by it.
+ */
+import { type Random, SeededRandom } from '@warren/kernel'
+
+/** In every workload, the seeds from this one up to `AGED_SEEDS_END` are old in every range. */
+export const FIRST_AGED_SEED = 2_000_000_000
+export const AGED_SEEDS_END = 2_500_000_000
+/** With any other seed, each range is old with this probability. */
+const AGED_SHARE = 0
+/** Separates this generator's sequence from that of the world with the same seed. */
+const SEED_MASK = 0x5eed_a9e5
+
+const RAFT_INDEXES = 2 ** 32
+/** Forming a cluster takes about as many entries as the first bound, and a workload seldom more than the second. */
+const RAFT_ENTRIES_LEFT = [15, 150] as const
+
+export interface AgePlan {
+  /** The index of the snapshot with which the cluster is founded, or undefined for an empty log. */
+  readonly raftIndex: number | undefined
+  /** Whether the queues in use run through the indexes of their epochs. */
+  readonly hasOldQueues: boolean
+  /** Whether each start of a message log has almost used up its page numbers. */
+  readonly hasOldPages: boolean
+}
+
+export const YOUNG: AgePlan = { raftIndex: undefined, hasOldQueues: false, hasOldPages: false }
+
+export function drawAge(seed: number): AgePlan {
+  const random = new SeededRandom((seed ^ SEED_MASK) >>> 0)
+  // Neighbouring seeds of this generator start with similar values.
+  for (let i = 0; i < 8; i += 1) random.next()
+  const share = seed >= FIRST_AGED_SEED && seed < AGED_SEEDS_END ? 1 : AGED_SHARE
+  const isOld = (): boolean => random.next() < share
+  return {
+    raftIndex: isOld() ? RAFT_INDEXES - drawScale(random, ...RAFT_ENTRIES_LEFT) : undefined,
+    hasOldQueues: isOld(),
+    hasOldPages: isOld(),
+  }
+}
+
+/** Whether the Raft index has passed the range of earlier releases. */
+export function hasPassedRaftLimit(index: number): boolean {
+  return index >= RAFT_INDEXES
+}
+
+/** An integer from `least` to below `most`. Each order of magnitude is equally likely, because workloads differ so much. */
+export function drawScale(random: Random, least: number, most: number): number {
+  return Math.floor(least * (most / least) ** random.next())
+}

@@ -1,0 +1,47 @@
+/** Applies the age that a seed has drawn to the nodes of a cluster. A cluster of a scripted test stays young. */
+import { EPOCH_INDEXES, present } from '@warren/kernel'
+import type { CoreOptions } from '@warren/server/lifecycle'
+import type { World } from '../../world/world.ts'
+import type { SimBroker } from '../sim-broker.ts'
+import { type AgePlan, drawAge, hasPassedRaftLimit, YOUNG } from './age-plan.ts'
+import { ageQueues } from './old-queues.ts'
+
+/** A start takes from a few pages to a few hundred, so these cycles of page numbers end during the workload. */
+const PAGE_CYCLES = [2, 16, 64]
+
+export interface AgeReport {
+  /** 1 if the Raft index has passed 2^32 during the workload. */
+  readonly raftLimits: number
+  /** The skipped queue indexes, in units of an epoch's range. */
+  readonly agedEpochs: number
+}
+
+export class ClusterAge {
+  plan: AgePlan = YOUNG
+  readonly #world: World
+  #skippedIndexes = 0
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** Call before the cluster forms. */
+  draw(): void {
+    this.plan = drawAge(this.#world.seed)
+    this.#world.note('age', this.plan)
+  }
+
+  /** The options for one start of a message log. */
+  messageLog(): CoreOptions['messageLog'] {
+    return this.plan.hasOldPages ? { pageNumbers: present(this.#world.pick(PAGE_CYCLES)) } : {}
+  }
+
+  /** Call for each start of each node. */
+  observe(host: SimBroker): void {
+    if (this.plan.hasOldQueues) ageQueues(this.#world, host, (indexes) => (this.#skippedIndexes += indexes))
+  }
+
+  report(raftIndex: number): AgeReport {
+    return { raftLimits: Number(hasPassedRaftLimit(raftIndex)), agedEpochs: this.#skippedIndexes / EPOCH_INDEXES }
+  }
+}

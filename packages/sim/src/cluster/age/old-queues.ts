@@ -1,0 +1,49 @@
+/**
+ * Makes the queues of a node use up their indexes, as billions of consumed messages would. Only a queue that is in use
+ * ages, so a cluster still comes to rest when its clients stop.
+ */
+import type { QueueDirectory } from '@warren/broker'
+import { EPOCH_INDEXES, type LogIndex, type QueueUid } from '@warren/kernel'
+import type { World } from '../../world/world.ts'
+import type { SimBroker } from '../sim-broker.ts'
+import { drawScale } from './age-plan.ts'
+
+type OpenQueue = NonNullable<ReturnType<QueueDirectory['localQueue']>>
+
+const STEP_GAP_MS_MAX = [30, 100, 400]
+/** With the smaller steps, a renewal has time to finish before the range ends, unless a fault delays it. */
+const STEPS_PER_EPOCH = [2, 4, 8]
+/** The workload's own messages take the last indexes of an epoch. */
+const LAST_INDEXES_MAX = 30
+
+export function ageQueues(world: World, host: SimBroker, onSkipped: (indexes: number) => void): void {
+  const stepIndexes = EPOCH_INDEXES / (world.pick(STEPS_PER_EPOCH) ?? 1)
+  const publishedAtLastStep = new Map<QueueUid, number>()
+  host.repeat(world.pick(STEP_GAP_MS_MAX) ?? 1, () => {
+    for (const queue of host.directory.localQueues()) {
+      const { published } = queue.machine.counts
+      if (published <= (publishedAtLastStep.get(queue.uid) ?? 0) || !canSkip(queue)) continue
+      publishedAtLastStep.set(queue.uid, published)
+
+      const { epoch, lastIndex } = queue
+      const limit = (epoch + 1) * EPOCH_INDEXES - LAST_INDEXES_MAX
+      if (lastIndex >= limit) continue
+      const lastStep = limit + LAST_INDEXES_MAX - drawScale(world.random, 2, LAST_INDEXES_MAX)
+      const next = lastIndex + stepIndexes < limit ? lastIndex + stepIndexes : lastStep
+      world.note('queue aged', host.id, queue.record.name, next)
+      skipTo(queue, next as LogIndex)
+      onSkipped(next - lastIndex)
+    }
+  })
+}
+
+/** A queue that is loading its messages, or that has promised indexes to a commit, takes no messages either. */
+function canSkip(queue: OpenQueue): boolean {
+  return !queue.isClosed && !queue.hasPendingChanges && !queue.admission.hasReservations
+}
+
+function skipTo(queue: OpenQueue, index: LogIndex): void {
+  queue.machine.skipTo(index)
+  // The barrier takes the next index, so that the mirrors acknowledge the skipped ones.
+  queue.commits.whenStored(() => {})
+}
