@@ -248,7 +248,7 @@ export class MetadataService implements MetadataAccess {
     this.#state = 'started'
     this.#watch.start()
     this.#replica.start()
-    if (forced !== undefined) this.#force(drawLineage(random), forced.forget)
+    if (forced !== undefined) this.#force(drawLineage(random, this.metadata.lineages), forced.forget)
     this.#ticker.start()
     const needsLeader = forced !== undefined || this.#options.hasLostHistory === true
     this.#standby.isMerging = this.#options.hasLostHistory === true

@@ -35,8 +35,10 @@ export {
   drawLineage,
   FOUNDING_LINEAGE,
   forkIndex,
+  type History,
   type HistoryPoint,
   historyPointOf,
+  isIdOfIndex,
   type LineageStart,
 } from './history/lineage.ts'
 export { awaitsReturn, hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'

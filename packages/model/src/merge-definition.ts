@@ -63,7 +63,7 @@ function decideMergedChange(
     return decide(state, { kind: 'deleteQueue', vhost: common.vhost, name: common.name, force: true })
   }
   if (common !== undefined) return decideMergeChange(state, common, result)
-  if (includes(state.lineages, historyPointOf(uid))) return keep() // This side has deleted it.
+  if (includes(state.lineages, historyPointOf(state, uid))) return keep() // This side has deleted it.
   // Only that side declared it. Another node of that side may have merged it already, under an earlier name.
   // Or it replaced a queue of that name, which has lost its messages with the deletion and can become the new one.
   const merged = [...(result.former?.names ?? []), result.name]
@@ -77,10 +77,10 @@ function decideMergedChange(
 }
 
 /** False for a queue that existed before the partition, which cannot be a copy of the queue `uid`. */
-function isDeclaredSince({ recent }: MetadataState, queue: QueueRecord, uid: QueueRecord['uid']): boolean {
-  const declaredAt = historyPointOf(queue.uid).index
+function isDeclaredSince(state: MetadataState, queue: QueueRecord, uid: QueueRecord['uid']): boolean {
+  const declaredAt = historyPointOf(state, queue.uid).index
   const keys = [keyOf('queue', queue.vhost, queue.name), keyOf('queue change', String(uid))]
-  return keys.some((key) => (recent.get(key)?.changedAt ?? 0) >= declaredAt)
+  return keys.some((key) => (state.recent.get(key)?.changedAt ?? 0) >= declaredAt)
 }
 
 function decideMerged(state: MetadataState, command: Command, decide: Decide): Decision {

@@ -1,6 +1,6 @@
 /** Finds the messages of a salvaged file that its queue has, or has had since a promotion. Republishing skips them. */
 import { EPOCH_INDEXES } from '@warren/kernel'
-import { commonEpoch, type QueueRecord } from '@warren/model'
+import { commonEpoch, type History, type QueueRecord } from '@warren/model'
 import { type Runs, runsBelow, runsWithout, unionOf } from './copies/runs.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import { firstUnknownToNewSite } from './history/promotion-plan.ts'
@@ -25,6 +25,7 @@ export async function findStored(
   facts: SalvageFileFacts,
   queue: QueueRecord,
   lineage: number,
+  winner: History,
 ): Promise<Runs | undefined> {
   const { uid, lost, promotion, promotions = 0 } = facts
   const runs = uncomparedRuns(facts, queue, lineage)
@@ -35,7 +36,7 @@ export async function findStored(
     const reported = await askPromotedIndexes(peers, queue.leader, { lineage, promotions, uids: [uid] })
     const promoted = reported.get(uid)
     if (promoted === undefined) return undefined
-    const covered = runsBelow(runs, firstUnknownToNewSite(lost, queue, promoted.index))
+    const covered = runsBelow(runs, firstUnknownToNewSite(lost, queue, promoted.index, winner))
     had = runsWithout(covered, promoted.damaged) // PLAN-7
   }
 

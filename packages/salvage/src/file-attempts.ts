@@ -270,7 +270,7 @@ export class FileAttempts {
     const queue = this.queueToCompare(tracked)
     if (queue === undefined) return true
 
-    const held = await findStored(this.#peers, entry.facts, queue, this.#lineage)
+    const held = await findStored(this.#peers, entry.facts, queue, this.#lineage, this.#options.metadata.metadata)
     if (held === undefined || this.#host.isStopped()) return false
 
     tracked.entry = { ...entry, facts: { ...entry.facts, held } }

@@ -257,7 +257,7 @@ function planOf(
   const isDeleted = lost === undefined && history.isComplete
   const isPromoted = found !== undefined && !isDeleted && promotionRole(history, metadata, self) !== undefined
   let plan = isPromoted
-    ? planAfterPromotion(end, found, promotedIndex, self)
+    ? planAfterPromotion(end, found, promotedIndex, self, metadata)
     : planSalvage({ ...history, isThere }, lost, found, self)
   if (found === undefined) return plan
 

@@ -17,7 +17,6 @@
  * offset is then deleted, with a warning, because a consumer that falls back to `next` skips messages.
  */
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
-import type { QueueUid } from '@warren/kernel'
 import {
   completeReplicas,
   historyPointOf,
@@ -44,15 +43,14 @@ export function isResetDue(metadata: Metadata, record: QueueRecord, log: StreamL
   const { lastChange } = metadata.sites
   if (lastChange === undefined || lastChange.isPlanned) return false
 
-  // An epoch's id and `begunAt` are encoded as a queue's uid is.
-  const promotedAt = historyPointOf(lastChange.begunAt as QueueUid).index
+  const promotedAt = historyPointOf(metadata, lastChange.begunAt).index
   if (log.endIndex === 0) {
     // An empty log has no positions, but needs its floor. STREAM-9 allows a first chunk while it is the only replica.
-    const isInherited = historyPointOf(record.uid).index < promotedAt
+    const isInherited = historyPointOf(metadata, record.uid).index < promotedAt
     return isInherited && skipsOffsets(metadata) && completeReplicas(record).length === 1
   }
 
-  const epochStarts = log.epochs.map(({ epoch }) => historyPointOf(epoch as QueueUid))
+  const epochStarts = log.epochs.map(({ epoch }) => historyPointOf(metadata, epoch))
   return !epochStarts.some((start) => start.index >= promotedAt && metadata.includes(start))
 }
 

@@ -123,14 +123,15 @@ function undeclaredOfInterrupted(
   if (bound === undefined || exchangeIndex === undefined || bound.length >= streams.length) return undefined
   const missing = streams.filter(({ name }) => metadata.queue(vhost, name) === undefined)
   if (bound.length > 0 && missing.length > 0) return undefined
-  let previous: QueueRecord | undefined
+  let previousIndex: number | undefined
   for (const [index, command] of streams.slice(0, streams.length - missing.length).entries()) {
     const record = metadata.queue(vhost, command.name)
     if (record === undefined || metadata.evaluate(command)?.ok === false) return undefined
-    const isNext = previous ? record.uid === previous.uid + 1 : historyPointOf(record.uid).index > exchangeIndex
+    const declaredAt = historyPointOf(metadata, record.uid).index
+    const isNext = previousIndex === undefined ? declaredAt > exchangeIndex : declaredAt === previousIndex + 1
     const isOwn = index < bound.length ? bound[index]?.name === record.name : metadata.bindingsTo(record).length === 0
     if (!isNext || !isOwn) return undefined
-    previous = record
+    previousIndex = declaredAt
   }
   return missing
 }

@@ -148,7 +148,7 @@ export class PartitionMonitor {
     // Members that lack the feature flag could not decode the start of a lineage.
     if (!this.#policy.isCutOff || !host.metadata.featureFlags.has(FORCED_LINEAGE_FLAG)) return
     if (host.standbyVoters().length > 0) return // VOTES-2
-    const lineage = drawLineage(host.random)
+    const lineage = drawLineage(host.random, host.metadata.lineages)
     host.log.warn('partition detected: continuing without the other side', { from: host.lineage, to: lineage })
     host.startOwnLineage(lineage, this.#apart())
   }

@@ -44,7 +44,7 @@ export function wouldLoseChanges(host: ClusterHost, answer: RejoinAnswer): boole
 export function logForgottenChanges({ metadata, log }: ClusterHost, { lineages = [] }: RejoinAnswer): void {
   const fork = forkIndex(metadata.lineages, lineages)
   const queues = [...metadata.queues()].filter(({ uid, durable }) => {
-    const { index } = historyPointOf(uid)
+    const { index } = historyPointOf(metadata, uid)
     return durable && index >= fork && index <= metadata.forgottenUpTo
   })
   log.error('changes of the former primary site not merged: it has no record of them', {

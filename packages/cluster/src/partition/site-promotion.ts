@@ -15,7 +15,7 @@
  * The promotion is one Raft entry on one node. After a crash before its sync nothing has changed, and after a later
  * crash the next start applies it. The other nodes follow as in partition-merge.ts.
  */
-import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { fail, type NodeId, ok } from '@warren/kernel'
 import { drawLineage, historyPointOf, type MemberRecord, type Metadata, promotionLosses } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
@@ -114,7 +114,7 @@ export class SitePromotion {
     if (isDryRun) return ok({ kind: 'dryRun', report })
     if (!isForced) return fail({ kind: 'notForced', report })
 
-    const lineage = drawLineage(host.random)
+    const lineage = drawLineage(host.random, host.metadata.lineages)
     const { emptyQueues: _names, ...figures } = report
     host.log.warn('forced promotion: this site becomes the primary site', {
       from: host.lineage,
@@ -265,7 +265,7 @@ function reportOf(
     starter: self.name,
     confirmedBeforeMs: times.length === 0 ? undefined : Math.max(...times),
     isSwitchedOver: primary === site && lastChange?.isPlanned === true,
-    isFormerPrimary: primary !== site && isUnchangedSinceSwitchover(metadata.sites),
+    isFormerPrimary: primary !== site && isUnchangedSinceSwitchover(metadata),
     unreachableNodes: unreachable.map(({ name }) => name),
     downQueueCount: down.length,
     emptyQueueCount: empty.length,
@@ -274,7 +274,8 @@ function reportOf(
 }
 
 /** Whether the standby replicas are still the leaders that the last switchover has replaced. */
-function isUnchangedSinceSwitchover({ lastChange, assignedAt }: Metadata['sites']): boolean {
+function isUnchangedSinceSwitchover(metadata: Metadata): boolean {
+  const { lastChange, assignedAt } = metadata.sites
   if (lastChange === undefined || lastChange.isPromoted) return false
-  return historyPointOf(lastChange.begunAt as QueueUid).index === assignedAt // It is encoded as a queue's uid is.
+  return historyPointOf(metadata, lastChange.begunAt).index === assignedAt
 }

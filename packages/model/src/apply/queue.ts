@@ -235,7 +235,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
   const leader = state.sharedId(command.leader)
   const quorumDefaults = quorumDefaultsOf(command, state.featureFlags)
   return {
-    uid: queueUid(state.lineage, index),
+    uid: queueUid(state, index),
     vhost: state.sharedVhost(vhost),
     name,
     durable: isDurable(command),

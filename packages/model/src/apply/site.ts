@@ -216,7 +216,7 @@ export function changePrimarySite(
     target.replaceMember('memberChanged', { ...member, isStandby, hasMissedPromotion, upSince })
   }
   const lastChange = {
-    begunAt: begunAt(state.lineage, index),
+    begunAt: begunAt(state, index),
     isPlanned: mode === 'planned',
     isPromoted: mode === 'forced',
   }

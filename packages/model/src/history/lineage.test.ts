@@ -31,11 +31,18 @@ test('two histories fork where their lineages first differ', () => {
 })
 
 test('a queue of an earlier lineage cannot be declared later', () => {
-  expect(mayBeDeclaredLater({ lineage: 8, lineages: LINEAGES, appliedIndex: 30 }, queueUid(7, 40))).toBe(false)
+  expect(mayBeDeclaredLater({ lineage: 8, lineages: LINEAGES, appliedIndex: 30 }, queueUid({ lineage: 7 }, 40))).toBe(
+    false,
+  )
 })
 
 test('a drawn lineage fits 20 bits', () => {
-  expect(drawLineage({ below: (bound) => bound - 1 })).toBeLessThan(2 ** 20)
+  expect(drawLineage({ below: (bound) => bound - 1 }, [])).toBeLessThan(2 ** 20)
+})
+
+test('a drawn lineage differs from the earlier ones', () => {
+  expect(drawLineage({ below: () => 6 }, LINEAGES)).toBe(9)
+  expect(drawLineage({ below: (bound) => bound - 1 }, [{ lineage: 2 ** 20 - 1, since: 5 }])).toBe(1)
 })
 
 test.each([

@@ -1,33 +1,57 @@
 /**
  * Lineages are the histories of the metadata. A cluster has one until a node continues without a majority, through a
  * partition policy or force_boot. That node starts a new lineage, and the two must never be mixed.
+ *
+ * An id names a point in a history with one safe integer. A queue's uid is the id of its declare, and `begunAt` that of
+ * the command that began an epoch or changed the primary site. The order of two ids has no meaning.
+ *
+ *   era 0        lineage * 2^32 + index
+ *   later eras   2^52 + tag * 2^32 + index % 2^32, with the tags of eras.ts
+ *
+ * ERA-4 The ids of era 0 are those of all releases, and are below every id of a later era.
  */
-import { assert, type Lineage, type QueueUid, type Random } from '@warren/kernel'
+import type { Lineage, QueueUid, Random } from '@warren/kernel'
 import type { LineageRecord } from '../schema/record.ts'
+import { ERA_INDEXES, eraOf, eraTagsOf, FOUNDING_LINEAGE, type LineageStart } from './eras.ts'
 
-export const FOUNDING_LINEAGE = 0 as Lineage
+export { FOUNDING_LINEAGE, type LineageStart }
+
 /** The exclusive upper bound for lineage numbers. */
 const LINEAGES = 2 ** 20
-/** The exclusive upper bound for Raft indexes: seven weeks at a sustained thousand commands per second. */
-const INDEXES = 2 ** 32
+const FIRST_TAGGED_ID = LINEAGES * ERA_INDEXES // ERA-4
+/** The point of an id whose tag the history does not know. No history includes it. */
+const UNKNOWN_POINT: HistoryPoint = { lineage: -1 as Lineage, index: Number.POSITIVE_INFINITY }
 
-/** The sides of a partition draw independently, so two lineages collide with a probability of one in a million. */
-export function drawLineage(random: Random): Lineage {
-  return (1 + random.below(LINEAGES - 1)) as Lineage
+/** The part of the metadata that gives ids their meaning. */
+export interface History {
+  readonly lineage: Lineage
+  readonly lineages: readonly LineageRecord[]
+  readonly appliedIndex: number
 }
 
 /**
- * A queue's uid combines the Raft index of its declare with the lineage. Two lineages may declare different queues at
- * the same index, and the messages of a lost lineage remain on disk, so the index alone would be ambiguous.
+ * Returns a number that none of the `earlier` lineages has. The sides of a partition draw independently, so their
+ * lineages collide with a probability of one in a million.
  */
-export function queueUid(lineage: Lineage, index: number): QueueUid {
-  return begunAt(lineage, index) as QueueUid
+export function drawLineage(random: Random, earlier: readonly LineageStart[]): Lineage {
+  const used = new Set<number>(earlier.map(({ lineage }) => lineage))
+  let drawn = 1 + random.below(LINEAGES - 1)
+  while (used.has(drawn)) drawn = 1 + (drawn % (LINEAGES - 1))
+  return drawn as Lineage
 }
 
-/** Encodes a lineage and a Raft index as one number. */
-export function begunAt(lineage: Lineage, index: number): number {
-  assert(index < INDEXES, 'a Raft index fits a queue uid')
-  return lineage * INDEXES + index
+/**
+ * Two lineages may declare different queues at the same index, and the messages of a lost lineage remain on disk, so the
+ * index alone would be ambiguous.
+ */
+export function queueUid(history: History, index: number): QueueUid {
+  return begunAt(history, index) as QueueUid
+}
+
+/** The id of the entry at `index` in the history's current lineage. */
+export function begunAt({ lineage, lineages }: History, index: number): number {
+  if (eraOf(index) === 0) return lineage * ERA_INDEXES + index
+  return FIRST_TAGGED_ID + eraTagsOf(lineages, index).currentTag * ERA_INDEXES + (index % ERA_INDEXES)
 }
 
 /** A Raft index, and the lineage that committed it. */
@@ -47,8 +71,6 @@ export function includes(lineages: readonly LineageRecord[], { lineage, index }:
   return index < (lineages[at + 1]?.since ?? Number.POSITIVE_INFINITY)
 }
 
-export type LineageStart = Pick<LineageRecord, 'lineage' | 'since'>
-
 /** The first Raft index at which two histories may differ, or Infinity if they passed through the same lineages. */
 export function forkIndex(one: readonly LineageStart[], other: readonly LineageStart[]): number {
   let at = 0
@@ -60,16 +82,27 @@ export function forkIndex(one: readonly LineageStart[], other: readonly LineageS
  * True if an entry that `state` has not applied yet may declare this queue. That is impossible for an earlier lineage
  * of this history, but an unknown lineage may be the one that the state is about to enter.
  */
-export function mayBeDeclaredLater(
-  state: { readonly lineage: Lineage; readonly lineages: readonly LineageRecord[]; readonly appliedIndex: number },
-  uid: QueueUid,
-): boolean {
-  const lineage = Math.floor(uid / INDEXES)
-  if (lineage === state.lineage) return uid % INDEXES > state.appliedIndex
+export function mayBeDeclaredLater(state: History, uid: QueueUid): boolean {
+  const { lineage, index } = historyPointOf(state, uid)
+  if (lineage === state.lineage) return index > state.appliedIndex
   return lineage !== FOUNDING_LINEAGE && state.lineages.every((known) => known.lineage !== lineage)
 }
 
-/** Returns the point in the history at which the queue was declared. */
-export function historyPointOf(uid: QueueUid): HistoryPoint {
-  return { lineage: Math.floor(uid / INDEXES) as Lineage, index: uid % INDEXES }
+/**
+ * The point that a uid or a `begunAt` names. The result is exact for every id that the history includes. An id of
+ * another history, or of the distant future, may instead get an unknown lineage and an infinite index.
+ */
+export function historyPointOf(history: History, id: number): HistoryPoint {
+  const indexInEra = id % ERA_INDEXES
+  if (id < FIRST_TAGGED_ID) return { lineage: Math.floor(id / ERA_INDEXES) as Lineage, index: indexInEra }
+
+  const tag = Math.floor((id - FIRST_TAGGED_ID) / ERA_INDEXES)
+  const tagged = eraTagsOf(history.lineages, history.appliedIndex).byTag.get(tag)
+  if (tagged === undefined) return UNKNOWN_POINT
+  return { lineage: tagged.lineage, index: tagged.era * ERA_INDEXES + indexInEra }
+}
+
+/** Whether `id` names the entry at `index`. It needs no history, because the two must be less than an era apart. */
+export function isIdOfIndex(id: number, index: number): boolean {
+  return id % ERA_INDEXES === index % ERA_INDEXES
 }

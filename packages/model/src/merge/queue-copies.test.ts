@@ -7,7 +7,7 @@ import type { QueueRecord } from '../schema/record.ts'
 import { withDeclarations, withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
 
 /** A uid from a lineage that this side does not know. */
-const FOREIGN = { uid: queueUid(7, 50) }
+const FOREIGN = { uid: queueUid({ lineage: 7 }, 50) }
 
 /** A cluster with the queue q, and the identifier of its declaration. */
 function withQueue() {

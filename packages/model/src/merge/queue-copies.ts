@@ -14,7 +14,7 @@ import type { MetadataState } from '../state/state.ts'
 function* declarations(state: MetadataState): Iterable<readonly [id: string, uid: QueueUid]> {
   const uids = new Map<number, QueueUid>()
   for (const { queues } of state.vhosts.values())
-    for (const { record } of queues.values()) uids.set(historyPointOf(record.uid).index, record.uid)
+    for (const { record } of queues.values()) uids.set(historyPointOf(state, record.uid).index, record.uid)
   for (const { command, changedAt, seen } of state.recent.values()) {
     const [id, uid] = [seen.at(-1), uids.get(changedAt)]
     if (command.kind === 'declareQueue' && id !== undefined && uid !== undefined) yield [id, uid]
@@ -39,7 +39,8 @@ export function withOwnUids(state: MetadataState, definitions: readonly MergeDef
   const uids = new Map(declarations(state))
   return definitions.map((definition) => {
     const { command, seen } = definition
-    if (command.kind !== 'changeQueue' || includes(state.lineages, historyPointOf(command.uid))) return definition
+    if (command.kind !== 'changeQueue' || includes(state.lineages, historyPointOf(state, command.uid)))
+      return definition
     // An earlier merge has recorded changes under the other uid, and this one must be compared with those.
     if (state.recent.get(definitionKey(command) ?? '') !== undefined) return definition
     const uid = uids.get(seen.find((id) => uids.has(id)) ?? '')

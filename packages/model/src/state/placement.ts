@@ -232,7 +232,7 @@ export function nextEpoch(
   { successor: leader, index }: Succession,
 ): Pick<QueueRecord, 'epoch' | 'epochs'> {
   const epoch = (queue.epoch + 1) as Epoch
-  const newest = { epoch, begunAt: begunAt(state.lineage, index), leader }
+  const newest = { epoch, begunAt: begunAt(state, index), leader }
   const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined
   const kept = hasOneReplica ? epochsUpToSiteChange(queue, state.sites.lastChange) : epochsToKeep(state, queue)
   return { epoch, epochs: kept.length === 0 ? [newest] : [...kept, newest] }

@@ -237,7 +237,7 @@ export class MetadataState {
   nodeStateChanged(node: NodeId, isUp: boolean, index: number): boolean {
     const life = this.#lives.get(node)
     if (life === undefined) return false
-    const start = { index, begunAt: begunAt(this.lineage, index), siteChange: this.sites.lastChange }
+    const start = { index, begunAt: begunAt(this, index), siteChange: this.sites.lastChange }
     this.#lives.set(node, isUp ? life.comesUp(start) : life.goesDown())
     for (const topology of this.vhosts.values()) topology.queuesChanged()
     return true

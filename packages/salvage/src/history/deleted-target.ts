@@ -1,4 +1,4 @@
-import { historyPointOf, type Metadata } from '@warren/model'
+import { type History, historyPointOf, type Metadata } from '@warren/model'
 import { type QueueIdentity, salvageTarget } from './lost-history.ts'
 
 export const TARGET_DELETED = 'the queue has been deleted: republishing with --queue declares it again'
@@ -8,9 +8,10 @@ export const TARGET_DELETED = 'the queue has been deleted: republishing with --q
  * when the messages were saved, perhaps through the merge of the definitions.
  */
 export function isTargetDeleted(
-  winner: Pick<Metadata, 'queue' | 'queueByUid' | 'includes' | 'mayBeDeclaredLater'>,
+  winner: History & Pick<Metadata, 'queue' | 'queueByUid' | 'includes' | 'mayBeDeclaredLater'>,
   lost: QueueIdentity & { readonly hadTarget?: boolean | undefined },
 ): boolean {
   if (salvageTarget(winner, lost) !== undefined) return false
-  return lost.hadTarget === true || (winner.includes(historyPointOf(lost.uid)) && !winner.mayBeDeclaredLater(lost.uid))
+  if (lost.hadTarget === true) return true
+  return winner.includes(historyPointOf(winner, lost.uid)) && !winner.mayBeDeclaredLater(lost.uid)
 }

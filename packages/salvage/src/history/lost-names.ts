@@ -24,7 +24,7 @@ export const NAME_REQUEST: RequestType<{ readonly uid: QueueUid }, { readonly fo
 
 /** True if the queue was declared in one of the winner's earlier lineages, after the winner had left that lineage. */
 export function isDeclaredAfterFork(winner: Metadata, uid: QueueUid): boolean {
-  return !winner.mayBeDeclaredLater(uid) && !winner.includes(historyPointOf(uid))
+  return !winner.mayBeDeclaredLater(uid) && !winner.includes(historyPointOf(winner, uid))
 }
 
 /** The names that this node stores for the members without metadata. */

@@ -23,8 +23,9 @@ const wren = 'wren-id'
 const QUORUM = { arguments: table({ 'x-queue-type': { type: 'longstr', value: 'quorum' } }) }
 
 /** Two calls give two histories with the same beginning. */
-function history(facts = {}, restarts = 0) {
+function history(facts = {}, restarts = 0, age = 0) {
   const replica = currentCluster([hare, mole, vole])
+  replica.index += age
   replica.do({ ...addMember(wren), site: 'west', featureFlags: FEATURE_FLAG_NAMES })
   replica.do(declareQueue('q', facts))
   restart(replica, hare, restarts)
@@ -60,7 +61,13 @@ async function remembered({ metadata }, self) {
 
 async function plan(lost, winner, promotedIndex, self = hare) {
   const { queues, lineage, appliedIndex } = await remembered(lost, self)
-  return planAfterPromotion({ ...queues[0], lineage, appliedIndex }, winner.queue('q'), promotedIndex, self)
+  return planAfterPromotion(
+    { ...queues[0], lineage, appliedIndex },
+    winner.queue('q'),
+    promotedIndex,
+    self,
+    winner.metadata,
+  )
 }
 
 test.each([
@@ -89,6 +96,15 @@ test.each([
   expect(keepFrom).toBe(epoch * EPOCH + 11)
   expect(dropFrom).toBe((epoch + 1) * EPOCH)
   expect(winner.queue('q').epochs.length).toBeLessThanOrEqual(8)
+})
+
+test('an epoch that the lost history has forgotten is recognised beyond Raft index 2^32', async () => {
+  const [lost, winner] = [history({}, 3, 5 * 2 ** 32), history({}, 3, 5 * 2 ** 32)]
+  const { epoch } = winner.queue('q')
+  restart(lost, hare, 12)
+  promote(winner)
+
+  expect((await plan(lost, winner, epoch * EPOCH + 10)).keepFrom).toBe(epoch * EPOCH + 11)
 })
 
 test("a later leader's promoted index covers only what that leader had (PLAN-5)", async () => {

@@ -10,8 +10,8 @@
  * site it describes the messages of another site.
  * PLAN-7 A promoted index does not cover the messages that the new site has recorded as lost to disk damage.
  */
-import { EPOCH_INDEXES, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
-import { COMMIT_QUEUE, commonEpoch, historyPointOf, type QueueRecord } from '@warren/model'
+import { EPOCH_INDEXES, type Lineage, type NodeId } from '@warren/kernel'
+import { COMMIT_QUEUE, commonEpoch, type History, historyPointOf, type QueueRecord } from '@warren/model'
 import type { LostQueue } from './lost-history.ts'
 import { firstLackedBy, isOnlyHere, type SalvagePlan } from './salvage-plan.ts'
 
@@ -26,9 +26,10 @@ export function planAfterPromotion(
   found: QueueRecord,
   promotedIndex: number | undefined,
   self: NodeId,
+  winner: History,
 ): SalvagePlan {
-  const sharedEnd = (sharedEpochOf(lost, found, promotedIndex) + 1) * EPOCH_INDEXES
-  const keepFrom = isOnlyHere(found, self) ? sharedEnd : firstUnknownToNewSite(lost, found, promotedIndex)
+  const sharedEnd = (sharedEpochOf(lost, found, winner, promotedIndex) + 1) * EPOCH_INDEXES
+  const keepFrom = isOnlyHere(found, self) ? sharedEnd : firstUnknownToNewSite(lost, found, promotedIndex, winner)
   return { keepFrom, dropFrom: sharedEnd, comparedBelow: sharedEnd }
 }
 
@@ -37,9 +38,10 @@ export function firstUnknownToNewSite(
   lost: LostEnd | undefined,
   found: QueueRecord,
   promotedIndex: number | undefined,
+  winner: History,
 ): number {
   if (promotedIndex === undefined) return 0 // PLAN-4
-  const sharedEpoch = sharedEpochOf(lost, found, promotedIndex)
+  const sharedEpoch = sharedEpochOf(lost, found, winner, promotedIndex)
   const promotedEpoch = Math.floor(promotedIndex / EPOCH_INDEXES)
   if (promotedEpoch <= sharedEpoch) return promotedIndex + 1
 
@@ -61,13 +63,13 @@ export function isSavedWhole({ name }: Pick<QueueRecord, 'name'>): boolean {
  * The lost history may have forgotten the common epoch. It still shares the epoch of the promoted index if it has applied
  * the entry that began it: the standby had messages of that epoch, so the entry was committed.
  */
-function sharedEpochOf(lost: LostEnd | undefined, found: QueueRecord, promotedIndex = 0): number {
+function sharedEpochOf(lost: LostEnd | undefined, found: QueueRecord, winner: History, promotedIndex = 0): number {
   if (lost === undefined) return 1
   const known = commonEpoch(lost, found).epoch
   const promoted = found.epochs.find(({ epoch }) => epoch === Math.floor(promotedIndex / EPOCH_INDEXES))
   if (promoted === undefined) return known
 
-  const { lineage, index } = historyPointOf(promoted.begunAt as QueueUid) // Both have the same encoding.
+  const { lineage, index } = historyPointOf(winner, promoted.begunAt)
   const wasApplied = lineage === lost.lineage && index <= lost.appliedIndex && promoted.epoch <= lost.epoch
   return wasApplied ? Math.max(known, promoted.epoch) : known
 }

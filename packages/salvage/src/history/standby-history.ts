@@ -3,7 +3,7 @@
  * history records the epochs up to the fork, so the member keeps those messages, and only later epochs leave its log
  * (PLAN-3).
  */
-import type { Epoch, Lineage, NodeId, QueueUid } from '@warren/kernel'
+import type { Epoch, Lineage, NodeId } from '@warren/kernel'
 import { FOUNDING_LINEAGE, historyPointOf, type Metadata, type QueueRecord, standbysOf } from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 import type { LostEnd } from './promotion-plan.ts'
@@ -23,7 +23,7 @@ export function lostQueuesOf(history: LostHistory, winner: Metadata, self: NodeI
     const { uid, vhost, name } = record
     if (![record.leader, ...record.mirrors, ...standbysOf(record)].includes(self)) continue
 
-    const epochs = epochsIn(shared, record)
+    const epochs = epochsIn(winner, shared, record)
     const { epoch = 1 as Epoch, leader = record.leader } = epochs.at(-1) ?? {}
     queues.push({ uid, vhost, name, leader, epoch, epochs, syncSet: record.syncSet, parted: [] })
   }
@@ -43,9 +43,9 @@ export function endAtPromotion(
   const { lastChange } = winner.sites
   if (history.isComplete || lastChange?.isPromoted !== true) return undefined
   const { shared, next } = forkOf(history, winner)
-  if (shared.length === 0 || next !== lineageOf(lastChange)) return undefined
+  if (shared.length === 0 || next !== historyPointOf(winner, lastChange.begunAt).lineage) return undefined
 
-  const epochs = epochsIn(shared, found)
+  const epochs = epochsIn(winner, shared, found)
   const { epoch = 1 as Epoch } = epochs.at(-1) ?? {}
   return { leader: self, epoch, epochs, syncSet: [], parted: [], lineage: history.lineage, appliedIndex: 0 }
 }
@@ -58,10 +58,6 @@ function forkOf(history: LostHistory, winner: Metadata): { shared: readonly Line
 }
 
 /** The record lists no first epoch, which both histories share. */
-function epochsIn(lineages: readonly Lineage[], { epochs }: QueueRecord): QueueRecord['epochs'] {
-  return epochs.filter((epoch) => lineages.includes(lineageOf(epoch)))
-}
-
-function lineageOf({ begunAt }: { readonly begunAt: number }): Lineage {
-  return historyPointOf(begunAt as QueueUid).lineage // Both have the same encoding.
+function epochsIn(winner: Metadata, lineages: readonly Lineage[], { epochs }: QueueRecord): QueueRecord['epochs'] {
+  return epochs.filter(({ begunAt }) => lineages.includes(historyPointOf(winner, begunAt).lineage))
 }

@@ -7,7 +7,7 @@
  */
 
 import { ChunkBuilder } from '@warren/codec'
-import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { fail, type NodeId, ok } from '@warren/kernel'
 import { historyPointOf, isRestoreSource, type Metadata, type QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import { offsetFloorEntry } from '../protocol/offset-gaps.ts'
@@ -187,7 +187,7 @@ export class LogRestore {
 /** RESORT-10. A log that ends in an earlier epoch is behind, even if it is longer. Epochs of a lost history do not count. */
 function inNewestEpoch(metadata: Metadata, own: StreamLog, logs: readonly SourceLog[]): SourceLog[] {
   const lastBegunAt = ({ epochs }: Pick<LogShape, 'epochs'>): number => {
-    const starts = epochs.map(({ epoch }) => historyPointOf(epoch as QueueUid)) // Both have the same encoding.
+    const starts = epochs.map(({ epoch }) => historyPointOf(metadata, epoch))
     return starts.findLast((start) => metadata.includes(start))?.index ?? 0
   }
   const newest = Math.max(...[own, ...logs].map(lastBegunAt))

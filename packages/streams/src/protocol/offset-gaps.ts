@@ -35,7 +35,8 @@ export function firstOffsetOf(metadata: Metadata, { uid }: QueueRecord): number 
   const { lostStreamsBefore } = metadata.sites
   if (lostStreamsBefore === undefined) return 0 // No site was ever promoted.
   const isOldNodeAway = [...metadata.standbyMembers()].some(({ hasMissedPromotion }) => hasMissedPromotion)
-  return isOldNodeAway || historyPointOf(uid).index < lostStreamsBefore ? stepOf(metadata.sites) * OFFSET_STEP : 0
+  const isInherited = historyPointOf(metadata, uid).index < lostStreamsBefore
+  return isOldNodeAway || isInherited ? stepOf(metadata.sites) * OFFSET_STEP : 0
 }
 
 /** OFFSETGAP-3 */

@@ -186,7 +186,7 @@ export class LocalReplica {
     if (index < log.commitIndex) return true
     if (index >= log.endIndex || !isStandbyOf(this.record, nodeId)) return false
 
-    const raftIndexOf = (begunAt = 0): number => historyPointOf(begunAt as QueueUid).index // Both have the same encoding.
+    const raftIndexOf = (begunAt = 0): number => historyPointOf(metadata.metadata, begunAt).index
     const wasFed = raftIndexOf(log.epochs.at(-1)?.epoch) >= raftIndexOf(metadata.metadata.sites.lastChange?.begunAt)
     return wasFed || index === 0 || index < released.indexIn(this.uid, log)
   }

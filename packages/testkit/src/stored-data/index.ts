@@ -1,3 +1,4 @@
+export * from './aged-raft-log.ts'
 export * from './data-archive.ts'
 export * from './released-version.ts'
 export * from './releases.ts'

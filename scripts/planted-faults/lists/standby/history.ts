@@ -2,11 +2,20 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const RESTORED = 'packages/sim/src/sites/restored-nodes.test.ts'
+const ERAS = 'packages/model/src/history/eras.test.ts'
 const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
 
 export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('history', 'packages/cluster/src/consensus/log-history.ts', RESTORED, {
     'terms-have-one-id': ['TERM_IDS = 2 ** 32', 'TERM_IDS = 1', 'DIVERGENCE-1'],
+  }),
+  ...faultsIn('history', 'packages/model/src/history/eras.ts', ERAS, {
+    'two-eras-share-a-tag': ['while (used.has(tag))', 'while (false)', 'ERA-1'],
+    'both-sides-choose-one-tag': ['(lineage + era * TAG_STEP)', '(era * TAG_STEP)', 'ERA-2'],
+    'next-era-is-unknown': ['lastOwnedEra = lastEra + 1', 'lastOwnedEra = lastEra', 'ERA-3'],
+  }),
+  ...faultsIn('history', 'packages/model/src/history/lineage.ts', ERAS, {
+    'index-overflows-into-the-lineage': ['if (eraOf(index) === 0) return', 'if (true) return', 'ERA-4'],
   }),
   ...faultsIn('history', 'packages/cluster/src/peers/divergence.ts', PROMOTED, {
     'a-promotion-counts-as-a-restore': [', ...forks)', ')', 'DIVERGENCE-2'],

@@ -25,8 +25,8 @@
  * metadata promotes a member of the sync set, which has every confirmed message by MIRROR-1.
  */
 
-import { assert, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
-import { cannotForm, historyPointOf, isBelowMinimum, mayConfirm, needsMajority, replicasMin } from '@warren/model'
+import { assert, type LogIndex, type NodeId } from '@warren/kernel'
+import { cannotForm, isBelowMinimum, isIdOfIndex, mayConfirm, needsMajority, replicasMin } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
@@ -219,8 +219,7 @@ export class MirrorLeader {
     const formerLeader = record.mirrors.at(-1)
     if (!lacksMajority || promotion === undefined || formerLeader === undefined) return false
 
-    const promotedAt = historyPointOf(promotion.begunAt as QueueUid).index // `begunAt` is encoded like a uid.
-    const hasSameMirrors = promotedAt === record.mirrorsChangedAt
+    const hasSameMirrors = isIdOfIndex(promotion.begunAt, record.mirrorsChangedAt)
     const lacksOnlyOne = record.syncSet.length + 1 >= replicasMin(record)
     return hasSameMirrors && lacksOnlyOne && this.#host.isRunning(formerLeader)
   }
