@@ -70,6 +70,13 @@ export class DirectReplies {
     this.#sinks.delete(name)
   }
 
+  /** Whether a member of the cluster may have created the name. As in RabbitMQ, any other name is unroutable. */
+  isAddress(name: string): boolean {
+    if (this.#sinks.has(name)) return true
+    const node = nodeOf(name)
+    return node !== undefined && this.#metadata.metadata.member(node) !== undefined
+  }
+
   /** Delivers a reply to the channel with that address, or drops it if there is none. */
   deliver(name: string, { source, contentStart, contentEnd }: CheckedMessage): void {
     const sink = this.#sinks.get(name)

@@ -257,13 +257,14 @@ export class ChannelPublisher implements Publisher {
         return
       }
 
-      if (route.isReply) this.#reply(route.routingKey, message)
+      const isReply = route.isReply && this.#scope.broker.replies.isAddress(route.routingKey)
+      if (isReply) this.#reply(route.routingKey, message)
       else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end)) {
         message.dropSource()
         return
       }
       this.transaction?.routed(route)
-      this.#send(message, route.targets, bits, NO_TTL, this.#confirms, route.isReply)
+      this.#send(message, route.targets, bits, NO_TTL, this.#confirms, isReply)
     } catch (thrown) {
       this.#isFresh = false
       if (thrown instanceof UnopenedQueues) this.#retryAfterOpening(thrown, this.#publishLater(source, start, end))
@@ -312,7 +313,8 @@ export class ChannelPublisher implements Publisher {
       return
     }
 
-    const isReply = route.isReply || message.replyNames.length > 0
+    const isKeyReply = route.isReply && this.#scope.broker.replies.isAddress(route.routingKey)
+    const isReply = isKeyReply || message.replyNames.length > 0
     if (message.targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
 
     const targets = this.#mode.isExpired ? message.targets.filter(keepsExpired) : message.targets
@@ -332,7 +334,7 @@ export class ChannelPublisher implements Publisher {
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
 
     const checked = examinedMessage(this.#scope, this.#message, message, scan)
-    if (route.isReply) this.#reply(route.routingKey, checked)
+    if (isKeyReply) this.#reply(route.routingKey, checked)
     for (const name of message.replyNames) this.#reply(name, checked)
     this.transaction?.routed(route, message.extraKeys)
     this.#send(

@@ -168,7 +168,9 @@ export function examineMessage(
       keys,
     )
     if (route.exchange === '')
-      replyNames = [...new Set(keys)].filter((key) => isReplyName(key) && key !== route.routingKey)
+      replyNames = [...new Set(keys)].filter(
+        (key) => isReplyName(key) && key !== route.routingKey && scope.broker.replies.isAddress(key),
+      )
     const others = headers.filter((entry) => entry.name !== 'BCC' || entry.value.type !== 'array')
     if (others.length < headers.length) {
       shownHeaders = others

@@ -130,3 +130,15 @@ test('an ordinary reply_to is left alone', async () => {
   const request = await responder.call(1, { kind: 'basic.get', queue: 'requests', noAck: true })
   expect(request.properties.replyTo).toBe('my-queue')
 })
+
+test.each(['nonsense', 'no.member', ''])('a mandatory publish to the malformed name %j is returned', async (suffix) => {
+  const { responder } = await open()
+  const name = `${REPLY_QUEUE}.${suffix}`
+  const headers = [{ name: 'CC', value: array(longstr(name)) }]
+
+  responder.publish(1, name, 'by key', { mandatory: true })
+  responder.publish(1, 'nowhere', 'by CC', { mandatory: true, properties: { headers } })
+
+  const returned = (await responder.all()).map(({ method, body }) => `${method.kind} ${body}`)
+  expect(returned).toEqual(['basic.return by key', 'basic.return by CC'])
+})
