@@ -39,10 +39,14 @@ export class SettleRanges {
         return
       }
     }
-    if (this.#size === this.#firsts.length) this.#grow()
-    this.#firsts[this.#size] = index
-    this.#counts[this.#size] = 1
-    this.#size += 1
+    this.#beginRun(index)
+  }
+
+  /** As `add`, but the runs list the indexes in the order in which they were added. */
+  addInOrder(index: number): void {
+    const isBeforeLastRun = this.#size > 0 && this.#firsts[this.#size - 1] === index + 1
+    if (isBeforeLastRun) this.#beginRun(index)
+    else this.add(index)
   }
 
   /** Adds `count` consecutive indexes from `first`, which must be above all existing ones. */
@@ -53,6 +57,13 @@ export class SettleRanges {
 
   clear(): void {
     this.#size = 0
+  }
+
+  #beginRun(index: number): void {
+    if (this.#size === this.#firsts.length) this.#grow()
+    this.#firsts[this.#size] = index
+    this.#counts[this.#size] = 1
+    this.#size += 1
   }
 
   #grow(): void {

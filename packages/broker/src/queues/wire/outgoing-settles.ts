@@ -32,8 +32,9 @@ export class OutgoingSettles {
   }
 
   add(index: LogIndex, outcome: MachineOutcome): void {
-    const ranges = outcome === 'ack' ? this.#acks : this.#rareRanges(outcome)
-    ranges.add(index)
+    // The leader dead-letters messages in the order of their settlements, and a priority queue delivers indexes in any order.
+    if (outcome === 'ack') this.#acks.add(index)
+    else this.#rareRanges(outcome).addInOrder(index)
   }
 
   clear(): void {
