@@ -13,9 +13,9 @@ export type Lineage = Brand<number, 'Lineage'>
 export type QueueUid = Brand<number, 'QueueUid'>
 /** Queue leadership epoch, 1-based. */
 export type Epoch = Brand<number, 'Epoch'>
-/** A position in one queue's operation log, starting at 1. The high part is the epoch in which it was assigned. */
+/** A position in one queue's operation log, starting at 1. The high part is a range, which belongs to one epoch. */
 export type LogIndex = Brand<number, 'LogIndex'>
-/** The number of indexes per epoch. 2^21 epochs fit in a safe integer. */
+/** The number of indexes in a range. 2^21 ranges fit in a safe integer, and an epoch has one or more (decision 0080). */
 export const EPOCH_INDEXES = 2 ** 32
 /** The address of a message in the message log: page number and offset, packed in a safe integer. */
 export type Position = Brand<number, 'Position'>

@@ -124,6 +124,7 @@ const ESTIMATES: Estimates = {
   setFailureDomain: null,
   startLineage: null,
   growSyncSet: null,
+  reserveIndexes: null,
   shrinkSyncSet: null,
   transferLeader: null,
   addReplica: null,

@@ -30,7 +30,17 @@ export * from './dry-run/previews.ts'
 export { type PromotionLosses, promotionLosses } from './dry-run/promotion-losses.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
-export { commonEpoch } from './history/common-epoch.ts'
+export { commonEpoch, commonIndexEnd } from './history/common-epoch.ts'
+export {
+  baseIndexOf,
+  type EpochHistory,
+  endOfEpoch,
+  epochOfIndex,
+  hasUsedAllRanges,
+  lastRangeOf,
+  RANGES_USABLE,
+  rangeOf,
+} from './history/index-ranges.ts'
 export {
   drawLineage,
   FOUNDING_LINEAGE,

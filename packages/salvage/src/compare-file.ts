@@ -1,6 +1,5 @@
 /** Finds the messages of a salvaged file that its queue has, or has had since a promotion. Republishing skips them. */
-import { EPOCH_INDEXES } from '@warren/kernel'
-import { commonEpoch, type History, type QueueRecord } from '@warren/model'
+import { commonIndexEnd, type History, type QueueRecord } from '@warren/model'
 import { type Runs, runsBelow, runsWithout, unionOf } from './copies/runs.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import { firstUnknownToNewSite } from './history/promotion-plan.ts'
@@ -13,7 +12,7 @@ export function uncomparedRuns(facts: SalvageFileFacts, queue: QueueRecord, line
   if (comparedIn === lineage) return compared
 
   // The runs were chosen for an earlier history. An index names the same message only up to the common epoch.
-  return lost === undefined ? [] : runsBelow(compared, (commonEpoch(lost, queue).epoch + 1) * EPOCH_INDEXES)
+  return lost === undefined ? [] : runsBelow(compared, commonIndexEnd(lost, queue))
 }
 
 /**

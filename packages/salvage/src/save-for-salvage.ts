@@ -298,8 +298,8 @@ function factsOf(
 
 function endOf({ lineage, appliedIndex = 0 }: LostHistory, lost: LostQueue | undefined): LostEnd | undefined {
   if (lost === undefined) return undefined
-  const { leader, epoch, epochs, syncSet, parted } = lost
-  return { leader, epoch, epochs, syncSet, parted, lineage, appliedIndex }
+  const { leader, epoch, epochs, extraRanges, syncSet, parted } = lost
+  return { leader, epoch, epochs, extraRanges, syncSet, parted, lineage, appliedIndex }
 }
 
 /** The common prefix of the files that are saved from this history. That of moved messages ends with a dot. */

@@ -17,6 +17,7 @@ import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { DORMANT_FAULTS } from './queues/dormant.ts'
 import { DORMANT_REPLICA_FAULTS } from './queues/dormant-replicas.ts'
 import { EXPIRY_FAULTS } from './queues/expiry.ts'
+import { INDEX_FAULTS } from './queues/indexes.ts'
 import { LIMIT_FAULTS } from './queues/limits.ts'
 import { MEMORY_FAULTS } from './queues/memory.ts'
 import { RATE_FAULTS } from './queues/rate.ts'
@@ -44,6 +45,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STANDBY_MEMBER_FAULTS,
   ...SAVED_MESSAGE_FAULTS,
   ...MIRROR_FAULTS,
+  ...INDEX_FAULTS,
   ...DORMANT_REPLICA_FAULTS,
   ...STANDBY_REPLICA_FAULTS,
   ...STORAGE_FAULTS,

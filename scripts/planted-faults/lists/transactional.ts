@@ -195,7 +195,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     name: 'transactional/new-leader-repeats-sequences',
     rules: ['RELEASE-4'],
     file: 'packages/broker/src/transactional-exchange/releaser.ts',
-    original: 'queue.epoch * EPOCH_INDEXES',
+    original: 'baseIndexOf(queue.record)',
     faulty: '1',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
   },

@@ -425,6 +425,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     assert(lane !== undefined, 'no session starts without a lane for its answers')
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
+    replica.checkReuse(record, { epoch, member: metadata.member(from) })
     const have = replica.open(from, epoch, opened, this.#options.clock.wallMs())
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)

@@ -109,7 +109,7 @@ test("a new leader repeats the plans in order, and numbers its own above its pre
   const notes = [...node.notes].reverse()
   node.notes.clear()
   for (const [key, text] of notes) node.notes.set(key, text)
-  node.queue.epoch = 2
+  node.queue.record = { ...node.queue.record, epoch: 2 }
   node.metadata.lineage = 4
   node.lead()
   expect(state(node)).toEqual([3, false])

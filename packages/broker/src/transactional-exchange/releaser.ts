@@ -10,8 +10,8 @@
  * only the sequences of one lineage.
  */
 
-import { EPOCH_INDEXES, type QueueUid } from '@warren/kernel'
-import { droppedQueueName, isBelowMinimum } from '@warren/model'
+import type { QueueUid } from '@warren/kernel'
+import { baseIndexOf, droppedQueueName, isBelowMinimum } from '@warren/model'
 import type { ReleaseDone } from '../queues/local/admission.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import { type PlannedMessage, ReleasePlan, restorePlan } from './release-plan.ts'
@@ -171,7 +171,7 @@ export class Releaser {
   /** `routes` has the targets of the first messages; undefined for one that is to be discarded. */
   #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
     const { queue, dependencies } = this.#stored
-    const first = Math.max(Number(queue.notes.get(NOTES.releaseSequence) ?? 1), queue.epoch * EPOCH_INDEXES) // RELEASE-4
+    const first = Math.max(Number(queue.notes.get(NOTES.releaseSequence) ?? 1), baseIndexOf(queue.record)) // RELEASE-4
     const plan = new ReleasePlan(first, dependencies.metadata.metadata.lineage)
     this.#table.decided.splice(0, routes.length)
     for (const [at, targets] of routes.entries()) {

@@ -50,10 +50,10 @@ export class TransactionNode extends PublishingNode {
     super()
     this.#settings = { ...transactionSettings([]), checkQueue: 'checks', ...settings }
     const { entries, notes } = this
+    const record = this.declare(exchange === '' ? COMMIT_QUEUE : `amq.transactions.${exchange}`, 1) as QueueRecord
     this.queue = {
-      record: this.declare(exchange === '' ? COMMIT_QUEUE : `amq.transactions.${exchange}`, 1) as QueueRecord,
+      record: Object.assign(record, { epoch: 0, epochs: [] }),
       uid: 1,
-      epoch: 0,
       isClosed: false,
       closedWith: undefined as { kind: 'unavailable' } | undefined,
       notes,

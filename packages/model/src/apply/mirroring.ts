@@ -13,6 +13,7 @@
  */
 
 import type { NodeId } from '@warren/kernel'
+import { lastRangeOf, RANGES_USABLE } from '../history/index-ranges.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type {
   AddReplica,
@@ -22,6 +23,7 @@ import type {
   MoveReplica,
   RebuildReplica,
   RemoveReplica,
+  ReserveIndexes,
   ShrinkSyncSet,
   SpreadReplicas,
   TransferLeader,
@@ -79,6 +81,17 @@ export function decideShrinkSyncSet(state: MetadataState, command: ShrinkSyncSet
     const syncSet = without(queue.syncSet, node)
     target.replaceQueue({ ...queue, syncSet, mirrorsChangedAt: target.index })
   })
+}
+
+/** RANGE-2. A late or repeated proposal has no effect. */
+export function decideReserveIndexes(
+  state: MetadataState,
+  { uid, epoch, lastRange: wanted }: ReserveIndexes,
+): Decision {
+  const queue = state.queueByUid(uid)
+  const lastRange = Math.min(wanted, RANGES_USABLE) // RANGE-3
+  if (queue?.epoch !== epoch || lastRange <= lastRangeOf(queue)) return keep()
+  return change((target) => target.replaceQueue({ ...queue, extraRanges: lastRange - epoch }))
 }
 
 export function decideTransferLeader(state: MetadataState, command: TransferLeader): Decision {

@@ -249,6 +249,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     leader,
     epoch: FIRST_EPOCH,
     epochs: [],
+    extraRanges: undefined,
     mirrors,
     mirrorsChangedAt: index,
     // The queue is empty, so every running replica is in sync. A replica that is down does not know the queue yet.

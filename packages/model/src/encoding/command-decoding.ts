@@ -163,6 +163,10 @@ const READERS: Readers = {
     const message = embedded<'ShrinkSyncSet'>(command.shrinkSyncSet)
     return { kind: 'shrinkSyncSet', ...readQueueEpoch(message), node: message.node as NodeId }
   },
+  reserveIndexes(command) {
+    const message = embedded<'ReserveIndexes'>(command.reserveIndexes)
+    return { kind: 'reserveIndexes', ...readQueueEpoch(message), lastRange: message.lastRange }
+  },
   changeQueue(command) {
     const message = embedded<'ChangeQueue'>(command.changeQueue)
     const { name, forgets } = message

@@ -46,6 +46,7 @@ const WRITERS: Writers = {
     startLineage: { ...command, forgotten: [...forgotten], apart: [...apart], unreachable: [...unreachable] },
   }),
   renameMember: (command) => ({ renameMember: command }),
+  reserveIndexes: (command) => ({ reserveIndexes: command }),
   growSyncSet: (command) => ({ growSyncSet: command }),
   shrinkSyncSet: (command) => ({ shrinkSyncSet: command }),
   transferLeader: (command) => ({ transferLeader: command }),

@@ -130,6 +130,7 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     leader: queue.leader,
     epoch: queue.epoch,
     epochs: [...queue.epochs],
+    extraRanges: queue.extraRanges ?? null,
     mirrors: [...queue.mirrors],
     syncSet: [...queue.syncSet],
     parted: [...queue.parted],
@@ -197,6 +198,7 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     leader: state.sharedId(message.leader as NodeId),
     epoch: wireInteger(message.epoch) as Epoch,
     epochs: message.epochs.map((epoch) => readEpoch(embedded<'QueueEpoch'>(epoch), state)),
+    extraRanges: message.extraRanges ?? undefined,
     mirrors: state.sharedIds(message.mirrors as NodeId[]),
     mirrorsChangedAt: wireInteger(message.mirrorsChangedAt),
     syncSet: state.sharedIds(message.syncSet as NodeId[]),
@@ -239,6 +241,7 @@ function readEpoch(message: Read<'QueueEpoch'>, state: MetadataState): EpochReco
     epoch: wireInteger(message.epoch) as Epoch,
     begunAt: wireInteger(message.begunAt),
     leader: state.sharedId(message.leader as NodeId),
+    ...(message.extraRanges == null ? {} : { extraRanges: message.extraRanges }),
   }
 }
 

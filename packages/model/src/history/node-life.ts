@@ -6,6 +6,7 @@
 import type { Epoch, NodeId } from '@warren/kernel'
 import type { EpochRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { SiteChange } from '../schema/sites/site.ts'
+import { afterRangesOf } from './index-ranges.ts'
 
 /** The last leader before a promotion may have given the standby replica nothing, so its predecessor stays too. */
 export const EPOCHS_BEFORE_PROMOTION = 2
@@ -103,8 +104,8 @@ export class NodeLife {
     const starts = this.#starts - before.#starts
     if (starts === 0 || this.#lastStart === undefined) return { ...queue, state: this.#state }
     const epoch = (queue.epoch + starts) as Epoch
-    if (this.#epochs?.[0].epoch !== epoch) {
-      this.#epochs = [{ epoch, begunAt: this.#lastStart.begunAt, leader: queue.leader }]
+    if (this.#epochs?.[0].epoch !== epoch || this.#epochs[0].extraRanges !== queue.extraRanges) {
+      this.#epochs = [afterRangesOf(queue, { epoch, begunAt: this.#lastStart.begunAt, leader: queue.leader })]
     }
     const kept = epochsUpToSiteChange(queue, this.#lastStart.siteChange)
     const epochs = kept.length === 0 ? this.#epochs : [...kept, ...this.#epochs]

@@ -74,6 +74,7 @@ export function isSameEpochs(one: readonly EpochRecord[], other: readonly EpochR
     const a = one[i]
     const b = other[i]
     if (a?.epoch !== b?.epoch || a?.begunAt !== b?.begunAt || a?.leader !== b?.leader) return false
+    if (a?.extraRanges !== b?.extraRanges) return false
   }
   return true
 }

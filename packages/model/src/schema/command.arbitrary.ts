@@ -209,6 +209,7 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
   fc
     .tuple(nodes, incarnations, fc.boolean())
     .map(([node, incarnation, isDraining]) => setDraining(node, incarnation, isDraining)),
+  fc.record({ kind: fc.constant('reserveIndexes' as const), uid: uids, epoch: epochs, lastRange: fc.nat(6) }),
   fc.record({ kind: fc.constant('shrinkSyncSet' as const), uid: uids, epoch: epochs, node: nodes }),
   fc.record(
     { kind: fc.constant('transferLeader' as const), uid: uids, to: nodes, isRescue: fc.constant(true as const) },

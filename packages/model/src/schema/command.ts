@@ -404,6 +404,7 @@ export type Command =
   | StartLineage
   | RenameMember
   | GrowSyncSet
+  | ReserveIndexes
   | ShrinkSyncSet
   | TransferLeader
   | AddReplica
@@ -518,6 +519,14 @@ export interface ShrinkSyncSet {
   readonly uid: QueueUid
   readonly epoch: Epoch
   readonly node: NodeId
+}
+
+/** The leader of `epoch` will assign indexes up to the end of `lastRange`. See history/index-ranges.ts. */
+export interface ReserveIndexes {
+  readonly kind: 'reserveIndexes'
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+  readonly lastRange: number
 }
 
 /** Moves leadership to a member of the sync set. The old leader becomes a mirror that is not in sync. */

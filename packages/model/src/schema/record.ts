@@ -213,6 +213,8 @@ export interface QueueRecord {
   readonly epoch: Epoch
   /** The most recent epochs, oldest first. Never includes epoch 1. */
   readonly epochs: readonly EpochRecord[]
+  /** The index ranges that its leaders have reserved beyond one for each epoch, if any. See history/index-ranges.ts. */
+  readonly extraRanges: number | undefined
   /** The replicas other than the leader, oldest first, including those on nodes that are down. */
   readonly mirrors: readonly NodeId[]
   /**
@@ -297,6 +299,8 @@ export interface EpochRecord {
   /** The lineage and Raft index, encoded as in a queue's uid. */
   readonly begunAt: number
   readonly leader: NodeId
+  /** The queue's `extraRanges` when the epoch began. */
+  readonly extraRanges?: number
 }
 
 /** RabbitMQ has the type-specific targets since 3.12. */

@@ -73,6 +73,7 @@ function isPlacedAlike(one: QueueRecord, other: QueueRecord): boolean {
     one.settings === other.settings &&
     one.leader === other.leader &&
     one.epoch === other.epoch &&
+    one.extraRanges === other.extraRanges &&
     one.state === other.state &&
     one.durable === other.durable &&
     one.isForming === other.isForming &&

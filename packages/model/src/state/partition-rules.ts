@@ -81,6 +81,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   renameMember: 'transient',
   connectionClosed: 'transient',
   growSyncSet: 'transient',
+  reserveIndexes: 'transient',
   shrinkSyncSet: 'transient',
   transferLeader: 'transient',
   settleDefinitions: 'transient',

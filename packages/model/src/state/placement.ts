@@ -30,6 +30,7 @@
  * replicas as it lists. The policy was written for the other site, and would otherwise leave the queue without mirrors.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
+import { afterRangesOf } from '../history/index-ranges.ts'
 import { begunAt } from '../history/lineage.ts'
 import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
 import { PORTABLE_QUEUE_CHANGES, WARREN_0_5 } from '../schema/feature-flags.ts'
@@ -235,7 +236,8 @@ export function nextEpoch(
   const newest = { epoch, begunAt: begunAt(state, index), leader }
   const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined
   const kept = hasOneReplica ? epochsUpToSiteChange(queue, state.sites.lastChange) : epochsToKeep(state, queue)
-  return { epoch, epochs: kept.length === 0 ? [newest] : [...kept, newest] }
+  const begun = afterRangesOf(queue, newest)
+  return { epoch, epochs: kept.length === 0 ? [begun] : [...kept, begun] }
 }
 
 /**

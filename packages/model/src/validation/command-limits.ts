@@ -95,6 +95,7 @@ const LIMITS: Limits = {
   connectionClosed: null,
   startLineage: null,
   growSyncSet: null,
+  reserveIndexes: null,
   shrinkSyncSet: null,
   transferLeader: null,
   addReplica: null,

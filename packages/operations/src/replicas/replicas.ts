@@ -1,8 +1,9 @@
 /** Lists and changes the replicas of queues. */
 
 import type { Unavailable } from '@warren/cluster'
-import { EPOCH_INDEXES, type NodeId, ok, type Result } from '@warren/kernel'
+import { type NodeId, ok, type Result } from '@warren/kernel'
 import {
+  baseIndexOf,
   type CommandOk,
   type DomainError,
   groupNodes,
@@ -65,7 +66,7 @@ function replicaStatus(
   members: ReadonlyMap<NodeId, MemberRecord>,
   facts: ReplicationFacts | undefined,
 ): readonly ReplicaStatus[] {
-  const inEpoch = (index: number): number => Math.max(0, index - queue.epoch * EPOCH_INDEXES)
+  const inEpoch = (index: number): number => Math.max(0, index - baseIndexOf(queue))
   return (quorumMembers(queue) ?? []).map((node) => {
     const member = members.get(node)
     const reached = facts === undefined ? undefined : node === queue.leader ? facts.last : facts.reached[node]

@@ -12,7 +12,7 @@
  * SAVED-5 One replica can have enqueued the messages of a commit that another has only prepared. They are the same messages.
  */
 import { EPOCH_INDEXES, type NodeId, type QueueUid } from '@warren/kernel'
-import { commonEpoch, type QueueRecord } from '@warren/model'
+import { commonIndexEnd, type EpochHistory, type QueueRecord, rangeOf } from '@warren/model'
 import { countOf, isCount, isRuns, type Runs, runsBelow, runsWithout, unionOf } from './runs.ts'
 
 /**
@@ -38,7 +38,7 @@ export const MAY_UNDO_DELETION =
   'their keys or topics may have been deleted or replaced since: republish them with --force, or discard them'
 
 /**
- * The messages by their origin: a queue's indexes or a stream's offsets by epoch, or the ordinals in a commit's part by
+ * The messages by their origin: a queue's indexes by range, a stream's offsets by epoch, or the ordinals in a commit's part by
  * `commit <id>`.
  */
 export type Contents = { readonly [origin: string]: Runs }
@@ -60,7 +60,7 @@ export interface LocalCopy {
   /** The lineage of the lost history. */
   readonly lineage: number
   /** The queue in the lost history. Undefined if unknown. */
-  readonly lost: Pick<QueueRecord, 'leader' | 'epoch' | 'epochs'> | undefined
+  readonly lost: (Pick<QueueRecord, 'leader'> & EpochHistory) | undefined
   /** Only on the queue's former leader: the replicas to which SAVED-4 does not apply. */
   readonly mayHaveMore: readonly NodeId[] | undefined
   /** Includes the messages that are already republished. Empty for the files of older versions. */
@@ -165,11 +165,13 @@ function underOtherOrigin(copy: SavedCopy, other: SavedCopy, origin: string): Ru
 
   let runs: Runs = []
   for (const { commit, firstIndex, count } of [...(copy.enqueuedParts ?? []), ...(other.enqueuedParts ?? [])]) {
-    const [byOrdinal, byIndex] = [`commit ${commit}`, String(Math.floor(firstIndex / EPOCH_INDEXES))]
-    if (origin === byIndex) {
+    const byOrdinal = `commit ${commit}`
+    const byIndex = [rangeOf(firstIndex), rangeOf(firstIndex + count - 1)].map(String) // A part can span two ranges.
+    if (byIndex.includes(origin)) {
       runs = unionOf(runs, shifted(runsBelow(other.contents[byOrdinal] ?? [], count), firstIndex))
     } else if (origin === byOrdinal) {
-      const indexes = runsWithout(runsBelow(other.contents[byIndex] ?? [], firstIndex + count), [[0, firstIndex]])
+      const saved = byIndex.map((range) => other.contents[range] ?? []).reduce(unionOf)
+      const indexes = runsWithout(runsBelow(saved, firstIndex + count), [[0, firstIndex]])
       runs = unionOf(runs, shifted(indexes, -firstIndex))
     }
   }
@@ -187,7 +189,8 @@ function isSameOrigin(one: SavedCopy, other: SavedCopy, origin: string): boolean
 
   if (one.queue !== other.queue) return false // A forced start can give one uid to two queues.
   if (one.kind === 'stream') return true // The id of a stream's epoch contains its lineage.
-  return one.lost !== undefined && other.lost !== undefined && Number(origin) <= commonEpoch(one.lost, other.lost).epoch
+  if (one.lost === undefined || other.lost === undefined) return false
+  return Number(origin) * EPOCH_INDEXES < commonIndexEnd(one.lost, other.lost)
 }
 
 export function isContents(value: unknown): value is Contents {

@@ -31,3 +31,9 @@ test('the messages outside a share are skipped, unless the file has no runs', ()
   expect(limitedTo(FACTS, { 0: [FIRST] }).held).toEqual([SECOND])
   expect(limitedTo({ messages: 6 }, { 0: [FIRST] }).held).toBeUndefined()
 })
+
+test('a run that continues into a reserved range is listed under both ranges', () => {
+  const { contents } = copyWith({ runs: [[2 * EPOCH_INDEXES - 2, 5]] })
+
+  expect(contents).toEqual({ 1: [[2 * EPOCH_INDEXES - 2, 2]], 2: [[2 * EPOCH_INDEXES, 3]] })
+})

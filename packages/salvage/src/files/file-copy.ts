@@ -1,5 +1,6 @@
 /** Describes a file of salvaged messages as a copy (copies/saved-copy.ts). Pure. */
 import { EPOCH_INDEXES } from '@warren/kernel'
+import { rangeOf } from '@warren/model'
 import { countOf, type Runs, runsWithout, unionOf } from '../copies/runs.ts'
 import type { Contents, LocalCopy } from '../copies/saved-copy.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
@@ -18,7 +19,12 @@ export function copyOf({ title, facts }: SalvageEntry): FileCopy {
     queue,
     uid,
     lineage,
-    lost: { leader, epoch: lost?.epoch ?? (1 as NonNullable<typeof lost>['epoch']), epochs: lost?.epochs ?? [] },
+    lost: {
+      leader,
+      epoch: lost?.epoch ?? (1 as NonNullable<typeof lost>['epoch']),
+      epochs: lost?.epochs ?? [],
+      extraRanges: lost?.extraRanges,
+    },
     contents: contentsOf(facts, facts.runs ?? []),
     stored: contentsOf(facts, facts.held ?? []),
     enqueuedParts: facts.enqueuedParts,
@@ -49,14 +55,18 @@ export function limitedTo(facts: SalvageFileFacts, share: Contents): SalvageFile
   return { ...facts, held: runsWithout(facts.runs, own) }
 }
 
-/** A run never spans two epochs, because no message has an epoch's first index. */
+/** A run that spans two index ranges is split, so that every copy lists a message under the same range. */
 function contentsOf({ commit }: SalvageFileFacts, runs: Runs): Contents {
   if (commit !== undefined) return { [`commit ${commit}`]: runs }
   const contents: Record<string, (readonly [number, number])[]> = {}
-  for (const run of runs) {
-    const epoch = Math.floor(run[0] / EPOCH_INDEXES)
-    contents[epoch] ??= []
-    contents[epoch].push(run)
+  for (const [first, count] of runs) {
+    for (let range = rangeOf(first); range * EPOCH_INDEXES < first + count; range += 1) {
+      const start = Math.max(first, range * EPOCH_INDEXES)
+      const end = Math.min(first + count, (range + 1) * EPOCH_INDEXES)
+      const inRange = contents[range] ?? []
+      inRange.push([start, end - start])
+      contents[range] = inRange
+    }
   }
   return contents
 }

@@ -53,6 +53,8 @@ export interface DroppedMessages {
 }
 
 export interface LostQueue extends QueueIdentity, Pick<QueueRecord, 'leader' | 'epoch' | 'epochs' | 'syncSet'> {
+  /** As in the record. Older versions omit it. */
+  readonly extraRanges?: number | undefined
   /** The mirrors that left this leader's sync set and did not return, with the index that each had reached. */
   readonly parted: readonly PartedMirror[]
   /**
@@ -96,7 +98,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   const queues: LostQueue[] = []
   const allQueues: NonNullable<LostHistory['allQueues']>[number][] = []
   for (const record of metadata?.queues() ?? []) {
-    const { uid, vhost, name, leader, epoch, epochs, syncSet } = record
+    const { uid, vhost, name, leader, epoch, epochs, extraRanges, syncSet } = record
     const identity = { uid, vhost, name, isUnchanged: record.former === undefined }
     const limits = dropLimitsOf(record.settings)
     if (record.durable) allQueues.push({ ...identity, limits })
@@ -104,7 +106,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
     const declaration = metadata && record.durable ? declarationOf(metadata, record) : undefined
-    queues.push({ ...identity, leader, epoch, epochs, syncSet, parted, mayHaveMore, limits, declaration })
+    queues.push({ ...identity, leader, epoch, epochs, extraRanges, syncSet, parted, mayHaveMore, limits, declaration })
   }
   // A ram node that was not running has no metadata left.
   const isComplete = metadata?.member(self) !== undefined

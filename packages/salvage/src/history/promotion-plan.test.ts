@@ -266,3 +266,29 @@ test.each([
 
   expect(planAfterPromotion(lost, { ...THIRD_EPOCH, epochs }, 3 * EPOCH + 5, hare).keepFrom).toBe(keepFrom)
 })
+
+function reserve(replica, lastRange) {
+  const { uid, epoch } = replica.queue('q')
+  replica.do({ kind: 'reserveIndexes', uid, epoch, lastRange })
+  return replica
+}
+
+test.each([0, 12])(
+  'the promoted index applies in a reserved range, after %i more epochs of the old site',
+  async (count) => {
+    const [lost, winner] = [0, 1].map(() => reserve(history({}, 1), 5))
+    restart(reserve(lost, 7), hare, count)
+    promote(winner)
+
+    const expected = { keepFrom: 5 * EPOCH + 11, dropFrom: 6 * EPOCH, comparedBelow: 6 * EPOCH }
+    expect(await plan(lost, winner, 5 * EPOCH + 10)).toEqual(expected)
+  },
+)
+
+test('a node without metadata shares the ranges that were reserved before the promotion', () => {
+  const { metadata } = promote(reserve(history({}, 1), 5))
+  const lost = { isComplete: false, wasStandby: true, lineage: 0, queues: [] }
+
+  expect(endAtPromotion(lost, metadata, metadata.queue('/', 'q'), hare).extraRanges).toBe(3)
+  expect(lostQueuesOf(lost, metadata, wren)[0].extraRanges).toBe(3)
+})

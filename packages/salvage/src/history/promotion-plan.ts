@@ -11,12 +11,21 @@
  * PLAN-7 A promoted index does not cover the messages that the new site has recorded as lost to disk damage.
  */
 import { EPOCH_INDEXES, type Lineage, type NodeId } from '@warren/kernel'
-import { COMMIT_QUEUE, commonEpoch, type History, historyPointOf, type QueueRecord } from '@warren/model'
+import {
+  COMMIT_QUEUE,
+  commonEpoch,
+  commonIndexEnd,
+  endOfEpoch,
+  epochOfIndex,
+  type History,
+  historyPointOf,
+  type QueueRecord,
+} from '@warren/model'
 import type { LostQueue } from './lost-history.ts'
 import { firstLackedBy, isOnlyHere, type SalvagePlan } from './salvage-plan.ts'
 
 /** The state of a queue at the end of a lost history. */
-export interface LostEnd extends Pick<LostQueue, 'leader' | 'epoch' | 'epochs' | 'syncSet' | 'parted'> {
+export interface LostEnd extends Pick<LostQueue, 'leader' | 'epoch' | 'epochs' | 'extraRanges' | 'syncSet' | 'parted'> {
   readonly lineage: Lineage
   readonly appliedIndex: number
 }
@@ -28,7 +37,7 @@ export function planAfterPromotion(
   self: NodeId,
   winner: History,
 ): SalvagePlan {
-  const sharedEnd = (sharedEpochOf(lost, found, winner, promotedIndex) + 1) * EPOCH_INDEXES
+  const sharedEnd = sharedEndOf(lost, found, sharedEpochOf(lost, found, winner, promotedIndex))
   const keepFrom = isOnlyHere(found, self) ? sharedEnd : firstUnknownToNewSite(lost, found, promotedIndex, winner)
   return { keepFrom, dropFrom: sharedEnd, comparedBelow: sharedEnd }
 }
@@ -42,13 +51,14 @@ export function firstUnknownToNewSite(
 ): number {
   if (promotedIndex === undefined) return 0 // PLAN-4
   const sharedEpoch = sharedEpochOf(lost, found, winner, promotedIndex)
-  const promotedEpoch = Math.floor(promotedIndex / EPOCH_INDEXES)
-  if (promotedEpoch <= sharedEpoch) return promotedIndex + 1
+  const promotedEpoch = epochOfIndex(found, promotedIndex)
+  const sharedEnd = sharedEndOf(lost, found, sharedEpoch)
+  if (promotedEpoch <= sharedEpoch) return Math.min(promotedIndex + 1, sharedEnd)
 
   // PLAN-5
   const later = found.epochs.filter(({ epoch }) => epoch > sharedEpoch && epoch <= promotedEpoch)
   if (lost === undefined || later.length < promotedEpoch - sharedEpoch) return 0
-  return Math.min((sharedEpoch + 1) * EPOCH_INDEXES, ...later.map(({ leader }) => firstLackedBy(leader, lost)))
+  return Math.min(sharedEnd, ...later.map(({ leader }) => firstLackedBy(leader, lost)))
 }
 
 /**
@@ -59,6 +69,13 @@ export function isSavedWhole({ name }: Pick<QueueRecord, 'name'>): boolean {
   return name === COMMIT_QUEUE
 }
 
+/** The first index that may name different messages in the two histories. */
+function sharedEndOf(lost: LostEnd | undefined, found: QueueRecord, sharedEpoch: number): number {
+  if (lost === undefined) return 2 * EPOCH_INDEXES
+  const isForgotten = sharedEpoch > commonEpoch(lost, found).epoch
+  return isForgotten ? endOfEpoch(found, sharedEpoch).min : commonIndexEnd(lost, found)
+}
+
 /**
  * The lost history may have forgotten the common epoch. It still shares the epoch of the promoted index if it has applied
  * the entry that began it: the standby had messages of that epoch, so the entry was committed.
@@ -66,7 +83,8 @@ export function isSavedWhole({ name }: Pick<QueueRecord, 'name'>): boolean {
 function sharedEpochOf(lost: LostEnd | undefined, found: QueueRecord, winner: History, promotedIndex = 0): number {
   if (lost === undefined) return 1
   const known = commonEpoch(lost, found).epoch
-  const promoted = found.epochs.find(({ epoch }) => epoch === Math.floor(promotedIndex / EPOCH_INDEXES))
+  const promotedEpoch = epochOfIndex(found, promotedIndex)
+  const promoted = found.epochs.find(({ epoch }) => epoch === promotedEpoch)
   if (promoted === undefined) return known
 
   const { lineage, index } = historyPointOf(winner, promoted.begunAt)

@@ -174,3 +174,11 @@ test('a mirror of this node may be promoted even if the lost history does not li
 test('everything is saved if the winning side no longer knows which node led after the shared epochs', () => {
   expect(planSalvage(LEFT, lost(SELF, [SELF, OTHER], []), found(OTHER, [epoch(9, 90, OTHER)]), SELF).keepFrom).toBe(0)
 })
+
+test('the ranges that only the losing side has reserved are saved and leave the log (PLAN-3)', () => {
+  const continued = { ...lost(SELF, [SELF, OTHER], []), extraRanges: 4 }
+  const failedOver = { ...found(OTHER, [{ ...epoch(2, 90, OTHER), extraRanges: 2 }]), extraRanges: 2 }
+
+  const plan = { keepFrom: 4 * EPOCH, dropFrom: 4 * EPOCH, comparedBelow: 4 * EPOCH }
+  expect(planSalvage(LEFT, continued, failedOver, SELF)).toEqual(plan)
+})

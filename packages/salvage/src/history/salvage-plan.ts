@@ -14,7 +14,7 @@
  * winning side. They must leave the log.
  */
 import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
-import { commonEpoch, completeReplicas, type QueueRecord } from '@warren/model'
+import { commonEpoch, commonIndexEnd, completeReplicas, type QueueRecord } from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 
 export interface SalvagePlan {
@@ -59,7 +59,7 @@ export function planSalvage(
   if (lost === undefined) {
     // The losing side has deleted the queue, so it has confirmed nothing that must be kept.
     if (isComplete) return leader === self ? NO_SALVAGE : { keepFrom: NOTHING, dropFrom: 0, comparedBelow: 0 }
-    // Without the lost history, only the first epoch is known to be shared.
+    // Without the lost history, only the first range of the first epoch is known to be shared.
     return { keepFrom: 0, dropFrom: 2 * EPOCH_INDEXES, comparedBelow: 2 * EPOCH_INDEXES }
   }
 
@@ -69,7 +69,7 @@ export function planSalvage(
   if (mayBeReplaced) later.push(leader, ...eligible)
 
   // PLAN-1 saves the shared messages that any of those nodes may lack. PLAN-3 saves and drops all later ones.
-  const sharedEnd = (sharedEpoch + 1) * EPOCH_INDEXES
+  const sharedEnd = commonIndexEnd(lost, found)
   const mayLackAll = successor === 'unknown' || promotesAnyMirror(found)
   const firstLacked = mayLackAll ? 0 : Math.min(sharedEnd, ...later.map((node) => firstLackedBy(node, lost)))
   return { keepFrom: staysHere ? sharedEnd : firstLacked, dropFrom: sharedEnd, comparedBelow: sharedEnd }

@@ -15,7 +15,7 @@ import type { LostEnd } from './promotion-plan.ts'
 export function lostQueuesOf(history: LostHistory, winner: Metadata, self: NodeId): readonly LostQueue[] {
   if (history.isComplete || history.wasStandby !== true) return history.queues
 
-  const { shared } = forkOf(history, winner)
+  const { shared, next } = forkOf(history, winner)
   if (shared.length === 0) return history.queues // The two histories have forked at an unknown index.
 
   const queues: LostQueue[] = []
@@ -25,7 +25,8 @@ export function lostQueuesOf(history: LostHistory, winner: Metadata, self: NodeI
 
     const epochs = epochsIn(winner, shared, record)
     const { epoch = 1 as Epoch, leader = record.leader } = epochs.at(-1) ?? {}
-    queues.push({ uid, vhost, name, leader, epoch, epochs, syncSet: record.syncSet, parted: [] })
+    const extraRanges = extraRangesAtFork(record, epochs, winner, next)
+    queues.push({ uid, vhost, name, leader, epoch, epochs, extraRanges, syncSet: record.syncSet, parted: [] })
   }
   return queues
 }
@@ -47,7 +48,35 @@ export function endAtPromotion(
 
   const epochs = epochsIn(winner, shared, found)
   const { epoch = 1 as Epoch } = epochs.at(-1) ?? {}
-  return { leader: self, epoch, epochs, syncSet: [], parted: [], lineage: history.lineage, appliedIndex: 0 }
+  const extraRanges = extraRangesAtFork(found, epochs, winner, next)
+  return {
+    leader: self,
+    epoch,
+    epochs,
+    extraRanges,
+    syncSet: [],
+    parted: [],
+    lineage: history.lineage,
+    appliedIndex: 0,
+  }
+}
+
+/**
+ * The extra ranges that both histories have reserved. A promotion ends the last of the `shared` epochs at the fork. After
+ * any other fork, its leader may have reserved more in the winning history alone.
+ */
+function extraRangesAtFork(
+  { epochs }: QueueRecord,
+  shared: QueueRecord['epochs'],
+  winner: Metadata,
+  nextLineage: Lineage | undefined,
+): number | undefined {
+  const { lastChange } = winner.sites
+  const last = shared.at(-1)
+  const following = epochs.find(({ epoch }) => epoch === (last?.epoch ?? 1) + 1)
+  const isForkedByPromotion =
+    lastChange?.isPromoted === true && historyPointOf(winner, lastChange.begunAt).lineage === nextLineage
+  return isForkedByPromotion && following?.begunAt === lastChange.begunAt ? following.extraRanges : last?.extraRanges
 }
 
 /** The winner's lineages up to the lost one, and the one that follows them. */

@@ -123,7 +123,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...onlyIn('standby', 'packages/salvage/src/history/promotion-plan.ts', {
-    'salvage-saves-too-little': ['return promotedIndex + 1', 'return promotedIndex + 3', 'PLAN-4'],
+    'salvage-saves-too-little': ['promotedIndex + 1', 'promotedIndex + 3', 'PLAN-4'],
   }),
   ...onlyIn('http', 'packages/operations/src/node/taken-messages.ts', {
     'accepts-the-token-of-another-user': ['batch === undefined || batch.user !== user', 'batch === undefined'],

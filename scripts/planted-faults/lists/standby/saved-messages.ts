@@ -13,7 +13,7 @@ const SPACE_TEST = 'packages/sim/src/sites/saved-without-space.test.ts'
 
 export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('saved', `${SALVAGE}/history/promotion-plan.ts`, PLAN_TEST, {
-    'skips-the-first-lost-message': ['return promotedIndex + 1', 'return promotedIndex + 2', 'PLAN-4'],
+    'skips-the-first-lost-message': ['promotedIndex + 1', 'promotedIndex + 2', 'PLAN-4'],
     'trusts-the-index-of-a-later-leader': ['promotedEpoch <= sharedEpoch', 'true', 'PLAN-5'],
   }),
   ...faultsIn('saved', `${SALVAGE}/salvage-question.ts`, PLAN_TEST, {

@@ -28,10 +28,10 @@ import type { OpenedState, RememberedId } from '../deduplication/remembered-ids.
 import { PublishFilter, type SelectorDependencies } from './selectors.ts'
 
 /**
- * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, or
- * this node has not stored the queue (DRIVER-8), so the publisher must retry. `duplicate`: the queue already had the
- * message. `discarded`: the queue's `PublishFilter` or the `ExtensionHook` excludes the message. A duplicate or discarded
- * message is confirmed without being written.
+ * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync,
+ * this node has not stored the queue (DRIVER-8), or the queue is out of indexes (RESERVE-2), so the publisher must retry.
+ * `duplicate`: the queue already had the message. `discarded`: the queue's `PublishFilter` or the `ExtensionHook` excludes
+ * the message. A duplicate or discarded message is confirmed without being written.
  */
 export type Admittance = 'taken' | 'duplicate' | 'discarded' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
@@ -151,6 +151,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   guard: ((message: MessageRef) => boolean) | undefined = undefined
   /** The text of the storage limit that caused the last `ask` to refuse a client's publish. */
   reachedLimit: string | undefined = undefined
+  /** RESERVE-2, RANGE-3. Set by `IndexReservations`. */
+  isOutOfIndexes = false
   /** Set during `writeAdmitted`. */
   #isAdmitted = false
   readonly #admitted: AdmittedFields<Queue>
@@ -277,7 +279,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
     if (this.#queue.isSealed) return 'refused' // EXPIRY-2
-    if (this.#lacksReplicas) return 'unsafe'
+    if (this.#lacksReplicas || (this.isOutOfIndexes && (count > 0 || entries !== undefined))) return 'unsafe'
     if (
       entries !== undefined &&
       this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)?.acceptsAll(entries) !== true
@@ -360,6 +362,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
     if (this.#queue.isSealed && !this.#isAdmitted) return 'refused' // EXPIRY-2
+    if (this.isOutOfIndexes && !this.#isAdmitted) return 'unsafe'
     if (isConfirmed && this.#lacksReplicas) return 'unsafe'
     if (message.isCommitted) return this.#askOnce(message)
     if (this.isTransactional) return this.#askTransactions(message)

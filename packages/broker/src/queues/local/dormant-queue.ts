@@ -3,16 +3,15 @@
  * log. `DormantQueues` states the rules, and decides when a queue is dormant.
  */
 
+import { type Epoch, type LogIndex, type MessageRef, NO_TTL, type Position, type QueueUid } from '@warren/kernel'
 import {
-  EPOCH_INDEXES,
-  type Epoch,
-  type LogIndex,
-  type MessageRef,
-  NO_TTL,
-  type Position,
-  type QueueUid,
-} from '@warren/kernel'
-import { admittanceOf, isBelowMinimum, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+  admittanceOf,
+  baseIndexOf,
+  hasUsedAllRanges,
+  isBelowMinimum,
+  QUEUE_TYPES,
+  type QueueRecord,
+} from '@warren/model'
 import {
   countPublish,
   countRefusal,
@@ -106,7 +105,7 @@ export class DormantQueue {
   /** No index up to `lastIndex` is assigned again. */
   constructor(record: QueueRecord, lastIndex: LogIndex, dependencies: DormantDependencies, counts?: QueueCounts) {
     this.record = record
-    this.lastIndex = Math.max(lastIndex, record.epoch * EPOCH_INDEXES) as LogIndex
+    this.lastIndex = Math.max(lastIndex, baseIndexOf(record)) as LogIndex
     this.#dependencies = dependencies
     this.#counts = counts
   }
@@ -238,13 +237,14 @@ export class DormantQueue {
   follow(record: QueueRecord): void {
     const isNewEpoch = record.epoch !== this.epoch
     this.record = record
-    this.lastIndex = Math.max(this.lastIndex, record.epoch * EPOCH_INDEXES) as LogIndex
+    this.lastIndex = Math.max(this.lastIndex, baseIndexOf(record)) as LogIndex
     if (isNewEpoch && this.hasWatermark) this.writeWatermark()
   }
 
   /** DORMANT-3. Whether only the open queue can decide about the message. */
   wakesFor(message: MessageRef, publish: PublishFacts): boolean {
     if (this.isReplicated) return true // VISIT-2
+    if (hasUsedAllRanges(this.record)) return true // RANGE-3
 
     const { settings } = this.record
     if (settings.dormancy !== 'sleeps') return true

@@ -17,7 +17,6 @@
 
 import {
   assert,
-  EPOCH_INDEXES,
   type Epoch,
   fail,
   type LogIndex,
@@ -28,7 +27,7 @@ import {
   type QueueUid,
   type Result,
 } from '@warren/kernel'
-import { areOrderedAlike, isExpiryLossless, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { areOrderedAlike, baseIndexOf, isExpiryLossless, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import {
   type IndexRuns,
   type MachineOutcome,
@@ -68,6 +67,7 @@ import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './con
 import type { DormantQueue } from './dormant-queue.ts'
 import type { CheckDependencies } from './expiry/deletion-check.ts'
 import { LosslessExpiry } from './expiry/lossless-expiry.ts'
+import { type IndexReservations, indexAfterTakeover } from './indexes/index-reservations.ts'
 import { Inheritance, notePriority } from './inheritance.ts'
 import { LeaderQueue } from './leader-queue.ts'
 import type { LocalHandle } from './local-handle.ts'
@@ -93,6 +93,7 @@ export interface LocalQueueDependencies
     PumpDependencies {
   readonly publisher: LocalPublisher
   readonly standby: StandbyWriter
+  readonly reservations: Pick<IndexReservations, 'review'>
   /** Starts replicating a queue that has mirrors. */
   lead(queue: LocalQueue, formerMembers: FormerMembers | undefined): MirrorLeader
   /** Whether the metadata has applied only some slices of a command. */
@@ -195,6 +196,8 @@ export class LocalQueue {
     this.pump.loadInSlices()
     this.#annotations.recall()
     this.admission.recall({ lastIndex: this.lastIndex, isRestart: recovered !== undefined })
+    const isSuccessor = replica !== undefined || (recovered !== undefined && recovered.lastEpoch !== record.epoch)
+    if (isSuccessor) this.machine.skipTo(indexAfterTakeover(record, this.lastIndex))
     this.#beginEpoch()
     const isTakeover = replica !== undefined || (dormant === undefined && record.mirrors.length > 0)
     const { clock, times } = dependencies
@@ -298,11 +301,17 @@ export class LocalQueue {
     if (isReordered) this.pump.reorder()
     this.admission.update(record)
     if (isNew) this.#beginEpoch()
+    this.reviewIndexes()
     this.#updateMirrors()
     this.pump.notes.update()
     this.#inheritance.beginEra()
     this.pump.markIfBusy()
     if (isSyncedFromNow) this.mirrors?.sync() // Includes mirrors that the previous policy left to a manual sync.
+  }
+
+  /** See `IndexReservations.review`. */
+  reviewIndexes(): void {
+    this.#dependencies.reservations.review(this)
   }
 
   /** The indexes of all messages in the queue. */
@@ -342,7 +351,7 @@ export class LocalQueue {
 
   /** Another node leads the queue now. Its messages pass to `replica`, and its consumers are cancelled. */
   demote(replica: Replica): void {
-    replica.inherit(this.notes, this.lastIndex, this.#host.takeAll())
+    replica.inherit(this.notes, this.lastIndex, this.#host.takeAll(), this.epoch)
     this.close('leaderDown', true)
   }
 
@@ -553,9 +562,9 @@ export class LocalQueue {
     return this.handle.commits
   }
 
-  /** An index is never reused, because its high part is the epoch in which it was assigned. */
+  /** An index is never reused, because each epoch has its own ranges (RANGE-1). */
   #beginEpoch(): void {
-    this.machine.skipTo((this.#record.epoch * EPOCH_INDEXES) as LogIndex)
+    this.machine.skipTo(baseIndexOf(this.#record) as LogIndex)
     this.pump.notes.writeForNewEpoch()
     // A delayed publish is overtaken only if the leadership leaves and returns, which takes two epochs after the first.
     this.takesUnfenced = this.#record.epochs.length <= 1

@@ -26,6 +26,7 @@ import type { DormantDependencies, DormantQueue, DormantTotals } from './dormant
 import { type CheckDependencies, type StagedRange, StandbyProgress } from './expiry/deletion-check.ts'
 import { emptyingCheckMs } from './expiry/lossless-expiry.ts'
 import { SealedUids } from './expiry/sealed-uids.ts'
+import { IndexReservations } from './indexes/index-reservations.ts'
 import { type HandleDependencies, LocalHandle, type WakePurpose } from './local-handle.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies, type QueueOrigin } from './local-queue.ts'
@@ -99,6 +100,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   readonly publisher: LocalPublisher
   readonly standby: StandbyWriter
   readonly times: QueueTimes
+  readonly reservations: IndexReservations
   readonly suspended: SuspendedConsumers
   readonly time: TurnTime
   readonly watchEndings: WatchEndings | undefined
@@ -136,6 +138,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.time = options.publisher.time
     this.#options = options
     this.times = new QueueTimes(options.clock, options.timers, options.turn.scheduler, this)
+    this.reservations = new IndexReservations(options.metadata, options.log)
     this.suspended = new SuspendedConsumers(options)
     this.stored = options.stored
     this.lengthLimits = options.lengthLimits
@@ -223,6 +226,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     const queue = new LocalQueue(handle, this, origin)
     queue.memory.resizeAdmitted(OPEN_QUEUE_BYTES) // The caller has applied OPENING-2 to OPENING-5.
     this.#queues.set(queue.uid, queue)
+    queue.reviewIndexes()
     this.turn.scheduler.charge(WORK.queueOpening)
     return queue
   }
@@ -344,6 +348,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.timers.after(TREND_MS, () => {
       if (this.#isStopped) return
       this.counts.trends.sample(this.#queues.values(), this.clock.nowMs())
+      for (const queue of this.#queues.values()) queue.reviewIndexes()
       this.#watch()
     })
   }

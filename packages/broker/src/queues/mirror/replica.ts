@@ -1,8 +1,8 @@
 /**
  * A mirror's copy of a queue: a set of messages by index, in memory and, if they are persistent, in the log. A replica
- * has no order and no consumers; a promotion sorts it once. An index names one message forever, because its high part
- * is the epoch in which it was assigned. So a message from before a restart, or from an earlier epoch, is valid as long
- * as the leader has that index.
+ * has no order and no consumers; a promotion sorts it once. An index names one message forever, because each epoch
+ * has its own ranges of indexes. So a message from before a restart, or from an earlier epoch, is valid as long as the
+ * leader has that index. `ReusedIndexes` covers the exception.
  *
  * This class applies the records of a replication session, and writes them to the log in the right order. Its parts
  * state the other rules: `ReplicaAcknowledgements`, `ReplicaProducers` and `ReplicaMessages`.
@@ -49,6 +49,7 @@ import { ReceivedRequeues } from './replica-parts/received-requeues.ts'
 import { ReplicaAcknowledgements } from './replica-parts/replica-acknowledgements.ts'
 import { ReplicaMessages } from './replica-parts/replica-messages.ts'
 import { ReplicaProducers } from './replica-parts/replica-producers.ts'
+import { ReusedIndexes, type SessionLeader } from './replica-parts/reused-indexes.ts'
 
 export interface ReplicaHost {
   readonly nodeId: NodeId
@@ -95,6 +96,9 @@ export class Replica implements TurnMember {
   /** From the first requeue notes that precede a session, until the replica has no others. */
   #requeues: ReceivedRequeues | undefined = undefined
   #epoch: Epoch
+  /** The epoch whose leader has the same messages under the same indexes. */
+  #sourceEpoch: Epoch
+  #reused: ReusedIndexes | undefined = undefined
   /** The leader of the current replication session. Undefined if there is no session. */
   #leader: NodeId | undefined = undefined
   /** The delivery watermark (REPLICA-4). Empty or undefined if any message may have been delivered. */
@@ -112,6 +116,7 @@ export class Replica implements TurnMember {
     this.isAlwaysDurable = QUEUE_TYPES[record.settings.type].isAlwaysDurable
     this.#host = host
     this.#epoch = record.epoch
+    this.#sourceEpoch = record.epoch
     this.notes = new QueueNotes(record.uid, this.#isDurable, host, new ProducerTable(Number.POSITIVE_INFINITY))
     this.#messages = new ReplicaMessages(record.uid, host)
     this.#producers = new ReplicaProducers(this.notes)
@@ -157,9 +162,20 @@ export class Replica implements TurnMember {
     return this.#messages.runs()
   }
 
-  /** As `storedRuns`, without the messages that are damaged on this node's disk. */
+  /** As `storedRuns`, without the messages that are damaged on this node's disk, or that may be wrong (REUSE-1). */
   undamagedRuns(): IndexRuns {
-    return this.#messages.undamagedRuns()
+    const runs = this.#messages.undamagedRuns()
+    return this.#reused?.removeFrom(runs) ?? runs
+  }
+
+  /** REUSE-1. Call before `open`. */
+  checkReuse(record: QueueRecord, leader: SessionLeader): void {
+    this.#reused = ReusedIndexes.of(record, this.#sourceEpoch, this.#lastIndex, leader)
+  }
+
+  /** Hot. REUSE-2 */
+  get #loggedEpoch(): Epoch {
+    return this.#reused === undefined ? this.#epoch : this.#sourceEpoch
   }
 
   /** The replica may have been out of sync, for example during metadata changes that a snapshot skipped. */
@@ -192,10 +208,12 @@ export class Replica implements TurnMember {
 
     this.#messages.addInSlices(recoveredFeed(recovered))
     this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex, recovered.indexes.at(-1) ?? 0)
+    this.#sourceEpoch = recovered.lastEpoch
   }
 
-  /** Takes over the notes and messages of a queue that this node led until now. */
-  inherit(notes: QueueNotes, lastIndex: LogIndex, messages: MessageFeed): void {
+  /** Takes over the notes and messages of a queue that this node led until now, in `epoch`. */
+  inherit(notes: QueueNotes, lastIndex: LogIndex, messages: MessageFeed, epoch: Epoch): void {
+    this.#sourceEpoch = epoch
     this.#messages.addInSlices(messages)
     this.#lastIndex = Math.max(this.#lastIndex, lastIndex)
 
@@ -220,7 +238,7 @@ export class Replica implements TurnMember {
 
   /** SLEEP-1. False if the replica still needs something from its leader. */
   get canSleep(): boolean {
-    return this.#producers.isCompleteFor(this.#epoch) && !this.#messages.hasDamaged
+    return this.#producers.isCompleteFor(this.#epoch) && !this.#messages.hasDamaged && this.#reused === undefined
   }
 
   /** Closes a replica for which `canSleep` is true, and returns its dormant form. */
@@ -282,6 +300,7 @@ export class Replica implements TurnMember {
     this.hasSession = true
     this.#leader = leader
     this.#epoch = epoch
+    if (this.#reused === undefined) this.#sourceEpoch = epoch
     this.#aheadMs = clockLeadMs(wallMs, opened.wallMs)
     if (this.#requeues?.precedes(epoch, opened.session) !== true) this.#requeues = undefined
 
@@ -294,7 +313,7 @@ export class Replica implements TurnMember {
     this.#settleStale(stored.without(alive), commitNotes, notes)
     if (this.#requeues !== undefined) this.#sweepRequeues(this.#requeues)
     if (notes.some(isSyncedNote)) this.#syncAll()
-    return this.#messages.undamagedRuns()
+    return this.undamagedRuns()
   }
 
   /** Replaces the notes by the leader's, except for `commitNotes`, which change with the settlements (REPLICA-8). */
@@ -334,7 +353,7 @@ export class Replica implements TurnMember {
 
   /** Asks the leader to resend the messages that are damaged on this node's disk. They stay until they are replaced. */
   reportDamaged(): void {
-    if (this.#leader !== undefined) this.#host.reportStored(this, this.#messages.undamagedRuns())
+    if (this.#leader !== undefined) this.#host.reportStored(this, this.undamagedRuns())
   }
 
   /** Applies a new or changed note. An `index` above 0 is acknowledged as a message's index would be. */
@@ -377,12 +396,13 @@ export class Replica implements TurnMember {
     this.#mark()
 
     this.#messages.releaseUnusableCopy(index)
+    if (this.#reused?.has(index) === true) this.#releaseReused(index, isLogged)
     if (this.#messages.has(index)) return
 
     const position = messageLog.beginMessage(isLogged, isLogged ? 1 : 0, end - start, isNumbered, source, end)
     source.copy(messageLog.recordBuffer, messageLog.recordOffset, start, end)
     if (this.#aheadMs !== 0) this.#convertArrival(messageLog.recordBuffer, messageLog.recordOffset)
-    if (isLogged) messageLog.setTarget(0, this.uid, this.#epoch, index)
+    if (isLogged) messageLog.setTarget(0, this.uid, this.#loggedEpoch, index)
     messageLog.endMessage()
     messageLog.countFor(this.uid, end - start)
     this.hold(index, position, metaOf(source, start, isLogged ? MESSAGE_LOGGED : 0))
@@ -392,6 +412,12 @@ export class Replica implements TurnMember {
     if (!isLogged) return
     this.#acknowledgements.require(messageLog.appendedSequence)
     turn.logDirty()
+  }
+
+  /** REUSE-1. Recovery prefers the later of two copies in the log, so only an unlogged successor needs a settlement. */
+  #releaseReused(index: LogIndex, isSuccessorLogged: boolean): void {
+    if (isSuccessorLogged) this.#messages.release(index)
+    else this.#drop(index)
   }
 
   /** Hot. As `message`, for a standby replica, which logs every message and acknowledges none (STANDBYCOPY-1). */
@@ -424,6 +450,8 @@ export class Replica implements TurnMember {
   sliceEnded(isAll: boolean): void {
     if (isAll) {
       // Every message that the replica still lacks has been settled (REPLICA-3, REPLICA-5).
+      this.#reused = undefined
+      this.#sourceEpoch = this.#epoch
       this.#producers.synchronised()
       this.#withheldIds.releaseAll(this.notes)
     }
@@ -510,7 +538,7 @@ export class Replica implements TurnMember {
     if (this.#settled.size === 0) return
     const { firsts, counts, size } = this.#settled
     const { messageLog, turn } = this.#host
-    messageLog.appendSettle(this.uid, this.#epoch, this.#lastIndex as LogIndex, firsts, counts, size)
+    messageLog.appendSettle(this.uid, this.#loggedEpoch, this.#lastIndex as LogIndex, firsts, counts, size)
     this.#settled.clear()
     turn.logLater()
   }

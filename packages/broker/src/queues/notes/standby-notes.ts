@@ -8,8 +8,8 @@
  * RECEIVED-3 The messages of a promoted replica are exempt from `drop-head` (QUEUE-14). The replica cannot tell which of
  * them were settled within the lag, and those would push the unsettled ones out.
  */
-import { EPOCH_INDEXES, type Epoch, type LogIndex, type QueueUid } from '@warren/kernel'
-import type { QueueRecord, SiteChange } from '@warren/model'
+import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
+import { endOfEpoch, type QueueRecord, type SiteChange } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import { NOTES } from './note-kinds.ts'
 
@@ -103,7 +103,7 @@ export function isRebuiltAfterSiteChange(record: QueueRecord, notes: NoteReader,
   const [, , firstEpoch] = notes.get(NOTES.siteChange)?.split(' ').map(Number) ?? []
   if (firstEpoch === undefined) return false
 
-  const lacksInherited = firstMissing < firstEpoch * EPOCH_INDEXES
+  const lacksInherited = firstMissing < endOfEpoch(record, firstEpoch - 1).max
   const isOnlyCopy = record.epoch === firstEpoch && record.syncSet.length === 1
   return lacksInherited || isOnlyCopy
 }

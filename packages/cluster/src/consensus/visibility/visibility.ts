@@ -73,6 +73,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'restoreStream',
   'growSyncSet',
   'shrinkSyncSet',
+  'reserveIndexes',
   'startLineage',
 ])
 

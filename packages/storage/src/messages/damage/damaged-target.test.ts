@@ -1,4 +1,3 @@
-import { EPOCH_INDEXES } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { messageEntry, settleEntry } from '../../../test-support/messages/test-memory.ts'
 import { ENTRY_COUNT, viewOf } from '../entries/entry.ts'
@@ -39,7 +38,6 @@ test.each([
   ['an unsafe uid', [2 ** 53, 1]],
   ['the index 0', [8, 0]],
   ['an unsafe index', [8, 2 ** 53, 2 ** 32 - 1]],
-  ['an index from a later epoch', [8, 2 * EPOCH_INDEXES, 1]],
 ] as const)('the list ends before a target with %s', (_, target) => {
   expect(targetsOf(messageEntry([[7, 1], target, [9, 1]]))).toEqual([FIRST])
 })

@@ -1,4 +1,4 @@
-import { EPOCH_INDEXES, type Epoch, type LogIndex, type QueueUid } from '@warren/kernel'
+import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_KIND, getNumber, KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
 
 export interface DamagedTarget {
@@ -18,8 +18,7 @@ export function targetsAt(view: DataView, at: number, end: number): readonly Dam
     const epoch = view.getUint32(target + 8)
     const index = getNumber(view, target + 12)
     const isPossible = uid > 0 && Number.isSafeInteger(uid) && index > 0 && Number.isSafeInteger(index)
-    // The high part of an index is the epoch in which it was assigned.
-    if (!isPossible || index / EPOCH_INDEXES >= epoch + 1) break
+    if (!isPossible) break
     targets.push({ uid: uid as QueueUid, index: index as LogIndex, epoch: epoch as Epoch })
   }
   return targets

@@ -162,6 +162,11 @@ test.each([
   ['is far from the last index', [2 * SPAN], 3 * SPAN, false],
   ['is near the start of a new epoch', [5], EPOCH_INDEXES + SPAN - 1, true],
   ['is far from the start of a new epoch', [5], EPOCH_INDEXES + SPAN, false],
+  ['is the first of its queue, in the range of a later epoch', [], 2 * EPOCH_INDEXES, false],
+  ['is at the start of the range of a later epoch', [EPOCH_INDEXES + 5], 2 * EPOCH_INDEXES, false],
+  ['continues into a reserved range', [2 * EPOCH_INDEXES - 1], 2 * EPOCH_INDEXES, true],
+  ['is near the last index in a reserved range', [9 * EPOCH_INDEXES + SPAN], 9 * EPOCH_INDEXES + SPAN + 1, true],
+  ['is beyond the reserved ranges', [9 * EPOCH_INDEXES + SPAN], 11 * EPOCH_INDEXES, false],
 ])('a damaged message belongs to its queue only if its index is plausible: it %s', async (_, known, index, isKept) => {
   const before = known.map((each) => message(each))
   const scan = await scanDamaged(before, message(index))

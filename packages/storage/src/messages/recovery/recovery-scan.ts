@@ -234,8 +234,13 @@ export class RecoveryScan {
   }
 
   /** The targets of a damaged message may themselves be damaged. */
-  #isLikely({ uid, index }: DamagedTarget): boolean {
+  #isLikely({ uid, index, epoch }: DamagedTarget): boolean {
     const lastIndex = this.queues.lastIndex(uid)
+
+    // An index is in the range of its epoch, plus the extra ranges that the queue has reserved (decision 0080). A leader
+    // reserves the next range in the middle of its last one.
+    const extraRanges = Math.max(0, Math.round(lastIndex / EPOCH_INDEXES) - this.queues.lastEpoch(uid))
+    if (index / EPOCH_INDEXES >= epoch + extraRanges + 1) return false
     return lastIndex === 0 || Math.abs(index - lastIndex) < LIKELY_SPAN || index % EPOCH_INDEXES < LIKELY_SPAN
   }
 

@@ -15,6 +15,7 @@ import { idBytesOf } from '../../notes/queue-notes.ts'
 import { parseProgress } from '../../notes/restore-notes.ts'
 import { returnsNote } from '../../notes/return-notes.ts'
 import { DORMANT_MESSAGES_MAX, type DormantDependencies, DormantQueue } from '../dormant-queue.ts'
+import { indexAfterTakeover } from '../indexes/index-reservations.ts'
 import { adoptWith, erasOf, mayHavePriorities, recoveredWatermark } from '../inheritance.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import { ofThisOrder } from '../pump/delivery-notes.ts'
@@ -178,7 +179,7 @@ function dormantFrom(
   if (indexes.length > DORMANT_MESSAGES_MAX || notes.size > NOTES_MAX) return undefined
   if (indexes.length > 0 && record.settings.dormancy === 'staysOpen') return undefined
 
-  const dormant = new DormantQueue(record, lastIndex, dependencies)
+  const dormant = new DormantQueue(record, indexAfterTakeover(record, lastIndex), dependencies)
   if (!dormant.isDurable) dormant.keepNotes(notes)
   for (const note of notes) {
     if (isActive(note) || needsRecovery(note, record, { indexes, lastIndex, wallMs: dependencies.time.wallMs }))

@@ -22,7 +22,7 @@ export function guardAdmission(queue: LocalQueue, guard: (message: MessageRef) =
 export type UnlistedQueue = Pick<LocalQueue, 'uid' | 'record' | 'isClosed' | 'consume'>
 
 /** The queue of a transactional exchange. */
-export type TransactionQueue = NotingQueue & Pick<LocalQueue, 'epoch' | 'closedWith' | 'peek' | 'positionOf'>
+export type TransactionQueue = NotingQueue & Pick<LocalQueue, 'closedWith' | 'peek' | 'positionOf'>
 
 /** The methods of `QueueDirectory` that wait until a queue is safe. The queue must be one that the directory returned. */
 export interface QueueSafety {

@@ -6,8 +6,8 @@
  * RESORT-4 Every message counts as delivered. Only a promoted queue claims a promoted index: the highest of its replicas.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { type Clock, EPOCH_INDEXES, type Log, type NodeId, type Timers } from '@warren/kernel'
-import { partedSourcesOf, type QueueRecord } from '@warren/model'
+import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
+import { baseIndexOf, partedSourcesOf, type QueueRecord } from '@warren/model'
 import { readProducerNote } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
@@ -175,7 +175,7 @@ export class ReplicaRestore {
     }
 
     // The log of a former leader may have indexes of a lost history, which no epoch of this one has assigned.
-    this.#replica().skipTo(Math.min(index, this.#record.epoch * EPOCH_INDEXES))
+    this.#replica().skipTo(Math.min(index, baseIndexOf(this.#record)))
   }
 
   /** DRIVER-8: a restart would discard the messages of a queue whose record is not on this node's disk. */
