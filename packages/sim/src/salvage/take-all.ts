@@ -1,7 +1,7 @@
 /** Empties a queue, at its leader. */
 import type { LocalQueue } from '@warren/broker'
 import { copyBody } from '@warren/codec'
-import { EPOCH_INDEXES } from '@warren/kernel'
+import { epochOfIndex } from '@warren/model'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import type { World } from '../world/world.ts'
 import type { Given } from './salvage-ledger.ts'
@@ -18,7 +18,7 @@ export async function takeAll(queue: LocalQueue, world: World): Promise<readonly
       answers += 1
       if (!result.ok || result.value === undefined) return
       const { index, source, contentStart, contentEnd } = result.value
-      given.push({ id: idOf(copyBody(source, contentStart, contentEnd)), epoch: Math.floor(index / EPOCH_INDEXES) })
+      given.push({ id: idOf(copyBody(source, contentStart, contentEnd)), epoch: epochOfIndex(queue.record, index) })
     })
   }
   // Paged-out messages arrive later.

@@ -2,8 +2,9 @@
  * Makes the queues of a node use up their indexes, as billions of consumed messages would. Only a queue that is in use
  * ages, so a cluster still comes to rest when its clients stop.
  */
-import type { QueueDirectory } from '@warren/broker'
+import { INDEX_MARGIN, type QueueDirectory } from '@warren/broker'
 import { EPOCH_INDEXES, type LogIndex, type QueueUid } from '@warren/kernel'
+import { lastRangeOf, rangeOf } from '@warren/model'
 import type { World } from '../../world/world.ts'
 import type { SimBroker } from '../sim-broker.ts'
 import { drawScale } from './age-plan.ts'
@@ -13,7 +14,7 @@ type OpenQueue = NonNullable<ReturnType<QueueDirectory['localQueue']>>
 const STEP_GAP_MS_MAX = [30, 100, 400]
 /** With the smaller steps, a renewal has time to finish before the range ends, unless a fault delays it. */
 const STEPS_PER_EPOCH = [2, 4, 8]
-/** The workload's own messages take the last indexes of an epoch. */
+/** The workload's own messages take the last indexes of a range, or the last ones before its queue refuses publishes. */
 const LAST_INDEXES_MAX = 30
 
 export function ageQueues(world: World, host: SimBroker, onSkipped: (indexes: number) => void): void {
@@ -25,8 +26,8 @@ export function ageQueues(world: World, host: SimBroker, onSkipped: (indexes: nu
       if (published <= (publishedAtLastStep.get(queue.uid) ?? 0) || !canSkip(queue)) continue
       publishedAtLastStep.set(queue.uid, published)
 
-      const { epoch, lastIndex } = queue
-      const limit = (epoch + 1) * EPOCH_INDEXES - LAST_INDEXES_MAX
+      const { lastIndex } = queue
+      const limit = nextLimit(queue) - LAST_INDEXES_MAX
       if (lastIndex >= limit) continue
       const lastStep = limit + LAST_INDEXES_MAX - drawScale(world.random, 2, LAST_INDEXES_MAX)
       const next = lastIndex + stepIndexes < limit ? lastIndex + stepIndexes : lastStep
@@ -37,6 +38,12 @@ export function ageQueues(world: World, host: SimBroker, onSkipped: (indexes: nu
   })
 }
 
+/** The end of the queue's current range, or the index from which it refuses publishes without a reservation (RESERVE-2). */
+function nextLimit({ record, lastIndex }: OpenQueue): number {
+  const refusedFrom = (lastRangeOf(record) + 1) * EPOCH_INDEXES - INDEX_MARGIN
+  return Math.min((rangeOf(lastIndex) + 1) * EPOCH_INDEXES, refusedFrom)
+}
+
 /** A queue that is loading its messages, or that has promised indexes to a commit, takes no messages either. */
 function canSkip(queue: OpenQueue): boolean {
   return !queue.isClosed && !queue.hasPendingChanges && !queue.admission.hasReservations
@@ -44,6 +51,7 @@ function canSkip(queue: OpenQueue): boolean {
 
 function skipTo(queue: OpenQueue, index: LogIndex): void {
   queue.machine.skipTo(index)
+  queue.reviewIndexes() // That many messages would have taken far longer than the interval between reviews.
   // The barrier takes the next index, so that the mirrors acknowledge the skipped ones.
   queue.commits.whenStored(() => {})
 }

@@ -6,8 +6,8 @@
  * counts as confirmed once its original is removed.
  */
 
-import { EPOCH_INDEXES, type NodeId, type QueueUid } from '@warren/kernel'
-import { completeReplicas, type QueueRecord } from '@warren/model'
+import type { NodeId, QueueUid } from '@warren/kernel'
+import { completeReplicas, epochOfIndex, type QueueRecord } from '@warren/model'
 import type { FailureHistory } from '../../checkers/failure-history.ts'
 import type { World } from '../../world/world.ts'
 import { deathOf, isDeadLetter } from './message-copy.ts'
@@ -172,9 +172,9 @@ export class Ledger {
     const entry = this.observed(uid, index, copy)
     this.delivered += 1
     // `MirrorChecker` fails the run if the second copy is stored after the confirm.
+    const { leaderChanges, record } = this.queue(uid)
     const hasOtherLeader =
-      entry.leaderChanges !== this.queue(uid).leaderChanges ||
-      Math.floor(entry.givenFrom / EPOCH_INDEXES) !== Math.floor(index / EPOCH_INDEXES)
+      entry.leaderChanges !== leaderChanges || epochOfIndex(record, entry.givenFrom) !== epochOfIndex(record, index)
     const mayBeStoredAgain = isDeadLetter(copy) || (this.isRepeating && hasOtherLeader)
     const hasBeenGiven = entry.givenAsNew === index || (entry.givenFrom < index && !mayBeStoredAgain)
     if (!redelivered && hasBeenGiven) {

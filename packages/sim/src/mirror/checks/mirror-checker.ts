@@ -1,7 +1,7 @@
 /** Checks from outside that in-sync replicas hold every owed message, and that an index identifies one message. */
 import type { LocalHandle } from '@warren/broker'
-import { EPOCH_INDEXES, type LogIndex, type NodeId, type Position, present, type QueueUid } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
+import { type LogIndex, type NodeId, type Position, present, type QueueUid } from '@warren/kernel'
+import { baseIndexOf, type Metadata, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../world/world.ts'
@@ -165,7 +165,7 @@ export class MirrorChecker {
     const isNew = !known.taken.has(index)
     if (isDeadLetter(copy)) {
       // An earlier leader enqueued it unobserved, as it stopped. That leader change has disturbed the message too.
-      if (isLeading && entry.indexes.length === 0 && index < queue.record.epoch * EPOCH_INDEXES) entry.disturbances -= 1
+      if (isLeading && entry.indexes.length === 0 && index < baseIndexOf(queue.record)) entry.disturbances -= 1
       if (isNew && isLeading) this.#deadLetters.push({ queue: known, deadLetter: entry })
     } else {
       // An operator may have discarded the message together with its deduplication id.

@@ -30,8 +30,8 @@ import {
 /** RESERVE-1. At 347,000 messages per second, this outlasts 90 minutes without a metadata quorum. */
 const HEADROOM = EPOCH_INDEXES / 2
 /** RESERVE-2. For the messages between two reviews, prepared commits, restores and delivery watermarks. */
-const MARGIN = 2 ** 28
-/** RESERVE-3. Far more messages than a queue takes while one proposal is committed, and far fewer than `MARGIN`. */
+export const INDEX_MARGIN = 2 ** 28
+/** RESERVE-3. Far more messages than a queue takes while one proposal is committed, and far fewer than `INDEX_MARGIN`. */
 const GRACE = 2 ** 24
 /** RESERVE-5. More messages than a leader accepts while a member of its sync set receives none. */
 const GAP = 2 ** 25
@@ -103,7 +103,7 @@ export class IndexReservations {
     }
 
     const shortage = this.#shortages.get(queue) ?? this.#beginShortage(queue)
-    const refusedFrom = Math.max(end - MARGIN, shortage.sinceIndex + GRACE) // RESERVE-2, RESERVE-3
+    const refusedFrom = Math.max(end - INDEX_MARGIN, shortage.sinceIndex + GRACE) // RESERVE-2, RESERVE-3
     if (lastIndex >= refusedFrom) this.#refuse(queue, OUT_OF_INDEXES_TEXT)
     else queue.admission.isOutOfIndexes = false
     if (!shortage.isProposing) this.#propose(queue, shortage)
