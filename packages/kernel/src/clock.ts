@@ -14,7 +14,7 @@ export interface Timer {
 }
 
 export interface Timers {
-  /** Calls back once, after at least `delayMs`. */
+  /** Calls back once, after at least `delayMs`, which may have any length. */
   after(delayMs: number, callback: () => void): Timer
   /** Calls back after the current turn's input is handled (setImmediate). */
   soon(callback: () => void): void

@@ -3,6 +3,7 @@ export type { Clock, Timer, Timers } from './clock.ts'
 export { Fifo } from './collections/fifo.ts'
 export { grouped } from './collections/grouped.ts'
 export { MinHeap } from './collections/min-heap.ts'
+export { nextFreeId } from './collections/next-free-id.ts'
 export { NumberMap } from './collections/number-map.ts'
 export { NumberRing } from './collections/number-ring.ts'
 export { type PositionBatch, PositionTable } from './collections/position-table.ts'
@@ -10,6 +11,7 @@ export { type Disk, type DiskDone, type DiskFile, DiskFullError, retryWhileFull,
 export { freeBuffer } from './free-buffer.ts'
 export * from './ids.ts'
 export { type Log, type LogFields, SILENT_LOG } from './log.ts'
+export { afterLongDelay, TIMER_MS_MAX } from './long-delay.ts'
 export {
   contentStartOf,
   HEAD_ARRIVED,

@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest'
-import { NODE_TIMERS } from './node-clock.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { BACKGROUND_TIMERS, NODE_TIMERS } from './node-clock.ts'
 
 test('a timer beyond the range of setTimeout does not fire before a short one', async () => {
   let hasFired = false
@@ -9,4 +9,20 @@ test('a timer beyond the range of setTimeout does not fire before a short one', 
   await new Promise<void>((resolve) => NODE_TIMERS.after(5, resolve))
   timer.cancel()
   expect(hasFired).toBe(false)
+})
+
+test.each([
+  ['a timer', NODE_TIMERS],
+  ['a background timer', BACKGROUND_TIMERS],
+])('%s of 40 days waits for its full time', (_, timers) => {
+  vi.useFakeTimers()
+  onTestFinished(() => vi.useRealTimers())
+  const delayMs = 40 * 86_400_000
+  const callback = vi.fn()
+  timers.after(delayMs, callback)
+
+  vi.advanceTimersByTime(delayMs - 1)
+  expect(callback).not.toHaveBeenCalled()
+  vi.advanceTimersByTime(1)
+  expect(callback).toHaveBeenCalledOnce()
 })

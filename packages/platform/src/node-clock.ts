@@ -1,6 +1,6 @@
 /** The Node.js implementations of `Clock`, `Timers`, `Random` and `Secrets`. */
 import { randomFillSync, randomInt } from 'node:crypto'
-import type { Clock, Random, Secrets, Timer, Timers } from '@warren/kernel'
+import { afterLongDelay, type Clock, type Random, type Secrets, type Timer, type Timers } from '@warren/kernel'
 
 export const NODE_CLOCK: Clock = {
   nowMs: () => performance.now(),
@@ -13,14 +13,8 @@ export const NODE_CLOCK: Clock = {
   },
 }
 
-/** About 25 days. Node would run a longer timer at once, so a shovel with a huge reconnect delay would spin. */
-const DELAY_MS_MAX = 2 ** 31 - 1
-
 export const NODE_TIMERS: Timers = {
-  after(delayMs: number, callback: () => void): Timer {
-    const handle = setTimeout(callback, Math.min(delayMs, DELAY_MS_MAX))
-    return { cancel: () => clearTimeout(handle) }
-  },
+  after: (delayMs, callback) => afterLongDelay(startTimer, delayMs, callback),
   soon(callback: () => void): void {
     setImmediate(callback)
   },
@@ -29,10 +23,17 @@ export const NODE_TIMERS: Timers = {
 /** These timers do not keep the process alive. */
 export const BACKGROUND_TIMERS: Timers = {
   ...NODE_TIMERS,
-  after(delayMs: number, callback: () => void): Timer {
-    const handle = setTimeout(callback, Math.min(delayMs, DELAY_MS_MAX)).unref()
-    return { cancel: () => clearTimeout(handle) }
-  },
+  after: (delayMs, callback) => afterLongDelay(startBackgroundTimer, delayMs, callback),
+}
+
+function startTimer(delayMs: number, callback: () => void): Timer {
+  const handle = setTimeout(callback, delayMs)
+  return { cancel: () => clearTimeout(handle) }
+}
+
+function startBackgroundTimer(delayMs: number, callback: () => void): Timer {
+  const handle = setTimeout(callback, delayMs).unref()
+  return { cancel: () => clearTimeout(handle) }
 }
 
 export const NODE_RANDOM: Random = {

@@ -38,3 +38,10 @@ test.each([
 
   expect(logins).toEqual([login])
 })
+
+test.each([
+  [`${40 * 86_400_000},0`, '0,3456000000'],
+  [`0,${'9'.repeat(400)}`, '3162240000000,0'],
+])('a heartbeat interval is shortened only beyond a century (%#)', (text, header) => {
+  expect(negotiateHeartbeats(headersOf({ 'heart-beat': text })).header).toBe(header)
+})

@@ -14,7 +14,8 @@ import {
 /** Newest first. */
 const VERSIONS: readonly Version[] = ['1.2', '1.1', '1.0']
 const SECOND_MS = 1000
-const INTERVAL_MS_MAX = 2 ** 31 - 1
+/** A century. The header of a longer interval could need an exponent. */
+const INTERVAL_MS_MAX = 100 * 366 * 86_400_000
 
 /**
  * The headers of a CONNECT frame as RabbitMQ reads them: unescaped and, in STOMP 1.0, without leading spaces. The

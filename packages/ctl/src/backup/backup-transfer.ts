@@ -5,7 +5,7 @@ import { stat } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
-import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import { errorMessage, fail, ok, type Result, TIMER_MS_MAX } from '@warren/kernel'
 import type { DataChannel, ExecuteOptions, Json } from '@warren/rpc/client'
 import { DEFAULT_MIB_PER_SECOND } from '../commands/queues/backup-specs.ts'
 import { type Facts, factList, isFacts } from '../output/facts.ts'
@@ -59,8 +59,8 @@ async function backUpTo(file: string, options: ExecuteOptions, run: CtlRun): Pro
     const outcome = await transfer({ ...options, request }, run, async (channel) => {
       for (let bytes = await channel.receive(); bytes !== undefined; bytes = await channel.receive()) {
         await writer.add(bytes)
-        const pauseMs = limit.pauseMsAfter(bytes.length, performance.now())
-        if (pauseMs > 0) await sleep(pauseMs)
+        let pauseMs = limit.pauseMsAfter(bytes.length, performance.now())
+        for (; pauseMs > 0; pauseMs -= TIMER_MS_MAX) await sleep(Math.min(pauseMs, TIMER_MS_MAX))
       }
     })
     if (!outcome.ok) return explained(outcome, 'backup', 'No backup was written.')

@@ -82,8 +82,8 @@ function nameToCheck({ spec, node }: Invocation, { source }: NodeLocation): stri
 
 /** The timeout of commands that declare none. */
 const NO_LIMIT_SECONDS = 3600
-/** About 23 days. A timer of more than 2^31 ms would fire at once. */
-const TIMEOUT_SECONDS_MAX = 2_000_000
+/** A century. A longer timeout could overflow to a number that a request cannot carry. */
+const TIMEOUT_SECONDS_MAX = 100 * 366 * 86_400
 
 export function toRequest(invocation: Invocation, password: string | undefined, run: CtlRun): ControlRequest {
   const { spec, options, columns, timeoutSeconds } = invocation

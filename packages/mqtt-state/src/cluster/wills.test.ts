@@ -374,6 +374,19 @@ test('a node that was declared unreachable forgets all wills, and its backup kee
   expect(takeCopies()).toEqual([])
 })
 
+test('a will with a delay of 40 days waits for its full time', () => {
+  const { node, published, connect, disconnect } = open()
+  const delayMs = 40 * 86_400_000
+  connect({ delayMs })
+  disconnect()
+
+  node.time.advance(delayMs - 1)
+  node.settle()
+  expect(published).toHaveLength(0)
+  node.pass(1)
+  expect(published).toHaveLength(1)
+})
+
 test('the will of a new connection is not published at the end of the delay of the will that it replaces', () => {
   const { published, connect, disconnect, tick } = open()
   connect({ delayMs: 1_000 })

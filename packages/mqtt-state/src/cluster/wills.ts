@@ -36,8 +36,6 @@ import { hasRunEnded, ownRun } from './node-run.ts'
 import { type CopiedWill, WillCopies } from './will-copies.ts'
 import type { WillFences } from './will-fences.ts'
 
-/** The longest delay of a timer: about 24 days. */
-const DELAY_MS_MAX = 2 ** 31 - 1
 /** The heap memory of a will or a copy, besides its content. */
 const WILL_BYTES = 1_024
 /** How often a will without permission is checked again. A backend is asked about an allowed one about as often. */
@@ -219,7 +217,7 @@ export class Wills {
   /** The connection has ended. `done` is called once the will is published, or at once if it is delayed. */
   disconnected(key: string, delayMsMax: number, done: () => void): void {
     const own = this.#own.get(key)
-    const delayMs = Math.min(own?.will.delayMs ?? 0, delayMsMax, DELAY_MS_MAX)
+    const delayMs = Math.min(own?.will.delayMs ?? 0, delayMsMax)
     if (own === undefined || delayMs === 0) {
       this.#publish(key, done)
       return

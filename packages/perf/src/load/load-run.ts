@@ -1,5 +1,5 @@
 /** One load run: declares, connects, reports every second, and always cleans up afterwards. */
-import { present } from '@warren/kernel'
+import { present, TIMER_MS_MAX } from '@warren/kernel'
 import { AmqpConnection } from '../client/amqp-connection.ts'
 import type { LoadError } from '../client/load-error.ts'
 import type { AmqpUri } from '../options/amqp-uri.ts'
@@ -166,8 +166,13 @@ export class LoadRun {
         }, PACE_MS),
       )
     }
-    if (this.#options.timeMs > 0) this.#timers.push(setTimeout(() => this.#stop(), this.#options.timeMs))
+    if (this.#options.timeMs > 0) this.#stopAfter(this.#options.timeMs)
     if (this.#options.messages > 0) this.#timers.push(setInterval(() => this.#watch(), WATCH_MS))
+  }
+
+  #stopAfter(delayMs: number): void {
+    const next = (): void => (delayMs > TIMER_MS_MAX ? this.#stopAfter(delayMs - TIMER_MS_MAX) : this.#stop())
+    this.#timers.push(setTimeout(next, Math.min(delayMs, TIMER_MS_MAX)))
   }
 
   #reportSecond(): void {

@@ -19,8 +19,6 @@ const SHORT_MS = 4
 const PAUSE_FACTOR = 3
 /** Limits the pause that follows a stall of the mirror. */
 const PAUSE_MS_MAX = 50
-/** The longest delay of a timer. */
-const INTERVAL_MS_MAX = 2 ** 31 - 1
 
 export class SlicePace {
   #bytes = BYTES_MIN
@@ -36,7 +34,7 @@ export class SlicePace {
 
   /** `intervalMs` is the time that a rate limit demands between this slice and the next. */
   sent(nowMs: number, intervalMs = 0): void {
-    this.#intervalMs = Math.min(intervalMs, INTERVAL_MS_MAX)
+    this.#intervalMs = intervalMs
     this.#sentAtMs = nowMs
   }
 

@@ -1,5 +1,5 @@
 /** The client with which ctl runs commands on a node, one stream per command. Every failure is a typed value. */
-import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
+import { afterLongDelay, fail, type NodeId, type NodeName, ok, type Result, type Timer } from '@warren/kernel'
 import { Cookie } from '../auth/cookie.ts'
 import { type DialError, dial } from '../connect/dial.ts'
 import type { ControlRequest, Json, UsageReason } from '../control/control-handler.ts'
@@ -55,7 +55,6 @@ export interface ExecuteOptions {
 
 const CANCELLED: ControlFailure = { kind: 'connectionLost', text: 'cancelled' }
 const CONNECT_MS = 10_000
-const TIMER_MS_MAX = 2 ** 31 - 1 // About 24 days. Node fires a longer timer at once.
 const ROW_BYTES_MAX = 256 * 1024 * 1024 // Exported definitions are a single value.
 
 /** Runs one command on a node. Never rejects. */
@@ -70,14 +69,14 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
     options.onChannel?.(channel)
     options.signal?.addEventListener('abort', () => finish(fail(CANCELLED)))
     const finish = (result: Result<Json | undefined, ControlFailure>) => {
-      clearTimeout(timer)
+      timer.cancel()
       dialing.cancel()
       channel.close()
       stream?.abort(status.CANCELLED, 'done')
       resolve(result)
     }
     const timedOut = () => finish(fail({ kind: 'timeout', timeoutMs: options.timeoutMs }))
-    const timer = setTimeout(timedOut, Math.min(options.timeoutMs, TIMER_MS_MAX))
+    const timer = afterLongDelay(startTimer, options.timeoutMs, timedOut)
     const dialing = dial({
       address: { host, clusterPort: port },
       path: EXECUTE_PATH,
@@ -154,4 +153,9 @@ function failureOf(error: DialError, host: string, port: number): ControlFailure
     case 'wrongNode':
       return { kind: 'unreachable', host, port, reason: 'notWarren', text }
   }
+}
+
+function startTimer(delayMs: number, callback: () => void): Timer {
+  const handle = setTimeout(callback, delayMs)
+  return { cancel: () => clearTimeout(handle) }
 }

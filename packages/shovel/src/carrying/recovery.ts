@@ -20,7 +20,7 @@ import type { Source } from './ends.ts'
 /** Half of RabbitMQ 4's default delivery limit. With a reconnect delay of 5 seconds they take five days. */
 const ATTEMPTS_MAX = 10
 const PAUSE_FACTOR = 4
-/** The largest delay of a timer is 24 days. */
+/** The pauses stop growing here. A longer reconnect delay still applies. */
 const PAUSE_MS_MAX = 7 * 86_400_000
 /** A consumer that has lasted longer was not ended by its first delivery. Missed heartbeats take 25 seconds. */
 const FIRST_DELIVERY_MS = 45_000
