@@ -82,3 +82,12 @@ test('no outcome follows the end of the session', () => {
 
   expect(outcomes).toEqual([])
 })
+
+test('a link that stays attached while the serials wrap around keeps its serial', () => {
+  const publishes = new Publishes(0, {}, {}, 3)
+  const [staying, ...leaving] = [1, 2, 3].map(() => publishes.register({}))
+  for (const serial of leaving) publishes.unregister({ serial })
+
+  expect(staying).toBe(1)
+  expect(publishes.register({})).toBe(2)
+})

@@ -4,6 +4,7 @@
  */
 import type { Value } from '@warren/amqp10-codec'
 import { type ByteWriter, contentBitsOffset, PUBLISH_MANDATORY } from '@warren/codec'
+import { nextFreeId } from '@warren/kernel'
 import { type ConfirmSink, type PublishMode, type SessionChannel, type Transaction, Unacked } from '@warren/session'
 import type { Failure } from '../frames/errors.ts'
 import type { Amqp10FrameWriter } from '../frames/frame-writer.ts'
@@ -14,10 +15,12 @@ const REFUSED: Failure = {
   description: 'a queue is full or unavailable and has refused the message',
 }
 const UNAVAILABLE: Failure = { condition: 'internal-error', description: 'no queue is available for the message' }
+/** A serial is stored in an `Int32Array`, and V8 keeps a number of this size as an integer. */
+const SERIAL_MAX = 2 ** 30 - 1
 
 /** A link that has received a whole message. */
 export interface PublishingLink {
-  /** Unlike the handle, it is never used for another link of the session. */
+  /** Unlike the handle, it is used again only after a billion other links of the session. */
   readonly serial: number
   readonly deliveryId: number
   readonly isSettled: boolean
@@ -39,10 +42,12 @@ export class Publishes implements ConfirmSink {
   readonly #returned = new Set<number>()
   #lastSeqNo = 0
   #lastSerial = 0
+  readonly #serialMax: number
   /** The link whose message the channel has neither taken nor refused yet. */
   #current: PublishingLink | undefined = undefined
 
-  constructor(number: number, frames: Amqp10FrameWriter, channel: SessionChannel) {
+  constructor(number: number, frames: Amqp10FrameWriter, channel: SessionChannel, serialMax = SERIAL_MAX) {
+    this.#serialMax = serialMax
     this.#number = number
     this.#frames = frames
     this.#channel = channel
@@ -50,7 +55,7 @@ export class Publishes implements ConfirmSink {
 
   /** Returns the link's serial. */
   register(link: PublishingLink): number {
-    this.#lastSerial = (this.#lastSerial + 1) & 0x3fffffff
+    this.#lastSerial = nextFreeId(this.#lastSerial, this.#serialMax, this.#links)
     this.#links.set(this.#lastSerial, link)
     return this.#lastSerial
   }

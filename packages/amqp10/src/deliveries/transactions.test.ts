@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { attached, declareTransaction, Q, singleNode } from '../../test-support/single-node.ts'
 import { described, messageOf } from '../../test-support/test-client.ts'
+import { Transactions } from './transactions.ts'
 
 async function withDeliveries(...bodies) {
   const node = await singleNode()
@@ -132,4 +133,11 @@ test.each([
   expect(await client.events()).toEqual([])
   expect(unsettledCount()).toBe(left)
   expect(await readyCount()).toBe(3 - left)
+})
+
+test('a transaction that stays open while the ids wrap around keeps its id', () => {
+  const ids = [1, 2, 1, 2, 3]
+  const transactions = new Transactions({ createTransaction: () => ({}) }, {}, () => ids.shift())
+
+  expect([1, 2, 3].map(() => transactions.declare())).toEqual([1, 2, 3])
 })

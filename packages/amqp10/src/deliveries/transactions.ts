@@ -27,7 +27,8 @@ export class Transactions {
   declare(): number {
     if (this.#open.size >= TRANSACTIONS_MAX)
       throw new LinkError('resource-limit-exceeded', `a session may have at most ${TRANSACTIONS_MAX} open transactions`)
-    const id = this.#nextId()
+    let id = this.#nextId()
+    while (this.#open.has(id)) id = this.#nextId() // The ids wrap around, and a transaction may stay open that long.
     this.hasDeclared = true
     this.#open.set(id, this.#channel.createTransaction())
     return id

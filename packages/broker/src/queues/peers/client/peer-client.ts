@@ -119,7 +119,6 @@ export class PeerClient implements ConsumerPeer {
   readonly #consumers = new RemoteConsumers<RemoteConsumer>()
   readonly #settles = new PeerSettles()
   readonly #body = new ByteWriter()
-  #lastConsumerId = 0
   #toWake: RemoteConsumer[] = []
   /** The target queues of the current publish. Reused, because this is the hot path. */
   readonly #targets: QueueUid[] = []
@@ -231,8 +230,7 @@ export class PeerClient implements ConsumerPeer {
       done(fail(LEADER_DOWN))
       return
     }
-    this.#lastConsumerId = (this.#lastConsumerId + 1) >>> 0
-    const consumer = new RemoteConsumer(this.#lastConsumerId, options, this.settlesOf(uid), this, done)
+    const consumer = new RemoteConsumer(this.#consumers.nextId(), options, this.settlesOf(uid), this, done)
     this.#consumers.add(consumer)
     const request = new AnsweredRequest(
       () => consumer.answered(ok(consumer)),

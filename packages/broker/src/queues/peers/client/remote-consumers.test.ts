@@ -13,3 +13,10 @@ test('finds the consumers of one queue until they are removed', () => {
   expect(consumers.takeAll().map(({ id }) => id)).toEqual([1, 2])
   expect([idsOf(one), consumers.size]).toEqual([[], 0])
 })
+
+test('ids wrap around within 32 bits, and skip the consumers that have stayed', () => {
+  const consumers = new RemoteConsumers(2 ** 32 - 2)
+  for (const id of [1, 2, 4]) consumers.add({ id, settles: { uid: 1 as QueueUid } })
+
+  expect([1, 2, 3].map(() => consumers.nextId())).toEqual([2 ** 32 - 1, 3, 5])
+})

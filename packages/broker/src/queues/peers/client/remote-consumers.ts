@@ -2,7 +2,10 @@
  * This node's consumers of the queues that one peer leads, by id and by queue. One command can move tens of thousands
  * of those queues, and each move must find the consumers of its queue without visiting the others.
  */
-import type { QueueUid } from '@warren/kernel'
+import { nextFreeId, type QueueUid } from '@warren/kernel'
+
+/** Peer records have 32 bits for a consumer's id. */
+const ID_MAX = 2 ** 32 - 1
 
 interface Indexed {
   readonly id: number
@@ -12,6 +15,17 @@ interface Indexed {
 export class RemoteConsumers<Consumer extends Indexed> {
   readonly #byId = new Map<number, Consumer>()
   readonly #byQueue = new Map<QueueUid, Set<Consumer>>()
+  #lastId: number
+
+  constructor(lastId = 0) {
+    this.#lastId = lastId
+  }
+
+  /** A consumer may stay while billions of others come and go, so its id is skipped when the ids wrap around. */
+  nextId(): number {
+    this.#lastId = nextFreeId(this.#lastId, ID_MAX, this.#byId)
+    return this.#lastId
+  }
 
   get size(): number {
     return this.#byId.size
