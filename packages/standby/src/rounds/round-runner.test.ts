@@ -133,6 +133,18 @@ test('a Raft leader with a lower term, in another lineage, continues above the r
   expect(sites.b.queues.released).toBeGreaterThan(last)
 })
 
+test('rounds continue through changes of the Raft leader after millions of terms', async () => {
+  const sites = await ScriptedSites.start()
+  sites.term = 2 ** 21
+  await sites.rounds(3)
+  const last = sites.b.queues.marks.at(-1).round
+
+  Object.assign(sites, { leader: 'b', term: 2 ** 21 + 1 })
+  await sites.rounds(4)
+
+  expect(sites.b.queues.released).toBeGreaterThan(last)
+})
+
 test('a round is not clean if a queue moved to a node between its mark and its report (MARK-3)', async () => {
   const sites = await ScriptedSites.start()
   const { queues } = sites.b

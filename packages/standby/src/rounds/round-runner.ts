@@ -23,8 +23,10 @@ import { type CleanRound, RoundSeries } from './round-series.ts'
 
 /** The lag is about four times this, plus two round trips between the sites. */
 export const ROUND_INTERVAL_MS = 200
-/** Enough for 27 years of one Raft term. */
+/** Enough for 27 years of one Raft term. A longer term continues into the numbers of the next. */
 const ROUNDS_PER_TERM = 2 ** 32
+/** Later terms would leave the safe integers. Their leaders continue above the rounds that the nodes report. */
+const NUMBERED_TERM_MAX = 2 ** 20
 
 export interface RoundResult {
   /** As they were when the round began. */
@@ -104,7 +106,8 @@ export class RoundRunner {
       return
     }
 
-    this.#lastRound = Math.max(this.#lastRound, cluster.status().term * ROUNDS_PER_TERM) + 1
+    const termStart = Math.min(cluster.status().term, NUMBERED_TERM_MAX) * ROUNDS_PER_TERM
+    this.#lastRound = Math.max(this.#lastRound, termStart) + 1
     const facts = { view: viewOf(metadata), sites: metadata.sites, uncovered: uncoveredMessages(cluster) }
     const round: Round = { ...start, ...facts, round: this.#lastRound, members, answers: [] }
     const question = { ...this.#series.markFor(round.round), lineage: metadata.lineage, index: metadata.appliedIndex }
