@@ -92,3 +92,10 @@ test('no delay is stored for a message that exceeds the delivery limit', () => {
 test('an exponential backoff starts at the first delay', () => {
   expect([1, 2, 3].map((count) => retryDelayMs({ ...LINEAR, multiplier: 3 }, count, true))).toEqual([100, 300, 900])
 })
+
+test('the failed attempts of a message stop at the largest number that a delivery can report', () => {
+  const { returns } = open()
+  returns.recall(1, 2 ** 32)
+
+  expect(returns.failuresOf(1)).toBe(2 ** 32 - 1)
+})

@@ -33,6 +33,8 @@ export const TOO_OFTEN = -1
  */
 export const Outcomes = { known: 0, pending: 1, unknown: 2 } as const
 const OUTCOMES_RADIX = 4
+/** Peer records and the `delivery-count` of AMQP 1.0 have 32 bits. */
+const FAILURES_MAX = 2 ** 32 - 1
 
 export class Returns {
   /** The delivery limit. If undefined, clients see no requeue count. */
@@ -81,7 +83,7 @@ export class Returns {
 
   /** Returns the failed attempts of a message that `redeliver` was called for. */
   failuresOf(index: number): number {
-    return this.of(index) + (this.outcomesOf(index) === Outcomes.unknown ? 1 : 0)
+    return Math.min(FAILURES_MAX, this.of(index) + (this.outcomesOf(index) === Outcomes.unknown ? 1 : 0))
   }
 
   /** Restores the counts from before a restart or from an earlier leader. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { connectedCarrier, OVERSIZED, REDELIVERED } from '../../test-support/peers/carrier-setup.ts'
-import type { Tally } from './tally.ts'
+import { nextSampleAfter, type Tally } from './tally.ts'
 
 const sampledSizes = (tally: Tally) => tally.samples.list().map(({ bytes }) => bytes)
 
@@ -51,4 +51,8 @@ test('redeliveries are counted', async () => {
   const { source, tally } = await connectedCarrier()
   source.deliver({}, REDELIVERED, {})
   expect(tally.again).toBe(1)
+})
+
+test('samples continue after 2^31 messages', () => {
+  expect(nextSampleAfter(2 ** 31)).toBe(2 ** 31 + 1 + 2 ** 28)
 })

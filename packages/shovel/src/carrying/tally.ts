@@ -16,6 +16,11 @@ const FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
 const FNV_START = 0x811c9dc5
 const FNV_FACTOR = 0x01000193
 
+/** The number of the next message to sample. The count exceeds 32 bits within days. */
+export function nextSampleAfter(messageCount: number): number {
+  return messageCount + 1 + Math.floor(messageCount / 8)
+}
+
 class BodySamples {
   /** Whether a sampled message had a TTL of its own. */
   hasExpiration = false
@@ -33,7 +38,7 @@ class BodySamples {
 
   /** `header` and `end` delimit the message's frames. */
   take(source: Buffer, header: number, end: number, atMs: number): BodySample {
-    this.#next += 1 + (this.#messageCount >> 3)
+    this.#next = nextSampleAfter(this.#messageCount)
     this.hasExpiration ||= (readU16(source, header + FLAGS_OFFSET) & FLAG_EXPIRATION) !== 0
     return { atMs, ...fingerprint(source, bodyStart(source, header), end) }
   }
