@@ -97,3 +97,16 @@ test.each([
     expect(admin.messages.map(({ header }) => header[4] ?? 0)).toEqual(counts)
   },
 )
+
+test('a disposition settles a range of delivery ids that wraps around', () => {
+  const settled = []
+  const unsettled = new UnsettledDeliveries(0, {}, { settle: (tag) => settled.push(tag) }, () => false)
+  const wrapsAt = 3 * 2 ** 32
+  for (const tag of [1, 2, 3, 4, 5]) unsettled.add(wrapsAt - 3 + tag, tag, 0)
+  const disposition = Object.assign(new Disposition(), { first: 2 ** 32 - 1, last: 1, isSettled: true })
+  disposition.state.outcome = Code.accepted
+
+  unsettled.dispose(disposition, wrapsAt + 3)
+
+  expect(settled).toEqual([2, 3, 4])
+})
