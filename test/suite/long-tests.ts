@@ -168,6 +168,7 @@ export const LONG: readonly string[] = [
   'packages/platform/src/sockets/ports.test.ts',
   'packages/platform/src/tls/certificate-reloader.test.ts',
   'packages/platform/src/tls/distinguished-name.test.ts',
+  'packages/platform/src/tls/inter-node-certificate.test.ts',
   'packages/platform/src/tls/outgoing-context.test.ts',
   'packages/platform/src/tls/server-certificate.test.ts',
   'packages/queue/src/lifecycle/unloaded-messages.test.ts',

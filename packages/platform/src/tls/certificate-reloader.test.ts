@@ -1,10 +1,12 @@
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { copyFileSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createServer } from 'node:tls'
+import { connect, createServer } from 'node:tls'
 import { SILENT_LOG } from '@warren/kernel'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { CertificateReloader } from './certificate-reloader.ts'
+import { guardedOptions, guardTls } from './tls-guard.ts'
 
 const authority = new Authority()
 const [certFile, keyFile, listFile] = [authority.file('server'), authority.file('server-key'), authority.file('list')]
@@ -68,3 +70,42 @@ test.each<[string, () => void, string]>([
   reloader.poll()
   expect(reloader.current.subject).toBe('CN=second')
 })
+
+test.each(['TLSv1.2', 'TLSv1.3'])(
+  "a client's %s session is not resumed after its CA was removed",
+  async (maxVersion) => {
+    writeFiles('/CN=server')
+    authority.issue('client')
+    authority.issue('other-ca', { isAuthority: true, issuer: '' })
+    const caCertFile = authority.file('trusted')
+    copyFileSync(authority.file('ca'), caCertFile)
+    const verified = { asksCertificate: true, needsCertificate: true, depth: 10 }
+    const config = { certFile, keyFile, caCertFile, ...verified, minVersion: 'TLSv1.2', maxVersion }
+    const reloader = new CertificateReloader({ purpose: 'AMQP listener', log: SILENT_LOG, config })
+    const server = createServer(guardedOptions(reloader, 60_000), (socket) =>
+      socket.on('error', () => {}).end('welcome'),
+    )
+    guardTls(server, reloader, SILENT_LOG)
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => {
+      reloader.close()
+      server.close()
+    })
+    const [ca, cert, key] = ['ca', 'client', 'client-key'].map((name) => readFileSync(authority.file(name)))
+    let session: Buffer | undefined
+    const visit = (): Promise<string> => {
+      const socket = connect({ host: '127.0.0.1', port: server.address().port, ca, cert, key, session })
+      let outcome = 'refused'
+      socket.on('error', () => {}).on('session', (given) => (session = given))
+      socket.on('data', () => (outcome = socket.isSessionReused() ? 'resumed' : 'accepted'))
+      return new Promise((resolve) => socket.on('close', () => resolve(outcome)))
+    }
+    expect(await visit()).toBe('accepted')
+    expect(await visit()).toBe('resumed')
+
+    copyFileSync(authority.file('other-ca'), caCertFile)
+    reloader.poll()
+
+    expect(await visit()).toBe('refused')
+  },
+)

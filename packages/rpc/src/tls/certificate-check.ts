@@ -28,7 +28,9 @@ export function certificateProblems(parts: CheckedParts): readonly string[] {
     )
   }
   for (const certificate of chain) problems.push(...dateProblems(files.certFile, certificate, nowMs))
-  const issuer = issuerOf(chain, authorities)
+  // A bundle may hold a renewed CA beside its expired certificate, and OpenSSL prefers the valid one.
+  const valid = authorities.filter((authority) => dateProblems(files.caCertFile, authority, nowMs).length === 0)
+  const issuer = issuerOf(chain, valid) ?? issuerOf(chain, authorities)
   if (issuer === undefined) {
     problems.push(
       `${files.certFile}: not issued by a CA in ${files.caCertFile} (issuer: ${nameLine(own.issuer)}). Add the intermediate certificates, or the CA that all nodes trust`,

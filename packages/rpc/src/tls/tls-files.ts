@@ -1,8 +1,9 @@
-/** Reads and validates the inter-node TLS files once, so that problems are reported before the first connection. */
-import { fail, ok, type Result } from '@warren/kernel'
+/** Reads and validates the inter-node TLS files, so that problems are reported before any connection uses them. */
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { certificateProblems } from './certificate-check.ts'
 import { readCertificates, readPrivateKey } from './pem-files.ts'
 import { TlsIdentity } from './tls-identity.ts'
+import { nameLine } from './tls-texts.ts'
 
 export interface TlsFiles {
   /** A PEM file with the trusted CAs. The system's CAs are not trusted. */
@@ -24,6 +25,15 @@ interface TlsFilesUse {
 
 /** Fails with one message per problem. Each names the file, the problem and the fix. */
 export function readTlsFiles(files: TlsFiles, use: TlsFilesUse): Result<TlsIdentity, readonly string[]> {
+  try {
+    return readIdentity(files, use)
+  } catch (error) {
+    // OpenSSL applies further rules, such as a minimum key size, only when it builds a context.
+    return fail([`${files.certFile}: rejected by OpenSSL: ${errorMessage(error)}`])
+  }
+}
+
+function readIdentity(files: TlsFiles, use: TlsFilesUse): Result<TlsIdentity, readonly string[]> {
   const authorities = readCertificates(files.caCertFile, 'CA certificates')
   const chain = readCertificates(files.certFile, "this side's certificate")
   const key = readPrivateKey(files.keyFile, files.password)
@@ -33,13 +43,16 @@ export function readTlsFiles(files: TlsFiles, use: TlsFilesUse): Result<TlsIdent
   const ownHost = files.checksHost ? use.ownHost : undefined
   const parts = { authorities: authorities.value, chain: chain.value, key: key.value }
   problems.push(...certificateProblems({ ...parts, files, ownHost, nowMs: use.nowMs }))
+  const expiresAtMs = Date.parse(chain.value[0]?.validTo ?? '')
+  if (Number.isNaN(expiresAtMs)) problems.push(`${files.certFile}: the expiry date of the certificate is invalid`)
   if (problems.length > 0) return fail(problems)
   return ok(
     new TlsIdentity({
       authorities: authorities.value.map(String),
       chain: chain.value.map(String).join(''),
       key: key.value.export({ type: 'pkcs8', format: 'pem' }).toString(),
-      expiresAtMs: Date.parse(chain.value[0]?.validTo ?? ''),
+      subject: nameLine(chain.value[0]?.subject),
+      expiresAtMs,
       checksHost: files.checksHost,
       ownHost: use.ownHost,
     }),

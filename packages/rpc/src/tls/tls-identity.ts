@@ -1,6 +1,8 @@
 /**
  * The local certificate and the trusted CAs. Both sides of a connection present a certificate from a trusted CA, and
  * the dialer also checks the host name. The cookie handshake still runs inside TLS.
+ *
+ * The lanes, the listener and the probes of a node share one identity, so a renewal applies to all their new connections.
  */
 import { constants } from 'node:crypto'
 import { isIP, type Socket } from 'node:net'
@@ -10,6 +12,7 @@ import {
   createServer,
   type PeerCertificate,
   type SecureContext,
+  type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls'
 import { hostMismatchText, refusedDialerText } from './tls-texts.ts'
@@ -22,6 +25,7 @@ interface TlsIdentityParts {
   readonly authorities: readonly string[]
   readonly chain: string
   readonly key: string
+  readonly subject: string
   readonly expiresAtMs: number
   readonly checksHost: boolean
   /** A node on the loopback address is on this machine, so its certificate may match this host instead. */
@@ -49,15 +53,26 @@ interface TlsAcceptorListener {
 }
 
 export class TlsIdentity {
-  readonly expiresAtMs: number
-  readonly #parts: TlsIdentityParts
-  readonly #dialContext: SecureContext
+  #parts: TlsIdentityParts
+  #dialContext: SecureContext
 
   constructor(parts: TlsIdentityParts) {
     this.#parts = parts
-    this.expiresAtMs = parts.expiresAtMs
-    const { authorities, chain, key } = parts
-    this.#dialContext = createSecureContext({ ca: [...authorities], cert: chain, key })
+    this.#dialContext = createSecureContext(contextOptions(parts))
+  }
+
+  get subject(): string {
+    return this.#parts.subject
+  }
+
+  get expiresAtMs(): number {
+    return this.#parts.expiresAtMs
+  }
+
+  /** Takes over the certificate and the CAs of `renewed`. The previous CAs are no longer trusted. */
+  renew(renewed: TlsIdentity): void {
+    this.#parts = renewed.#parts
+    this.#dialContext = renewed.#dialContext
   }
 
   /** Options for a connection to `host`, which is a name or an address without brackets. */
@@ -70,18 +85,15 @@ export class TlsIdentity {
   }
 
   acceptor({ onSecure, onRefused, onAbandoned }: TlsAcceptorListener): TlsAcceptor {
-    const { authorities, chain, key } = this.#parts
+    let served = this.#parts
     /** For each unfinished handshake, the TLS error to report when its connection closes, if there was one. */
     const handshaking = new Map<string, string | undefined>()
     // `rejectUnauthorized` is off so that the reason can be logged. Unauthorised sockets are destroyed below.
     const server = createServer({
-      ca: [...authorities],
-      cert: chain,
-      key,
+      ...contextOptions(served),
       ALPNProtocols: ['h2'],
       requestCert: true,
       rejectUnauthorized: false,
-      secureOptions: constants.SSL_OP_NO_TICKET,
     })
     server.on('secureConnection', (socket) => {
       const address = addressOf(socket)
@@ -99,7 +111,11 @@ export class TlsIdentity {
       socket.destroy()
     })
     return {
-      accept(socket) {
+      accept: (socket) => {
+        if (served !== this.#parts) {
+          served = this.#parts
+          server.setSecureContext(contextOptions(served))
+        }
         const address = addressOf(socket)
         handshaking.set(address, undefined)
         socket.once('close', () => {
@@ -122,6 +138,11 @@ export class TlsIdentity {
       return isFitting || !checksHost ? undefined : new Error(mismatchText(host, certificate))
     }
   }
+}
+
+/** `setSecureContext` resets every option that it is not given. */
+function contextOptions({ authorities, chain, key }: TlsIdentityParts): SecureContextOptions {
+  return { ca: [...authorities], cert: chain, key, secureOptions: constants.SSL_OP_NO_TICKET }
 }
 
 /**

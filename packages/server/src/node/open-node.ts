@@ -99,7 +99,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     onEnd,
     settings: new RunningSettings(config, dependencies.logControl),
     probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName, ownPort: endpoint.port }, peer),
-    interNode: { ...interNodeOf(endpoint, config.nodeName, names), expiresAtMs: tls?.expiresAtMs },
+    interNode: interNodeOf(endpoint, config.nodeName, names, tls),
     joinPatienceMs: isInImage ? IMAGE_JOIN_PATIENCE_MS : JOIN_PATIENCE_MS,
     onMembers: (members) => names.learn(members),
     answerPeer: (query: Json) => parts.commands?.answerPeer(query) ?? Promise.reject(new Error('the node is starting')),
@@ -157,13 +157,27 @@ async function ownIdentity(disk: Disk, config: Config): Promise<Identity> {
   return identity
 }
 
-function interNodeOf(endpoint: PeerEndpoint, self: NodeName, names: NodeNames): InterNode {
+function interNodeOf(
+  endpoint: PeerEndpoint,
+  self: NodeName,
+  names: NodeNames,
+  tls: TlsIdentity | undefined,
+): InterNode {
   const { control, data, port } = endpoint
   const identify: InterNode['identify'] = (identity) => {
     names.learn([identity])
     endpoint.setIdentity(identity)
   }
-  return { control, data, port, advertisedHost: nodeHost(self), identify }
+  return {
+    control,
+    data,
+    port,
+    advertisedHost: nodeHost(self),
+    identify,
+    get expiresAtMs() {
+      return tls?.expiresAtMs // The certificate is renewed while the port is open.
+    },
+  }
 }
 
 async function openEndpoint(

@@ -33,7 +33,7 @@ import { API_PURPOSE, METRICS_PURPOSE } from '../node/http-ports.ts'
 import { applyConfiguredTopology, importPath } from '../node/load-definitions.ts'
 import { loadCertificates } from '../node/open-node.ts'
 import { EXIT_CONFIG } from '../node/start-error.ts'
-import { checkRabbitmqData, readTls } from './run-node.ts'
+import { checkRabbitmqData, watchTls } from './run-node.ts'
 
 /** A cluster of one elects itself at once. The limit is generous for a busy machine. */
 const ELECTION_MS = 60_000
@@ -83,7 +83,7 @@ function fileSteps(config: Config, log: Log): readonly (() => unknown)[] {
       if (problem !== undefined) throw new Error(problem)
     },
     () => checkRabbitmqData(config, log),
-    () => readTls(config, log),
+    () => watchTls(config, log)?.close(),
     () => {
       for (const certificate of loadCertificates(config, log).values()) certificate.close()
     },

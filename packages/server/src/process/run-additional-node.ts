@@ -2,7 +2,7 @@
 
 import { write } from 'node:fs'
 import { VERSION } from '@warren/config'
-import { assertNever, fail, ok, present, SILENT_LOG } from '@warren/kernel'
+import { assertNever, fail, ok, present } from '@warren/kernel'
 import { scrapeNode } from '@warren/management'
 import type { DirectoryLock } from '@warren/node-files'
 import { errorWithAdvice, LogControl, LoopMonitor, NodeNames, openLog, StartReserve } from '@warren/platform'
@@ -20,7 +20,7 @@ import { warningsOf } from '../group/group-requests.ts'
 import { removals } from '../node/data-removal.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { startRefusalText } from '../node/start-error.ts'
-import { openDisk, readTls, takeDirectory, tuneRuntime, watchProcess } from './run-node.ts'
+import { openDisk, takeDirectory, tuneRuntime, watchProcess, watchTls } from './run-node.ts'
 
 const DONE: GroupResponse = ok('')
 const FIRST_NODE_PID = process.ppid
@@ -90,7 +90,7 @@ async function open({ version, config, cookie, logLevel, first }: StartRequest):
     config,
     disk,
     cookie,
-    tls: readTls(config, SILENT_LOG), // The first node has logged the certificate.
+    tls: watchTls(config, log)?.identity,
     log,
     logControl,
     names,

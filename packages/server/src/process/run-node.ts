@@ -22,6 +22,7 @@ import {
   errorWithAdvice,
   GrowthAllowance,
   IdleCollection,
+  type InterNodeCertificate,
   inlineMore,
   LogControl,
   LoopMonitor,
@@ -30,9 +31,10 @@ import {
   NodeNames,
   openLog,
   StartReserve,
+  watchInterNodeCertificate,
   withPath,
 } from '@warren/platform'
-import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
+import type { TlsFiles } from '@warren/rpc'
 import { logScarceMemory, memoryLimitBytes } from '../application/resource-monitor.ts'
 import { Supervisor } from '../group/supervisor.ts'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
@@ -48,7 +50,6 @@ import { writePidFile } from './pid-file.ts'
 const STOP_MS = 60_000
 const READY_POLL_MS = 60_000
 const RESERVE_REFILL_MS = 60_000
-const EXPIRES_SOON_MS = 30 * 24 * 3_600_000
 
 /** A running node with another name holds the data directory. */
 class VolumeInUseError extends StartError {}
@@ -90,7 +91,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   checkFormation(config)
   const cookie = cookieOf(config, log)
   if (!cookie.ok) throw new StartError(cookie.error, EXIT_CONFIG)
-  const tls = readTls(config, log)
+  const tls = watchTls(config, log)?.identity // The files are watched until the process ends.
   const reserve = new StartReserve(config.dataDirectory)
   const lock = await takeDirectory(config, reserve)
   if (config.pidFile !== undefined)
@@ -241,18 +242,11 @@ export async function takeDirectory(config: Config, reserve: StartReserve): Prom
 }
 
 /** Throws a StartError if a file is unusable. */
-export function readTls({ interNodeTls, nodeName }: Config, log: Log): TlsIdentity | undefined {
+export function watchTls({ interNodeTls, nodeName }: Config, log: Log): InterNodeCertificate | undefined {
   if (interNodeTls === undefined) return undefined
-  const nowMs = Date.now()
-  const read = readTlsFiles(interNodeTls, { ownHost: nodeHost(nodeName), nowMs })
-  if (!read.ok) throw new StartError(read.error.map((text) => `TLS between nodes: ${text}`).join('\n'), EXIT_CONFIG)
-  const { expiresAtMs } = read.value
-  const expires = new Date(expiresAtMs).toISOString()
-  log.info('nodes and ctl connect with TLS', { certificate: interNodeTls.certFile, expires })
-  if (expiresAtMs < nowMs + EXPIRES_SOON_MS) {
-    log.warn('the certificate for TLS between nodes expires soon', { certificate: interNodeTls.certFile, expires })
-  }
-  return read.value
+  const opened = watchInterNodeCertificate(interNodeTls, { ownHost: nodeHost(nodeName), log })
+  if (opened.ok) return opened.value
+  throw new StartError(opened.error.map((text) => `TLS between nodes: ${text}`).join('\n'), EXIT_CONFIG)
 }
 
 /** Registers the node, so that ctl finds it and no other node takes its name. */
