@@ -8,6 +8,15 @@ export { type ConfirmParts, RepeatedPublish, SinglePublish, SplitPublish } from 
 export { type DeadLetterFacts, writeDeadLetter } from './dead-letters/dead-letter.ts'
 export type { GateWaiter } from './flow-gate.ts'
 export { FlowGate } from './flow-gate.ts'
+export {
+  countForgottenPages,
+  FORGOTTEN_PAGE_PREFIX,
+  forgottenPageOf,
+  forgottenRemoval,
+  isForgotten,
+  mergeForgotten,
+  withForgotten,
+} from './groups/forgotten-names.ts'
 export type {
   CoordinatorMessage,
   CoordinatorNotice,

@@ -189,6 +189,7 @@ export interface StreamCoordinator {
   received(from: NodeId, message: unknown): void
   /** The connection to the node broke, and messages may be lost. The node's links will report `connected` again. */
   disconnected(node: NodeId): void
+  hasMembers(group: string): boolean
   /** This node no longer leads the stream. */
   close(): void
 }

@@ -83,7 +83,7 @@ export {
   type StreamPartition,
   SUPER_STREAM_ARGUMENT,
 } from './routing/matchers/super-stream-matcher.ts'
-export { hashText } from './routing/matchers/text-hash.ts'
+export { hashText, murmurHash3 } from './routing/matchers/text-hash.ts'
 export { FilterIndex } from './routing/mqtt/filter-index.ts'
 export {
   isExactSubscription,

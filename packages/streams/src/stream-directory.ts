@@ -24,7 +24,7 @@ import {
 } from './protocol/stream-messages.ts'
 import { type Reply, StreamNetwork } from './protocol/stream-network.ts'
 import { type Discardable, needsNoSaving } from './replica/save-tail.ts'
-import type { StreamNode, StreamStorage } from './replica/stream-node.ts'
+import { DEFAULT_STREAM_LIMITS, type StreamLimits, type StreamNode, type StreamStorage } from './replica/stream-node.ts'
 import { type RepublishGate, StreamRepublisher } from './salvage/stream-republisher.ts'
 import { ReplicaVerification } from './standby/replica-verification.ts'
 import { StandbyMarks } from './standby/standby-marks.ts'
@@ -44,6 +44,8 @@ export interface StreamOptions extends StreamStorage {
 export class StreamDirectory implements StreamPlugin {
   readonly crc32: ChunkCrc32
   readonly standby = new StandbyMarks()
+  /** The simulator lowers these, so that a short run reaches them. */
+  readonly limits: StreamLimits = { ...DEFAULT_STREAM_LIMITS }
   readonly #node: StreamNode
   readonly #hosting: HostingOptions
   readonly #handleOptions: HandleOptions
@@ -63,7 +65,7 @@ export class StreamDirectory implements StreamPlugin {
     const { store, diverged, released, crc32, coordinator, settle, salvage } = options
     const network = new StreamNetwork(host, (from, envelope, bytes) => this.#receive(from, envelope, bytes))
     this.crc32 = crc32
-    this.#node = { ...host, store, diverged, released, crc32, network }
+    this.#node = { ...host, store, diverged, released, crc32, network, limits: this.limits }
     this.#hosting = { turns: new CatchUpTurns(), marks: this.standby, coordinator }
     this.#handleOptions = {
       pool: new ProducerPool(),

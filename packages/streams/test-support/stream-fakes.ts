@@ -1,4 +1,5 @@
 /** Chunks, and stand-ins for the network and for a stream, for tests of one part of `streams/`. */
+
 import { crc32 } from 'node:zlib'
 import type { ChunkListener, Stream } from '@warren/broker'
 import { NodeMemory } from '@warren/broker'
@@ -9,6 +10,7 @@ import type { Command, QueueRecord } from '@warren/model'
 import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import type { StreamNetwork } from '../src/protocol/stream-network.ts'
+import { DEFAULT_STREAM_LIMITS } from '../src/replica/stream-node.ts'
 
 export { promisesSettled } from '@warren/testkit/fakes'
 
@@ -137,6 +139,7 @@ export function fakeNode() {
     clock: time,
     timers: time,
     network: new FakeNetwork(),
+    limits: { ...DEFAULT_STREAM_LIMITS },
     account: new NodeMemory(time).open(),
     log: { ...SILENT_LOG, warn: vi.fn(), error: vi.fn() },
     proposals,

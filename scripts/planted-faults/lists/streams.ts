@@ -419,4 +419,20 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     faulty: '    }',
     test: 'packages/storage/src/streams/stream-store.test.ts',
   },
+  {
+    name: 'stream/dropped-offset-is-not-remembered',
+    rules: ['OBSOLETE-3'],
+    file: `${BROKER}/leader/obsolete-offsets.ts`,
+    original: 'if (names.length > 0) {',
+    faulty: 'if (false) {',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/offset-is-dropped-before-retention',
+    rules: ['OBSOLETE-1'],
+    file: `${BROKER}/leader/chunk-intake.ts`,
+    original: 'log: () => leader.log,',
+    faulty: 'log: () => ({ tracking: leader.log.tracking, firstOffset: leader.log.endOffset }),',
+    test: SIMULATION,
+  },
 ]

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { forgottenPageOf, isForgotten, withForgotten } from '@warren/broker'
 import { type ChunkBuilder, chunkDeliveredBytes, chunkTracking, FILTER_VALUE_BYTES_MAX } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { chunkOf } from '../../test-support/backup-fakes.ts'
@@ -168,4 +169,15 @@ test.each([
     })
   await start(restore)
   expect(events).toEqual(['committed'])
+})
+
+test('FORGOTTEN-1: the forgotten names of the backup join those of the stream', async () => {
+  const { restore, tracking } = setUp()
+  const page = forgottenPageOf('restored')
+  tracking.states.set(page, withForgotten(undefined, ['own']))
+
+  await restore.finish({ ...STATE, states: [[page, withForgotten(undefined, ['restored'])]] })
+
+  const found = ['own', 'restored', 'new'].filter((name) => isForgotten(name, () => tracking.states.get(page)))
+  expect(found).toEqual(['own', 'restored'])
 })

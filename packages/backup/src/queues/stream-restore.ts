@@ -3,7 +3,7 @@
  * progress of the restore as a tracking entry, so every later leader has both or neither.
  */
 
-import { countOffsets } from '@warren/broker'
+import { countOffsets, FORGOTTEN_PAGE_PREFIX, mergeForgotten } from '@warren/broker'
 import {
   CHUNK_HEADER_BYTES,
   ChunkBuilder,
@@ -132,6 +132,10 @@ export class StreamRestore {
       for (const pair of sequences) restore('sequence', pair)
       for (const pair of offsets) restore('offset', pair)
       for (const [name, text] of states) {
+        if (name.startsWith(FORGOTTEN_PAGE_PREFIX)) {
+          builder.track({ kind: 'state', name, value: mergeForgotten(tracking.states.get(name), text) }) // FORGOTTEN-1
+          continue
+        }
         // Only an edited file has a prepared part, which the stream's leader would read without validating it.
         if (tracking.states.has(name) || name.startsWith(INTERNAL_STREAM_STATES.preparedCommit)) continue
         const isGroup = name.startsWith(GROUP_STATE_PREFIX)

@@ -105,8 +105,10 @@ export interface GroupReply {
   readonly position?: number | undefined
   /** The stream's oldest message, which may be beyond the position. */
   readonly firstOffset?: number
-  /** The group has an offset, or has had a member. */
+  /** The group has or had an offset, or has had a member. */
   readonly isKnown?: boolean
+  /** The stream has dropped the group's position, which retention had passed. Older nodes omit it. */
+  readonly isForgotten?: true | undefined
   readonly groups?: readonly GroupFacts[]
   readonly refusal?: 'tooManyGroups' | 'inUse'
   /** Why a `SettlementRequest` is refused. */

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { forgottenPageOf, withForgotten } from '@warren/broker'
 import { ChunkBuilder, chunkDeliveredBytes, chunkEndOffset, chunkFirstOffset } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { StreamCluster } from '../../../streams/test-support/stream-cluster.ts'
@@ -130,3 +131,12 @@ test.each(['refused', 'lost'])(
     expect(cluster.stream('a').committed.endOffset).toBe(8)
   },
 )
+
+test('an offset that Warren has dropped meanwhile is translated again', async () => {
+  const { round, track } = await start()
+  await round({ reader: 10 })
+  await track({ kind: 'offset', name: 'reader', value: undefined })
+  await track({ kind: 'state', name: forgottenPageOf('reader'), value: withForgotten(undefined, ['reader']) })
+
+  expect(await round({ reader: 21 })).toEqual({ reader: 4, pending: [] })
+})

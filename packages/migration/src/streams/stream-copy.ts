@@ -11,7 +11,7 @@
  */
 
 import { entryHeader, Sections } from '@warren/amqp10-codec'
-import type { Stream, StreamDone, StreamStatus, StreamTracking } from '@warren/broker'
+import { isForgotten, type Stream, type StreamDone, type StreamStatus, type StreamTracking } from '@warren/broker'
 import {
   ByteWriter,
   CHUNK_HEADER_BYTES,
@@ -137,7 +137,9 @@ export class StreamCopy {
       const entries: TrackingEntry[] = [{ kind: 'state', name: `${NAME}:${name}`, value: JSON.stringify(translation) }]
       // Counting takes time, in which the consumer may have moved.
       const stored = await ask<bigint | undefined>((done) => this.#target.tracked('offset', name, done))
-      if (stored !== this.#tracking.offsets.get(name)) continue
+      const { offsets: before, states } = this.#tracking
+      const wasDropped = !before.has(name) && isForgotten(name, (page) => states.get(page))
+      if (stored !== before.get(name) && !wasDropped) continue
       if (offset >= 0) entries.push({ kind: 'offset', name, value: BigInt(offset) })
       await ask<void>((done) => this.#target.track(entries, done))
     }

@@ -100,6 +100,7 @@ export const INTERNAL_PUBLISHERS = {
 export const INTERNAL_STREAM_STATES = {
   restoreProgress: `${RESERVED_PREFIX}restore.`,
   nameAllowance: `${RESERVED_PREFIX}names.`,
+  forgottenNames: `${RESERVED_PREFIX}forgotten.`,
   producer: `${RESERVED_PREFIX}producer.`,
   preparedCommit: `${RESERVED_PREFIX}commit.`,
   publisherClaim: `${RESERVED_PREFIX}claim.`,

@@ -8,6 +8,7 @@ import { KeyedPublisher, type NamedPublisher, RestartingPublisher } from './publ
 import { type StreamContext, VHOST } from './stream-context.ts'
 
 const PUBLISH_GAP_MS_MAX = 250
+const VISIT_GAP_MS_MAX = 200
 const CHANGE_GAP_MS_MAX = 900
 
 /** The stream clients that use one node until its application ends. */
@@ -23,6 +24,7 @@ export class StreamClients {
   constructor(host: SimBroker, context: StreamContext, committed: Metadata) {
     this.host = host
     this.#context = context
+    context.passing?.lowerLimit(host)
     // Its claims add chunks without messages, so most seeds run without it.
     this.#restarting = context.world.seed % 4 === 3 ? new RestartingPublisher(host, context) : undefined
     this.#isOnRunningNode = () => {
@@ -35,6 +37,9 @@ export class StreamClients {
     this.host.repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(named))
     this.host.repeat(CHANGE_GAP_MS_MAX, () => this.#changeMember())
     this.host.repeat(CHANGE_GAP_MS_MAX, () => this.#changeReader())
+    const { passing } = this.#context
+    if (passing !== undefined)
+      this.host.repeat(VISIT_GAP_MS_MAX, () => passing.visit(this.host, (name) => this.stream(name)))
   }
 
   end(): void {

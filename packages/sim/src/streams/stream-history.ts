@@ -34,8 +34,9 @@ export class StreamHistory {
   readonly name: string
   /** By offset. */
   readonly messages: StoredMessage[] = []
-  /** The highest committed head truncation. */
+  /** The highest committed head truncation that the operator has asked for. The leader's own may remove nothing new. */
   headOffset = 0
+  requestedHeadOffset = 0
   appendedBytes = 0
   commitIndex = 0
   readonly #world: World
@@ -90,7 +91,8 @@ export class StreamHistory {
       this.messages.push({ id: idIn(bytes), offset: entry.offset, bytes, timeMs: chunkTimeMs(chunk), appendedBefore })
     }
     for (const { kind, value } of chunkTracking(chunk)) {
-      if (kind === 'head') this.headOffset = Math.max(this.headOffset, Number(value))
+      if (kind === 'head')
+        this.headOffset = Math.max(this.headOffset, Math.min(Number(value), this.requestedHeadOffset))
     }
     this.commitIndex = chunkEndIndex(chunk)
     this.#epochAt.set(this.commitIndex, chunkEpoch(chunk))

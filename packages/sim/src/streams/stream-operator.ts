@@ -65,9 +65,17 @@ export class StreamOperator {
     else if (choice < 46 && plan.hazard === 'corruption') this.#loseDirectory(record)
     else if (choice < 65 && plan.hazard === 'corruption') this.#corrupt(record)
     else if (choice < 65) this.#propose({ kind: choice < 55 ? 'removeReplica' : 'addReplica', uid, node })
-    else if (choice < 75 && plan.isTruncated)
-      stream?.truncate(world.random.below(ledger.history(name).messages.length + 2), () => {})
+    else if (choice < 75 && plan.isTruncated) this.#truncate(stream)
     else if (plan.isCompacted) stream?.compact(() => {})
+  }
+
+  #truncate(stream: Stream | undefined): void {
+    if (stream === undefined) return
+    const { world, ledger } = this.#context
+    const history = ledger.history(stream.record.name)
+    const offset = world.random.below(history.messages.length + 2)
+    history.requestedHeadOffset = Math.max(history.requestedHeadOffset, offset)
+    stream.truncate(offset, () => {})
   }
 
   #growTo(count: number): void {

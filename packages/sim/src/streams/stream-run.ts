@@ -1,7 +1,7 @@
 /**
  * One seed of the stream workload: real nodes, with one super stream, publishers, readers,
  * a consumer group, operator actions and faults. Afterwards every node reads everything, and the group catches up. The
- * rules are listed in `stream-ledger.ts` and `group-checker.ts`.
+ * rules are listed in `stream-ledger.ts`, `group-checker.ts` and `passing-consumers.ts`.
  */
 import type { NodeId } from '@warren/kernel'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
@@ -11,6 +11,7 @@ import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { GroupChecker } from './group-checker.ts'
+import { PassingConsumers } from './passing-consumers.ts'
 import { NamedPublisher } from './publishers.ts'
 import { StreamClients } from './stream-clients.ts'
 import type { StreamContext } from './stream-context.ts'
@@ -52,7 +53,10 @@ export class StreamRun {
     const ledger = new StreamLedger(world, isMoving ? { ...drawn, replicas: 3 } : drawn, latestWallMs)
     const Mover = isZoned ? ZoneOperator : MaintenanceOperator
     this.#mover = isMoving ? new Mover(world, this.#cluster) : undefined
-    this.#context = { world, ledger, group: new GroupChecker(world, ledger), isDraining: false }
+    // Their offsets add chunks without messages, so most seeds run without them.
+    const hasRetention = drawn.bytesMax !== undefined || drawn.ageMsMax !== undefined || drawn.isTruncated
+    const passing = hasRetention && seed % 2 === 1 ? new PassingConsumers(world, ledger) : undefined
+    this.#context = { world, ledger, group: new GroupChecker(world, ledger), passing, isDraining: false }
     this.#named = new NamedPublisher('named', partitionName(0), this.#context)
   }
 
@@ -87,7 +91,16 @@ export class StreamRun {
     this.#named.leave()
     const { crashes, stops, cuts } = this.#cluster.faults
     const leaderChanges = [...cluster.metadata.committed.queues()].reduce((sum, { epoch }) => sum + epoch - 1, 0)
-    const counts = { ...ledger.counts, ...group.counts, ...operator.counts, leaderChanges, crashes, stops, cuts }
+    const counts = {
+      ...ledger.counts,
+      ...group.counts,
+      ...this.#context.passing?.counts,
+      ...operator.counts,
+      leaderChanges,
+      crashes,
+      stops,
+      cuts,
+    }
     return { seed: world.seed, events: world.ran, ...world.dormancy, ...counts, ...this.#mover?.counts, recoveryMs }
   }
 

@@ -34,6 +34,7 @@ const PARTITION_EVENTS: ReadonlySet<MetadataEvent['kind']> = new Set([
 const CONSUMER_BYTES = 3_000
 const FILTER_VALUE_BYTES = 100
 const LISTED_PARTITION_BYTES = 100
+const FIRST: OffsetSpec = { kind: 'first' }
 const TOO_MANY_GROUPS: QueueError = { kind: 'unavailable', text: 'the stream stores too many offsets and groups' }
 
 export class StreamConsumers {
@@ -158,17 +159,18 @@ export class StreamConsumers {
   /**
    * Stores the start of a new group in all partitions before the consumer is accepted, so that no later message is missed
    * whichever member gets a partition. The first partition comes last: its position shows that the group is complete, and
-   * that a partition without one was added later and is read from its start.
+   * that a partition without one was added later and is read from its start. A group whose position the first partition
+   * has dropped is not new, so it starts at the first message wherever it has no position (OBSOLETE-3).
    */
   #createGroup(
     first: Stream,
     options: GroupOptions,
-    { start: spec, user }: { readonly start: OffsetSpec; readonly user: string },
+    { start: requested, user }: { readonly start: OffsetSpec; readonly user: string },
     done: (error?: QueueError) => void,
   ): void {
     const { groups } = this.#dependencies
     const group = options.name
-    const store = (stream: Stream, stored: (error?: QueueError) => void): void =>
+    const store = (stream: Stream, spec: OffsetSpec, stored: (error?: QueueError) => void): void =>
       resolveStart(stream, spec, (start) => {
         if (!start.ok) return stored(start.error)
         groups.request(stream, { kind: 'position', group, start: start.value, user }, (reply) => {
@@ -177,6 +179,7 @@ export class StreamConsumers {
       })
     groups.request(first, { kind: 'position', group }, (known) => {
       if (!known.ok || known.value.position !== undefined) return done(known.ok ? undefined : known.error)
+      const spec = known.value.isForgotten === true ? FIRST : requested
       const others = partitionsOf(first, options, this.#dependencies).slice(1)
       let left = others.length + 1
       let failure: QueueError | undefined
@@ -184,10 +187,10 @@ export class StreamConsumers {
         failure ??= error
         left -= 1
         if (left > 0) return
-        if (failure === undefined) store(first, done)
+        if (failure === undefined) store(first, spec, done)
         else done(failure)
       }
-      for (const { stream } of others) store(stream, stored)
+      for (const { stream } of others) store(stream, spec, stored)
       stored()
     })
   }

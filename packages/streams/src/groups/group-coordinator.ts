@@ -50,6 +50,8 @@ interface CoordinatorDependencies {
 
 /** A new coordinator does not rebalance the groups that it inherits for this long, so that the members of all nodes can report first. */
 const SETTLING_MS = 1_000
+/** The user whose allowance of names covers the dropped groups that operators rewind on a full stream. */
+const OPERATORS = 'amq.operators'
 
 interface Member extends MemberId {
   report: MemberReport
@@ -123,6 +125,10 @@ export class GroupCoordinator implements StreamCoordinator {
     this.#nodes.delete(node)
     this.#removeMembers((member) => member.node === node)
     this.reconcileAll()
+  }
+
+  hasMembers(group: string): boolean {
+    return this.#members.has(group)
   }
 
   close(): void {
@@ -301,7 +307,7 @@ export class GroupCoordinator implements StreamCoordinator {
       return {}
     }
     if (request.kind === 'rewind') {
-      if (!store.admit(group, undefined)) return { refusal: 'tooManyGroups' }
+      if (!store.admit(group, store.isForgotten(group) ? OPERATORS : undefined)) return { refusal: 'tooManyGroups' }
       this.#prepared.cancel(group)
       store.write(
         group,
@@ -311,11 +317,13 @@ export class GroupCoordinator implements StreamCoordinator {
       this.#reconcile(group)
     } else if (request.start !== undefined && store.position(group) === undefined) {
       if (!store.admit(group, request.user)) return { refusal: 'tooManyGroups' }
-      store.write(group, this.#host.record.standby === undefined ? {} : { start: request.start }, request.start)
+      const start = store.isForgotten(group) ? this.#host.firstOffset : request.start // OBSOLETE-3
+      store.write(group, this.#host.record.standby === undefined ? {} : { start }, start)
     }
     const position = store.position(group)
-    const isKnown = position !== undefined || store.state(group).generation > 0
-    return { position, firstOffset: this.#host.firstOffset, isKnown }
+    const isForgotten = store.isForgotten(group)
+    const isKnown = position !== undefined || isForgotten || store.state(group).generation > 0
+    return { position, firstOffset: this.#host.firstOffset, isKnown, isForgotten: isForgotten || undefined }
   }
 
   #describe(name: string): GroupFacts {

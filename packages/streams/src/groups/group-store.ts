@@ -4,7 +4,7 @@
  */
 
 import type { CoordinatorHost, MemberId, SettledRanges } from '@warren/broker'
-import { mergeRanges } from '@warren/broker'
+import { forgottenRemoval, isForgotten, mergeRanges } from '@warren/broker'
 import type { TrackingEntry } from '@warren/codec'
 
 /** Stored as JSON. */
@@ -42,14 +42,18 @@ export class GroupStore {
   }
 
   state(group: string): GroupState {
-    const text = this.#host.state(GROUP_STATE_PREFIX + group)
-    return text === undefined ? NEW_GROUP : (JSON.parse(text) as GroupState) // Only `write` stores these names.
+    return parseGroupState(this.#host.state(GROUP_STATE_PREFIX + group))
   }
 
   position(group: string): number | undefined {
     const stored = this.#host.offset(group)
     if (stored !== undefined) return Math.min(Number(stored) + 1, Number.MAX_SAFE_INTEGER)
     return this.state(group).isAtStart === true ? 0 : undefined
+  }
+
+  /** Whether the group has no position only because retention had passed it (OBSOLETE-3). */
+  isForgotten(group: string): boolean {
+    return this.position(group) === undefined && isForgotten(group, (name) => this.#host.state(name))
   }
 
   /** Whether the group exists, or the limit of names lets the user create it. Call it before a group's first write. */
@@ -77,6 +81,7 @@ export class GroupStore {
     this.track([
       { kind: 'offset', name: group, value: undefined },
       { kind: 'state', name: GROUP_STATE_PREFIX + group, value: undefined },
+      ...forgottenRemoval(group, (name) => this.#host.state(name)),
     ])
   }
 
@@ -95,6 +100,10 @@ export class GroupStore {
       for (const done of waiting) done()
     })
   }
+}
+
+export function parseGroupState(text: string | undefined): GroupState {
+  return text === undefined ? NEW_GROUP : (JSON.parse(text) as GroupState) // Only `GroupStore` stores these names.
 }
 
 export function isSame(one: MemberId | undefined, other: MemberId | undefined): boolean {

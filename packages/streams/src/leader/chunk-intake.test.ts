@@ -21,7 +21,7 @@ function setUp() {
   const tracking = { sequences: new Names(), offsets: new Names(), states: new Names() }
   const chunks: Buffer[] = []
   const waiting = []
-  const log = { tracking, endOffset: 100, bufferFor: () => undefined }
+  const log = { tracking, firstOffset: 0, endOffset: 100, bufferFor: () => undefined }
   const leader = {
     record: { vhost: '/' },
     log,
@@ -40,7 +40,7 @@ function setUp() {
       }
     },
   }
-  const intake = new ChunkIntake(leader, node)
+  const intake = new ChunkIntake(leader, node, () => false)
   let sequence = 0
   const take = (chunk: Buffer, { from = 'b', ids = [], ...more } = {}): void => {
     sequence += 1
@@ -313,5 +313,50 @@ describe('offsets and states', () => {
       { to: 'b', kind: 'refused', sequence: 1, reason: expect.stringContaining('at most 65536 consumer offsets') },
       { to: 'b', kind: 'refused', sequence: 2, reason: expect.stringContaining('memory for deduplication ids') },
     ])
+  })
+})
+
+describe('at the limit of names', () => {
+  /** Retention has passed the offsets n0 and n1. */
+  function full(flags = ['warren_0.6.0']) {
+    const parts = setUp()
+    for (const flag of flags) parts.node.metadata.metadata.featureFlags.add(flag)
+    parts.intake.track(offsets(2))
+    parts.intake.seal()
+    parts.tracking.offsets.unlisted = 65_534
+    parts.leader.log.firstOffset = 50
+    return parts
+  }
+
+  test('an offset that retention has passed makes room for one new name', () => {
+    const { intake, tracking, store } = full()
+
+    expect(store([offset('new', 60n)], 'guest')).toBe(true)
+
+    expect([...intake.tracking.offsets.keys()]).toEqual(['n1', 'new'])
+    expect(tracking.states.has('amq.names.guest'), 'no allowance is used').toBe(false)
+  })
+
+  test('new names are refused again once no offset is obsolete', () => {
+    const { store } = full()
+
+    expect(store([offset('a', 60n), offset('b', 60n)])).toBe(true)
+    expect(store([offset('c', 60n)])).toBe(false)
+  })
+
+  test('nothing is dropped before the feature flag is enabled', () => {
+    const { intake, store } = full([])
+
+    expect(store([offset('new', 60n)])).toBe(false)
+    expect([...intake.tracking.offsets.keys()]).toEqual(['n0', 'n1'])
+  })
+
+  test('obsolete offsets also make room when the memory for names is used up', () => {
+    const { node, tracking, store } = full()
+    tracking.offsets.unlisted = 0
+    node.account.node.setLimit('deduplication', 0)
+
+    expect(store([offset('a', 60n)])).toBe(true)
+    expect(store([offset('b', 60n)])).toBe(false)
   })
 })

@@ -7,7 +7,7 @@
  */
 
 import type { Account } from '@warren/broker'
-import { memoryRefusalText } from '@warren/broker'
+import { countForgottenPages, memoryRefusalText } from '@warren/broker'
 import {
   CHUNK_ENTRIES_MAX,
   CHUNK_HEADER_BYTES,
@@ -22,7 +22,7 @@ import {
   type TrackingEntry,
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES } from '@warren/model'
+import { INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES, WARREN_0_6 } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
 import type { Batch, BatchId } from '../protocol/stream-messages.ts'
 import type { StreamNetwork } from '../protocol/stream-network.ts'
@@ -31,6 +31,7 @@ import { KeyWatches } from '../salvage/key-watches.ts'
 import { ID_BYTES, type IdRun, idRun, idRunsEntry, lastId } from '../salvage/publisher-ids.ts'
 import { republishedState, withRun } from '../salvage/republished-runs.ts'
 import { SalvagedIds } from '../salvage/salvaged-ids.ts'
+import { ObsoleteOffsets } from './obsolete-offsets.ts'
 import { PublisherFence } from './publisher-fence.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
@@ -38,11 +39,12 @@ import type { StreamLeader } from './stream-leader.ts'
 const CHUNK_BYTES = 1_040_000
 /** Each segment starts with a snapshot of all names. Beyond this number the oldest publishers are forgotten. */
 const PUBLISHERS_MAX = 10_000
-/** Beyond this number of offsets and states, each user can add only `USER_NAMES_MAX` offsets or groups. */
-const NAMES_MAX = 65_536
+/** The offsets or groups that each user can add beyond the stream's `namesMax`. */
 const USER_NAMES_MAX = 1_024
 /** Bounds the allowances of all users together. A group takes two names. */
 const ALL_NAMES_MAX = 262_144
+/** A stream above its limit drops this many more names than it adds, and so returns to the limit in small steps. */
+const EXTRA_DROPS_MAX = 16
 /** The states with this prefix hold the used part of a user's allowance. */
 const ALLOWANCE_PREFIX = INTERNAL_STREAM_STATES.nameAllowance
 /** The name of a user from a token can be longer than that of a state. */
@@ -50,16 +52,20 @@ const USER_LENGTH_MAX = 255
 /** The states with this prefix hold `incarnation sequence` of each node's last batch. */
 const PRODUCER_PREFIX = INTERNAL_STREAM_STATES.producer
 
+type IntakeNode = Pick<StreamNode, 'network' | 'account' | 'crc32' | 'clock' | 'metadata' | 'limits'>
+
 export class ChunkIntake {
   /** The messages that were appended in this epoch. */
   published = 0
   readonly keyWatches = new KeyWatches()
   readonly #leader: StreamLeader
+  readonly #node: IntakeNode
   readonly #network: StreamNetwork
   readonly #account: Account
   readonly #builder = new ChunkBuilder()
   readonly #salvaged: SalvagedIds
   readonly #fence: PublisherFence
+  readonly #obsolete: ObsoleteOffsets
   readonly #cursor = new EntryCursor()
   /** The last batch of each node, the last id of each publisher and the new names, in the open chunk. */
   readonly #batches = new Map<NodeId, BatchId>()
@@ -78,8 +84,10 @@ export class ChunkIntake {
   #isFlushDue = false
   #isClosed = false
 
-  constructor(leader: StreamLeader, { network, account, crc32 }: Pick<StreamNode, 'network' | 'account' | 'crc32'>) {
+  constructor(leader: StreamLeader, node: IntakeNode, hasMembers: (group: string) => boolean) {
+    const { network, account, crc32, clock } = node
     this.#leader = leader
+    this.#node = node
     this.#network = network
     this.#account = account.ofVhost(leader.record.vhost)
     this.#salvaged = new SalvagedIds({
@@ -90,6 +98,17 @@ export class ChunkIntake {
     })
     const states = { names: () => leader.log.tracking.states.keys(), get: (name: string) => this.state(name) }
     this.#fence = new PublisherFence(states, PUBLISHERS_MAX)
+    this.#obsolete = new ObsoleteOffsets({
+      clock,
+      hasMembers,
+      log: () => leader.log,
+      offset: (name) => this.offset(name),
+      state: (name) => this.state(name),
+      track: (entries) => {
+        if (this.#builder.bytes > CHUNK_BYTES) this.seal()
+        this.track(entries)
+      },
+    })
   }
 
   /** Includes everything that was taken so far. It seals the open chunk, so use `offset` or `state` for one name. */
@@ -114,7 +133,7 @@ export class ChunkIntake {
     const newOffsets = tracked.filter((entry) => entry.kind === 'offset' && this.#isNewName(entry))
     if (!this.admitNames(newOffsets.length, batch.user)) {
       const refusal = this.#account.check('deduplication', 1)
-      const limit = `a stream stores at most ${NAMES_MAX} consumer offsets, and ${USER_NAMES_MAX} more for each user`
+      const limit = `a stream stores at most ${this.#node.limits.namesMax} consumer offsets, and ${USER_NAMES_MAX} more for each user`
       const reason = refusal === undefined ? limit : memoryRefusalText(refusal)
       this.#network.send(from, leader, { kind: 'refused', incarnation, sequence, reason })
       return
@@ -143,20 +162,26 @@ export class ChunkIntake {
   }
 
   /**
-   * Whether `count` offsets or groups may be added. Any user who may read the stream can store offsets, so each has an
-   * allowance beyond the common limit, and none can lock the others out. The used part is stored in the stream.
+   * Whether `count` offsets or groups may be added. At the limit, they replace those that retention has passed. Any
+   * user who may read the stream can store offsets, so each also has an allowance beyond the common limit, and none can
+   * lock the others out. The used part is stored in the stream.
    */
   admitNames(count: number, user: string | undefined): boolean {
     if (count === 0) return true
-    if (this.#account.check('deduplication', 1) !== undefined) return false
-    const { offsets, states } = this.#leader.log.tracking
-    const total = offsets.size + states.size + this.#newNames.size + count
-    if (user === undefined || total > ALL_NAMES_MAX) return total <= NAMES_MAX
-    const name = ALLOWANCE_PREFIX + user.slice(0, USER_LENGTH_MAX)
-    if (total <= NAMES_MAX) {
-      if (states.has(name)) this.track([{ kind: 'state', name, value: undefined }])
+    // Twice as many are dropped, because a new name may take more memory than an old one.
+    if (this.#account.check('deduplication', 1) !== undefined) return this.#dropObsolete(2 * count) >= 2 * count
+
+    const { namesMax } = this.#node.limits
+    const excess = this.#excessWith(count)
+    const dropped = excess > 0 ? this.#dropObsolete(Math.min(excess, count + EXTRA_DROPS_MAX)) : 0
+    const name = user === undefined ? undefined : ALLOWANCE_PREFIX + user.slice(0, USER_LENGTH_MAX)
+    if (dropped >= excess) {
+      if (name !== undefined && this.state(name) !== undefined) this.track([{ kind: 'state', name, value: undefined }])
       return true
     }
+    if (dropped >= count) return true
+    if (name === undefined || namesMax + excess - dropped > ALL_NAMES_MAX) return false
+
     const used = Number(this.state(name) ?? 0) + count
     if (used <= USER_NAMES_MAX) this.track([{ kind: 'state', name, value: String(used) }])
     return used <= USER_NAMES_MAX
@@ -198,6 +223,21 @@ export class ChunkIntake {
 
   close(): void {
     this.#isClosed = true
+  }
+
+  /** The pages of forgotten names have a limit of their own, so they do not count. */
+  #excessWith(added: number): number {
+    const { offsets, states } = this.#leader.log.tracking
+    const excess = offsets.size + states.size + this.#newNames.size + added - this.#node.limits.namesMax
+    return excess <= 0 ? excess : excess - countForgottenPages((name) => states.get(name))
+  }
+
+  /** An older leader would take a consumer whose offset was dropped for a new one. */
+  #dropObsolete(count: number): number {
+    if (!this.#node.metadata.metadata.featureFlags.has(WARREN_0_6.name)) return 0
+    const dropped = this.#obsolete.drop(count)
+    if (dropped > 0) this.seal() // The next count of the names then reflects the deletions.
+    return dropped
   }
 
   #flushLater(): void {

@@ -47,6 +47,11 @@ export class CoordinatorSlot {
     this.#pass((coordinator) => coordinator.disconnected(node))
   }
 
+  /** A member that has not reported yet does not count. It continues at the first message if its group is dropped. */
+  hasMembers(group: string): boolean {
+    return this.#coordinator?.hasMembers(group) === true
+  }
+
   close(): void {
     this.#coordinator?.close()
     this.#coordinator = undefined

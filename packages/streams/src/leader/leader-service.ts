@@ -1,7 +1,7 @@
 /** Everything that a stream's leader does for the nodes in one epoch: it takes their batches and answers their questions. */
 
 import type { OffsetSpec, QueueStatistics, ReplicaLogFacts, ReplicaStatus, StreamStatus } from '@warren/broker'
-import { countOffsets } from '@warren/broker'
+import { countOffsets, isForgotten } from '@warren/broker'
 import { errorMessage, fail, type NodeId, ok } from '@warren/kernel'
 import { gapsOf } from '../protocol/offset-gaps.ts'
 import { type LeaderQuestion, shapeOf, type ToLeader, type Usage } from '../protocol/stream-messages.ts'
@@ -36,7 +36,7 @@ export class LeaderService {
   constructor(node: StreamNode, leader: StreamLeader, createCoordinator: CreateCoordinator | undefined) {
     this.#node = node
     this.leader = leader
-    this.intake = new ChunkIntake(leader, node)
+    this.intake = new ChunkIntake(leader, node, (group) => this.#coordinator.hasMembers(group))
     this.#fetches = new Fetches(leader.replica, node.network)
     this.#coordinator = new CoordinatorSlot(leader, this.intake, node.network, createCoordinator)
     leader.onReplicasChanged = () => this.#receiveDeferred()
@@ -146,7 +146,7 @@ export class LeaderService {
       case 'tracking':
         return { sequences: listOf(sequences), offsets: listOf(offsets), states: listOf(states) }
       case 'tracked':
-        return (question.of === 'offset' ? offsets : sequences).get(question.name)?.toString()
+        return (question.of === 'offset' ? this.#storedOffset(question.name) : sequences.get(question.name))?.toString()
       case 'resolve':
         return this.#resolve(question.spec)
       case 'timeAt':
@@ -163,6 +163,13 @@ export class LeaderService {
       default:
         throw new Error("the stream's leader runs a version that does not know the request")
     }
+  }
+
+  /** OBSOLETE-3. A client continues after the offset that it gets, and the dropped one was at least 0. */
+  #storedOffset(name: string): bigint | undefined {
+    const stored = this.intake.offset(name)
+    if (stored !== undefined || !isForgotten(name, (page) => this.intake.state(page))) return stored
+    return BigInt(Math.max(0, this.leader.log.firstOffset - 1))
   }
 
   async #resolve(spec: OffsetSpec): Promise<number> {

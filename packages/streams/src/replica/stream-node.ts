@@ -14,7 +14,16 @@ export interface StreamStorage {
   readonly crc32: ChunkCrc32
 }
 
+export interface StreamLimits {
+  /** The offsets and states of one stream, without the users' allowances. */
+  namesMax: number
+}
+
+/** Each segment starts with a snapshot of all names. */
+export const DEFAULT_STREAM_LIMITS: Readonly<StreamLimits> = { namesMax: 65_536 }
+
 export interface StreamNode extends StreamPluginHost, StreamStorage {
+  readonly limits: Readonly<StreamLimits>
   readonly network: StreamNetwork
 }
 
