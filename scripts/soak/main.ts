@@ -13,6 +13,7 @@ import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
 import { root, runOnNode24 } from '../with-node-24.js'
 import { sendBursts } from './bursts.ts'
 import { churn } from './churn/churn.ts'
+import { levelling } from './churn/levelling.ts'
 import { greedyMemory } from './greedy-memory.ts'
 import { failPower } from './power/power-failures.ts'
 import { dropConnections, killNodes } from './runs.ts'
@@ -53,6 +54,16 @@ const RUNS: Readonly<Record<string, Run>> = {
     'objects are created and deleted, and heap and buffers must return',
     async ({ count, seed }) => {
       report(seed, await churn({ rounds: count, seed, log }))
+      process.exit() // The clients keep the timers of their dropped connections.
+    },
+  ),
+  level: counted(
+    '[MINUTES] [SEED]',
+    60,
+    'light churn after the caches have filled, in which memory must not grow',
+    async ({ count, seed }) => {
+      useBundle()
+      report(seed, await levelling({ minutes: count, seed, log }))
       process.exit() // The clients keep the timers of their dropped connections.
     },
   ),

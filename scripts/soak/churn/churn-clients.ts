@@ -16,14 +16,17 @@ import {
 } from '../greedy-clients.ts'
 
 export interface ChurnContext extends Context {
-  /** The other node of the cluster. */
+  /** Another node of the cluster. */
   readonly peer: LocalNode
+  /** Sends a GET request to the HTTP API of `node`. */
+  readonly get: (path: string) => Promise<unknown>
 }
 
 const CALLS = 20
 const MESSAGES = 20
 /** The largest size takes the path of messages that stay in the buffer that received them. */
 const BODIES = [100, 2_000, 30_000, 200_000].map((bytes) => Buffer.alloc(bytes))
+const LISTS = ['/overview', '/nodes', '/vhosts', '/connections', '/channels', '/exchanges', '/queues', '/consumers']
 
 export const CHURN_CLIENTS: Readonly<Record<string, (context: ChurnContext) => Promise<void>>> = {
   replyQueues,
@@ -33,6 +36,7 @@ export const CHURN_CLIENTS: Readonly<Record<string, (context: ChurnContext) => P
   mqttSession,
   stompTopic,
   stream,
+  monitor,
 }
 
 async function openChannel(node: LocalNode, signal: AbortSignal): Promise<amqplib.ConfirmChannel> {
@@ -116,6 +120,11 @@ async function stream(context: ChurnContext): Promise<void> {
   socket.write(streamFrame(SUBSCRIBE, [4, 4], [1, 0], name, [2, FIRST], [2, 10], [4, 0]))
   await receives(socket, 'event')
   await owner.deleteQueue(name)
+}
+
+/** Each response records samples for the rates of the objects in it, which the other clients are about to delete. */
+async function monitor({ get, random }: ChurnContext): Promise<void> {
+  await get(LISTS[Math.floor(random.next() * LISTS.length)] ?? '')
 }
 
 function receives(socket: Socket, text: string): Promise<void> {

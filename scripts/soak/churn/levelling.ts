@@ -1,0 +1,99 @@
+// Shows that the memory of three nodes levels off. Rounds without a pause fill the caches and let V8 compile the code.
+// In the light churn that follows, neither the heap after a collection nor the resident memory may have a trend.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { errorMessage } from '@warren/kernel'
+import { processorMs } from '@warren/testkit/nodes'
+import { ChurnCluster, type Sizes } from './churn-cluster.ts'
+import { LastingClient } from './lasting-client.ts'
+import { type Point, slopeOf } from './trend.ts'
+
+interface LevellingOptions {
+  readonly minutes: number
+  readonly seed: number
+  readonly log: (text: string) => void
+}
+
+interface Sample {
+  readonly hours: number
+  /** By node. */
+  readonly sizes: readonly Sizes[]
+}
+
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
+/** A round mostly waits for responses, so several run at once. A busy machine ends the filling by time. */
+const FILL = { rounds: 450, atOnce: 4, msMax: 18 * MINUTE_MS }
+/** One generation of each node's history of MQTT disconnects. These also fill the buffer of recent log lines. */
+const FILL_DEVICES = 1_000
+/** The caches that follow the rate of the load shrink in this time, which would otherwise hide growth. */
+const SETTLE_MS = 5 * MINUTE_MS
+const ROUND_MS = 20_000
+/** A sample takes two full collections on each node, which cost more than a round. */
+const ROUNDS_PER_SAMPLE = 6
+/** The resident memory varies by a few MiB from one sample to the next. */
+const MIB_PER_HOUR_MAX = { heap: 1, resident: 5 } as const
+/** A node that a busy machine stalls fails some clients. */
+const FAILED_SHARE_MAX = 0.05
+
+export async function levelling({ minutes, seed, log }: LevellingOptions) {
+  const cluster = await ChurnCluster.start(seed)
+  const lasting = new LastingClient(cluster.nodes)
+  const processIds = [process.pid, ...cluster.nodes.map(({ processId }) => processId)]
+  let failedRounds = 0
+  const failed = (error: unknown): void => {
+    failedRounds += 1
+    log(errorMessage(error))
+  }
+  const runRounds = async (count: number): Promise<void> => {
+    await Promise.all(Array.from({ length: count }, () => cluster.runRound().catch(failed)))
+    await lasting.publish().catch(failed)
+  }
+  const sample = async (phase: string): Promise<readonly Sizes[]> => {
+    const sizes = await cluster.sizes()
+    log(`${new Date().toISOString()} ${phase}, ${cluster.rounds} rounds, MiB: ${JSON.stringify(sizes)}`)
+    return sizes
+  }
+  const churnLightly = async (phase: string, durationMs: number): Promise<readonly Sample[]> => {
+    const samples: Sample[] = []
+    const startMs = performance.now()
+    for (let round = 0; round * ROUND_MS <= durationMs; round += 1) {
+      await sleep(Math.max(0, startMs + round * ROUND_MS - performance.now()))
+      if (round % ROUNDS_PER_SAMPLE === 0) {
+        samples.push({ hours: (performance.now() - startMs) / HOUR_MS, sizes: await sample(phase) })
+      }
+      await runRounds(1)
+    }
+    return samples
+  }
+
+  try {
+    const fillEndMs = performance.now() + FILL.msMax
+    await cluster.connectDevices(FILL_DEVICES)
+    while (cluster.rounds < FILL.rounds && performance.now() < fillEndMs) await runRounds(FILL.atOnce)
+    await churnLightly('settling', SETTLE_MS)
+
+    const cpuMsBefore = processorMs(processIds)
+    const samples = await churnLightly('measuring', minutes * MINUTE_MS)
+    const cores = Number(((processorMs(processIds) - cpuMsBefore) / (minutes * MINUTE_MS)).toFixed(2))
+
+    const mibPerHour = cluster.nodes.map(({ name }, index) => ({ name, ...trendsOf(samples, index) }))
+    const violations = mibPerHour.flatMap((trends) =>
+      (['heap', 'resident'] as const)
+        .filter((part) => !(trends[part] < MIB_PER_HOUR_MAX[part]))
+        .map((part) => `${trends.name}: ${part} memory grows by ${trends[part]} MiB an hour`),
+    )
+    if (failedRounds > FAILED_SHARE_MAX * cluster.rounds) violations.push(`${failedRounds} rounds have failed`)
+    return { rounds: cluster.rounds, failedRounds, cores, mibPerHour, violations }
+  } finally {
+    lasting.close()
+    await cluster.close()
+  }
+}
+
+function trendsOf(samples: readonly Sample[], node: number): Sizes {
+  const trendOf = (part: keyof Sizes): number => {
+    const points = samples.map(({ hours, sizes }): Point => [hours, Number(sizes[node]?.[part])])
+    return Number(slopeOf(points).toFixed(2))
+  }
+  return { heap: trendOf('heap'), buffers: trendOf('buffers'), resident: trendOf('resident') }
+}
