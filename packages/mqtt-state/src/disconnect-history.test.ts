@@ -3,9 +3,9 @@ import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { DisconnectHistory } from './disconnect-history.ts'
 
-function open() {
+function open(countDevices = () => 0) {
   const account = new NodeMemory(new ManualTime()).open()
-  const history = new DisconnectHistory(account)
+  const history = new DisconnectHistory(account, countDevices)
   const record = (clientId: string, more = {}) =>
     history.record(clientId, { vhost: '/', clientId, user: 'u', connection: 'c', reason: 'old', ...more })
   return { history, record, charged: () => account.bytesOf('cache') }
@@ -31,6 +31,24 @@ test.each([false, true])("a disconnect replaces the client's previous one (in th
 
   expect([...history.all()]).toMatchObject([{ reason: 'new' }])
   expect(charged()).toBe(bytes)
+})
+
+test('clients with a new id for each connection fill a small history', () => {
+  const { history, record } = open()
+
+  for (let number = 0; number < 10_000; number += 1) record(`c${number}`)
+
+  expect([...history.all()].length).toBeLessThanOrEqual(2_001)
+  expect(history.of('c9000'), 'the last thousand').toBeDefined()
+})
+
+test('a fleet that disconnects at once is remembered', () => {
+  let connected = 10_000
+  const { history, record } = open(() => connected)
+
+  for (; connected > 0; connected -= 1) record(`c${connected}`)
+
+  expect([...history.all()].length).toBe(10_000)
 })
 
 test('reclaiming memory drops only the older entries', () => {

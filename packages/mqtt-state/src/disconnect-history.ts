@@ -1,11 +1,16 @@
 /**
  * The last disconnect of each MQTT client of this node, for operators. The entries are in two generations, so that the
  * oldest are dropped without a scan. They are a cache in the node's memory account.
+ *
+ * A generation has room for every device that the node may serve. Clients with a new id for each connection therefore
+ * fill a small history, and a large fleet that disconnects at once is remembered.
  */
 import type { Account, CacheHolder } from '@warren/broker'
 
 /** Enough for 50,000 to 100,000 clients with ids of 20 characters. */
 const BYTES_MAX = 40 * 1024 ** 2
+/** The entries of one generation on a node with few clients and sessions. */
+const ENTRIES_MIN = 1_000
 /** The history leaves the rest of the node's share for caches to readers of messages. */
 const CACHE_FRACTION_MAX = 0.25
 const ENTRY_BYTES = 250
@@ -26,12 +31,17 @@ export interface Disconnect {
 
 export class DisconnectHistory implements CacheHolder {
   readonly #account: Account
+  readonly #countDevices: () => number
+  /** Follows the highest number of devices so far. */
+  #entriesMax = ENTRIES_MIN
   #recent = new Map<string, Disconnect>()
   #recentBytes = 0
   #older = new Map<string, Disconnect>()
   #olderBytes = 0
 
-  constructor(account: Account) {
+  /** `countDevices` estimates the connected clients and the offline sessions. */
+  constructor(account: Account, countDevices: () => number) {
+    this.#countDevices = countDevices
     this.#account = account
   }
 
@@ -54,7 +64,8 @@ export class DisconnectHistory implements CacheHolder {
     this.#older.delete(key)
     this.#recent.set(key, entry)
     const bytesMax = Math.min(BYTES_MAX, this.#account.node.shares.cache.limitBytes * CACHE_FRACTION_MAX)
-    if (this.#recentBytes > bytesMax / 2) this.reclaim()
+    this.#entriesMax = Math.max(this.#entriesMax, this.#countDevices())
+    if (this.#recentBytes > bytesMax / 2 || this.#recent.size > this.#entriesMax) this.reclaim()
     else this.#charge()
   }
 

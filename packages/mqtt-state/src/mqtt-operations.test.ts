@@ -15,7 +15,7 @@ function open(options = {}) {
   const { node, services, client } = connection
   node.broker.directory.localQueue = () => ({ notes: new Map([[NOTES.mqttOwner, '1 0 owner']]) })
   node.account.node.shares.cache = { limitBytes: 2 ** 20 }
-  services.disconnects = new DisconnectHistory(node.account)
+  services.disconnects = new DisconnectHistory(node.account, () => 0)
   const operations = new MqttOperations(services, new Map([[client.key, client]]), (_key, done) => done())
   function disconnect() {
     client.disconnected('timeout')

@@ -109,7 +109,11 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     this.bodies = new RetainedBodies(this.retained, broker.directory.messageLog, broker.account)
     this.waiting = new NodeWaitingMessages(broker.directory.messageLog, broker.clock, broker.account)
     this.subscriptionMemory = new SubscriptionMemory(broker)
-    this.disconnects = new DisconnectHistory(broker.account)
+    // Every persistent session has a queue.
+    this.disconnects = new DisconnectHistory(
+      broker.account,
+      () => this.#clients.size + broker.metadata.metadata.queueCount,
+    )
     this.#groups = new SharedGroups(broker)
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
     this.willFences = new WillFences(broker.account, broker.clock)

@@ -8,10 +8,11 @@ import { RouteCache, UnopenedQueues } from './route-cache.ts'
 
 function open(isShared = false) {
   const access = metadataWithQueue()
-  const account = new NodeMemory(new ManualTime()).open()
+  const time = new ManualTime()
+  const account = new NodeMemory(time).open()
   const directory = { generation: 0, remoteCount: 0, get: (record) => ({ record }) }
   const user = { name: 'guest', tags: [], permissions: UNRESTRICTED }
-  const cache = new RouteCache({ metadata: access, directory, account }, '/', user, isShared)
+  const cache = new RouteCache({ metadata: access, directory, account, clock: time }, '/', user, isShared)
   const find = (routingKey = 'q', topic = undefined) => {
     const { source } = messageOf('', { routingKey })
     return cache.find(source, 0, source.length, topic)
@@ -22,7 +23,7 @@ function open(isShared = false) {
       return 'routed'
     }
   }
-  return { access, account, directory, cache, find, routeTo }
+  return { time, access, account, directory, cache, find, routeTo }
 }
 
 test('a route is cached until a snapshot replaces the metadata', () => {
@@ -65,6 +66,33 @@ test('one cache takes at most a quarter of the memory for caches', () => {
 
   expect(peakBytes).toBeGreaterThan(0)
   expect(peakBytes).toBeLessThanOrEqual(25_000)
+})
+
+test('ROUTE-CACHE-3: unique keys take memory only for two minutes, and a recurring key stays cached', () => {
+  const { time, account, find } = open()
+  const recurring = find()
+  let peakBytes = 0
+
+  for (let second = 0; second < 1_200; second += 1) {
+    find(`key${second}`)
+    if (second % 50 === 0) expect(find()).toBe(recurring)
+    peakBytes = Math.max(peakBytes, account.bytesOf('cache'))
+    time.advance(1_000)
+  }
+
+  expect(peakBytes).toBeGreaterThan(0)
+  expect(peakBytes, 'about 120 routes').toBeLessThan(50_000)
+})
+
+test('ROUTE-CACHE-1: a route of the previous generation is not used once it is outdated', () => {
+  const { time, directory, find } = open()
+  const route = find()
+  time.advance(60_000)
+  find('other')
+
+  directory.generation += 1
+
+  expect(find()).not.toBe(route)
 })
 
 test('a route to a transactional exchange leaves the fast path', () => {

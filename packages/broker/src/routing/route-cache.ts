@@ -5,12 +5,14 @@
  *
  * ROUTE-CACHE-1 An outdated route is dropped, because its handles would keep deleted queues in memory without a charge.
  * ROUTE-CACHE-2 The handles of a very wide route are looked up in slices. Each is reused only while it is current.
+ * ROUTE-CACHE-3 A route that is unused for a whole generation is dropped, so that unique routing keys take
+ * memory in proportion to their rate. Recurring keys stay, up to the cache's size.
  */
 
 import type { Principal } from '@warren/auth'
 import { publishRefusal } from '@warren/auth'
 import { contentExchange, contentRoutingKey, fullRoutingKey } from '@warren/codec'
-import { type ExchangeName, SLICE_UNITS, type VhostName, WORK } from '@warren/kernel'
+import { type Clock, type ExchangeName, SLICE_UNITS, type VhostName, WORK } from '@warren/kernel'
 import {
   type HeadersSource,
   isHistoryQueue,
@@ -32,6 +34,8 @@ const CACHED_BYTES_MAX = 64 * 1024 ** 2
 const SHARE_PART_MAX = 0.25
 /** The charge follows the size in steps, so that a small cache is not registered with the account. */
 const CHARGE_STEP_BYTES = 16_384
+/** ROUTE-CACHE-3. Routing a key again after a minute costs next to nothing. */
+const GENERATION_MS = 60_000
 const NO_HANDLES: readonly QueueHandle[] = []
 /** Matches no generation. */
 const NEVER = -1
@@ -92,6 +96,16 @@ interface RouteSource {
     get(record: QueueRecord): QueueHandle
   }
   readonly account: Account
+  readonly clock: Clock
+}
+
+type Generation = LRUCache<string, Route>
+
+function newGeneration(): Generation {
+  return new LRUCache({
+    maxSize: CACHED_BYTES_MAX,
+    sizeCalculation: (route, key) => ROUTE_BYTES + 3 * key.length + 8 * route.targets.length,
+  })
 }
 
 export class RouteCache implements CacheHolder {
@@ -99,10 +113,10 @@ export class RouteCache implements CacheHolder {
   readonly #vhost: VhostName
   readonly #user: Principal
   readonly #records: QueueRecord[] = []
-  readonly #routes = new LRUCache<string, Route>({
-    maxSize: CACHED_BYTES_MAX,
-    sizeCalculation: (route, key) => ROUTE_BYTES + 3 * key.length + 8 * route.targets.length,
-  })
+  /** The routes that were used in the current generation, and those that were last used in the previous one. */
+  #routes = newGeneration()
+  #older: Generation | undefined = undefined
+  #generationEndMs: number
   readonly #isShared: boolean
   #chargedBytes = 0
   #lookedUp = NO_HANDLES
@@ -113,6 +127,7 @@ export class RouteCache implements CacheHolder {
     this.#source = source
     this.#vhost = vhost
     this.#user = user
+    this.#generationEndMs = source.clock.nowMs() + GENERATION_MS
   }
 
   isCurrent(route: Route): boolean {
@@ -133,9 +148,13 @@ export class RouteCache implements CacheHolder {
     const key = exactTopic === undefined ? address : `${address}/${exactTopic}` // The address states its own length.
     const cached = this.#routes.get(key)
     if (cached !== undefined && this.isCurrent(cached)) return cached
-    const route = this.#make(contentExchange(buffer, start), contentRoutingKey(buffer, start), exactTopic)
-    this.#routes.set(key, route)
-    if (this.#routes.calculatedSize - this.#chargedBytes >= CHARGE_STEP_BYTES) this.#charge()
+
+    const older = this.#older?.get(key)
+    const route =
+      older !== undefined && this.isCurrent(older)
+        ? older
+        : this.#make(contentExchange(buffer, start), contentRoutingKey(buffer, start), exactTopic)
+    this.#add(key, route)
     return route
   }
 
@@ -151,12 +170,13 @@ export class RouteCache implements CacheHolder {
 
   reclaim(): void {
     this.#routes.clear()
+    this.#older = undefined
     this.#chargedBytes = 0
   }
 
   /** ROUTE-CACHE-1. Every route is outdated once a queue has been deleted. */
   queuesDeleted(): void {
-    if (this.#routes.size > 0) this.#release()
+    if (this.#routes.size > 0 || this.#older !== undefined) this.#release()
   }
 
   connectionClosed(): void {
@@ -183,10 +203,29 @@ export class RouteCache implements CacheHolder {
     return outcome === 'routed' ? this.#handles() : NO_HANDLES
   }
 
+  get #bytes(): number {
+    return this.#routes.calculatedSize + (this.#older?.calculatedSize ?? 0)
+  }
+
+  /** Only an addition makes the cache grow, so only an addition ends a generation (ROUTE-CACHE-3). */
+  #add(key: string, route: Route): void {
+    const nowMs = this.#source.clock.nowMs()
+    if (nowMs >= this.#generationEndMs) {
+      this.#older = this.#routes
+      this.#routes = newGeneration()
+      this.#generationEndMs = nowMs + GENERATION_MS
+    }
+    this.#older?.delete(key)
+    this.#routes.set(key, route)
+
+    if (this.#bytes > CACHED_BYTES_MAX) this.#older = undefined
+    if (Math.abs(this.#bytes - this.#chargedBytes) >= CHARGE_STEP_BYTES) this.#charge()
+  }
+
   #charge(): void {
     const { account } = this.#source
-    if (this.#routes.calculatedSize > SHARE_PART_MAX * account.node.shares.cache.limitBytes) this.reclaim()
-    this.#chargedBytes = this.#routes.calculatedSize
+    if (this.#bytes > SHARE_PART_MAX * account.node.shares.cache.limitBytes) this.reclaim()
+    this.#chargedBytes = this.#bytes
     account.hold(this, this.#chargedBytes)
   }
 

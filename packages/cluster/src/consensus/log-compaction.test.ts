@@ -6,7 +6,7 @@ import { SnapshotMaker } from './snapshot-maker.ts'
 const CHANGES_MAX = 250_000
 
 /** The state has 200 bytes, and the log may grow by 100. */
-function making(state = {}) {
+function making(state = {}, logBytesMax = 100) {
   const time = new ManualTime({ soonIsTimer: true })
   const node = {
     firstIndex: 1,
@@ -25,12 +25,12 @@ function making(state = {}) {
   })
   const callbacks = { begin, made: vi.fn(), failed: vi.fn() }
   const store = { compact: (_snapshot, done) => writes.push(done) }
-  const maker = new SnapshotMaker({ node, store, timers: time, logBytesMax: 100, stateBytes: 0, ...callbacks })
+  const maker = new SnapshotMaker({ node, store, clock: time, timers: time, logBytesMax, stateBytes: 0, ...callbacks })
   const consider = (isNeeded = false) => {
     maker.consider(isNeeded)
     time.advance(0)
   }
-  return { ...callbacks, node, maker, writes, consider }
+  return { ...callbacks, time, node, maker, writes, consider }
 }
 
 test.each([
@@ -43,6 +43,19 @@ test.each([
   consider()
 
   expect(writes).toEqual([])
+})
+
+test.each([
+  [59_999, 200_000, 0],
+  [60_000, 100_000, 0],
+  [60_000, 200_000, 1],
+])('a slowly growing log is compacted early: after %i ms with %i bytes', (elapsedMs, logBytes, snapshots) => {
+  const { time, consider, begin } = making({ logBytes }, 1_000_000)
+  time.advance(elapsedMs)
+
+  consider()
+
+  expect(begin).toHaveBeenCalledTimes(snapshots)
 })
 
 test('one snapshot is made and stored at a time', () => {

@@ -114,6 +114,7 @@ export class RaftDriver {
     this.#snapshots = new SnapshotMaker({
       node: options.node,
       store: options.store,
+      clock: options.clock,
       timers: options.timers,
       logBytesMax: options.snapshotLogBytes,
       stateBytes: options.snapshotBytes,

@@ -20,6 +20,7 @@ test('one that is begun in the turn in which another was abandoned has all its p
     } as never as RaftNode,
     store: { compact: (snapshot: Snapshot) => stored.push(snapshot) } as never as RaftStore,
     timers: { soon: (callback: () => void) => void turns.push(callback) } as never,
+    clock: { nowMs: () => 0 } as never,
     logBytesMax: 10,
     stateBytes: 0,
     made: () => undefined,

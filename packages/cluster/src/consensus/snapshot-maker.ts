@@ -2,7 +2,7 @@
  * Creates snapshots of the state machine, one at a time: to compact a long log, or for a peer that needs entries which
  * the log no longer has. The work is spread over turns, so that a large state does not delay heartbeats.
  */
-import type { Timers } from '@warren/kernel'
+import type { Clock, Timers } from '@warren/kernel'
 import type { RaftNode } from '@warren/raft'
 import type { RaftStore } from '../interfaces/raft-store.ts'
 
@@ -16,6 +16,7 @@ export interface SnapshotParts {
 interface SnapshotMakerOptions {
   readonly node: RaftNode
   readonly store: RaftStore
+  readonly clock: Clock
   readonly timers: Timers
   readonly logBytesMax: number
   /** The size of the stored snapshot, or 0 if there is none. */
@@ -36,6 +37,10 @@ type Making = {
 
 // Entries retained before a snapshot, so that a briefly disconnected peer can catch up from the log.
 const TRAILING_ENTRIES = 500
+// The entries are also in memory. A log that grows slowly is compacted at this size, so that the heap stays level.
+const SLOW_LOG_BYTES_MAX = 128 * 1024
+// That rule adds at most one snapshot in this time.
+const SLOW_LOG_MS = 60_000
 // Limits the replay after a restart to about a second. One small entry can change thousands of mirrored queues.
 const CHANGES_MAX = 250_000
 // A large state allows one change for this many of its bytes, or about one for every second record. With a fixed number,
@@ -55,10 +60,12 @@ export class SnapshotMaker {
   #stateBytes: number
   #bytesAtLast = 0
   #changesSinceLast = 0
+  #lastAtMs: number
 
   constructor(options: SnapshotMakerOptions) {
     this.#options = options
     this.#stateBytes = options.stateBytes
+    this.#lastAtMs = options.clock.nowMs()
   }
 
   /** While true, no entry may be applied. */
@@ -80,7 +87,10 @@ export class SnapshotMaker {
     if ((!this.#isNeeded && !isForLog) || node.appliedIndex === 0) return
     const making = { index: node.appliedIndex, parts: begin(), pieces: [], isForLog }
     this.#making = making
-    if (isForLog) this.#changesSinceLast = 0
+    if (isForLog) {
+      this.#changesSinceLast = 0
+      this.#lastAtMs = this.#options.clock.nowMs()
+    }
     this.#options.timers.soon(() => this.#step(making))
   }
 
@@ -99,10 +109,14 @@ export class SnapshotMaker {
    * second condition keeps snapshots below half of the bytes written.
    */
   #logIsLong(): boolean {
-    const { node, logBytesMax } = this.#options
+    const { node, logBytesMax, clock } = this.#options
     if (node.commitIndex - node.appliedIndex > UNAPPLIED_MAX) return false
     if (this.#changesSinceLast > Math.max(CHANGES_MAX, this.#stateBytes / STATE_BYTES_PER_CHANGE)) return true
-    return node.logBytes - this.#bytesAtLast > Math.max(logBytesMax, this.#stateBytes)
+
+    const grownBytes = node.logBytes - this.#bytesAtLast
+    if (grownBytes <= this.#stateBytes) return false
+    if (grownBytes > logBytesMax) return true
+    return grownBytes > SLOW_LOG_BYTES_MAX && clock.nowMs() - this.#lastAtMs >= SLOW_LOG_MS
   }
 
   #step(making: Making): void {

@@ -191,6 +191,28 @@ test('a queue that is down is reached, but does not keep a message from the alte
   expect(states('x', 'a')).toEqual(['q running'])
 })
 
+test('the stale routes of short-lived queues leave the cache', () => {
+  const replica = bootstrapped()
+  const binding = { vhost, source: exchangeName('amq.topic'), routingKey: '#' as never, arguments: [] }
+  replica.declareQueue('q')
+
+  for (let round = 0; round < 50; round += 1) {
+    replica.do({ kind: 'bind', ...binding, destination: toQueue('q') })
+    for (let key = 0; key < 20; key += 1) expect(route(replica, 'amq.topic', `${round}.${key}`)).toEqual(['q'])
+    replica.do({ kind: 'unbind', ...binding, destination: toQueue('q') })
+  }
+
+  expect(replica.metadata.router.cachedRouteCount).toBeLessThan(150)
+})
+
+test('current routes stay in the cache', () => {
+  const replica = bootstrapped()
+
+  for (let key = 0; key < 1_000; key += 1) route(replica, 'amq.topic', `${key}`)
+
+  expect(replica.metadata.router.cachedRouteCount).toBe(1_000)
+})
+
 test('a vhost that was deleted and made again shows no cached route of the old one', () => {
   const replica = bootstrapped()
   const v2 = 'v2' as VhostName

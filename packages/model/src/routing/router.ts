@@ -18,12 +18,15 @@ import type { VhostTopology } from './topology.ts'
 
 export type RouteOutcome = 'routed' | 'unroutable' | 'noExchange' | 'internal'
 
-/** Enough for recurring keys. If every message has a unique key, a larger cache would only cost memory. */
-const CACHED_ROUTES_MAX = 16_384
+/** About 1 MB. Publishers have a larger cache of their own, and reach this one only after a change of the metadata. */
+const CACHED_ROUTES_MAX = 4_096
+/** Stale routes hold deleted queues. They are removed after this many additions, or as many as the cache had routes. */
+const SWEEP_ADDITIONS_MIN = 128
 /** Limits the queues in all cached routes, plus one per route, to about 1 MB. */
 const CACHED_QUEUES_MAX = 131_072
 
 interface CachedRoute {
+  readonly vhost: VhostTopology
   readonly version: number
   readonly records: readonly QueueRecord[]
 }
@@ -34,6 +37,7 @@ export class Router {
   readonly #walk = new RouteWalk()
   /** Created on first use, because that takes milliseconds in a process that has just started. */
   #cache: LRUCache<string, CachedRoute> | undefined = undefined
+  #additionsUntilSweep = SWEEP_ADDITIONS_MIN
 
   constructor(vhosts: ReadonlyMap<VhostName, VhostTopology>, areSiblings: (one: NodeId, other: NodeId) => boolean) {
     this.#vhosts = vhosts
@@ -44,6 +48,10 @@ export class Router {
   setLocalNode(node: NodeId): void {
     // A client cannot choose its node within a node group.
     this.#walk.isLocal = (other) => other === node || this.#areSiblings(node, other)
+  }
+
+  get cachedRouteCount(): number {
+    return this.#cache?.size ?? 0
   }
 
   /** The number of bindings and exchanges that were examined since the last call, as a measure of the work. */
@@ -226,7 +234,19 @@ export class Router {
       maxSize: CACHED_QUEUES_MAX,
       sizeCalculation: (route) => 1 + route.records.length,
     })
-    this.#cache.set(cacheKey, { version: vhost.version, records: out.slice() })
+    this.#cache.set(cacheKey, { vhost, version: vhost.version, records: out.slice() })
+    this.#additionsUntilSweep -= 1
+    if (this.#additionsUntilSweep === 0) this.#sweep(this.#cache)
+  }
+
+  /** Amortised O(1) for each addition. */
+  #sweep(cache: LRUCache<string, CachedRoute>): void {
+    const stale: string[] = []
+    cache.forEach(({ vhost, version }, key) => {
+      if (version !== vhost.version || this.#vhosts.get(vhost.record.name) !== vhost) stale.push(key)
+    })
+    for (const key of stale) cache.delete(key)
+    this.#additionsUntilSweep = Math.max(SWEEP_ADDITIONS_MIN, cache.size)
   }
 }
 

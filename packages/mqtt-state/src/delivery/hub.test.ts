@@ -45,6 +45,18 @@ test.each([
   expect(deliver(contentOf('t'))).toEqual(['+'])
 })
 
+test('unique topics stay in the cache of matches only for a minute', () => {
+  const { broker, hub, subscribe, deliver } = open()
+  subscribe('#')
+
+  for (let second = 0; second < 600; second += 1) {
+    expect(deliver(mqttContent(`t${second}`))).toEqual(['#'])
+    broker.clock.advance(1_000)
+  }
+
+  expect(hub.cachedCount, 'a topic and a client for each second').toBeLessThanOrEqual(2 * 61)
+})
+
 test('topics with the same routing key do not share their subscribers', () => {
   const { subscribe, deliver } = open()
   subscribe('a/b')

@@ -5,7 +5,7 @@
  */
 
 import type { ConsumerSink } from '@warren/broker'
-import { copyUnits, type LogIndex, type Scheduler, WORK } from '@warren/kernel'
+import { type Clock, copyUnits, type LogIndex, type Scheduler, WORK } from '@warren/kernel'
 import { FilterIndex, mqttLevels } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
 import type { MqttEnd, MqttSubscription } from '../rules/contract.ts'
@@ -16,6 +16,8 @@ import type { Outbound } from './outbound.ts'
 
 /** The most topics and clients in the cache of matches: a few megabytes. */
 const CACHED_MAX = 65_536
+/** A cache of this age is emptied when it would grow, so that unique topics do not fill it slowly. */
+const CACHED_MS_MAX = 60_000
 /** A topic counts once more for each part of this length. */
 const CACHED_CHARACTERS = 128
 
@@ -35,6 +37,7 @@ interface Match {
 
 export class Hub implements ConsumerSink {
   readonly bindings: HubBindings
+  readonly #clock: Clock
   readonly #scheduler: Scheduler
   readonly #space: TopicSpace
   readonly #message: OfferedMessage
@@ -43,9 +46,11 @@ export class Hub implements ConsumerSink {
   readonly #byTopic = new Map<string, readonly Match[]>()
   readonly #byKey = new Map<string, readonly Match[]>()
   #cachedCount = 0
+  #cachedSinceMs = 0
 
   constructor(broker: BrokerContext, space: TopicSpace) {
     this.bindings = new HubBindings(broker, space, this)
+    this.#clock = broker.clock
     this.#scheduler = broker.turn.scheduler
     this.#space = space
     this.#message = new OfferedMessage(space.isSparkplug, broker.directory.messageLog)
@@ -116,6 +121,11 @@ export class Hub implements ConsumerSink {
     this.close()
   }
 
+  /** The topics and clients in the cache of matches. */
+  get cachedCount(): number {
+    return this.#cachedCount
+  }
+
   #cachedMatches(message: OfferedMessage): readonly Match[] {
     const isFromMqtt = message.exactTopic !== undefined
     const cache = isFromMqtt ? this.#byTopic : this.#byKey
@@ -123,7 +133,9 @@ export class Hub implements ConsumerSink {
     const known = cache.get(key)
     if (known !== undefined) return known
     const matches = this.#match(message)
-    if (this.#cachedCount > CACHED_MAX) this.#forgetMatches()
+    const nowMs = this.#clock.nowMs()
+    if (this.#cachedCount > CACHED_MAX || nowMs - this.#cachedSinceMs > CACHED_MS_MAX) this.#forgetMatches()
+    if (this.#cachedCount === 0) this.#cachedSinceMs = nowMs
     this.#cachedCount += 1 + matches.length + Math.floor(key.length / CACHED_CHARACTERS)
     cache.set(key, matches)
     return matches

@@ -8,5 +8,5 @@ test('the sizes of deleted queues are removed, and the size of a queue that is n
   for (const uid of uids) sizes.record(uid, { messages: uid, bytes: 0, measured_at: 0 })
 
   expect(sizes.get(DOWN)).toMatchObject({ messages: 1 })
-  expect(uids.filter((uid) => sizes.get(uid) !== undefined).length).toBeLessThan(1_000)
+  expect(uids.filter((uid) => sizes.get(uid) !== undefined).length).toBeLessThan(100)
 })

@@ -13,7 +13,7 @@ export type LastKnownSize = {
 }
 
 /** Below this, the entries of deleted queues are not worth a scan. */
-const SWEEP_SIZE_MIN = 1_000
+const SWEEP_SIZE_MIN = 100
 
 export class LastSizes {
   readonly #exists: (uid: QueueUid) => boolean

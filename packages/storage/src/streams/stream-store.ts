@@ -108,6 +108,7 @@ export class StreamStore {
   /** Applies retention, starts compaction and saves indexes. Call it about once a second. */
   maintain(): void {
     for (const log of this.#logs.values()) log.maintain()
+    this.#shared.cache.age()
     this.#shared.buffers.shrink()
     void this.#change(() => this.#shared.files.closeIdle())
     this.#shared.chunkBuffers.shrink()

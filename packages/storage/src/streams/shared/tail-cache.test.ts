@@ -33,6 +33,23 @@ test('the cache keeps the newest chunks of all streams together', async () => {
   expect(indexesInMemory(b)).toEqual([2, 3])
 })
 
+test('a chunk expires after two generations, although the cache has room', async () => {
+  const { store, a, addTo } = await setUp()
+  const passGeneration = () => {
+    for (let round = 0; round < 30; round += 1) store.maintain()
+  }
+  await addTo(a)
+  passGeneration()
+  await addTo(a)
+  expect(indexesInMemory(a)).toEqual([0, 1])
+
+  passGeneration()
+  expect(indexesInMemory(a)).toEqual([1])
+
+  passGeneration()
+  expect(indexesInMemory(a)).toEqual([])
+})
+
 test('after the caches are dropped, the oldest chunk still goes first', async () => {
   const { store, a, b, addTo } = await setUp()
   await addTo(a, a, a, a)
