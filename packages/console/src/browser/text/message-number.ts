@@ -1,6 +1,6 @@
 /**
- * Short numbers for the messages of a queue. The API's index is the epoch of the queue's leader times 2^32, plus a count
- * within that epoch. The first epoch's messages are shown as `1`, `2` and so on, and the third epoch's as `3-1`, `3-2`.
+ * Short numbers for the messages of a queue. The API's index is the number of a range times 2^32, plus a count within
+ * that range. The first range's messages are shown as `1`, `2` and so on, and the third range's as `3-1`, `3-2`.
  */
 
 const EPOCH_INDEXES = 2 ** 32
