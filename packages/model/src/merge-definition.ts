@@ -8,6 +8,7 @@ import { decideBind } from './apply/binding.ts'
 import { decideMergeChange } from './apply/change-queue.ts'
 import { decideAddReplica, decideRemoveReplica } from './apply/mirroring.ts'
 import { decideSetParameter } from './apply/parameter.ts'
+import { decideSetOperatorPolicy, decideSetPolicy } from './apply/policy.ts'
 import { decideMergeQueue } from './apply/queue.ts'
 import { historyPointOf, includes } from './history/lineage.ts'
 import { isInUse, waitsFor } from './merge/used-queues.ts'
@@ -99,6 +100,10 @@ function decideMerged(state: MetadataState, command: Command, decide: Decide): D
       return decideRemoveReplica(state, command)
     case 'setParameter':
       return decideSetParameter(state, command, true)
+    case 'setPolicy':
+      return decideSetPolicy(state, command, true)
+    case 'setOperatorPolicy':
+      return decideSetOperatorPolicy(state, command, true)
     case 'addUser': {
       const { name, passwordHash, tags } = command
       const known = state.users.get(name)
@@ -222,6 +227,14 @@ export function currentDefinition(state: MetadataState, command: Command): Comma
     case 'setUserTags': {
       const user = state.users.get(command.name)
       return user === undefined ? undefined : { kind: 'addUser', ...user }
+    }
+    case 'setPolicy':
+    case 'setOperatorPolicy': {
+      // The last command may have been a rewrite, which does not state the origin that the policy has kept.
+      const tables = command.kind === 'setPolicy' ? state.policies : state.operatorPolicies
+      const policy = tables.get(command.vhost)?.get(command.name)?.record
+      if (policy === undefined) return undefined
+      return policy.origin === undefined ? command : { ...command, origin: policy.origin }
     }
     case 'setParameter':
       return command.component !== UNREACHABLE_MEMBER && exists(state, command) ? command : undefined

@@ -433,6 +433,10 @@ export class Metadata {
     return this.#state.policies.get(vhost)?.get(name)?.record
   }
 
+  operatorPolicy(vhost: VhostName, name: PolicyName): PolicyRecord | undefined {
+    return this.#state.operatorPolicies.get(vhost)?.get(name)?.record
+  }
+
   *operatorPolicies(vhost: VhostName): Iterable<PolicyRecord> {
     yield* this.#state.operatorPolicies.get(vhost)?.records() ?? []
   }

@@ -3,7 +3,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { checkedPolicy } from './apply/policy.ts'
 import { queueSettings } from './arguments/queue-settings.ts'
 import { mergedDefinition, parseOperatorPolicyDefinition, parsePolicyDefinition } from './policies/policy-definition.ts'
-import { PolicyTable } from './policies/policy-table.ts'
+import { type Policy, PolicyTable } from './policies/policy-table.ts'
 import type { SetOperatorPolicy, SetPolicy } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
 import type { ExchangeRecord, PolicyDefinition, PolicyRecord, QueueRecord } from './schema/record.ts'
@@ -60,16 +60,14 @@ export function previewPolicy(
     const { type } = before.settings
     const known = isOperators ? before.operatorPolicy : before.policy
     if (!isConcerned(type, before.name, known)) return []
-    const now = table.match(type, before.name)?.record
-    const own = isOperators ? definitionOf(state.policies, before, before.policy) : now?.definition
-    const operators = isOperators
-      ? now?.definition
-      : definitionOf(state.operatorPolicies, before, before.operatorPolicy)
-    const definitionAfter = mergedDefinition(own, operators)
-    const names = isOperators ? { operatorPolicy: now?.name } : { policy: now?.name }
+    const now = table.match(type, before.name)
+    const own = isOperators ? policyOf(state.policies, before, before.policy) : now
+    const operators = isOperators ? now : policyOf(state.operatorPolicies, before, before.operatorPolicy)
+    const definitionAfter = mergedDefinition(own?.record.definition, operators?.record.definition)
+    const names = isOperators ? { operatorPolicy: now?.record.name } : { policy: now?.record.name }
     const settings = queueSettings(
       before.arguments,
-      definitionAfter,
+      mergedDefinition(own?.appliedTo(type), operators?.appliedTo(type)),
       before.exclusiveOwner !== undefined,
       before.quorumDefaults,
     )
@@ -90,10 +88,10 @@ export function previewPolicy(
   })
 }
 
-function definitionOf(
+function policyOf(
   tables: MetadataState['policies'],
   { vhost }: QueueRecord,
   name: PolicyRecord['name'] | undefined,
-): PolicyDefinition | undefined {
-  return name === undefined ? undefined : tables.get(vhost)?.get(name)?.record.definition
+): Policy | undefined {
+  return name === undefined ? undefined : tables.get(vhost)?.get(name)
 }

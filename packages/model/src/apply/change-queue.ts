@@ -168,7 +168,7 @@ export function changedQueue(
   const type = queueTypeOf(command.arguments)
   const policy = state.policies.get(vhost)?.match(type, command.name)?.record.name
   const operatorPolicy = state.operatorPolicies.get(vhost)?.match(type, command.name)?.record.name
-  const definition = state.definitionFor({ vhost, name: command.name, policy, operatorPolicy })
+  const definition = state.definitionFor({ vhost, name: command.name, policy, operatorPolicy }, type)
   const quorumDefaults = quorumDefaultsOf(command, state.featureFlags, before)
   const settings = queueSettings(command.arguments, definition, false, quorumDefaults)
   const declared = { name: command.name, arguments: command.arguments, quorumDefaults }

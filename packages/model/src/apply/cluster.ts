@@ -1,7 +1,7 @@
 /** Commands that concern the whole cluster. */
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
 import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
-import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION, WARREN_0_4 } from '../schema/feature-flags.ts'
+import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION, WARREN_0_4, WARREN_0_6 } from '../schema/feature-flags.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
@@ -10,7 +10,7 @@ import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
-import { matchPoliciesAgain } from './policy.ts'
+import { applyTargetGroupSizes, matchPoliciesAgain } from './policy.ts'
 import { cancelSwitchover, changePrimarySite, completeSwitchover } from './site.ts'
 import { addVhost } from './vhost.ts'
 
@@ -44,6 +44,7 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
   return change((target) => {
     target.enableFeatureFlag(name)
     if (name === RABBITMQ_4_POLICY_MATCHING.name) matchPoliciesAgain(target)
+    if (name === WARREN_0_6.name) applyTargetGroupSizes(target)
     if (name !== REPLICA_SUCCESSION.name) return
     for (const queue of state.queuesNotAlone()) {
       const known = partedBefore(state, queue)

@@ -7,12 +7,14 @@ import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { exchangeRecord } from '../arguments/exchange-arguments.ts'
 import { areOrderedAlike, formerOf } from '../arguments/former-queue.ts'
 import { queueSettings } from '../arguments/queue-settings.ts'
+import { TARGET_GROUP_SIZE_KEY } from '../arguments/settings/setting.ts'
 import {
   flagsNeededBy,
   parseOperatorPolicyDefinition,
   parsePolicyDefinition,
   policyDefinitionText,
 } from '../policies/policy-definition.ts'
+import { originAfterRewrite } from '../policies/policy-origin.ts'
 import { compilePolicyPattern, type Policy, type PolicySubject, type PolicyTable } from '../policies/policy-table.ts'
 import type { ExchangeNode } from '../routing/graph/node.ts'
 import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
@@ -28,8 +30,8 @@ const NEWER_TARGETS: readonly PolicyTarget[] = ['classic_queues', 'quorum_queues
 const RATE_KEYS = ['max-delivery-rate', 'max-delivery-burst']
 const TARGETS: ReadonlySet<string> = new Set<PolicyTarget>(['queues', 'exchanges', 'all', ...NEWER_TARGETS])
 
-export function decideSetPolicy(state: MetadataState, command: SetPolicy): Decision {
-  const checked = checkedPolicy(state, command, parsePolicyDefinition(command.definition))
+export function decideSetPolicy(state: MetadataState, command: SetPolicy, isMerged = false): Decision {
+  const checked = checkedPolicy(state, command, parsePolicyDefinition(command.definition), isMerged)
   if (!checked.ok) return refuse(checked.error)
   const policy = checked.value
   if (policy.definition['ha-mode'] !== undefined && !state.featureFlags.has(MIRRORED_QUEUES.name)) {
@@ -43,17 +45,22 @@ export function decideSetPolicy(state: MetadataState, command: SetPolicy): Decis
 }
 
 /** Operator policies apply to queues only, because exchanges have no limits. */
-export function decideSetOperatorPolicy(state: MetadataState, command: SetOperatorPolicy): Decision {
-  const checked = checkedPolicy(state, command, parseOperatorPolicyDefinition(command.definition))
+export function decideSetOperatorPolicy(state: MetadataState, command: SetOperatorPolicy, isMerged = false): Decision {
+  const checked = checkedPolicy(state, command, parseOperatorPolicyDefinition(command.definition), isMerged)
   if (!checked.ok) return refuse(checked.error)
   if (isAlreadySet(state.operatorPolicies, checked.value)) return keep()
   return changeInSteps((target) => applyOperatorPolicyChange(target, target.putOperatorPolicy(checked.value)))
 }
 
+/**
+ * A command without an origin keeps that of the policy which it replaces. One that `isMerged` after a partition states
+ * the origin that its side had, so a policy that was deleted and set again there has none.
+ */
 export function checkedPolicy(
   state: MetadataState,
   command: SetPolicy | SetOperatorPolicy,
   definition: Result<PolicyDefinition, PolicyProblem>,
+  isMerged = false,
 ): Result<PolicyRecord, DomainError> {
   const { vhost, name, pattern, applyTo, priority } = command
   if (!state.vhosts.has(vhost)) return fail({ kind: 'noSuchVhost', vhost })
@@ -71,7 +78,12 @@ export function checkedPolicy(
   ]
   const flag = FEATURE_FLAGS.find((each) => needed.includes(each) && !state.featureFlags.has(each.name))
   if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag: flag.name })
-  return ok({ vhost, name, pattern, applyTo, definition: definition.value, priority })
+
+  const tables = command.kind === 'setPolicy' ? state.policies : state.operatorPolicies
+  const known = isMerged ? undefined : tables.get(vhost)?.get(name)?.record
+  const isMember = (node: string): boolean => [...state.members.values()].some((member) => member.name === node)
+  const origin = command.origin ?? originAfterRewrite(known, definition.value, isMember)
+  return ok({ vhost, name, pattern, applyTo, definition: definition.value, priority, ...(origin && { origin }) })
 }
 
 export function decideClearPolicy(state: MetadataState, command: ClearPolicy): Decision {
@@ -120,6 +132,19 @@ export function matchPoliciesAgain(target: Change): void {
   }
 }
 
+/** Gives quorum queues the `target-group-size` of their policies, which has no effect before `WARREN_0_6`. */
+export function applyTargetGroupSizes(target: Change): void {
+  const { state } = target
+  const hasSize = ({ definition }: PolicyRecord): boolean => definition[TARGET_GROUP_SIZE_KEY] !== undefined
+  for (const [vhost, topology] of state.vhosts) {
+    const tables = [state.policies.get(vhost), state.operatorPolicies.get(vhost)]
+    if (!tables.some((table) => table?.records().some(hasSize))) continue
+    for (const { record } of topology.queues.values()) {
+      if (state.definitionFor(record)?.[TARGET_GROUP_SIZE_KEY] !== undefined) updateQueue(target, record)
+    }
+  }
+}
+
 /** Like `applyPolicyChange`, for an operator policy. */
 function* applyOperatorPolicyChange(target: Change, changed: Policy): Steps {
   const { vhost } = changed.record
@@ -159,7 +184,8 @@ function updateExchange(target: Change, node: ExchangeNode, policy: Policy | und
 function updateQueue(target: Change, queue: QueueRecord): void {
   const { index, state } = target
   const isExclusive = queue.exclusiveOwner !== undefined
-  const settings = queueSettings(queue.arguments, state.definitionFor(queue), isExclusive, queue.quorumDefaults)
+  const definition = state.definitionFor(queue, queue.settings.type)
+  const settings = queueSettings(queue.arguments, definition, isExclusive, queue.quorumDefaults)
   const configured = { ...queue, settings }
   // A new delivery order is recorded as for change_queue: delivery progress noted under the old order must not be reused.
   const changed = areOrderedAlike(queue.settings, settings)
@@ -183,6 +209,8 @@ function isSame(left: PolicyRecord, right: PolicyRecord): boolean {
     left.pattern === right.pattern &&
     left.applyTo === right.applyTo &&
     left.priority === right.priority &&
+    left.origin?.rabbitmqVersion === right.origin?.rabbitmqVersion &&
+    left.origin?.hasForeignNodes === right.origin?.hasForeignNodes &&
     policyDefinitionText(left.definition) === policyDefinitionText(right.definition)
   )
 }

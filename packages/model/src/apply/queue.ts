@@ -216,7 +216,7 @@ function findRefusal(state: MetadataState, existing: QueueRecord, command: Decla
   const difference: Difference | undefined =
     differentValue('durable', bool(isDurable(command)), bool(existing.durable)) ??
     differentValue('auto_delete', bool(command.autoDelete), bool(existing.autoDelete)) ??
-    differenceInPlace(command.arguments, existing)
+    differenceInPlace(command.arguments, existing, state.featureFlags)
   if (difference === undefined) return undefined
   return { kind: 'inequivalentArgument', ...difference, entity: 'queue', name: existing.name, vhost: existing.vhost }
 }
@@ -231,7 +231,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
   const type = queueTypeOf(command.arguments)
   const policy = state.policies.get(vhost)?.match(type, name)?.record.name
   const operatorPolicy = state.operatorPolicies.get(vhost)?.match(type, name)?.record.name
-  const definition = state.definitionFor({ vhost, name, policy, operatorPolicy })
+  const definition = state.definitionFor({ vhost, name, policy, operatorPolicy }, type)
   const leader = state.sharedId(command.leader)
   const quorumDefaults = quorumDefaultsOf(command, state.featureFlags)
   return {

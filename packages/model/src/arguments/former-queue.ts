@@ -16,10 +16,14 @@ export const FORMER_MAX = 8
 /**
  * Returns the first difference from the current declaration, or undefined if `received` matches a former declaration.
  */
-export function differenceInPlace(received: FieldTable, queue: QueueRecord): Difference | undefined {
-  const difference = differentQueueArgument(received, queue.arguments)
+export function differenceInPlace(
+  received: FieldTable,
+  queue: QueueRecord,
+  enabled: ReadonlySet<string>,
+): Difference | undefined {
+  const difference = differentQueueArgument(received, queue.arguments, enabled)
   const { declarations = [] } = queue.former ?? {}
-  const isFormer = declarations.some((former) => differentQueueArgument(received, former) === undefined)
+  const isFormer = declarations.some((former) => differentQueueArgument(received, former, enabled) === undefined)
   return isFormer ? undefined : difference
 }
 
@@ -48,7 +52,7 @@ export function formerOf(
     const known = declared.filter(({ name }) => isComparedByAllNodes(name, enabled))
     return queue.quorumDefaults === undefined ? withoutQuorumPriorities(known) : known
   }
-  const isRedeclared = differentQueueArgument(compared(before), compared(queue)) !== undefined
+  const isRedeclared = differentQueueArgument(compared(before), compared(queue), enabled) !== undefined
   const knownNames = [...names, ...(isRenamed ? [before.name] : [])].filter((name) => name !== queue.name)
   return {
     names: forgets ? [] : knownNames.slice(-FORMER_MAX),

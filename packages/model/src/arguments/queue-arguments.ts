@@ -48,11 +48,16 @@ export function checkQueueArguments(
 }
 
 /** Returns the first argument of the queue's type that a redeclare changes. An absent type counts as `classic`. */
-export function differentQueueArgument(received: FieldTable, current: FieldTable): Difference | undefined {
+export function differentQueueArgument(
+  received: FieldTable,
+  current: FieldTable,
+  enabled: ReadonlySet<string>,
+): Difference | undefined {
   if (received.length === 0 && current.length === 0) return undefined
   const queueType = queueTypeOf(current)
-  for (const { argument, isUncompared, [queueType]: support } of ALL_SETTINGS) {
-    const isCompared = !isUncompared && (support === 'checked' || support === 'unvalidated')
+  for (const { argument, isUncompared, comparedBefore, [queueType]: support } of ALL_SETTINGS) {
+    const mayDiffer = isUncompared && (comparedBefore === undefined || enabled.has(comparedBefore.name))
+    const isCompared = !mayDiffer && (support === 'checked' || support === 'unvalidated')
     if (!isCompared) continue
     const difference = differentArgument(argument, received, current)
     if (difference === undefined) continue

@@ -17,16 +17,24 @@ import type {
 } from '../schema/record.ts'
 import { keepDroppedPolicy } from './dropped-queue.ts'
 import { NAMED_SETTINGS, SETTINGS, type SettingValues } from './setting-table.ts'
-import { isApplied, type Setting } from './settings/setting.ts'
+import {
+  isApplied,
+  OVERRIDES_OVERFLOW,
+  type PolicyKey,
+  type Setting,
+  TARGET_GROUP_SIZE_KEY,
+} from './settings/setting.ts'
 import { COUNT, EXPIRY_MS_MAX, parseAgeMs, perSecondOf, STREAM_COUNT } from './settings/value-types.ts'
 
-type ValueSource<Value> = Pick<Setting<Value>, 'argument' | 'type' | 'policy'>
+type ValueSource<Value> = Pick<Setting<Value>, 'argument' | 'type'> & {
+  readonly policy: Pick<PolicyKey, 'key'> | undefined
+}
 
-/** Unlike those in `SETTINGS`, this argument is neither validated nor compared. */
+/** Unlike those in `SETTINGS`, this argument is neither validated nor compared. The larger size wins, as in RabbitMQ. */
 const TARGET_GROUP_SIZE: ValueSource<number> = {
   argument: 'x-quorum-target-group-size',
-  type: COUNT,
-  policy: undefined,
+  type: { ...COUNT, merge: (argument = 0, policy = 0) => Math.max(argument, policy) },
+  policy: { key: TARGET_GROUP_SIZE_KEY },
 }
 /** Those of a quorum queue whose record has none: the values of RabbitMQ 4.0 to 4.2. */
 export const ORIGINAL_DEFAULTS: QuorumDefaults = { groupSize: 3, priorities: 2 }
@@ -69,11 +77,13 @@ export function queueSettings(
 }
 
 function mergedSettings(
-  declared: FieldTable,
+  given: FieldTable,
   definition: PolicyDefinition,
   isExclusive: boolean,
   defaults?: QuorumDefaults,
 ): QueueSettings {
+  const overridden = definition[OVERRIDES_OVERFLOW] === true ? SETTINGS.overflow.argument : undefined
+  const declared = overridden === undefined ? given : given.filter(({ name }) => name !== overridden)
   // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.
   const priorityMax = effectiveValue(SETTINGS.maxPriority, declared)
   const policy = keepDroppedPolicy(declared, priorityMax === undefined ? definition : withoutGroupKey(definition))

@@ -1,4 +1,5 @@
 /** Decodes commands from protobuf messages. Throws MalformedError, which `decodeProposal` catches. */
+
 import type {
   Epoch,
   ExchangeName,
@@ -27,6 +28,7 @@ import {
   readNode,
   readParameter,
   readPermission,
+  readPolicyOrigin,
   readQuorumDefaults,
   readTopicPermission,
   readUser,
@@ -294,7 +296,14 @@ const READERS: Readers = {
 
 function readPolicy(message: Read<'Policy'>): Omit<SetPolicy, 'kind'> {
   const { pattern, applyTo, definition, priority } = message
-  return { ...readPolicyNames(message), pattern, applyTo, definition, priority: wireInteger(priority) }
+  return {
+    ...readPolicyNames(message),
+    pattern,
+    applyTo,
+    definition,
+    priority: wireInteger(priority),
+    ...readPolicyOrigin(message),
+  }
 }
 
 function readPolicyNames({ name, vhost }: Read<'ClearPolicy'> | Read<'Policy'>): Omit<ClearPolicy, 'kind'> {

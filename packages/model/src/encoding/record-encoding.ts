@@ -15,8 +15,9 @@ import type {
   VhostName,
 } from '@warren/kernel'
 import { alternateExchangeOf, exchangeRecord, isExchangeType } from '../arguments/exchange-arguments.ts'
-import { ORIGINAL_DEFAULTS, queueSettings } from '../arguments/queue-settings.ts'
+import { ORIGINAL_DEFAULTS, queueSettings, queueTypeOf } from '../arguments/queue-settings.ts'
 import { parsePolicyDefinition, policyDefinitionText } from '../policies/policy-definition.ts'
+import { policyOrigin } from '../policies/policy-origin.ts'
 import type {
   BindingDestination,
   BindingRecord,
@@ -176,8 +177,9 @@ export function readFormer(message: Read<'FormerQueue'>): FormerQueue {
 export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRecord {
   const vhost = state.sharedVhost(message.vhost as VhostName)
   const [policy, operatorPolicy] = [policyName(message.policy), policyName(message.operatorPolicy)]
-  const definition = state.definitionFor({ vhost, name: message.name as QueueName, policy, operatorPolicy })
   const declared = bytesToTable(message.arguments)
+  const named = { vhost, name: message.name as QueueName, policy, operatorPolicy }
+  const definition = state.definitionFor(named, queueTypeOf(declared))
   const exclusiveOwner = message.exclusiveOwner ?? undefined
   const quorumDefaults =
     message.quorumDefaults == null
@@ -246,7 +248,14 @@ function readEpoch(message: Read<'QueueEpoch'>, state: MetadataState): EpochReco
 }
 
 export function writePolicy(policy: PolicyRecord): Written<'Policy'> {
-  return { ...policy, definition: policyDefinitionText(policy.definition) }
+  return { ...policy, definition: policyDefinitionText(policy.definition), origin: policy.origin ?? null }
+}
+
+export function readPolicyOrigin(message: Read<'Policy'>): Pick<PolicyRecord, 'origin'> {
+  if (message.origin == null) return {}
+  const { rabbitmqVersion, hasForeignNodes } = embedded<'PolicyOrigin'>(message.origin)
+  const origin = policyOrigin(rabbitmqVersion === '' ? undefined : rabbitmqVersion, hasForeignNodes)
+  return origin === undefined ? {} : { origin }
 }
 
 export function readPolicy(message: Read<'Policy'>): PolicyRecord {
@@ -259,6 +268,7 @@ export function readPolicy(message: Read<'Policy'>): PolicyRecord {
     applyTo: message.applyTo as PolicyTarget, // Validated before it was stored.
     definition: definition.value,
     priority: wireInteger(message.priority),
+    ...readPolicyOrigin(message),
   }
 }
 

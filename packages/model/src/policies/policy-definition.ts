@@ -5,7 +5,7 @@
 import { fail, ok, present, type Result } from '@warren/kernel'
 import { isPersistence } from '../arguments/exchange-arguments.ts'
 import { ALL_SETTINGS } from '../arguments/setting-table.ts'
-import { mustBe, mustBePositive, type PolicyKey } from '../arguments/settings/setting.ts'
+import { mustBe, mustBePositive, type PolicyKey, TARGET_GROUP_SIZE_KEY } from '../arguments/settings/setting.ts'
 import { POSITIVE } from '../arguments/settings/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyProblem } from '../schema/domain-error.ts'
@@ -46,13 +46,12 @@ const PLAIN_KEYS: readonly KeyRule[] = [
     flag: NEWER_POLICIES,
   },
   { key: 'x-cache-persistence', accepts: isPersistence, invalid: mustBe('"disk" or "memory"') },
-  // This key is accepted so that RabbitMQ's definitions load, and has no effect.
   {
-    key: 'target-group-size',
+    key: TARGET_GROUP_SIZE_KEY,
     accepts: isPositive,
     invalid: "size of a quorum queue's group",
     flag: NEWER_POLICIES,
-    operator: {},
+    operator: { merge: Math.max },
   },
 ]
 

@@ -1,12 +1,13 @@
 /** The policies of one vhost, ranked by precedence. */
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
+import { TARGET_GROUP_SIZE_KEY } from '../arguments/settings/setting.ts'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
-import { RABBITMQ_4_POLICY_MATCHING } from '../schema/feature-flags.ts'
+import { RABBITMQ_4_POLICY_MATCHING, WARREN_0_6 } from '../schema/feature-flags.ts'
 import { retainedFrom, roleOf } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
-import type { PolicyRecord, QueueType } from '../schema/record.ts'
-import { isForQueueType } from './policy-definition.ts'
+import type { PolicyDefinition, PolicyRecord, QueueType } from '../schema/record.ts'
+import { appliedDefinition, isApplicableTo } from './policy-origin.ts'
 
 /**
  * `exchange`, or a queue type. `new TYPE` is for placing a new queue, and also matches policies with keys of other
@@ -67,6 +68,9 @@ export class Policy {
   readonly record: PolicyRecord
   readonly #pattern: Pattern
   readonly #subjects = new Set<PolicySubject>()
+  /** Queues share their settings by the identity of a definition, so each is derived only once. */
+  readonly #applied: Partial<Record<QueueType, PolicyDefinition>> = {}
+  #withoutGroupSize: PolicyDefinition | undefined = undefined
   readonly #featureFlags: ReadonlySet<string>
 
   constructor(record: PolicyRecord, featureFlags: ReadonlySet<string>) {
@@ -75,12 +79,12 @@ export class Policy {
     this.record = record
     this.#pattern = pattern.value
     this.#featureFlags = featureFlags
-    const { applyTo, definition } = record
+    const { applyTo } = record
     if (applyTo === 'all' || applyTo === 'exchanges') this.#subjects.add('exchange')
     for (const type of QUEUE_TYPE_NAMES) {
       if (applyTo !== 'all' && applyTo !== 'queues' && applyTo !== QUEUE_TYPES[type].policies.target) continue
       this.#subjects.add(`new ${type}`)
-      if (isForQueueType(type, definition)) this.#subjects.add(type)
+      if (isApplicableTo(type, record)) this.#subjects.add(type)
     }
   }
 
@@ -92,10 +96,23 @@ export class Policy {
     return this.#subjects.has(subject) && this.#pattern.matches(retainedFrom(name) ?? name)
   }
 
+  /** The keys that a queue of this type obeys. */
+  appliedTo(type: QueueType): PolicyDefinition {
+    const applied = this.#applied[type] ?? appliedDefinition(type, this.record)
+    this.#applied[type] = applied
+    if (applied[TARGET_GROUP_SIZE_KEY] === undefined || this.#featureFlags.has(WARREN_0_6.name)) return applied
+
+    // An older node ignores the key, and all nodes must place replicas alike.
+    const { [TARGET_GROUP_SIZE_KEY]: _size, ...others } = applied
+    this.#withoutGroupSize ??= others // Only quorum queues follow a policy with the key.
+    return this.#withoutGroupSize
+  }
+
   /** True if versions without `rabbitmq_4_policy_matching` do not apply this policy to such a queue. */
   #needsFlagFor(subject: PolicySubject): boolean {
-    const { applyTo, definition } = this.record
+    const { applyTo, definition, origin } = this.record
     if (subject !== 'classic' && subject !== 'quorum') return false
+    if (origin?.rabbitmqVersion !== undefined) return false // Those versions cannot read an origin.
     if (definition['stream-filter-size-bytes'] !== undefined) return true
     return subject === 'classic' && applyTo !== 'classic_queues' && definition['queue-leader-locator'] !== undefined
   }

@@ -2,6 +2,7 @@
  * The commands that change the metadata. A command contains every value that replicas could otherwise compute
  * differently.
  */
+
 import type { FieldTable } from '@warren/codec'
 import type {
   Epoch,
@@ -23,6 +24,7 @@ import type {
   NodeIncarnation,
   ParameterRecord,
   PermissionRecord,
+  PolicyOrigin,
   QueueRecord,
   QuorumDefaults,
   TopicPermissionRecord,
@@ -191,6 +193,8 @@ export interface SetPolicy {
   readonly definition: string
   /** An integer. */
   readonly priority: number
+  /** Needs `WARREN_0_6`. By default the policy keeps the origin that it has. */
+  readonly origin?: PolicyOrigin | undefined
 }
 
 export interface ClearPolicy {

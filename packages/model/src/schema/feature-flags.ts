@@ -376,6 +376,8 @@ export function disabledFlagOfFields(command: Command, enabled: ReadonlySet<stri
   const listsQueues = inner.kind === 'connectionClosed' && inner.queues !== undefined
   if (listsQueues && !enabled.has(WARREN_0_4.name)) return WARREN_0_4.name
   if (inner.kind === 'removeMember' && inner.isReplaced && !enabled.has(WARREN_0_5.name)) return WARREN_0_5.name
+  const hasOrigin = (inner.kind === 'setPolicy' || inner.kind === 'setOperatorPolicy') && inner.origin !== undefined
+  if (hasOrigin && !enabled.has(WARREN_0_6.name)) return WARREN_0_6.name
   if (inner.kind === 'setQueuePaused' && !enabled.has(QUEUE_MAINTENANCE.name)) return QUEUE_MAINTENANCE.name
   const flag = FLAG_OF_COMMAND.get(command.kind)
   return flag === undefined || enabled.has(flag) ? undefined : flag

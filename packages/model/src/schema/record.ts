@@ -353,6 +353,16 @@ export interface PolicyRecord {
   readonly definition: PolicyDefinition
   /** The highest priority wins, and among equals the first name. */
   readonly priority: number
+  /** Absent unless the policy was imported from another cluster. */
+  readonly origin?: PolicyOrigin | undefined
+}
+
+/** The facts about its source with which an imported policy keeps its meaning (policy-origin.ts). */
+export interface PolicyOrigin {
+  /** The major and minor release of RabbitMQ, such as `4.2`. Absent for a policy of another Warren cluster. */
+  readonly rabbitmqVersion?: string
+  /** `ha-params` lists nodes of another cluster, so only their number counts. */
+  readonly hasForeignNodes?: true
 }
 
 /** A runtime parameter. `value` is JSON. */

@@ -33,6 +33,7 @@ import type {
   PermissionRecord,
   PolicyDefinition,
   QueueRecord,
+  QueueType,
   TopicPermissionRecord,
   UserRecord,
 } from '../schema/record.ts'
@@ -275,16 +276,19 @@ export class MetadataState {
     return member?.running === true && !member.isDraining
   }
 
-  /** Returns the queue's policy merged with its operator policy. Undefined if it has neither. */
-  definitionFor({
-    name: queue,
-    operatorPolicy,
-    policy,
-    vhost,
-  }: Pick<QueueRecord, 'name' | 'operatorPolicy' | 'policy' | 'vhost'>): PolicyDefinition | undefined {
+  /**
+   * Returns the queue's policy merged with its operator policy. Undefined if it has neither. With `type`, the result
+   * has the keys that such a queue obeys; without, those that were written.
+   */
+  definitionFor(
+    { name: queue, operatorPolicy, policy, vhost }: Pick<QueueRecord, 'name' | 'operatorPolicy' | 'policy' | 'vhost'>,
+    type?: QueueType,
+  ): PolicyDefinition | undefined {
     if (queue === COMMIT_QUEUE) return COMMIT_QUEUE_POLICY
-    const named = (tables: ReadonlyMap<VhostName, PolicyTable>, name: PolicyName | undefined) =>
-      name === undefined ? undefined : tables.get(vhost)?.get(name)?.record.definition
+    const named = (tables: ReadonlyMap<VhostName, PolicyTable>, name: PolicyName | undefined) => {
+      const found = name === undefined ? undefined : tables.get(vhost)?.get(name)
+      return type === undefined ? found?.record.definition : found?.appliedTo(type)
+    }
     return mergedDefinition(named(this.policies, policy), named(this.operatorPolicies, operatorPolicy))
   }
 

@@ -1,6 +1,11 @@
 /** The rows of `SETTINGS` for the lifetime, limits, type and placement of a queue. */
 
-import { QUORUM_PRIORITIES_ARGUMENT, RABBITMQ_4_DEFINITIONS, WARREN_0_4 } from '../../schema/feature-flags.ts'
+import {
+  QUORUM_PRIORITIES_ARGUMENT,
+  RABBITMQ_4_DEFINITIONS,
+  WARREN_0_4,
+  WARREN_0_6,
+} from '../../schema/feature-flags.ts'
 import { QUEUE_TYPE_NAMES } from '../../schema/queue-types.ts'
 import { ALL_TYPES, QUEUES_ONLY, type Setting } from './setting.ts'
 import {
@@ -367,6 +372,8 @@ export const BASIC_SETTINGS = {
   consumerTimeout: {
     argument: 'x-consumer-timeout',
     type: COUNT,
+    isUncompared: true,
+    comparedBefore: WARREN_0_6,
     policy: { key: 'consumer-timeout', invalid: 'consumer timeout' },
     flag: undefined,
     classic: 'checked',

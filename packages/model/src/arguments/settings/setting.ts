@@ -16,6 +16,8 @@ export interface Setting<Value> extends Readonly<Record<QueueType, TypeSupport>>
   readonly isAcceptedBeforeFlag?: true
   /** A redeclare may give another value, or none. */
   readonly isUncompared?: true
+  /** Earlier releases compare the argument, so `isUncompared` applies only once this flag is enabled. */
+  readonly comparedBefore?: FeatureFlag
   /**
    * - `none`: the setting does not decide whether a publish is accepted.
    * - `length`: it is a length limit, or says what a full queue does.
@@ -58,6 +60,10 @@ export function isRefused(support: TypeSupport): boolean {
 export function isApplied(support: TypeSupport): boolean {
   return support !== 'ignored' && !isRefused(support)
 }
+
+export const TARGET_GROUP_SIZE_KEY = 'target-group-size'
+/** A key that only the result of `appliedDefinition` has. It makes `overflow` take precedence over `x-overflow`. */
+export const OVERRIDES_OVERFLOW = 'overrides-x-overflow'
 
 export interface PolicyKey {
   readonly key: string
