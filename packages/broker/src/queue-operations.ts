@@ -1,9 +1,11 @@
 /** What a client can do with a queue, on whichever node its leader is. `QueueHandle` lists the implementations. */
+
 import type { FieldTable } from '@warren/codec'
 import type { LogIndex, NodeId, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MachineOutcome, QueueCounts, Selector } from '@warren/queue'
 import type { MemoryRefusal } from './memory-uses.ts'
+import type { ActivityTimes } from './statistics/queue-activity.ts'
 
 /** Charges the memory behind a view once, however many hold it. */
 export interface BodyHolder {
@@ -163,6 +165,8 @@ interface StreamStatistics {
   readonly endOffset: number
   /** The number of open readers on each node that has any, by node id. */
   readonly readers: Readonly<Record<string, number>>
+  /** Meaningful only on the leader's node, whose clock they come from. Absent from older nodes. */
+  readonly activity?: Readonly<ActivityTimes>
 }
 
 export type QueueError =

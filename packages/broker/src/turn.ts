@@ -430,6 +430,7 @@ export class TurnTime {
   #round = -1
   #nowMs = 0
   #wallMs = 0
+  #wholeMs = 0
 
   constructor(turn: Turn, clock: Clock) {
     this.#turn = turn
@@ -440,6 +441,12 @@ export class TurnTime {
   get nowMs(): number {
     if (this.#turn.round !== this.#round) this.#refresh()
     return this.#nowMs
+  }
+
+  /** `nowMs`, rounded up. V8 passes and stores a small integer without a heap object. */
+  get wholeMs(): number {
+    if (this.#turn.round !== this.#round) this.#refresh()
+    return this.#wholeMs
   }
 
   /** As `Clock.wallMs`. */
@@ -456,7 +463,9 @@ export class TurnTime {
 
   #refresh(): void {
     this.#round = this.#turn.round
-    this.#nowMs = this.#clock.nowMs()
+    const nowMs = this.#clock.nowMs()
+    this.#nowMs = nowMs
+    this.#wholeMs = Math.ceil(nowMs)
     this.#wallMs = this.#clock.wallMs()
     this.#turn.request() // The round ends even if nothing is marked in it.
   }

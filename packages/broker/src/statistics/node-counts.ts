@@ -3,6 +3,7 @@ import type { QueueType } from '@warren/model'
 import type { DeadEnding, Ending } from '@warren/queue'
 import { DormantBacklogs } from './dormant-backlogs.ts'
 import { Histogram } from './histogram.ts'
+import { QueueActivity } from './queue-activity.ts'
 import { QueueTrends } from './queue-trends.ts'
 
 /** The range covers a consumer that keeps up, and one that has been absent for a day. */
@@ -21,6 +22,7 @@ export class NodeCounts {
   /** The messages that were lost to disk damage. */
   damaged = 0
   readonly trends = new QueueTrends()
+  readonly activity = new QueueActivity()
   readonly dormantBacklogs = new DormantBacklogs()
   /** The totals of the queues that have closed or are dormant. Open queues have their own counts. */
   pastPublished = 0

@@ -1,6 +1,7 @@
 /** A node's reports on its process, its counters, the cluster and the queues that it leads. */
 
 import type {
+  ActivityReport,
   DeadByType,
   DeduplicationFacts,
   Histogram,
@@ -73,6 +74,8 @@ export type LeaderStatistics = QueueStatistics &
     readonly replication?: ReplicationFacts
     /** Absent for a queue that is not in use, and from older nodes. */
     readonly recent?: RecentRates
+    /** Absent from older nodes. */
+    readonly activity?: ActivityReport
   }
 
 /** The statistics are plain numbers, so nodes exchange them unchanged. */

@@ -314,7 +314,7 @@ export class RunningApp implements AppControl {
     const record = this.#ledHere(uid)
     if (record === undefined) return undefined
     const { directory } = this.#application.broker
-    if (directory.isIdle(record)) return IDLE_STATISTICS
+    if (directory.isIdle(record)) return Object.assign({ activity: directory.activityOf(uid) }, IDLE_STATISTICS)
     const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) => {
       directory.get(record).statistics(resolve)
     })
@@ -325,6 +325,7 @@ export class RunningApp implements AppControl {
     // A list may cover ten thousand queues, and a spread costs several times as much as `Object.assign`.
     return Object.assign(
       Object.assign({}, statistics.value, queue?.waits.facts(), queue?.deduplicationFacts),
+      { activity: directory.activityOf(uid, statistics.value.stream?.activity) },
       contents ? queue?.contents() : undefined,
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,

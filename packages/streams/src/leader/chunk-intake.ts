@@ -57,6 +57,8 @@ type IntakeNode = Pick<StreamNode, 'network' | 'account' | 'crc32' | 'clock' | '
 export class ChunkIntake {
   /** The messages that were appended in this epoch. */
   published = 0
+  /** When the last of them was appended, as in `ActivityTimes`. */
+  publishedMs: number | undefined = undefined
   readonly keyWatches = new KeyWatches()
   readonly #leader: StreamLeader
   readonly #node: IntakeNode
@@ -217,6 +219,7 @@ export class ChunkIntake {
     this.#states.clear()
     if (builder.isEmpty) return
     this.published += builder.records
+    if (builder.records > 0) this.publishedMs = Math.ceil(this.#node.clock.nowMs())
     this.#leader.append(builder)
     this.#awaitCommit()
   }

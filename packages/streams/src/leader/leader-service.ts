@@ -1,7 +1,7 @@
 /** Everything that a stream's leader does for the nodes in one epoch: it takes their batches and answers their questions. */
 
 import type { OffsetSpec, QueueStatistics, ReplicaLogFacts, ReplicaStatus, StreamStatus } from '@warren/broker'
-import { countOffsets, isForgotten } from '@warren/broker'
+import { type ActivityTimes, countOffsets, isForgotten, noActivity } from '@warren/broker'
 import { errorMessage, fail, type NodeId, ok } from '@warren/kernel'
 import { gapsOf } from '../protocol/offset-gaps.ts'
 import { type LeaderQuestion, shapeOf, type ToLeader, type Usage } from '../protocol/stream-messages.ts'
@@ -28,6 +28,8 @@ export class LeaderService {
   /** The messages that wait until the first chunk may be appended (STREAM-9). */
   #deferred: { readonly from: NodeId; readonly message: ToLeader; readonly bytes: Buffer }[] = []
   #isAppendRequested = false
+  /** Begins with the epoch (ACTIVITY-1). */
+  readonly #activity: ActivityTimes
   #delivered = 0
   #acknowledged = 0
   /** The highest offset to which this leader has truncated the head. */
@@ -36,6 +38,7 @@ export class LeaderService {
   constructor(node: StreamNode, leader: StreamLeader, createCoordinator: CreateCoordinator | undefined) {
     this.#node = node
     this.leader = leader
+    this.#activity = noActivity(node.clock.nowMs())
     this.intake = new ChunkIntake(leader, node, (group) => this.#coordinator.hasMembers(group))
     this.#fetches = new Fetches(leader.replica, node.network)
     this.#coordinator = new CoordinatorSlot(leader, this.intake, node.network, createCoordinator)
@@ -54,6 +57,7 @@ export class LeaderService {
       case 'usage':
         this.#usage.set(from, message)
         this.#delivered += message.delivered
+        if (message.delivered > 0) this.#activity.deliveredMs = Math.ceil(this.#node.clock.nowMs())
         this.#acknowledged += message.acknowledged
         break
       case 'askLeader':
@@ -215,6 +219,7 @@ export class LeaderService {
         firstOffset: log.firstOffset,
         endOffset: this.leader.replica.committed.endOffset,
         readers: this.#readers(),
+        activity: { ...this.#activity, publishedMs: this.intake.publishedMs ?? this.#activity.publishedMs },
       },
     }
   }

@@ -16,6 +16,7 @@ import type { StoredTotals } from '../../limits/stored-totals.ts'
 import type { Account } from '../../memory/account.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { NodeCounts } from '../../statistics/node-counts.ts'
+import type { ActivityReport, ActivityTimes } from '../../statistics/queue-activity.ts'
 import type { Streams } from '../../stream-operations.ts'
 import type { Turn } from '../../turn.ts'
 import type { ExtensionHook } from '../deduplication/extension-hook.ts'
@@ -179,6 +180,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   observe(uid: QueueUid): ObservedQueue | undefined {
     const handle = this.localHandle(uid)
     return handle?.dormant === undefined ? handle?.awake().operator : new DormantView(handle.dormant, this.#parts.local)
+  }
+
+  /** When a queue that this node leads was last used. For a stream, pass the times that its statistics have. */
+  activityOf(uid: QueueUid, ofStream?: ActivityTimes): ActivityReport {
+    const { activity } = this.counts
+    return activity.report(ofStream ?? activity.timesOf(uid), this.#parts.local.clock)
   }
 
   /** The open queues, and the dormant ones that `DormantBacklogs` lists. The caller may pause between two of them. */

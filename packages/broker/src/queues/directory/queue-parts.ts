@@ -216,6 +216,8 @@ export class QueueParts {
     this.#turn.setLogStart(() => this.#messageLog.flush())
     this.#maintainLater()
 
+    const { activity } = this.local.counts
+    activity.restart(this.#clock.nowMs())
     this.#messageLog.damage.reportAll('found')
     this.standby.reconcile()
     this.roles.reconcile()
@@ -225,6 +227,7 @@ export class QueueParts {
     this.#unsubscribe.push(
       this.#metadata.onEvents(
         (events) => {
+          activity.onEvents(events, this.#nodeId, this.#metadata.metadata, this.#clock)
           this.standby.onEvents(events)
           this.roles.onEvents(events)
           this.streams.onEvents(events)
@@ -238,6 +241,7 @@ export class QueueParts {
         },
       ),
       this.#metadata.onRestored(() => {
+        activity.restart(this.#clock.nowMs())
         this.standby.reconcile()
         this.streams.reconcile()
         this.roles.reconcile()

@@ -20,6 +20,8 @@ import type {
   QueueOperations,
   QueueStatistics,
 } from '../../queue-operations.ts'
+import type { NodeCounts } from '../../statistics/node-counts.ts'
+import type { TurnTime } from '../../turn.ts'
 import { MessageMover } from './browsing/message-mover.ts'
 import { CommitQueue } from './commit-queue.ts'
 import type { GetDone } from './consumer-registry.ts'
@@ -37,6 +39,8 @@ export type WakePurpose = 'publish' | 'consume'
 export interface HandleDependencies {
   readonly publisher: LocalPublisher
   readonly publishing: PublishingDependencies
+  readonly counts: NodeCounts
+  readonly time: TurnTime
   /** Opens the handle's queue. The result is closed if the queue was deleted while it was dormant. */
   wake(handle: LocalHandle): LocalQueue
   /** Undefined if the memory of the open queues allows this queue to wake. */
@@ -111,6 +115,8 @@ export class LocalHandle implements QueueOperations {
   }
 
   #admitWhileDormant(targets: AdmittedTargets, message: MessageRef, isConfirmed: boolean): void {
+    const { counts, time } = this.#dependencies
+    if (this.dormant !== undefined) counts.activity.published(this.uid, time.wholeMs)
     const isSealed = this.dormant === undefined && isExpiryLossless(this.record) // EXPIRY-3
     const answer = isSealed || this.isDemoted ? 'refused' : this.dormant?.admit(message, isConfirmed, targets)
     if (answer === undefined || answer === 'discarded') return

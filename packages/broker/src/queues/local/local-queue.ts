@@ -365,6 +365,8 @@ export class LocalQueue {
     // The publisher's node may not know yet that this is a quorum queue.
     if (!message.isPersistent && this.isAlwaysDurable) message.persist()
     notePriority(this, message.priority)
+    const { counts, time } = this.#dependencies
+    if (this.#closedWith === undefined) counts.activity.published(this.uid, time.wholeMs)
     return this.admission.ask(message, isConfirmed)
   }
 

@@ -148,8 +148,9 @@ export class MachineHost implements QueueHost<LocalRequest> {
   }
 
   /**
-   * Hot. The content as a client receives it, valid until the next call. It has the header `x-delivery-count` if the
-   * queue has counted a requeue, or if `alwaysCounts` is set. As in RabbitMQ 4.2, the header includes releases.
+   * Hot. Counts a delivery, and returns the content as the client receives it, valid until the next call. It has the
+   * header `x-delivery-count` if the queue has counted a requeue, or if `alwaysCounts` is set. As in RabbitMQ 4.2, the
+   * header includes releases.
    */
   locate(
     index: LogIndex,
@@ -158,7 +159,8 @@ export class MachineHost implements QueueHost<LocalRequest> {
     alwaysCounts: boolean,
     acceptsFront: boolean,
   ): ClientContent {
-    const { messageLog } = this.#dependencies
+    const { messageLog, counts, time } = this.#dependencies
+    counts.activity.delivered(this.#queue.uid, time.wholeMs)
     messageLog.locate(position)
     const { located } = messageLog
     const { returns } = this.machine
