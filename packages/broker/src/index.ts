@@ -56,6 +56,7 @@ export { PublishQueue } from './publishing/publish-queue.ts'
 export { PublishWindow } from './publishing/publish-window.ts'
 export { TargetSelectors } from './publishing/target-selectors.ts'
 export type {
+  ActivityTimes,
   BodyHolder,
   BrowsedPage,
   CancelReason,
@@ -118,7 +119,7 @@ export type { Mark, MarkReport, StandbySource, StandbyStore } from './standby/st
 export { StandbySyncRate } from './standby/sync-rate.ts'
 export { Histogram } from './statistics/histogram.ts'
 export type { DeadByType } from './statistics/node-counts.ts'
-export { type ActivityReport, type ActivityTimes, noActivity } from './statistics/queue-activity.ts'
+export { type ActivityReport, noActivity } from './statistics/queue-activity.ts'
 export { BURST_FACTOR, type QueueTrend, type RecentRates } from './statistics/queue-trends.ts'
 export type * from './stream-operations.ts'
 export { contentHeaders, expirationAt, routingPart, routingSource, takeContent } from './take-content.ts'

@@ -5,7 +5,6 @@ import type { LogIndex, NodeId, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MachineOutcome, QueueCounts, Selector } from '@warren/queue'
 import type { MemoryRefusal } from './memory-uses.ts'
-import type { ActivityTimes } from './statistics/queue-activity.ts'
 
 /** Charges the memory behind a view once, however many hold it. */
 export interface BodyHolder {
@@ -155,6 +154,14 @@ export interface QueueStatistics extends Readonly<Partial<QueueCounts>> {
   readonly got: number
   /** Present only for a stream. */
   readonly stream?: StreamStatistics
+}
+
+/** When a queue was last used (queue-activity.ts), in whole milliseconds of `Clock.nowMs`, rounded up. */
+export interface ActivityTimes {
+  /** Nothing is known about the time before. */
+  readonly sinceMs: number
+  publishedMs: number
+  deliveredMs: number
 }
 
 interface StreamStatistics {

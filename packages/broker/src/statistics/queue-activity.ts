@@ -8,14 +8,7 @@
  */
 import type { Clock, NodeId, QueueUid } from '@warren/kernel'
 import { isStream, type Metadata, type MetadataEvent } from '@warren/model'
-
-/** Whole milliseconds of `Clock.nowMs`, rounded up. */
-export interface ActivityTimes {
-  /** Nothing is known about the time before. */
-  readonly sinceMs: number
-  publishedMs: number
-  deliveredMs: number
-}
+import type { ActivityTimes } from '../queue-operations.ts'
 
 /** Times are milliseconds since 1970 on the leader's clock. */
 export type ActivityReport = {
