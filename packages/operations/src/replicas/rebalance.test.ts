@@ -36,7 +36,7 @@ test.each([
 test('without --repair, a leader is handed over but missing replicas are only reported', async () => {
   const cluster = grownCluster(3)
 
-  expect(await cluster.run(rebalanceQueues, ALL)).toMatchObject(failure('rejected', 'with --repair'))
+  expect((await cluster.result(rebalanceQueues, ALL)).warnings).toEqual([expect.stringContaining('with --repair')])
   expect(cluster.prepared).toHaveLength(1)
 })
 

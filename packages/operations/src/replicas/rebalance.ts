@@ -13,7 +13,7 @@ import {
 import { z } from 'zod'
 import { beforeLeaderChange } from '../queues/hand-over.ts'
 import { forEachQueue, moveEnded } from '../queues/replica-progress.ts'
-import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { type ActionContext, actionErrorText, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { balanceGroups } from './group-moves.ts'
 import { balancingMoves, LeaderCounts, type LeaderMove } from './leader-balance.ts'
 import { checkReplicas, clusterSizeWarnings, repairReplicas } from './repair-replicas.ts'
@@ -49,8 +49,8 @@ export const PATTERN_OPTIONS = [
 /**
  * Only replicated queues are counted and moved, as in RabbitMQ. With `repair`, missing replicas are added first, and
  * a node with too few replicas for its share of the leaders receives some. The result is the number of leaders on each
- * node. If replicas are missing, the leaders are still balanced, but the action fails. Within a node group,
- * unreplicated queues move too.
+ * node. If replicas are missing, the leaders are still balanced. That is a warning, because charts and operators repeat
+ * the command until it succeeds; with `repair` it is a failure. Within a node group, unreplicated queues move too.
  */
 export const rebalanceQueues = defineAction({
   name: 'rebalanceQueues',
@@ -119,16 +119,18 @@ async function rebalance(
   if (!moved.ok) return moved
   const balanced = await balanceGroups(context, matchesFilter)
   if (!balanced.ok) return balanced
-  if (!complete.ok) return complete
 
   if (repairs) {
+    if (!complete.ok) return complete
     // The operator may stop the next node as soon as the command returns.
     const settled = await repairReplicas(context, running())
     if (!settled.ok) return settled
     const stillComplete = await checkReplicas(context, selected, repairs)
     if (!stillComplete.ok) return stillComplete
   }
-  return ok({ leaders: leaderCounts(metadata, running()), warnings: clusterSizeWarnings(metadata, selected()) })
+  const missing = complete.ok ? [] : [actionErrorText(complete.error)]
+  const warnings = [...missing, ...clusterSizeWarnings(metadata, selected())]
+  return ok({ leaders: leaderCounts(metadata, running()), warnings })
 }
 
 /**

@@ -144,7 +144,7 @@ class QueueMoves {
   /** The command reports the replicas of a node that has not recovered from the previous move yet. */
   async #rebalance(): Promise<string> {
     const { exitCode, stderr } = await this.#operator.ctl('rebalance', 'all')
-    if (exitCode !== 0 && !stderr.includes('but replicas are missing')) throw new Error(`rebalance failed: ${stderr}`)
+    if (exitCode !== 0) throw new Error(`rebalance failed: ${stderr}`)
     return `rebalance: ${exitCode}`
   }
 

@@ -38,8 +38,11 @@ export const QUEUE_COMMANDS: ControlCommandTable = {
     refused: ({ kind }) => (kind === 'missing' ? notClusterNode() : undefined),
   }),
   post_upgrade: actionCommand(rebalanceQueues, {
-    reply: ({ leaders }) => done(leaders),
-    // Scripts run this command after each node, when the replicas of that node may still be synchronising.
+    reply({ leaders, warnings }, context) {
+      warningsReply(warnings, context)
+      return done(leaders)
+    },
+    // Scripts run this command after each node, so a move that was cancelled must not end the upgrade.
     refused: (error, context) => (error.kind === 'rejected' ? warningsReply([error.text], context) : undefined),
   }),
   sync_queue: { needs: 'running', run: syncQueue },

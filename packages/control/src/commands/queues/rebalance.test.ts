@@ -78,15 +78,17 @@ describe('rebalance', () => {
     expect(declared(running, 'h1').move).toEqual({ from: IDS.b, to: 'id-c' })
   })
 
-  test('fails with the names of the queues whose replica is down, while post_upgrade only warns', async () => {
+  test('warns of the queues whose replica is down, as post_upgrade does, and fails only with --repair', async () => {
     const node = mirroredNode('h1')
     node.running.do({ kind: 'nodeDown', node: IDS.b, incarnation: node.running.metadata.member(IDS.b).incarnation })
     const problem = `queue 'h1' in vhost '/' has 1 of 2 replicas in sync: node ${NAMES.b} is down`
-    expect((await rebalance(node, 'all')).reply).toMatchObject({ exitCode: 69, text: expect.stringContaining(problem) })
+    for (const { reply, rows } of [await rebalance(node, 'all'), await run(node, 'post_upgrade', [])]) {
+      expect(reply.kind).toBe('ok')
+      expect(rows).toContainEqual({ warning: expect.stringContaining(problem) })
+    }
 
-    const { reply, rows } = await run(node, 'post_upgrade', [])
-    expect(reply.kind).toBe('ok')
-    expect(rows).toContainEqual({ warning: expect.stringContaining(problem) })
+    const { reply } = await rebalance(node, 'all', { repair: true })
+    expect(reply).toMatchObject({ exitCode: 69, text: expect.stringContaining(problem) })
   })
 
   test('warns if the cluster has too few nodes for the replicas of a policy', async () => {
