@@ -8,7 +8,12 @@ export class FakeSettings implements NodeSettings {
   defaultQueueType: NodeSettings['defaultQueueType'] = 'classic'
   partitionHandling: NodeSettings['partitionHandling'] = { kind: 'auto' }
   passwordProblem: NodeSettings['passwordProblem'] = () => undefined
-  readonly plugins: NodeSettings['plugins'] = { enabled: [], change: async () => ({ ok: true, value: [] }) }
+  readonly plugins: NodeSettings['plugins'] = {
+    enabled: [],
+    listed: [],
+    listBuiltIn: () => [],
+    change: async () => ({ ok: true, value: [] }),
+  }
   readonly changes: Json[] = []
   readonly lines: string[] = []
   readonly #listeners = new Set<(line: string) => void>()

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fail, ok } from '@warren/kernel'
@@ -106,4 +106,33 @@ test('without a node the event exchange is enabled and disabled in the enabled_p
 test('a missing peer discovery plugin is refused with the alternatives', async () => {
   const argv = ['--offline', 'enable', 'rabbitmq_peer_discovery_consul']
   expect(await plugins(argv)).toEqual([70, expect.stringContaining('classic_config, dns or k8s')])
+})
+
+test('only the plugins that were enabled by name are listed as explicitly enabled', async () => {
+  const node = {
+    ...NODE,
+    plugins: ['rabbitmq_management', 'rabbitmq_mqtt', 'rabbitmq_shovel'],
+    listed: ['rabbitmq_shovel'],
+  }
+  const list = async (option: string) => {
+    const argv = ['list', option, '-m', '-q', '--erlang-cookie', 'SECRET']
+    return (await captureRun({ program: 'rabbitmq-plugins', argv, executeControl: async () => ok(node) })).out
+  }
+  expect(await list('-E')).toBe('rabbitmq_shovel\n')
+  expect(await list('-e')).toBe('rabbitmq_management\nrabbitmq_mqtt\nrabbitmq_shovel\n')
+})
+
+test('without a node, a built-in plugin is added to an existing enabled_plugins file, but creates none', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-plugins-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const file = join(folder, 'enabled_plugins')
+  const offline = (...argv: string[]) =>
+    plugins(['-q', ...argv, '--offline'], false, { RABBITMQ_ENABLED_PLUGINS_FILE: file })
+
+  expect((await offline('enable', 'rabbitmq_shovel'))[0]).toBe(0)
+  expect(existsSync(file)).toBe(false)
+
+  writeFileSync(file, '[].')
+  await offline('enable', 'rabbitmq_shovel')
+  expect(await offline('list', '-E', '-m')).toEqual([0, 'rabbitmq_shovel\n'])
 })

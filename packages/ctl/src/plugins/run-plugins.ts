@@ -39,6 +39,8 @@ interface PluginOutcome {
 interface Installed {
   /** The enabled ones. */
   readonly plugins: readonly BuiltInPlugin[]
+  /** The ones that were enabled by name. Ansible disables each of these that its task does not name. */
+  readonly listed: readonly unknown[]
   readonly version: string
   readonly isRunning: boolean
 }
@@ -101,12 +103,17 @@ async function change(
   run: PluginRun,
 ): Promise<PluginOutcome | { readonly failure: ControlFailure }> {
   const { enable, disable } = changeOf(invocation, installed)
-  if (enable.length + disable.length === 0) return success(unchanged(invocation, installed))
-  if (!installed.isRunning)
-    return changeOffline({ enable, disable }, invocation.node, run) ?? success(unchanged(invocation, installed))
+  const builtIn = unlistedBuiltIn(invocation, installed)
+  if (!installed.isRunning) {
+    const changed =
+      enable.length + disable.length === 0 ? undefined : changeOffline({ enable, disable }, invocation.node, run)
+    if ((changed?.exitCode ?? 0) === 0) listOffline(builtIn, invocation.node, run)
+    return changed ?? success(unchanged(invocation, installed))
+  }
+  if (enable.length + disable.length + builtIn.length === 0) return success(unchanged(invocation, installed))
   const events = EVENT_EXCHANGE_PLUGIN.name
   const answer = await run.ask({
-    enable: enable.join(','),
+    enable: [...enable, ...builtIn].join(','),
     disable: disable.join(','),
     ...([...enable, ...disable].includes(events) ? { 'event-exchange': enable.includes(events) } : {}),
   })
@@ -126,9 +133,24 @@ async function change(
       before.filter((name) => !after.includes(name)),
     ),
   ]
-  if (changes.length === 0) return success(unchanged(invocation, installed))
   const notes = isFacts(answer.value) ? factList(answer.value, 'notes').map(String) : []
+  if (changes.length === 0) return success([unchanged(invocation, installed), ...notes].join('\n'))
   return success([`Applying plugin configuration to ${invocation.node}...`, ...changes, ...notes].join('\n'))
+}
+
+/** The plugins that are always on, and that the command is the first to enable by name. */
+function unlistedBuiltIn({ spec, arguments: names }: Invocation, { listed }: Installed): readonly string[] {
+  if (spec.name === 'disable') return []
+  return BUILT_IN_PLUGINS.map(({ name }) => name).filter((name) => names.includes(name) && !listed.includes(name))
+}
+
+/**
+ * These plugins work without the file, so a file that cannot be written is no error. No file is created for them,
+ * because it could hide the one in the node's data directory.
+ */
+function listOffline(names: readonly string[], node: string, { environment }: PluginRun): void {
+  const file = findPluginsFile(environment, node)
+  if (file !== undefined && existsSync(file)) changePluginsFile(file, names, [])
 }
 
 /** Returns undefined if the `enabled_plugins` file needs no change. */
@@ -167,14 +189,18 @@ function section(verb: string, names: readonly string[]): readonly string[] {
 function installedBy(value: Json | undefined, node: string, { version, environment }: PluginRun): Installed {
   if (!isFacts(value)) {
     const file = findPluginsFile(environment, node)
-    const listed = file === undefined ? undefined : readPluginsFile(file)
-    const names = listed?.ok === true ? [...listed.value, ...withDependencies(listed.value)] : []
+    const read = file === undefined ? undefined : readPluginsFile(file)
+    const listed = read?.ok === true ? read.value : []
+    const names = [...listed, ...withDependencies(listed)]
     const plugins = ALL_PLUGINS.filter((plugin) => !OPTIONAL_PLUGINS.includes(plugin) || names.includes(plugin.name))
-    return { plugins, version, isRunning: false }
+    return { plugins, listed, version, isRunning: false }
   }
   const names = factList(value, 'plugins')
   const plugins = ALL_PLUGINS.filter(({ name }) => names.includes(name))
-  return { plugins, version: factText(value, 'version'), isRunning: true }
+  // A node before 0.6.0 does not report which plugins were enabled by name.
+  const listed =
+    'listed' in value ? factList(value, 'listed') : plugins.filter((one) => !one.isImplicit).map(({ name }) => name)
+  return { plugins, listed, version: factText(value, 'version'), isRunning: true }
 }
 
 function listText(
@@ -184,8 +210,8 @@ function listText(
   const matches = new RegExp(pattern)
   const showsDisabled = options['enabled'] !== true && options['implicitly-enabled'] !== true
   const plugins = ALL_PLUGINS.filter((plugin) => {
-    const isListed = all.plugins.includes(plugin) || (showsDisabled && OPTIONAL_PLUGINS.includes(plugin))
-    return isListed && matches.test(plugin.name) && !(options['enabled'] === true && plugin.isImplicit)
+    const isShown = all.plugins.includes(plugin) || (showsDisabled && OPTIONAL_PLUGINS.includes(plugin))
+    return isShown && matches.test(plugin.name) && (options['enabled'] !== true || all.listed.includes(plugin.name))
   })
   if (formatter === 'json') return JSON.stringify(listJson(plugins, all))
   if (options['minimal'] === true) return plugins.map(({ name }) => name).join('\n')
@@ -193,8 +219,10 @@ function listText(
   const status = all.isRunning ? `* = running on ${node}` : `[failed to contact ${node} - status not shown]`
   const legend = [' Configured: E = explicitly enabled; e = implicitly enabled', ` | Status: ${status}`, ' |/']
   const lines = plugins.flatMap((plugin) => {
-    const { name, isImplicit, description } = plugin
-    const state = all.plugins.includes(plugin) ? `${isImplicit ? 'e' : 'E'}${all.isRunning ? '*' : ' '}` : '  '
+    const { name, description } = plugin
+    const state = all.plugins.includes(plugin)
+      ? `${all.listed.includes(name) ? 'E' : 'e'}${all.isRunning ? '*' : ' '}`
+      : '  '
     const mark = `[${state}] ${name}`
     if (options['verbose'] !== true) return `${mark.padEnd(width + 5)} ${all.version}`
     return [mark, `     Version:     \t${all.version}`, '     Dependencies:\t[]', `     Description: \t${description}`]
@@ -202,11 +230,11 @@ function listText(
   return [...(isQuiet ? [] : legend), ...lines].join('\n')
 }
 
-function listJson(listed: readonly BuiltInPlugin[], { plugins, version, isRunning }: Installed): Json {
+function listJson(shown: readonly BuiltInPlugin[], { plugins, listed, version, isRunning }: Installed): Json {
   return {
     format: 'normal',
-    plugins: listed.map((plugin) => {
-      const enabled = !plugins.includes(plugin) ? 'not_enabled' : plugin.isImplicit ? 'implicit' : 'enabled'
+    plugins: shown.map((plugin) => {
+      const enabled = !plugins.includes(plugin) ? 'not_enabled' : listed.includes(plugin.name) ? 'enabled' : 'implicit'
       const running = isRunning && enabled !== 'not_enabled'
       return { enabled, name: plugin.name, running, running_version: running ? version : null, version }
     }),

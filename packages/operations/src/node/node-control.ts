@@ -361,6 +361,10 @@ export type LogLevelName = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 /** The protocol plugins of one node. */
 export interface PluginControl {
   readonly enabled: readonly string[]
+  /** The plugins of any kind that were enabled by name, as in `enabled_plugins`. */
+  readonly listed: readonly string[]
+  /** Adds plugins that are always on to `listed`. Returns a warning if the file cannot be written. */
+  listBuiltIn(names: readonly string[]): readonly string[]
   /** Opens and closes their listeners, and stores the change. Resolves to warnings, or to the reason for the refusal. */
   change(enable: readonly string[], disable: readonly string[]): Promise<Result<readonly string[], string>>
 }

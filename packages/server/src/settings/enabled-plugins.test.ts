@@ -41,3 +41,12 @@ test('nothing changes if a port is in use, the file cannot be written, or a rest
     expect([ports(), plugins.enabled, existsSync(pluginsFile)]).toEqual([[], [], false])
   }
 })
+
+test('a built-in plugin that is enabled by name is stored, and a file that cannot be written is only a warning', () => {
+  const [writable, unwritable] = [start(), start('missing/enabled_plugins')]
+  expect(writable.plugins.listBuiltIn(['rabbitmq_shovel'])).toEqual([])
+  expect(readFileSync(writable.pluginsFile, 'utf8')).toBe('[rabbitmq_shovel].\n')
+
+  expect(unwritable.plugins.listBuiltIn(['rabbitmq_shovel'])).toEqual([expect.stringContaining('cannot be written')])
+  expect(unwritable.plugins.listed).toEqual(['rabbitmq_shovel'])
+})

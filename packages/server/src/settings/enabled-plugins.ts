@@ -20,6 +20,8 @@ export class EnabledPlugins implements PluginControl {
   checkNewListeners: ((added: readonly PluginListener[]) => Promise<void>) | undefined = undefined
   readonly #config: PluginConfig
   #state: PluginState
+  /** The built-in plugins that were enabled by name since the process started. */
+  readonly #listedBuiltIn = new Set<string>()
   /** Changes run one at a time. */
   #last: Promise<unknown> = Promise.resolve()
 
@@ -30,6 +32,17 @@ export class EnabledPlugins implements PluginControl {
 
   get enabled(): readonly string[] {
     return [...new Set([...withDependencies(this.#state.listed), ...this.listeners.map(({ plugin }) => plugin)])]
+  }
+
+  get listed(): readonly string[] {
+    return [...new Set([...this.#state.listed, ...this.#listedBuiltIn])]
+  }
+
+  listBuiltIn(names: readonly string[]): readonly string[] {
+    for (const name of names) this.#listedBuiltIn.add(name)
+    const { pluginsFile } = this.#config
+    const stored = pluginsFile === undefined ? ok([]) : changePluginsFile(pluginsFile, names, [])
+    return stored.ok ? [] : [`${stored.error}; the built-in plugins are enabled regardless`]
   }
 
   /** The listeners that should be open. */

@@ -149,8 +149,8 @@ const WITHIN = 4
 /** Lists the enabled plugins, after the changes that the options `event-exchange`, `enable` and `disable` ask for. */
 async function plugins({ node, request }: CommandContext): Promise<ControlReply> {
   const app = node.app()
-  const named = (option: string): readonly string[] =>
-    PROTOCOL_PLUGINS.map(({ name }) => name).filter((name) => textOption(request, option)?.split(',').includes(name))
+  const named = (option: string, among = PROTOCOL_PLUGINS): readonly string[] =>
+    among.map(({ name }) => name).filter((name) => textOption(request, option)?.split(',').includes(name))
   const [enable, disable] = [named('enable'), named('disable')]
   const changed = enable.length + disable.length === 0 ? ok([]) : await node.settings.plugins.change(enable, disable)
   if (!changed.ok) return refused(changed.error)
@@ -164,12 +164,15 @@ async function plugins({ node, request }: CommandContext): Promise<ControlReply>
       await (isEnabled ? runAction(place, enableEventExchange, { vhost }) : runAction(place, disableEventExchange, {})),
     )
   }
+  const builtIn = named('enable', BUILT_IN_PLUGINS)
+  const notes = [...changed.value, ...(builtIn.length === 0 ? [] : node.settings.plugins.listBuiltIn(builtIn))]
   const hasEvents = app !== undefined && eventExchangeVhosts(app.metadata).length > 0
   const enabled = [...BUILT_IN_PLUGINS, ...(hasEvents ? [EVENT_EXCHANGE_PLUGIN] : [])]
   return done({
     plugins: [...enabled.map(({ name }) => name), ...node.settings.plugins.enabled],
+    listed: [...node.settings.plugins.listed, ...(hasEvents ? [EVENT_EXCHANGE_PLUGIN.name] : [])],
     version: node.snapshot().rabbitmqVersion,
-    ...(changed.value.length === 0 ? {} : { notes: [...changed.value] }),
+    ...(notes.length === 0 ? {} : { notes }),
   })
 }
 
