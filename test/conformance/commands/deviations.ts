@@ -66,8 +66,9 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
   { why: WORDING, line: /set_user_limits bob/, at: ERRORS },
   { why: 'An unknown default queue type is a bad argument (exit code 65).', line: /--default-queue-type bananas/ },
   {
-    why: '`clear_vhost_limits` and `trace_on` fail for a virtual host that does not exist.',
-    line: /(?:clear_vhost_limits|trace_on) -p nope/,
+    why: '`trace_on` and `trace_off` warn of a virtual host that does not exist.',
+    line: /trace_on -p nope/,
+    at: TEXTS,
   },
   { why: '`export_definitions` writes only JSON.', line: /--format bananas/, at: ERRORS },
   // `list_vhosts` shows all tags in the same notation.
@@ -90,7 +91,7 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
   { why: WORDING, line: /--timeout soon/, at: ERRORS },
   { why: "`quorum_status` shows the indexes of Warren's own log.", line: /quorum_status ledger/, at: OUTPUT },
   { why: '`rebalance` may place leaders differently.', line: /rebalance /, at: OUTPUT },
-  { why: '`rebalance` exits with 69 while replicas are missing.', line: /rebalance all$/ },
+  { why: '`rebalance` warns of missing replicas.', line: /rebalance all$|post_upgrade/, at: ERRORS },
   {
     why: '`rabbitmq-plugins` lists the built-in plugins, which need no restart.',
     line: /^(?:4\.2: )?rabbitmq-plugins/,
@@ -124,7 +125,7 @@ const FROM_4_2: readonly CommandDeviation[] = [
     line: /clear_(?:topic_)?permissions (?:nobody|-p \/nope)|delete_user eve/,
   },
   {
-    why: 'An unknown queue fails with exit code 69 as in 3.10; 4.2 uses 65.',
+    why: 'An unknown queue or stream fails with exit code 69 as in 3.10; 4.2 uses 65.',
     line: /(?:purge_queue|quorum_status|_member) no\.such\.queue/,
     at: ['exit code', 'errors'],
   },

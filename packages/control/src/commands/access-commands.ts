@@ -19,7 +19,7 @@ import {
   updateVhost,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { accepted, actionCommand, deletedQueuesReply } from '../adapter/action-command.ts'
+import { accepted, actionCommand, deletedQueuesReply, warningsReply } from '../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
@@ -65,12 +65,19 @@ function userTerm(error: ActionError): Failure | undefined {
   return error.kind === 'noSuchUser' ? noSuchUserTerm(error.user) : undefined
 }
 
-async function authenticateUser({ app }: AppContext, name: string, password: string): Promise<ControlReply> {
+async function authenticateUser(context: AppContext, name: string, password: string): Promise<ControlReply> {
+  return (await checkPassword(context, name, password)).ok ? DONE : notAuthenticated(name)
+}
+
+export async function checkPassword(
+  { app }: AppContext,
+  user: string,
+  password: string,
+): ReturnType<AppContext['app']['login']> {
   // The user may just have been added on another node. Without a leader, the local metadata decides, as it does for
   // clients.
   await app.barrier()
-  const login = await app.login({ user: name, password }, LOOPBACK)
-  return login.ok ? DONE : notAuthenticated(name)
+  return app.login({ user, password }, LOOPBACK)
 }
 
 /** By protocol; user names are not recorded. */
@@ -105,8 +112,11 @@ function permissionRefused(error: ActionError): Failure {
   return error.kind === 'noSuchVhost' ? refused(`Virtual host ${error.vhost} does not exist`) : changeRefused(error)
 }
 
+/** As in RabbitMQ, both commands succeed for a vhost that does not exist. */
 const TRACING = actionCommand(updateVhost, {
   input: ({ request }, change) => ({ ...change, name: vhostOption(request) }),
+  refused: (error, context) =>
+    error.kind === 'noSuchVhost' ? warningsReply([`virtual host '${error.vhost}' does not exist`], context) : undefined,
 })
 
 export const VHOST_COMMANDS: ControlCommandTable = {

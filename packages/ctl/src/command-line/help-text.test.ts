@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { captureRun } from '../../test-support/captured-run.ts'
 import { COMMANDS } from '../commands/command-table.ts'
 import { commandHelp, generalHelp } from './help-text.ts'
 
@@ -19,4 +20,11 @@ test('the help of a command has usage, summary, arguments, options and the gener
   expect(text).toContain('<queue_name>\n\tName of the queue\n')
   expect(text).toContain('-e, --if-empty\n\tonly when it has no messages ready for delivery\n')
   expect(text).toContain('-n <node>        | --node <node> |')
+})
+
+test('a usage error of eval does not repeat the expression, which can contain a password', async () => {
+  const { exitCode, err } = await captureRun({ argv: ['eval', 'check("secret").', 'surplus'] })
+  expect(exitCode).toBe(64)
+  expect(err).toContain('Arguments given:')
+  expect(err).not.toContain('secret')
 })

@@ -87,5 +87,6 @@ export function usageTail(
   program: Program = 'ctl',
 ): string {
   const usage = spec === undefined ? `${program} ${GENERAL_USAGE}` : usageLine(spec, program)
-  return `Arguments given:\n\t${argv.join(' ')}\n\n${heading('Usage', style)}\n\n${usage}\n`
+  const given = spec?.name === 'eval' ? 'eval ...' : argv.join(' ') // An expression can contain a password.
+  return `Arguments given:\n\t${given}\n\n${heading('Usage', style)}\n\n${usage}\n`
 }

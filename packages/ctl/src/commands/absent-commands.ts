@@ -28,6 +28,7 @@ const ABSENT: readonly (readonly [names: string, instead: string])[] = [
     'enable_auth_attempt_source_tracking disable_auth_attempt_source_tracking',
     'Failed authentication attempts are logged with their source.',
   ],
+  ['list_policies_that_match', 'Use list_queues or list_exchanges with the column policy.'],
   ['reset_stats_db', 'Each node keeps its own statistics and resets them when it restarts.'],
 ]
 

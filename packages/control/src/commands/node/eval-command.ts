@@ -4,10 +4,12 @@
  */
 
 import type { MemberRecord } from '@warren/model'
-import { groupSnapshot } from '@warren/operations'
+import { groupSnapshot, targetSizeShortfall } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { type AppContext, type ControlCommandTable, done } from '../../adapter/command.ts'
 import { EXIT_BAD_DATA, refused } from '../../adapter/failures.ts'
+import { checkPassword } from '../access-commands.ts'
+import { type LoginCheck, loginCheckOf } from './login-expression.ts'
 
 export const EVAL_COMMANDS: ControlCommandTable = { eval: { needs: 'running', arguments: 1, run: evaluate } }
 
@@ -36,6 +38,7 @@ const ANSWERS: Readonly<Record<string, Answer>> = {
   'rabbit:is_booted(node())': () => 'true',
   'lists:keymember(rabbit,1,application:which_applications())': () => 'true',
   'rabbit_nodes:cluster_name()': ({ app }) => `<<${text(app.metadata.clusterName)}>>`,
+  'rabbit_nodes:reached_target_cluster_size()': ({ node }) => String(targetSizeShortfall(node) === undefined),
   'rabbit_misc:version()': ({ node }) => text(node.snapshot().rabbitmqVersion),
   'rabbit:base_product_version()': ({ node }) => text(node.snapshot().rabbitmqVersion),
   'rabbit:log_locations()': ({ node }) => `[${node.snapshot().logFiles.map(text).join(',')}]`,
@@ -60,7 +63,10 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/set_env\(rabbit,vm_memory_high_watermark/, 'set_vm_memory_high_watermark does that.'],
   [/set_env\(rabbit,disk_free_limit/, 'set_disk_free_limit does that.'],
   [/set_env/, 'The configuration file sets it for the next start.'],
-  [/^rabbit_auth_backend_internal:/, 'See authenticate_user, add_user, change_password and set_user_tags.'],
+  [
+    /^rabbit_(?:auth_backend_internal|access_control):/,
+    'See authenticate_user, add_user, change_password and set_user_tags.',
+  ],
   [/^rabbit_nodes:set_cluster_name/, 'set_cluster_name does that.'],
   [/^rabbit_vhost:/, 'See add_vhost, delete_vhost and list_vhosts.'],
   [/^rabbit_networking:/, 'See listeners, list_connections and close_all_connections.'],
@@ -69,6 +75,9 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
 ]
 
 async function evaluate(context: AppContext, given: string): Promise<ControlReply> {
+  const credentials = loginCheckOf(given)
+  if (credentials !== undefined) return done({ term: await loginTerm(context, credentials) })
+
   await context.app.barrier() // Best effort.
   const expression = given.replace(/\s+/g, '').replace(/\.$/, '')
   if (HEALTH_CHECK.test(expression)) return healthCheck(context)
@@ -79,6 +88,14 @@ async function evaluate(context: AppContext, given: string): Promise<ControlRepl
     `Warren does not evaluate Erlang. ${instead ?? "See 'ctl help' for the command that does it."}`,
     EXIT_BAD_DATA,
   )
+}
+
+/** Puppet looks for the word `refused`. Neither term contains the password or its hash. */
+async function loginTerm(context: AppContext, { user, password }: LoginCheck): Promise<string> {
+  const login = await checkPassword(context, user, password)
+  const name = `<<${text(user)}>>`
+  if (!login.ok) return `{refused,${name},"user '~ts' - invalid credentials",[${name}]}`
+  return `{ok,{user,${name},[${login.value.tags.map(atom).join(',')}],[]}}`
 }
 
 function answerTo(expression: string, context: AppContext): ReturnType<Answer> | undefined {

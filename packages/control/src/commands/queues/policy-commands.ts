@@ -38,7 +38,7 @@ export const POLICY_COMMANDS: ControlCommandTable = {
   set_vhost_limits: actionCommand(setLimits, {
     input: (context) => ({ owner: vhostOwner(context), limits: documentAt(context.request, 0) }),
   }),
-  clear_vhost_limits: actionCommand(clearLimits, { input: (context) => ({ owner: vhostOwner(context) }) }),
+  clear_vhost_limits: actionCommand(clearLimits, { input: (context) => ({ owner: limitedVhost(context) }) }),
   list_vhost_limits: { needs: 'running', arguments: 0, run: (context) => listLimits(context, 'vhost') },
   set_user_limits: actionCommand(setLimits, {
     input: ({ app, request }) => ({ owner: userOwner(app, argument(request, 0)), limits: documentAt(request, 1) }),
@@ -57,6 +57,13 @@ function vhostOwner({ app, request }: AppContext): LimitOwner {
   // Only looked up.
   if (app.metadata.vhost(name as VhostName) === undefined) throw new CommandRefusal(noSuchVhost(name))
   return { kind: 'vhost', name }
+}
+
+/** RabbitMQ keeps a vhost's limits in a parameter, and fails to clear one that does not exist. */
+function limitedVhost({ app, request }: AppContext): LimitOwner {
+  const owner = { kind: 'vhost', name: vhostOption(request) } as const
+  if (Object.keys(limitsOf(app.metadata, owner)).length > 0) return owner
+  throw new CommandRefusal(refused('Parameter does not exist'))
 }
 
 function userOwner({ metadata }: AppContext['app'], user: string): LimitOwner {

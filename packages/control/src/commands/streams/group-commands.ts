@@ -4,6 +4,7 @@ import { byteCount } from '@warren/config'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import { parseAgeMs } from '@warren/model'
 import {
+  type ActionError,
   type ActionOutput,
   activateStreamConsumer,
   addSuperStream,
@@ -24,15 +25,16 @@ import {
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
-import { badArgument, refused, usage } from '../../adapter/failures.ts'
+import { badArgument, changeRefused, EXIT_SOFTWARE, refused, usage } from '../../adapter/failures.ts'
 
 type Groups = ActionOutput<typeof listStreamGroups>
 
 export const GROUP_COMMANDS: ControlCommandTable = {
   add_super_stream: actionCommand(addSuperStream, {
     input: ({ request }, input) => ({ ...input, arguments: streamArguments(request) }),
+    refused: superStreamRefused,
   }),
-  delete_super_stream: actionCommand(deleteSuperStream, { reply: deletedQueuesReply }),
+  delete_super_stream: actionCommand(deleteSuperStream, { reply: deletedQueuesReply, refused: superStreamRefused }),
   list_stream_consumer_groups: actionCommand(listStreamGroups, { reply: activeGroupRows }),
   list_stream_group_consumers: actionCommand(listStreamGroups, {
     input: ({ request }, input) => ({ ...input, ...namedGroup(request) }),
@@ -60,6 +62,12 @@ export const GROUP_COMMANDS: ControlCommandTable = {
       return DONE
     },
   },
+}
+
+/** RabbitMQ exits with 70 if the cluster refuses, as for a missing vhost or a super stream that exists already. */
+function superStreamRefused(error: ActionError): ControlReply | undefined {
+  const isFromCluster = error.kind === 'noSuchVhost' || error.kind === 'missing' || error.kind === 'rejected'
+  return isFromCluster ? { ...changeRefused(error), exitCode: EXIT_SOFTWARE } : undefined
 }
 
 function activeGroupRows(groups: Groups, context: AppContext): ControlReply {

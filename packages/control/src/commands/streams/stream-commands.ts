@@ -32,7 +32,7 @@ import {
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
-import { type Failure, refused } from '../../adapter/failures.ts'
+import { EXIT_BAD_DATA, type Failure, refused } from '../../adapter/failures.ts'
 import { chosenColumns } from '../../lists/columns.ts'
 
 /** RabbitMQ's commands report a missing stream with a bare term. The commands that only Warren has add its name. */
@@ -46,7 +46,7 @@ export const STREAM_COMMANDS: ControlCommandTable = {
     reply: statusTable,
   }),
   add_replica: actionCommand(addReplica, ON_STREAM),
-  delete_replica: actionCommand(removeReplica, ON_STREAM),
+  delete_replica: actionCommand(removeReplica, { queue: replicatedStream }),
   restart_stream: { needs: 'running', arguments: 1, run: restartStream },
   coordinator_status: caughtUp(async (context) => done(coordinatorRows(context))),
   truncate_stream: actionCommand(truncateStream, ON_NAMED_STREAM),
@@ -66,6 +66,14 @@ async function streamArgument(
 ): Promise<QueueRecord> {
   const record = await queueArgument(context, noStream)
   if (!isStream(record)) throw new CommandRefusal(refused(`Cannot ${action} a ${record.settings.type} queue`))
+  return record
+}
+
+/** RabbitMQ refuses a stream with one member before it looks at the node. */
+async function replicatedStream(context: AppContext): Promise<QueueRecord> {
+  await context.app.barrier() // Best effort.
+  const record = await streamArgument(context, NOT_FOUND)
+  if (record.mirrors.length === 0) throw new CommandRefusal(refused('Cannot delete the last member of a stream'))
   return record
 }
 
@@ -93,7 +101,7 @@ function statusTable({ epoch, replicas }: ActionOutput<typeof streamStatus>): Co
  * preference, another in-sync replica takes over, if any. The groups come first, while their coordinator knows all members.
  */
 async function restartStream(context: AppContext): Promise<ControlReply> {
-  const record = await streamArgument(context, NOT_FOUND)
+  const record = await streamArgument(context, { ...noSuchStream(context), exitCode: EXIT_BAD_DATA })
   await reactivateGroups(context, record)
   const others = record.syncSet.filter((id) => id !== record.leader).map((id) => context.app.metadata.member(id))
   const next = others.find((member) => member?.running === true && !member.isDraining)
