@@ -100,14 +100,14 @@ test('a quorum queue loses a replica and gets it back through any node', async (
   expect((await ask(0, '/queues/%2F/safe', 'PUT', queue)).status).toBe(201)
   expect(await members()).toEqual([first, second, third])
   const replicas = '/queues/quorum/%2F/safe/replicas'
-  expect((await ask(1, `${replicas}/delete`, 'DELETE', { node: third })).status).toBe(204)
+  expect((await ask(1, `${replicas}/delete`, 'DELETE', { node: third })).status).toBe(202)
   expect((await ask(1, '/queues/quorum/%2F/safe/status')).value).toMatchObject([
     { 'Node Name': first, 'Raft State': 'leader' },
     { 'Node Name': second, 'Raft State': 'follower' },
   ])
   expect((await ask(1, `/queues/quorum/replicas/on/${third}/grow`, 'POST', { strategy: 'even' })).status).toBe(204)
   expect(await members()).toEqual([first, second, third])
-  expect((await ask(0, `${replicas}/add`, 'POST', { node: 'rabbit@none' })).status).toBe(503)
+  expect((await ask(0, `${replicas}/add`, 'POST', { node: 'rabbit@none' })).status).toBe(400)
   expect((await ask(0, '/queues/%2F/safe', 'DELETE')).status).toBe(204)
 })
 

@@ -171,7 +171,7 @@ export class Api {
   }
 
   async #run(
-    endpoint: Pick<Endpoint, 'needs' | 'run'>,
+    endpoint: Pick<Endpoint, 'needs' | 'run' | 'withoutVhost'>,
     request: IncomingMessage,
     url: URL,
     parameters: Readonly<Record<string, string>>,
@@ -190,12 +190,16 @@ export class Api {
     // The read barrier makes every node reflect all changes that were committed before the request.
     await app.barrier()
     const vhost = (parameters['vhost'] ?? '') as VhostName // Looked up.
-    if (parameters['vhost'] !== undefined) {
-      if (app.metadata.vhost(vhost) === undefined) throw vhostMissing(request.method, url.pathname)
+    const hasVhost = parameters['vhost'] !== undefined && app.metadata.vhost(vhost) !== undefined
+    if (hasVhost) {
       if (endpoint.needs !== 'administrator') requireVhost(app, caller, vhost)
+    } else if (parameters['vhost'] !== undefined) {
+      // An empty name would stand for all vhosts.
+      if (endpoint.withoutVhost === undefined || vhost === '') throw vhostMissing(request.method, url.pathname)
+      if (endpoint.withoutVhost !== 'runs') throw endpoint.withoutVhost()
     }
     requireTag(caller, endpoint.needs)
-    const account = app.memory.open(parameters['vhost'] === undefined ? undefined : vhost)
+    const account = app.memory.open(hasVhost ? vhost : undefined)
     const raw = await this.#bodies.read(request, account)
     const call: Call = {
       node: this.#node,

@@ -76,6 +76,8 @@ export type Queue = ObjectName &
     readonly synchronised_slave_nodes?: readonly string[]
     readonly members?: readonly string[]
     readonly online?: readonly string[]
+    /** Only for a quorum queue whose argument or policy sets it. */
+    readonly delivery_limit?: number | 'unlimited'
     readonly messages_delayed?: number
     readonly message_groups?: number
     readonly deduplication_ids?: number

@@ -152,7 +152,7 @@ export const DEVIATIONS: readonly Deviation[] = [
   {
     why: '404, 401 or a reason, where RabbitMQ crashes or makes something up',
     request:
-      /^(?:GET \/nodes\/nope|GET \/connections\/nope\/channels|GET \/exchanges\/%2F\/nope\/bindings|POST \/bindings\/.* xx$|POST \/definitions \{"queues":5|DELETE \/connections\/username\/guest as bob|POST .*"count":-1)/,
+      /^(?:GET \/nodes\/nope|GET \/connections\/nope\/channels|POST \/bindings\/.* xx$|POST \/definitions \{"queues":5|DELETE \/connections\/username\/guest as bob|POST .*"count":-1)/,
     at: /./,
   },
   { why: 'no more columns than were asked for', request: /columns=node,object_totals/, at: /^body\.object_totals\./ },

@@ -67,7 +67,9 @@ test('connections, publishers and consumers are listed, but not for another user
   expect(await get('/stream/consumers/%2F')).toMatchObject([
     { subscription_id: 5, consumed: 4, offset_lag: 6, credits: 0, properties: { identifier: 'slow' }, ...owner },
   ])
+  await api('PUT', '/queues/%2F/other', { durable: true, arguments: { 'x-queue-type': 'stream' } })
   expect(await get('/stream/publishers/%2F/other')).toEqual([])
+  await api('DELETE', '/queues/%2F/other')
   await api('PUT', '/users/other', { password: 'other', tags: 'management' })
   await api('PUT', '/permissions/%2F/other', { configure: '.*', write: '.*', read: '.*' })
   const other = apiClient(broker, 'other')

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { UserTag } from '../access/caller.ts'
-import { badRequest } from '../http/http-error.ts'
+import { badRequest, type HttpError } from '../http/http-error.ts'
 import type { Reply } from '../http/reply.ts'
 import { type JsonObject, jsonObject } from '../http/request-body.ts'
 import type { Call } from './call.ts'
@@ -19,11 +19,13 @@ export interface EndpointSpec<Schema = z.ZodType> {
   /** The route reads the values from `call.query`. */
   readonly query?: QueryShape
   /** The success statuses. The default is 200 for GET and POST, 201 or 204 for PUT, and 204 for DELETE. */
-  readonly status?: readonly (200 | 201 | 204)[]
+  readonly status?: readonly (200 | 201 | 202 | 204)[]
   /** The media type of the response, unless it is JSON. */
   readonly response?: 'text/plain'
   /** Documents the permissions that `run` checks, to complete "permission to": `read the queue`. */
   readonly permissions?: string
+  /** For a vhost that does not exist: `runs` for a list that is then empty, or RabbitMQ's error if it is not 404. */
+  readonly withoutVhost?: 'runs' | (() => HttpError)
 }
 
 /** The part of a declaration that the OpenAPI document shows. */

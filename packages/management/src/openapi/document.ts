@@ -39,7 +39,7 @@ columns, a response has only the selected fields, even if others are required.`
 
 const SHARED_QUERY = { ...COMMON_QUERY, ...PAGE_QUERY, ...RATES_QUERY }
 const DEFAULT_STATUS: Readonly<Record<string, readonly number[]>> = { PUT: [201, 204], DELETE: [204] }
-const SUCCESSES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 204: 'No content' }
+const SUCCESSES: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Created', 202: 'Accepted', 204: 'No content' }
 const ERRORS = {
   400: 'The request is invalid',
   401: 'Authentication failed, or the user lacks a tag or permission',

@@ -1,7 +1,7 @@
 /** Exchanges and bindings. */
 
 import { exactInteger, tableToPlain } from '@warren/codec'
-import type { ExchangeName, QueueName } from '@warren/kernel'
+import type { QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
 import {
   EXCHANGE_COLUMNS,
@@ -53,7 +53,10 @@ const IF_UNUSED = QUERY_FLAG.describe('Refuse if the exchange has bindings')
 const LIST = { GET: adapterEndpoint(listExchanges, exchangesReply, { query: PAGED_RATES_QUERY }) }
 const LIST_BINDINGS = { GET: adapterEndpoint(listBindings, bindingsReply, { query: SORT_QUERY }) }
 const OF_BINDINGS = {
-  GET: listEndpoint(listBindings, bindingsBetween, { summary: 'List the bindings between a source and a destination' }),
+  GET: listEndpoint(listBindings, bindingsBetween, {
+    summary: 'List the bindings between a source and a destination',
+    withoutVhost: 'runs',
+  }),
   POST: endpoint('management', 'Create a binding', bind, {
     body: BINDING_BODY,
     status: [201],
@@ -84,11 +87,13 @@ export const EXCHANGE_ROUTES: Resources = {
   '/exchanges/:vhost/:name/bindings/source': {
     GET: listEndpoint(listBindings, (call) => exchangeBindings(call, 'source'), {
       summary: 'List the bindings from an exchange',
+      withoutVhost: 'runs',
     }),
   },
   '/exchanges/:vhost/:name/bindings/destination': {
     GET: listEndpoint(listBindings, (call) => exchangeBindings(call, 'destination'), {
       summary: 'List the bindings to an exchange',
+      withoutVhost: 'runs',
     }),
   },
   '/bindings': LIST_BINDINGS,
@@ -183,8 +188,9 @@ async function bindingsReply(call: Call): Promise<Reply> {
   return list(mapped(items(), withColumns(call.query)))
 }
 
+/** As in RabbitMQ, an exchange that does not exist has no bindings. */
 function exchangeBindings(call: Call, end: 'source' | 'destination'): Items {
-  const { name } = exchangeOf(call)
+  const name = exchangeName(parameter(call, 'name'))
   const { metadata } = call.app
   if (end === 'source' && name === '') {
     return [...metadata.queues(call.vhost)].map(defaultBindingJson)
@@ -201,17 +207,12 @@ function destinationKind(call: Call): 'queue' | 'exchange' {
   throw notFound()
 }
 
-/** The bindings between the source and the destination in the path. Throws HttpError if either does not exist. */
+/** The bindings between the source and the destination in the path. There are none if either does not exist. */
 function bindingsOf(call: Call): readonly BindingRecord[] {
   const { metadata } = call.app
   const kind = destinationKind(call)
-  const source = exchangeOf(call, 'source').name
+  const source = exchangeName(parameter(call, 'source'))
   const name = parameter(call, 'destination')
-  const target =
-    kind === 'queue'
-      ? metadata.queue(call.vhost, name as QueueName)
-      : metadata.exchange(call.vhost, name as ExchangeName) // Looked up only.
-  if (target === undefined) throw notFound()
   return [...metadata.bindings(call.vhost)].filter(
     ({ source: from, destination: to }) => from === source && to.kind === kind && to.name === name,
   )

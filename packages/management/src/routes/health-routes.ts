@@ -1,6 +1,6 @@
 /** Health checks for load balancers, orchestrators and monitors. A failed check responds with 503. */
 
-import { type Json, nodeGroupCount, onlineGroupCount, type QueueRecord } from '@warren/model'
+import type { Json, QueueRecord } from '@warren/model'
 import {
   type Alarm,
   actionErrorText,
@@ -20,6 +20,7 @@ import {
   protocolName,
   runningMembers,
   siteRefusal,
+  targetSizeShortfall,
 } from '@warren/operations'
 import { adapterEndpoint, type Declared, perform, performAtPath } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
@@ -35,7 +36,7 @@ const plainCheck = (summary: string, run: Run) => ({ GET: endpoint('management',
 const OK: Reply = json({ status: 'ok' })
 const SINGLE_NODE: Reply = json({ status: 'ok', reason: 'single node cluster' })
 const LEADERLESS = '/health/checks/quorum-queues-without-elected-leaders'
-const LEADERS = check(listLeaderlessQueues, listLeaderlessQueues.summary, checkLeaders)
+const LEADERS = { GET: adapterEndpoint(listLeaderlessQueues, checkLeaders, { withoutVhost: 'runs' }) }
 /** Returns the details of a failure, or undefined. */
 type Check = (node: NodeControl) => JsonObject | undefined
 
@@ -257,12 +258,8 @@ function atConnectionLimit(node: NodeControl): JsonObject | undefined {
 
 /** Counts members whether they run or not, as RabbitMQ does: a restarted node must not wait for the others. */
 function belowTargetSize(node: NodeControl): JsonObject | undefined {
-  const members = [...(node.app()?.metadata.members() ?? [])]
-  const target = node.snapshot().targetClusterSize ?? 1
-  if (nodeGroupCount(members) >= target) return undefined
-  const online = onlineGroupCount(
-    members,
-    members.filter(({ running }) => running),
-  )
+  const shortfall = targetSizeShortfall(node)
+  if (shortfall === undefined) return undefined
+  const { online, target } = shortfall
   return { reason: `target cluster size not reached: ${online} of ${target} nodes are online`, online, target }
 }

@@ -126,10 +126,10 @@ export const NODE_ROUTES: Resources = {
   },
   // Counted by protocol only, which is RabbitMQ's default.
   '/auth/attempts/:node/source': {
-    GET: adapterEndpoint(nodeTotals, () => json([]), {
+    GET: adapterEndpoint(nodeTotals, (call) => ifNodeRuns(call, json([])), {
       summary: 'List authentication attempts by source (always empty)',
     }),
-    DELETE: adapterEndpoint(resetLoginCounts, () => NO_CONTENT, {
+    DELETE: adapterEndpoint(resetLoginCounts, (call) => ifNodeRuns(call, NO_CONTENT), {
       summary: 'Reset authentication attempts by source (no effect)',
     }),
   },
@@ -231,14 +231,22 @@ async function visibleNumbers(
   const numbers = [...(await statisticsOf(call, queues)).values()]
   const lengths = { messages: 0, messages_ready: 0, messages_unacknowledged: 0, ...sumOf(numbers.map(queueLengths)) }
   const consumers = numbers.reduce((count, one) => count + one.consumers, 0)
-  return { lengths, messages: { ...sumOf(numbers.map(queueCounters)), nack: await visibleNacks(call) }, consumers }
+  return { lengths, messages: { ...sumOf(numbers.map(queueCounters)), ...(await visibleOutcomes(call)) }, consumers }
 }
 
-/** Counted by exchange, because a publish to several queues gets one nack, and a queue that is down counts nothing. */
-async function visibleNacks(call: Call): Promise<number> {
+/** Counted by exchange, because a publish to any number of queues has one outcome, and a queue that is down counts nothing. */
+async function visibleOutcomes(call: Call): Promise<Counters> {
   const vhosts = new Set<unknown>(vhostsOf(call))
-  const { rows } = await gatherRows(call, { what: 'exchanges', columns: ['vhost', 'nacked'] })
-  return rows.reduce((sum, row) => sum + (vhosts.has(row['vhost']) ? Number(row['nacked'] ?? 0) : 0), 0)
+  const columns = ['vhost', 'confirmed', 'dropped', 'nacked', 'returned']
+  const { rows } = await gatherRows(call, { what: 'exchanges', columns })
+  const visible = rows.filter((row) => vhosts.has(row['vhost']))
+  const sum = (column: string): number => visible.reduce((count, row) => count + Number(row[column] ?? 0), 0)
+  return {
+    confirm: sum('confirmed'),
+    drop_unroutable: sum('dropped'),
+    nack: sum('nacked'),
+    return_unroutable: sum('returned'),
+  }
 }
 
 async function portsJson(call: Call): Promise<Overview & JsonObject> {
@@ -295,6 +303,11 @@ async function resetLogins(call: Call): Promise<Reply> {
   const node = existing(runningNodeNamed(call, parameter(call, 'node')))
   accepted(await runOnNode(call, resetLoginCounts, node, {}))
   return NO_CONTENT
+}
+
+function ifNodeRuns(call: Call, reply: Reply): Reply {
+  existing(runningNodeNamed(call, parameter(call, 'node')))
+  return reply
 }
 
 /** Clears rates and their history. The broker's counters are not reset. */

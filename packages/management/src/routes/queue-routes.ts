@@ -84,6 +84,8 @@ const QUEUE_BODY = z.object({
 })
 const ACTION_BODY = z.object({ action: z.enum(['sync', 'cancel_sync']) })
 const REPLICA_BODY = z.object({ node: required(z.string()) })
+/** RabbitMQ's status for the removal of replicas. Warren has committed the change when it responds. */
+const AS_ACCEPTED = { status: [202], reply: (): Reply => ({ kind: 'empty', status: 202 }) } as const
 const GROW_BODY = z.object({
   strategy: z.enum(['all', 'even']).default('all').describe('even: only queues with an even number of replicas'),
   vhost_pattern: z.string().default('.*'),
@@ -100,7 +102,7 @@ export const QUEUE_ROUTES: Resources = {
     DELETE: adapterEndpoint(deleteQueue, deleteAsUser, { query: DELETE_QUERY }),
   },
   '/queues/:vhost/:name/bindings': {
-    GET: listEndpoint(listBindings, queueBindings, { summary: 'List the bindings of a queue' }),
+    GET: listEndpoint(listBindings, queueBindings, { summary: 'List the bindings of a queue', withoutVhost: 'runs' }),
   },
   '/queues/:vhost/:name/contents': {
     DELETE: adapterEndpoint(purgeQueue, purgeAsUser),
@@ -110,16 +112,24 @@ export const QUEUE_ROUTES: Resources = {
   },
   '/queues/quorum/:vhost/:name/status': { GET: actionEndpoint(listReplicas, () => ({}), { reply: statusJson }) },
   '/queues/quorum/:vhost/:name/replicas/add': {
-    POST: actionEndpoint(addReplica, nodeOf, { body: REPLICA_BODY, status: [204], refused: replicaRefused }),
+    POST: actionEndpoint(addReplica, newReplicaOf, {
+      body: REPLICA_BODY,
+      status: [204],
+      refused: replicaRefused,
+      withoutVhost: () => replicaUnavailable('not_found'),
+    }),
   },
   '/queues/quorum/:vhost/:name/replicas/delete': {
-    DELETE: actionEndpoint(removeReplica, nodeOf, { body: REPLICA_BODY, refused: replicaRefused }),
+    DELETE: actionEndpoint(removeReplica, nodeOf, { ...AS_ACCEPTED, body: REPLICA_BODY, refused: replicaRefused }),
   },
   '/queues/quorum/replicas/on/:node/grow': {
     POST: actionEndpoint(growQueues, growInput, { body: GROW_BODY, status: [204], refused: nodeRefused }),
   },
   '/queues/quorum/replicas/on/:node/shrink': {
-    DELETE: actionEndpoint(shrinkQueues, (call) => ({ node: parameter(call, 'node') }), { refused: nodeRefused }),
+    DELETE: actionEndpoint(shrinkQueues, (call) => ({ node: parameter(call, 'node') }), {
+      ...AS_ACCEPTED,
+      refused: nodeRefused,
+    }),
   },
 }
 
@@ -283,6 +293,7 @@ async function purgeAsUser(call: Call): Promise<Reply> {
  * queues that were deleted since it listed them, and for names with `+` in place of a space.
  */
 function queueBindings(call: Call): Items {
+  if (call.app.metadata.vhost(call.vhost) === undefined) return []
   const name = parameter(call, 'name') as QueueName // Only looked up.
   const record = call.app.metadata.queue(call.vhost, name) ?? { vhost: call.vhost, name }
   const bindings = [...call.app.metadata.bindings(call.vhost)].filter(
@@ -313,10 +324,20 @@ function nodeOf(_: Call, { node }: JsonObject): ActionInput<typeof addReplica> {
   return { node: textOf(node, 'node') }
 }
 
-/** RabbitMQ responds with 503 to every failure except a classic queue. */
+function newReplicaOf(call: Call, body: JsonObject): ActionInput<typeof addReplica> {
+  const name = parameter(call, 'name') as QueueName // Only looked up.
+  if (call.app.metadata.queue(call.vhost, name) === undefined) throw replicaUnavailable('not_found')
+  return nodeOf(call, body)
+}
+
+/** RabbitMQ responds with 503 to every failure except a classic queue and an unknown node. */
 function replicaRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'rejected' || error.kind === 'unavailable') return undefined
-  const reason = error.kind === 'lastReplica' ? 'last_node' : actionErrorText(error)
+  if (error.kind === 'missing') return badRequest('Node is not a cluster member')
+  return replicaUnavailable(error.kind === 'lastReplica' ? 'last_node' : actionErrorText(error))
+}
+
+function replicaUnavailable(reason: string): HttpError {
   return new HttpError(503, { error: 'service_unavailable', reason })
 }
 

@@ -44,6 +44,15 @@ const PERMISSIONS_BODY = z.object({ configure: PATTERN, write: PATTERN, read: PA
 const TOPIC_BODY = z.object({ exchange: z.string(), write: PATTERN, read: PATTERN })
 const PERMISSIONS = { GET: listEndpoint(listPermissions, async (call) => byUserAndVhost(await permissionsJson(call))) }
 const TOPIC_PERMISSIONS = { GET: listEndpoint(listTopicPermissions, topicPermissionsJson) }
+const USER_TOPIC_PERMISSIONS = listEndpoint(
+  listTopicPermissions,
+  async (call) => {
+    const rows = await topicPermissionsJson(call)
+    if (rows.length === 0) throw notFound()
+    return rows
+  },
+  { summary: "List a user's topic permissions in a virtual host" },
+)
 
 export const USER_ROUTES: Resources = {
   '/users': { GET: listEndpoint(listUsers, usersJson) },
@@ -88,24 +97,16 @@ export const USER_ROUTES: Resources = {
   '/vhosts/:vhost/permissions': PERMISSIONS,
   '/topic-permissions': TOPIC_PERMISSIONS,
   '/topic-permissions/:vhost/:user': {
-    GET: listEndpoint(
-      listTopicPermissions,
-      async (call) => {
-        const rows = await topicPermissionsJson(call)
-        if (rows.length === 0) throw notFound()
-        return rows
-      },
-      { summary: "List a user's topic permissions in a virtual host" },
-    ),
+    GET: USER_TOPIC_PERMISSIONS,
     PUT: actionEndpoint(setTopicPermissions, topicInput, {
       body: TOPIC_BODY,
-      exists: (call, body) =>
-        topicPermissionsOf(call).some(({ exchange }) => exchange === textOf(body['exchange'], 'exchange')),
+      exists: (call) => topicPermissionsOf(call).length > 0,
       refused: permissionRefused,
     }),
     DELETE: actionEndpoint(clearTopicPermissions, topicSubject),
   },
   '/topic-permissions/:vhost/:user/:exchange': {
+    GET: USER_TOPIC_PERMISSIONS, // RabbitMQ ignores the exchange.
     DELETE: actionEndpoint(clearTopicPermissions, topicSubject, {
       summary: "Clear a user's topic permissions on an exchange",
     }),

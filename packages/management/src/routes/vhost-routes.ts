@@ -69,7 +69,7 @@ export const VHOST_ROUTES: Resources = {
     }),
   },
   '/vhosts/:vhost/start/:node': {
-    POST: pathEndpoint(startVhost, { status: [204] }),
+    POST: pathEndpoint(startVhost, { status: [204], withoutVhost: () => badRequest('no_such_vhost') }),
   },
 }
 

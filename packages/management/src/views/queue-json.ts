@@ -84,10 +84,21 @@ export function queueJson(view: QueueView, growthOf: GrowthOf): Queue & JsonObje
     single_active_consumer_tag: null,
     state: typeof state === 'string' ? state : 'syncing',
     ...mirrorFields(view),
+    ...deliveryLimitField(view),
     ...(record.former === undefined || record.former.names.length === 0 ? {} : { former_names: record.former.names }),
     ...(statistics === undefined ? {} : numbers(record, statistics, growthOf)),
     ...streamFields(view),
   }
+}
+
+/**
+ * As in RabbitMQ 4, but absent unless an argument or a policy sets it, as in version 3. NServiceBus compares the field
+ * with its own idea of no limit, and cannot correct a difference on a broker that reports version 3.
+ */
+function deliveryLimitField({ record: { settings }, definition }: QueueView): Partial<Queue> {
+  if (settings.type !== 'quorum') return {}
+  if (settings.deliveryLimit !== undefined) return { delivery_limit: settings.deliveryLimit }
+  return definition?.['delivery-limit'] === undefined ? {} : { delivery_limit: 'unlimited' }
 }
 
 function streamFields({ statistics, members }: QueueView): JsonObject {

@@ -245,7 +245,7 @@ const BY_TAG: readonly Row[] = [
     GET PUT DELETE /permissions/:vhost/:user
     GET /topic-permissions
     GET PUT DELETE /topic-permissions/:vhost/:user
-    DELETE /topic-permissions/:vhost/:user/:exchange
+    GET DELETE /topic-permissions/:vhost/:user/:exchange
     PUT DELETE /operator-policies/:vhost/:name
     PUT DELETE /vhost-limits/:vhost/:limit
     PUT DELETE /parameters/vhost-limits/:vhost/:name

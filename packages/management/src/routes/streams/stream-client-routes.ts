@@ -1,5 +1,6 @@
 /** The connections, publishers and consumers of the stream protocol, as in RabbitMQ's stream management plugin. */
 
+import type { QueueName } from '@warren/kernel'
 import { closeConnections, listStreamClients, type Row, type StreamClientKind } from '@warren/operations'
 import { adapterEndpoint, listEndpoint, performAtPath } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
@@ -51,6 +52,7 @@ export const STREAM_CLIENT_ROUTES: Resources = {
 async function rowsOf(call: Call, what: StreamClientKind): Promise<readonly Row[]> {
   const { name, queue } = call.parameters
   if (name !== undefined && what !== 'connections') await namedConnection(call)
+  if (queue !== undefined) existing(call.app.metadata.queue(call.vhost, queue as QueueName)) // Only looked up.
   const { rows } = await performAtPath(call, listStreamClients, { what })
   return rows.filter(
     (row) =>

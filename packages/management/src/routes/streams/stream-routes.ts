@@ -28,7 +28,11 @@ export const STREAM_ROUTES: Resources = {
     GET: strictAdapterEndpoint(listSuperStreams, showSuperStream, {
       summary: 'Get a super stream with its partitions',
     }),
-    PUT: actionEndpoint(addSuperStream, superStreamInput, { body: SUPER_STREAM_BODY, status: [204] }),
+    PUT: actionEndpoint(addSuperStream, superStreamInput, {
+      body: SUPER_STREAM_BODY,
+      status: [204],
+      withoutVhost: () => badRequest('no_such_vhost'),
+    }),
     DELETE: actionEndpoint(deleteSuperStream, superStreamOf, { reply: deletedQueuesReply }),
   },
 }
