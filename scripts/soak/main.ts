@@ -161,6 +161,7 @@ const RUNS: Readonly<Record<string, Run>> = {
   ),
   'compare-http': program('test/compare/http.ts', 'the HTTP API compared with an installed RabbitMQ'),
   'compare-commands': program('test/compare/commands.ts', 'ctl compared with an installed RabbitMQ'),
+  'compare-drift': program('test/compare/drift.ts', 'missing objects and repeated calls compared with RabbitMQ'),
   'compare-streams': program('test/compare/streams.ts', 'the stream protocol compared with an installed RabbitMQ'),
   frameworks: program('test/frameworks/main.ts', 'Celery, Symfony, NestJS and other frameworks'),
   installed: program('scripts/package/installed.ts', 'the package, installed outside the clone', ''),

@@ -1,4 +1,4 @@
-// A cluster of three nodes of either broker, as the walk through the commands sees it.
+// A cluster of either broker, as the walk through the commands sees it.
 export interface CommandOutcome {
   readonly exitCode: number
   readonly stdout: string
@@ -9,6 +9,7 @@ export interface WalkedNode {
   readonly name: string
   readonly amqpPort: number
   readonly uri: string
+  readonly httpPort: number
 }
 
 export interface CommandTarget {

@@ -1,4 +1,4 @@
-// Three RabbitMQ nodes, and its command line in one process.
+// A RabbitMQ cluster, and its command line in one process.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -7,13 +7,13 @@ import { RabbitmqNode } from '@warren/testkit/rabbitmq'
 import type { CommandTarget, StartedTarget } from './command-target.ts'
 import { RabbitmqShell } from './rabbitmq-shell.ts'
 
-const NODES = 3
 /** What Warren has built in. */
 const PLUGINS = ['rabbitmq_management', 'rabbitmq_shovel', 'rabbitmq_federation']
 
-export async function rabbitmqTarget(): Promise<StartedTarget> {
+export async function rabbitmqTarget(count = 3, morePlugins: readonly string[] = []): Promise<StartedTarget> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-compare-'))
   const nodes: RabbitmqNode[] = []
+  const httpPorts: number[] = []
   let shell: RabbitmqShell | undefined
   const close = async (): Promise<void> => {
     shell?.close()
@@ -21,17 +21,23 @@ export async function rabbitmqTarget(): Promise<StartedTarget> {
     rmSync(folder, { recursive: true, force: true })
   }
   try {
-    for (let number = 1; number <= NODES; number += 1) {
+    for (let number = 1; number <= count; number += 1) {
       const [amqpPort, distributionPort, httpPort] = [await freePort(), await freePort(), await freePort()]
+      const streamListener = `stream.listeners.tcp.1 = 127.0.0.1:${await freePort()}`
       const node = new RabbitmqNode({
         name: `walk${process.pid}n${number}@localhost`,
         amqpPort,
         distributionPort,
-        plugins: PLUGINS,
+        plugins: [...PLUGINS, ...morePlugins],
         folder: join(folder, `rabbitmq${number}`),
-        settings: [`management.tcp.port = ${httpPort}`, 'management.tcp.ip = 127.0.0.1'],
+        settings: [
+          `management.tcp.port = ${httpPort}`,
+          'management.tcp.ip = 127.0.0.1',
+          ...(morePlugins.includes('rabbitmq_stream') ? [streamListener] : []),
+        ],
       })
       nodes.push(node)
+      httpPorts.push(httpPort)
       await node.start()
     }
     const started = await RabbitmqShell.start(nodeNumber(nodes, 1))
@@ -40,7 +46,12 @@ export async function rabbitmqTarget(): Promise<StartedTarget> {
     const prefix = resolve(nodeNumber(nodes, 1).programOf('rabbitmqctl')[0], '../../..')
     const target: CommandTarget = {
       name: 'RabbitMQ',
-      nodes: nodes.map(({ name, uri, amqpPort }) => ({ name, uri, amqpPort })),
+      nodes: nodes.map(({ name, uri, amqpPort }, index) => ({
+        name,
+        uri,
+        amqpPort,
+        httpPort: nodeNumber(httpPorts, index + 1),
+      })),
       folder,
       run: async (program, args, input) => {
         const outcome = await started.run(program, args, input)

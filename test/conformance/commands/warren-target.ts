@@ -1,20 +1,24 @@
-// Three Warren nodes, and ctl without its process: five hundred command lines would take minutes to start.
+// A Warren cluster, and ctl without its process: five hundred command lines would take minutes to start.
 import { writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { programOf, runCtl, thisMachine } from '@warren/ctl'
-import { clusterStatus, startCluster, until } from '@warren/testkit/nodes'
+import { startApiCluster } from '@warren/testkit/http'
+import { clusterStatus, until } from '@warren/testkit/nodes'
 import type { CommandOutcome, StartedTarget } from './command-target.ts'
 
-export async function warrenTarget(): Promise<StartedTarget> {
-  const cluster = await startCluster(3, { joined: true })
-  const folder = dirname(cluster.node(1).options.folder)
+export async function warrenTarget(count = 3): Promise<StartedTarget> {
+  const cluster = await startApiCluster(count)
+  const { folder } = cluster
   writeFileSync(join(folder, '.erlang.cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const { TMPDIR: usualFolder } = process.env
   // Below it nodes find each other by name; ours are the only ones that this process knows from now on.
   process.env['TMPDIR'] = folder
   const target = {
     name: 'Warren',
-    nodes: cluster.nodes.map(({ name, uri, options }) => ({ name, uri, amqpPort: options.amqpPort })),
+    nodes: Array.from({ length: count }, (_, index) => {
+      const { name, uri, options } = cluster.node(index + 1)
+      return { name, uri, amqpPort: options.amqpPort, httpPort: cluster.httpPort(index + 1) }
+    }),
     folder,
     run: (program: string, args: readonly string[], input: string) =>
       runInside(['--script-name', program, ...args], folder, input),
