@@ -14,6 +14,7 @@ import type { VhostTopology } from './topology.ts'
 export type HeadersSource = (part?: 'properties' | 'nothing') => FieldTable | undefined
 const NO_KEYS: readonly string[] = []
 const NO_FIELDS: FieldTable = []
+const NO_HEADERS: HeadersSource = () => undefined
 
 export class RouteWalk implements RouteVisitor {
   isLocal: (node: NodeId) => boolean = () => false
@@ -25,7 +26,7 @@ export class RouteWalk implements RouteVisitor {
   #matched = 0
   readonly #pending: ExchangeNode[] = []
   #records: QueueRecord[] = []
-  #headersSource: HeadersSource = () => undefined
+  #headersSource = NO_HEADERS
   #headers: Map<string, FieldValue> | undefined = undefined
   #isCacheable = true
 
@@ -55,6 +56,7 @@ export class RouteWalk implements RouteVisitor {
       if (exchange === undefined) break
       this.#visit(vhost, exchange, key, extraKeys ?? NO_KEYS)
     }
+    this.#headersSource = NO_HEADERS // The function refers to its publisher, whose connection may close.
   }
 
   examined(count: number): void {

@@ -1,4 +1,5 @@
 import type { VhostName } from '@warren/kernel'
+import { areCollected } from '@warren/testkit/heap'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
@@ -33,6 +34,17 @@ function withQueues(...names: readonly string[]): Replica {
   for (const name of names) replica.declareQueue(name)
   return replica
 }
+
+test('the router keeps no reference to the last publisher', async () => {
+  const replica = withQueues('q')
+  const routeOnce = () => {
+    const headers = () => undefined
+    replica.metadata.router.route(vhost, exchangeName('amq.headers'), 'key', headers, [])
+    return new WeakRef(headers)
+  }
+  expect(await areCollected([routeOnce()])).toBe(true)
+  expect(route(replica, '', 'q'), 'the router is still in use').toEqual(['q'])
+})
 
 describe('exchange types', () => {
   test('the default exchange routes to the queue of that name, wildcards being names', () => {
