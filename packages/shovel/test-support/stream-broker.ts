@@ -21,17 +21,19 @@ import { STREAM_OFFSET } from '../src/client/channel-calls.ts'
 import { CARRYING } from '../src/client/client-connection.ts'
 
 export class StreamBroker implements Dialer {
-  /** An entry's index is its offset. */
+  /** An entry's offset is its index plus `firstOffset`. */
   readonly stream: { readonly id: number; readonly timeMs: number }[] = []
   /** The messages that the destination has accepted. */
   readonly arrived = new Set<number>()
   readonly connections = new Set<Connection>()
   readonly time: ManualTime
   readonly random: Random
+  readonly firstOffset: number
   /** While true, the destination nacks one publish in three. */
   isNacking = false
 
-  constructor(time: ManualTime, random: Random) {
+  constructor(time: ManualTime, random: Random, firstOffset = 0) {
+    this.firstOffset = firstOffset
     this.time = time
     this.random = random
   }
@@ -99,7 +101,8 @@ class Connection implements ByteStream {
         const address = { exchange: '', routingKey: 'from', redelivered: false }
         const method = { kind: 'basic.deliver', consumerTag, deliveryTag: this.#deliveries, ...address } as const
         const body = Buffer.from(String(this.#broker.stream[consumer.offset]?.id))
-        const headers = [{ name: STREAM_OFFSET, value: { type: 'long', value: consumer.offset } } as const]
+        const offset = this.#broker.firstOffset + consumer.offset
+        const headers = [{ name: STREAM_OFFSET, value: { type: 'long', value: offset } } as const]
         const content = new ByteWriter()
         encodeContentHeader({ headers }, body.length, CARRYING, content)
         encodeBodyFrames(body, CARRYING, body.length, content)
@@ -161,8 +164,8 @@ class Connection implements ByteStream {
   }
 
   #offsetAt(start: FieldValue | undefined): number {
-    const { stream } = this.#broker
-    if (start?.type === 'long') return Math.min(Number(start.value), stream.length)
+    const { stream, firstOffset } = this.#broker
+    if (start?.type === 'long') return Math.min(Math.max(0, Number(start.value) - firstOffset), stream.length)
     if (start?.type === 'timestamp') return stream.filter(({ timeMs }) => timeMs < Number(start.value) * 1000).length
     return start?.type === 'longstr' && start.value === 'first' ? 0 : stream.length
   }

@@ -14,11 +14,15 @@ import { ownerOf } from './owner-of.ts'
 import { Shovels } from './shovels.ts'
 
 const SEEDS = Number(process.env['WARREN_SEEDS'] ?? 6)
+/** In an old run, the stream's offsets and the Raft index pass this limit of 32 bits. */
+const LIMIT = 2 ** 32
 
 class World {
   readonly time = new ManualTime({ soonIsTimer: true })
   readonly random: SeededRandom
   readonly definition
+  readonly isOld: boolean
+  readonly firstOffset: number
   /** The messages that must arrive. */
   readonly required: number[] = []
   published = 0
@@ -29,6 +33,8 @@ class World {
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
     this.hasStarted = seed % 4 === 0
+    this.isOld = seed % 5 < 2
+    this.firstOffset = this.isOld ? LIMIT - this.random.below(50) : 0
     const ends = { 'src-uri': 'amqp://', 'src-queue': 'from', 'dest-uri': 'amqp://', 'dest-queue': 'to' }
     const start = { 'x-stream-offset': this.hasStarted ? 'first' : 'next' }
     this.definition = { ...ends, 'src-consumer-args': start, 'src-prefetch-count': 4, 'reconnect-delay': 1 }
@@ -82,7 +88,7 @@ class Side {
   constructor(world: World, replica: Replica, from?: Side) {
     this.#world = world
     this.replica = replica
-    this.broker = new StreamBroker(world.time, world.random)
+    this.broker = new StreamBroker(world.time, world.random, world.firstOffset)
     this.broker.stream.push(...(from?.broker.stream ?? []))
   }
 
@@ -142,6 +148,7 @@ class Side {
 async function skippedIn(kind: string, seed: number): Promise<number[]> {
   const world = new World(seed)
   const whole = new Side(world, currentCluster([hare, mole]))
+  if (world.isOld) whole.replica.index = LIMIT - 1 - world.random.below(12)
   if (kind === 'static') whole.file = new Map()
   if (kind === 'dynamic') whole.define()
   whole.start()
