@@ -230,7 +230,13 @@ const PROTOCOL_SETTINGS = {
     key: 'consumer_timeout',
     type: withWords(duration('ms', 1, 1e12, 1_800_000), { infinity: undefined, undefined, false: undefined }),
     default: 1_800_000,
-    text: 'Time that a delivery may stay unacknowledged before its channel is closed with reply code 406.',
+    text: 'Time that a delivery may stay unacknowledged before its channel is closed with reply code 406, or its consumer is cancelled.',
+  }),
+  consumerTimeoutResponse: single({
+    key: 'consumer_timeout_response',
+    type: oneOf({ close_channel: 'close_channel', notify_consumer: 'notify_consumer' } as const, 'notify_consumer'),
+    default: 'close_channel' as const,
+    text: "With `notify_consumer`, a consumer timeout cancels only that consumer and requeues all its deliveries. The channel is still closed for `basic.get`, and for a client without `consumer_cancel_notify`. RabbitMQ's default is `notify_consumer`.",
   }),
   dormantAfterMs: single({
     key: 'queue_dormant_after',

@@ -72,7 +72,15 @@ export {
   servesCleanSessions,
   servesPersistentSession,
 } from './queue-traits.ts'
-export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './routing/delay/delay-headers.ts'
+export {
+  DELIVERY_TIME_BYTES,
+  delayOf,
+  deliverAtProblem,
+  futureDeliveryTime,
+  headersAfterDelay,
+  routedHeaders,
+} from './routing/delay/delay-headers.ts'
+export { heldMessage, releasedMessage, withoutHoldingHeaders } from './routing/delay/held-message.ts'
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
 export { isSameBinding } from './routing/graph/binding-identity.ts'
 export { routingProperties } from './routing/graph/node.ts'

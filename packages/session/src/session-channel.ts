@@ -387,10 +387,16 @@ export class OpenChannel {
 
   checkTimeout(nowMs: number): void {
     this.#deliveries.retryIfBlocked()
-    const timeoutMs = this.#timeout.check(nowMs, this.#deliveries)
+    const timedOut = this.#timeout.check(nowMs, this.#deliveries)
+    const [timeoutMs] = timedOut.values()
     // The check also records the ages for `listUnacked`, so it runs for every protocol.
-    if (timeoutMs === undefined || !this.#scope.host.hasChannelRules) return
-    this.#abortWith({ kind: 'deliveryTimedOut', channel: this.#scope.number, timeoutMs })
+    if (timeoutMs === undefined || !this.#scope.host.hasChannelRules || !this.#scope.isOpen) return
+
+    // A client cannot be notified about the result of a get.
+    const notifiable = [...timedOut.keys()].flatMap((consumer) => (consumer?.sink.reportsCancel ? consumer : []))
+    if (this.#scope.broker.config.cancelsTimedOutConsumers && notifiable.length === timedOut.size)
+      this.#consumers.timeOut(notifiable, timeoutMs)
+    else this.#abortWith({ kind: 'deliveryTimedOut', channel: this.#scope.number, timeoutMs })
   }
 
   countRoute(): void {

@@ -125,8 +125,12 @@ class ConsumerWriter implements DeliverySink {
     writeBody(outbox, this.#number, frameBytesMax, source, start, contentFramesEnd(source, end), true)
   }
 
+  get reportsCancel(): boolean {
+    return this.#output.supportsConsumerCancel
+  }
+
   cancelled(): void {
-    if (this.#output.supportsConsumerCancel)
+    if (this.reportsCancel)
       this.#output.write(this.#number, { kind: 'basic.cancel', consumerTag: this.#consumerTag, noWait: true })
   }
 }

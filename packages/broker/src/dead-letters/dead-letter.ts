@@ -13,7 +13,7 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { ExchangeName, LogIndex, QueueName, RoutingKey } from '@warren/kernel'
-import { headersAfterDelay, type QueueRecord, routedHeaders } from '@warren/model'
+import { headersAfterDelay, type QueueRecord, releasedMessage, routedHeaders, SCHEDULE_QUEUE } from '@warren/model'
 import type { DeadEnding } from '@warren/queue'
 import type { LocatedMessage } from '@warren/storage'
 import type { Forwarded } from '../publishing/forwarded-message.ts'
@@ -126,17 +126,20 @@ export function writeDueMessage(
   source: Buffer,
   start: number,
   end: number,
-  { hiddenKeys, isPersistent, recentDeaths }: Forwarded & Pick<DeadLetterFacts, 'recentDeaths'>,
+  { queue, hiddenKeys, isPersistent, recentDeaths }: Forwarded & Pick<DeadLetterFacts, 'queue' | 'recentDeaths'>,
   writer: ByteWriter,
 ): DeadLetter {
   const read = readContentHeaders(source, start, readAcceptedHeaders)
-  const headers = headersAfterDelay(read.ok ? read.value : [])
-  rewriteContent(source, start, end, { headers }, writer)
-  const extraKeys = [...keysOf(headers, 'CC'), ...hiddenKeys]
+  const stored = read.ok ? read.value : []
+  // A held message is routed by its stored address, and arrives with the one under which it was published.
+  const released = queue === SCHEDULE_QUEUE ? releasedMessage(stored) : undefined
+  const headers = released?.headers ?? headersAfterDelay(stored)
+  rewriteContent(source, start, end, released ?? { headers }, writer)
+  const extraKeys = [...keysOf(stored, 'CC'), ...hiddenKeys]
   return {
     routingKey: contentRoutingKey(source, start),
     extraKeys,
-    hiddenKeys,
+    hiddenKeys: released?.hiddenKeys ?? hiddenKeys,
     isPersistent,
     headers: routedHeaders(headers),
     recentDeaths,

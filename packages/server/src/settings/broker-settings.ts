@@ -18,6 +18,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     queueMasterLocator: config.queueMasterLocator,
     defaultQueueType: config.defaultQueueType,
     consumerTimeoutMs: config.consumerTimeoutMs,
+    cancelsTimedOutConsumers: config.consumerTimeoutResponse === 'notify_consumer',
     dormantAfterMs: config.dormantAfterMs ?? Number.POSITIVE_INFINITY,
     mirrorSyncBytesPerSecond: config.mirrorSyncBytesPerSecond || undefined,
     annotatesEvents: config.eventProtocol === 'amqp_1_0',

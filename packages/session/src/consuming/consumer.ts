@@ -30,8 +30,13 @@ export interface DeliverySink {
    * valid only during the call.
    */
   deliverEntry?(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, offset: number): void
-  /** The queue was deleted, or its node is gone. Unacknowledged deliveries can still be settled. */
-  cancelled(): void
+  /**
+   * The queue was deleted, or its node is gone, and unacknowledged deliveries can still be settled. With `hasTimedOut`
+   * they are requeued instead.
+   */
+  cancelled(hasTimedOut?: true): void
+  /** The client is notified of `cancelled`, so a timeout need not close its channel. */
+  readonly reportsCancel?: boolean
 }
 
 interface ConsumerOptions {

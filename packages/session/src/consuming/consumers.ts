@@ -202,6 +202,27 @@ export class Consumers implements Holding {
     })
   }
 
+  /** Cancels the consumers, unless the client already has, and requeues all their deliveries (REVOKE-1). */
+  timeOut(consumers: readonly Consumer[], timeoutMs: number): void {
+    if (this.deliveries.isCommitting) return // REVOKE-3. The next check finds them again.
+    const { broker, host, name } = this.#scope
+    const active = consumers.filter((consumer) => this.byTag.get(consumer.options.tag) === consumer)
+    for (const consumer of active) {
+      consumer.stop()
+      this.#remove(consumer)
+      consumer.sink.cancelled(true)
+    }
+    broker.log.warn('consumer timeout: consumers cancelled and their deliveries requeued', {
+      channel: name,
+      vhost: host.vhost,
+      consumers: consumers.length,
+      queue: consumers[0]?.options.record.name,
+      consumerTag: consumers[0]?.options.tag,
+      timeoutMs,
+    })
+    new ConsumerDeparture(broker.turn, active, () => {}).abort(this.deliveries.revoke(new Set(consumers)))
+  }
+
   /** Ends the consumers of channels that close abruptly. They receive nothing more, and their messages are requeued. */
   static abortAll(channels: readonly Consumers[], done: () => void): void {
     const [first] = channels

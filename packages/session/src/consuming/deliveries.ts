@@ -1,6 +1,11 @@
 /**
  * A channel's delivery tags, prefetch limits and settlements. For each unacknowledged delivery it keeps the tag, the
  * index in the queue and the source, in typed arrays.
+ *
+ * REVOKE-1 The deliveries of a consumer that has timed out are requeued, and their tags are revoked.
+ * REVOKE-2 Settling a revoked tag is no error and has no effect on its message, which another consumer may hold by then.
+ * Only the highest such tag is remembered, so every settled tag below it counts as revoked too.
+ * REVOKE-3 A commit fails if it would remove a revoked delivery, and nothing is revoked during a commit.
  */
 
 import {
@@ -63,6 +68,8 @@ export class Deliveries {
   gotNoAck = 0
   getsEmpty = 0
   redelivered = 0
+  /** A transaction of the channel is being committed (REVOKE-3). */
+  isCommitting = false
   /** Deliveries that were rejected or requeued. */
   #rejectedOrRequeued = 0
   readonly #output: Backpressure
@@ -82,6 +89,7 @@ export class Deliveries {
   #cancelled: Set<Consumer> | undefined = undefined
   #chargedSlots = 0
   #lastTag = 0
+  #lastRevokedTag = 0
   #globalPrefetch = 0
   /** The consumers' unacknowledged deliveries, which the global prefetch limits. */
   #consumed = 0
@@ -126,6 +134,15 @@ export class Deliveries {
   /** The tag of the oldest unacknowledged delivery, or 0. */
   get oldestTag(): number {
     return this.#unacked.count === 0 ? 0 : this.#unacked.tagAt(0)
+  }
+
+  get hasRevoked(): boolean {
+    return this.#lastRevokedTag > 0
+  }
+
+  /** REVOKE-2 */
+  isRevoked(tag: number): boolean {
+    return tag > 0 && tag <= this.#lastRevokedTag && this.#unacked.find(tag) < 0
   }
 
   /** Returns the first defined result of `visit` for the unacknowledged deliveries, oldest first. */
@@ -304,7 +321,10 @@ export class Deliveries {
       return
     }
     const offset = unacked.find(tag)
-    if (offset < 0) throw unknownTag(tag)
+    if (offset < 0) {
+      this.#settleRevoked(tag, isMultiple, outcome)
+      return
+    }
     if (isMultiple) {
       this.#settleUpTo(offset, outcome)
       return
@@ -326,8 +346,8 @@ export class Deliveries {
   outstandingTags(tag: number, isMultiple: boolean, from = 0): readonly number[] {
     const unacked = this.#unacked
     const isAll = isMultiple && tag === 0
-    const last = isAll ? unacked.span - 1 : unacked.find(tag)
-    if (last < 0 && !isAll) throw unknownTag(tag)
+    if (!isAll && unacked.find(tag) < 0 && !this.isRevoked(tag)) throw unknownTag(tag)
+    const last = (isAll ? unacked.span : unacked.findFrom(tag + 1)) - 1
     if (!isMultiple) return [tag]
     const tags: number[] = []
     for (let offset = unacked.findFrom(from); offset <= last; offset += 1) {
@@ -353,6 +373,41 @@ export class Deliveries {
     return [...returned]
   }
 
+  /** REVOKE-1. The consumers must have been removed from their channel. The caller must requeue the result. */
+  revoke(consumers: ReadonlySet<Consumer>): readonly ReturnedDeliveries[] {
+    const unacked = this.#unacked
+    const sources = this.#sources.map((source) =>
+      source?.consumer && consumers.has(source.consumer) ? source : undefined,
+    )
+    const returned = unackedByQueue(unacked, sources)
+    for (let offset = 0; offset < unacked.span; offset += 1) {
+      if (sources[unacked.sourceAt(offset)] === undefined) continue // Also for a hole.
+      this.#lastRevokedTag = Math.max(this.#lastRevokedTag, unacked.tagAt(offset))
+      this.#forgetId(unacked.tagAt(offset))
+      unacked.remove(offset)
+    }
+    for (const source of sources) {
+      if (source === undefined) continue
+      this.#rejectedOrRequeued += source.unacked
+      this.#consumed -= source.unacked
+      source.unacked = 0
+      this.#free(source)
+    }
+    for (const consumer of consumers) {
+      consumer.unacked = 0
+      this.#releaseCancelled(consumer)
+    }
+    this.#trim()
+    return [...returned]
+  }
+
+  /** REVOKE-2. A cumulative settlement still applies to the earlier deliveries of other consumers. */
+  #settleRevoked(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+    if (!this.isRevoked(tag)) throw unknownTag(tag)
+    const last = isMultiple ? this.outstandingTags(tag, true).at(-1) : undefined
+    if (last !== undefined) this.settle(last, true, outcome)
+  }
+
   /**
    * Earlier requeued messages are delivered first, because a queue with a length limit drops its excess at each requeue
    * (RabbitMQ). Deliveries that this causes are not part of the settlement.
@@ -362,7 +417,10 @@ export class Deliveries {
     if (isMultiple && tag === 0 && unacked.count === 0) return
     const last = isMultiple && tag === 0 ? unacked.lastTag : tag
     const offset = unacked.find(last)
-    if (offset < 0) throw unknownTag(tag)
+    if (offset < 0) {
+      this.#settleRevoked(tag, isMultiple, outcome)
+      return
+    }
     if (isMultiple) {
       this.#deliverPending()
       this.#settleUpTo(unacked.find(last), outcome)

@@ -2,12 +2,18 @@
  * Enforces the queue's or the node's delivery acknowledgement timeout. No time is stored per delivery: the last tag
  * is noted once a minute, and a tag up to that of an expired note has timed out.
  */
+import type { Consumer } from './consumer.ts'
 import type { Deliveries } from './deliveries.ts'
 
 /** The interval between two checks of a channel. */
 export const TIMEOUT_CHECK_MS = 60_000
 /** Covers two hours. Beyond that older notes are thinned out, and a delivery times out somewhat late. */
 const NOTES_MAX = 120
+
+/** The timeout that each consumer has exceeded, oldest delivery first. The key for basic.get is undefined. */
+type TimedOut = ReadonlyMap<Consumer | undefined, number>
+
+const NONE: TimedOut = new Map()
 
 export class DeliveryTimeout {
   readonly #timeoutMs: number | undefined
@@ -19,24 +25,26 @@ export class DeliveryTimeout {
     this.#timeoutMs = timeoutMs
   }
 
-  /** The timeout that a delivery has exceeded, if one has. O(unacknowledged). */
-  check(nowMs: number, deliveries: Deliveries): number | undefined {
+  /** O(unacknowledged). */
+  check(nowMs: number, deliveries: Deliveries): TimedOut {
     const { oldestTag, lastTag } = deliveries
     if (oldestTag === 0) {
       this.#notes = []
-      return undefined
+      return NONE
     }
     const notes = [...this.#notes.filter((note) => note.lastTag >= oldestTag), { atMs: nowMs, lastTag }]
     this.#notes = notes.length <= NOTES_MAX ? notes : notes.filter((_, i) => i % 2 === 0 || i > NOTES_MAX / 2)
     /** The newest expired tag for each timeout. */
     const expired = new Map<number, number>()
-    return deliveries.findUnacked((tag, { record }) => {
+    const timedOut = new Map<Consumer | undefined, number>()
+    deliveries.findUnacked((tag, { record }, _index, consumer) => {
       const timeoutMs = record.settings.consumerTimeoutMs ?? this.#timeoutMs
-      if (timeoutMs === undefined) return undefined
+      if (timeoutMs === undefined) return
       const expiredTag = expired.get(timeoutMs) ?? this.#lastTagBefore(nowMs - timeoutMs)
       expired.set(timeoutMs, expiredTag)
-      return tag <= expiredTag ? timeoutMs : undefined
+      if (tag <= expiredTag && !timedOut.has(consumer)) timedOut.set(consumer, timeoutMs)
     })
+    return timedOut
   }
 
   /** The minimum age of the delivery; it may be up to a minute older. */

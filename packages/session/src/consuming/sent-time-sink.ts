@@ -16,7 +16,8 @@ export function withSentTime(sink: DeliverySink, clock: Clock): DeliverySink {
       if (stamped === undefined) sink.deliver(tag, redelivered, source, start, end, ...rest)
       else sink.deliver(tag, redelivered, stamped, 0, stamped.length, ...rest)
     },
-    cancelled: () => sink.cancelled(),
+    cancelled: (hasTimedOut) => sink.cancelled(hasTimedOut),
+    reportsCancel: sink.reportsCancel === true,
   }
   if (sink.deliverEntry === undefined) return stamping
   return {

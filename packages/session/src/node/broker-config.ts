@@ -56,6 +56,8 @@ export interface BrokerConfig {
   readonly defaultQueueType: QueueType
   /** Longest time a delivery may stay unacknowledged; undefined is no limit. */
   readonly consumerTimeoutMs: number | undefined
+  /** A consumer that exceeds its timeout is cancelled, if its client can be notified, and the channel stays open. */
+  readonly cancelsTimedOutConsumers?: boolean
   /** The maximum number of connections on this node; undefined is no limit. */
   readonly connectionsMax: number | undefined
   /** The maximum number of channels on this node; undefined is no limit. */

@@ -1,11 +1,14 @@
 /** Validates the headers and scans for special names in place, so that the headers of most messages need not be decoded. */
 import { PUBLISHER_HEADER_BYTES } from '@warren/amqp10-codec'
 import { bytesEqual, hasMalformedValue, readU16, readU32, tableEntryEnd } from '@warren/codec'
+import { DELIVERY_TIME_BYTES } from '@warren/model'
 
 /** The table has a field CC or BCC. */
 export const HAS_SENDER_SELECTED = 1
 /** The table has a field `PUBLISHER_HEADER` with another value than the publisher's container id. */
 export const HAS_FOREIGN_CONTAINER = 2
+/** The table has a field `x-opt-delivery-time`. */
+export const HAS_DELIVERY_TIME = 4
 /** At some depth a table or array does not end where its length says or has an unknown type, or it is nested too deeply. */
 export const HEADERS_MALFORMED = -1
 
@@ -27,6 +30,8 @@ export function findSpecialHeaders(buffer: Buffer, start: number, containerId: s
     const isPublisher =
       nameBytes === PUBLISHER_HEADER_BYTES.length && bytesEqual(buffer, at + 1, value, PUBLISHER_HEADER_BYTES, 0)
     if (isPublisher && !isText(buffer, value, next, containerId)) found |= HAS_FOREIGN_CONTAINER
+    if (nameBytes === DELIVERY_TIME_BYTES.length && bytesEqual(buffer, at + 1, value, DELIVERY_TIME_BYTES, 0))
+      found |= HAS_DELIVERY_TIME
     at = next
   }
   return found

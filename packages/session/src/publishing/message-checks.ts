@@ -1,6 +1,7 @@
-/** Checks on the size and properties of a published message. */
+/** Checks on the address, size and properties of a published message. */
 
-import type { Principal } from '@warren/auth'
+import { disclosure, type Principal } from '@warren/auth'
+import type { Route } from '@warren/broker'
 import {
   type BasicProperties,
   erlangBinary,
@@ -10,8 +11,9 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { UserName } from '@warren/kernel'
-import { REPLY_QUEUE } from '@warren/model'
+import { DEFAULT_EXCHANGE_RESOURCE, REPLY_QUEUE } from '@warren/model'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
+import type { ChannelScope } from '../requests/channel-scope.ts'
 
 const TTL_MS_MAX = 315_360_000_000 // RabbitMQ's ?MAX_EXPIRY_TIMER: ten years.
 const LEADING_INTEGER = /^[+-]?\d+/
@@ -81,4 +83,24 @@ function expirationFault(text: string): string | undefined {
 function erlangString(text: string): string {
   const shown = erlangBinary(Buffer.from(text)).slice(2, -2)
   return shown.startsWith('"') ? shown : `[${shown}]`
+}
+
+export type RefusedRoute = Pick<Route, 'exchange' | 'outcome'> & { readonly routingKey: string }
+
+export function routeError(
+  { exchange, routingKey, outcome }: RefusedRoute,
+  { vhost, user, principal }: Pick<ChannelScope['host'], 'vhost' | 'user' | 'principal'>,
+): SessionError {
+  const kind = outcome === 'topicAccessRefused' ? 'topic' : 'exchange'
+  const facts = { vhost, user, ...disclosure(principal, vhost, { kind, name: exchange, access: 'write', routingKey }) }
+  switch (outcome) {
+    case 'accessRefused':
+      return { kind: 'accessRefused', entity: 'exchange', name: exchange || DEFAULT_EXCHANGE_RESOURCE, ...facts }
+    case 'topicAccessRefused':
+      return { kind: 'topicAccessRefused', exchange, routingKey, ...facts }
+    case 'internal':
+      return { kind: 'internalExchange', exchange, vhost }
+    default:
+      return { kind: 'notFound', entity: 'exchange', name: exchange, vhost }
+  }
 }

@@ -4,7 +4,6 @@
  * exchange, internal, topic permission, user_id, expiration, CC and BCC.
  */
 
-import { disclosure } from '@warren/auth'
 import {
   type ConfirmParts,
   isHistoryOnly,
@@ -13,6 +12,7 @@ import {
   publishDelayed,
   type QueueHandle,
   type Route,
+  SplitPublish,
   UnopenedQueues,
 } from '@warren/broker'
 import {
@@ -29,16 +29,30 @@ import {
   readU32,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, WORK } from '@warren/kernel'
-import { DEFAULT_EXCHANGE_RESOURCE, isRetaining, isStream, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
+import { PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
 import type { Consumers } from '../consuming/consumers.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
-import { Refusal, type SessionError } from '../node/session-error.ts'
+import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { addGroups, findUngrouped } from '../topology/queue-order.ts'
 import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
 import { ExchangeTally } from './exchange-tally.ts'
+import { type RefusedRoute, routeError } from './message-checks.ts'
 import { interceptIncoming } from './message-interceptors.ts'
-import { examinedMessage, examineMessage, plainMessage, publisherTags, scheduled } from './special-message.ts'
+import { hasSchedule, prepareSchedule } from './schedule.ts'
+import {
+  awaitsDeliveryTime,
+  examinedMessage,
+  examineMessage,
+  type HeldCopy,
+  heldCopy,
+  keepsExpired,
+  PLAIN_PUBLISH,
+  type PublishMode,
+  plainMessage,
+  publisherTags,
+  scheduled,
+} from './special-message.ts'
 import { Transaction } from './transaction.ts'
 import { mayBeWide, pieceEndsOf, WidePublish } from './wide-publish.ts'
 
@@ -49,18 +63,6 @@ const FRESH_MS = 2
 const DEFERRED_BYTES_MAX = 262_144
 /** Much longer than a proposal takes to time out, so that a publisher does not spend its time waiting for failures. */
 const GROUPS_PAUSE_MS = 30_000
-
-/** The ActiveMQ features that STOMP and AMQP 1.0 can request for one message. */
-export interface PublishMode {
-  /** The message waits until the time in its header `x-deliver-at`. See `SessionChannel.declareSchedule`. */
-  readonly isScheduling: boolean
-  /** The message has the header `JMSXGroupID`. Its queues get message groups first (ACTIVEMQ-3). */
-  readonly isGrouping: boolean
-  /** The message has a TTL of 0, and has already expired. Only queues that dead-letter or retain it get it. */
-  readonly isExpired: boolean
-}
-
-export const PLAIN_PUBLISH: PublishMode = { isScheduling: false, isGrouping: false, isExpired: false }
 
 export interface Publisher {
   /** Whether the configured message interceptors run. MQTT clears it, because it runs them when a message arrives. */
@@ -86,8 +88,6 @@ export interface Publisher {
   /** The protocol tracks the confirm of the next publish, but its client has not asked for the outcome. */
   isOutcomeIgnored: boolean
 }
-
-type RefusedRoute = Pick<Route, 'exchange' | 'outcome'> & { readonly routingKey: string }
 
 export class ChannelPublisher implements Publisher {
   published = 0
@@ -121,6 +121,8 @@ export class ChannelPublisher implements Publisher {
   #mode = PLAIN_PUBLISH
   /** The current message has passed the rate limits, so a retry does not count again. */
   #isMetered = false
+  /** The declaration of the schedule has been proposed for the current message. */
+  #hasTriedSchedule = false
   /** True while a message is retried after a read barrier. */
   #isFresh = false
   /** Until then the last barrier also covers further unroutable messages, so that they do not need one each. */
@@ -208,6 +210,7 @@ export class ChannelPublisher implements Publisher {
   publish(source: Buffer, start: number, bits: number, end: number, mode = PLAIN_PUBLISH, isMetered = false): void {
     this.#mode = mode
     this.#isMetered = isMetered
+    this.#hasTriedSchedule = false
     const stamped = this.isIntercepting ? this.#intercept(source, start, end) : undefined
     if (stamped === undefined) this.#publishInTurn(source, start, bits, end)
     else this.#publishInTurn(stamped, 0, bits - start, stamped.length)
@@ -325,6 +328,12 @@ export class ChannelPublisher implements Publisher {
       return
     }
 
+    const isHeld = message.deliveryTimeMs !== undefined && !this.#mode.isScheduling && targets.some(awaitsDeliveryTime)
+    if (isHeld && !hasSchedule(this.#scope)) {
+      this.#retryWithSchedule(source, start, bits, end)
+      return
+    }
+
     this.#routedCorrection += targets.length - route.targets.length
     // A topic may have subscribers by the time that the message is due.
     const mayBeRoutedLater = route.exchange !== '' && ((source[bits] as number) & PUBLISH_MANDATORY) === 0
@@ -333,17 +342,20 @@ export class ChannelPublisher implements Publisher {
     const { trace, delayMs } = deferred ?? message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
 
-    const checked = examinedMessage(this.#scope, this.#message, message, scan)
+    const checked = examinedMessage(this.#scope, this.#message, deferred ?? message, scan)
+    const { hiddenKeys, deliveryTimeMs: dueMs = 0 } = message
+    const held = isHeld ? heldCopy(this.#scope, checked, { targets, hiddenKeys, dueMs }) : undefined
     if (isKeyReply) this.#reply(route.routingKey, checked)
     for (const name of message.replyNames) this.#reply(name, checked)
     this.transaction?.routed(route, message.extraKeys)
     this.#send(
       checked,
-      deferred?.targets ?? targets,
+      held === undefined ? (deferred?.targets ?? targets) : [...held.schedule, ...held.others],
       contentBitsOffset(checked.source, checked.contentStart),
       delayMs,
       confirms,
       isReply,
+      held,
     )
     trace?.handedOn()
   }
@@ -361,6 +373,7 @@ export class ChannelPublisher implements Publisher {
     delayMs: number,
     confirms: ConfirmParts | undefined,
     isReply: boolean,
+    held?: HeldCopy,
   ): void {
     const { host, tap } = this.#scope
     const { source, contentStart, contentEnd } = message
@@ -371,7 +384,8 @@ export class ChannelPublisher implements Publisher {
     if (tap.isOn) tap.published(targets, source, contentStart, contentEnd)
 
     if (this.transaction !== undefined) {
-      this.transaction.publish(targets, isMandatory, message, delayMs)
+      if (held === undefined) this.transaction.publish(targets, isMandatory, message, delayMs)
+      else this.transaction.publishHeld(held, isMandatory, message, delayMs)
       message.dropSource()
       return
     }
@@ -396,8 +410,18 @@ export class ChannelPublisher implements Publisher {
       message.dropSource()
       return
     }
-    this.#dispatch(message, targets, delayMs, confirms)
+    if (held === undefined) this.#dispatch(message, targets, delayMs, confirms, this.#lastSeqNo)
+    else this.#dispatchHeld(held, message, delayMs, confirms)
     message.dropSource()
+  }
+
+  /** The copy goes first, because a publish to many other queues makes the channel busy. */
+  #dispatchHeld(held: HeldCopy, message: CheckedMessage, delayMs: number, confirms: ConfirmParts | undefined): void {
+    const halves = confirms && new SplitPublish(confirms, this.#lastSeqNo, 2)
+    held.message.mayWait = message.mayWait
+    this.#dispatch(held.message, held.schedule, held.delayMs, halves, 0)
+    if (held.others.length > 0) this.#dispatch(message, held.others, delayMs, halves, 1)
+    else halves?.expect(1, 0)
   }
 
   #reachesNone(targets: readonly QueueHandle[], message: CheckedMessage): boolean {
@@ -409,12 +433,13 @@ export class ChannelPublisher implements Publisher {
     targets: readonly QueueHandle[],
     delayMs: number,
     confirms: ConfirmParts | undefined,
+    seqNo: number,
   ): void {
     const scope = this.#scope
     const { sliceUnits } = scope.scheduler
-    const seqNo = this.#lastSeqNo
     const { lengthLimits } = scope.broker.directory
-    if (lengthLimits.isOn) this.#confirms?.explain(seqNo, lengthLimits.predictRefusal(targets, message.recordBytes))
+    if (lengthLimits.isOn)
+      this.#confirms?.explain(this.#lastSeqNo, lengthLimits.predictRefusal(targets, message.recordBytes))
 
     // Each channel of a connection may be a client that waits for every confirm.
     if (this.#confirms?.unconfirmedCount === 0) scope.scheduler.beginStep()
@@ -503,6 +528,17 @@ export class ChannelPublisher implements Publisher {
     })
   }
 
+  /** Without a schedule the message is rejected, because it must not arrive early. */
+  #retryWithSchedule(source: Buffer, start: number, bits: number, end: number): void {
+    if (this.#hasTriedSchedule) {
+      this.#refuse(source, start, bits, end)
+      return
+    }
+    const retry = this.#publishLater(source, start, end)
+    this.#hasTriedSchedule = true
+    prepareSchedule(this.#scope, retry)
+  }
+
   /** ACTIVEMQ-3 */
   #retryWithGroups(queue: QueueUid, source: Buffer, start: number, end: number): void {
     const retry = this.#publishLater(source, start, end)
@@ -551,27 +587,5 @@ export class ChannelPublisher implements Publisher {
       this.#publish(content, 0, contentBitsOffset(content, 0), content.length)
       buffers.unpin(content)
     }
-  }
-}
-
-function keepsExpired({ record }: QueueHandle): boolean {
-  return record.settings.deadLetterExchange !== undefined || isRetaining(record) || isStream(record)
-}
-
-export function routeError(
-  { exchange, routingKey, outcome }: RefusedRoute,
-  { vhost, user, principal }: Pick<ChannelScope['host'], 'vhost' | 'user' | 'principal'>,
-): SessionError {
-  const kind = outcome === 'topicAccessRefused' ? 'topic' : 'exchange'
-  const facts = { vhost, user, ...disclosure(principal, vhost, { kind, name: exchange, access: 'write', routingKey }) }
-  switch (outcome) {
-    case 'accessRefused':
-      return { kind: 'accessRefused', entity: 'exchange', name: exchange || DEFAULT_EXCHANGE_RESOURCE, ...facts }
-    case 'topicAccessRefused':
-      return { kind: 'topicAccessRefused', exchange, routingKey, ...facts }
-    case 'internal':
-      return { kind: 'internalExchange', exchange, vhost }
-    default:
-      return { kind: 'notFound', entity: 'exchange', name: exchange, vhost }
   }
 }

@@ -13,6 +13,24 @@ export function declareSchedule(scope: ChannelScope, done: () => void): void {
   )
 }
 
+/** Declares the schedule for a publish that is repeated afterwards. Unlike a request, it has no read barrier before it. */
+export function prepareSchedule(scope: ChannelScope, done: () => void): void {
+  const { broker, host } = scope
+  scope.begin()
+  broker.metadata.propose(host.grants.scheduleDeclaration(), (outcome) => {
+    if (!outcome.ok)
+      broker.log.warn('exchange for delayed messages not declared: rejecting a publish with x-opt-delivery-time', {
+        vhost: host.vhost,
+        reason: outcome.error.kind,
+      })
+    scope.finish(done)
+  })
+}
+
+export function hasSchedule({ broker, host }: ChannelScope): boolean {
+  return broker.metadata.metadata.queue(host.vhost, SCHEDULE_QUEUE) !== undefined
+}
+
 export function scheduleQueue({ broker, host: { vhost } }: ChannelScope): QueueHandle {
   const record = broker.metadata.metadata.queue(vhost, SCHEDULE_QUEUE)
   if (record === undefined) throw new Refusal({ kind: 'notFound', entity: 'queue', name: SCHEDULE_QUEUE, vhost })

@@ -20,7 +20,9 @@ import {
 import {
   ByteWriter,
   type ContentChanges,
+  contentExchange,
   contentFrontEnd,
+  contentRoutingKey,
   decodeTable,
   EXTENSION_AMQP10,
   extensionKind,
@@ -38,22 +40,47 @@ import {
 import { keysOfShortHead, MessageRef, NO_TTL } from '@warren/kernel'
 import {
   deliverAtProblem,
+  futureDeliveryTime,
   type HeadersSource,
   headersAfterDelay,
+  heldMessage,
+  isRetaining,
+  isStream,
   isTransactionQueue,
   REPLY_QUEUE,
   readTransactionHeaders,
+  roleOf,
   routedHeaders,
   transactionOrigin,
   WARREN_0_4,
+  WARREN_0_6,
+  withoutHoldingHeaders,
 } from '@warren/model'
 import { STABLE_CONTENT_BYTES_MIN } from '../node/copy-content.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
-import { findSpecialHeaders, HAS_FOREIGN_CONTAINER, HAS_SENDER_SELECTED, HEADERS_MALFORMED } from './header-names.ts'
+import {
+  findSpecialHeaders,
+  HAS_DELIVERY_TIME,
+  HAS_FOREIGN_CONTAINER,
+  HAS_SENDER_SELECTED,
+  HEADERS_MALFORMED,
+} from './header-names.ts'
 import { checkExpiration, checkUserId, keysIn, senderSelectedKeys } from './message-checks.ts'
 import { scheduleQueue } from './schedule.ts'
+
+/** The ActiveMQ features that STOMP and AMQP 1.0 can request for one message. */
+export interface PublishMode {
+  /** The message waits until the time in its header `x-deliver-at`. See `SessionChannel.declareSchedule`. */
+  readonly isScheduling: boolean
+  /** The message has the header `JMSXGroupID`. Its queues get message groups first (ACTIVEMQ-3). */
+  readonly isGrouping: boolean
+  /** The message has a TTL of 0, and has already expired. Only queues that dead-letter or retain it get it. */
+  readonly isExpired: boolean
+}
+
+export const PLAIN_PUBLISH: PublishMode = { isScheduling: false, isGrouping: false, isExpired: false }
 
 /** The message as it was published, and its target queues. */
 interface ExaminedMessage {
@@ -71,8 +98,19 @@ interface ExaminedMessage {
   readonly hiddenKeys: readonly string[]
   /** How long a delayed exchange holds the message; `NO_TTL` if none does. */
   readonly delayMs: number
+  /** The time before which no quorum queue gets the message. Undefined if that is not in the future. */
+  readonly deliveryTimeMs: number | undefined
   /** Undefined unless the message is traced. */
   readonly trace: TracedPublish | undefined
+}
+
+/** The part of a publish that waits in the schedule queue for its delivery time. */
+export interface HeldCopy {
+  readonly message: CheckedMessage
+  readonly schedule: readonly [QueueHandle]
+  readonly delayMs: number
+  /** The targets that get the message at once. */
+  readonly others: readonly QueueHandle[]
 }
 
 /** Properties that take a message off the fast path. */
@@ -200,7 +238,41 @@ export function examineMessage(
     : undefined
   shownHeaders = trace?.ownHeaders ?? shownHeaders
   const changes = replyTo === undefined && shownHeaders === undefined ? undefined : { headers: shownHeaders, replyTo }
-  return { source, start, end, changes, targets, extraKeys, replyNames, hiddenKeys, delayMs, trace }
+  // An older node delivers the message at once, and a delay must not depend on the node that the publisher reaches.
+  const mayWait = (found & HAS_DELIVERY_TIME) !== 0 && broker.metadata.metadata.featureFlags.has(WARREN_0_6.name)
+  const deliveryTimeMs = mayWait ? futureDeliveryTime(headersOf(source, start), broker.clock.wallMs()) : undefined
+  return { source, start, end, changes, targets, extraKeys, replyNames, hiddenKeys, delayMs, deliveryTimeMs, trace }
+}
+
+/** Whether the queue gets a message with `PublishMode.isExpired`. */
+export function keepsExpired({ record }: QueueHandle): boolean {
+  return record.settings.deadLetterExchange !== undefined || isRetaining(record) || isStream(record)
+}
+
+/** As in RabbitMQ, other queue types ignore `x-opt-delivery-time`. */
+export function awaitsDeliveryTime({ record }: QueueHandle): boolean {
+  return record.settings.type === 'quorum' && !roleOf(record.name).isInternal
+}
+
+/** Copies `message` for those of its `targets` that get it at `dueMs`. */
+export function heldCopy(
+  scope: ChannelScope,
+  { source, contentStart: start, contentEnd: end, isPersistent, bodyBytes, priority }: CheckedMessage,
+  { targets, hiddenKeys, dueMs }: Pick<ExaminedMessage, 'targets' | 'hiddenKeys'> & { readonly dueMs: number },
+): HeldCopy {
+  const address = { exchange: contentExchange(source, start), routingKey: contentRoutingKey(source, start) }
+  const queues = targets.filter(awaitsDeliveryTime).map(({ record }) => record.name)
+  const held = heldMessage({ ...address, headers: headersOf(source, start), hiddenKeys }, queues, dueMs)
+  const writer = rewritten(source, start, end, held)
+
+  const message = new MessageRef()
+  message.begin(writer.buffer, 0, writer.length, isPersistent, bodyBytes, priority, NO_TTL)
+  return {
+    message: message as CheckedMessage,
+    schedule: [scheduleQueue(scope)],
+    delayMs: scope.broker.dispatcher.delayFor(held.headers),
+    others: targets.filter((target) => !awaitsDeliveryTime(target)),
+  }
 }
 
 /** The body of a large message stays in the memory that received it. */
@@ -213,14 +285,20 @@ function changedContent(
 ): Buffer {
   const isLarge = end - start >= STABLE_CONTENT_BYTES_MIN
   const rewrittenEnd = isLarge ? contentFrontEnd(source, start) : end
-  const writer = new ByteWriter(rewrittenEnd - start)
-  rewriteContent(source, start, rewrittenEnd, changes, writer)
+  const writer = rewritten(source, start, rewrittenEnd, changes)
   if (!isLarge) return writer.view()
 
   const inPlace = broker.directory.messageLog.buffers.replaceFront(source, rewrittenEnd, end, writer.view())
   if (inPlace !== undefined) return inPlace
   writer.range(source, rewrittenEnd, end)
   return writer.view()
+}
+
+/** The result is needed only until its publish has been dispatched, or charged to a transaction. */
+function rewritten(source: Buffer, start: number, end: number, changes: ContentChanges): ByteWriter {
+  const writer = new ByteWriter(end - start)
+  rewriteContent(source, start, end, changes, writer)
+  return writer
 }
 
 /** Shovels, federation links and users of an authentication backend have no user record: their login has the tags. */
@@ -230,10 +308,15 @@ export function publisherTags({ host, broker }: ChannelScope): readonly string[]
 
 /** Replaces the targets of a routable message with the queue that holds it until the time in `x-deliver-at`. */
 export function scheduled(scope: ChannelScope, message: ExaminedMessage): ExaminedMessage {
+  const given = message.changes?.headers ?? headersOf(message.source, message.start)
+  const headers = withoutHoldingHeaders(given)
+  const changes = headers.length === given.length ? message.changes : { ...message.changes, headers }
   // `x-delay` would take precedence, although it is meant for a delayed-message exchange.
-  const headers = headersOf(message.source, message.start).filter(({ name }) => name !== 'x-delay')
-  const delayMs = checkedDelay(scope, headers)
-  return { ...message, targets: [scheduleQueue(scope)], delayMs }
+  const delayMs = checkedDelay(
+    scope,
+    headers.filter(({ name }) => name !== 'x-delay'),
+  )
+  return { ...message, changes, targets: [scheduleQueue(scope)], delayMs, deliveryTimeMs: undefined }
 }
 
 /** The queues that a delayed message would reach if it were due now. Their sampling rates decide whether it is traced. */

@@ -30,7 +30,7 @@ import { Refusal, type SessionError } from '../node/session-error.ts'
 import { toAmqpError } from '../requests/amqp-errors.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { currentPartitions, mayHaveMoved, type RoutedPublish } from './moved-keys.ts'
-import { bufferedMessage } from './special-message.ts'
+import { bufferedMessage, type HeldCopy } from './special-message.ts'
 import { TransactionPermissions } from './transaction-permissions.ts'
 
 /** The heap memory of a buffered publish or annotation, besides its bytes. */
@@ -77,6 +77,8 @@ export class Transaction {
   /** Exists during a commit. It takes over from `#lease` if the channel closes, because the commit continues. */
   #commitLease: Lease | undefined = undefined
   #isRefused = false
+  /** A cumulative acknowledgement or rejection may have been meant for a delivery that has timed out. */
+  #mayCoverRevoked = false
   readonly #failsOnReturn: boolean
 
   /** With `failsOnReturn`, a commit fails rather than return a mandatory message. */
@@ -132,6 +134,16 @@ export class Transaction {
     throw new Refusal(error)
   }
 
+  /** As `publish`, for a message of which `held` waits for its delivery time. */
+  publishHeld(held: HeldCopy, isMandatory: boolean, message: CheckedMessage, delayMs: number): void {
+    const route = this.#route
+    const isHeldOnly = held.others.length === 0
+    // Direct replies get the message as it was published.
+    if (!isHeldOnly || this.#replyNames !== undefined) this.publish(held.others, false, message, delayMs)
+    this.#route = route
+    this.publish(held.schedule, isMandatory && isHeldOnly, held.message, held.delayMs)
+  }
+
   /** Charges the outcomes that a protocol holds until the commit. They are never refused, like settlements. */
   holdOutcomes(count: number): void {
     this.#addAdmitted(count * OUTCOME_BYTES)
@@ -173,6 +185,7 @@ export class Transaction {
 
   /** The tag is checked now and settled at the commit. */
   settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+    if (isMultiple && isRemoval(outcome) && this.#deliveries.hasRevoked) this.#mayCoverRevoked = true
     for (const found of this.#deliveries.outstandingTags(tag, isMultiple, this.#settledUpTo + 1)) {
       if (isMultiple) this.#settledUpTo = found
       if (this.#settledTags.has(found)) {
@@ -201,6 +214,13 @@ export class Transaction {
       throw new Refusal({ kind: 'commitRolledBack', reason: toAmqpError(revocation).text })
     }
 
+    // REVOKE-3
+    const isRevoked = ({ tag, outcome }: BufferedSettlement) => isRemoval(outcome) && this.#deliveries.isRevoked(tag)
+    if (this.#mayCoverRevoked || (this.#deliveries.hasRevoked && this.#settlements.some(isRevoked))) {
+      this.rollback()
+      throw new Refusal({ kind: 'commitRolledBack', reason: 'a delivery has timed out and was requeued' })
+    }
+
     const publishes = this.#withCurrentTargets(this.#withReplacements(this.#withMovedKeys()))
     const returned = publishes.filter(({ isMandatory, targets }) => isMandatory && isNoneUp(targets))
     if (this.#isRefused || (this.#failsOnReturn && returned.length > 0)) {
@@ -220,7 +240,9 @@ export class Transaction {
     this.#commitLease = commitLease
     const predictedLimit = this.#predictedLimit(publishes)
     scope.begin()
+    this.#deliveries.isCommitting = true
     scope.broker.committer.commit({ publishes, removals, groups, client: scope }, (outcome) => {
+      this.#deliveries.isCommitting = false
       for (const end of announcements) end()
       if (outcome.kind === 'committed') this.#sendReplies(pinned)
       const limit = outcome.kind === 'rolledBack' ? (this.#exceededLimit(publishes) ?? predictedLimit) : undefined
@@ -264,7 +286,7 @@ export class Transaction {
     const removals = new Map<QueueUid, Removals>()
     const ofStreams = new Map<number, SettleOutcome>()
     for (const { tag, outcome } of this.#settlements) {
-      const origin = outcome === 'ack' || outcome === 'discard' ? this.#deliveries.originOf(tag) : undefined
+      const origin = isRemoval(outcome) ? this.#deliveries.originOf(tag) : undefined
       if (origin === undefined) continue
       // A super stream's deliveries name its first partition, and the others outlive a deletion of that one.
       if (origin.isStream) ofStreams.set(origin.index, outcome)
@@ -323,7 +345,7 @@ export class Transaction {
   #withReplacements(publishes: readonly BufferedPublish[]): readonly BufferedPublish[] {
     const removed = new Set<string>()
     for (const { tag, outcome } of this.#settlements) {
-      const delivered = outcome === 'ack' || outcome === 'discard' ? this.#deliveries.idOf(tag) : undefined
+      const delivered = isRemoval(outcome) ? this.#deliveries.idOf(tag) : undefined
       if (delivered !== undefined) removed.add(`${delivered.uid} ${delivered.id}`)
     }
     if (removed.size === 0) return publishes
@@ -376,10 +398,15 @@ export class Transaction {
     this.#settledTags.clear()
     this.#settledUpTo = 0
     this.#isRefused = false
+    this.#mayCoverRevoked = false
     this.#permissions.clear()
     this.#commitLease?.resizeAdmitted(this.#commitLease.bytes + this.#lease.bytes)
     this.#lease.resize(0)
   }
+}
+
+function isRemoval(outcome: SettleOutcome): boolean {
+  return outcome === 'ack' || outcome === 'discard'
 }
 
 function streamsOf(publishes: readonly BufferedPublish[]): ReadonlySet<Stream> {

@@ -192,8 +192,8 @@ export class ChannelScope {
    * The name of a server-named queue. It is the same in every run of the request, so a backend is asked once
    * (REQUEST-3).
    */
-  generatedQueueName(): string {
-    this.#generatedName ??= randomName(SERVER_NAMED_PREFIX, this.broker.secrets)
+  generatedQueueName(prefix = SERVER_NAMED_PREFIX): string {
+    this.#generatedName ??= randomName(prefix, this.broker.secrets)
     return this.#generatedName
   }
 

@@ -1,7 +1,7 @@
 /** Declares, deletes and purges queues, with the checks in RabbitMQ 3.10's order. */
 import { permissionsToDeclareQueue, type TopologyCommand } from '@warren/auth'
 import { isReplyName } from '@warren/broker'
-import type { FieldTable } from '@warren/codec'
+import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
   checkQueueArguments,
@@ -13,7 +13,9 @@ import {
   queueTypeOf,
   REPLY_QUEUE,
   roleOf,
+  SERVER_NAMED_PREFIX,
   stripLineBreaks,
+  WARREN_0_6,
   withDefaultType,
 } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
@@ -28,6 +30,10 @@ import {
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { placeQueue } from './queue-placement.ts'
 import { relaxDeclaration } from './relaxed-declaration.ts'
+
+const NAME_PREFIX = 'x-name-prefix'
+/** RabbitMQ's limit. */
+const NAME_PREFIX_BYTES_MAX = 64
 
 export interface QueueSpec {
   /** Empty for a server-named queue. */
@@ -91,7 +97,10 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
   if (serverNamed && !QUEUE_TYPES[queueType].allows.serverNaming)
     throw new Refusal({ kind: 'serverNamedQueue', queueType })
   if (isReservedName(given)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: given })
-  const name = (serverNamed ? scope.generatedQueueName() : given) as QueueName // The model validates it.
+  // An older node ignores the prefix, and a name must not depend on the node that the client reaches.
+  const usesPrefix = serverNamed && metadata.featureFlags.has(WARREN_0_6.name)
+  const prefix = usesPrefix ? namePrefixOf(typed) : undefined
+  const name = (serverNamed ? scope.generatedQueueName(prefix) : given) as QueueName // The model validates it.
   const command: TopologyCommand = {
     kind: 'declareQueue',
     vhost,
@@ -102,7 +111,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     ...declarer(metadata.featureFlags, host.user),
     exclusive,
     serverNamed,
-    arguments: typed,
+    arguments: usesPrefix ? typed.filter((entry) => entry.name !== NAME_PREFIX) : typed,
     leader: placeQueue(broker, { exclusive, arguments: typed }, vhost, name),
     mirrors: [],
   }
@@ -135,6 +144,21 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
       if (exclusive && host.isClosed) broker.releaseOwner(host.ownerId, () => {})
     },
   )
+}
+
+/** The start of a server-named queue's name. As in RabbitMQ, an empty value or one of another type is ignored. */
+function namePrefixOf(declared: FieldTable): string | undefined {
+  const given = tableLookup(declared, NAME_PREFIX)
+  if (given?.type !== 'longstr' || given.value === '') return undefined
+  if (Buffer.byteLength(given.value) > NAME_PREFIX_BYTES_MAX) {
+    const problem = `exceeds the ${NAME_PREFIX_BYTES_MAX}-byte limit`
+    throw new Refusal({ kind: 'invalidCommand', field: `queue name prefix (${NAME_PREFIX})`, problem })
+  }
+  const prefix = `${stripLineBreaks(given.value.toWellFormed())}-`
+  // The model lets a server-named queue have any name, including those of the broker's own queues.
+  if (isReservedName(prefix) && !prefix.startsWith(SERVER_NAMED_PREFIX))
+    throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: prefix })
+  return prefix
 }
 
 export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: (messageCount: number) => void): void {

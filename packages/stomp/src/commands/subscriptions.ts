@@ -303,9 +303,11 @@ export class StompSubscriptions {
     const writer = this.#writer(id, consumerTag, mode, destination)
     const tags = mode === 'client' ? (this.#cumulative.get(consumerTag) ?? new NumberRing()) : undefined
     if (tags !== undefined) this.#cumulative.set(consumerTag, tags)
-    return new Subscription(writer, tags, () => {
+    return new Subscription(writer, tags, (hasTimedOut) => {
       this.#remove(consumerTag)
-      const error = new StompError('Server cancelled subscription', 'the queue was deleted or has no leader')
+      if (hasTimedOut) this.#cumulative.delete(consumerTag)
+      const reason = hasTimedOut ? 'a message was not acknowledged in time' : 'the queue was deleted or has no leader'
+      const error = new StompError('Server cancelled subscription', reason)
       frames.error(error, undefined, headerLine('subscription', id, frames.version))
     })
   }
@@ -319,11 +321,12 @@ export class StompSubscriptions {
 }
 
 class Subscription implements DeliverySink {
-  readonly cancelled: () => void
+  readonly cancelled: DeliverySink['cancelled']
+  readonly reportsCancel = true
   readonly #writer: MessageWriter
   readonly #tags: NumberRing | undefined
 
-  constructor(writer: MessageWriter, tags: NumberRing | undefined, cancelled: () => void) {
+  constructor(writer: MessageWriter, tags: NumberRing | undefined, cancelled: DeliverySink['cancelled']) {
     this.#writer = writer
     this.#tags = tags
     this.cancelled = cancelled

@@ -3,9 +3,12 @@ import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@wa
 import { parseIsoTime } from './iso-time.ts'
 
 /** Milliseconds, as a number or as text. Zero or less means no delay, as in RabbitMQ's plugin. */
-const DELAY = 'x-delay'
+export const DELAY = 'x-delay'
 /** A timestamp, milliseconds since 1970 as a number or as text, or ISO 8601 text. `x-delay` takes precedence. */
-const DELIVER_AT = 'x-deliver-at'
+export const DELIVER_AT = 'x-deliver-at'
+/** Like `x-deliver-at`, for quorum queues behind any exchange (RabbitMQ 4.4). An unreadable value has no effect. */
+const DELIVERY_TIME = 'x-opt-delivery-time'
+export const DELIVERY_TIME_BYTES: Buffer = Buffer.from(DELIVERY_TIME)
 /** Fifty years. Longer delays are capped. */
 const DELAY_MS_MAX = 50 * 366 * 24 * 3_600_000
 const NUMBER = /^\s*[+-]?\d+\s*$/
@@ -43,6 +46,12 @@ export function delayOf(headers: FieldTable, wallMs: number): number {
   const delay = tableLookup(headers, DELAY)
   const ms = delay === undefined ? (timeOf(tableLookup(headers, DELIVER_AT)) ?? 0) - wallMs : (numberOf(delay) ?? 0)
   return Math.min(Math.max(0, Math.ceil(ms)), DELAY_MS_MAX)
+}
+
+/** The time in `x-opt-delivery-time`, if that is later than `wallMs`. */
+export function futureDeliveryTime(headers: FieldTable, wallMs: number): number | undefined {
+  const timeMs = timeOf(tableLookup(headers, DELIVERY_TIME)) ?? 0
+  return timeMs > wallMs ? Math.ceil(Math.min(timeMs, wallMs + DELAY_MS_MAX)) : undefined
 }
 
 /** Returns the headers that consumers see. `x-delay` is negated, so that the message is delayed only once. */
