@@ -21,6 +21,7 @@ import {
   completeReplicas,
   historyPointOf,
   INTERNAL_STREAM_STATES,
+  initialOffsetOf,
   type Metadata,
   type QueueRecord,
   WARREN_0_5,
@@ -75,7 +76,8 @@ export async function resetPositions(
   const deleted = entries.filter((entry) => isDeletedOffset(entry, log.tracking)).map(({ name }) => name)
   const builder = new ChunkBuilder()
   for (const entry of [NO_CHANGE, ...entries]) builder.track(entry)
-  if (skipsOffsets(metadata)) builder.track(offsetFloorEntry(log, metadata.sites, 'promotion')) // OFFSETGAP-1
+  const initialOffset = initialOffsetOf(record, metadata.featureFlags)
+  if (skipsOffsets(metadata)) builder.track(offsetFloorEntry(log, metadata.sites, 'promotion', initialOffset)) // OFFSETGAP-1
   log.append(builder, epochIdOf(record))
 
   const offsets = entries.filter(({ kind }) => kind === 'offset').length

@@ -7,6 +7,7 @@ const NUMBERS = [
   'stream-max-segment-size-bytes',
   'stream-filter-size-bytes',
   'initial-cluster-size',
+  'stream-initial-offset',
 ]
 const TEXTS = ['max-age', 'queue-leader-locator', 'stream-compaction-key']
 

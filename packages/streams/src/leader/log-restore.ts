@@ -8,7 +8,7 @@
 
 import { ChunkBuilder } from '@warren/codec'
 import { fail, type NodeId, ok } from '@warren/kernel'
-import { historyPointOf, isRestoreSource, type Metadata, type QueueRecord } from '@warren/model'
+import { historyPointOf, initialOffsetOf, isRestoreSource, type Metadata, type QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import { offsetFloorEntry } from '../protocol/offset-gaps.ts'
 import { type LogShape, NO_BYTES, type RestoreQuestion, shapeOf } from '../protocol/stream-messages.ts'
@@ -155,7 +155,8 @@ export class LogRestore {
     const isUnused = hasSource && log.endIndex === 0 && this.#record.restoreCause?.kind === 'logLoss'
     if (!isUnused && log.epochs.at(-1)?.epoch !== epoch) {
       const builder = new ChunkBuilder()
-      builder.track(offsetFloorEntry(log, this.#node.metadata.metadata.sites, 'restore'))
+      const { sites, featureFlags } = this.#node.metadata.metadata
+      builder.track(offsetFloorEntry(log, sites, 'restore', initialOffsetOf(this.#record, featureFlags)))
       log.append(builder, epoch)
     }
   }

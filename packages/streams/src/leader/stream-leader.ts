@@ -31,7 +31,14 @@ import type { CommitPoint } from '@warren/broker'
 import { ackTimeoutMs, keepsProgress, proposeWith, SyncSetChanges } from '@warren/broker'
 import type { ChunkBuilder } from '@warren/codec'
 import { assert, type Epoch, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
-import { completeReplicas, isBelowMinimum, isStandbyOf, type QueueRecord, standbysOf } from '@warren/model'
+import {
+  completeReplicas,
+  initialOffsetOf,
+  isBelowMinimum,
+  isStandbyOf,
+  type QueueRecord,
+  standbysOf,
+} from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import { firstOffsetOf, gapEntry, gapsOf, nextOffsetOf } from '../protocol/offset-gaps.ts'
 import type { ToLeader } from '../protocol/stream-messages.ts'
@@ -111,10 +118,11 @@ export class StreamLeader {
     return node === this.record.leader ? Number.POSITIVE_INFINITY : (this.#feeds.get(node)?.acknowledged ?? 0)
   }
 
-  /** The offset of the next message (OFFSETGAP-1, OFFSETGAP-4). */
+  /** The offset of the next message (OFFSETGAP-1, OFFSETGAP-4, OFFSETGAP-5). */
   get nextOffset(): number {
     const offset = nextOffsetOf(this.log)
-    return offset === 0 ? this.#firstOffset : offset
+    if (offset > 0) return offset
+    return initialOffsetOf(this.record, this.#node.metadata.metadata.featureFlags) || this.#firstOffset
   }
 
   /** STREAM-9. The replicas of an empty log create their files before they report. */

@@ -14,3 +14,11 @@ test.each([
     )
   expect(floorOf(later)).toBeGreaterThan(floorOf(earlier))
 })
+
+test('an empty replica takes over above the initial offset, and above the floors that it has missed (OFFSETGAP-5)', () => {
+  const empty = { endOffset: 0, tracking: { states: new Map() } }
+  const floorAfter = (promotions: number) =>
+    Number(offsetFloorEntry(empty, { promotions }, 'promotion', 10 ** 15).value)
+  expect(floorAfter(1)).toBe(10 ** 15 + 10 ** 12)
+  expect(floorAfter(2)).toBe(10 ** 15 + 2 * 10 ** 12)
+})

@@ -9,6 +9,8 @@
  * metadata has counted. A promotion takes one more step, for a restore that the promoted site's metadata has missed.
  * OFFSETGAP-4 Until the old site has returned from a promotion, a new stream may replace one that only that site knew. Its
  * first message therefore skips to the floor too.
+ * OFFSETGAP-5 The first message of a stream with an initial offset skips to exactly that offset, and every floor is counted
+ * from there, because a replica that takes over may lack that message.
  */
 import { mergeRanges, type OffsetRange } from '@warren/broker'
 import type { TrackingEntry } from '@warren/codec'
@@ -25,8 +27,15 @@ const { offsetFloor: FLOOR, offsetGaps: GAPS } = INTERNAL_STREAM_STATES
 type LogEnd = Pick<StreamLog, 'endOffset' | 'tracking'>
 
 /** OFFSETGAP-1 */
-export function offsetFloorEntry(log: LogEnd, sites: Metadata['sites'], cause: keyof typeof STEPS): TrackingEntry {
-  const step = Math.max(stepOf(sites), Math.round(nextOffsetOf(log) / OFFSET_STEP) + STEPS[cause])
+export function offsetFloorEntry(
+  log: LogEnd,
+  sites: Metadata['sites'],
+  cause: keyof typeof STEPS,
+  initialOffset = 0,
+): TrackingEntry {
+  const firstStep = Math.round(initialOffset / OFFSET_STEP) // OFFSETGAP-5
+  const lastStep = Math.max(firstStep, Math.round(nextOffsetOf(log) / OFFSET_STEP))
+  const step = Math.max(firstStep + stepOf(sites), lastStep + STEPS[cause])
   return { kind: 'state', name: FLOOR, value: String(step * OFFSET_STEP) }
 }
 

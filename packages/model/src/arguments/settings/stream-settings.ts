@@ -1,8 +1,8 @@
 /** The rows of `SETTINGS` that apply only to streams. */
 
-import { RABBITMQ_4_DEFINITIONS } from '../../schema/feature-flags.ts'
+import { RABBITMQ_4_DEFINITIONS, WARREN_0_6 } from '../../schema/feature-flags.ts'
 import type { Setting } from './setting.ts'
-import { AGE, CLUSTER_SIZE, FILTER_BYTES, HEADER_NAME, SEGMENT_BYTES } from './value-types.ts'
+import { AGE, CLUSTER_SIZE, FILTER_BYTES, HEADER_NAME, INITIAL_OFFSET, SEGMENT_BYTES } from './value-types.ts'
 
 export const STREAM_SETTINGS = {
   maxAge: {
@@ -77,6 +77,24 @@ export const STREAM_SETTINGS = {
       kind: 'count',
       help: 'The number of replicas of a new stream. The default is all nodes.',
     },
+    rabbitmq: 'same',
+  },
+  // See initial-offset.ts for its effect and for a redeclare.
+  initialOffset: {
+    argument: 'x-stream-initial-offset',
+    type: INITIAL_OFFSET,
+    isUncompared: true,
+    policy: undefined,
+    flag: WARREN_0_6,
+    isAcceptedBeforeFlag: true,
+    classic: 'ignored',
+    quorum: 'ignored',
+    stream: 'checked',
+    admission: 'none',
+    removesMessages: false,
+    dormancy: 'sleeps',
+    label: undefined,
+    form: { title: 'Initial offset', kind: 'count', help: 'The offset of the first message. The default is 0.' },
     rabbitmq: 'same',
   },
   compactionKey: {

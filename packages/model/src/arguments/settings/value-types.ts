@@ -101,6 +101,18 @@ export const PRIORITY = integer(0, (value) =>
   value > PRIORITY_MAX ? { kind: 'maxExceeded', value: String(value) } : undefined,
 )
 
+/** An offset is a safe integer, and most of that range must remain for the gaps after promotions and restores. */
+const INITIAL_OFFSET_MAX = 10 ** 15
+const OFFSET = integer(0, (value) =>
+  value > INITIAL_OFFSET_MAX ? { kind: 'tooLarge', value: String(value) } : undefined,
+)
+
+/** An older release may have stored any value. */
+export const INITIAL_OFFSET: ValueType<number> = {
+  ...OFFSET,
+  readArgument: (value) => (OFFSET.checkArgument(value, []) === undefined ? OFFSET.readArgument(value) : undefined),
+}
+
 export const QUORUM_PRIORITIES = integer(0, (value) =>
   Number(value) === 2 || Number(value) === 32 ? undefined : { kind: 'unsupportedPriorities', value: String(value) },
 )

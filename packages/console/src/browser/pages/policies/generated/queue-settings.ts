@@ -36,6 +36,7 @@ export const STREAM_ARGUMENTS: readonly KnownArgument[] = [
   {"name":"x-max-age","title":"Max age","kind":"text","help":"How long a stream keeps messages, for example 12h or 7D."},
   {"name":"x-stream-max-segment-size-bytes","title":"Stream segment size","kind":"bytes","help":"Retention deletes whole segments. The default is 500 MB."},
   {"name":"x-initial-cluster-size","title":"Stream replicas","kind":"count","help":"The number of replicas of a new stream. The default is all nodes."},
+  {"name":"x-stream-initial-offset","title":"Initial offset","kind":"count","help":"The offset of the first message. The default is 0."},
   {"name":"x-stream-compaction-key","title":"Compaction key","kind":"text","help":"Keeps only the latest message for each value of this header."},
 ]
 
@@ -111,5 +112,6 @@ export const ARGUMENT_LABELS: readonly (readonly [string, string | null])[] = [
   ["x-stream-max-segment-size-bytes",null],
   ["x-stream-filter-size-bytes",null],
   ["x-initial-cluster-size",null],
+  ["x-stream-initial-offset",null],
   ["x-stream-compaction-key","compacted"],
 ]
