@@ -79,6 +79,7 @@ export function loginErrorText(mechanism: string, error: LoginError): string {
 }
 
 /** 127.0.0.0/8, also when mapped into IPv6, and ::1. */
+/** As in RabbitMQ, this includes the clients of a Unix domain socket. */
 function isLoopback(host: string): boolean {
-  return host === '::1' || /^(::ffff:)?127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
+  return host === '::1' || host.startsWith('unix:/') || /^(::ffff:)?127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
 }

@@ -99,6 +99,8 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   /** The operator named the file. */
   readonly isCookieFileNamed: boolean
   readonly amqpListeners: readonly Address[]
+  /** The Unix domain sockets for AMQP clients. */
+  readonly amqpSocketPaths: readonly string[]
   /** 0 picks a free port. */
   readonly clusterPort: number
   readonly loopbackUsers: readonly string[]
@@ -179,6 +181,8 @@ const AMQP_PORT = 5672
 /** RabbitMQ, Networking: the inter-node port is the AMQP port + 20000. */
 const CLUSTER_PORT_OFFSET = 20_000
 const PORT_MAX = 65_535
+/** The size of `sun_path`, without the final zero. A longer path would be truncated. */
+const SOCKET_PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
 const GUEST = 'guest'
 
 /** Adds conflicts between settings to `findings`. */
@@ -209,6 +213,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
       values.cookieFile ?? defaultCookieFile(values, dependencies, problems) ?? `${dataDirectory}.cookie`,
     ),
     amqpListeners: Object.freeze(amqpListeners),
+    amqpSocketPaths: Object.freeze(socketPaths(values, absolute, problems)),
     clusterPort: values.clusterPort ?? clusterPortBeside(amqpListeners, problems),
     loopbackUsers: Object.freeze(namesOf(values.loopbackUsers) ?? [GUEST]),
     preLoginLimits: Object.freeze({
@@ -304,10 +309,28 @@ function defaultCookieFile(
 /** The AMQP listeners without TLS. */
 function listeners(values: SettingValues, { tlsPort }: Dependencies): Address[] {
   const { amqpPort, amqpHost, tcpListeners } = values
-  const named = tcpListeners === undefined ? undefined : [...tcpListeners.values()]
+  const named = tcpListeners === undefined ? undefined : [...tcpListeners.values()].filter((one) => 'port' in one)
   const preset = tlsPort === undefined ? [{ host: undefined, port: AMQP_PORT }] : []
   const opened = amqpPort === undefined ? (named ?? preset) : [{ host: undefined, port: amqpPort }]
   return opened.map(({ host, port }) => Object.freeze({ host: amqpHost ?? host, port }))
+}
+
+function socketPaths(
+  { tcpListeners }: SettingValues,
+  absolute: (path: string) => string,
+  problems: string[],
+): string[] {
+  const paths = new Set<string>()
+  for (const [name, listener] of tcpListeners ?? []) {
+    if (!('path' in listener)) continue
+    const path = absolute(listener.path)
+    if (Buffer.byteLength(path) > SOCKET_PATH_BYTES_MAX)
+      problems.push(
+        `listeners.tcp.${name}: the socket path ${path} exceeds the limit of ${SOCKET_PATH_BYTES_MAX} bytes`,
+      )
+    paths.add(path)
+  }
+  return [...paths]
 }
 
 function clusterPortBeside(amqpListeners: readonly Address[], problems: string[]): number {

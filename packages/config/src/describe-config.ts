@@ -13,7 +13,7 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     data_dir: config.dataDirectory,
     config_files: config.configFiles,
     cookie_file: config.cookieFile,
-    listeners: config.amqpListeners.map(showAddress),
+    listeners: [...config.amqpListeners.map(showAddress), ...config.amqpSocketPaths.map((path) => `unix:${path}:0`)],
     'listeners.ssl': config.tlsListeners.map(showAddress),
     cluster_listener: showAddress({ host: config.clusterHost, port: config.clusterPort }),
     'management.tcp.port': config.httpPort ?? 'default',

@@ -73,6 +73,7 @@ export function additionalNodeConfig(first: Config, number: number): Config {
     nodeName: additionalNodeName(first.nodeName, number),
     dataDirectory: join(first.dataDirectory, GROUP_FOLDER, String(number)),
     clusterPort: first.clusterPort === 0 ? 0 : first.clusterPort + number - 1,
+    amqpSocketPaths: [],
     formation: undefined,
     httpPort: 'none',
     https: undefined,

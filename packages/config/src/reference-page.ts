@@ -65,7 +65,7 @@ defaults. \`{passphrase, prompt}\` is not supported.
 
 ### Unsupported settings
 
-Other settings of RabbitMQ 3.7 to 4.3 and its plugins have no effect, and the node lists them in one warning. However,
+Other settings of RabbitMQ 3.7 to 4.4 and its plugins have no effect, and the node lists them in one warning. However,
 the node refuses to start if ignoring a setting would admit more clients or lift a limit:
 
 ${table([['Settings', 'Ignoring them would'], ...HAZARDS.map(({ settings, consequence }) => [settings, consequence])])}

@@ -31,7 +31,7 @@ import { RESOURCE_SETTINGS } from './settings/resource-settings.ts'
 import { TRACING_SETTINGS } from './settings/tracing-settings.ts'
 import { VHOST_DEFAULT_SETTINGS } from './settings/vhost-default-settings.ts'
 import { TLS_PORT_SETTINGS } from './tls/tls-ports.ts'
-import { HOST, LISTENER } from './values/address.ts'
+import { HOST, LISTENER_OR_SOCKET } from './values/address.ts'
 import { binaryByteCount, byteCount, duration } from './values/amount.ts'
 import { family, optional, single } from './values/setting.ts'
 import { BOOLEAN, nodeName, oneOf, PORT, strict, text, wholeNumber, withWords } from './values/setting-type.ts'
@@ -145,7 +145,7 @@ const LISTENER_SETTINGS = {
   amqpPort: optional({
     type: PORT,
     defaultText: '5672, or the ports in listeners.tcp',
-    text: 'Port for AMQP clients; 0 picks a free port. Overrides all `listeners.tcp` keys.',
+    text: 'Port for AMQP clients; 0 picks a free port. Overrides all `listeners.tcp` keys except Unix domain sockets.',
     flag: '--amqp-port <port>',
     environment: ['WARREN_AMQP_PORT', 'RABBITMQ_NODE_PORT'],
   }),
@@ -159,9 +159,9 @@ const LISTENER_SETTINGS = {
   tcpListeners: family({
     key: 'listeners.tcp',
     memberName: 'name',
-    type: LISTENER,
+    type: LISTENER_OR_SOCKET,
     defaultText: '5672 on all interfaces',
-    text: 'AMQP listeners, each a port or an address and a port: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp = none` disables them all.',
+    text: 'AMQP listeners, each a port or an address and a port: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp.local = unix:/run/warren/amqp.sock:0` opens a Unix domain socket, whose clients count as loopback clients. `listeners.tcp = none` disables them all.',
   }),
   isProxied: single({
     key: 'proxy_protocol',
@@ -209,7 +209,7 @@ const PROTOCOL_SETTINGS = {
   }),
   channelMax: single({
     key: 'channel_max',
-    aliases: ['max_channels_per_connection'],
+    aliases: ['max_channels_per_connection', 'max_channels'],
     type: withWords(wholeNumber(1, 65535, 2047), { 0: 65535 }),
     default: 2047,
     text: 'Maximum number of channels on one connection.',

@@ -110,9 +110,9 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'leave messages without the values that consumers expect, and let publishers set them',
   },
   {
-    key: /^mqtt\.retained_message_store\.max_|^stream\.(?:initial_frame_max|max_\w+)$/,
+    key: /^stream\.(?:initial_frame_max|max_\w+)$/,
     harmless: /^infinity$/,
-    settings: 'the limits that RabbitMQ 4.3 adds to MQTT and streams, unless they are listed under Keys',
+    settings: '`stream.initial_frame_max`, `stream.max_uncompressed_sub_entry_batch_size`',
     consequence: 'lift a limit',
   },
 ]

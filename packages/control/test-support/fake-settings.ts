@@ -5,6 +5,7 @@ import type { Json } from '@warren/rpc'
 /** Notes what was set. */
 export class FakeSettings implements NodeSettings {
   vhostsMax: number | undefined = undefined
+  superStreamPartitionsMax = 1_000
   defaultQueueType: NodeSettings['defaultQueueType'] = 'classic'
   partitionHandling: NodeSettings['partitionHandling'] = { kind: 'auto' }
   passwordProblem: NodeSettings['passwordProblem'] = () => undefined

@@ -5,7 +5,7 @@ import { type Clock, errorMessage, type Log } from '@warren/kernel'
 import type { Grant, IdentityProvider } from '@warren/management'
 import { LRUCache } from 'lru-cache'
 import * as oauth from 'oauth4webapi'
-import { endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
+import { checkDiscovery, endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
 
 /** A browser sends several requests at once, and a provider may accept each refresh token only once. */
 const RENEWALS = { max: 1_000, ttl: 60_000 }
@@ -62,6 +62,7 @@ export class Oauth2Provider implements IdentityProvider {
       client,
       address: () => config.metadata,
       parse(document) {
+        checkDiscovery(document, config.metadata, config.discoveryChecks)
         // The published issuer may differ from the configured URL, as it does behind a proxy.
         const server = { issuer: config.provider, ...document, ...config.endpoints }
         endpointOf(server, 'authorization_endpoint')

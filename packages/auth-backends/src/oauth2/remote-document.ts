@@ -3,7 +3,7 @@
  * while the provider is down, and no client can cause more than one request per second.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { OutgoingTls } from '@warren/config'
+import type { OutgoingTls, TokenProvider } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
 import { HttpClient, loggableUrl } from '@warren/platform'
 import type { BackendDependencies } from '../contract/backend-dependencies.ts'
@@ -16,6 +16,8 @@ const FRESH_MS = 600_000
 const RELOAD_INTERVAL_MS = 1_000
 /** While the provider is down, this many milliseconds pass between attempts to replace an old copy. */
 const RETRY_MS = 30_000
+
+const ENDPOINT_FIELDS = ['jwks_uri', 'authorization_endpoint', 'token_endpoint', 'end_session_endpoint']
 
 export function providerClient(tls: OutgoingTls): HttpClient {
   return new HttpClient(tls, LIMITS)
@@ -88,4 +90,18 @@ export function endpointOf(document: Document, field: string): string {
   const address = document[field]
   if (typeof address === 'string' && /^https?:$/.test(URL.parse(address)?.protocol ?? '')) return address
   throw new Error(`the discovery document has no ${field}`)
+}
+
+/** Throws if the discovery document at `address` fails a configured check (OpenID Connect Discovery 1.0 §4.3). */
+export function checkDiscovery(document: Document, address: string, checks: TokenProvider['discoveryChecks']): void {
+  const urlOf = (field: string): URL | null => (typeof document[field] === 'string' ? URL.parse(document[field]) : null)
+  const issuer = urlOf('issuer')
+  const isBelowIssuer =
+    issuer?.protocol === 'https:' && URL.parse(address)?.href.startsWith(issuer.href.replace(/\/?$/, '/'))
+  if (checks.issuer && isBelowIssuer !== true)
+    throw new Error('the issuer is not the HTTPS URL of this provider (see auth_oauth2.discovery.verify_issuer)')
+
+  const insecure = ENDPOINT_FIELDS.find((field) => document[field] !== undefined && urlOf(field)?.protocol !== 'https:')
+  if (checks.httpsEndpoints && insecure !== undefined)
+    throw new Error(`${insecure} is not an HTTPS URL (see auth_oauth2.discovery.verify_https_endpoints)`)
 }

@@ -6,7 +6,7 @@ import { errorMessage } from '@warren/kernel'
 import type { HttpClient } from '@warren/platform'
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose'
 import type { BackendDependencies } from '../contract/backend-dependencies.ts'
-import { type Document, endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
+import { checkDiscovery, type Document, endpointOf, providerClient, RemoteDocument } from './remote-document.ts'
 
 /** The provider's clock may be ahead of the node's, which puts `nbf` of a new token in the future. */
 const CLOCK_SKEW_SECONDS = 300
@@ -32,6 +32,7 @@ export class TokenIssuer {
       client,
       address: () => config.discoveryUrl ?? '',
       parse(document) {
+        checkDiscovery(document, config.discoveryUrl ?? '', config.discoveryChecks)
         endpointOf(document, 'jwks_uri')
         return document
       },

@@ -244,10 +244,11 @@ function fields(
   return all?.map((value, at) => [`${key}.${keys[at]}`, value])
 }
 
-/** `[5672, {"127.0.0.1", 5673}, {{127, 0, 0, 1}, 5674, inet}]` */
+/** `[5672, {"127.0.0.1", 5673}, {{127, 0, 0, 1}, 5674, inet}, {local, "/run/amqp.sock", 0}]` */
 function listeners(key: string, value: ErlangTerm): readonly Pair[] | undefined {
   return each(key, value, (member, item) => {
     const [host, port] = tupleOf(item) ?? ['auto', item]
+    if (textOf(host) === 'local' && textOf(port)?.includes('/') === true) return [[member, `unix:${textOf(port)}:0`]]
     const [ip, number] = [address(host), textOf(port)]
     if (ip === undefined || number === undefined) return undefined
     return [[member, ip === 'auto' ? number : `${ip}:${number}`]]

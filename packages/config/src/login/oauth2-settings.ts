@@ -102,6 +102,18 @@ export const OAUTH2_SETTINGS = {
     default: true,
     text: 'Whether the `iss` claim must be the configured issuer or the one in its discovery document. RabbitMQ does not check the claim.',
   }),
+  checksDiscoveredIssuer: single({
+    key: 'auth_oauth2.discovery.verify_issuer',
+    type: BOOLEAN,
+    default: false,
+    text: "Whether a discovery document is refused unless its `issuer` is an HTTPS URL below which the document was found. RabbitMQ 4.4's default is true.",
+  }),
+  checksDiscoveredEndpoints: single({
+    key: 'auth_oauth2.discovery.verify_https_endpoints',
+    type: BOOLEAN,
+    default: false,
+    text: "Whether a discovery document is refused if it names keys or endpoints without HTTPS. RabbitMQ 4.4's default is true.",
+  }),
   discoveryPath: single({
     key: 'auth_oauth2.discovery_endpoint_path',
     type: text('a path', DISCOVERY_PATH),
@@ -122,7 +134,7 @@ export const OAUTH2_SETTINGS = {
     ignores: (member) => /^[^.]+\.https\.(?:hostname_verification|secure_renegotiate)$/.test(member),
     memberName: 'name.option',
     type: ANY,
-    text: 'Further providers. Each has the options `issuer`, `jwks_uri`, `signing_keys`, `default_key`, `algorithms`, `https.*` and the endpoint options, as at the top level.',
+    text: 'Further providers. Each has the options `issuer`, `jwks_uri`, `signing_keys`, `default_key`, `algorithms`, `discovery.*`, `https.*` and the endpoint options, as at the top level.',
   }),
   defaultTokenProvider: optional({
     key: 'auth_oauth2.default_oauth_provider',
@@ -158,11 +170,18 @@ export const OAUTH2_SETTINGS = {
   ...outgoingTlsSettings('oauth2Tls', 'auth_oauth2.https'),
 }
 
+/** The optional checks of a provider's discovery document. */
+export interface DiscoveryChecks {
+  readonly issuer: boolean
+  readonly httpsEndpoints: boolean
+}
+
 export interface TokenProvider {
   readonly issuer: string | undefined
   readonly verifiesIssuer: boolean
   /** Undefined if there is no issuer. */
   readonly discoveryUrl: string | undefined
+  readonly discoveryChecks: DiscoveryChecks
   readonly keysUrl: string | undefined
   /** File names or inline keys, by key ID. */
   readonly signingKeys: ReadonlyMap<string, string>
@@ -255,6 +274,7 @@ function rootProvider(values: Oauth2Values, dependencies: Dependencies): TokenPr
     issuer: values.issuer,
     verifiesIssuer: values.verifiesIssuer,
     discoveryUrl: discoveryUrl(values.issuer, values.discoveryPath, values.discoveryParameters),
+    discoveryChecks: { issuer: values.checksDiscoveredIssuer, httpsEndpoints: values.checksDiscoveredEndpoints },
     keysUrl: values.keysUrl,
     signingKeys: signingKeysOf(values.signingKeys, dependencies.absolute),
     defaultKey: values.defaultKey,
@@ -272,6 +292,10 @@ function namedProvider(group: KeyGroup, values: Oauth2Values, dependencies: Depe
     issuer,
     verifiesIssuer: values.verifiesIssuer,
     discoveryUrl: discoveryUrl(issuer, path, group.family('discovery_endpoint_params')),
+    discoveryChecks: {
+      issuer: group.get('discovery.verify_issuer', BOOLEAN) ?? values.checksDiscoveredIssuer,
+      httpsEndpoints: group.get('discovery.verify_https_endpoints', BOOLEAN) ?? values.checksDiscoveredEndpoints,
+    },
     keysUrl: group.get('jwks_uri', ADDRESS),
     signingKeys: signingKeysOf(group.family('signing_keys'), dependencies.absolute),
     defaultKey: group.get('default_key', ANY),

@@ -5,7 +5,14 @@ import type { OutgoingTls } from '../tls/outgoing-tls.ts'
 import { type Findings, family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, text } from '../values/setting-type.ts'
 import { KeyGroup } from './key-group.ts'
-import { ADDRESS, ANY, DISCOVERY_PATH, discoveryUrl, type Oauth2Config } from './oauth2-settings.ts'
+import {
+  ADDRESS,
+  ANY,
+  DISCOVERY_PATH,
+  type DiscoveryChecks,
+  discoveryUrl,
+  type Oauth2Config,
+} from './oauth2-settings.ts'
 
 const RESOURCES = 'management.oauth_resource_servers'
 const RESOURCE_OPTION =
@@ -102,6 +109,7 @@ export interface SingleSignOnConfig {
   readonly tokenParameters: ReadonlyMap<string, string>
   /** These override the fields of the same name in the discovery document. */
   readonly endpoints: Readonly<Record<string, string>>
+  readonly discoveryChecks: DiscoveryChecks
   readonly tls: OutgoingTls
 }
 
@@ -121,7 +129,13 @@ export function singleSignOnOf(
   if (resource === undefined) return undefined
   const { id, options } = resource
   const server = oauth2.resourceServers.find((one) => one.id === id)
-  const { issuer, discoveryUrl: issuerMetadata, endpoints, tls } = server?.provider ?? oauth2.defaultProvider
+  const {
+    issuer,
+    discoveryUrl: issuerMetadata,
+    discoveryChecks,
+    endpoints,
+    tls,
+  } = server?.provider ?? oauth2.defaultProvider
   const initiator = options.get('oauth_initiated_logon_type', ANY) ?? values.signOnInitiator
   const acceptsPostedTokens = initiator === 'idp_initiated'
   const clientId =
@@ -150,6 +164,7 @@ export function singleSignOnOf(
     tokenParameters:
       options.family('oauth_token_endpoint_params') ?? values.signOnTokenParameters ?? new Map<string, string>(),
     endpoints,
+    discoveryChecks,
     tls,
   })
 }

@@ -24,6 +24,8 @@ const WEB_PLUGINS = {
   webMqtt: { key: 'web_mqtt', protocol: 'mqtt', title: 'MQTT', port: 15_675, tlsPort: 15_676 },
   webAmqp: { key: 'web_amqp', protocol: 'amqp10', title: 'AMQP 1.0', port: 15_678, tlsPort: 15_677 },
 } as const
+/** The name under which RabbitMQ's cluster operator writes `web_amqp.ssl`. */
+const OPERATOR_TLS = 'web_amqp.tls'
 type TcpPlugin = keyof typeof TCP_PLUGINS
 type WebPlugin = keyof typeof WEB_PLUGINS
 
@@ -42,6 +44,8 @@ export interface WebSocketConfig {
   readonly messageBytesMax: number
   /** The origins from which browsers may connect. Undefined: any origin. */
   readonly origins: readonly string[] | undefined
+  /** With `origins`, a request without an `Origin` header is refused too. */
+  readonly needsOrigin?: boolean
   /** Output that is valid UTF-8 is sent in text messages. */
   readonly sendsText: boolean
   /** A connection without traffic for this long is closed. 0: never. */
@@ -145,6 +149,7 @@ function webSettings<Name extends WebPlugin>(name: Name) {
     }),
     SecurePort: optional({
       key: `${key}.ssl.port`,
+      ...(name === 'webAmqp' && { aliases: [`${OPERATOR_TLS}.port`] }),
       type: PORT,
       text: `Opens this port, usually ${tlsPort}, for ${title} over WebSocket with TLS. \`${key}.ssl.certfile\` and the other options work like those of \`ssl_options\`.`,
     }),
@@ -173,7 +178,13 @@ function webSettings<Name extends WebPlugin>(name: Name) {
       memberName: 'number',
       type: text('an origin', 'https://app.example.org'),
       defaultText: 'any origin',
-      text: 'The origins of the web pages that may connect; `*` or `none` allows any. Clients that send no `Origin` header are not restricted.',
+      text: 'The origins of the web pages that may connect; `*` or `none` allows any. Clients that send no `Origin` header are not restricted, unless `strict_origin_validation` is set.',
+    }),
+    NeedsOrigin: single({
+      key: `${key}.strict_origin_validation`,
+      type: BOOLEAN,
+      default: false,
+      text: 'Whether `allow_origins`, if it is set, also refuses clients that send no `Origin` header.',
     }),
     ...commonSettings(key, `Web ${title}`),
   })
@@ -225,7 +236,7 @@ export const PLUGIN_LISTENER_SETTINGS = {
   ...tlsSettings('webMqttTls'),
   ...webSettings('webAmqp'),
   ...requestSettings('webAmqp'),
-  ...tlsSettings('webAmqpTls'),
+  ...tlsSettings('webAmqpTls', [OPERATOR_TLS]),
 }
 
 type ListenerValues = ValuesOf<typeof PLUGIN_LISTENER_SETTINGS> & { readonly amqpHost: string | undefined }
@@ -287,6 +298,7 @@ function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: T
       messageBytesMax: values[`${name}MessageBytesMax`],
       idleMs: values[`${name}IdleMs`] ?? 0,
       origins: origins.length === 0 || origins.includes('*') ? undefined : origins,
+      needsOrigin: values[`${name}NeedsOrigin`],
       sendsText: name === 'webStomp' && values.webStompFrames === 'text',
       request: requestLimitsOf(name, values),
       transportPolicy: values[`${name}TransportPolicy`],

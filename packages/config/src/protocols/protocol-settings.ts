@@ -3,7 +3,7 @@ import type { Credentials } from '@warren/auth'
 import { ALTERNATIVE_NAMES, type CertificateName, type LOGIN_SETTINGS, NAME_FROM } from '../login/login-settings.ts'
 import { byteCount, duration } from '../values/amount.ts'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
-import { BOOLEAN, oneOf, strict, text, wholeNumber, withWords } from '../values/setting-type.ts'
+import { BOOLEAN, oneOf, type SettingType, strict, text, wholeNumber, withWords } from '../values/setting-type.ts'
 
 const KIB = 1024
 const MIB = 1024 ** 2
@@ -22,6 +22,10 @@ const RETAINED_STORES = {
   rabbit_mqtt_retained_msg_store_ets: 'stored',
   rabbit_mqtt_retained_msg_store_noop: 'discarded',
 } as const
+/** The limits of the queue of retained messages, and of the commands that create a super stream. */
+const RETAINED_MESSAGES_MAX = 250_000
+const RETAINED_BYTES_MAX = 1024 * MIB
+const PARTITIONS_MAX = 1000
 const HOST_NAME = text('a host name', 'mq.example.org')
 const ADVERTISED_PORT = strict(wholeNumber(1, 65_535, 5552))
 
@@ -31,6 +35,12 @@ function flag(key: string, preset: boolean, description: string) {
 
 function size(key: string, preset: number, max: number, description: string) {
   return single({ key, type: strict(byteCount(128, max, String(preset))), default: preset, text: description })
+}
+
+/** A limit that can only be lower than `max`, which Warren has anyway. RabbitMQ's `infinity` means `max`. */
+function lowerLimit(key: string, type: SettingType<number>, max: number, description: string) {
+  const nearest = (written: string) => (written === 'infinity' ? max : type.nearest?.(written))
+  return single({ key, type: { ...type, nearest }, default: max, isLenient: true, text: description })
 }
 
 const ANONYMOUS_SETTINGS = {
@@ -184,6 +194,18 @@ const MQTT_SETTINGS = {
     defaultText: '`rabbit_mqtt_retained_msg_store_dets`',
     text: 'With `rabbit_mqtt_retained_msg_store_noop`, retained messages are neither stored nor sent to new subscriptions. The other stores both mean a replicated queue.',
   }),
+  retainedMessagesMax: lowerLimit(
+    'mqtt.retained_message_store.max_messages',
+    wholeNumber(0, RETAINED_MESSAGES_MAX, 100_000),
+    RETAINED_MESSAGES_MAX,
+    'Maximum number of retained messages in one virtual host. At the limit, a retained publish to a new topic is rejected. Set the same value on all nodes.',
+  ),
+  retainedBytesMax: lowerLimit(
+    'mqtt.retained_message_store.max_size_bytes',
+    byteCount(0, RETAINED_BYTES_MAX, '104857600'),
+    RETAINED_BYTES_MAX,
+    'The same for the total size of their topics and payloads.',
+  ),
   mqttSendTimeoutMs: optional({
     key: 'mqtt.tcp_listen_options.send_timeout',
     type: withWords(strict(duration('ms', 0, TIMER_MS_MAX, 15_000)), { infinity: undefined }),
@@ -258,6 +280,12 @@ const STREAM_SETTINGS = {
     default: 50_000,
     text: 'Number of unconfirmed messages at which the node stops reading from a stream connection.',
   }),
+  superStreamPartitionsMax: lowerLimit(
+    'stream.max_super_stream_partitions',
+    wholeNumber(0, PARTITIONS_MAX, 100),
+    PARTITIONS_MAX,
+    'Maximum number of partitions of a super stream that is created or grown through this node.',
+  ),
   streamHost: optional({
     key: 'stream.advertised_host',
     type: HOST_NAME,
@@ -352,6 +380,7 @@ export function protocolsOf(values: ProtocolValues) {
     stream: streamOf(values),
     amqp10: amqp10Of(values),
     interceptors: interceptorsOf(values),
+    limits: limitsOf(values),
   })
 }
 
@@ -426,6 +455,14 @@ function interceptorsOf({
   return Object.freeze({
     incomingInterceptors: hasIncoming ? { timestamp, routingNode, stampsClientId } : undefined,
     stampsSentTime,
+  })
+}
+
+function limitsOf({ retainedMessagesMax, retainedBytesMax, superStreamPartitionsMax }: ProtocolValues) {
+  const isLowered = retainedMessagesMax < RETAINED_MESSAGES_MAX || retainedBytesMax < RETAINED_BYTES_MAX
+  return Object.freeze({
+    retainedLimits: isLowered ? { messages: retainedMessagesMax, bytes: retainedBytesMax } : undefined,
+    superStreamPartitionsMax,
   })
 }
 

@@ -1,5 +1,5 @@
 /**
- * Every key of `rabbitmq.conf` in RabbitMQ 3.7 to 4.3 and its bundled plugins, from the mappings in their schema files.
+ * Every key of `rabbitmq.conf` in RabbitMQ 3.7 to 4.4 and its bundled plugins, from the mappings in their schema files.
  * `$` stands for a name of the operator's choice.
  */
 
@@ -33,6 +33,7 @@ consumer_max_per_channel consumer_timeout default_pass default_queue_type defaul
 default_worker_pool_size delegate_count frame_max handshake_timeout heartbeat hipe_compile inet_dist_listen_max
 inet_dist_listen_min initial_frame_max link_max_per_session load_definitions loopback_users
 max_channels_per_connection max_connections max_message_size memory_monitor_interval message_store_shutdown_timeout
+consumer_timeout_response max_channels
 mirroring_sync_batch_size mirroring_sync_max_throughput mnesia_table_loading_retry_limit
 mnesia_table_loading_retry_timeout motd_file net_ticktime password_hashing_module prevent_startup_if_node_was_reset
 proxy_protocol queue_index_embed_msgs_below queue_leader_locator queue_master_locator ranch_connection_max
@@ -56,6 +57,8 @@ auth_ldap: port queries.resource_access queries.tags queries.topic_access querie
 auth_ldap: ssl_options timeout use_ssl use_starttls user_bind_pattern user_dn_pattern
 auth_mechanisms: $
 auth_oauth2: additional_scopes_key algorithms.$ authorization_endpoint default_key default_oauth_provider
+auth_oauth2: discovery.verify_https_endpoints discovery.verify_issuer
+auth_oauth2: oauth_providers.$.discovery.verify_https_endpoints oauth_providers.$.discovery.verify_issuer
 auth_oauth2: discovery_endpoint_params.$ discovery_endpoint_path end_session_endpoint issuer jwks_uri jwks_url
 auth_oauth2: oauth_providers.$.algorithms.$ oauth_providers.$.authorization_endpoint oauth_providers.$.default_key
 auth_oauth2: oauth_providers.$.discovery_endpoint_params.$ oauth_providers.$.discovery_endpoint_path

@@ -76,7 +76,7 @@ describe('keys of rabbitmq.conf', () => {
       heartbeatSeconds: 90,
     })
     expect(written).toMatchObject({ memoryAbsolute: 2 ** 31, consumerTimeoutMs: undefined })
-    expect(problems('listeners.tcp.1 = ::1\nlisteners.tcp.2 = local:/run/r.sock:0').join()).toMatch(
+    expect(problems('listeners.tcp.1 = ::1\nlisteners.ssl.2 = local:/run/r.sock:0').join()).toMatch(
       /invalid address.*socket/,
     )
     expect(problems('default_permissions.write = (')[0]).toContain('missing closing )')

@@ -26,7 +26,7 @@ export const LISTENER: SettingType<Address> = {
   right: 'a port, or an address and a port',
   example: '127.0.0.1:5672',
   parse(value) {
-    if (UNIX_SOCKET.test(value)) return fail('Unix domain sockets are not supported')
+    if (UNIX_SOCKET.test(value)) return fail('only listeners.tcp can be a Unix domain socket')
     const match = /^(?:(?:\[([^\]]*)\]|(.*)):)?(\d+)$/.exec(value)
     if (match === null) return fail('missing port')
     const port = PORT.parse(match[3] ?? '')
@@ -35,6 +35,21 @@ export const LISTENER: SettingType<Address> = {
     if (host === undefined) return ok({ host, port: port.value })
     const isRight = match[1] === undefined ? HOST.parse(host).ok : isIP(host) === 6
     return isRight ? ok({ host, port: port.value }) : fail('invalid address')
+  },
+}
+
+export interface SocketPath {
+  readonly path: string
+}
+
+/** Also `unix:/run/warren/amqp.sock:0`, or the same with `local:`. As in RabbitMQ, that port has no meaning. */
+export const LISTENER_OR_SOCKET: SettingType<Address | SocketPath> = {
+  ...LISTENER,
+  parse(value) {
+    if (!UNIX_SOCKET.test(value)) return LISTENER.parse(value)
+    const path = value.replace(UNIX_SOCKET, '').replace(/(?:^|:)\d+$/, '')
+    const isPath = path !== '' && !path.endsWith('/') && !path.includes('\0')
+    return isPath ? ok({ path }) : fail('invalid socket path')
   },
 }
 

@@ -65,7 +65,8 @@ export function channelEnds(name: string): {
   connection_name: string
   number: number
 } {
-  const [, connection = name, host = '', port, number] = /^((.*):(\d+) -> .*?)(?: \((\d+)\))?$/.exec(name) ?? []
+  // A connection without a TCP port has a name such as `<rabbit@host.1.7.0>`.
+  const [, connection = name, host = '', port, number] = /^((.*):(\d+) -> .*?|<.*>)(?: \((\d+)\))?$/.exec(name) ?? []
   return { peer_host: host, peer_port: Number(port ?? 0), connection_name: connection, number: Number(number ?? 0) }
 }
 

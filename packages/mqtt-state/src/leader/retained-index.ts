@@ -45,6 +45,11 @@ export function longTopicBytes(topicLength: number): number {
   return 3 * Math.max(0, topicLength - NAME_BYTES_MAX)
 }
 
+/** The size that counts towards `mqtt.retained_message_store.max_size_bytes`. It is 0 without a payload. */
+export function retainedBytes(topic: string, bodyBytes: number): number {
+  return bodyBytes === 0 ? 0 : Buffer.byteLength(topic) + bodyBytes
+}
+
 type CaughtUp = (isCurrent: boolean) => void
 
 export class RetainedIndex {
@@ -52,6 +57,10 @@ export class RetainedIndex {
   readonly cleared: ClearedTopics
   /** The sum of `longTopicBytes` for the indexed topics. */
   extraBytes = 0
+  /** The sum of `retainedBytes` for the indexed messages. */
+  bytes = 0
+  /** Counts the messages that were added or removed. */
+  changes = 0
   readonly #directory: QueueSafety
   readonly #scheduler: Scheduler
   readonly #content = new MqttContent()
@@ -94,6 +103,11 @@ export class RetainedIndex {
     return this.#tree.get(topic) !== undefined
   }
 
+  /** The `retainedBytes` of the topic's message, or 0. */
+  bytesOf(topic: string): number {
+    return retainedBytes(topic, this.#tree.get(topic)?.bytes ?? 0)
+  }
+
   /** Runs `task` in a later turn, as work of the queue's vhost. */
   defer(task: () => void): void {
     this.#scheduler.defer(this.#scheduler.ofVhost(this.queue.record.vhost), task)
@@ -128,7 +142,7 @@ export class RetainedIndex {
 
   remove(facts: RetainedFacts): void {
     this.#tree.delete(facts.topic)
-    if (this.#all.delete(facts)) this.extraBytes -= longTopicBytes(facts.topic.length)
+    if (this.#all.delete(facts)) this.#count(facts, -1)
     this.queue.remove(facts.index)
   }
 
@@ -203,8 +217,14 @@ export class RetainedIndex {
     else {
       this.#tree.set(topic, facts)
       this.#all.add(facts)
-      this.extraBytes += longTopicBytes(topic.length)
+      this.#count(facts, 1)
     }
+  }
+
+  #count({ topic, bytes }: RetainedFacts, sign: 1 | -1): void {
+    this.extraBytes += sign * longTopicBytes(topic.length)
+    this.bytes += sign * retainedBytes(topic, bytes)
+    this.changes += 1
   }
 }
 

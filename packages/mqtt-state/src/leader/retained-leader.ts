@@ -20,7 +20,8 @@ import {
   WORK,
 } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE, WARREN_0_5 } from '@warren/model'
-import { longTopicBytes, type RetainedFacts, RetainedIndex } from './retained-index.ts'
+import { longTopicBytes, type RetainedFacts, RetainedIndex, retainedBytes } from './retained-index.ts'
+import { type RetainedLimits, RetainedQuota } from './retained-quota.ts'
 
 /** The most indexes in one answer; 64 such answers take about 3 MB. */
 const MATCHES_MAX = 4_096
@@ -79,7 +80,11 @@ export interface RetainedList {
   readonly messages: readonly RetainedFacts[]
 }
 
-type LeaderDependencies = RequestDependencies & { readonly clock: Clock; readonly log: Log }
+type LeaderDependencies = RequestDependencies & {
+  readonly clock: Clock
+  readonly log: Log
+  readonly config?: { readonly retainedLimits?: RetainedLimits | undefined }
+}
 
 export class RetainedLeader {
   readonly match: BatchedRequest<MatchQuestion, RetainedMatches>
@@ -91,6 +96,7 @@ export class RetainedLeader {
   readonly #dependencies: LeaderDependencies
   readonly #directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'replicaSize' | 'account' | 'turn'>
   readonly #indexes = new WeakMap<BrowsableQueue, RetainedIndex>()
+  readonly #quotas = new WeakMap<RetainedIndex, RetainedQuota>()
   #expiryCheckedAtMs = 0
   readonly #leases: VhostLeases
   #refusalLoggedAtMs = Number.NEGATIVE_INFINITY
@@ -110,6 +116,15 @@ export class RetainedLeader {
     this.manage = new BatchedRequest(dependencies, { name: 'mqtt.retained.manage', batchMax: 1 }, (question, done) =>
       this.#whenCurrent(question.uid, (index) => (index ? this.#manage(index, question, done) : done(undefined))),
     )
+
+    // A new leader would otherwise admit any number of messages until the next tick.
+    if (dependencies.config?.retainedLimits === undefined) return
+    dependencies.metadata.onEvents((events) => {
+      for (const event of events) {
+        const hasQueue = event.kind === 'queueDeclared' || event.kind === 'queueChanged'
+        if (hasQueue && event.queue.name === MQTT_RETAINED_QUEUE) this.indexOf(event.queue.uid)
+      }
+    })
   }
 
   /** Fetches the contents of the first indexes from the queue's leader. Undefined stands for a message that is gone. */
@@ -152,7 +167,12 @@ export class RetainedLeader {
       this.count += index?.size ?? 0
       const stored = record === undefined ? 0 : (index?.queue.readyCount ?? this.#directory.replicaSize(record.uid))
       sizes.push([name, stored * TOPIC_BYTES + (index?.extraBytes ?? 0)])
-      index?.catchUp((isCurrent) => isCurrent && isExpiryDue && index.removeExpired(clock.wallMs()))
+      const caughtUp = index && this.#quotas.get(index)?.beginCatchUp()
+      index?.catchUp((isCurrent) => {
+        if (!isCurrent) return
+        caughtUp?.()
+        if (isExpiryDue) index.removeExpired(clock.wallMs())
+      })
     }
     this.#leases.resizeAllAdmitted(sizes) // The messages are stored already.
   }
@@ -168,21 +188,33 @@ export class RetainedLeader {
     // RETAINED-5. The previous leader may have been of a version that records no cleared topics.
     const { metadata, clock } = this.#dependencies
     if (!metadata.metadata.featureFlags.has(WARREN_0_5.name)) index.cleared.raiseHorizon(clock.wallMs())
+    const limits = this.#dependencies.config?.retainedLimits
+    if (limits !== undefined) this.#quotas.set(index, new RetainedQuota(index, limits, queue.readyCount))
     guardAdmission(queue, (message) => this.#admits(index, message))
     return index
   }
 
   /** While the share is used up, a topic can still be replaced or cleared. */
   #admits(index: RetainedIndex, message: MessageRef): boolean {
-    const { clock, log } = this.#dependencies
     const topic = index.topicOf(message)
     const bytes = TOPIC_BYTES + longTopicBytes(topic.length)
     const refusal = this.#leases.of(index.queue.record.vhost).grow(bytes)
-    if (refusal === undefined || message.bodyBytes === 0 || index.has(topic)) return true
-    if (clock.nowMs() - this.#refusalLoggedAtMs < REFUSAL_LOG_MS) return false
+    if (refusal !== undefined && message.bodyBytes > 0 && !index.has(topic)) {
+      this.#logRefusal(index, memoryRefusalText(refusal))
+      return false
+    }
+    // A republished message was confirmed before, so the configured limits do not apply to it (RETAINED-4).
+    const quota = message.isDeadLetter ? undefined : this.#quotas.get(index)
+    const isAdmitted = quota?.admit(topic, retainedBytes(topic, message.bodyBytes)) ?? true
+    if (!isAdmitted) this.#logRefusal(index, 'mqtt.retained_message_store.max_messages or max_size_bytes is reached')
+    return isAdmitted
+  }
+
+  #logRefusal({ queue }: RetainedIndex, reason: string): void {
+    const { clock, log } = this.#dependencies
+    if (clock.nowMs() - this.#refusalLoggedAtMs < REFUSAL_LOG_MS) return
     this.#refusalLoggedAtMs = clock.nowMs()
-    log.warn('retained MQTT message rejected', { vhost: index.queue.record.vhost, reason: memoryRefusalText(refusal) })
-    return false
+    log.warn('retained MQTT message rejected', { vhost: queue.record.vhost, reason })
   }
 
   /** The read barrier keeps a replaced leader from answering with old messages. */

@@ -47,6 +47,16 @@ export const addUser = defineAction({
   ],
 })
 
+/** RabbitMQ 4.4's route, which keeps the password out of the URL and so out of access logs. */
+export const hashPassword = defineAction({
+  name: 'hashPassword',
+  summary: 'Hash a password',
+  input: z.object({ password: z.string() }),
+  permission: { tag: 'administrator' },
+  run: ({ node }, { password }) => ok(node.hashPassword(password)),
+  route: { at: 'POST /auth/hash_password', section: 'Users and permissions', responds: 'json', wrapIn: 'ok' },
+})
+
 export const updateUser = defineAction({
   name: 'updateUser',
   summary: "Change a user's password or tags",

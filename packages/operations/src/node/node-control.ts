@@ -377,6 +377,8 @@ export interface NodeSettings {
   readonly vhostsMax: number | undefined
   /** For queues that are declared without a type in a vhost that has no default of its own. */
   readonly defaultQueueType: QueueType
+  /** The most partitions of a super stream that is created or grown through this node. */
+  readonly superStreamPartitionsMax: number
   /** As configured, so it can be `auto`. */
   readonly partitionHandling: PartitionHandling
   /** Why `credential_validator` refuses a new password; undefined if it accepts it. */

@@ -49,6 +49,7 @@ export const addSuperStream = defineAction({
     if (partitions !== undefined && bindingKeys !== undefined)
       return refusal('invalid', 'give either partitions or binding keys')
     const keys = bindingKeysOf({ partitions, binding_keys: bindingKeys })
+    if (keys.length > context.node.settings.superStreamPartitionsMax) return tooManyPartitions(context)
     if (new Set(keys).size < keys.length) return refusal('invalid', 'the binding keys must differ')
     const streamArguments = [
       { name: 'x-queue-type', value: longstr('stream') },
@@ -157,6 +158,9 @@ export const addPartitions = defineAction({
       return refusal('rejected', `the super stream has ${length} partitions: ${advice}`)
     }
     const begun = unfinishedTotal(context, superStream, length)
+    // An interrupted addition must be completed, even if the limit has been lowered since.
+    if (begun === undefined && total > Math.max(length, context.node.settings.superStreamPartitionsMax))
+      return tooManyPartitions(context)
     if (begun !== undefined && begun !== total) {
       return refusal('rejected', `an addition was interrupted: complete it first by asking for ${begun} partitions`)
     }
@@ -248,6 +252,11 @@ async function createPartitions(
   if (error.kind !== 'nameTaken') return fail(error)
   const taken = error.entity === 'exchange' ? 'super stream or exchange' : 'stream or queue'
   return refusal('rejected', `the ${taken} '${error.name}' already exists in vhost '${vhost}'`)
+}
+
+function tooManyPartitions({ node }: ActionContext): Outcome<never> {
+  const max = node.settings.superStreamPartitionsMax
+  return refusal('invalid', `the number of partitions must not exceed ${max} (stream.max_super_stream_partitions)`)
 }
 
 /** The number of partitions that an interrupted addition aimed at. */

@@ -8,6 +8,7 @@ import { lookup } from 'node:dns/promises'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
+import { connectionError, UNIX_PREFIX } from './unix-sockets.ts'
 
 const WAIT_MS_MAX = 70_000
 const TRY_AGAIN_MS = 500
@@ -46,8 +47,10 @@ export async function openWhenFree<T>(wait: PortWait, open: () => Promise<T>): P
 const PROBE_MS = 5000
 const EVERY_INTERFACE: ReadonlySet<string> = new Set(['[::]', '::', '0.0.0.0'])
 
-/** Whether a TCP port of this machine accepts connections. `address` is the one that the listener is bound to. */
+/** Whether a listener of this machine accepts connections. `address` is the one that it is bound to. */
 export function accepts(port: number, address: string): Promise<boolean> {
+  if (address.startsWith(UNIX_PREFIX))
+    return connectionError(address.slice(UNIX_PREFIX.length)).then((code) => code === undefined)
   const host = EVERY_INTERFACE.has(address) ? 'localhost' : address.replace(/^\[|\]$/g, '')
   return new Promise((answer) => {
     const socket = connect({ port, host })

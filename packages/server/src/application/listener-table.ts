@@ -5,7 +5,7 @@ import { amqp10Protocol } from '@warren/amqp10'
 import type { Config, PluginListener, ProtocolConfigs, TlsConfig, WebSocketConfig } from '@warren/config'
 import { present } from '@warren/kernel'
 import { mqttProtocol } from '@warren/mqtt'
-import type { CertificateReloader } from '@warren/platform'
+import { type CertificateReloader, UNIX_PREFIX } from '@warren/platform'
 import type { Protocol } from '@warren/session'
 import { stompProtocol } from '@warren/stomp'
 import { streamProtocol } from '@warren/stream-protocol'
@@ -52,6 +52,15 @@ export class ListenerTable {
     this.#amqpRows = [
       ...config.amqpListeners.map((address) => ({ ...amqp, address, setting: '--amqp-port' })),
       ...config.tlsListeners.map((address) => ({ ...amqp, address, tls, setting: 'listeners.ssl' })),
+      ...config.amqpSocketPaths.map((path) => ({
+        ...amqp,
+        path,
+        address: { host: UNIX_PREFIX + path, port: 0 },
+        setting: 'listeners.tcp',
+        // These options exist only for TCP.
+        resets: false,
+        typeOfService: undefined,
+      })),
     ]
     this.#pluginRows = new Map(config.pluginListeners.map((listener) => [listener, this.#pluginRow(listener)]))
   }

@@ -1,8 +1,8 @@
 /** The listeners of all client protocols: closed while the node may not serve, and opened again on the same ports. */
 
 import { createServer, type Server } from 'node:net'
-import { openWhenFree } from '@warren/platform'
-import { type ListenerDependencies, type ListenerSpec, TcpListener } from './tcp-listener.ts'
+import { openUnixSocket, openWhenFree } from '@warren/platform'
+import { type ListenerDependencies, type ListenerSpec, listenOptions, TcpListener } from './tcp-listener.ts'
 
 /** The reasons for which the node accepts no connections. */
 type Closure = 'starting' | 'paused' | 'switchover' | 'drained' | 'suspended' | 'standby' | 'stopped'
@@ -30,6 +30,7 @@ export class ClientListeners {
   get ports(): Readonly<Record<string, readonly number[]>> {
     const ports: Record<string, readonly number[]> = { amqp: [] }
     for (const { spec, port } of this.#listeners) {
+      if (spec.path !== undefined) continue
       const name = spec.webSocket?.name ?? spec.protocol.name
       ports[name] = [...(ports[name] ?? []), port]
     }
@@ -113,10 +114,10 @@ async function listen(
   dependencies: ListenerDependencies,
   isWanted: () => boolean,
 ): Promise<TcpListener> {
+  const open = (): Promise<TcpListener> => TcpListener.listen(spec, dependencies)
   try {
-    return await openWhenFree({ ...spec.address, log: dependencies.log, isWanted }, () =>
-      TcpListener.listen(spec, dependencies),
-    )
+    if (spec.path !== undefined) return await openUnixSocket(spec.path, open)
+    return await openWhenFree({ ...spec.address, log: dependencies.log, isWanted }, open)
   } catch (error) {
     throw new Error(failureText(spec, error), { cause: error })
   }
@@ -127,12 +128,12 @@ async function probePorts(table: readonly ListenerSpec[], reusePort = false): Pr
   const problems: string[] = []
   const servers: Server[] = []
   for (const spec of table) {
-    const { host, port } = spec.address
     const server = createServer((socket) => socket.destroy())
     servers.push(server)
-    await new Promise<void>((resolve, reject) => {
-      server.on('error', reject).listen({ port, reusePort, ...(host === undefined ? {} : { host }) }, resolve)
-    }).catch((error: unknown) => problems.push(failureText(spec, error)))
+    const open = (): Promise<void> =>
+      new Promise((resolve, reject) => server.on('error', reject).listen(listenOptions(spec, reusePort), resolve))
+    const opening = spec.path === undefined ? open() : openUnixSocket(spec.path, open)
+    await opening.catch((error: unknown) => problems.push(failureText(spec, error)))
   }
   for (const server of servers) server.close()
   return problems
@@ -141,7 +142,8 @@ async function probePorts(table: readonly ListenerSpec[], reusePort = false): Pr
 function failureText(spec: ListenerSpec, error: unknown): string {
   const code = error instanceof Error && 'code' in error ? error.code : undefined
   const { host, port } = spec.address
-  const where = `${spec.protocol.name.toUpperCase()} ${host === undefined ? `port ${port}` : `${host}:${port}`}`
+  const tcpAddress = host === undefined ? `port ${port}` : `${host}:${port}`
+  const where = `${spec.protocol.name.toUpperCase()} ${spec.path === undefined ? tcpAddress : `socket ${spec.path}`}`
   const problem =
     code === 'EADDRINUSE'
       ? `is in use; stop the process that uses it or choose another port with ${spec.setting}`

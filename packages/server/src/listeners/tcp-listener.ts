@@ -1,5 +1,5 @@
-/** Accepts TCP connections and passes them to a protocol. */
-import { createServer, type Server, type Socket } from 'node:net'
+/** Accepts the connections of a TCP port or a Unix domain socket, and passes them to a protocol. */
+import { createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { TlsFacts, TransportFacts } from '@warren/broker'
 import type { Address, SocketOptions } from '@warren/config'
@@ -44,6 +44,8 @@ export interface ListenerDependencies extends TransportDependencies {
 export interface ListenerSpec extends SocketOptions {
   readonly protocol: Protocol
   readonly address: Address
+  /** For a Unix domain socket. `address` then only describes both ends of its connections. */
+  readonly path?: string | undefined
   /** Undefined for plain TCP. */
   readonly tls?: ListenerTls | undefined
   /** The setting that chooses the port, for the error about a port in use. */
@@ -116,9 +118,7 @@ export class TcpListener {
     const listener = new TcpListener(spec, dependencies, webSocket)
     await new Promise<void>((resolve, reject) => {
       listener.#server.once('error', reject)
-      const { host, port } = spec.address
-      const reusePort = dependencies.sharesPorts === true
-      listener.#server.listen({ port, reusePort, backlog: BACKLOG, ...(host === undefined ? {} : { host }) }, () => {
+      listener.#server.listen({ ...listenOptions(spec, dependencies.sharesPorts), backlog: BACKLOG }, () => {
         listener.#server.off('error', reject)
         // A later error is one failed accept, for example without a free file descriptor. The listener continues.
         listener.#server.on('error', (error) => dependencies.log.error('accept failed', { reason: error.message }))
@@ -160,7 +160,11 @@ export class TcpListener {
 
   #arrive(accepted: Socket): void {
     const { broker, proxyTimeoutMs, preLoginLimiter } = this.#dependencies
-    const own = endpointsOf(accepted)
+    const {
+      path,
+      address: { host = '' },
+    } = this.spec
+    const own = path === undefined ? endpointsOf(accepted) : { peerHost: host, peerPort: 0, host, port: 0 }
     if (own === undefined) {
       accepted.destroy() // The client has already disconnected.
       return
@@ -380,6 +384,10 @@ export class TcpListener {
       goOn()
     }, goOn)
   }
+}
+
+export function listenOptions({ path, address: { host, port } }: ListenerSpec, reusePort = false): ListenOptions {
+  return path === undefined ? { port, reusePort, ...(host === undefined ? {} : { host }) } : { path }
 }
 
 /** Negative on Windows, and in runtimes that hide the handle. */

@@ -17,6 +17,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
   readonly dataDirectory: string
   readonly vhostsMax: number | undefined
   readonly defaultQueueType: NodeSettings['defaultQueueType']
+  readonly superStreamPartitionsMax: number
   readonly partitionHandling: NodeSettings['partitionHandling']
   readonly passwordProblem: NodeSettings['passwordProblem']
   readonly #log: LogControl
@@ -31,6 +32,7 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
     this.dataDirectory = config.dataDirectory
     this.vhostsMax = config.vhostsMax
     this.defaultQueueType = config.defaultQueueType
+    this.superStreamPartitionsMax = config.protocols.limits.superStreamPartitionsMax
     this.partitionHandling = config.partitionHandling
     this.passwordProblem = (password) => passwordProblem(config, password)
     this.#log = log

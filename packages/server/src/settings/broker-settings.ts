@@ -36,6 +36,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     channelsPerNodeMax: config.channelsPerNodeMax,
     connectionsMax: smaller(clientSocketsMax(), config.connectionsMax),
     ...config.protocols.interceptors,
+    ...config.protocols.limits,
   })
 }
 

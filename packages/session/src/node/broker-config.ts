@@ -72,6 +72,10 @@ export interface BrokerConfig {
   readonly standbySyncBytesPerSecond: number
   /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
   readonly mirrorSyncBytesPerSecond?: number | undefined
+  /** For the retained MQTT messages of each vhost. Absent unless a limit is lower than that of their queue. */
+  readonly retainedLimits?: { readonly messages: number; readonly bytes: number } | undefined
+  /** If absent, it is `SUPER_STREAM_PARTITIONS_MAX`. */
+  readonly superStreamPartitionsMax?: number
   /** The fields of an event are AMQP 1.0 message annotations. */
   readonly annotatesEvents?: boolean
   /** Absent unless one of them is on. */

@@ -33,7 +33,7 @@ export function createSuperStream(scope: ChannelScope, spec: SuperStreamSpec, do
       (['configure', 'write'] as const).map((access) => ({ access, kind: 'queue', name: queue }) as const),
     ),
   ])
-  const problem = problemOf({ ...spec, name, partitions })
+  const problem = problemOf({ ...spec, name, partitions }, broker.config.superStreamPartitionsMax)
   if (problem !== undefined) throw new Refusal({ kind: 'invalidCommand', field: `super stream '${name}'`, problem })
   const locator =
     tableLookup(spec.arguments, LOCATOR) === undefined ? [{ name: LOCATOR, value: longstr('balanced') }] : []
@@ -116,9 +116,12 @@ function partitionNames({ broker, host: { vhost } }: ChannelScope, name: string)
   return partitions
 }
 
-function problemOf({ name, partitions, bindingKeys }: SuperStreamSpec): string | undefined {
+function problemOf(
+  { name, partitions, bindingKeys }: SuperStreamSpec,
+  max = SUPER_STREAM_PARTITIONS_MAX,
+): string | undefined {
   const isTooLong = (text: string): boolean => Buffer.byteLength(text) > NAME_BYTES_MAX
-  if (partitions.length > SUPER_STREAM_PARTITIONS_MAX) return `has more than ${SUPER_STREAM_PARTITIONS_MAX} partitions`
+  if (partitions.length > max) return `has more than ${max} partitions`
   if (partitions.length !== bindingKeys.length) return 'needs one binding key for each partition'
   if (new Set(partitions).size < partitions.length) return 'names a partition twice'
   if ([name, ...partitions].some((text) => text === '' || isReservedName(text))) return 'has an empty or reserved name'

@@ -184,6 +184,7 @@ const BY_TAG: readonly Row[] = [
   ),
   ...rows('monitoring', true, 'GET /cluster\nGET /nodes/:node/unavailable-queues'),
   ...rows('administrator', true, 'POST /queues/:vhost/:name/move'),
+  { route: 'POST /auth/hash_password', tag: 'administrator', isOwn: true, permissions: [], body: { password: 'p' } },
   ...rows('management', true, 'GET /health/checks/standby-lag'),
   ...rows('monitoring', true, 'GET /standby'),
   ...rows(
@@ -251,6 +252,7 @@ const BY_TAG: readonly Row[] = [
     PUT DELETE /parameters/vhost-limits/:vhost/:name
     PUT DELETE /parameters/operator_policy/:vhost/:name
     GET /config/effective
+    POST /auth/hash_password
     GET /auth/hash_password/:password
     GET /user-limits
     GET /user-limits/:user

@@ -109,6 +109,7 @@ export const RESPONSE_SCHEMAS: Readonly<Record<string, Schema>> = {
   "GET /whoami": {"$ref":"#/components/schemas/Identity"},
   "GET /whoami/permissions": {"type":"array","items":{"$ref":"#/components/schemas/VhostPermissions"}},
   "GET /workload": {"type":"array","items":{"$ref":"#/components/schemas/WorkloadRow"}},
+  "POST /auth/hash_password": {"type":"object","properties":{"ok":{"type":"string"}},"required":["ok"]},
   "POST /definitions-compare*": {"$ref":"#/components/schemas/DefinitionComparison"},
   "POST /exchanges/:vhost/:name/messages": {"$ref":"#/components/schemas/PublishedBatch"},
   "POST /exchanges/:vhost/:name/publish": {"type":"object","properties":{"routed":{"type":"boolean"}},"required":["routed"]},

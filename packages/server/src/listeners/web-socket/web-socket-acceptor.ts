@@ -129,9 +129,10 @@ export class WebSocketAcceptor {
   }
 
   #refusalOfHeaders({ headers }: IncomingMessage): Refusal | undefined {
-    const { origins, subprotocols, needsSubprotocol } = this.#options
+    const { origins, needsOrigin, subprotocols, needsSubprotocol } = this.#options
     const { origin } = headers
     if (origin !== undefined && origins?.includes(origin.toLowerCase()) === false) return [403, 'origin not allowed']
+    if (origin === undefined && origins !== undefined && needsOrigin === true) return [403, 'origin missing']
     const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim())
     if (!needsSubprotocol || subprotocols.some((name) => offered.includes(name))) return undefined
     return [400, `the WebSocket subprotocol must be ${subprotocols.join(' or ')}`]
