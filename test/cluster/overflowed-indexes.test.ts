@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const RELEASE = commitOf('0.5.1')
 const WAIT = { timeout: 90_000, interval: 200 }
-const TEST_MS = 400_000
+const TEST_MS = 600_000
 const RANGE = 2 ** 32
 const AGEING_BYTES = 777
 const ORDERS = Array.from({ length: 100 }, (_, number) => `order ${number}`)
@@ -82,9 +82,17 @@ async function confirmOrders(node: LocalNode): Promise<void> {
   for (const order of ORDERS) expect(await send(channel, order)).toBe(true)
 }
 
+async function factsOf(node: LocalNode) {
+  const answer = await node.list('list_queues', ['name', 'leader', 'sync_set'])
+  return answer?.rows.find(({ name }) => name === 'orders')
+}
+
 async function awaitInSync(node: LocalNode): Promise<void> {
-  const inSync = () => node.mustCtl('-q', 'list_queues', 'synchronised_slave_pids')
-  await expect.poll(inSync, WAIT).toContain(node.name)
+  await expect.poll(async () => (await factsOf(node))?.sync_set, WAIT).toContain(node.name)
+}
+
+function logsOf(nodes: readonly LocalNode[]): string {
+  return nodes.map(({ logFile }) => readFileSync(logFile, 'utf8')).join('')
 }
 
 /** A consumer on a mirror's node is served from that mirror's copy. */
@@ -109,11 +117,12 @@ test('an upgraded successor reuses no index, and the flag reserves the used rang
   await startAll([first])
   await awaitInSync(first)
   await expectAllConfirmed(first)
-  expect(others.map(({ logFile }) => readFileSync(logFile, 'utf8')).join()).toContain('needs more message indexes')
+  expect(logsOf(others)).toContain('needs more message indexes')
 
   await first.mustCtl('enable_feature_flag', 'all')
+  await expect.poll(() => logsOf(others), WAIT).toContain('queue reserved more message indexes')
   await first.mustCtl('move_queue', 'orders', first.name)
-  await expect.poll(() => first.mustCtl('-q', 'list_queues', 'name', 'leader'), WAIT).toContain(`orders\t${first.name}`)
+  await expect.poll(async () => (await factsOf(first))?.leader, WAIT).toBe(first.name)
   const channel = await channelTo(first)
   await channel.purgeQueue('orders')
   await expect.poll(() => send(channel, 'in the next epoch'), WAIT).toBe(true)

@@ -9,6 +9,7 @@ export function scriptedQueue(uid: number, epoch: number) {
   const queue = {
     uid,
     epoch,
+    record: { epoch, epochs: [] },
     isDurable: true,
     isClosed: false,
     takesUnfenced: true,

@@ -25,6 +25,14 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
     'refuses-publishes-during-a-rescue': ['shortage.sinceIndex + GRACE', '0', 'RESERVE-3'],
     'continues-after-the-last-known-index': ['lastIndex + gap', 'lastIndex', 'RESERVE-5'],
   }),
+  ...faultsIn(
+    'indexes',
+    `${QUEUES}/peers/server/producer-intake.ts`,
+    `${QUEUES}/peers/server/producer-intake.test.ts`,
+    {
+      'confirms-by-an-overflowed-last-index': ["fate === 'taken' && !isOfThatEpoch", 'false', 'FORWARD-5'],
+    },
+  ),
   ...faultsIn('indexes', `${QUEUES}/mirror/replica.ts`, `${QUEUES}/mirror/replica.test.ts`, {
     'trusts-reused-indexes': ['this.#reused?.removeFrom(runs) ?? runs', 'runs', 'REUSE-1'],
     'keeps-the-message-of-a-reused-index': ['this.#reused?.has(index) === true', 'false', 'REUSE-1'],

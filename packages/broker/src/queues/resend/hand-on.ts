@@ -12,6 +12,8 @@
  * message, and the publish is nacked if not. A publisher without confirms would not notice, so its messages are
  * forwarded like the others: late rather than lost.
  * FORWARD-4 A paged-out message keeps its place. It is sent, with all later ones, once it has been read from disk.
+ * FORWARD-5 If the next leader's last index is beyond the ranges of that epoch, an earlier leader may have assigned it
+ * (decision 0080). It then does not show that the next leader has the message, so the publish is nacked.
  */
 import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'

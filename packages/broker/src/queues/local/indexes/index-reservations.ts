@@ -118,7 +118,9 @@ export class IndexReservations {
 
   #endShortage(queue: ReservingQueue): void {
     const wasShort = this.#shortages.delete(queue)
-    if (wasShort) queue.pins -= 1
+    if (!wasShort) return
+    queue.pins -= 1
+    this.#log.info('queue reserved more message indexes', { vhost: queue.record.vhost, queue: queue.record.name })
   }
 
   /** The next review repeats a proposal that has failed. */

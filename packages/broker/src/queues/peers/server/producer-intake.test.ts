@@ -102,3 +102,13 @@ test.each([
     expect(events).toEqual(expected)
   },
 )
+
+test('a last index beyond the ranges of the previous epoch confirms no forwarded message (FORWARD-5)', () => {
+  const { events, queue, publisher, take } = open()
+  queue.notes.producers.inherited = { epoch: 2, lastIndex: 3 * 2 ** 32 + 1 }
+
+  take(FORWARDED)
+  publisher.report()
+
+  expect(events).toEqual(['nack 4'])
+})

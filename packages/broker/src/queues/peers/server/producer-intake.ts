@@ -4,6 +4,7 @@
  * resends to the next leader.
  */
 import type { MessageRef } from '@warren/kernel'
+import { endOfEpoch } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { LocalParts, LocalPublisher } from '../../local/local-publisher.ts'
@@ -89,8 +90,16 @@ export class ProducerIntake implements ConfirmParts {
     const { producers } = this.queue.notes
     const fate = this.#producer.fateOf(sequence)
     if (fate !== 'new') return fate
-    if ((flags & PRODUCE_HAD) !== 0) return producers.fateOfIndex(firstEpoch, origin)
+    if ((flags & PRODUCE_HAD) !== 0) return this.#fateOfIndex(firstEpoch, origin)
     return firstEpoch < producers.since ? 'unknown' : 'new'
+  }
+
+  /** FORWARD-5 */
+  #fateOfIndex(epoch: number, index: number): SequenceFate {
+    const { notes, record } = this.queue
+    const fate = notes.producers.fateOfIndex(epoch, index)
+    const isOfThatEpoch = (notes.producers.inherited?.lastIndex ?? 0) < endOfEpoch(record, epoch).max
+    return fate === 'taken' && !isOfThatEpoch ? 'unknown' : fate
   }
 
   /** The queue has a new leader, or the producer's session has ended. */
