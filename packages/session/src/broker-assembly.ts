@@ -95,6 +95,8 @@ export interface BrokerOptions {
   readonly decompress?: Decompress | undefined
   /** For the simulator's checks: called when a message leaves a queue. */
   readonly watchEndings?: WatchEndings | undefined
+  /** For the simulator: see `QueueDirectoryOptions`. */
+  readonly lastPeerId?: number | undefined
   readonly config: BrokerConfig
   readonly nodeId: NodeId
   readonly nodeName: NodeName
@@ -202,6 +204,7 @@ function createQueues(
     dormantAfterMs: options.config.dormantAfterMs,
     mirrorSyncBytesPerSecond: options.config.mirrorSyncBytesPerSecond,
     standbySyncBytesPerSecond: options.config.standbySyncBytesPerSecond,
+    lastPeerId: options.lastPeerId,
     ...(options.watchEndings && { watchEndings: options.watchEndings }),
     transactions: { transactionAdmissionOf: (uid) => transactions.of(uid), tick: () => transactions.tick() },
     commits: {

@@ -478,10 +478,10 @@ export class SimNode {
 
   #found(self: LocalMember, store: RaftStore): Promise<RaftRecovery> {
     const { age, committed } = this.#options
-    const { raftIndex } = age.plan
+    const { raftIndex, raftTerm } = age.plan
     return raftIndex === undefined
       ? found(self, store)
-      : foundOld({ self, store, ...FOUNDING_STATE }, raftIndex, committed)
+      : foundOld({ self, store, ...FOUNDING_STATE }, raftIndex, committed, raftTerm)
   }
 
   #openBroker({ metadata, messageLog, streams, openBroker }: StoredParts, onStop: OnStop): SimBroker {
@@ -497,6 +497,7 @@ export class SimNode {
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: (_hash, password) => password === 'guest' },
       watchEndings: hooks.onGone && ((...gone) => world.hasWorkloadEnded || hooks.onGone?.(this, messageLog, ...gone)),
+      lastPeerId: this.#options.age.plan.lastPeerId,
       ...hooks.brokerOptions?.(),
     })
     this.#world.dormancyCounts.push(broker.directory.dormant.counts)

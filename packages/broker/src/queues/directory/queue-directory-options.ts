@@ -39,6 +39,8 @@ export interface QueueDirectoryOptions {
   /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
   readonly mirrorSyncBytesPerSecond?: number | undefined
   readonly watchEndings?: WatchEndings
+  /** The 32-bit ids of consumers and requests on each peer begin after this one. The simulator makes them wrap around. */
+  readonly lastPeerId?: number | undefined
   /** If absent, no queue is traced. */
   readonly tracer?: Tracer | undefined
   /** If absent, the queues of transactional exchanges refuse every publish. */

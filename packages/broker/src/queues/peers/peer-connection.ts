@@ -49,6 +49,8 @@ export interface PeerConnectionOptions {
   readonly standby: StandbyRecords
   readonly resendBuffers: ResendRecords
   readonly streams: StreamRecords
+  /** As in `QueueDirectoryOptions`. */
+  readonly lastPeerId?: number | undefined
 }
 
 /** Handles the records about streams. */
@@ -117,6 +119,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       canRewind: () => options.metadata.metadata.featureFlags.has(WARREN_0_4.name),
       afterPublishes,
       mark: this.#mark,
+      lastId: options.lastPeerId,
     })
   }
 

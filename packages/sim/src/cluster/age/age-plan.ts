@@ -2,7 +2,7 @@
  * The age of a run's cluster, which its seed draws. An old cluster begins so close to the end of a range that the range
  * ends, or is renewed, during the workload. The draw has a generator of its own, so a young seed is not affected by it.
  */
-import { type Random, SeededRandom } from '@warren/kernel'
+import { present, type Random, SeededRandom } from '@warren/kernel'
 
 /** In every workload, the seeds from this one up to `AGED_SEEDS_END` are old in every range. */
 export const FIRST_AGED_SEED = 2_000_000_000
@@ -15,6 +15,14 @@ const SEED_MASK = 0x5eed_a9e5
 const RAFT_INDEXES = 2 ** 32
 /** Forming a cluster takes about as many entries as the first bound, and a workload seldom more than the second. */
 const RAFT_ENTRIES_LEFT = [15, 150] as const
+/** The first era ends the uids of earlier releases. In a later one, every uid of the run has a tag (decision 0081). */
+const ENDING_ERAS = [1, 1, 2, 2_400]
+/** From this term on, a standby site's rounds could not contain the term. */
+const RAFT_TERMS = 2 ** 21
+const RAFT_TERMS_LEFT = [1, 6] as const
+/** Peer records have 32 bits for the id of a consumer or a request. */
+const PEER_IDS = 2 ** 32
+const PEER_IDS_LEFT = [1, 30] as const
 
 export interface AgePlan {
   /** The index of the snapshot with which the cluster is founded, or undefined for an empty log. */
@@ -23,6 +31,10 @@ export interface AgePlan {
   readonly hasOldQueues: boolean
   /** Whether each start of a message log has almost used up its page numbers. */
   readonly hasOldPages: boolean
+  /** The term with which a cluster that has a `raftIndex` is founded, or undefined for the first. */
+  readonly raftTerm?: number | undefined
+  /** The id after which each start of a node numbers its consumers and requests on other nodes. */
+  readonly lastPeerId?: number | undefined
 }
 
 export const YOUNG: AgePlan = { raftIndex: undefined, hasOldQueues: false, hasOldPages: false }
@@ -33,16 +45,21 @@ export function drawAge(seed: number): AgePlan {
   for (let i = 0; i < 8; i += 1) random.next()
   const share = seed >= FIRST_AGED_SEED && seed < AGED_SEEDS_END ? 1 : AGED_SHARE
   const isOld = (): boolean => random.next() < share
+  const entriesLeft = isOld() ? drawScale(random, ...RAFT_ENTRIES_LEFT) : undefined
+  const [hasOldQueues, hasOldPages] = [isOld(), isOld()]
+  const endIndex = present(ENDING_ERAS[random.below(ENDING_ERAS.length)]) * RAFT_INDEXES
   return {
-    raftIndex: isOld() ? RAFT_INDEXES - drawScale(random, ...RAFT_ENTRIES_LEFT) : undefined,
-    hasOldQueues: isOld(),
-    hasOldPages: isOld(),
+    raftIndex: entriesLeft === undefined ? undefined : endIndex - entriesLeft,
+    hasOldQueues,
+    hasOldPages,
+    raftTerm: isOld() ? RAFT_TERMS - drawScale(random, ...RAFT_TERMS_LEFT) : undefined,
+    lastPeerId: isOld() ? PEER_IDS - drawScale(random, ...PEER_IDS_LEFT) : undefined,
   }
 }
 
-/** Whether the Raft index has passed the range of earlier releases. */
-export function hasPassedRaftLimit(index: number): boolean {
-  return index >= RAFT_INDEXES
+/** Whether the Raft index has left the era in which an old cluster was founded. */
+export function hasPassedRaftLimit({ raftIndex = 0 }: AgePlan, index: number): boolean {
+  return Math.floor(index / RAFT_INDEXES) > Math.floor(raftIndex / RAFT_INDEXES)
 }
 
 /** An integer from `least` to below `most`. Each order of magnitude is equally likely, because workloads differ so much. */

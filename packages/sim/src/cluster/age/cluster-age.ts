@@ -10,7 +10,7 @@ import { ageQueues } from './old-queues.ts'
 const PAGE_CYCLES = [2, 16, 64]
 
 export interface AgeReport {
-  /** 1 if the Raft index has passed 2^32 during the workload. */
+  /** 1 if the Raft index has passed a multiple of 2^32 during the workload. */
   readonly raftLimits: number
   /** The skipped queue indexes, in units of an epoch's range. */
   readonly agedEpochs: number
@@ -42,6 +42,9 @@ export class ClusterAge {
   }
 
   report(raftIndex: number): AgeReport {
-    return { raftLimits: Number(hasPassedRaftLimit(raftIndex)), agedEpochs: this.#skippedIndexes / EPOCH_INDEXES }
+    return {
+      raftLimits: Number(hasPassedRaftLimit(this.plan, raftIndex)),
+      agedEpochs: this.#skippedIndexes / EPOCH_INDEXES,
+    }
   }
 }

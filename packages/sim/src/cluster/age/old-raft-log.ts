@@ -7,9 +7,14 @@ type Founder = Parameters<typeof foundCluster>[0]
 
 /**
  * Stores a snapshot that ends with the founding entries at `lastIndex`. `observer` applies the same entries, because no
- * node ever does.
+ * node ever does. A `currentTerm` is reached as if by elections without a winner.
  */
-export function foundOld(founder: Founder, lastIndex: number, observer: Metadata | undefined): Promise<RaftRecovery> {
+export function foundOld(
+  founder: Founder,
+  lastIndex: number,
+  observer: Metadata | undefined,
+  currentTerm?: number,
+): Promise<RaftRecovery> {
   const unused: RaftStore = { persist: () => {}, compact: () => {} }
   const young = foundCluster({ ...founder, store: unused }, () => {})
   const metadata = new Metadata()
@@ -23,7 +28,7 @@ export function foundOld(founder: Founder, lastIndex: number, observer: Metadata
 
   const { term, configuration } = present(young.entries[0])
   const snapshot = { index: lastIndex, term, configuration: present(configuration), state: metadata.snapshot() }
-  const hardState = { ...young.hardState, commitIndex: lastIndex }
+  const hardState = { ...young.hardState, term: currentTerm ?? term, commitIndex: lastIndex }
   return new Promise((resolve, reject) =>
     founder.store.persist({ hardState, snapshot }, (error) =>
       error === undefined ? resolve({ hardState, snapshot, entries: [] }) : reject(error),

@@ -100,6 +100,8 @@ interface PeerClientOptions {
   readonly afterPublishes: (uid: QueueUid, action: () => void) => void
   /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
+  /** The ids of consumers and requests begin after this one. */
+  readonly lastId?: number | undefined
 }
 
 export class PeerClient implements ConsumerPeer {
@@ -116,7 +118,7 @@ export class PeerClient implements ConsumerPeer {
   readonly #timers: Timers
   readonly #requests: QueueRequests
   readonly #publishes = new RemotePublishes()
-  readonly #consumers = new RemoteConsumers<RemoteConsumer>()
+  readonly #consumers: RemoteConsumers<RemoteConsumer>
   readonly #settles = new PeerSettles()
   readonly #body = new ByteWriter()
   #toWake: RemoteConsumer[] = []
@@ -139,7 +141,8 @@ export class PeerClient implements ConsumerPeer {
     this.canRewind = options.canRewind
     this.#afterPublishes = options.afterPublishes
     this.#timers = options.timers
-    this.#requests = new QueueRequests(options.clock, options.timers)
+    this.#requests = new QueueRequests(options.clock, options.timers, options.lastId)
+    this.#consumers = new RemoteConsumers(options.lastId)
     this.#log = options.log
   }
 

@@ -83,12 +83,13 @@ export class QueueRequests {
   readonly #clock: Clock
   readonly #timers: Timers
   readonly #pending = new Map<number, { readonly request: PendingRequest; readonly deadlineMs: number }>()
-  #lastId = 0
+  #lastId: number
   #timer: Timer | undefined = undefined
 
-  constructor(clock: Clock, timers: Timers) {
+  constructor(clock: Clock, timers: Timers, lastId = 0) {
     this.#clock = clock
     this.#timers = timers
+    this.#lastId = lastId
   }
 
   get size(): number {
