@@ -5,6 +5,8 @@
  * REUSE-1 When a later epoch may have reassigned the indexes of a mirror's messages, the mirror reports them as missing.
  * It keeps each message until the leader's copy replaces it, because it may be the next leader.
  * REUSE-2 Until all are replaced, the mirror's log entries name the earlier epoch, so that REUSE-1 survives a restart.
+ * REUSE-3 A mirror that trusts none of its messages reports the index 0, which no message has. Leaders of all versions take
+ * a mirror that reports nothing for a new one, which `ha-sync-mode: manual` leaves unsynchronised.
  */
 import { endOfEpoch, type MemberRecord, type QueueRecord, WARREN_0_6 } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
@@ -38,8 +40,10 @@ export class ReusedIndexes {
     return index >= this.#first && index <= this.#last
   }
 
-  /** REUSE-1 */
+  /** REUSE-1. The indexes to report to the leader. */
   removeFrom(runs: IndexRuns): IndexRuns {
-    return runs.without(new IndexRuns(Float64Array.of(this.#first), Float64Array.of(this.#last - this.#first + 1)))
+    const reused = new IndexRuns(Float64Array.of(this.#first), Float64Array.of(this.#last - this.#first + 1))
+    const trusted = runs.without(reused)
+    return trusted.total === 0 && runs.total > 0 ? IndexRuns.of([0]) : trusted // REUSE-3
   }
 }
