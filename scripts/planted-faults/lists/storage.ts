@@ -45,7 +45,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     name: 'storage/compaction-revives-settled-messages',
     rules: ['COMPACT-3'],
     file: 'packages/storage/src/messages/upkeep/compaction.ts',
-    original: 'if (isSettled === undefined || !isSettled(uid, index)) this.#liveTargets',
+    original: 'if (isSettled === undefined || !isSettled(uid, index, position)) this.#liveTargets',
     faulty: 'this.#liveTargets',
     test: 'packages/storage/src/messages/message-log.test.ts',
   },

@@ -33,9 +33,10 @@ test('it is let go at the next start, once the node knows all that was decided b
 test('it does not come back with the queue when the node starts anew', async () => {
   const { cluster, uid } = await withTenMessages()
   const last = cluster.node(a).directory.localQueue(uid)?.lastIndex as LogIndex
+  const position = cluster.node(a).directory.localQueue(uid)?.positionOf(last)
   await moveTo(b, cluster, uid)
   // So a message that was in other queues too is not written again for this one when the log is compacted.
-  expect(cluster.node(a).messageLog.isSettled?.(uid, last)).toBe(true)
+  expect(cluster.node(a).messageLog.isSettled?.(uid, last, position)).toBe(true)
   for (let i = 0; i < 9; i += 1) expect((await cluster.take(cluster.handle(b, uid), true)).text).toBe(`m${i}*`)
   await cluster.quiet()
   await moveTo(a, cluster, uid)

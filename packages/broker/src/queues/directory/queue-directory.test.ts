@@ -24,6 +24,7 @@ import { QueueDirectory } from './queue-directory.ts'
 
 const [FUTURE_UID, DELETED_UID] = [900, 1] as [QueueUid, QueueUid]
 const INDEX = 4 as LogIndex
+const POSITION = 64
 
 afterEach(() => {
   vi.restoreAllMocks()
@@ -35,8 +36,8 @@ async function open({ nodeId = A as NodeId, incarnation = 1, hasRecovered = fals
   const time = new ManualTime()
   const disk = new MemoryDisk()
   const { log: messageLog, recovered } = await MessageLog.open({ disk, crc32, log: SILENT_LOG, onFailure() {} })
-  const column = Float64Array.of(INDEX)
-  if (hasRecovered) recovered.set(record.uid, { indexes: column, notes: new Map() } as unknown as RecoveredQueue)
+  const columns = { indexes: Float64Array.of(INDEX), positions: Float64Array.of(POSITION) }
+  if (hasRecovered) recovered.set(record.uid, { ...columns, notes: new Map() } as unknown as RecoveredQueue)
   const listeners = { events: new Set<(events: MetadataEvent[]) => void>(), restored: new Set<() => void>() }
   const subscribe =
     <Listener>(set: Set<Listener>) =>
@@ -208,7 +209,8 @@ describe('compaction may drop a message', () => {
     const { record, messageLog, directory } = await open({ incarnation: 2, hasRecovered: true })
     directory.open()
     const uids = [DELETED_UID, record.uid, FUTURE_UID]
-    expect(uids.map((uid) => messageLog.isSettled?.(uid, INDEX))).toEqual([true, false, false])
+    expect(uids.map((uid) => messageLog.isSettled?.(uid, INDEX, POSITION))).toEqual([true, false, false])
+    expect(messageLog.isSettled?.(record.uid, INDEX, POSITION + 1), 'a replaced copy').toBe(true)
     expect(uids.map((uid) => directory.holds(uid, INDEX))).toEqual([false, true, false])
   })
 
@@ -217,7 +219,9 @@ describe('compaction may drop a message', () => {
     await publish('m')
     const indexes = [queue.lastIndex, queue.nextIndex]
     for (const { messageLog, directory } of [cluster.node(A), cluster.node(B)]) {
-      expect(indexes.map((index) => messageLog.isSettled?.(uid, index))).toEqual([false, true])
+      const position = (directory.localQueue(uid) ?? directory.replica(uid)).positionOf(queue.lastIndex)
+      expect(indexes.map((index) => messageLog.isSettled?.(uid, index, position))).toEqual([false, true])
+      expect(messageLog.isSettled?.(uid, queue.lastIndex, position + 1), 'a replaced copy').toBe(true)
       expect(indexes.map((index) => directory.holds(uid, index))).toEqual([true, false])
     }
   })

@@ -4,8 +4,9 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import type { Clock, LogIndex, NodeId, QueueUid, Timer, Timers, VhostName } from '@warren/kernel'
+import type { Clock, LogIndex, NodeId, Position, QueueUid, Timer, Timers, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import { slotOf } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import { LimitTable } from '../../limits/limit-table.ts'
 import { StorageQuotas } from '../../limits/storage-quotas.ts'
@@ -212,7 +213,7 @@ export class QueueParts {
     }
     this.#countRecovered()
     this.lengthLimits.start()
-    this.#messageLog.isSettled = (uid, index) => this.#isSettled(uid, index)
+    this.#messageLog.isSettled = (uid, index, position) => this.#isSettled(uid, index, position)
     this.#turn.setLogStart(() => this.#messageLog.flush())
     this.#maintainLater()
 
@@ -278,13 +279,20 @@ export class QueueParts {
     if (hasMore) this.#timers.soon(() => this.#countRecovered())
   }
 
-  /** For the log's compaction: true only when the queue certainly does not hold the message any more. */
-  #isSettled(uid: QueueUid, index: LogIndex): boolean {
+  /**
+   * For the log's compaction: true only when the queue certainly does not hold the message any more. After REUSE-1 or a
+   * lost partition, it may hold another message under the same index.
+   */
+  #isSettled(uid: QueueUid, index: LogIndex, position: Position): boolean {
     const queue = this.local.find(uid) ?? this.dormant.find(uid) // DORMANT-7
-    if (queue !== undefined) return !queue.holds(index)
+    if (queue !== undefined) return queue.positionOf(index) !== position
     const replica = this.mirrors.replica(uid)
-    if (replica !== undefined) return !replica.holds(index)
-    return this.unclaimed.find(uid) === undefined && !this.#directory.isNotAppliedYet(uid)
+    if (replica !== undefined) return replica.positionOf(index) !== position
+
+    const unclaimed = this.unclaimed.find(uid)
+    if (unclaimed === undefined) return !this.#directory.isNotAppliedYet(uid)
+    const slot = slotOf(unclaimed.indexes, index)
+    return slot >= 0 && unclaimed.positions[slot] !== position
   }
 
   #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>): WaitingPublishes {

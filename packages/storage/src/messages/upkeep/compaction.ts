@@ -51,8 +51,11 @@ const SPARSE_SHARE = 0.25
 const PAGES_PER_STEP = 128
 const MEMORY_BYTES_PER_STEP = 1024 * 1024
 
-/** True only if the queue certainly no longer holds this index: the message was settled or the queue deleted. */
-export type IsSettled = (uid: QueueUid, index: LogIndex) => boolean
+/**
+ * True only if the queue certainly no longer holds the message at `position`: the message was settled, the queue was
+ * deleted, or it has another message under this index, which the copy would replace in a recovery.
+ */
+export type IsSettled = (uid: QueueUid, index: LogIndex, position: Position) => boolean
 
 /** A queue that must recover a message after a restart, and the message's index in it. */
 export interface Target {
@@ -224,12 +227,13 @@ export class Compaction {
   #unsettledTargets(page: Page, at: number): readonly number[] {
     const { view } = page
     const isSettled = page.isShared(at) ? this.#options.isSettled() : undefined
+    const position = this.#memory.firstPositionOf(page, at)
     this.#liveTargets.length = 0
     for (let i = view.getUint16(at + ENTRY_COUNT); i > 0; i -= 1) {
       const target = MESSAGE_TARGETS + (i - 1) * TARGET_BYTES
       const uid = getNumber(view, at + target) as QueueUid
       const index = getNumber(view, at + target + 12) as LogIndex
-      if (isSettled === undefined || !isSettled(uid, index)) this.#liveTargets.unshift(target)
+      if (isSettled === undefined || !isSettled(uid, index, position)) this.#liveTargets.unshift(target)
     }
     return this.#liveTargets
   }
