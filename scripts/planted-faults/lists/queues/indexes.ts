@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const QUEUES = 'packages/broker/src/queues'
 const RANGES_TEST = 'packages/model/src/history/index-ranges.test.ts'
+const REUSE_TEST = `${QUEUES}/mirror/replica-parts/reused-indexes.test.ts`
 const RESERVATIONS_TEST = `${QUEUES}/local/indexes/index-reservations.test.ts`
 
 export const INDEX_FAULTS: readonly PlantedFault[] = [
@@ -40,6 +41,16 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
       'this.#reused === undefined ? this.#epoch : this.#sourceEpoch',
       'this.#epoch',
       'REUSE-2',
+    ],
+  }),
+  ...faultsIn('indexes', `${QUEUES}/mirror/replica-parts/reused-indexes.ts`, REUSE_TEST, {
+    'returns-as-a-new-mirror': ['IndexRuns.of([0])', 'trusted', 'REUSE-3'],
+  }),
+  ...faultsIn('indexes', `${QUEUES}/directory/queue-parts.ts`, REUSE_TEST, {
+    'compaction-revives-a-replaced-message': [
+      'replica.positionOf(index) !== position',
+      '!replica.holds(index)',
+      'COMPACT-3',
     ],
   }),
 ]
