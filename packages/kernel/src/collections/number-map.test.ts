@@ -1,5 +1,6 @@
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { HashTable, hashOf } from './hash-table.ts'
 import { NumberMap } from './number-map.ts'
 
 const keys = fc.oneof(fc.integer({ min: 1, max: 60 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }))
@@ -56,4 +57,44 @@ test('a cleared map is empty', () => {
 
   expect(map.size).toBe(0)
   expect(map.has(1)).toBe(false)
+})
+
+/** The positions of equally large messages: 50 in each page. */
+const positionAt = (i: number): number => (1 + Math.floor(i / 50)) * 2 ** 22 + (i % 50) * 20_000
+
+test('a map keeps its entries while it splits into shards and merges them again', () => {
+  const map = new NumberMap()
+  const all = Array.from({ length: 150_000 }, (_, i) => i)
+  for (const i of all) map.set(positionAt(i), i)
+  expect(all.filter((i) => map.get(positionAt(i)) !== i)).toEqual([])
+  expect(map.sortedKeys().every((key, i) => key === positionAt(i))).toBe(true)
+
+  const isKept = (i: number): boolean => i % 1_000 === 0
+  expect(all.filter((i) => !isKept(i) && !map.delete(positionAt(i)))).toEqual([])
+  expect([...map.sortedKeys()]).toEqual(all.filter(isKept).map(positionAt))
+  expect(all.filter((i) => map.get(positionAt(i)) !== (isKept(i) ? i : undefined))).toEqual([])
+})
+
+test('no call moves more entries than one shard has', () => {
+  const map = new NumberMap()
+  const { set } = HashTable.prototype
+  let [sets, setsMax] = [0, 0]
+  onTestFinished(() => void Object.assign(HashTable.prototype, { set }))
+  HashTable.prototype.set = function (...entry) {
+    sets += 1
+    return set.apply(this, entry)
+  }
+
+  for (let i = 0; i < 300_000; i += 1) {
+    sets = 0
+    map.set(positionAt(i), i)
+    setsMax = Math.max(setsMax, sets)
+  }
+
+  expect(setsMax).toBeLessThan(25_000)
+})
+
+test.each([0, 16])('the 16 bits of the hash from bit %i on tell equal offsets of different pages apart', (shift) => {
+  const hashes = Array.from({ length: 1_000 }, (_, page) => (hashOf((page + 1) * 2 ** 22) >>> shift) & 0xffff)
+  expect(new Set(hashes).size).toBeGreaterThan(950)
 })

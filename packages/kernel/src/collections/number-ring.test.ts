@@ -46,3 +46,21 @@ test('a cleared ring keeps the order of a large backlog', () => {
     'the first value out of order',
   ).toBe(-1)
 })
+
+test('numbers keep their order and offsets while several chunks wait behind the ring', () => {
+  const ring = new NumberRing()
+  let [pushed, shifted, wrong] = [0, 0, 0]
+  const offsets = (): number[] => [0, 1, 2, 3].map((part) => Math.floor(((ring.size - 1) * part) / 3))
+
+  for (const change of [70_000, -10, 200_000, -65_530, 5, -204_460, 131_072, -131_076]) {
+    for (let i = 0; i < change; i += 1) ring.push(pushed++)
+    for (let i = 0; i < -change; i += 1) wrong += ring.shift() === shifted++ ? 0 : 1
+
+    expect(ring.size).toBe(pushed - shifted)
+    expect(offsets().map((offset) => ring.at(offset) - shifted)).toEqual(offsets())
+    ring.set(ring.size - 1, -1)
+    expect(ring.at(ring.size - 1)).toBe(-1)
+    ring.set(ring.size - 1, pushed - 1)
+  }
+  expect(wrong).toBe(0)
+})

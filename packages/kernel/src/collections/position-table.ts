@@ -14,8 +14,9 @@ const SPARE_PAGES_MAX = 256
 
 /** Pages per ArrayBuffer. Each ArrayBuffer costs the garbage collector as much as a few hundred messages. */
 const PIECE_PAGES = 32
-const POSITIONS_BYTES = PAGE_SLOTS * Float64Array.BYTES_PER_ELEMENT
-const PAGE_BYTES = POSITIONS_BYTES + PAGE_SLOTS * Uint32Array.BYTES_PER_ELEMENT
+const PIECE_SLOTS = PIECE_PAGES * PAGE_SLOTS
+const POSITIONS_BYTES = PIECE_SLOTS * Float64Array.BYTES_PER_ELEMENT
+const PIECE_BYTES = POSITIONS_BYTES + PIECE_SLOTS * Uint32Array.BYTES_PER_ELEMENT
 
 /** Pages per batch, so that a batch fits in the CPU cache. */
 const BATCH_PAGES = 32
@@ -27,27 +28,34 @@ export interface PositionBatch {
   readonly metas: Uint32Array
 }
 
+/** The slots of a piece from `base` on. Views of its own would take five times as much of the heap as the page does. */
 class Page {
   readonly positions: Float64Array
   readonly metas: Uint32Array
+  readonly base: number
   size = 0
 
-  constructor(piece: ArrayBuffer, at: number) {
-    this.positions = new Float64Array(piece, at, PAGE_SLOTS).fill(EMPTY)
-    this.metas = new Uint32Array(piece, at + POSITIONS_BYTES, PAGE_SLOTS)
+  constructor(positions: Float64Array, metas: Uint32Array, base: number) {
+    this.positions = positions.fill(EMPTY, base, base + PAGE_SLOTS)
+    this.metas = metas
+    this.base = base
   }
 }
 
 /** All slots of a spare page are empty. */
 const sparePages: Page[] = []
-/** The buffer that new pages are cut from, and the offset of the next page. */
-const cutting = { piece: new ArrayBuffer(0), at: 0 }
+/** The piece that new pages are cut from, and the first slot of the next page. */
+const cutting = { positions: new Float64Array(0), metas: new Uint32Array(0), at: 0 }
 
 function newPage(): Page {
-  if (cutting.at === cutting.piece.byteLength)
-    Object.assign(cutting, { piece: new ArrayBuffer(PIECE_PAGES * PAGE_BYTES), at: 0 })
-  cutting.at += PAGE_BYTES
-  return new Page(cutting.piece, cutting.at - PAGE_BYTES)
+  if (cutting.at === cutting.positions.length) {
+    const piece = new ArrayBuffer(PIECE_BYTES)
+    cutting.positions = new Float64Array(piece, 0, PIECE_SLOTS)
+    cutting.metas = new Uint32Array(piece, POSITIONS_BYTES, PIECE_SLOTS)
+    cutting.at = 0
+  }
+  cutting.at += PAGE_SLOTS
+  return new Page(cutting.positions, cutting.metas, cutting.at - PAGE_SLOTS)
 }
 
 export class PositionTable {
@@ -73,7 +81,7 @@ export class PositionTable {
   set(index: number, position: number, meta: number): void {
     assert(index > 0 && position >= 0, 'an index is a positive integer, a position at least 0')
     const page = this.#page(index) ?? this.#addPage(index)
-    const slot = slotOf(index)
+    const slot = page.base + slotOf(index)
     assert(page.positions[slot] === EMPTY, 'a message is in a table once')
     page.positions[slot] = position
     page.metas[slot] = meta
@@ -90,8 +98,8 @@ export class PositionTable {
       const start = first - slotOf(first)
       const from = i
       for (; i < indexes.length && (indexes[i] as number) < start + PAGE_SLOTS; i += 1) {
-        const slot = ((indexes[i] as number) - start) | 0
-        assert(page.positions[slot] === EMPTY, 'a message is in a table once, and a batch ascends')
+        const slot = page.base + (((indexes[i] as number) - start) | 0)
+        assert(slot >= page.base && page.positions[slot] === EMPTY, 'a message is in a table once, and a batch ascends')
         page.positions[slot] = positions[i] as number
         page.metas[slot] = metas[i] as number
       }
@@ -104,7 +112,7 @@ export class PositionTable {
   take(index: number): boolean {
     const page = this.#page(index)
     if (page === undefined || !this.#load(page, index)) return false
-    page.positions[slotOf(index)] = EMPTY
+    page.positions[page.base + slotOf(index)] = EMPTY
     page.size -= 1
     this.#size -= 1
     if (page.size === 0) this.#dropPage(index, page)
@@ -119,7 +127,7 @@ export class PositionTable {
 
   has(index: number): boolean {
     const page = this.#page(index)
-    return page !== undefined && page.positions[slotOf(index)] !== EMPTY
+    return page !== undefined && page.positions[page.base + slotOf(index)] !== EMPTY
   }
 
   /** Visits the messages in ascending order, without copying. The callback must not modify the table. */
@@ -127,10 +135,10 @@ export class PositionTable {
     if (this.#size === 0) return
     for (const number of this.#sortedPageNumbers()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, metas } = this.#page(first) as Page // The table has a page with that number.
+      const { positions, metas, base } = this.#page(first) as Page // The table has a page with that number.
       for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
-        const position = positions[slot] as number // `slot` is in bounds.
-        if (position !== EMPTY) take(first + slot, position, metas[slot] as number)
+        const position = positions[base + slot] as number // `slot` is in bounds.
+        if (position !== EMPTY) take(first + slot, position, metas[base + slot] as number)
       }
     }
   }
@@ -178,9 +186,9 @@ export class PositionTable {
     if (this.#size === 0) return
     for (const number of this.#sortedPageNumbers()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, size } = this.#page(first) as Page // The table has a page with that number.
+      const { positions, base, size } = this.#page(first) as Page // The table has a page with that number.
       if (size === PAGE_SLOTS) take(first, size)
-      else for (let slot = 0; slot < PAGE_SLOTS; slot += 1) if (positions[slot] !== EMPTY) take(first + slot, 1)
+      else for (let slot = 0; slot < PAGE_SLOTS; slot += 1) if (positions[base + slot] !== EMPTY) take(first + slot, 1)
     }
   }
 
@@ -192,12 +200,12 @@ export class PositionTable {
     for (const number of numbers) {
       const first = (number - 1) * PAGE_SLOTS
       if (isBackwards ? first > from : first + PAGE_SLOTS <= from) continue
-      const { positions } = this.#page(first) as Page // The table has a page with that number.
+      const { positions, base } = this.#page(first) as Page // The table has a page with that number.
       for (let at = 0; at < PAGE_SLOTS; at += 1) {
         if (found.length === max) return found
         const slot = isBackwards ? PAGE_SLOTS - 1 - at : at
         const index = first + slot
-        if (positions[slot] !== EMPTY && (isBackwards ? index <= from : index >= from)) found.push(index)
+        if (positions[base + slot] !== EMPTY && (isBackwards ? index <= from : index >= from)) found.push(index)
       }
     }
     return found
@@ -219,14 +227,14 @@ export class PositionTable {
     const page = this.#page(first) as Page // The table has a page with that number.
     let at = filled
     for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
-      const position = page.positions[slot] as number // `slot` is in bounds.
+      const position = page.positions[page.base + slot] as number // `slot` is in bounds.
       if (position === EMPTY) continue
       indexes[at] = first + slot
       positions[at] = position
-      metas[at] = page.metas[slot] as number
+      metas[at] = page.metas[page.base + slot] as number
       at += 1
     }
-    page.positions.fill(EMPTY)
+    page.positions.fill(EMPTY, page.base, page.base + PAGE_SLOTS)
     this.#size -= page.size
     page.size = 0
     this.#dropPage(first, page)
@@ -234,7 +242,7 @@ export class PositionTable {
   }
 
   #load(page: Page, index: number): boolean {
-    const slot = slotOf(index)
+    const slot = page.base + slotOf(index)
     const position = page.positions[slot] as number // `slot` is in bounds.
     if (position === EMPTY) return false
     this.takenPosition = position
