@@ -179,6 +179,7 @@ export class StoredMessages {
 
   /** Returns the lowest index in the queue, if any. O(m log m) for m messages that are not ready. */
   first(): LogIndex | undefined {
+    this.load(1) // UNLOADED-1: the other unloaded messages have higher indexes.
     const first = Math.min(...this.#cursors().map(({ index }) => index))
     return first === Number.POSITIVE_INFINITY ? undefined : (first as LogIndex)
   }
@@ -248,12 +249,12 @@ export class StoredMessages {
   }
 
   /**
-   * Counts the logged messages and their bytes on demand. The first call is O(n); later calls reuse the sums of the
-   * rings in the middle of a backlog.
+   * Counts the logged messages and their bytes on demand. The rings in the middle of a backlog have their sums, and so
+   * have unloaded messages that are all logged.
    */
   inLog(): Readonly<LoggedSums> {
     const sums = { messages: 0, bytes: 0 }
-    this.load()
+    if (this.unloaded?.countLogged(sums) === false) this.load()
     for (const cursor of this.#cursors()) cursor.countLogged(sums)
     return sums
   }

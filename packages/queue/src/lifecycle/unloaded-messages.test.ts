@@ -1,6 +1,9 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { MessageFeed } from '../messages/message-feed.ts'
+import { MESSAGE_LOGGED, messageMeta } from '../messages/message-meta.ts'
+import { MessageTable } from '../messages/message-table.ts'
 import { QueueMachine } from '../queue-machine.ts'
 
 const COUNT = 20
@@ -120,4 +123,23 @@ test('a closed queue gives up its messages of every state, and no retry delay en
   feed.pass(Number.POSITIVE_INFINITY, ({ indexes }) => passed.push(...indexes))
   expect(passed).toEqual(Array.from({ length: COUNT + 1 }, (_, offset) => offset + 1))
   expect([machine.readyCount, machine.unackedCount, machine.delayed.size]).toEqual([0, 0, 0])
+})
+
+test.each([
+  ['all logged, they stay unloaded', MESSAGE_LOGGED, { messages: 11, bytes: 107 }, 11],
+  ['not all logged, they are loaded', 0, { messages: 10, bytes: 97 }, undefined],
+])('statistics count the inherited messages exactly: if those are %s', (_, flagsOfLast, sums, unloaded) => {
+  const machine = new QueueMachine({ host: {}, singleActiveConsumer: false })
+  const table = new MessageTable()
+  for (let index = 1; index <= 10; index += 1)
+    table.set(index, index, messageMeta(10, index < 10 ? MESSAGE_LOGGED : flagsOfLast))
+  machine.inherit(new MessageFeed(table), 10, ({ indexes, positions, metas }) => {
+    for (const [i, index] of indexes.entries()) machine.adopt(index, positions[i], metas[i])
+  })
+  machine.enqueue(11, 7, MESSAGE_LOGGED)
+  machine.enqueue(12, 5, 0)
+
+  expect(machine.stored.inLog()).toEqual(sums)
+  expect(machine.stored.first()).toBe(1)
+  expect(machine.stored.unloaded?.size).toBe(unloaded)
 })

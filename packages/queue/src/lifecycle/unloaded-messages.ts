@@ -13,6 +13,7 @@ import { MessageFeed, part } from '../messages/message-feed.ts'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import { TableSource } from '../messages/table-source.ts'
 import { IndexRuns } from '../mirror/index-runs.ts'
+import { type LoggedSums, TableCursor } from '../order/message-cursor.ts'
 import type { PriorityOf } from '../order/order-choice.ts'
 import { OrderSource } from '../order/order-source.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
@@ -60,6 +61,16 @@ export class UnloadedMessages {
 
   runs(): IndexRuns {
     return this.#inherited.runs().with(IndexRuns.gather((take) => this.#published.table.forEachRun(take)))
+  }
+
+  /** Adds the logged messages to `sums`. Returns false, without effect, if they must be loaded to be counted. */
+  countLogged(sums: LoggedSums): boolean {
+    const inherited = this.#inherited
+    if (!inherited.isAllLogged) return false
+    sums.messages += inherited.size
+    sums.bytes += inherited.bytes
+    new TableCursor(this.#published.table).countLogged(sums)
+    return true
   }
 
   /** Loads at most `max` messages into `ready`, and returns their number. */

@@ -14,6 +14,7 @@ export function mergeFeeds(feeds: readonly MessageFeed[]): MessageFeed {
 class MergedSource implements MessageSource {
   readonly size: number
   readonly bytes: number
+  readonly isAllLogged: boolean
   readonly #feeds: readonly MessageFeed[]
   takenPosition = 0
   takenMeta = 0
@@ -21,6 +22,7 @@ class MergedSource implements MessageSource {
   constructor(feeds: readonly MessageFeed[]) {
     this.size = feeds.reduce((sum, { size }) => sum + size, 0)
     this.bytes = feeds.reduce((sum, { bytes }) => sum + bytes, 0)
+    this.isAllLogged = feeds.every(({ isAllLogged }) => isAllLogged)
     this.#feeds = feeds
   }
 

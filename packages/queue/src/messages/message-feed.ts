@@ -15,6 +15,8 @@ export interface MessageSource {
   readonly size: number
   /** The total body bytes. */
   readonly bytes: number
+  /** True if every message is known to be logged. */
+  readonly isAllLogged?: boolean
   readonly takenPosition: number
   readonly takenMeta: number
   find(index: number): boolean
@@ -43,6 +45,8 @@ export class MessageFeed {
   readonly #watchers: ((index: number, position: number) => void)[] = []
   size: number
   bytes: number
+  /** As in `MessageSource`. */
+  readonly isAllLogged: boolean
   /** The message that `find` or `remove` found. */
   takenPosition = 0
   takenMeta = 0
@@ -50,6 +54,7 @@ export class MessageFeed {
   constructor(source: MessageSource) {
     this.size = source.size
     this.bytes = source.bytes
+    this.isAllLogged = source.isAllLogged === true
     this.#source = source
     this.#batches = source.takeAll()
   }

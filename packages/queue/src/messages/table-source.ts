@@ -6,12 +6,14 @@ import { MessageTable } from './message-table.ts'
 export class TableSource implements MessageSource {
   readonly size: number
   readonly bytes: number
+  readonly isAllLogged: boolean
   readonly #table = new MessageTable()
   readonly #flags: number
 
   constructor(from: MessageTable, flags: number) {
     this.size = from.size
     this.bytes = from.bytes
+    this.isAllLogged = from.isAllLogged
     this.#flags = flags
     this.#table.swapWith(from)
   }

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { MESSAGE_LOGGED, messageMeta, metaBytes } from '../messages/message-meta.ts'
 import { MessageTable } from '../messages/message-table.ts'
 import { SettleRanges } from '../mirror/settle-ranges.ts'
@@ -161,3 +161,33 @@ test.each([NO_DEADLINE, 5_000])(
     compare()
   },
 )
+
+function spyOnRings(method: 'moveDue' | 'read') {
+  const spy = vi.spyOn(MessageRing.prototype, method)
+  onTestFinished(() => spy.mockRestore())
+  return spy
+}
+
+test('when a whole backlog has expired, one step searches only the rings that it takes messages from', () => {
+  const ready = new ArrivalOrder()
+  for (let index = 1; index <= 20_000; index += 1) ready.push(index, index, messageMeta(3, 0), 0, 5)
+  const moveDue = spyOnRings('moveDue')
+
+  ready.moveDue(10, 20_000, new MessageRing())
+
+  expect(moveDue).toHaveBeenCalledTimes(1)
+  expect(ready.size).toBe(20_000 - 4_096)
+  expect(ready.nextDeadlineMs).toBe(5)
+})
+
+test('the first count of the logged messages reads only the first and the last ring', () => {
+  const ready = new ArrivalOrder()
+  for (let index = 1; index <= 20_000; index += 1) ready.push(index, index, messageMeta(3, index % 2), 0, 5)
+  const read = spyOnRings('read')
+  const sums = { messages: 0, bytes: 0 }
+
+  for (const cursor of ready.cursors()) cursor.countLogged(sums)
+
+  expect(sums).toEqual({ messages: 10_000, bytes: 30_000 })
+  expect(read.mock.calls.length).toBeLessThan(2 * 4_096)
+})

@@ -13,7 +13,7 @@ import { type MessageCursor, nearest, TableCursor } from './message-cursor.ts'
 import { MessageRing, NO_DEADLINE } from './message-ring.ts'
 import { PackedRing } from './packed-ring.ts'
 import type { ReadyOrder } from './ready-order.ts'
-import { type Ring, RingsCursor } from './rings-cursor.ts'
+import { countFullRing, type Ring, RingsCursor } from './rings-cursor.ts'
 
 /** The most requeued messages that `takeOver` accepts, because `GroupOrder` scans all of them at each step. */
 const RETURNED_MAX = 4096
@@ -178,7 +178,9 @@ export class ArrivalOrder implements ReadyOrder {
   moveDue(nowMs: number, last: number, into: MessageRing): void {
     let nextMs = this.#returnedDeadlines.size === 0 ? NO_DEADLINE : this.#moveReturned(nowMs, last, into)
     for (const ring of this.#rings) {
-      if (ring instanceof MessageRing && ring.nextDeadlineMs <= nowMs) this.#moveFresh(ring, nowMs, last, into)
+      // Millions may have expired at once. The rings that can give no message now are not searched.
+      const isDue = ring.nextDeadlineMs <= nowMs && !into.isFull && (ring.size === 0 || ring.firstIndex <= last)
+      if (isDue && ring instanceof MessageRing) this.#moveFresh(ring, nowMs, last, into)
       nextMs = Math.min(nextMs, ring.nextDeadlineMs)
     }
     this.#nextDeadlineMs = nextMs
@@ -231,10 +233,12 @@ export class ArrivalOrder implements ReadyOrder {
 
   #addRing(): void {
     const full = this.#last
-    full.counted = undefined
+    const counted = full === this.#first ? undefined : countFullRing(full)
+    full.counted = counted
     const packed = full === this.#first ? undefined : PackedRing.of(full)
     if (packed === undefined) this.#last = new MessageRing(true)
     else {
+      packed.counted = counted
       this.#rings[this.#rings.length - 1] = packed
       full.clear() // The cleared ring is reused as the new last ring.
     }

@@ -1,6 +1,6 @@
 /** A cursor over the rings of an `ArrivalOrder`. It skips a ring of consecutive indexes in one step. */
 import { addIfLogged, type LoggedSums, type MessageCursor } from './message-cursor.ts'
-import type { MessageRing } from './message-ring.ts'
+import type { CountedRing, MessageRing } from './message-ring.ts'
 import type { PackedRing } from './packed-ring.ts'
 
 export type Ring = MessageRing | PackedRing
@@ -56,6 +56,14 @@ export class RingsCursor implements MessageCursor {
     this.#slot = ring?.firstSlot ?? 0
     return ring
   }
+}
+
+/** Counts a ring when it is filled, so that the first `countLogged` of a backlog need not visit millions of messages. */
+export function countFullRing(ring: MessageRing): CountedRing {
+  const { metas } = ring.inOrder()
+  const counted = { size: metas.length, messages: 0, bytes: 0 }
+  for (let i = 0; i < metas.length; i += 1) addIfLogged(counted, metas[i] as number) // i < length.
+  return counted
 }
 
 function countIn(ring: Ring): LoggedSums {
