@@ -108,6 +108,7 @@ function remainderOf({ messageLog }: Dependencies, { facts: { uid }, queue, firs
     positions: queue.positions.subarray(0, first),
     indexes: queue.indexes.subarray(0, first),
     bodies: queue.bodies.subarray(0, first),
+    bodyBytes: undefined,
     notes: forgetProducers(messageLog, uid, notes),
   }
 }

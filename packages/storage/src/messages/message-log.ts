@@ -40,6 +40,7 @@ import {
 import { Paging } from './paging/paging.ts'
 import { LOG_UID, type OpenedLog, openLog } from './recovery/log-recovery.ts'
 import type { RecoveredQueues } from './recovery/recovered-queues.ts'
+import { isAtLimit, recoveryBytesFor } from './recovery/recovery-limits.ts'
 import type { BufferPool } from './segments/buffer-pool.ts'
 import type { HeadFacts } from './segments/evicted-messages.ts'
 import { type LocatedMessage, MessageMemory } from './segments/message-memory.ts'
@@ -214,6 +215,17 @@ export class MessageLog {
   /** The size of all allocated pages, including free ones. */
   get memoryBytes(): number {
     return this.#memory.pages.bytes
+  }
+
+  /** The memory that a restart would need for the live messages, in addition to the memory that they take now. */
+  get recoveryBytes(): number {
+    return recoveryBytesFor(this.#memory.references)
+  }
+
+  /** The log has as many messages as its indexes can hold. Those that are already on their way still fit. */
+  get isIndexFull(): boolean {
+    const { references, pages } = this.#memory
+    return isAtLimit(references, pages.size + pages.evictedSize)
   }
 
   /** The size of the log's files, including spares. */

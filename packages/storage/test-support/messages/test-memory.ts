@@ -1,6 +1,6 @@
 // Message memory without a log, and entries and segment files built by hand.
 import { crc32 } from 'node:zlib'
-import { MessageRef, NO_TTL, NumberMap, type Position } from '@warren/kernel'
+import { MessageRef, NO_TTL, type Position } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, sealBlock } from '../../src/block.ts'
 import { encodeFileHeader } from '../../src/file-header.ts'
 import { joinChecksum } from '../../src/messages/entries/checksum.ts'
@@ -25,6 +25,7 @@ import { NO_ENTRIES, sealEntryBlock } from '../../src/messages/entries/entry-blo
 import { MessageMemory } from '../../src/messages/segments/message-memory.ts'
 import type { Page } from '../../src/messages/segments/page.ts'
 import { PageStore } from '../../src/messages/segments/page-store.ts'
+import { ReferenceCounts } from '../../src/messages/segments/reference-counts.ts'
 import { type Segment, segmentOf } from '../../src/messages/segments/segment.ts'
 import { PAGE_BYTES, QUEUE, SEGMENT_BYTES, segmentName } from './test-log.ts'
 
@@ -101,12 +102,11 @@ export function damaged(bytes: Buffer, at = -1): Buffer {
 export class TestMemory {
   readonly pages: PageStore
   readonly memory: MessageMemory
-  readonly extraReferences = new NumberMap()
 
   constructor(pageBytes = PAGE_BYTES) {
     this.pages = new PageStore(pageBytes)
-    const { pages, extraReferences } = this
-    this.memory = new MessageMemory({ pages, extraReferences, liveMessages: 0, liveBytes: 0 })
+    const { pages } = this
+    this.memory = new MessageMemory({ pages, references: new ReferenceCounts(pages), liveMessages: 0, liveBytes: 0 })
   }
 
   /** Appends a message as the log does, as if it were synced at once. */

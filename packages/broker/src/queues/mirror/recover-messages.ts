@@ -47,16 +47,14 @@ export function metaOf(buffer: Buffer, at: number, flags: number): number {
 class RecoveredSource implements MessageSource {
   readonly size: number
   readonly bytes: number
+  readonly isAllLogged = true
   readonly #recovered: RecoveredQueue
   takenPosition = 0
   takenMeta = 0
 
   constructor(recovered: RecoveredQueue) {
-    const { bodies } = recovered
-    let bytes = 0
-    for (let i = 0; i < bodies.length; i += 1) bytes += metaBytes(metaOfBody(bodies[i] as number)) // i < length.
-    this.size = bodies.length
-    this.bytes = bytes
+    this.size = recovered.bodies.length
+    this.bytes = recovered.bodyBytes ?? bodyBytesOf(recovered.bodies)
     this.#recovered = recovered
   }
 
@@ -91,6 +89,12 @@ class RecoveredSource implements MessageSource {
       }
     }
   }
+}
+
+function bodyBytesOf(bodies: Int32Array): number {
+  let bytes = 0
+  for (let i = 0; i < bodies.length; i += 1) bytes += metaBytes(metaOfBody(bodies[i] as number)) // i < length.
+  return bytes
 }
 
 /** `body` is an element of `RecoveredQueue.bodies`. */

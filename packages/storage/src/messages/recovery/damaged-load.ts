@@ -34,7 +34,7 @@ export function addDamaged(
     const at = i * MESSAGE_BYTES_MIN
     const location = locations[each] as number // `each` is within bounds.
     pageLocation.add(at, locationOffset(location))
-    messages.add(at, true, 0, NO_HEAD, 0, 0)
+    messages.add(at, 1, 0, NO_HEAD, 0, 0)
     offsets.set(at, damaged.get(location) ?? [])
     positions[each] = pages.positionOf({ number }, at)
   }

@@ -1,4 +1,4 @@
-import { HEAD_ARRIVED, NO_TTL, NumberMap, PositionTable, writeHead } from '@warren/kernel'
+import { HEAD_ARRIVED, NO_TTL, PositionTable, writeHead } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { NO_PAUSE } from '../../pause.ts'
 import { bodyOf, LiveRuns } from './live-runs.ts'
@@ -29,6 +29,25 @@ test('a long queue is taken out of the scan in order, with a pause after 100,000
   expect(runs.recovered.get(7).indexes.every((index, i) => index === i + 1)).toBe(true)
   expect(scan.live.size).toBe(0)
   expect(pause).toHaveBeenCalledTimes(1)
+})
+
+test('the many messages that two queues share are listed once for each segment, and counted for both', async () => {
+  const offsets = Array.from({ length: 30_000 }, (_, i) => 536 + i * 77)
+  const inSegment = (segment: number): number[] => offsets.map((offset) => segment * 2 ** 32 + offset + segment)
+  const locations = [...inSegment(0), ...inSegment(1)]
+  const scan = scanWith(locations)
+  scan.queues.recordEntry(8, 1, 1, 1)
+  scan.live.set(8, scanWith(locations.slice(1)).live.get(7))
+  const runs = await LiveRuns.of(scan, NO_PAUSE)
+
+  for (const segment of [0, 1]) {
+    const part = await runs.partOf(segment, NO_PAUSE)
+    expect(part.locations).toEqual(Float64Array.from(inSegment(segment)))
+    part.bodies.fill(segment === 0 ? 3 : -4)
+    await runs.setPositions(segment, part, { add: () => {} }, NO_PAUSE)
+  }
+
+  expect([7, 8].map((uid) => runs.recovered.get(uid).bodyBytes)).toEqual([3 * 60_000, 3 * 59_999])
 })
 
 test.each([
@@ -62,7 +81,7 @@ test('a message that is in many queues is loaded with pauses', async () => {
 
   const part = await runs.partOf(0, pause)
   part.positions.fill(1)
-  await runs.setPositions(0, part, new NumberMap(), pause)
+  await runs.setPositions(0, part, { add: () => {} }, pause)
 
   expect(pause).toHaveBeenCalledTimes(2)
 })

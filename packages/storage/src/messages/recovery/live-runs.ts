@@ -2,22 +2,26 @@
  * The live messages of all queues by segment, as runs of consecutive messages of one queue in one segment. The second
  * pass of recovery can thus handle one segment at a time, without a separate list of all messages.
  */
-import { headBodyBytes, headTtlMs, NO_TTL, type NumberMap, type QueueUid } from '@warren/kernel'
+import { headBodyBytes, headTtlMs, NO_TTL, type Position, type QueueUid } from '@warren/kernel'
 import type { Pause } from '../../pause.ts'
+import type { ReferenceCounts } from '../segments/reference-counts.ts'
 import { RecoveredUsage } from '../tables/queue-usage.ts'
 import type { RecoveredQueue, RecoveredQueues } from './recovered-queues.ts'
-import { locationSegment, type RecoveryScan } from './recovery-scan.ts'
+import { locationOffset, locationSegment, type RecoveryScan } from './recovery-scan.ts'
 
 /** The work between two pauses: a few milliseconds. */
 const STEP_MESSAGES = 100_000
-/** The fixed cost of a queue, expressed in messages. */
+/** The least cost of a queue or run, in messages. After a broadcast, a segment has a run for each of very many queues. */
 const QUEUE_MESSAGES = 10
-/** After a broadcast, one segment has a run for each of hundreds of thousands of queues. */
-const STEP_RUNS = STEP_MESSAGES / QUEUE_MESSAGES
+/** With more messages in one segment, sorting their locations would take longer than a step. */
+const SORTED_MESSAGES_MAX = 50_000
+
+/** A queue whose messages are still being loaded. */
+type LoadingQueue = RecoveredQueue & { bodyBytes: number }
 
 /** The runs of one segment. Run `i` has the messages of `queues[i]` from `froms[i]` up to `tos[i]`. */
 interface Runs {
-  readonly queues: RecoveredQueue[]
+  readonly queues: LoadingQueue[]
   readonly uids: QueueUid[]
   readonly froms: number[]
   readonly tos: number[]
@@ -32,6 +36,8 @@ export class LiveRuns {
   readonly #bySegment = new Map<number, Runs>()
   /** Reused for every part, because touching new OS pages costs more than the work done in them. */
   #buffer: LoadedPart = bufferFor(0)
+  /** One bit for each byte of a segment. All are clear between two calls of `#distinctByBits`. */
+  #offsetBits = new Int32Array(0)
   #messagesAtPause = 0
 
   /** Takes the live messages out of `scan`. */
@@ -58,9 +64,9 @@ export class LiveRuns {
       const locations = isWhole ? positions : positions.subarray(froms[run], tos[run])
       all.set(locations, filled)
       filled += locations.length
-      if ((run + 1) % STEP_RUNS === 0) await pause()
+      if (this.#isPauseDue(locations.length)) await pause()
     }
-    const count = isAscending(all) ? messages : distinct(all.sort())
+    const count = await this.#sortDistinct(all, pause)
     const { positions, bodies, sizes } = this.#buffer
     return {
       locations: all.subarray(0, count),
@@ -76,7 +82,7 @@ export class LiveRuns {
   async setPositions(
     segment: number,
     { locations, positions, bodies, sizes }: LoadedPart,
-    extraReferences: NumberMap,
+    references: Pick<ReferenceCounts, 'add'>,
     pause: Pause,
   ): Promise<void> {
     const { queues, uids, froms, tos, messages } = this.#runsOf(segment)
@@ -85,20 +91,25 @@ export class LiveRuns {
       const to = tos[run] as number // `froms` and `tos` have one element per run.
       let at = -1
       let runBytes = 0
+      let bodyBytes = 0
       for (let i = froms[run] as number; i < to; i += 1) {
         const location = queue.positions[i] as number // A run lies within its queue.
         // The next message of a queue is usually the next one in the log.
         at = locations[at + 1] === location ? at + 1 : indexOf(locations, location)
         const position = positions[at] as number // Every location is in `locations`.
         queue.positions[i] = position
-        queue.bodies[i] = bodies[at] as number
+        const body = bodies[at] as number
+        queue.bodies[i] = body
+        bodyBytes += body < 0 ? -1 - body : body
         runBytes += sizes[at] as number
         if (isReferenced === undefined) continue
-        if (isReferenced[at] === 1) extraReferences.set(position, (extraReferences.get(position) ?? 0) + 1)
+        if (isReferenced[at] === 1) references.add(position as Position, 1)
         isReferenced[at] = 1
       }
-      this.usage.add(uids[run] as QueueUid, runBytes, to - (froms[run] as number))
-      if ((run + 1) % STEP_RUNS === 0) await pause()
+      const count = to - (froms[run] as number)
+      queue.bodyBytes += bodyBytes
+      this.usage.add(uids[run] as QueueUid, runBytes, count)
+      if (this.#isPauseDue(count)) await pause()
     }
     this.#bySegment.delete(segment)
   }
@@ -107,10 +118,11 @@ export class LiveRuns {
     const table = live.get(uid)
     live.delete(uid)
     const size = table?.size ?? 0
-    const queue: RecoveredQueue = {
+    const queue: LoadingQueue = {
       positions: new Float64Array(size),
       indexes: new Float64Array(size),
       bodies: new Int32Array(size),
+      bodyBytes: 0,
       lastIndex: queues.lastIndex(uid),
       lastEpoch: queues.lastEpoch(uid),
       notes: notes.of(uid),
@@ -122,19 +134,54 @@ export class LiveRuns {
       queue.positions.set(positions, filled)
       this.#addRuns(uid, queue, filled, filled + indexes.length)
       filled += indexes.length
-      await this.#worked(indexes.length, pause)
+      if (this.#isPauseDue(indexes.length)) await pause()
     }
-    await this.#worked(QUEUE_MESSAGES, pause)
+    if (this.#isPauseDue(0)) await pause()
   }
 
-  async #worked(messages: number, pause: Pause): Promise<void> {
-    this.#messagesAtPause += messages
-    if (this.#messagesAtPause < STEP_MESSAGES) return
+  /** Counts the work on one queue or run with so many messages. */
+  #isPauseDue(messages: number): boolean {
+    this.#messagesAtPause += Math.max(messages, QUEUE_MESSAGES)
+    if (this.#messagesAtPause < STEP_MESSAGES) return false
     this.#messagesAtPause = 0
-    await pause()
+    return true
   }
 
-  #addRuns(uid: QueueUid, queue: RecoveredQueue, first: number, end: number): void {
+  /** Moves the distinct locations of one segment to the front, ascending, and returns their number. */
+  async #sortDistinct(locations: Float64Array, pause: Pause): Promise<number> {
+    if (isAscending(locations)) return locations.length
+    return locations.length <= SORTED_MESSAGES_MAX ? distinct(locations.sort()) : this.#distinctByBits(locations, pause)
+  }
+
+  /** O(locations + segment bytes / 32), with pauses. */
+  async #distinctByBits(locations: Float64Array, pause: Pause): Promise<number> {
+    const start = (locations[0] as number) - locationOffset(locations[0] as number) // There are many locations.
+    let lastWord = 0
+    for (let from = 0; from < locations.length; from += STEP_MESSAGES) {
+      lastWord = Math.max(lastWord, this.#setOffsetBits(locations.subarray(from, from + STEP_MESSAGES)))
+      await pause()
+    }
+    return takeBits(this.#offsetBits.subarray(0, lastWord + 1), start, locations)
+  }
+
+  /** Returns the highest word that it has changed. */
+  #setOffsetBits(locations: Float64Array): number {
+    let lastWord = 0
+    for (let i = 0; i < locations.length; i += 1) {
+      const offset = locationOffset(locations[i] as number) // i < length.
+      const word = offset >>> 5
+      if (word >= this.#offsetBits.length) {
+        const grown = new Int32Array(2 * (word + 1))
+        grown.set(this.#offsetBits)
+        this.#offsetBits = grown
+      }
+      this.#offsetBits[word] = (this.#offsetBits[word] as number) | (1 << (offset & 31))
+      if (word > lastWord) lastWord = word
+    }
+    return lastWord
+  }
+
+  #addRuns(uid: QueueUid, queue: LoadingQueue, first: number, end: number): void {
     const { positions: locations } = queue
     for (let from = first, to = first; from < end; from = to) {
       const segment = locationSegment(locations[from] as number) // In bounds, as below.
@@ -177,6 +224,19 @@ function distinct(sorted: Float64Array): number {
     sorted[count] = sorted[i] as number // count <= i < length.
     count += 1
   }
+  return count
+}
+
+/** Clears the bits, writes `start` plus the number of each that was set to `into`, and returns how many were set. */
+function takeBits(words: Int32Array, start: number, into: Float64Array): number {
+  let count = 0
+  for (let word = 0; word < words.length; word += 1) {
+    for (let bits = words[word] as number; bits !== 0; bits &= bits - 1) {
+      into[count] = start + word * 32 + 31 - Math.clz32(bits & -bits)
+      count += 1
+    }
+  }
+  words.fill(0)
   return count
 }
 

@@ -11,7 +11,7 @@
  *   the previous segment ends with damage. The log continues there, so that later starts find the same damage.
  * - A gap in the segment ids, or an unexplained gap in the block sequence, is a `CorruptLogError`.
  */
-import { grouped, type Log, type NumberMap, type QueueUid } from '@warren/kernel'
+import { grouped, type Log, type QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, blockSequenceAt, isBlockHeader, validBlockBytes } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
@@ -23,6 +23,7 @@ import { readAround } from '../damage/unreadable-sectors.ts'
 import { ENTRY_LAYOUT } from '../entries/entry.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import { PageStore } from '../segments/page-store.ts'
+import type { ReferenceCounts } from '../segments/reference-counts.ts'
 import type { Segment } from '../segments/segment.ts'
 import { SegmentFiles, sync, write } from '../segments/segment-files.ts'
 import type { NoteTable } from '../tables/note-table.ts'
@@ -53,7 +54,7 @@ export interface OpenedLog {
   readonly segments: readonly Segment[]
   readonly appendSegment: Segment
   readonly blockSequence: number
-  readonly extraReferences: NumberMap
+  readonly references: ReferenceCounts
   readonly liveMessages: number
   readonly liveBytes: number
   readonly damaged: ReadonlyMap<EvictedPage, DamagedOffsets>

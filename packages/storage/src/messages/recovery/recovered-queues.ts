@@ -9,6 +9,8 @@ export interface RecoveredQueue {
   readonly indexes: Float64Array
   /** The body size of each message, or `-1 - size` if the message has its own TTL. */
   readonly bodies: Int32Array
+  /** The sum of those sizes, which takes too long to compute at once for millions. Undefined if it is unknown. */
+  readonly bodyBytes?: number | undefined
   /** Indexes up to this one must never be assigned again for this uid. */
   readonly lastIndex: LogIndex
   /** The epoch of the operation with `lastIndex`. */

@@ -2,13 +2,13 @@
  * The second pass of recovery: copies the live messages into pages. Two passes read some segments twice, but need
  * memory only for the live messages instead of for everything in the log.
  */
-import { NumberMap } from '@warren/kernel'
 import { type Pause, STEP_BYTES } from '../../pause.ts'
 import type { DamagedOffsets } from '../damage/damaged-messages.ts'
 import { ENTRY_LAYOUT, recordBytesAt, viewOf } from '../entries/entry.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { Page } from '../segments/page.ts'
 import type { PageStore } from '../segments/page-store.ts'
+import { ReferenceCounts } from '../segments/reference-counts.ts'
 import type { Segment } from '../segments/segment.ts'
 import { headAt } from '../segments/segment-summary.ts'
 import type { RecoveredUsage } from '../tables/queue-usage.ts'
@@ -22,8 +22,7 @@ import { loadSummarized } from './summary-load.ts'
 interface LoadedMessages {
   readonly recovered: RecoveredQueues
   readonly usage: RecoveredUsage
-  /** Position -> references beyond the first. */
-  readonly extraReferences: NumberMap
+  readonly references: ReferenceCounts
   readonly liveMessages: number
   readonly liveBytes: number
   readonly damaged: ReadonlyMap<EvictedPage, DamagedOffsets>
@@ -46,7 +45,7 @@ export async function loadMessages(options: {
   const { scan, pages, segments, pause, memoryBytes } = options
   const runs = await LiveRuns.of(scan, pause)
   const ordinals = runs.segments()
-  const extraReferences = new NumberMap()
+  const references = new ReferenceCounts(pages)
   const damaged = new Map<EvictedPage, DamagedOffsets>()
   let liveMessages = 0
   let liveBytes = 0
@@ -63,11 +62,11 @@ export async function loadMessages(options: {
         lost.size === 0 ? [] : Array.from(part.locations.keys()).filter((i) => lost.has(part.locations[i] as number)) // In bounds.
       if (which.length > 0) damaged.set(...addDamaged(part, which, lost, segment, pages))
     }
-    await runs.setPositions(ordinal, part, extraReferences, pause)
+    await runs.setPositions(ordinal, part, references, pause)
     liveMessages += part.locations.length
     await pause()
   }
-  return { recovered: runs.recovered, usage: runs.usage, extraReferences, liveMessages, liveBytes, damaged }
+  return { recovered: runs.recovered, usage: runs.usage, references, liveMessages, liveBytes, damaged }
 }
 
 /** Copies the entries at `locations` into pages, fills `positions`, and returns the total size of the entries. */
@@ -123,7 +122,7 @@ async function loadSegment(
     } else old.copy(bytes, view, offset, page)
     page.markLive(page.used, entryBytes)
     // The reference count does not show which of several targets still holds the message (COMPACT-3).
-    if (view.getUint16(offset + layout.count) > 1) page.markShared(page.used)
+    if (view.getUint16(offset + layout.count) > 1) page.setReferences(page.used, 1)
     positions[i] = pages.positionOf(page, page.used)
     bodies[i] = bodyOf(page.buffer, headAt(page.view, page.used))
     sizes[i] = recordBytesAt(page.view, page.used)

@@ -1,4 +1,4 @@
-import { EPOCH_INDEXES } from '@warren/kernel'
+import { EPOCH_INDEXES, PositionTable } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { segmentName } from '../../../test-support/messages/test-log.ts'
 import {
@@ -183,3 +183,28 @@ test.each([
   const { queues } = await scanDamaged(before, message(2, 9))
   expect([queues.lastIndex(7), queues.lastEpoch(7)]).toEqual([2, epoch])
 })
+
+test.each(['a segment', 'a summary'])(
+  'a purge in %s is applied with pauses, and before the next entry',
+  async (file) => {
+    const scan = new RecoveryScan()
+    const table = new PositionTable()
+    for (let index = 1; index <= 250_000; index += 1) table.set(index, 0, 0)
+    scan.live.set(7, table)
+    const sizes = new Set<number>()
+    const pause = async (): Promise<void> => void sizes.add(table.size)
+    const entries = [settleEntry(7, 0, [2, 249_999]), message(250_000)]
+
+    if (file === 'a segment') await scanFile(scan, FIRST, [blockOf(FIRST, 1, ...entries)], pause)
+    else {
+      const summary = new SegmentSummary()
+      summary.addEntry(viewOf(entries[0]), 0, entries[0].length, ENTRIES)
+      summary.addEntry(viewOf(entries[1]), 0, 46, ENTRIES + entries[0].length) // Up to the end of the head.
+      const blocks = { end: 4000, blocks: 1, lastBlockAt: 512, firstSequence: 1, lastSequence: 1 }
+      await scan.scanSummary({ fileName: '', id: 1 }, Buffer.concat(summary.encode(blocks, FIRST.owner)), blocks, pause)
+    }
+
+    expect([...sizes].slice(0, 2)).toEqual([150_000, 50_000])
+    expect(indexesOf(scan)).toEqual([1, 250_000])
+  },
+)

@@ -24,6 +24,7 @@ import { forEachRecord, type SummarizedBlocks } from '../segments/segment-summar
 import { NoteTable } from '../tables/note-table.ts'
 import { QueueTable } from '../tables/queue-table.ts'
 import { endOfDamaged, readStretch } from './damaged-stretch.ts'
+import { ScannedSettles } from './scanned-settles.ts'
 
 /** The size of the uid, epoch and operation index in a settle or note. */
 const QUEUE_BYTES = 20
@@ -69,6 +70,7 @@ export class RecoveryScan {
   readonly damaged = new Map<number, readonly DamagedTarget[]>()
   /** Damaged ranges that cannot be attributed to a message. */
   readonly unreadable: UnreadableStretch[] = []
+  readonly #settles = new ScannedSettles()
   /** Consecutive entries usually belong to the same queue. */
   #latestUid = 0
   #latestMessages: PositionTable | undefined = undefined
@@ -107,7 +109,10 @@ export class RecoveryScan {
         continue
       }
       this.#checkSequence(blockSequenceAt(bytes, offset), offset)
-      this.#scanEntries(view, offset + BLOCK_HEADER_BYTES, offset + blockBytes, segment.layout)
+      for (let at = offset + BLOCK_HEADER_BYTES; at < offset + blockBytes; ) {
+        at = this.#scanEntries(view, at, offset + blockBytes, segment.layout)
+        if (this.#settles.hasWaiting) await this.#settles.finish(pause)
+      }
       lastBlockAt = offset
       offset += blockBytes
       blocks += 1
@@ -125,7 +130,10 @@ export class RecoveryScan {
     this.#hasGap = true
     readStretch(
       { bytes, owner, from, to },
-      (at) => this.#scanEntry(view, at, ENTRY_LAYOUT, at),
+      (at) => {
+        this.#scanEntry(view, at, ENTRY_LAYOUT, at)
+        this.#settles.finishNow()
+      },
       (at, end) => {
         const targets = targetsAt(view, at, end).filter((target) => this.#isLikely(target))
         const offset = this.#scanDamagedMessage(at, targets) ? endOfDamaged(view, at, end, owner.seed) : at
@@ -148,8 +156,10 @@ export class RecoveryScan {
     this.#blockSequence = lastSequence
     const view = viewOf(summary)
     const take = (offset: number, at: number): void => this.#scanEntry(view, at, ENTRY_LAYOUT, offset)
+    const mustStop = (): boolean => this.#settles.hasWaiting
     for (let at: number | undefined; at !== summary.length; await pause()) {
-      at = forEachRecord(summary, take, at, Math.min(summary.length, (at ?? 0) + STEP_BYTES))
+      at = forEachRecord(summary, take, at, Math.min(summary.length, (at ?? 0) + STEP_BYTES), mustStop)
+      if (this.#settles.hasWaiting) await this.#settles.finish(pause)
     }
     this.#previous = { fileName, end }
     return { end, blocks, lastBlockAt }
@@ -172,15 +182,17 @@ export class RecoveryScan {
     )
   }
 
-  #scanEntries(view: DataView, from: number, to: number, layout: EntryLayout): void {
+  /** Returns the offset at which it stopped, which is before `to` if settles are waiting. */
+  #scanEntries(view: DataView, from: number, to: number, layout: EntryLayout): number {
     const { prefixBytes } = layout
     let at = from
-    while (at < to) {
+    while (at < to && !this.#settles.hasWaiting) {
       const bytes = at + prefixBytes <= to ? view.getUint32(at) : 0
       if (bytes < prefixBytes || at + bytes > to) this.#malformed(at)
       this.#scanEntry(view, at, layout, at)
       at += bytes
     }
+    return at
   }
 
   /** Applies the entry at `at` in `view`. `offset` is its offset in the segment file. */
@@ -256,7 +268,7 @@ export class RecoveryScan {
     if (messages === undefined) return
     for (let i = 0; i < ranges; i += 1) {
       const range = at + QUEUE_BYTES + i * RANGE_BYTES
-      settle(messages, getNumber(view, range), view.getUint32(range + 8))
+      this.#settles.add(messages, getNumber(view, range), view.getUint32(range + 8))
     }
   }
 
@@ -287,14 +299,4 @@ export async function assertNoLaterBlock(segment: SegmentBytes, end: number, pau
   if (later < 0) return
   const sequence = blockSequenceAt(segment.bytes, later)
   throw new CorruptLogError(segment.fileName, end, `invalid block before valid block ${sequence} at byte ${later}`)
-}
-
-function settle(messages: PositionTable, first: number, count: number): void {
-  if (count <= messages.size) {
-    for (let index = first; index < first + count; index += 1) messages.take(index)
-    return
-  }
-  for (const index of messages.sortedIndexes()) {
-    if (index >= first && index < first + count) messages.take(index)
-  }
 }

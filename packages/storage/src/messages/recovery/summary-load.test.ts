@@ -77,7 +77,7 @@ test('only a message with several targets is shared (COMPACT-3)', async () => {
   ])
   const [page] = segment.evictedPages
 
-  expect([0, 256, 512].map((offset) => page.isShared(offset))).toEqual([false, true, false])
+  expect([0, 256, 512].map((offset) => page.referencesAt(offset))).toEqual([0, 1, 0])
 })
 
 test('a numbered message keeps its flag', async () => {

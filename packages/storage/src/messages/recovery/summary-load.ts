@@ -88,7 +88,7 @@ function addPage(
     const recordBytes = recordBytesAt(view, at)
     messages.add(
       used,
-      view.getUint16(at + ENTRY_COUNT) > 1,
+      view.getUint16(at + ENTRY_COUNT) > 1 ? 1 : 0, // COMPACT-3, as in `loadSegment`.
       view.getUint8(at + ENTRY_FLAGS),
       summary,
       head,

@@ -1,6 +1,6 @@
 import { HEAD_ARRIVED, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { EvictedMessages, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
+import { EvictedMessages, liveMark, MARK_LIVE } from './evicted-messages.ts'
 
 interface Facts {
   readonly offset: number
@@ -18,7 +18,7 @@ function gather(all: readonly Facts[]): EvictedMessages {
   const head = Buffer.alloc(MESSAGE_HEAD_BYTES_MIN)
   for (const { offset, isShared, flags, priority, arrivalMs } of all) {
     writeHead(head, 0, HEAD_ARRIVED, priority, 0, arrivalMs, NO_TTL)
-    messages.add(offset, isShared, flags, head, 0, 40 + (offset % 100))
+    messages.add(offset, Number(isShared), flags, head, 0, 40 + (offset % 100))
   }
   return messages.end()
 }
@@ -63,7 +63,7 @@ test.each(Object.keys(KINDS))('messages %s are what they were', (kind) => {
   expect([messages.find(50), messages.find(COUNT * 100)]).toEqual([-1, -1])
   expect(told(messages.pick([3, 77, 299]))).toEqual([all[3], all[77], all[299]])
   messages.mark(9, 0)
-  messages.mark(10, MARK_LIVE | MARK_SHARED)
+  messages.mark(10, liveMark(1))
   expect([8, 9, 10].map((i) => messages.markAt(i) & MARK_LIVE)).toEqual([1, 0, 1])
 })
 
@@ -72,7 +72,7 @@ function messagesWith(all: readonly { offset?: number; arrivalMs?: number; ttlMs
   const head = Buffer.alloc(32)
   for (const [i, { offset = i * 100, arrivalMs = NOW_MS, ttlMs = NO_TTL, recordBytes = 40 }] of all.entries()) {
     writeHead(head, 0, HEAD_ARRIVED, 0, 0, arrivalMs, ttlMs)
-    messages.add(offset, false, 0, head, 0, recordBytes)
+    messages.add(offset, 0, 0, head, 0, recordBytes)
   }
   return messages.end()
 }
@@ -116,7 +116,7 @@ test.each([[[300]], [[300, 400, 500]], [[300, 340, 500, 720, 800, 990]]])(
 test('a new mark replaces the earlier mark of a message', () => {
   const messages = messagesWith([{}])
 
-  messages.mark(0, MARK_LIVE | MARK_SHARED)
+  messages.mark(0, liveMark(1))
   messages.mark(0, MARK_LIVE)
 
   expect(messages.markAt(0)).toBe(MARK_LIVE)

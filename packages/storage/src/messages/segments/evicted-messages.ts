@@ -4,9 +4,8 @@
  */
 import { headArrival, headPriority, headTtlMs, NO_TTL } from '@warren/kernel'
 
+/** The lowest bit of a message's mark. The others are its references, as in `Page.referencesAt`. */
 export const MARK_LIVE = 1
-/** The message has had more than one reference at some time. */
-export const MARK_SHARED = 2
 const TWO_16 = 65536
 const TWO_32 = 4294967296
 
@@ -52,8 +51,8 @@ export class EvictedMessages {
   }
 
   /** `head` is the offset of the message head in `buffer`. */
-  add(offset: number, isShared: boolean, flags: number, buffer: Buffer, head: number, recordBytes: number): void {
-    const i = this.#begin(offset, isShared ? MARK_LIVE | MARK_SHARED : MARK_LIVE, recordBytes)
+  add(offset: number, references: number, flags: number, buffer: Buffer, head: number, recordBytes: number): void {
+    const i = this.#begin(offset, liveMark(references), recordBytes)
     this.#setHead(i, headArrival(buffer, head), headTtlMs(buffer, head), headPriority(buffer, head), flags)
   }
 
@@ -195,6 +194,14 @@ export class EvictedMessages {
     this.#latest = low
     return low
   }
+}
+
+export function liveMark(references: number): number {
+  return MARK_LIVE | (references << 1)
+}
+
+export function referencesOf(mark: number): number {
+  return mark >>> 1
 }
 
 function singleIfConstant<Values extends Uint8Array | Uint16Array>(values: Values | number): Values | number {

@@ -17,9 +17,9 @@ test('a released message is no longer live, and takes the average size with it',
 test('a message can become shared while it is paged out', () => {
   const page = threeMessages()
 
-  page.markShared(256)
+  page.setReferences(256, 3)
 
-  expect([0, 256, 512].map((offset) => page.isShared(offset))).toEqual([false, true, false])
+  expect([0, 256, 512].map((offset) => page.referencesAt(offset))).toEqual([0, 3, 0])
 })
 
 test('the head of a paged-out message stays readable', () => {

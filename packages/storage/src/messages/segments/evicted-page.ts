@@ -12,7 +12,7 @@ import {
   recordBytesAt,
   TARGET_BYTES,
 } from '../entries/entry.ts'
-import { EvictedMessages, type HeadFacts, MARK_LIVE, MARK_SHARED } from './evicted-messages.ts'
+import { EvictedMessages, type HeadFacts, liveMark, MARK_LIVE, referencesOf } from './evicted-messages.ts'
 import type { Page } from './page.ts'
 import type { PageLocation } from './page-location.ts'
 import type { Segment } from './segment.ts'
@@ -76,7 +76,8 @@ export class EvictedPage {
     const messages = new EvictedMessages(page.liveMessages)
     forEachLive(page, (at, head) => {
       const { view } = page
-      messages.add(at, page.isShared(at), view.getUint8(at + ENTRY_FLAGS), page.buffer, head, recordBytesAt(view, at))
+      const flags = view.getUint8(at + ENTRY_FLAGS)
+      messages.add(at, page.referencesAt(at), flags, page.buffer, head, recordBytesAt(view, at))
     })
     return new EvictedPage(page, messages.end())
   }
@@ -97,7 +98,8 @@ export class EvictedPage {
   }
 
   isLive(offset: number): boolean {
-    return this.#has(offset, MARK_LIVE)
+    const i = this.#messages.find(offset)
+    return i >= 0 && (this.#messages.markAt(i) & MARK_LIVE) !== 0
   }
 
   /** An upper bound for the end of the message at `offset`: the next offset that was live at eviction, or `used`. */
@@ -106,12 +108,13 @@ export class EvictedPage {
     return next > 0 && next < this.#messages.size ? this.#messages.offsetAt(next) : this.used
   }
 
-  isShared(offset: number): boolean {
-    return this.#has(offset, MARK_SHARED)
+  /** As in `Page`. */
+  referencesAt(offset: number): number {
+    return referencesOf(this.#messages.markAt(this.#live(offset)))
   }
 
-  markShared(offset: number): void {
-    this.#messages.mark(this.#live(offset), MARK_LIVE | MARK_SHARED)
+  setReferences(offset: number, references: number): void {
+    this.#messages.mark(this.#live(offset), liveMark(references))
   }
 
   /** Returns the estimated size of the message. */
@@ -132,17 +135,12 @@ export class EvictedPage {
   }
 
   /** Visits the messages in offset order. */
-  forEachLive(take: (offset: number, isShared: boolean) => void): void {
+  forEachLive(take: (offset: number, references: number) => void): void {
     const messages = this.#messages
     for (let i = 0; i < messages.size; i += 1) {
       const mark = messages.markAt(i)
-      if ((mark & MARK_LIVE) !== 0) take(messages.offsetAt(i), (mark & MARK_SHARED) !== 0)
+      if ((mark & MARK_LIVE) !== 0) take(messages.offsetAt(i), referencesOf(mark))
     }
-  }
-
-  #has(offset: number, mark: number): boolean {
-    const i = this.#messages.find(offset)
-    return i >= 0 && (this.#messages.markAt(i) & mark) !== 0
   }
 
   #live(offset: number): number {

@@ -5,7 +5,7 @@ import { messageEntry, TestMemory, testSegment } from '../../../test-support/mes
 
 function setUp() {
   const held = new TestMemory()
-  const { memory, pages, extraReferences } = held
+  const { memory, pages } = held
   const segment = testSegment()
   /** Copies the message at `now` to a page of its own, as compaction does, and returns its new position. */
   const move = (now: Position, bytes = 256): Position => {
@@ -21,7 +21,7 @@ function setUp() {
     memory.pageIn(evicted, page)
     return page
   }
-  return { held, memory, pages, extraReferences, segment, move, pageIn }
+  return { held, memory, pages, segment, move, pageIn }
 }
 
 test('entries fill a pooled page exactly, and only a larger entry gets a sealed page of its own', () => {
@@ -61,7 +61,7 @@ test('an open page stays open until the pool is unused, and afterwards while it 
 })
 
 test.each(['in memory', 'paged out', 'moved'])('a message that is %s lives until its last release', (state) => {
-  const { held, memory, extraReferences, segment, move } = setUp()
+  const { held, memory, segment, move } = setUp()
   const position = held.add(segment)
   memory.retain(position, 1)
   memory.retain(position, 2)
@@ -71,17 +71,36 @@ test.each(['in memory', 'paged out', 'moved'])('a message that is %s lives until
     memory.release(position)
     return memory.liveMessages
   })
-  expect([live, extraReferences.size, segment.liveMessages]).toEqual([[1, 1, 1, 0], 0, 0])
+  expect([live, memory.references, segment.liveMessages]).toEqual([[1, 1, 1, 0], 0, 0])
+})
+
+test.each([126, 127, 128, 1000])('a message keeps its %i references when it is moved and paged', (references) => {
+  const { held, memory, segment, move, pageIn } = setUp()
+  const position = held.add(segment)
+  memory.retain(position, 100)
+  memory.retain(position, references - 101)
+  const moved = move(position)
+  memory.release(position)
+  const bytes = held.pageOut(moved)
+  memory.release(position)
+  memory.retain(position, 2)
+  pageIn(position, bytes)
+  expect(memory.references).toBe(references)
+
+  let releases = 0
+  for (; memory.liveMessages > 0; releases += 1) memory.release(position)
+  expect(releases).toBe(references)
+  expect(memory.references).toBe(0)
 })
 
 test('a moved message keeps its position, and counts with its new size (COMPACT-4)', () => {
-  const { held, memory, extraReferences, segment, move } = setUp()
+  const { held, memory, segment, move } = setUp()
   const position = held.add(segment)
   held.add(segment)
   move(position, 236)
   memory.locate(position)
   expect([memory.located.contentEnd, memory.liveBytes, segment.liveBytes]).toEqual([236, 256 + 236, 256])
-  expect(extraReferences.size).toBe(0)
+  expect(memory.references).toBe(2)
 })
 
 test('the former positions of a moved or released message no longer refer to it', () => {

@@ -21,6 +21,7 @@ import type { HeadFacts } from './evicted-messages.ts'
 import type { EvictedPage } from './evicted-page.ts'
 import type { Page } from './page.ts'
 import type { PageStore } from './page-store.ts'
+import type { ReferenceCounts } from './reference-counts.ts'
 import type { Segment } from './segment.ts'
 import type { SegmentFile } from './segment-files.ts'
 
@@ -50,8 +51,7 @@ export interface DiskLocation {
 
 interface MessageMemoryOptions {
   readonly pages: PageStore
-  /** Position -> references beyond the first. */
-  readonly extraReferences: NumberMap
+  readonly references: ReferenceCounts
   readonly liveMessages: number
   readonly liveBytes: number
 }
@@ -61,7 +61,7 @@ export class MessageMemory {
   /** The result of `readHead`. */
   readonly head: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
   readonly #pages: PageStore
-  readonly #extraReferences: NumberMap
+  readonly #references: ReferenceCounts
   /** For moved messages: original position -> current position, and the reverse. */
   readonly #movedTo = new NumberMap()
   readonly #movedFrom = new NumberMap()
@@ -72,13 +72,18 @@ export class MessageMemory {
 
   constructor(options: MessageMemoryOptions) {
     this.#pages = options.pages
-    this.#extraReferences = options.extraReferences
+    this.#references = options.references
     this.#liveMessages = options.liveMessages
     this.#liveBytes = options.liveBytes
   }
 
   get liveMessages(): number {
     return this.#liveMessages
+  }
+
+  /** Each live message counts once for each of its holders. */
+  get references(): number {
+    return this.#liveMessages + this.#references.extra
   }
 
   get liveBytes(): number {
@@ -124,11 +129,7 @@ export class MessageMemory {
   }
 
   retain(position: Position, extraReferences: number): void {
-    if (extraReferences <= 0) return
-    const now = this.#resolve(position)
-    const page = this.#pages.find(now) ?? this.#evictedAt(now)
-    page.markShared(this.#pages.offsetIn(page, now))
-    this.#extraReferences.set(now, (this.#extraReferences.get(now) ?? 0) + extraReferences)
+    if (extraReferences > 0) this.#references.add(this.#resolve(position), extraReferences)
   }
 
   /** Hot. Returns the size of the message's record. */
@@ -142,7 +143,7 @@ export class MessageMemory {
     }
     const start = this.#pages.offsetIn(page, now)
     const recordBytes = recordBytesAt(page.view, start)
-    if (page.isShared(start) && this.#releaseExtra(now)) return recordBytes
+    if (this.#references.dropExtra(page, start, now)) return recordBytes
     const bytes = page.view.getUint32(start)
     this.#markDead(page, start, bytes)
     this.#ended(position, now, bytes)
@@ -250,9 +251,9 @@ export class MessageMemory {
   pageIn(evicted: EvictedPage, page: Page): void {
     const { segment, liveBytes } = evicted
     this.#pages.pageIn(evicted, page)
-    evicted.forEachLive((offset, isShared) => {
+    evicted.forEachLive((offset, references) => {
       page.markLive(offset, page.view.getUint32(offset))
-      if (isShared) page.markShared(offset)
+      page.setReferences(offset, references)
     })
     // Correct the estimates for the messages that were released while paged out.
     this.#liveBytes += page.liveBytes - liveBytes
@@ -265,25 +266,18 @@ export class MessageMemory {
    */
   move(from: Page, start: number, to: Page, toStart: number, toBytes: number): void {
     const fromBytes = from.view.getUint32(start)
-    const isShared = from.isShared(start)
     this.#markLive(to, toStart, toBytes)
+    to.setReferences(toStart, from.referencesAt(start))
     this.#markDead(from, start, fromBytes)
     this.#liveBytes += toBytes - fromBytes
-    if (isShared) to.markShared(toStart)
-    this.#moved(this.#pages.positionOf(from, start), this.#pages.positionOf(to, toStart), isShared)
+    this.#moved(this.#pages.positionOf(from, start), this.#pages.positionOf(to, toStart))
   }
 
   /** Moves damaged messages to a page that is never read back. Their positions remain valid. */
   quarantine(evicted: EvictedPage, offsets: readonly number[]): EvictedPage {
     const quarantined = this.#pages.quarantine(evicted, offsets)
-    for (const offset of offsets) {
-      const { pages } = this
-      this.#moved(
-        pages.positionOf(evicted, offset),
-        pages.positionOf(quarantined, offset),
-        quarantined.isShared(offset),
-      )
-    }
+    const { pages } = this
+    for (const offset of offsets) this.#moved(pages.positionOf(evicted, offset), pages.positionOf(quarantined, offset))
     return quarantined
   }
 
@@ -291,10 +285,11 @@ export class MessageMemory {
   replaceDamaged(position: Position, copy: Position): void {
     const now = this.#resolve(position)
     const evicted = this.#evictedAt(now)
-    const isShared = evicted.isShared(this.#pages.offsetIn(evicted, now))
+    const start = this.#pages.offsetIn(evicted, now)
     const { page, at } = this.entryOf(copy)
-    if (isShared) page.markShared(at)
-    this.#moved(now, copy, isShared)
+    page.setReferences(at, evicted.referencesAt(start))
+    evicted.setReferences(start, 0)
+    this.#moved(now, copy)
     this.#releaseEvicted(evicted, now, now)
   }
 
@@ -340,7 +335,7 @@ export class MessageMemory {
   #releaseEvicted(evicted: EvictedPage, position: Position, now: Position): number {
     const start = this.#pages.offsetIn(evicted, now)
     const recordBytes = evicted.recordBytesOf(start)
-    if (evicted.isShared(start) && this.#releaseExtra(now)) return recordBytes
+    if (this.#references.dropExtra(evicted, start, now)) return recordBytes
     const bytes = evicted.markDead(start)
     if (evicted.segment !== undefined) {
       evicted.segment.liveMessages -= 1
@@ -349,15 +344,6 @@ export class MessageMemory {
     this.#ended(position, now, bytes)
     this.#pages.releasedEvicted(evicted, bytes)
     return recordBytes
-  }
-
-  /** Drops an extra reference. Returns false if only one reference is left. */
-  #releaseExtra(now: Position): boolean {
-    const extra = this.#extraReferences.get(now)
-    if (extra === undefined) return false
-    if (extra > 1) this.#extraReferences.set(now, extra - 1)
-    else this.#extraReferences.delete(now)
-    return true
   }
 
   #ended(position: Position, now: Position, bytes: number): void {
@@ -369,12 +355,8 @@ export class MessageMemory {
     this.#pages.releasePosition(position)
   }
 
-  #moved(old: Position, now: Position, isShared: boolean): void {
-    const extra = isShared ? this.#extraReferences.get(old) : undefined
-    if (extra !== undefined) {
-      this.#extraReferences.delete(old)
-      this.#extraReferences.set(now, extra)
-    }
+  #moved(old: Position, now: Position): void {
+    this.#references.moved(old, now)
     const original = this.#movedFrom.get(old) ?? old
     if (original === old) this.#pages.reservePosition(old)
     else this.#movedFrom.delete(old)

@@ -74,6 +74,10 @@ export class PageStore {
     return this.#pages.size
   }
 
+  get evictedSize(): number {
+    return this.#evicted.size
+  }
+
   get pageBytes(): number {
     return this.#pageBytes
   }

@@ -12,7 +12,7 @@ function usedPage(): Page {
   page.begin(1, testSegment())
   page.markLive(0, 100)
   page.markLive(4000, 96)
-  page.markShared(0)
+  page.setReferences(0, 1)
   return page
 }
 

@@ -13,6 +13,8 @@ import type { SpillFile } from './spill-files.ts'
 /** Each live bit covers 32 bytes. Every message is at least that long, so no two messages begin in one granule. */
 const GRANULE_SHIFT = 5
 export const MESSAGE_BYTES_MIN = 1 << GRANULE_SHIFT
+/** A paged-out message has one byte for its references and its live bit. */
+export const PAGE_REFERENCES_MAX = 127
 
 export class Page {
   readonly buffer: Buffer
@@ -44,8 +46,8 @@ export class Page {
   /** The page holds one record, at offset 0. */
   readonly isSingle: boolean
   readonly #liveBits: Uint32Array
-  /** Marks messages that have had more than one reference at some time. Most pages have none. */
-  #sharedBits: Uint32Array | undefined = undefined
+  /** By granule, the result of `referencesAt`. Undefined until a message is shared, which on many nodes none is. */
+  #references: Uint8Array | undefined = undefined
 
   constructor(buffer: Buffer, slab: Slab | undefined, isSingle = false) {
     this.slab = slab
@@ -81,7 +83,7 @@ export class Page {
     this.liveMessages = 0
     this.liveBytes = 0
     this.#liveBits.fill(0)
-    this.#sharedBits?.fill(0)
+    this.#references?.fill(0)
   }
 
   markLive(offset: number, entryBytes: number): void {
@@ -104,20 +106,24 @@ export class Page {
     const bits = this.#liveBits[word] as number // In bounds: offset < bytes.
     assert((bits & bit) !== 0, 'a message is released more often than retained')
     this.#liveBits[word] = bits & ~bit
-    if (this.#sharedBits !== undefined) this.#sharedBits[word] = (this.#sharedBits[word] ?? 0) & ~bit
+    if (this.#references !== undefined) this.#references[granule] = 0
     this.liveMessages -= 1
     this.liveBytes -= entryBytes
   }
 
-  markShared(offset: number): void {
-    const granule = offset >>> GRANULE_SHIFT
-    this.#sharedBits ??= new Uint32Array(this.#liveBits.length)
-    this.#sharedBits[granule >>> 5] = (this.#sharedBits[granule >>> 5] ?? 0) | (1 << (granule & 31))
+  /** The references of a message that has had several at some time, and otherwise 0. See `ReferenceCounts`. */
+  referencesAt(offset: number): number {
+    return this.#references === undefined ? 0 : (this.#references[offset >>> GRANULE_SHIFT] ?? 0)
   }
 
+  setReferences(offset: number, references: number): void {
+    if (references === 0 && this.#references === undefined) return
+    this.#references ??= new Uint8Array(this.#liveBits.length * 32)
+    this.#references[offset >>> GRANULE_SHIFT] = references
+  }
+
+  /** Whether the message has had more than one reference at some time. */
   isShared(offset: number): boolean {
-    if (this.#sharedBits === undefined) return false
-    const granule = offset >>> GRANULE_SHIFT
-    return ((this.#sharedBits[granule >>> 5] ?? 0) & (1 << (granule & 31))) !== 0
+    return this.referencesAt(offset) > 0
   }
 }

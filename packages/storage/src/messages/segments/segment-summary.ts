@@ -169,10 +169,11 @@ export function forEachRecord(
   take: (offset: number, at: number) => void,
   from = HEADER_BYTES,
   to = bytes.length,
+  mustStop = (): boolean => false,
 ): number {
   const view = viewOf(bytes)
   let record = from
-  while (record < to) {
+  while (record < to && !mustStop()) {
     take(view.getUint32(record), record + OFFSET_BYTES)
     record = endOfRecord(bytes, view, record)
   }
