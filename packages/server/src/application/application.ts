@@ -238,6 +238,12 @@ function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSour
     get memoryBytes() {
       return messages.memoryBytes + store.memoryBytes
     },
+    get recoveryBytes() {
+      return messages.recoveryBytes
+    },
+    get isIndexFull() {
+      return messages.isIndexFull
+    },
     get isDiskFull() {
       return messages.isDiskFull || store.isDiskFull || raft.isDiskFull()
     },

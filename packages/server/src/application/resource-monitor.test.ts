@@ -6,6 +6,7 @@ import { afterEach, expect, test, vi } from 'vitest'
 import {
   diskFreeLimitBytes,
   logScarceMemory,
+  memoryBytes,
   memoryLimitBytes,
   type ResourceLimits,
   ResourceMonitor,
@@ -22,7 +23,7 @@ const PLENTY: ResourceLimits = {
 }
 
 const DEAF = { setWatermark: () => {}, setAlarm: () => {} }
-const NO_MESSAGES = { memoryBytes: 0, isDiskFull: false, isMetadataFull: false }
+const NO_MESSAGES = { memoryBytes: 0, recoveryBytes: 0, isIndexFull: false, isDiskFull: false, isMetadataFull: false }
 
 async function alarmsUnder(limits: Partial<ResourceLimits>): Promise<{
   raised: string[]
@@ -48,6 +49,22 @@ test('more memory than the watermark allows raises the alarm once', async () => 
   const { raised, monitor } = await alarmsUnder({ memoryAbsolute: 1 })
   expect(raised).toEqual(['memory true'])
   expect(monitor.alarms).toEqual(['memory'])
+})
+
+test.each([
+  ['a start would need more than the memory of the machine', { recoveryBytes: totalmem() }, ['memory']],
+  ['the message log can index no more', { isIndexFull: true }, ['memory']],
+  ['a start would only exceed the watermark', { recoveryBytes: memoryBytes() / 4 }, []],
+])('below the watermark, a backlog for which %s has these alarms until it is gone', async (_, backlog, alarms) => {
+  const stores = { ...NO_MESSAGES, ...backlog }
+  const limits = { ...PLENTY, memoryAbsolute: Math.max(memoryBytes() / 4, 1.5 * process.memoryUsage.rss()) }
+  const monitor = new ResourceMonitor({ limits, broker: DEAF, stores, collect: () => {} })
+  monitor.stop()
+  expect(monitor.alarms).toEqual(alarms)
+
+  Object.assign(stores, NO_MESSAGES)
+  await monitor.sample()
+  expect(monitor.alarms).toEqual([])
 })
 
 test('the memory of messages that have gone is given back, which ends the alarm', async () => {
@@ -162,7 +179,7 @@ test('less free disk than the limit raises the alarm once', async () => {
 })
 
 test('who waits for room on a disk that is not full has a quota: publishers are blocked, and the other nodes know', async () => {
-  const stores = { memoryBytes: 0, isDiskFull: true, isMetadataFull: false }
+  const stores = { ...NO_MESSAGES, isDiskFull: true }
   const monitor = new ResourceMonitor({ limits: PLENTY, broker: DEAF, stores })
   await monitor.sample()
   expect([monitor.alarms, monitor.reportedAlarms]).toEqual([['disk'], ['disk']])

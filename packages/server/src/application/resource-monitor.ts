@@ -3,6 +3,9 @@
  * (RabbitMQ's memory and disk alarms). Once a full disk has used up the Raft log's spare space, the node reports that
  * too, and the metadata grows only while a majority of the disc nodes has space. Each sample also goes to
  * `VhostPressure`, which blocks the vhosts that cause a shortage before the node's alarm is needed.
+ *
+ * A backlog takes several times more memory during a start than afterwards. The memory alarm therefore also begins when
+ * the next start would no longer fit into the machine's memory, even if the node is below its watermark.
  */
 
 import { totalmem } from 'node:os'
@@ -51,6 +54,8 @@ const LAST_RESORT_FACTOR = 1.25
 const RELEASE_MS = 5_000
 /** The node's alarm never waits beyond this share of the machine's memory. */
 const LAST_RESORT_SHARE_MAX = 0.85
+/** A backlog that needs less memory than this for a start is not the cause of a shortage. */
+const RECOVERY_BYTES_MIN = 16 * 1024 * 1024
 /** Below the size of an idle node. Such a watermark only serves to block publishers. */
 const WATERMARK_BYTES_MIN = 64 * 1024 * 1024
 /** With a lower watermark, the node's own size under load raises the alarm. */
@@ -72,6 +77,10 @@ export type ResourceLimits = Pick<
 export interface Stores {
   /** The size of the messages in memory. */
   readonly memoryBytes: number
+  /** The additional memory that the messages would need during a start. */
+  readonly recoveryBytes: number
+  /** Whether the message log can index no further messages, however much memory is free. */
+  readonly isIndexFull: boolean
   /** Whether a write is waiting for disk space. A quota may be exhausted although the disk is not. */
   readonly isDiskFull: boolean
   /** Whether the Raft log has no more space for declarations. */
@@ -118,6 +127,7 @@ export class ResourceMonitor {
   readonly #blocking = new Set<Alarm>()
   #diskFreeBytes: number | undefined = undefined
   #isDiskFull = false
+  #isBacklogFull = false
   #asking: Promise<void> | undefined = undefined
   /** The peak usage since the process exceeded the watermark. */
   #usedBytesMax = 0
@@ -249,8 +259,9 @@ export class ResourceMonitor {
     const isHeapFull = this.#raised.has('heapFull')
     this.#shortSinceMs = isScarce || isHeapFull ? (this.#shortSinceMs ?? Date.now()) : undefined
 
-    const inUseBytes = Math.min(residentBytes(), usedBytes() + this.#runtimeBytes)
-    const leftBytes = Math.min(watermarkBytes - inUseBytes, heapAlarmBytes - oldHeapBytes())
+    const backlogLeftBytes = this.#checkBacklog(watermarkBytes)
+    const inUseBytes = this.#inUseBytes()
+    const leftBytes = Math.min(watermarkBytes - inUseBytes, heapAlarmBytes - oldHeapBytes(), backlogLeftBytes)
     // Fragmentation can make memory scarce although less than the watermark is in use.
     const headroomBytes = isScarce ? Math.min(0, leftBytes) : leftBytes
     if (this.#vhosts?.sampleMemory(headroomBytes, watermarkBytes) === true) this.#tellOthers()
@@ -261,7 +272,30 @@ export class ResourceMonitor {
     if (isCausedByVhost) this.#collectGarbage()
 
     const isContained = isCausedByVhost && !needsLastResort(inUseBytes, watermarkBytes, this.#limits)
-    this.#set('memory', (isScarce && !isContained) || isHeapFull)
+    this.#set('memory', (isScarce && !isContained) || isHeapFull || this.#isBacklogFull)
+  }
+
+  #inUseBytes(): number {
+    return Math.min(residentBytes(), usedBytes() + this.#runtimeBytes)
+  }
+
+  /** Returns the memory that would be left during a start with the present backlog. */
+  #checkBacklog(watermarkBytes: number): number {
+    const { recoveryBytes, isIndexFull } = this.#stores
+    let leftBytes = Number.POSITIVE_INFINITY
+    if (recoveryBytes >= RECOVERY_BYTES_MIN) {
+      const startBytesMax = Math.max(watermarkBytes, memoryOfNode(this.#limits) * LAST_RESORT_SHARE_MAX)
+      if (this.#inUseBytes() + recoveryBytes > startBytesMax) this.#collectGarbage()
+      leftBytes = startBytesMax - this.#inUseBytes() - recoveryBytes
+    }
+
+    const isFull = isIndexFull || leftBytes < 0
+    if (isFull && !this.#isBacklogFull) {
+      const reason = isIndexFull ? 'too many messages' : 'a restart would need more memory than the node has'
+      this.#log.warn('the backlog has reached its limit: blocking publishers', { reason, recoveryBytes })
+    }
+    this.#isBacklogFull = isFull
+    return leftBytes
   }
 
   /** Freed memory may stay with the process, which reuses it before it takes more from the system. */
@@ -375,14 +409,15 @@ export class ResourceMonitor {
 }
 
 /** Whether blocking single vhosts has failed to contain the shortage of memory. */
-function needsLastResort(
-  inUseBytes: number,
-  watermarkBytes: number,
-  { memoryAvailable, nodesPerMachine = 1 }: ResourceLimits,
-): boolean {
-  const totalBytes = Math.min(memoryBytes(), memoryAvailable ?? Number.POSITIVE_INFINITY) / nodesPerMachine
+function needsLastResort(inUseBytes: number, watermarkBytes: number, limits: ResourceLimits): boolean {
+  const totalBytes = memoryOfNode(limits)
   const residentBytesMax = Math.min(watermarkBytes * FRAGMENTED_FACTOR_MAX, totalBytes * LAST_RESORT_SHARE_MAX)
   return inUseBytes >= watermarkBytes * LAST_RESORT_FACTOR || residentBytes() >= residentBytesMax
+}
+
+/** This node's share of the machine's memory. */
+function memoryOfNode({ memoryAvailable, nodesPerMachine = 1 }: ResourceLimits): number {
+  return Math.min(memoryBytes(), memoryAvailable ?? Number.POSITIVE_INFINITY) / nodesPerMachine
 }
 
 function usedBytes(): number {
