@@ -17,6 +17,10 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   sizing: ['./sizing.ts', 'CPU time per message on each node, with local and forwarded clients, replicas and TLS'],
   capacity: ['./capacity.ts', "the estimated capacity of several nodes as a multiple of one node's"],
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
+  forgotten: [
+    './forgotten-backlog.ts',
+    'CPU time and stalls while two queues take, recover and lose 50 million messages',
+  ],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   steps: ['./steps.ts', 'event loop delay while a large message is copied or encoded'],
   devices: ['./protocols/devices/main.ts', 'the cost of MQTT sessions beside Mosquitto; mass reconnects and failover'],
@@ -39,6 +43,7 @@ const AS_INSTALLED = [
   'sizing',
   'capacity',
   'standby',
+  'forgotten',
 ]
 
 const [first] = process.argv.slice(2)
