@@ -158,7 +158,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   {
     name: 'storage/reuses-the-number-of-a-paged-out-page',
     rules: ['PAGENUMBER-2'],
-    file: 'packages/storage/src/messages/segments/page-numbers.ts',
+    file: 'packages/storage/src/messages/segments/addresses/page-numbers.ts',
     original: ' || this.#pagedOut.has(number)',
     faulty: '',
     test: 'packages/sim/src/disk/message-log-crash.test.ts',
@@ -166,7 +166,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   {
     name: 'storage/reuses-the-position-of-a-moved-message',
     rules: ['PAGENUMBER-3'],
-    file: 'packages/storage/src/messages/segments/page-numbers.ts',
+    file: 'packages/storage/src/messages/segments/addresses/page-numbers.ts',
     original: 'return this.#reserved.has(number)',
     faulty: 'return false',
     test: 'packages/sim/src/disk/message-log-crash.test.ts',

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { PAGE_BYTES, SEGMENT_BYTES } from '../../../test-support/messages/test-log.ts'
 import { TestMemory, testSegment } from '../../../test-support/messages/test-memory.ts'
+import { PageLocation } from '../segments/addresses/page-location.ts'
 import type { Page } from '../segments/page.ts'
-import { PageLocation } from '../segments/page-location.ts'
 import type { SpillFiles } from '../segments/spill-files.ts'
 import { AWAITED_CALLS, MemoryBudget } from './memory-budget.ts'
 

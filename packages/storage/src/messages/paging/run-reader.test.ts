@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { PageLocation } from '../segments/addresses/page-location.ts'
 import { EvictedMessages } from '../segments/evicted-messages.ts'
 import { EvictedPage } from '../segments/evicted-page.ts'
 import { Page } from '../segments/page.ts'
-import { PageLocation } from '../segments/page-location.ts'
 import { RunReader } from './run-reader.ts'
 
 const FILE = Buffer.alloc(400_000, 'the quick brown fox jumps over a lazy dog')

@@ -12,9 +12,9 @@ import {
   recordBytesAt,
   TARGET_BYTES,
 } from '../entries/entry.ts'
+import type { PageLocation } from './addresses/page-location.ts'
 import { EvictedMessages, type HeadFacts, liveMark, MARK_LIVE, referencesOf } from './evicted-messages.ts'
 import type { Page } from './page.ts'
-import type { PageLocation } from './page-location.ts'
 import type { Segment } from './segment.ts'
 import type { SpillFile } from './spill-files.ts'
 

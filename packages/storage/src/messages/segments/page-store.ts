@@ -1,9 +1,9 @@
 /** Holds all pages by number, in memory or paged out, and the pool of free pages. */
 import { assert, type Position } from '@warren/kernel'
+import { PageNumbers } from './addresses/page-numbers.ts'
 import { BufferPool } from './buffer-pool.ts'
 import { EvictedPage } from './evicted-page.ts'
 import { Page } from './page.ts'
-import { PageNumbers } from './page-numbers.ts'
 import type { Segment } from './segment.ts'
 import { SLAB_PAGES, Slab } from './slab.ts'
 

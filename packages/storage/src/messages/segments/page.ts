@@ -5,7 +5,7 @@
  */
 import { assert } from '@warren/kernel'
 import { HUGE_ENTRY_BYTES, viewOf } from '../entries/entry.ts'
-import { PageLocation } from './page-location.ts'
+import { PageLocation } from './addresses/page-location.ts'
 import type { Segment } from './segment.ts'
 import type { Slab } from './slab.ts'
 import type { SpillFile } from './spill-files.ts'

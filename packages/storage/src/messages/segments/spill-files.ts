@@ -6,8 +6,8 @@
 import { DiskFullError } from '@warren/kernel'
 import type { BlockOwner } from '../../block.ts'
 import { ENTRY_KIND, KIND_MESSAGE, sealEntry, sealHugeEntry } from '../entries/entry.ts'
+import { PageLocation } from './addresses/page-location.ts'
 import type { Page } from './page.ts'
-import { PageLocation } from './page-location.ts'
 import type { SegmentFile, SegmentFiles, SpillSegment } from './segment-files.ts'
 
 interface SpillFilesOptions {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { TestMemory, testSegment } from '../../../test-support/messages/test-memory.ts'
-import { EvictedPage } from './evicted-page.ts'
+import { TestMemory, testSegment } from '../../../../test-support/messages/test-memory.ts'
+import { EvictedPage } from '../evicted-page.ts'
 import { PageLocation } from './page-location.ts'
 
 test('entries that are contiguous in the file form one run', () => {
