@@ -123,7 +123,7 @@ test('a super stream can neither be created nor grown beyond the configured numb
 })
 
 test('a stream begins at its initial offset, and counts only its messages', async () => {
-  const { broker } = await start()
+  const { broker, api } = await start()
   const channel = await openChannel(broker.url)
   const declare = (name: string, offset: number) =>
     channel.assertQueue(name, { arguments: { 'x-queue-type': 'stream', 'x-stream-initial-offset': offset } })
@@ -138,4 +138,6 @@ test('a stream begins at its initial offset, and counts only its messages', asyn
   await until('both consumers have both messages', () => offsets.length === 4)
   expect(offsets.sort()).toEqual([0, 0, 1, 1])
   expect((await declare('ledger', 10 ** 15)).messageCount).toBe(2)
+  expect((await api('GET', '/queues/%2F/ledger/stream')).json).toMatchObject({ first_offset: 10 ** 15 })
+  await expect(declare('ledger', 5)).rejects.toThrow("inequivalent arg 'x-stream-initial-offset'")
 })

@@ -7,6 +7,7 @@ import type { FieldTable } from '@warren/codec'
 import { MESSAGE_SELECTORS, WARREN_0_4 } from '../schema/feature-flags.ts'
 import type { FormerQueue, QueueRecord, QueueSettings } from '../schema/record.ts'
 import type { Difference } from './field-equality.ts'
+import { differentInitialOffset } from './initial-offset.ts'
 import { differentQueueArgument, withoutQuorumPriorities } from './queue-arguments.ts'
 import { disabledFlagOfArgument } from './setting-table.ts'
 
@@ -21,6 +22,9 @@ export function differenceInPlace(
   queue: QueueRecord,
   enabled: ReadonlySet<string>,
 ): Difference | undefined {
+  const otherOffset = differentInitialOffset(received, queue, enabled)
+  if (otherOffset !== undefined) return otherOffset
+
   const difference = differentQueueArgument(received, queue.arguments, enabled)
   const { declarations = [] } = queue.former ?? {}
   const isFormer = declarations.some((former) => differentQueueArgument(received, former, enabled) === undefined)

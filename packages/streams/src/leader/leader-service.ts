@@ -216,7 +216,7 @@ export class LeaderService {
       stream: {
         segments: log.segmentCount,
         diskBytes: log.diskBytes,
-        firstOffset: log.firstOffset,
+        firstOffset: this.leader.firstMessageOffset,
         endOffset: this.leader.replica.committed.endOffset,
         readers: this.#readers(),
         activity: { ...this.#activity, publishedMs: this.intake.publishedMs ?? this.#activity.publishedMs },
@@ -235,7 +235,7 @@ export class LeaderService {
     const lastTimeMs = firstTimeMs === undefined ? undefined : ((await log.timeAt(log.endOffset - 1)) ?? log.lastTimeMs)
     return {
       epoch,
-      firstOffset: log.firstOffset,
+      firstOffset: this.leader.firstMessageOffset,
       endOffset: log.endOffset,
       lastChunkOffset: log.lastChunkOffset,
       committed: replica.committed,

@@ -125,6 +125,13 @@ export class StreamLeader {
     return initialOffsetOf(this.record, this.#node.metadata.metadata.featureFlags) || this.#firstOffset
   }
 
+  /** For operators and clients: the log's first offset, behind the gap that precedes an initial offset (OFFSETGAP-5). */
+  get firstMessageOffset(): number {
+    const initialOffset = initialOffsetOf(this.record, this.#node.metadata.metadata.featureFlags)
+    const [start, end] = this.replica.committed.gaps?.[0] ?? []
+    return start === 0 && end === initialOffset ? Math.max(this.log.firstOffset, end) : this.log.firstOffset
+  }
+
   /** STREAM-9. The replicas of an empty log create their files before they report. */
   get mayAppend(): boolean {
     const hasChunks = this.log.endIndex > 0
