@@ -46,7 +46,6 @@ const ENDPOINTS = {
     GET /connections/username/:user, DELETE /connections/username/:user, GET /channels, GET /channels/:name,
     GET /consumers, GET /vhosts, GET /vhosts/:name, PUT /vhosts/:name, DELETE /vhosts/:name,
     POST /vhosts/:name/deletion/protection, DELETE /vhosts/:name/deletion/protection, POST /vhosts/:vhost/start/:node,
-    POST /auth/hash_password,
     GET /users, GET /auth/hash_password/:password, GET /users/without-permissions, POST /users/bulk-delete,
     GET /users/:user, PUT /users/:user, DELETE /users/:user, GET /users/:user/permissions,
     GET /users/:user/topic-permissions, GET /permissions, GET /permissions/:vhost/:user, PUT /permissions/:vhost/:user,
@@ -92,7 +91,6 @@ const OWN_PERMISSION = {
     GET /health/checks/virtual-hosts, GET /health/checks/metadata-store/initialized,
     GET /health/checks/metadata-store/initialized/with-data, GET /healthchecks/node, GET /healthchecks/node/:node`,
   'a read that also works while the application is stopped, over HTTP or in ctl; an action needs the application': `
-    POST /auth/hash_password,
     GET /config/effective, GET /auth/hash_password/:password, GET /version, GET /health/checks/is-in-service,
     GET /health/checks/below-node-connection-limit, GET /health/checks/ready-to-serve-clients,
     GET /health/checks/reached-target-cluster-size`,

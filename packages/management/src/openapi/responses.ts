@@ -78,7 +78,6 @@ export interface Responses {
   'GET /vhosts/:name': api.Vhost
   'GET /users /users/without-permissions': api.UserRecord[]
   'GET /users/:user': api.UserRecord
-  'POST /auth/hash_password': { readonly ok: string }
   'GET /auth/hash_password/:password': { readonly ok: string }
   'GET /permissions /users/:user/permissions /vhosts/:vhost/permissions': api.UserPermission[]
   'GET /permissions/:vhost/:user': api.UserPermission

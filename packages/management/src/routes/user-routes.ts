@@ -38,7 +38,6 @@ const USER_BODY = z.object({
   password: z.string().optional(),
   password_hash: z.string().optional().describe('In base64; cannot be combined with password'),
 })
-const PASSWORD_BODY = z.object({ password: z.string() })
 const USERS_BODY = z.object({ users: z.array(z.string()) })
 const PATTERN = z.string().describe('A regular expression')
 const PERMISSIONS_BODY = z.object({ configure: PATTERN, write: PATTERN, read: PATTERN })
@@ -57,11 +56,8 @@ const USER_TOPIC_PERMISSIONS = listEndpoint(
 
 export const USER_ROUTES: Resources = {
   '/users': { GET: listEndpoint(listUsers, usersJson) },
-  '/auth/hash_password': {
-    POST: endpoint('administrator', 'Hash a password', hashPassword, { body: PASSWORD_BODY, status: [200] }),
-  },
   '/auth/hash_password/:password': {
-    GET: endpoint('administrator', 'Hash a password that is part of the URL', (call) =>
+    GET: endpoint('administrator', 'Hash a password', (call) =>
       json({ ok: call.node.hashPassword(parameter(call, 'password')) }),
     ),
   },
@@ -224,9 +220,4 @@ function topicSubject(call: Call): ActionInput<typeof clearTopicPermissions> {
   if (topicPermissionsOf(call).length === 0) throw notFound()
   const { exchange } = call.parameters
   return { user: parameter(call, 'user'), vhost: call.vhost, ...(exchange === undefined ? {} : { exchange }) }
-}
-
-function hashPassword({ node }: Call, { password }: JsonObject): Reply {
-  if (typeof password !== 'string') throw badRequest('password must be a string')
-  return json({ ok: node.hashPassword(password) })
 }

@@ -252,7 +252,6 @@ const BY_TAG: readonly Row[] = [
     PUT DELETE /parameters/vhost-limits/:vhost/:name
     PUT DELETE /parameters/operator_policy/:vhost/:name
     GET /config/effective
-    POST /auth/hash_password
     GET /auth/hash_password/:password
     GET /user-limits
     GET /user-limits/:user
