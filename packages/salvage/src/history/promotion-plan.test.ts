@@ -292,3 +292,9 @@ test('a node without metadata shares the ranges that were reserved before the pr
   expect(endAtPromotion(lost, metadata, metadata.queue('/', 'q'), hare).extraRanges).toBe(3)
   expect(lostQueuesOf(lost, metadata, wren)[0].extraRanges).toBe(3)
 })
+
+test('a promoted index in a range whose reservation the new site has missed covers no message', async () => {
+  const [lost, winner] = [reserve(history(), 2), promote(history())]
+
+  expect(await plan(lost, winner, 2 * EPOCH + 10)).toMatchObject({ keepFrom: 0, dropFrom: 2 * EPOCH })
+})

@@ -1,5 +1,5 @@
 /** Applies the age that a seed has drawn to the nodes of a cluster. A cluster of a scripted test stays young. */
-import { EPOCH_INDEXES, present } from '@warren/kernel'
+import { EPOCH_INDEXES, type NodeId, present } from '@warren/kernel'
 import type { CoreOptions } from '@warren/server/lifecycle'
 import type { World } from '../../world/world.ts'
 import type { SimBroker } from '../sim-broker.ts'
@@ -19,6 +19,7 @@ export interface AgeReport {
 export class ClusterAge {
   plan: AgePlan = YOUNG
   readonly #world: World
+  readonly #hosts = new Map<NodeId, SimBroker>()
   #skippedIndexes = 0
 
   constructor(world: World) {
@@ -38,7 +39,9 @@ export class ClusterAge {
 
   /** Call for each start of each node. */
   observe(host: SimBroker): void {
-    if (this.plan.hasOldQueues) ageQueues(this.#world, host, (indexes) => (this.#skippedIndexes += indexes))
+    if (!this.plan.hasOldQueues) return
+    this.#hosts.set(host.id, host)
+    ageQueues(this.#world, host, this.#hosts, (indexes) => (this.#skippedIndexes += indexes))
   }
 
   report(raftIndex: number): AgeReport {

@@ -3,7 +3,7 @@
  * ages, so a cluster still comes to rest when its clients stop.
  */
 import { INDEX_MARGIN, type QueueDirectory } from '@warren/broker'
-import { EPOCH_INDEXES, type LogIndex, type QueueUid } from '@warren/kernel'
+import { EPOCH_INDEXES, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
 import { lastRangeOf, rangeOf } from '@warren/model'
 import type { World } from '../../world/world.ts'
 import type { SimBroker } from '../sim-broker.ts'
@@ -17,7 +17,13 @@ const STEPS_PER_EPOCH = [2, 4, 8]
 /** The workload's own messages take the last indexes of a range, or the last ones before its queue refuses publishes. */
 const LAST_INDEXES_MAX = 30
 
-export function ageQueues(world: World, host: SimBroker, onSkipped: (indexes: number) => void): void {
+/** `hosts` has the latest start of each node. */
+export function ageQueues(
+  world: World,
+  host: SimBroker,
+  hosts: ReadonlyMap<NodeId, SimBroker>,
+  onSkipped: (indexes: number) => void,
+): void {
   const stepIndexes = EPOCH_INDEXES / (world.pick(STEPS_PER_EPOCH) ?? 1)
   const publishedAtLastStep = new Map<QueueUid, number>()
   host.repeat(world.pick(STEP_GAP_MS_MAX) ?? 1, () => {
@@ -27,7 +33,7 @@ export function ageQueues(world: World, host: SimBroker, onSkipped: (indexes: nu
       publishedAtLastStep.set(queue.uid, published)
 
       const { lastIndex } = queue
-      const limit = nextLimit(queue) - LAST_INDEXES_MAX
+      const limit = nextLimit(queue, lastKnownRange(queue, host, hosts)) - LAST_INDEXES_MAX
       if (lastIndex >= limit) continue
       const lastStep = limit + LAST_INDEXES_MAX - drawScale(world.random, 2, LAST_INDEXES_MAX)
       const next = lastIndex + stepIndexes < limit ? lastIndex + stepIndexes : lastStep
@@ -38,9 +44,19 @@ export function ageQueues(world: World, host: SimBroker, onSkipped: (indexes: nu
   })
 }
 
+/**
+ * The last range whose reservation the standby members have applied too. In a real cluster, 2^31 messages separate a
+ * reservation from its first index, and a standby member does not copy that many while its metadata stands still.
+ */
+function lastKnownRange({ record }: OpenQueue, leader: SimBroker, hosts: ReadonlyMap<NodeId, SimBroker>): number {
+  const standbys = [...hosts.values()].filter(({ id }) => leader.metadata().member(id)?.isStandby === true)
+  const records = standbys.flatMap((standby) => standby.metadata().queueByUid(record.uid) ?? [])
+  return Math.min(...[record, ...records].map(lastRangeOf))
+}
+
 /** The end of the queue's current range, or the index from which it refuses publishes without a reservation (RESERVE-2). */
-function nextLimit({ record, lastIndex }: OpenQueue): number {
-  const refusedFrom = (lastRangeOf(record) + 1) * EPOCH_INDEXES - INDEX_MARGIN
+function nextLimit({ lastIndex }: OpenQueue, lastRange: number): number {
+  const refusedFrom = (lastRange + 1) * EPOCH_INDEXES - INDEX_MARGIN
   return Math.min((rangeOf(lastIndex) + 1) * EPOCH_INDEXES, refusedFrom)
 }
 
