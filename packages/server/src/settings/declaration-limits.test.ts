@@ -1,5 +1,5 @@
-import { decodeProposal, EXACT_LIMITS, encodeProposal } from '@warren/model'
-import { expect, test } from 'vitest'
+import { decodeProposal, EXACT_LIMITS, encodeProposal, FEATURE_FLAG_NAMES } from '@warren/model'
+import { expect, test, vi } from 'vitest'
 import { declareQueue, Replica } from '../../../model/src/metadata.arbitrary.ts'
 import { declarationLimitsFilter } from './declaration-limits.ts'
 
@@ -62,4 +62,24 @@ test('a limit of more than 32 bits refuses nothing', () => {
   const node = nodeWith({ parametersMax: new Map([['a', 2 ** 32]]) }, [EXACT_LIMITS.name])
   node.request(parameter('a', 'a1'))
   expect([node.applyAll().map((report) => report()).length, node.refused]).toEqual([1, []])
+})
+
+test('an imported policy with a denied feature is accepted again while it is unchanged', () => {
+  const limits = { allowsMirroringPolicies: false }
+  const replica = new Replica()
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: FEATURE_FLAG_NAMES })
+  const rule = { vhost: '/', name: 'ha', pattern: '', applyTo: 'all', priority: 0, definition: '{"ha-mode":"all"}' }
+  const written = { kind: 'setPolicy', ...rule }
+  const imported = { ...written, origin: { rabbitmqVersion: '3.13' } }
+  replica.do(imported)
+  const filter = declarationLimitsFilter(limits, { soon: (run) => run() })
+  const isProposed = (command): boolean => {
+    const propose = vi.fn()
+    filter(command, () => {}, { metadata: replica.metadata, propose })
+    return propose.mock.calls.length > 0
+  }
+
+  expect(isProposed(imported), 'the same file at the next start').toBe(true)
+  expect(isProposed(written), 'the same policy from a tool').toBe(true)
+  expect(isProposed({ ...imported, priority: 1 }), 'a changed policy').toBe(false)
 })

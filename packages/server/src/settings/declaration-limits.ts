@@ -136,10 +136,8 @@ function deniedPolicyFeature(
 ): string | undefined {
   const parsed = parsePolicyDefinition(definition)
   if (!parsed.ok) return undefined
-  const existing =
-    kind === 'setPolicy'
-      ? metadata.policy(vhost, name)
-      : [...metadata.operatorPolicies(vhost)].find((policy) => policy.name === name)
+  const stored = kind === 'setPolicy' ? metadata.policy(vhost, name) : metadata.operatorPolicy(vhost, name)
+  const { origin: _origin, ...existing } = stored ?? { origin: undefined } // An origin adds no denied feature.
   if (isDeepStrictEqual(existing, { vhost, name, pattern, applyTo, priority, definition: parsed.value }))
     return undefined
   if (!limits.allowsMirroringPolicies && parsed.value['ha-mode'] !== undefined) return 'classic_queue_mirroring'
