@@ -112,3 +112,17 @@ test('a search that found nothing is repeated as soon as retention advances', ()
 
   expect(obsolete.drop(1)).toBe(1)
 })
+
+test('a drop searches only once, however long its checks take', () => {
+  const { time, obsolete, addGroup, withMembers } = setUp()
+  addGroup(3n)
+  let checks = 0
+  withMembers.has = () => {
+    checks += 1
+    if (checks < 10) time.advance(1_000)
+    return true
+  }
+
+  expect(obsolete.drop(1)).toBe(0)
+  expect(checks).toBe(1)
+})

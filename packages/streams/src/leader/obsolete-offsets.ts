@@ -57,8 +57,14 @@ export class ObsoleteOffsets {
     const byPage = new Map<string, Obsolete[]>()
     const chosen = new Set<string>()
     let dropped = 0
+    let hasSearched = false
     while (dropped < count) {
-      const name = this.#nextCandidate()
+      // The checks may take longer than the interval, so a search for each empty list might never end.
+      if (this.#candidates.length === 0 && !hasSearched) {
+        this.#search()
+        hasSearched = true
+      }
+      const name = this.#candidates.pop()
       if (name === undefined) break
       const obsolete = chosen.has(name) ? undefined : this.#check(name)
       if (obsolete === undefined) continue
@@ -71,11 +77,6 @@ export class ObsoleteOffsets {
 
     for (const [page, names] of byPage) this.#delete(page, names)
     return dropped
-  }
-
-  #nextCandidate(): string | undefined {
-    if (this.#candidates.length === 0) this.#search()
-    return this.#candidates.pop()
   }
 
   #search(): void {
