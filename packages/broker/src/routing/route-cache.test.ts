@@ -87,12 +87,25 @@ test('ROUTE-CACHE-3: unique keys take memory only for two minutes, and a recurri
 test('ROUTE-CACHE-1: a route of the previous generation is not used once it is outdated', () => {
   const { time, directory, find } = open()
   const route = find()
+  for (let key = 0; key < 100; key += 1) find(`key${key}`)
   time.advance(60_000)
   find('other')
 
   directory.generation += 1
 
   expect(find()).not.toBe(route)
+})
+
+test('ROUTE-CACHE-3: a small cache keeps its routes in one generation', () => {
+  const { time, find } = open()
+  const route = find()
+
+  for (const key of ['one', 'two', 'three']) {
+    time.advance(60_000)
+    find(key)
+  }
+
+  expect(find()).toBe(route)
 })
 
 test('a route to a transactional exchange leaves the fast path', () => {

@@ -6,7 +6,7 @@
  * ROUTE-CACHE-1 An outdated route is dropped, because its handles would keep deleted queues in memory without a charge.
  * ROUTE-CACHE-2 The handles of a very wide route are looked up in slices. Each is reused only while it is current.
  * ROUTE-CACHE-3 A route that is unused for a whole generation is dropped, so that unique routing keys take
- * memory in proportion to their rate. Recurring keys stay, up to the cache's size.
+ * memory in proportion to their rate. Recurring keys stay, up to the cache's size, and so does a very small cache.
  */
 
 import type { Principal } from '@warren/auth'
@@ -36,6 +36,8 @@ const SHARE_PART_MAX = 0.25
 const CHARGE_STEP_BYTES = 16_384
 /** ROUTE-CACHE-3. Routing a key again after a minute costs next to nothing. */
 const GENERATION_MS = 60_000
+/** A generation takes 2 KB even if it is empty, and each connection may have a cache, so a smaller one continues. */
+const GENERATION_BYTES_MIN = 4_096
 const NO_HANDLES: readonly QueueHandle[] = []
 /** Matches no generation. */
 const NEVER = -1
@@ -211,8 +213,9 @@ export class RouteCache implements CacheHolder {
   #add(key: string, route: Route): void {
     const nowMs = this.#source.clock.nowMs()
     if (nowMs >= this.#generationEndMs) {
-      this.#older = this.#routes
-      this.#routes = newGeneration()
+      const isSmall = this.#routes.calculatedSize < GENERATION_BYTES_MIN
+      this.#older = isSmall ? undefined : this.#routes
+      if (!isSmall) this.#routes = newGeneration()
       this.#generationEndMs = nowMs + GENERATION_MS
     }
     this.#older?.delete(key)

@@ -18,7 +18,7 @@ import type { VhostTopology } from './topology.ts'
 
 export type RouteOutcome = 'routed' | 'unroutable' | 'noExchange' | 'internal'
 
-/** About 1 MB. Publishers have a larger cache of their own, and reach this one only after a change of the metadata. */
+/** About 1 MB. Clients have a larger cache of their own. The broker's own publishes have only this one. */
 const CACHED_ROUTES_MAX = 4_096
 /** Stale routes hold deleted queues. They are removed after this many additions, or as many as the cache had routes. */
 const SWEEP_ADDITIONS_MIN = 128
