@@ -111,7 +111,11 @@ export class Broker {
       hasOwnMemoryAlarm: () => this.hasOwnMemoryAlarm(),
     })
     this.#timers = timers
-    this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })
+    this.#connectionTimer = new ConnectionTimer(
+      this.#connections,
+      { clock, timers },
+      context.config.cancelsTimedOutConsumers,
+    )
     this.#routeSweeper = new RouteSweeper({ sharedRoutes, connections: this.#connections }, timers)
     this.counters = context.counters
     this.turn = context.turn

@@ -22,12 +22,19 @@ export class ConnectionTimer {
   readonly #connections: ReadonlyMap<unknown, OpenConnection>
   readonly #clock: Clock
   readonly #timers: Timers
+  readonly #checksShortTimeouts: boolean
   #timer: Timer | undefined = undefined
   #begunAtMs = 0
   #timeoutsCheckedAtMs = 0
   #recheckSlot = 0
 
-  constructor(connections: ReadonlyMap<unknown, OpenConnection>, { clock, timers }: { clock: Clock; timers: Timers }) {
+  /** With `checksShortTimeouts`, those delivery timeouts are checked as often as the permissions. */
+  constructor(
+    connections: ReadonlyMap<unknown, OpenConnection>,
+    { clock, timers }: { clock: Clock; timers: Timers },
+    checksShortTimeouts = false,
+  ) {
+    this.#checksShortTimeouts = checksShortTimeouts
     this.#connections = connections
     this.#clock = clock
     this.#timers = timers
@@ -67,7 +74,11 @@ export class ConnectionTimer {
       const connection = next.value
       if (connection.sink.tick(nowMs, stallMs)) closed += 1
       if (isTimeoutCheckDue) for (const channel of connection.session?.channels ?? []) channel.checkTimeout(nowMs)
-      if (connection.serial % RECHECK_ROUNDS === recheckSlot) connection.recheckPermissions()
+      if (connection.serial % RECHECK_ROUNDS === recheckSlot) {
+        connection.recheckPermissions()
+        if (this.#checksShortTimeouts && !isTimeoutCheckDue)
+          for (const channel of connection.session?.channels ?? []) channel.checkShortTimeout(nowMs)
+      }
       if (closed < CLOSED_AT_ONCE) continue
       this.#timer = this.#timers.after(0, () => this.#continue(connections, round))
       return

@@ -63,6 +63,7 @@ export type SessionChannel = Omit<
   OpenChannel,
   | 'claim'
   | 'checkTimeout'
+  | 'checkShortTimeout'
   | 'waits'
   | 'dropOutdatedRoute'
   | 'unackedSources'
@@ -383,6 +384,10 @@ export class OpenChannel {
     this.#abortWith({ kind: 'groupsReassigned', queue })
     // RESUME-3
     if (hasConsumers) this.#scope.host.closeConnection(`the message groups of queue '${queue.name}' are reassigned`)
+  }
+
+  checkShortTimeout(nowMs: number): void {
+    if (this.#scope.host.hasChannelRules && this.#timeout.hasShortTimeout(this.#deliveries)) this.checkTimeout(nowMs)
   }
 
   checkTimeout(nowMs: number): void {

@@ -1,6 +1,6 @@
 /**
  * Enforces the queue's or the node's delivery acknowledgement timeout. No time is stored per delivery: the last tag
- * is noted once a minute, and a tag up to that of an expired note has timed out.
+ * is noted at each check, and a tag up to that of an expired note has timed out.
  */
 import type { Consumer } from './consumer.ts'
 import type { Deliveries } from './deliveries.ts'
@@ -9,6 +9,9 @@ import type { Deliveries } from './deliveries.ts'
 export const TIMEOUT_CHECK_MS = 60_000
 /** Covers two hours. Beyond that older notes are thinned out, and a delivery times out somewhat late. */
 const NOTES_MAX = 120
+
+/** Checks once a minute would end such a timeout far too late. Checks every five seconds cover twice this time. */
+const SHORT_TIMEOUT_MS = 300_000
 
 /** The timeout that each consumer has exceeded, oldest delivery first. The key for basic.get is undefined. */
 type TimedOut = ReadonlyMap<Consumer | undefined, number>
@@ -45,6 +48,15 @@ export class DeliveryTimeout {
       if (tag <= expiredTag && !timedOut.has(consumer)) timedOut.set(consumer, timeoutMs)
     })
     return timedOut
+  }
+
+  /** O(consumers). */
+  hasShortTimeout(deliveries: Deliveries): boolean {
+    if (deliveries.unackedCount === 0) return false
+    return deliveries.unackedSources().some(({ queue }) => {
+      const timeoutMs = queue.record.settings.consumerTimeoutMs ?? this.#timeoutMs
+      return timeoutMs !== undefined && timeoutMs <= SHORT_TIMEOUT_MS
+    })
   }
 
   /** The minimum age of the delivery; it may be up to a minute older. */

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { closeText, consumeOf, type TestClient } from '../../../test-support/test-client.ts'
 
-/** Timeouts are checked once a minute. */
-const UNTIL_TIMEOUT_MS = 121_000
+/** Short timeouts are checked every five seconds, and the first check only notes the delivery. */
+const UNTIL_TIMEOUT_MS = 11_000
 
 /** Node `a` leads `slow`, which has a timeout and two messages, and `other`, which has one message and no timeout. */
 async function open(node = 'a', capabilities?: string[], type = 'quorum') {
