@@ -285,8 +285,9 @@ export class ResourceMonitor {
     let leftBytes = Number.POSITIVE_INFINITY
     if (recoveryBytes >= RECOVERY_BYTES_MIN) {
       const startBytesMax = Math.max(watermarkBytes, memoryOfNode(this.#limits) * LAST_RESORT_SHARE_MAX)
-      if (this.#inUseBytes() + recoveryBytes > startBytesMax) this.#collectGarbage()
-      leftBytes = startBytesMax - this.#inUseBytes() - recoveryBytes
+      const addedBytes = recoveryBytes + SEGMENT_BYTES // Recovery also holds the segment that it reads.
+      if (this.#inUseBytes() + addedBytes > startBytesMax) this.#collectGarbage()
+      leftBytes = startBytesMax - this.#inUseBytes() - addedBytes
     }
 
     const isFull = isIndexFull || leftBytes < 0
