@@ -5,7 +5,8 @@
  * SIM-FORM-1 After each of these, all nodes serve in one cluster, and every replicated queue has all its replicas in sync.
  * SIM-FORM-2 A node whose configuration says that it has peers never accepts clients in a second cluster.
  * SIM-FORM-3 No confirmed message is lost, if the disk with a last copy is mounted again, even after its node's replacement.
- * SIM-FORM-4 Only the first node forms a cluster, and a second cluster stops once the former one responds.
+ * SIM-FORM-4 Only the first node forms a cluster, and a second cluster stops once the former one responds. With DNS, the
+ * second node forms it if the first does not respond (FORMATION-8).
  */
 import { longstr } from '@warren/codec'
 import { type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
@@ -31,6 +32,8 @@ const ALONE_MS = 5_000
 const REPLACEMENT_MS = 8_000
 const STEP_MS_MAX = 40_000
 const PUBLISH_MS_MAX = 1_000
+/** From a node's last probe of its peers until it has recorded the cluster that it forms. */
+const FORMING_MS_MAX = 150
 
 export class FormationRun {
   readonly mode: Shape
@@ -40,6 +43,9 @@ export class FormationRun {
   readonly #ledger: SalvageLedger
   readonly #counts = { replaced: 0, remounted: 0, returned: 0 }
   #isOver = false
+  /** The last time at which the first node could not respond. */
+  #firstSilentAtMs = 0
+  #hasSecondFormed = false
 
   constructor(seed: number, traceEvents?: number) {
     this.mode = present(SHAPES[seed % SHAPES.length])
@@ -300,7 +306,12 @@ export class FormationRun {
   }
 
   #checkFounder(): void {
-    for (const { id, identity } of this.#deployment.nodes.slice(1))
+    const [first, second, ...others] = this.#deployment.nodes
+    const { nowMs } = this.#world
+    if (first?.discovery === undefined) this.#firstSilentAtMs = nowMs
+    const maySecondForm = this.mode === 'dns' && nowMs - this.#firstSilentAtMs < FORMING_MS_MAX
+    this.#hasSecondFormed ||= maySecondForm && second?.identity.formedAtMs !== undefined
+    for (const { id, identity } of this.#hasSecondFormed ? others : [present(second), ...others])
       if (identity.formedAtMs !== undefined) this.#world.fail(`SIM-FORM-4: ${id} has formed a cluster`)
   }
 
