@@ -31,6 +31,15 @@ function onlyIn(workload: string, file: string, patches: Parameters<typeof fault
 export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...SERVICE_RULE_FAULTS,
   ...LOSS_RULE_FAULTS,
+  ...onlyIn('aged', 'packages/storage/src/messages/segments/page-numbers.ts', {
+    'reuses-the-number-of-a-paged-out-page': [' || this.#pagedOut.has(number)', '', 'PAGENUMBER-2'],
+  }),
+  ...onlyIn('aged', 'packages/model/src/history/lineage.ts', {
+    'uids-end-at-the-first-era': [
+      'if (eraOf(index) === 0) return',
+      'if (eraOf(index) > 0) throw new RangeError()\n  return',
+    ],
+  }),
   alsoIn('metadata', 'cluster/sends-raft-messages-before-the-sync'),
   alsoIn('mirror', 'mirror/confirms-without-the-sync-set'),
   alsoIn('quorum', 'mirror/acknowledges-before-the-sync'),

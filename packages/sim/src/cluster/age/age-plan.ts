@@ -8,7 +8,7 @@ import { present, type Random, SeededRandom } from '@warren/kernel'
 export const FIRST_AGED_SEED = 2_000_000_000
 export const AGED_SEEDS_END = 2_500_000_000
 /** With any other seed, each range is old with this probability. */
-const AGED_SHARE = 0
+const AGED_SHARE = 0.3
 /** Separates this generator's sequence from that of the world with the same seed. */
 const SEED_MASK = 0x5eed_a9e5
 

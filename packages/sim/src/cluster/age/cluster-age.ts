@@ -2,9 +2,8 @@
 import { EPOCH_INDEXES, type NodeId, present } from '@warren/kernel'
 import type { CoreOptions } from '@warren/server/lifecycle'
 import type { World } from '../../world/world.ts'
-import type { SimBroker } from '../sim-broker.ts'
 import { type AgePlan, drawAge, hasPassedRaftLimit, YOUNG } from './age-plan.ts'
-import { ageQueues } from './old-queues.ts'
+import { type AgingNode, ageQueues } from './old-queues.ts'
 
 /** A start takes from a few pages to a few hundred, so these cycles of page numbers end during the workload. */
 const PAGE_CYCLES = [2, 16, 64]
@@ -19,7 +18,7 @@ export interface AgeReport {
 export class ClusterAge {
   plan: AgePlan = YOUNG
   readonly #world: World
-  readonly #hosts = new Map<NodeId, SimBroker>()
+  readonly #hosts = new Map<NodeId, AgingNode>()
   #skippedIndexes = 0
 
   constructor(world: World) {
@@ -38,7 +37,7 @@ export class ClusterAge {
   }
 
   /** Call for each start of each node. */
-  observe(host: SimBroker): void {
+  observe(host: AgingNode): void {
     if (!this.plan.hasOldQueues) return
     this.#hosts.set(host.id, host)
     ageQueues(this.#world, host, this.#hosts, (indexes) => (this.#skippedIndexes += indexes))

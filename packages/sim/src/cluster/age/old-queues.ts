@@ -4,10 +4,17 @@
  */
 import { INDEX_MARGIN, type QueueDirectory } from '@warren/broker'
 import { EPOCH_INDEXES, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
-import { lastRangeOf, rangeOf } from '@warren/model'
+import { lastRangeOf, type Metadata, rangeOf } from '@warren/model'
 import type { World } from '../../world/world.ts'
-import type { SimBroker } from '../sim-broker.ts'
 import { drawScale } from './age-plan.ts'
+
+/** One start of a node's application. */
+export interface AgingNode {
+  readonly id: NodeId
+  readonly directory: QueueDirectory
+  metadata(): Metadata
+  repeat(gapMsMax: number, act: () => void): void
+}
 
 type OpenQueue = NonNullable<ReturnType<QueueDirectory['localQueue']>>
 
@@ -20,8 +27,8 @@ const LAST_INDEXES_MAX = 30
 /** `hosts` has the latest start of each node. */
 export function ageQueues(
   world: World,
-  host: SimBroker,
-  hosts: ReadonlyMap<NodeId, SimBroker>,
+  host: AgingNode,
+  hosts: ReadonlyMap<NodeId, AgingNode>,
   onSkipped: (indexes: number) => void,
 ): void {
   const stepIndexes = EPOCH_INDEXES / (world.pick(STEPS_PER_EPOCH) ?? 1)
@@ -48,7 +55,7 @@ export function ageQueues(
  * The last range whose reservation the standby members have applied too. In a real cluster, 2^31 messages separate a
  * reservation from its first index, and a standby member does not copy that many while its metadata stands still.
  */
-function lastKnownRange({ record }: OpenQueue, leader: SimBroker, hosts: ReadonlyMap<NodeId, SimBroker>): number {
+function lastKnownRange({ record }: OpenQueue, leader: AgingNode, hosts: ReadonlyMap<NodeId, AgingNode>): number {
   const standbys = [...hosts.values()].filter(({ id }) => leader.metadata().member(id)?.isStandby === true)
   const records = standbys.flatMap((standby) => standby.metadata().queueByUid(record.uid) ?? [])
   return Math.min(...[record, ...records].map(lastRangeOf))
