@@ -138,7 +138,7 @@ test('a backup of three nodes is restored into one, for clients of every protoco
   expect(await node.mustCtl('restore', file, '--dry-run')).toContain('intact and has 17 messages')
   expect(await countOf(node, 'quorum')).toBeUndefined()
   const restore = await node.ctl('restore', file)
-  expect(restore).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('ha-mode becomes exactly 3') })
+  expect(restore).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('ha-mode acts as exactly 3') })
   expect(await node.mustCtl('restore', file)).toContain('17 of the messages were skipped')
   const again = await node.ctl('restore', file, '--restore-id', 'again')
   expect(again).toMatchObject({

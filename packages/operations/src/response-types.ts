@@ -7,7 +7,7 @@
 import type { CounterField } from '@warren/broker'
 import type { Json, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
 import type { Consumer } from './client-responses.ts'
-import type { policyDefinition, userDefinition } from './definitions/export-definitions.ts'
+import type { exportedPolicy, userDefinition } from './definitions/export-definitions.ts'
 import type { ListedFinding } from './findings/diagnosis.ts'
 import type { MessageView } from './messages/message-view.ts'
 import type { LastKnownSize } from './node/last-sizes.ts'
@@ -203,7 +203,7 @@ export type Vhost = VhostMetadata &
   }
 
 export type Traffic = { readonly recv_oct_details: Rate; readonly send_oct_details: Rate }
-export type Policy = ObjectName & Readonly<Omit<ReturnType<typeof policyDefinition>, keyof ObjectName>>
+export type Policy = ObjectName & Readonly<Omit<ReturnType<typeof exportedPolicy>, keyof ObjectName>>
 export type UserPermission = Readonly<Record<keyof PermissionRecord, string>>
 export type TopicPermission = Readonly<Record<keyof TopicPermissionRecord, string>>
 

@@ -10,15 +10,16 @@ import { type DomainError, domainErrorText, type Json, type Metadata, VHOST_LIMI
 import {
   commandsFor,
   definitionOf,
+  importedPolicy,
   isJsonObject,
   type JsonObject,
   OPERATOR_POLICY,
+  operatorPolicyItem,
   type Place,
   PRODUCT_NAME,
   type Section,
   sectionOf,
   type TranslatedPolicy,
-  translatePolicy,
   withObjects,
 } from '@warren/operations'
 import type { SourceState } from '../rabbitmq/rabbitmq-api.ts'
@@ -73,7 +74,7 @@ export function adaptDefinitions(
       version: policyVersion,
       featureFlags: metadata.featureFlags,
       isOperatorPolicy: false,
-      refusal: (policy) => refusal(adaption, 'policies', policy),
+      refusal: ({ origin: _origin, ...policy }) => refusal(adaption, 'policies', policy),
     })
     return noted(adaption, 'policy', item, adapted)
   })
@@ -93,7 +94,7 @@ interface Adaption {
   readonly metadata: Metadata
   readonly place: Place
   readonly version: string
-  /** Undefined if the policies need no translation. */
+  /** Undefined if the policies are not RabbitMQ's. */
   readonly policyVersion: string | undefined
   readonly differences: Difference[]
   /** The skipped objects, by `keyOf` kind, vhost and name. */
@@ -174,6 +175,7 @@ function isUnknownBuiltIn(metadata: Metadata, name: string): boolean {
 
 function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObject[] {
   const { component, name } = item
+  const { origin = null, ...fields } = item
   const rule = withObjects(item['value'] ?? null)
   if (component === VHOST_LIMITS) return [{ ...item, value: rule }]
   if (component !== OPERATOR_POLICY || !isJsonObject(rule)) {
@@ -181,15 +183,15 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
     return []
   }
   const adapted = adaptPolicy(
-    { ...rule, name: name ?? '' },
+    { ...rule, name: name ?? '', origin },
     {
       featureFlags: adaption.metadata.featureFlags,
       version: adaption.policyVersion,
       isOperatorPolicy: true,
-      refusal: (value) => refusal(adaption, 'parameters', { ...item, value }),
+      refusal: (value) => refusal(adaption, 'parameters', { ...fields, value }),
     },
   )
-  return noted(adaption, 'operator policy', item, adapted).map(({ name = '', ...value }) => ({ ...item, name, value }))
+  return noted(adaption, 'operator policy', item, adapted).map((policy) => operatorPolicyItem(fields, policy))
 }
 
 function leftOutText(item: JsonObject, error: DomainError): string {
@@ -207,15 +209,14 @@ interface PolicySetting {
 }
 
 /**
- * Prepares a policy of RabbitMQ for a migration: removes the keys that Warren refuses, and translates the rest.
+ * Prepares a policy of RabbitMQ for a migration: removes the keys that Warren refuses, and adds its origin.
  * `policies` is empty if the policy is skipped.
  */
 function adaptPolicy(item: JsonObject, { version, refusal, ...origin }: PolicySetting): TranslatedPolicy {
   const { policy, changes } = withoutRefused(item, refusal)
   if (policy === undefined) return { policies: [], changes }
-  if (version === undefined) return { policies: [policy], changes }
   // Both clusters run at the same time, so a node of RabbitMQ is never a member of this one.
-  const translated = translatePolicy(policy, { ...origin, version, isMember: () => false })
+  const translated = importedPolicy(policy, { ...origin, version, isMember: () => false })
   return { policies: translated.policies, changes: [...changes, ...translated.changes] }
 }
 

@@ -1,10 +1,11 @@
 /** The definitions in a backup: the part that a selection needs, and its import into a cluster with other nodes. */
 import type { DefinitionsPart, DefinitionsTarget } from '@warren/backup'
 import { fail, ok, type QueueName, stringifyJson, type VhostName } from '@warren/kernel'
-import { type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
+import { type Json, listedNodes, type Metadata, type PolicyDefinition, policyOrigin, VHOST_LIMITS } from '@warren/model'
 import { OPERATOR_POLICY, PRODUCT_NAME, parseDefinitions } from '../definitions/definition-document.ts'
 import { definitionSections } from '../definitions/export-definitions.ts'
 import { checkDefinitions, importDefinitions } from '../definitions/import-definitions.ts'
+import { importedPolicy, originField, parseOrigin } from '../definitions/imported-policy.ts'
 import { definitionOf } from '../definitions/rabbitmq-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import type { JsonObject } from '../registry/fields.ts'
@@ -83,12 +84,17 @@ export function definitionsTarget(place: Place, isDryRun: boolean): DefinitionsT
 
 /** A policy that names absent nodes would leave its queues with fewer mirrors than they had. */
 export function forMembers({ app }: Place, policy: JsonObject, warn: (text: string) => void): JsonObject {
-  const definition = definitionOf(policy)
-  const nodes = definition['ha-params']
+  const { featureFlags } = app.metadata
   const isMember = (node: Json): boolean => [...app.metadata.members()].some(({ name }) => name === node)
-  if (definition['ha-mode'] !== 'nodes' || !Array.isArray(nodes) || nodes.every(isMember)) return policy
+  const nodes = listedNodes(definitionOf(policy) as PolicyDefinition) // Checked there.
+  const origin = parseOrigin(policy['origin'])
+  if (origin === 'invalid') return policy // The import reports it.
+  if (nodes === undefined || nodes.every(isMember) || origin?.hasForeignNodes) return policy
   warn(
-    `policy '${policy['name']}' in vhost '${policy['vhost']}' names nodes that are not members: its ha-mode becomes exactly ${nodes.length}`,
+    `policy '${policy['name']}' in vhost '${policy['vhost']}' names nodes that are not members: its ha-mode acts as exactly ${nodes.length}`,
   )
-  return { ...policy, definition: { ...definition, 'ha-mode': 'exactly', 'ha-params': nodes.length } }
+  const foreign = { ...policy, ...originField(policyOrigin(origin?.rabbitmqVersion, true)) }
+  if (origin !== undefined) return foreign
+  const source = { version: undefined, isOperatorPolicy: false, featureFlags, isMember }
+  return importedPolicy(foreign, source).policies[0] ?? foreign
 }

@@ -98,7 +98,7 @@ describe('a restore of the cluster', () => {
 
     const restored = await restore({ policies }, {})
 
-    expect(restored.policies).toEqual([policy('ha', 'q', { 'ha-mode': 'exactly', 'ha-params': 2 })])
+    expect(restored.policies).toEqual([{ ...policies[0], origin: { foreign_nodes: true } }])
     expect(restored.warnings).toEqual(containing(['nodes that are not members']))
   })
 })

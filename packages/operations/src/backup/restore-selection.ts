@@ -13,17 +13,19 @@ import {
   COMMIT_QUEUE,
   compilePolicyPattern,
   droppedQueueName,
-  isForQueueType,
+  isApplicableTo,
   isReservedName,
   type Metadata,
   NAME_BYTES_MAX,
   type PolicyDefinition,
+  type PolicyTarget,
   retainedFrom,
   roleOf,
   SCHEDULE_QUEUE,
   servedResource,
 } from '@warren/model'
 import { OPERATOR_POLICY, type Section } from '../definitions/definition-document.ts'
+import { parseOrigin } from '../definitions/imported-policy.ts'
 import { definitionOf } from '../definitions/rabbitmq-policy.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { addressOf, addUpstream, argumentOf, type BackupCatalog, routeOf, sourceOf } from './backup-catalog.ts'
@@ -71,7 +73,14 @@ function winningDefinition(queue: JsonObject, policies: readonly JsonObject[]): 
   const ranked = policies
     .filter((policy) => targets.includes(String(policy['apply-to'] ?? 'all')))
     .sort((one, other) => priorityOf(other) - priorityOf(one) || (String(one['name']) < String(other['name']) ? -1 : 1))
-  return ranked.map(definitionOf).find((definition) => isForQueueType(type, definition as PolicyDefinition)) ?? {}
+  const isApplicable = (policy: JsonObject): boolean => {
+    const origin = parseOrigin(policy['origin'])
+    // The backup has exported a valid policy.
+    const applyTo = String(policy['apply-to'] ?? 'all') as PolicyTarget
+    const definition = definitionOf(policy) as PolicyDefinition
+    return isApplicableTo(type, { applyTo, definition, origin: origin === 'invalid' ? undefined : origin })
+  }
+  return definitionOf(ranked.find(isApplicable) ?? {})
 }
 
 export class RestoreSelection {

@@ -64,6 +64,7 @@ import {
   textField,
   vhostField,
 } from './definition-fields.ts'
+import { keepingMeaning, ORIGIN_FORM, parseOrigin, storedPolicy } from './imported-policy.ts'
 
 export interface DefinitionCommands {
   /** Empty if the object exists or is skipped. */
@@ -245,14 +246,17 @@ function limitCommands(owner: LimitOwner, limits: JsonObject): readonly Command[
   return [limitsCommand(owner, limits)]
 }
 
-/** `item` has the name and the vhost, and `rule` has the other fields. */
+/** `item` has the name, the vhost and the origin, and `rule` has the other fields. */
 function policyCommand(
   kind: 'setPolicy' | 'setOperatorPolicy',
   context: ImportContext,
   item: JsonObject,
   rule: JsonObject,
 ): SetPolicy | SetOperatorPolicy {
-  const command = {
+  const origin = parseOrigin(item['origin'])
+  if (origin === 'invalid') throw new InvalidDefinition(`"origin" must be ${ORIGIN_FORM}`)
+  const { metadata } = context.place.app
+  const command = keepingMeaning<SetPolicy | SetOperatorPolicy>(metadata, {
     kind,
     vhost: vhostField(context, item),
     name: textField<PolicyName>(item, 'name'),
@@ -260,8 +264,12 @@ function policyCommand(
     definition: stringifyJson(withObjects(requiredField(rule, 'definition'))),
     applyTo: textField(rule, 'apply-to', kind === 'setPolicy' ? 'all' : 'queues'),
     priority: integerField(rule, 'priority', 0),
-  }
-  const warning = deliveryLimitWarning(command)
+    ...(origin && { origin }),
+  })
+  const warning = deliveryLimitWarning({
+    ...command,
+    origin: command.origin ?? storedPolicy(metadata, command)?.origin,
+  })
   if (warning !== undefined) context.warn(warning)
   return command
 }

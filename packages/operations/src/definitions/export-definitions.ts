@@ -30,6 +30,7 @@ import { defineAction, refusal } from '../registry/action.ts'
 import { type JsonObject, VHOST } from '../registry/fields.ts'
 import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
 import { OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
+import { originField } from './imported-policy.ts'
 
 /** The components whose parameters are listed and exported. */
 export const LISTED_COMPONENTS: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
@@ -59,7 +60,7 @@ function* definitionDocument(
   { rabbitmqVersion: release, version }: Pick<NodeSnapshot, 'rabbitmqVersion' | 'version'>,
   vhost?: VhostName,
 ): Iterable<string> {
-  // An import recognises by `product_name` that the policies need no translation.
+  // An import recognises by `product_name` that the policies are not RabbitMQ's, unless they state an origin.
   const origin = { rabbitmq_version: release, product_name: PRODUCT_NAME, product_version: version }
   yield JSON.stringify({ rabbit_version: release, ...origin }).slice(0, -1)
   for (const { name, items } of definitionSections(metadata, vhost)) {
@@ -103,7 +104,7 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
     ...(vhost === undefined ? accessSections(metadata, vhosts) : []),
     { name: 'parameters', items: [...limits, ...mapped(operatorPolicies, operatorPolicyDefinition)] },
     ...(vhost === undefined ? [{ name: 'global_parameters', items: globalParameters(metadata) }] : []),
-    { name: 'policies', items: mapped(policies, policyDefinition) },
+    { name: 'policies', items: mapped(policies, exportedPolicy) },
     {
       name: 'queues',
       items: mapped(queues, (queue) => ({
@@ -206,6 +207,11 @@ export function policyDefinition({ vhost, name, pattern, applyTo, definition, pr
   return { vhost, name, pattern, 'apply-to': applyTo, definition: definition as JsonObject, priority }
 }
 
+/** RabbitMQ ignores the origin. */
+export function exportedPolicy(policy: PolicyRecord) {
+  return { ...policyDefinition(policy), ...originField(policy.origin) }
+}
+
 export function operatorPolicyDefinition({
   vhost,
   name,
@@ -213,9 +219,10 @@ export function operatorPolicyDefinition({
   applyTo,
   definition,
   priority,
+  origin,
 }: PolicyRecord): JsonObject {
   const value = { pattern, 'apply-to': applyTo, definition: definition as Json, priority } // Parsed from JSON.
-  return { value, vhost, component: OPERATOR_POLICY, name }
+  return { value, vhost, component: OPERATOR_POLICY, name, ...originField(origin) }
 }
 
 /** An internal queue is not exported, because the broker creates it for its exchange or queue. */

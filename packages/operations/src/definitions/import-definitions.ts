@@ -26,7 +26,7 @@ import {
   withObjects,
 } from './definition-document.ts'
 import type { ImportOptions, ImportPlace } from './definition-fields.ts'
-import { translatePolicy } from './rabbitmq-policy.ts'
+import { importedPolicy, operatorPolicyItem } from './imported-policy.ts'
 import { unknownFieldWarnings } from './unknown-fields.ts'
 
 export type { ImportOptions, ImportPlace }
@@ -206,15 +206,13 @@ export function prepareImport(metadata: Metadata, document: JsonObject, options:
     sections.delete(section)
   }
   const version = rabbitmqVersionOf(document)
-  if (version !== undefined) {
-    for (const section of ['policies', 'parameters'] as const) {
-      const items = sectionOf(document, section).flatMap((item, index) => {
-        const { items: translated, changes } = translate(metadata, version, section, item)
-        for (const change of changes) warnings.push(`${definitionLabel(section, item, index)}: ${change}`)
-        return translated
-      })
-      sections.set(section, items)
-    }
+  for (const section of ['policies', 'parameters'] as const) {
+    const items = sectionOf(document, section).flatMap((item, index) => {
+      const { items: imported, changes } = withOrigin(metadata, version, section, item)
+      for (const change of changes) warnings.push(`${definitionLabel(section, item, index)}: ${change}`)
+      return imported
+    })
+    sections.set(section, items)
   }
   const isCopy = options.isCopy === true || document['product_name'] === PRODUCT_NAME
   const origin = {
@@ -225,21 +223,23 @@ export function prepareImport(metadata: Metadata, document: JsonObject, options:
   return { sections, misspelling, options: { ...options, ...origin }, warnings }
 }
 
-function translate(
+function withOrigin(
   metadata: Metadata,
-  version: string,
+  version: string | undefined,
   section: 'policies' | 'parameters',
   item: JsonObject,
 ): { readonly items: readonly JsonObject[]; readonly changes: readonly string[] } {
   const isMember = (node: Json): boolean => [...metadata.members()].some(({ name }) => name === node)
   const isOperatorPolicy = section === 'parameters'
-  const rule = withObjects(isOperatorPolicy ? (item['value'] ?? null) : item)
   const isPolicy = !isOperatorPolicy || item['component'] === OPERATOR_POLICY
-  if (!isPolicy || !isJsonObject(rule) || typeof item['name'] !== 'string') return { items: [item], changes: [] }
-  const { policies, changes } = translatePolicy(
-    { ...rule, name: item['name'] },
+  const { origin = null, ...fields } = item
+  if (!isPolicy || (version === undefined && origin === null)) return { items: [item], changes: [] }
+  const rule = withObjects(isOperatorPolicy ? (item['value'] ?? null) : item)
+  if (!isJsonObject(rule) || typeof item['name'] !== 'string') return { items: [item], changes: [] }
+  const { policies, changes } = importedPolicy(
+    { ...rule, name: item['name'], origin },
     { version, isOperatorPolicy, isMember, featureFlags: metadata.featureFlags },
   )
-  const items = isOperatorPolicy ? policies.map(({ name = '', ...value }) => ({ ...item, name, value })) : policies
+  const items = isOperatorPolicy ? policies.map((policy) => operatorPolicyItem(fields, policy)) : policies
   return { items, changes }
 }

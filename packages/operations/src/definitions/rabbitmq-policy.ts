@@ -1,7 +1,7 @@
 /**
- * Translates a policy of RabbitMQ so that it means the same on Warren. In both, a key that a queue type does not support
- * keeps the whole policy from applying to queues of that type, but they support different keys. Translating a policy
- * that has been translated changes nothing.
+ * Translates a policy of RabbitMQ so that it means the same on Warren, in a cluster that cannot store its origin yet
+ * (imported-policy.ts). In both, a key that a queue type does not support keeps the whole policy from applying to queues
+ * of that type, but they support different keys. Translating a policy that has been translated changes nothing.
  */
 
 import { isForQueueType, type Json, type PolicyDefinition, RABBITMQ_4_POLICY_MATCHING } from '@warren/model'
@@ -14,7 +14,7 @@ export interface TranslatedPolicy {
   readonly changes: readonly string[]
 }
 
-interface PolicyOrigin {
+interface TranslationContext {
   /** The release of RabbitMQ. One that cannot be parsed counts as a late 3.x. */
   readonly version: string
   readonly isOperatorPolicy: boolean
@@ -29,7 +29,7 @@ const QUORUM_KEYS_OF_4 = ['max-in-memory-length', 'max-in-memory-bytes']
 /** Keeps a policy away from classic queues, and still lets it apply to exchanges. The value is the default. */
 const FOR_QUORUM = { 'dead-letter-strategy': 'at-most-once' }
 
-export function translatePolicy(given: JsonObject, origin: PolicyOrigin): TranslatedPolicy {
+export function translatePolicy(given: JsonObject, origin: TranslationContext): TranslatedPolicy {
   const changes: string[] = []
   const [major = 0, minor = 0] = /^\d+\.\d+/.exec(origin.version)?.[0].split('.').map(Number) ?? [3, 13]
   const target = given['apply-to'] ?? 'all'
@@ -71,7 +71,7 @@ export function translatePolicy(given: JsonObject, origin: PolicyOrigin): Transl
 function forClassicToo(
   policy: JsonObject,
   definition: JsonObject,
-  origin: PolicyOrigin,
+  origin: TranslationContext,
   changes: string[],
 ): JsonObject[] {
   const { name } = RABBITMQ_4_POLICY_MATCHING
@@ -81,7 +81,12 @@ function forClassicToo(
   return Object.keys(others).length === 0 ? [] : [{ ...policy, definition: others }]
 }
 
-function quorumOnly(policy: JsonObject, definition: JsonObject, origin: PolicyOrigin, changes: string[]): JsonObject {
+function quorumOnly(
+  policy: JsonObject,
+  definition: JsonObject,
+  origin: TranslationContext,
+  changes: string[],
+): JsonObject {
   if (!origin.isOperatorPolicy) {
     changes.push('dead-letter-strategy at-most-once is added, which limits the policy to quorum queues')
     return { ...policy, definition: { ...definition, ...FOR_QUORUM } }

@@ -18,9 +18,9 @@ const FIELDS: { readonly [section in Section]: readonly string[] } = {
   vhosts: ['name', 'metadata', ...VHOST_SETTINGS, 'limits'],
   permissions: ['user', 'vhost', ...GRANT],
   topic_permissions: ['user', 'vhost', 'exchange', 'write', 'read'],
-  parameters: ['vhost', 'component', 'name', 'value'],
+  parameters: ['vhost', 'component', 'name', 'value', 'origin'],
   global_parameters: ['name', 'value'],
-  policies: ['vhost', 'name', ...RULE],
+  policies: ['vhost', 'name', ...RULE, 'origin'],
   queues: [...DECLARATION, 'former', 'default_priorities'],
   exchanges: [...DECLARATION, 'internal'],
   bindings: ['vhost', 'source', 'destination', 'destination_type', 'routing_key', 'arguments', 'properties_key'],
@@ -94,7 +94,8 @@ function partsOf(section: Section, item: JsonObject): readonly Part[] {
   const knownArguments = ARGUMENTS[section]
   if (knownArguments !== undefined) parts.push(['arguments', table, knownArguments])
   if (section === 'vhosts') parts.push(['metadata', metadata, VHOST_SETTINGS])
-  if (section === 'parameters' && item['component'] === OPERATOR_POLICY) parts.push(['value', value, FIELDS.policies])
+  if (section === 'parameters' && item['component'] === OPERATOR_POLICY)
+    parts.push(['value', value, ['vhost', 'name', ...RULE]])
   return parts
 }
 

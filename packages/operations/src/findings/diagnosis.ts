@@ -34,6 +34,7 @@ import {
   stallFindings,
 } from './local-findings.ts'
 import { mutedTest } from './mutes.ts'
+import { policyFindings } from './policy-findings.ts'
 import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindingsOfCluster, standbyFindings } from './standby-findings.ts'
@@ -73,7 +74,8 @@ export async function diagnoseQueue(
   const flow = answer.value.map(decodeFinding)
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
   const problems = flow.filter(({ type }) => type !== 'steady').map((one) => withoutHiddenConsumer(one, seesUser))
-  const found = [...stopping, ...problems, ...lacking, ...flow.filter(({ type }) => type === 'steady')]
+  const ofPolicy = policyFindings(record, place.app.metadata)
+  const found = [...stopping, ...problems, ...lacking, ...ofPolicy, ...flow.filter(({ type }) => type === 'steady')]
   if (!found.some(({ type }) => type === 'stuck')) return ok(found)
   const holders = (await holdersOf(place, record.uid)).filter(({ user }) => seesUser(user)).slice(0, HOLDERS_MAX)
   const unacked = { unacked_by_consumer: holders, holders }
@@ -121,7 +123,12 @@ export async function clusterFindings(
     .filter(({ object }) => 'vhost' in object && (isForTenants(object) || isWhole) && seesObject(object, sees))
     .map((one) => withOmitted(withoutHiddenConsumer(one, seesUser), 0))
   const replicas = await replicasEverywhere(place.app, sees)
-  const found = worstFirst([...(isWhole ? await ofCluster(place) : []), ...replicas.found, ...fromNodes])
+  const found = worstFirst([
+    ...(isWhole ? await ofCluster(place) : []),
+    ...replicas.found,
+    ...fromNodes,
+    ...replicas.ofPolicies,
+  ])
   const byMuted = grouped(found, mutedTest(place.app.metadata))
   const unmuted = byMuted.get(false) ?? []
   // The nodes count what they omit in all vhosts.
@@ -160,7 +167,11 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
   )
   const isMuted = mutedTest(place.app.metadata)
   return (queue) =>
-    worstFirst([...stateFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])])
+    worstFirst([
+      ...stateFindings(queue, members),
+      ...(fromLeaders.get(keyOf(queue)) ?? []),
+      ...policyFindings(queue, place.app.metadata),
+    ])
       .filter((finding) => !isMuted(finding))
       .map(listed)
 }
@@ -291,12 +302,20 @@ async function ledQueueFindings(app: AppControl): Promise<readonly Finding[]> {
 async function replicasEverywhere(
   app: AppControl,
   sees: FindingScope['sees'],
-): Promise<{ readonly found: readonly Finding[]; readonly omitted: number }> {
+): Promise<{ readonly found: readonly Finding[]; readonly ofPolicies: readonly Finding[]; readonly omitted: number }> {
   const members = membersOf({ app })
   const isMuted = mutedTest(app.metadata)
   const groups = new Map<string, Finding[]>()
+  // One policy can concern thousands of queues, so these findings come after all other warnings.
+  const ofPolicies = { unmuted: [] as Finding[], muted: [] as Finding[] }
   let omitted = 0
   await eachQueue(app.metadata, (queue) => {
+    for (const finding of policyFindings(queue, app.metadata)) {
+      if (!sees(queue.vhost)) return
+      const group = isMuted(finding) ? ofPolicies.muted : ofPolicies.unmuted
+      if (group.length < QUEUES_MAX) group.push(finding)
+      else if (group === ofPolicies.unmuted) omitted += 1
+    }
     for (const finding of stateFindings(queue, members)) {
       if (!sees(queue.vhost)) return
       const key = isMuted(finding) ? 'muted' : `${isDeviceQueue(queue) ? 'session' : 'queue'} ${finding.severity}`
@@ -307,7 +326,8 @@ async function replicasEverywhere(
     }
   })
   // Queues sort before sessions.
-  return { found: [...groups.keys()].sort().flatMap((key) => groups.get(key) ?? []), omitted }
+  const found = [...groups.keys()].sort().flatMap((key) => groups.get(key) ?? [])
+  return { found, ofPolicies: [...ofPolicies.unmuted, ...ofPolicies.muted], omitted }
 }
 
 async function ofCluster(place: Place): Promise<readonly Finding[]> {

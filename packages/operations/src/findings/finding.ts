@@ -33,6 +33,7 @@ export const CLUSTER_FINDINGS = {
   under_replicated: 'warning',
   paused: 'warning',
   rate_limit_ignored: 'warning',
+  policy_discards_messages: 'warning',
   standby_lagging: 'warning',
   standby_incomplete: 'warning',
   switchover_stuck: 'warning',

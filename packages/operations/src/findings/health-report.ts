@@ -10,6 +10,7 @@ import { membersOf } from '../registry/run-action.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
 import { domainFindings, eachLedQueue, memberFindings, serviceFindings, stallFindings } from './local-findings.ts'
 import { type MutedTest, mutedTest } from './mutes.ts'
+import { policyFindings } from './policy-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindings, standbyFindings } from './standby-findings.ts'
 import { availabilityOf, isAtRisk, replicasInSync, stateFindings } from './state-findings.ts'
@@ -79,6 +80,7 @@ async function surveyQueues(metadata: Metadata, members: Members, isMuted: Muted
   await eachQueue(metadata, (record) => {
     counts.states[availabilityOf(record, members)] += 1
     tally.add(stateFindings(record, members))
+    tally.add(policyFindings(record, metadata))
     if (record.settings.mirroring === undefined) return
     const wanted = replicasWanted(record, nodeGroupCount(members.values()))
     counts.replicasWanted += wanted

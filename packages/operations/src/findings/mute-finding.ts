@@ -34,6 +34,7 @@ const MUTABLE_TYPES = [
   'no_zone',
   'paused',
   'rate_limit_ignored',
+  'policy_discards_messages',
   'shovel_down',
   'link_down',
   'standby_lagging',

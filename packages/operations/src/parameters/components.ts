@@ -3,8 +3,9 @@
  * proposed.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import { mayEnter, type Principal } from '@warren/auth'
-import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
+import { fail, ok, parseTrustedJson, type Result, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   AMQP10_SHOVELS,
   type Command,
@@ -74,7 +75,19 @@ export function componentCommand(
   if (faults.length > 0) return invalid(faults)
   if (component === SHOVEL && author !== undefined && forgesUserId(value, author))
     return invalid([`user "${author.name}" needs the tag impersonator to publish with another user's user_id`])
-  return ok({ kind: 'setParameter', component, vhost, name, value: stringifyJson(value) })
+  return ok({
+    kind: 'setParameter',
+    component,
+    vhost,
+    name,
+    value: valueText(metadata, { component, vhost, name, value }),
+  })
+}
+
+/** Tools order the keys differently. An equal value keeps its stored text, so that writing it restarts no link. */
+function valueText(metadata: Metadata, { value, ...place }: ComponentParameter): string {
+  const [given, stored] = [stringifyJson(value), metadata.parameter(place)?.value]
+  return stored !== undefined && isDeepStrictEqual(parseTrustedJson(stored), parseTrustedJson(given)) ? stored : given
 }
 
 /** Without a host and a password, a shovel can publish as any user. An administrator can give itself the tag for that. */

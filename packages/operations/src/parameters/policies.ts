@@ -1,12 +1,14 @@
 /** Policies and operator policies. Setting one returns the warnings about it. */
 
 import { ok } from '@warren/kernel'
-import { type Command, OPERATOR_POLICY_KEYS } from '@warren/model'
+import { type Command, OPERATOR_POLICY_KEYS, WARREN_0_6 } from '@warren/model'
+import { keepingMeaning, meaningNotes, storedPolicy } from '../definitions/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import { deliveryLimitWarning, POLICY_RULE } from '../previews/policy-preview.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
 import { parseLenientJson } from '../registry/entry-points.ts'
 
+const TRANSLATION_STAYS = `the policy keeps the definition that its import gave it, until the feature flag ${WARREN_0_6.name} is enabled`
 const POLICY_KEY = POLICY_RULE.pick({ vhost: true, name: true })
 const POLICY_OPTIONS = [
   {
@@ -110,10 +112,16 @@ export const clearOperatorPolicy = defineAction({
 
 async function set(
   { app }: Place,
-  command: Extract<Command, { kind: 'setPolicy' | 'setOperatorPolicy' }>,
+  given: Extract<Command, { kind: 'setPolicy' | 'setOperatorPolicy' }>,
 ): Promise<Outcome<readonly string[]>> {
+  const command = keepingMeaning(app.metadata, given)
   const outcome = await app.propose(command)
   if (!outcome.ok) return outcome
-  const warning = deliveryLimitWarning(command)
-  return ok(warning === undefined ? [] : [warning])
+  if (command.definition !== given.definition) return ok([TRANSLATION_STAYS])
+
+  const stored = storedPolicy(app.metadata, command)
+  // A tool that writes an unchanged policy at every run gets no note about its origin.
+  const notes = stored !== undefined && outcome.value.changed ? meaningNotes(stored) : []
+  const warning = deliveryLimitWarning({ ...command, origin: stored?.origin })
+  return ok(warning === undefined ? notes : [warning])
 }

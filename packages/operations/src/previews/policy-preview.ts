@@ -14,6 +14,7 @@ import {
   type SetPolicy,
 } from '@warren/model'
 import { z } from 'zod'
+import { keepingMeaning } from '../definitions/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import { queueEffects, queueLosses } from '../queues/change-preview.ts'
 import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
@@ -66,7 +67,10 @@ export const previewPolicy = defineAction({
   input: POLICY_RULE.extend({ isOperator: z.boolean() }),
   permission: { tag: 'policymaker' },
   run: (place, { isOperator, ...rule }) =>
-    policyEffects(place, { kind: isOperator ? 'setOperatorPolicy' : 'setPolicy', ...rule }),
+    policyEffects(
+      place,
+      keepingMeaning(place.app.metadata, { kind: isOperator ? 'setOperatorPolicy' : 'setPolicy', ...rule }),
+    ),
   commands: [
     {
       name: 'policy_preview',
@@ -182,10 +186,11 @@ const CLASSIC_TARGETS: readonly string[] = ['all', 'queues', 'classic_queues']
 const KEEPING_KEYS = ['dead-letter-exchange', 'retain-dropped', 'retain-dropped-bytes']
 
 /**
- * Warren applies a policy's `delivery-limit` to classic queues too, unlike RabbitMQ. The warning does not depend on which
- * queues exist, because the policy also covers those that are declared later.
+ * Unless a policy was imported from RabbitMQ, Warren applies its `delivery-limit` to classic queues too. The warning does
+ * not depend on which queues exist, because the policy also covers those that are declared later.
  */
-export function deliveryLimitWarning(policy: Pick<SetPolicy, 'applyTo' | 'definition'>): string | undefined {
+export function deliveryLimitWarning(policy: Pick<SetPolicy, 'applyTo' | 'definition' | 'origin'>): string | undefined {
+  if (policy.origin?.rabbitmqVersion !== undefined) return undefined
   const parsed = parseJson(policy.definition)
   const definition: PolicyDefinition = Object(parsed.ok ? parsed.value : {})
   const limit = definition['delivery-limit']

@@ -229,7 +229,7 @@ describe('delivery-limit', () => {
       ['3.9.29', 7],
     ])('of RabbitMQ %s is limited to quorum queues, and reported', async (rabbit_version, classicLength) => {
       const warnings = await imported({ rabbit_version, ...section, queues: [QUEUE, QUORUM_QUEUE] })
-      expect(warnings[0]).toMatch(/'p' in vhost '\/': .*quorum.queues/)
+      expect(warnings[0]).toMatch(/'p' in vhost '\/': as in RabbitMQ .*classic queues/)
       expect([limits('q'), limits('qq')]).toEqual([
         [undefined, classicLength],
         [3, 7],

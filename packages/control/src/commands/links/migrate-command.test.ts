@@ -237,7 +237,9 @@ test('what has no like here is left out and named; the rest is made, and carried
   expect(shovels(node)).not.toHaveProperty('migrate-log')
   const { metadata } = node.running
   expect(metadata.user('app' as UserName)).toBeDefined()
-  expect([...metadata.policies()][0]?.definition).toEqual({ 'ha-mode': 'exactly', 'ha-params': 2 })
+  expect([...metadata.policies()]).toMatchObject([
+    { definition: { 'ha-mode': 'nodes' }, origin: { hasForeignNodes: true } },
+  ])
   const there = expect.stringMatching(/^amqp:\/\/mover:p%40ss@127\.0\.0\.1:5672\/%2F$/)
   expect(shovels(node)).toMatchObject({
     'migrate-idle': { 'src-uri': [there], 'dest-uri': 'amqp:///%2F', 'dest-exchange': 'migrate-to-idle' },

@@ -7,6 +7,7 @@ import {
   actionErrorText,
   clearOperatorPolicy,
   clearPolicy,
+  exportedPolicy,
   JSON_OBJECT,
   listOperatorPolicies,
   listPolicies,
@@ -53,6 +54,10 @@ const PREVIEW_BODY = z.strictObject({
   vhost: z.string().optional(),
 })
 
+const ORIGIN_QUERY = {
+  include_origin: z.enum(['true', 'false']).optional().describe('Add the origin of an imported policy'),
+}
+
 const POLICIES = policyList('policies')
 const OPERATOR_POLICIES = policyList('operatorPolicies')
 
@@ -71,17 +76,26 @@ export const POLICY_PREVIEW_ROUTES: Resources = {
 
 function policyList(table: Table): Resource {
   const { list } = POLICY_ACTIONS[table]
-  return { GET: listEndpoint(list, async (call) => (await performAtPath(call, list)).map(policyDefinition)) }
+  const items = async (call: Call) => (await performAtPath(call, list)).map(viewFor(call))
+  return { GET: listEndpoint(list, items, { query: ORIGIN_QUERY }) }
 }
 
 function policyResource(table: Table): Resource {
   const { list, set, clear } = POLICY_ACTIONS[table]
   const noun = table === 'policies' ? 'a policy' : 'an operator policy'
   return {
-    GET: adapterEndpoint(list, (call) => json(policyDefinition(policyOf(call, table))), { summary: `Get ${noun}` }),
+    GET: adapterEndpoint(list, (call) => json(viewFor(call)(policyOf(call, table))), {
+      summary: `Get ${noun}`,
+      query: ORIGIN_QUERY,
+    }),
     PUT: adapterEndpoint(set, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
     DELETE: actionEndpoint(clear, (call) => policyOf(call, table)),
   }
+}
+
+/** By default a tool reads exactly the fields that it has written. */
+function viewFor({ query }: Call): typeof exportedPolicy {
+  return query.get('include_origin') === 'true' ? exportedPolicy : policyDefinition
 }
 
 function find(call: Call, table: Table): PolicyRecord | undefined {

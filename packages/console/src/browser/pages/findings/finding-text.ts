@@ -125,6 +125,13 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: 'an older node does not enforce the limit on the delivery rate',
     advice: `Upgrade these nodes, which ignore x-max-delivery-rate while they lead the queue: ${names(nodes)}.`,
   }),
+  policy_discards_messages: ({ policy, operator_policy: operatorPolicy, key }) => ({
+    title: `under policy ${policy ?? operatorPolicy}, this queue discards messages that RabbitMQ would keep`,
+    advice:
+      key === 'overflow'
+        ? 'The queue’s x-overflow takes precedence over the policy’s reject-publish. Remove the argument, or add a dead letter exchange.'
+        : `RabbitMQ would not apply the policy’s ${key} to a classic queue. Apply the policy to quorum queues only, or add a dead letter exchange.`,
+  }),
   burst: ({ published_per_second: now, usual_per_second: usual }) => ({
     title: `publish burst: ${rateText(now)} instead of the usual ${rateText(usual)}`,
     advice: 'Consumers will catch up after the burst if the queue has enough capacity.',

@@ -90,7 +90,7 @@ const LISTED_MAX = 100
 
 export function PolicyPage({ vhost, name }: ObjectName): JSX.Element {
   const kind: PolicyKind = address.value.query['kind'] === 'operator' ? 'operator-policies' : 'policies'
-  const { value: policy, error } = useLive<Policy>(apiPath(kind, vhost, name))
+  const { value: policy, error } = useLive<Policy>(withQuery(apiPath(kind, vhost, name), { include_origin: 'true' }))
   const isChangeable = kind === 'policies' ? isPolicymaker.value : isAdministrator.value
   const list = hashOf(['policies'], { kind: address.value.query['kind'] })
   return (
@@ -119,6 +119,7 @@ export function PolicyPage({ vhost, name }: ObjectName): JSX.Element {
                 ['Apply to', policy['apply-to']],
                 ['Priority', policy.priority],
                 ['Definition', <Arguments key="a" table={policy.definition} />],
+                ...originFacts(policy),
               ]}
             />
           </Section>
@@ -132,6 +133,15 @@ export function PolicyPage({ vhost, name }: ObjectName): JSX.Element {
       ) : null}
     </>
   )
+}
+
+function originFacts({ origin }: Policy): (readonly [string, string])[] {
+  const version = origin?.['rabbitmq_version']
+  const facts: (readonly [string, string])[] = []
+  if (version !== undefined) facts.push(['Origin', `Imported from RabbitMQ ${version}, and keeps its meaning there`])
+  if (origin?.['foreign_nodes'] === true)
+    facts.push(['Mirrors', 'ha-params names nodes of another cluster, so only their number counts'])
+  return facts
 }
 
 function PolicyQueues({
