@@ -34,11 +34,10 @@ import {
   stallFindings,
 } from './local-findings.ts'
 import { mutedTest } from './mutes.ts'
-import { policyFindings } from './policy-findings.ts'
 import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindingsOfCluster, standbyFindings } from './standby-findings.ts'
-import { stateFindings } from './state-findings.ts'
+import { policyFindings, stateFindings } from './state-findings.ts'
 
 /** Per response. */
 const FINDINGS_MAX = 500

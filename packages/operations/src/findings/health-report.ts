@@ -10,10 +10,9 @@ import { membersOf } from '../registry/run-action.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
 import { domainFindings, eachLedQueue, memberFindings, serviceFindings, stallFindings } from './local-findings.ts'
 import { type MutedTest, mutedTest } from './mutes.ts'
-import { policyFindings } from './policy-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindings, standbyFindings } from './standby-findings.ts'
-import { availabilityOf, isAtRisk, replicasInSync, stateFindings } from './state-findings.ts'
+import { availabilityOf, isAtRisk, policyFindings, replicasInSync, stateFindings } from './state-findings.ts'
 
 /** Per type and severity. It bounds the series that name an object. */
 const EXAMPLES_MAX = 100
