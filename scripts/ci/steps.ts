@@ -138,6 +138,8 @@ function packageSteps(): JobStep[] {
       usesPackageBundle: false,
     }),
     soak('frameworks', { seconds: 240, when: ['test/frameworks/'], needs: ['debian'] }),
+    // It installs its tools itself, only when it runs. With two cores, no other step can use apt meanwhile.
+    soak('automation', { seconds: 170, cores: 2, when: ['test/automation/'], needs: ['debian'] }),
     slowTests('browser', '--project browser', {
       ...WITH_NODES,
       seconds: 380,
