@@ -7,7 +7,12 @@ export const ANSIBLE: Tool = {
 
   async apply(machine, { folder, isNewNode }) {
     const { node, httpPort } = machine
-    const variables = { node, http_port: httpPort, is_new_node: isNewNode, ansible_python_interpreter: '/usr/bin/python3' }
+    const variables = {
+      node,
+      http_port: httpPort,
+      is_new_node: isNewNode,
+      ansible_python_interpreter: '/usr/bin/python3',
+    }
     const playbook = join(import.meta.dirname, 'playbook.yml')
     const output = await runTool(
       machine,
