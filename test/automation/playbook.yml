@@ -32,7 +32,7 @@
         pattern: '^orders\.'
         apply_to: queues
         priority: "1"
-        tags: { max-length: 1000, dead-letter-exchange: failed }
+        tags: { max-length: 1000, delivery-limit: 5, dead-letter-exchange: failed }
     - name: parameter
       rabbitmq_parameter:
         node: "{{ node }}"
