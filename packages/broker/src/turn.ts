@@ -431,6 +431,8 @@ export class TurnTime {
   #nowMs = 0
   #wallMs = 0
   #wholeMs = 0
+  #busyRound = -1
+  #busyMs = 0
 
   constructor(turn: Turn, clock: Clock) {
     this.#turn = turn
@@ -447,6 +449,17 @@ export class TurnTime {
   get wholeMs(): number {
     if (this.#turn.round !== this.#round) this.#refresh()
     return this.#wholeMs
+  }
+
+  /**
+   * As `wholeMs`, for a caller that is about to mark work, which ends the round. It requests no turn, because an early
+   * request would put the turn's end before I/O that otherwise shares its writes.
+   */
+  get wholeMsBeforeWork(): number {
+    if (this.#turn.round === this.#busyRound) return this.#busyMs
+    this.#busyRound = this.#turn.round
+    this.#busyMs = Math.ceil(this.#clock.nowMs())
+    return this.#busyMs
   }
 
   /** As `Clock.wallMs`. */

@@ -366,8 +366,10 @@ export class LocalQueue {
     if (!message.isPersistent && this.isAlwaysDurable) message.persist()
     notePriority(this, message.priority)
     const { counts, time } = this.#dependencies
-    if (this.#closedWith === undefined) counts.activity.published(this.uid, time.wholeMs)
-    return this.admission.ask(message, isConfirmed)
+    const answer = this.admission.ask(message, isConfirmed)
+    const wholeMs = typeof answer === 'string' ? time.wholeMs : time.wholeMsBeforeWork
+    if (this.#closedWith === undefined) counts.activity.published(this.uid, wholeMs)
+    return answer
   }
 
   note(key: string, text: string, index?: LogIndex): void {
