@@ -21,6 +21,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
     './forgotten-backlog.ts',
     'CPU time and stalls while two queues take, recover and lose 50 million messages',
   ],
+  aged: ['./aged.ts', 'CPU time per message on three old nodes, in pairs with three young ones'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   steps: ['./steps.ts', 'event loop delay while a large message is copied or encoded'],
   devices: ['./protocols/devices/main.ts', 'the cost of MQTT sessions beside Mosquitto; mass reconnects and failover'],

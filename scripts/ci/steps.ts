@@ -169,6 +169,13 @@ function soakSteps(): JobStep[] {
       seconds: 45,
       when: [...GROUP_FILES, 'scripts/soak/power/'],
     }),
+    soak('aged 4', {
+      seconds: 120,
+      cores: 2,
+      when: ['scripts/soak/aged/'],
+      needs: ['debian'],
+      usesPackageBundle: false,
+    }),
     soak('drop 20000', { seconds: 90 }),
     soak('churn 150', { seconds: 200 }),
     soak('memory 45', { seconds: 90 }),

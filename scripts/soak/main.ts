@@ -11,6 +11,7 @@ import { cutZones } from '@warren/testkit/zones'
 import { exitOnSignals, stop, wholeNumber } from '../command-line.ts'
 import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
 import { root, runOnNode24 } from '../with-node-24.js'
+import { killAgedNodes } from './aged/aged-kills.ts'
 import { sendBursts } from './bursts.ts'
 import { churn } from './churn/churn.ts'
 import { levelling } from './churn/levelling.ts'
@@ -127,6 +128,17 @@ const RUNS: Readonly<Record<string, Run>> = {
       if (violations.length > 0) process.exitCode = 1
     },
   },
+  aged: counted(
+    '[ROUNDS]',
+    4,
+    'three old nodes serve all five protocols while their ranges end, and are killed (Linux, root)',
+    async ({ count }) => {
+      process.env['WARREN_BUNDLE'] = '' // Only the sources can be aged.
+      const { confirmed, passedRanges } = await killAgedNodes(count, log)
+      log(`${count} rounds, ${passedRanges} ends of index ranges: ${confirmed} messages confirmed, none lost`)
+      process.exit() // The stream client keeps the timers of its lost connections.
+    },
+  ),
   drill: {
     syntax: '',
     purpose: 'incidents must raise their Prometheus alerts, and the runbook must clear them (Linux, root)',
