@@ -52,12 +52,13 @@ export async function moveMessages(
       moves.set(toMove.facts.uid, { ...toMove, first, moved: new Uint8Array(toMove.queue.indexes.length) })
   }
 
-  // COMPACT-3. A message that stays must not return to another queue that has settled it.
-  messageLog.isSettled = (uid, index) => {
+  // COMPACT-3. A message that stays must not return to another queue that has settled or replaced it.
+  messageLog.isSettled = (uid, index, position) => {
     const move = moves.get(uid)
-    const indexes = (move?.queue ?? recovered.get(uid))?.indexes
-    const at = indexes === undefined ? 0 : offsetOf(index, indexes)
-    return indexes?.[at] !== index || move?.moved[at] === 1
+    const queue = move?.queue ?? recovered.get(uid)
+    if (queue === undefined) return true
+    const at = offsetOf(index, queue.indexes)
+    return queue.indexes[at] !== index || queue.positions[at] !== position || move?.moved[at] === 1
   }
 
   const existing = await store.titles(prefix)
