@@ -221,6 +221,8 @@ export class Api {
       const isRead = request.method === 'GET' || request.method === 'HEAD'
       // One barrier releases many requests, which would otherwise all take their first slice in the same turn.
       if (isRead) await nextSlice()
+      // A missing vhost may have been created while the client was sending the body.
+      if (!hasVhost && app.metadata.vhost(vhost) !== undefined) requireVhost(app, caller, vhost)
       const reply = await endpoint.run(call)
       if (!isRead || reply.kind !== 'json' || !isObject(reply.value)) return reply
       return { ...reply, value: withColumns(query)(reply.value) }

@@ -1,6 +1,8 @@
 // The life cycles of programs that create objects and repair them, with the requests that their sources send.
 // packages/docs/compatibility.md has the versions that were read.
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { request } from 'node:http'
 import { type ApiClient, apiClient } from '@warren/testkit/http'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -77,6 +79,22 @@ describe("Terraform's provider", () => {
     await applyAll(resources)
     for (const binding of bindings) expect(await read(binding)).toHaveLength(1)
   })
+})
+
+test('a vhost that is created during a request for its bindings is checked for access', async () => {
+  await applyAll([['PUT', '/users/outsider', { password: 'outsider', tags: 'management' }]])
+  const url = new URL('/api/exchanges/late/amq.direct/bindings/source', broker.httpUrl)
+  const slow = request(url, { auth: 'outsider:outsider', headers: { 'content-length': 1, expect: '100-continue' } })
+  await once(slow, 'continue')
+  expect((await apiClient(broker, 'outsider')('GET', '/exchanges/late/amq.direct/bindings/source')).json).toEqual([])
+  await applyAll([
+    ['PUT', '/vhosts/late', {}],
+    ['POST', '/bindings/late/e/amq.direct/e/amq.topic', { routing_key: 'private' }],
+  ])
+
+  const [response] = await once(slow.end(' '), 'response')
+  response.resume()
+  expect(response.statusCode).toBe(401)
 })
 
 describe('the messaging topology operator', () => {
