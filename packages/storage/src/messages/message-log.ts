@@ -217,9 +217,9 @@ export class MessageLog {
     return this.#memory.pages.bytes
   }
 
-  /** The memory that a restart would need for the live messages, in addition to the memory that they take now. */
+  /** The memory that a restart would need for the logged messages, in addition to the memory that they take now. */
   get recoveryBytes(): number {
-    return recoveryBytesFor(this.#memory.references)
+    return recoveryBytesFor(this.#memory.loggedReferences)
   }
 
   /** The log has as many messages as its indexes can hold. Those that are already on their way still fit. */

@@ -93,6 +93,28 @@ test.each([126, 127, 128, 1000])('a message keeps its %i references when it is m
   expect(memory.references).toBe(0)
 })
 
+test.each([1, 3, 200])('the %i references of a message count for a restart only while it is logged', (references) => {
+  const { held, memory, pages, segment } = setUp()
+  const position = held.add(undefined)
+  memory.retain(position, references)
+  memory.release(position)
+  const moveTo = (destination: typeof segment | undefined): void => {
+    const { page, at } = memory.entryOf(position)
+    const to = pages.take(destination)
+    page.buffer.copy(to.buffer, 0, at, at + 256)
+    memory.move(page, at, to, 0, 256)
+  }
+  expect(memory.loggedReferences).toBe(0)
+
+  moveTo(segment)
+  expect(memory.loggedReferences).toBe(references)
+
+  moveTo(undefined)
+  expect(memory.loggedReferences).toBe(0)
+  for (let i = 0; i < references; i += 1) memory.release(position)
+  expect([memory.references, memory.loggedReferences]).toEqual([0, 0])
+})
+
 test('a moved message keeps its position, and counts with its new size (COMPACT-4)', () => {
   const { held, memory, segment, move } = setUp()
   const position = held.add(segment)

@@ -68,6 +68,8 @@ export class MessageMemory {
   #diskPage: Page | undefined = undefined
   #memoryPage: Page | undefined = undefined
   #liveMessages: number
+  /** The live messages without a segment. A restart drops them. */
+  #unloggedMessages = 0
   #liveBytes: number
 
   constructor(options: MessageMemoryOptions) {
@@ -84,6 +86,11 @@ export class MessageMemory {
   /** Each live message counts once for each of its holders. */
   get references(): number {
     return this.#liveMessages + this.#references.extra
+  }
+
+  /** The part of `references` that belongs to messages in the log. */
+  get loggedReferences(): number {
+    return this.references - this.#unloggedMessages - this.#references.extraUnlogged
   }
 
   get liveBytes(): number {
@@ -267,7 +274,7 @@ export class MessageMemory {
   move(from: Page, start: number, to: Page, toStart: number, toBytes: number): void {
     const fromBytes = from.view.getUint32(start)
     this.#markLive(to, toStart, toBytes)
-    to.setReferences(toStart, from.referencesAt(start))
+    this.#references.copy(from, start, to, toStart)
     this.#markDead(from, start, fromBytes)
     this.#liveBytes += toBytes - fromBytes
     this.#moved(this.#pages.positionOf(from, start), this.#pages.positionOf(to, toStart))
@@ -287,7 +294,7 @@ export class MessageMemory {
     const evicted = this.#evictedAt(now)
     const start = this.#pages.offsetIn(evicted, now)
     const { page, at } = this.entryOf(copy)
-    page.setReferences(at, evicted.referencesAt(start))
+    this.#references.copy(evicted, start, page, at)
     evicted.setReferences(start, 0)
     this.#moved(now, copy)
     this.#releaseEvicted(evicted, now, now)
@@ -337,7 +344,8 @@ export class MessageMemory {
     const recordBytes = evicted.recordBytesOf(start)
     if (this.#references.dropExtra(evicted, start, now)) return recordBytes
     const bytes = evicted.markDead(start)
-    if (evicted.segment !== undefined) {
+    if (evicted.segment === undefined) this.#unloggedMessages -= 1
+    else {
       evicted.segment.liveMessages -= 1
       evicted.segment.liveBytes -= bytes
     }
@@ -367,17 +375,21 @@ export class MessageMemory {
   #markLive(page: Page, start: number, bytes: number): void {
     page.markLive(start, bytes)
     const segment = page.segment
-    if (segment === undefined) return
-    segment.liveMessages += 1
-    segment.liveBytes += bytes
+    if (segment === undefined) this.#unloggedMessages += 1
+    else {
+      segment.liveMessages += 1
+      segment.liveBytes += bytes
+    }
   }
 
   #markDead(page: Page, start: number, bytes: number): void {
     page.markDead(start, bytes)
     const segment = page.segment
-    if (segment === undefined) return
-    segment.liveMessages -= 1
-    segment.liveBytes -= bytes
+    if (segment === undefined) this.#unloggedMessages -= 1
+    else {
+      segment.liveMessages -= 1
+      segment.liveBytes -= bytes
+    }
   }
 
   /** Maps a message's original position to its current one. */

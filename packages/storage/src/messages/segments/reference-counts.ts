@@ -13,6 +13,7 @@ export class ReferenceCounts {
   /** Current position -> the references that its page cannot count. */
   readonly #overflow = new NumberMap()
   #extra = 0
+  #extraUnlogged = 0
 
   constructor(pages: PageStore) {
     this.#pages = pages
@@ -21,6 +22,11 @@ export class ReferenceCounts {
   /** The references of all messages beyond their first. */
   get extra(): number {
     return this.#extra
+  }
+
+  /** The part of `extra` that belongs to messages without a segment. */
+  get extraUnlogged(): number {
+    return this.#extraUnlogged
   }
 
   /** Hot. Adds references to the live message whose current position is `now`. */
@@ -32,6 +38,7 @@ export class ReferenceCounts {
     if (total > PAGE_REFERENCES_MAX)
       this.#overflow.set(now, (this.#overflow.get(now) ?? 0) + total - PAGE_REFERENCES_MAX)
     this.#extra += references
+    if (page.segment === undefined) this.#extraUnlogged += references
   }
 
   /** Hot. Drops a reference of the message at `start` in `page`. Returns false, without effect, if it is the last. */
@@ -39,11 +46,22 @@ export class ReferenceCounts {
     const references = page.referencesAt(start)
     if (references <= 1) return false
     this.#extra -= 1
+    if (page.segment === undefined) this.#extraUnlogged -= 1
     const overflow = references === PAGE_REFERENCES_MAX ? this.#overflow.get(now) : undefined
     if (overflow === undefined) page.setReferences(start, references - 1)
     else if (overflow > 1) this.#overflow.set(now, overflow - 1)
     else this.#overflow.delete(now)
     return true
+  }
+
+  /** Gives the count of the message at `start` in `from` to its copy. Call it before `moved`. */
+  copy(from: Page | EvictedPage, start: number, to: Page, toStart: number): void {
+    const references = from.referencesAt(start)
+    to.setReferences(toStart, references)
+    if (references <= 1) return
+    const extra = references - 1 + (this.#overflow.get(this.#pages.positionOf(from, start)) ?? 0)
+    if (from.segment === undefined) this.#extraUnlogged -= extra
+    if (to.segment === undefined) this.#extraUnlogged += extra
   }
 
   /** Call when a message has moved, and its new page has been given the count of the old one. */
