@@ -122,6 +122,7 @@ export const clearLimits = defineAction({
       summary: 'Clears virtual host limits',
       usage: '[--vhost <vhost>]',
       banner: 'Clearing vhost "{vhost}" limits ...',
+      catchesUp: true,
     },
     {
       name: 'clear_user_limits',

@@ -1,5 +1,5 @@
 import type { ControlRequest } from '@warren/rpc'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { foundCluster } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
 
@@ -21,6 +21,15 @@ test('limits of a vhost are set, listed and cleared', async () => {
   })
   expect(await reply('clear_vhost_limits')).toEqual(DONE)
   expect(await reply('list_vhost_limits')).toEqual({ kind: 'ok', value: { limits: {} } })
+})
+
+test('limits that have just been set through another node are cleared', async () => {
+  vi.spyOn(node.running, 'barrier').mockImplementationOnce(async () => {
+    await reply('set_vhost_limits', ['{"max-queues":5}'])
+    return { ok: true, value: undefined }
+  })
+  expect(await reply('clear_vhost_limits')).toEqual(DONE)
+  expect(await reply('clear_vhost_limits')).toMatchObject({ exitCode: 69 })
 })
 
 test('a user keeps the limits that set_user_limits omits, and a vhost does not', async () => {
