@@ -7,7 +7,7 @@ import { LineFiles } from './line-files.ts'
 
 /** Matches the names of read-only commands. */
 const READING =
-  /^(?:list_|check_|is_|await_|log_|node_health|status$|cluster_status$|standby_status$|ping$|environment$|report$|listeners$|alarms$|certificates$|memory_breakdown$|server_version$|erlang_|os_env$|command_line|tls_versions$|cipher_suites$|resolve_|hash_password$|export_|compare_|permission_|attention$|diagnosis$|search$|cluster$|eval$)/
+  /^(?:list_|check_|is_|has_|await_|log_|node_health|status$|cluster_status$|standby_status$|ping$|environment$|report$|listeners$|alarms$|certificates$|memory_breakdown$|server_version$|erlang_|os_env$|command_line|tls_versions$|cipher_suites$|resolve_|hash_password$|export_|compare_|permission_|attention$|diagnosis$|search$|cluster$|eval$)/
 /** Commands whose arguments may contain secrets, with the number of leading arguments that are plain names. */
 const PUBLIC_ARGUMENTS = new Map([
   ['add_user', 1],
