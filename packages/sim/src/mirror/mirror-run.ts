@@ -105,6 +105,7 @@ export class MirrorRun {
     const world = new World(seed, traceEvents)
     this.#world = world
     this.#cluster = new SimCluster(world)
+    this.#cluster.age.mayRefusePublishes = true
     this.#metadata = this.#cluster.metadata
     this.#nodes = this.#cluster.nodes
     this.#ledger = new Ledger(world, watchFailures(world, this.#cluster), (node) => this.#memoryOf(node))

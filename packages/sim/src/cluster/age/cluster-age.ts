@@ -17,6 +17,11 @@ export interface AgeReport {
 
 export class ClusterAge {
   plan: AgePlan = YOUNG
+  /**
+   * Whether a queue may use up its indexes while its reservation waits (RESERVE-2). In a real cluster that takes over an
+   * hour without a metadata quorum, so only a workload whose faults stand for such outages sets this.
+   */
+  mayRefusePublishes = false
   readonly #world: World
   readonly #hosts = new Map<NodeId, AgingNode>()
   #skippedIndexes = 0
@@ -40,7 +45,11 @@ export class ClusterAge {
   observe(host: AgingNode): void {
     if (!this.plan.hasOldQueues) return
     this.#hosts.set(host.id, host)
-    ageQueues(this.#world, host, this.#hosts, (indexes) => (this.#skippedIndexes += indexes))
+    ageQueues(this.#world, host, {
+      hosts: this.#hosts,
+      mayRefusePublishes: this.mayRefusePublishes,
+      onSkipped: (indexes) => (this.#skippedIndexes += indexes),
+    })
   }
 
   report(raftIndex: number): AgeReport {

@@ -23,14 +23,19 @@ const STEP_GAP_MS_MAX = [30, 100, 400]
 const STEPS_PER_EPOCH = [2, 4, 8]
 /** The workload's own messages take the last indexes of a range, or the last ones before its queue refuses publishes. */
 const LAST_INDEXES_MAX = 30
+/** More indexes than a run's own messages and barriers take. */
+const UNREACHED_INDEXES = 2 ** 20
 
-/** `hosts` has the latest start of each node. */
-export function ageQueues(
-  world: World,
-  host: AgingNode,
-  hosts: ReadonlyMap<NodeId, AgingNode>,
-  onSkipped: (indexes: number) => void,
-): void {
+interface AgingOptions {
+  /** The latest start of each node. */
+  readonly hosts: ReadonlyMap<NodeId, AgingNode>
+  /** See `ClusterAge.mayRefusePublishes`. */
+  readonly mayRefusePublishes: boolean
+  onSkipped(indexes: number): void
+}
+
+export function ageQueues(world: World, host: AgingNode, { hosts, mayRefusePublishes, onSkipped }: AgingOptions): void {
+  const margin = INDEX_MARGIN + (mayRefusePublishes ? 0 : UNREACHED_INDEXES)
   const stepIndexes = EPOCH_INDEXES / (world.pick(STEPS_PER_EPOCH) ?? 1)
   const publishedAtLastStep = new Map<QueueUid, number>()
   host.repeat(world.pick(STEP_GAP_MS_MAX) ?? 1, () => {
@@ -40,7 +45,7 @@ export function ageQueues(
       publishedAtLastStep.set(queue.uid, published)
 
       const { lastIndex } = queue
-      const limit = nextLimit(queue, lastKnownRange(queue, host, hosts)) - LAST_INDEXES_MAX
+      const limit = nextLimit(queue, lastKnownRange(queue, host, hosts), margin) - LAST_INDEXES_MAX
       if (lastIndex >= limit) continue
       const lastStep = limit + LAST_INDEXES_MAX - drawScale(world.random, 2, LAST_INDEXES_MAX)
       const next = lastIndex + stepIndexes < limit ? lastIndex + stepIndexes : lastStep
@@ -61,10 +66,9 @@ function lastKnownRange({ record }: OpenQueue, leader: AgingNode, hosts: Readonl
   return Math.min(...[record, ...records].map(lastRangeOf))
 }
 
-/** The end of the queue's current range, or the index from which it refuses publishes without a reservation (RESERVE-2). */
-function nextLimit({ lastIndex }: OpenQueue, lastRange: number): number {
-  const refusedFrom = (lastRange + 1) * EPOCH_INDEXES - INDEX_MARGIN
-  return Math.min((rangeOf(lastIndex) + 1) * EPOCH_INDEXES, refusedFrom)
+/** The end of the queue's current range, or the index that it may reach without a further reservation (RESERVE-2). */
+function nextLimit({ lastIndex }: OpenQueue, lastRange: number, margin: number): number {
+  return Math.min((rangeOf(lastIndex) + 1) * EPOCH_INDEXES, (lastRange + 1) * EPOCH_INDEXES - margin)
 }
 
 /** A queue that is loading its messages, or that has promised indexes to a commit, takes no messages either. */
