@@ -3,7 +3,14 @@
   gather_facts: false
   collections: [community.rabbitmq]
   vars:
-    api: &api { login_user: admin, login_password: secret, login_host: 127.0.0.1, login_port: "{{ http_port }}", vhost: shop }
+    api:
+      &api {
+        login_user: admin,
+        login_password: secret,
+        login_host: 127.0.0.1,
+        login_port: "{{ http_port }}",
+        vhost: shop,
+      }
   tasks:
     - name: plugins
       rabbitmq_plugin: { names: "rabbitmq_management,rabbitmq_shovel,rabbitmq_federation" }
@@ -47,7 +54,8 @@
     - name: queue
       rabbitmq_queue: { <<: *api, name: orders.new, message_ttl: 60000, arguments: { x-queue-type: quorum } }
     - name: binding
-      rabbitmq_binding: { <<: *api, name: sales, destination: orders.new, destination_type: queue, routing_key: "sale.#" }
+      rabbitmq_binding:
+        { <<: *api, name: sales, destination: orders.new, destination_type: queue, routing_key: "sale.#" }
 
     - when: is_new_node | bool
       block:
