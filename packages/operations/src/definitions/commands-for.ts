@@ -37,6 +37,7 @@ import {
   withDefaultType,
 } from '@warren/model'
 import { hashingAlgorithm } from '../access/users.ts'
+import { keepingMeaning, ORIGIN_FORM, parseOrigin, storedPolicy } from '../imported-policies/imported-policy.ts'
 import { componentCommand } from '../parameters/components.ts'
 import { checkLimits, type LimitOwner, limitsCommand } from '../parameters/limits.ts'
 import { deliveryLimitWarning } from '../previews/policy-preview.ts'
@@ -64,7 +65,6 @@ import {
   textField,
   vhostField,
 } from './definition-fields.ts'
-import { keepingMeaning, ORIGIN_FORM, parseOrigin, storedPolicy } from './imported-policy.ts'
 
 export interface DefinitionCommands {
   /** Empty if the object exists or is skipped. */

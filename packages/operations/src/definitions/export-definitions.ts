@@ -22,6 +22,7 @@ import {
 } from '@warren/model'
 import { z } from 'zod'
 import { hashingAlgorithm } from '../access/users.ts'
+import { originField } from '../imported-policies/imported-policy.ts'
 import type { NodeSnapshot } from '../node/node-reports.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
@@ -30,7 +31,6 @@ import { defineAction, refusal } from '../registry/action.ts'
 import { type JsonObject, VHOST } from '../registry/fields.ts'
 import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
 import { OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
-import { originField } from './imported-policy.ts'
 
 /** The components whose parameters are listed and exported. */
 export const LISTED_COMPONENTS: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])

@@ -10,6 +10,7 @@ import type { Unavailable } from '@warren/cluster'
 import { fail, ITEM_US, ok, type Result, type VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type Metadata, validateCommand } from '@warren/model'
 import { z } from 'zod'
+import { importedPolicy, operatorPolicyItem } from '../imported-policies/imported-policy.ts'
 import { inSlices, nextSlice } from '../node/activity.ts'
 import { type ActionContext, defineAction, unavailable } from '../registry/action.ts'
 import { isJsonObject, JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
@@ -26,7 +27,6 @@ import {
   withObjects,
 } from './definition-document.ts'
 import type { ImportOptions, ImportPlace } from './definition-fields.ts'
-import { importedPolicy, operatorPolicyItem } from './imported-policy.ts'
 import { unknownFieldWarnings } from './unknown-fields.ts'
 
 export type { ImportOptions, ImportPlace }

@@ -2,7 +2,7 @@
 
 import { ok } from '@warren/kernel'
 import { type Command, OPERATOR_POLICY_KEYS, WARREN_0_6 } from '@warren/model'
-import { keepingMeaning, meaningNotes, storedPolicy } from '../definitions/imported-policy.ts'
+import { keepingMeaning, meaningNotes, storedPolicy } from '../imported-policies/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import { deliveryLimitWarning, POLICY_RULE } from '../previews/policy-preview.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
