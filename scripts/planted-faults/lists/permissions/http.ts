@@ -19,7 +19,7 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/management/src/api.ts', HTTP, {
     'admits-an-untagged-user': ["requireTag(caller, 'management')", ''],
     'ignores-the-tag-of-a-route': ['requireTag(caller, endpoint.needs)', ''],
-    'enters-any-vhost': ['requireVhost(app, caller, vhost)', '{}'],
+    'enters-any-vhost': ["'administrator') requireVhost(app, caller, vhost)", "'administrator') {}"],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/access/sign-in.ts', HTTP, {
     'logs-in-an-untagged-user': ["requireTag(await authenticate(app, request, credentials), 'management')", ''],
