@@ -114,3 +114,12 @@ test('a stale record that sorts first gives way to the first node that reaches a
   expect(step(B, { [A]: GONE, [C]: GONE }, late), 'isolated').toMatchObject({ kind: 'wait' })
   expect(step(B, { [A]: STRANGE, [C]: BLANK }, late), 'incompatible').toMatchObject({ kind: 'wait' })
 })
+
+test('blank nodes without a majority of the records form no second cluster (FORMATION-8)', () => {
+  const late = { mayGrow: true, attempt: 10 }
+  const [D, E] = ['rabbit@d', 'rabbit@e'] as NodeName[]
+  expect(step(D, { [A]: GONE, [B]: GONE, [C]: GONE, [E]: BLANK }, late).kind, 'added during an outage').toBe('wait')
+  expect(step(C, { [A]: GONE, [B]: GONE, [D]: BLANK }, late).kind, 'half of a partition').toBe('wait')
+  expect(step(B, { [A]: GONE, [C]: BLANK }, { ...late, unnamed: ['10.0.0.9'] }).kind, 'without a name').toBe('wait')
+  expect(step(C, { [A]: GONE, [B]: GONE, [D]: BLANK, [E]: BLANK }, late).kind, 'a majority').toBe('found')
+})

@@ -15,7 +15,8 @@
  * FORMATION-7 A node that is configured to have peers, and forms a cluster although none responds, refuses clients until
  * one has joined. It passes health checks meanwhile, because the peers may be started only after those.
  * FORMATION-8 DNS may list machines that no longer exist. An address without a name counts as an unreachable peer. After
- * the attempts of FORMATION-3, a node that reaches another one leaves the unreachable ones out of the order of FORMATION-1.
+ * the attempts of FORMATION-3, blank nodes that are a majority of the list leave the unreachable ones out of the order of
+ * FORMATION-1. A minority keeps waiting, because it may have been added to a cluster that is down or cut off.
  */
 import type { PeerAddress } from '@warren/cluster'
 import { type NodeName, withoutPort } from '@warren/kernel'
@@ -109,7 +110,9 @@ export function nextStep(facts: FormationFacts): FormationStep {
 function withoutStaleRecords(names: readonly NodeName[], facts: FormationFacts): readonly NodeName[] {
   if (!facts.mayGrow || facts.attempt < facts.retryLimit) return names
   const reachable = names.filter((name) => facts.peers.get(name)?.kind === 'blank')
-  return reachable.length > 0 ? reachable : names
+  const ownCount = facts.isListed ? 1 : 0
+  const listedCount = ownCount + names.length + (facts.unnamed?.length ?? 0)
+  return 2 * (ownCount + reachable.length) > listedCount ? reachable : names
 }
 
 type NamedMembership = StoredMembership & { readonly name: NodeName }
