@@ -240,6 +240,24 @@ test("a message's delivery time, expiry time and JMS priority do not apply to th
 })
 
 test.each([
+  ['a timestamp annotation', (ms) => ({ annotations: { 'x-opt-delivery-time': typed('timestamp', ms) } })],
+  ['a text annotation', (ms) => ({ annotations: { 'x-opt-delivery-time': String(ms) } })],
+  ['an application property', (ms) => ({ application: { 'x-opt-delivery-time': typed('long', ms) } })],
+])('a delivery time in %s delays the message of a quorum queue once, and leaves it unchanged', async (_, sections) => {
+  const { cluster, client } = await singleNode({ queueArguments: { 'x-queue-type': 'quorum' } })
+  client.flow(client.receiver(Q), 9)
+  const sent = sections(cluster.time.wallMs() + 5_000)
+
+  expect(await publish(client, Q, { ...sent, data: 'm' })).toEqual(['accepted 0'])
+  await cluster.pass(4_900)
+  expect(await client.events()).toEqual([])
+  await cluster.pass(200)
+  expect(await client.events()).toEqual(['message m'])
+  expect(client.messages[0].bare).toEqual(messageOf({ ...(sent.annotations ? {} : sent), data: 'm' }))
+  expect(client.messages[0].annotations).toMatchObject({ 'x-exchange': '', 'x-routing-key': 'q' })
+})
+
+test.each([
   ['has a ttl of its own', 'q', { header: [true, null, 60_000] }],
   ["has an address of RabbitMQ's", Q, {}],
 ])('a message with a past expiry time reaches a waiting consumer if it %s', async (_, target, sections) => {

@@ -6,14 +6,12 @@
 import { ByteWriter, contentExchange, contentFrontEnd, type FieldValue, tableLookup } from '@warren/codec'
 import { assert, type ExchangeName, headRecentDeaths, type QueueName } from '@warren/kernel'
 import {
-  admittanceOf,
   droppedQueueName,
   isDelayQueue,
   isTransactionQueue,
   type KeepDroppedSettings,
-  mayRefuse,
+  neverTakes,
   type QueueRecord,
-  type QueueSettings,
   readTransactionHeaders,
   SCHEDULE_QUEUE,
   transactionOrigin,
@@ -129,9 +127,4 @@ export class DeadLetterBuilder {
 function routeToDroppedQueue(deadLetter: DeadLetter, source: QueueName, ttlMs: number | undefined): RoutedDeadLetter {
   const routed = { ...deadLetter, exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
   return ttlMs === undefined ? routed : { ...routed, ttlMs }
-}
-
-/** Whether the target would refuse the message even when empty. A target that dead-letters its overflow accepts it. */
-function neverTakes(settings: QueueSettings, bodyBytes: number): boolean {
-  return mayRefuse(settings) && admittanceOf(settings, 0, 0, { bodyBytes }) === 'refused'
 }

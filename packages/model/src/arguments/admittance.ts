@@ -49,3 +49,8 @@ export function isRefusal(admittance: LimitAdmittance): admittance is 'refused' 
 export function mayRefuse({ overflow, messageRules }: QueueSettings): boolean {
   return overflow !== 'drop-head' || messageRules !== undefined
 }
+
+/** Whether the queue would refuse the message even when empty. A queue that dead-letters its overflow accepts it. */
+export function neverTakes(settings: QueueSettings, bodyBytes: number): boolean {
+  return mayRefuse(settings) && admittanceOf(settings, 0, 0, { bodyBytes }) === 'refused'
+}

@@ -328,7 +328,10 @@ export class ChannelPublisher implements Publisher {
       return
     }
 
-    const isHeld = message.deliveryTimeMs !== undefined && !this.#mode.isScheduling && targets.some(awaitsDeliveryTime)
+    const isHeld =
+      message.deliveryTimeMs !== undefined &&
+      !this.#mode.isScheduling &&
+      targets.some((target) => awaitsDeliveryTime(target, scan.bodyBytes))
     if (isHeld && !hasSchedule(this.#scope)) {
       this.#retryWithSchedule(source, start, bits, end)
       return

@@ -47,6 +47,7 @@ import {
   isRetaining,
   isStream,
   isTransactionQueue,
+  neverTakes,
   REPLY_QUEUE,
   readTransactionHeaders,
   roleOf,
@@ -249,9 +250,12 @@ export function keepsExpired({ record }: QueueHandle): boolean {
   return record.settings.deadLetterExchange !== undefined || isRetaining(record) || isStream(record)
 }
 
-/** As in RabbitMQ, other queue types ignore `x-opt-delivery-time`. */
-export function awaitsDeliveryTime({ record }: QueueHandle): boolean {
-  return record.settings.type === 'quorum' && !roleOf(record.name).isInternal
+/**
+ * As in RabbitMQ, other queue types ignore `x-opt-delivery-time`. A queue that can never take the message is asked at
+ * once, so that the publisher gets a nack. The schedule would confirm the message, and drop it when it is due.
+ */
+export function awaitsDeliveryTime({ record: { name, settings } }: QueueHandle, bodyBytes: number): boolean {
+  return settings.type === 'quorum' && !roleOf(name).isInternal && !neverTakes(settings, bodyBytes)
 }
 
 /** Copies `message` for those of its `targets` that get it at `dueMs`. */
@@ -261,7 +265,7 @@ export function heldCopy(
   { targets, hiddenKeys, dueMs }: Pick<ExaminedMessage, 'targets' | 'hiddenKeys'> & { readonly dueMs: number },
 ): HeldCopy {
   const address = { exchange: contentExchange(source, start), routingKey: contentRoutingKey(source, start) }
-  const queues = targets.filter(awaitsDeliveryTime).map(({ record }) => record.name)
+  const queues = targets.filter((target) => awaitsDeliveryTime(target, bodyBytes)).map(({ record }) => record.name)
   const held = heldMessage({ ...address, headers: headersOf(source, start), hiddenKeys }, queues, dueMs)
   const writer = rewritten(source, start, end, held)
 
@@ -271,7 +275,7 @@ export function heldCopy(
     message: message as CheckedMessage,
     schedule: [scheduleQueue(scope)],
     delayMs: scope.broker.dispatcher.delayFor(held.headers),
-    others: targets.filter((target) => !awaitsDeliveryTime(target)),
+    others: targets.filter((target) => !awaitsDeliveryTime(target, bodyBytes)),
   }
 }
 

@@ -1,5 +1,5 @@
 import { longstr, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
-import { WARREN_0_6 } from '@warren/model'
+import { SCHEDULE_QUEUE, WARREN_0_6 } from '@warren/model'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare, type TestClient } from '../../../test-support/test-client.ts'
@@ -70,6 +70,49 @@ test.each([1, -1, 'soon', true, [1]])('the value %j causes no delay and no error
   expect(await client.kinds()).toEqual(['basic.ack'])
   expect(await receivers(consumer)).toEqual(['q1'])
 })
+
+test('a message that can never fit its queue gets a nack, and one that fits waits for capacity', async () => {
+  const { cluster, client, consumer, inOneSecond } = await open()
+  const limit = plainToTable({ 'x-max-length-bytes': 4, 'x-overflow': 'reject-publish' })
+  await client.declareQueue(1, 'small', { durable: true, arguments: [...QUORUM.arguments, ...limit] })
+  const properties = { headers: plainToTable(inOneSecond) }
+  client.publish(1, 'small', 'too large', { properties })
+  expect(await client.kinds()).toEqual(['basic.nack'])
+
+  client.publish(1, 'small', 'full')
+  client.publish(1, 'small', 'late', { properties })
+  await cluster.pass(2_000)
+  expect(await client.kinds()).not.toContain('basic.nack')
+  consumer.send(1, consumeOf('small', 'small'))
+  await cluster.pass(2_000)
+  expect((await consumer.all()).flatMap(({ body }) => body?.toString() || [])).toEqual(['full', 'late'])
+})
+
+test('a queue that is declared again gets the messages that wait for its name', async () => {
+  const { cluster, client, consumer, publish, inOneSecond } = await open()
+  publish(inOneSecond, '', 'q1')
+  await client.all()
+  await client.call(1, { kind: 'queue.delete', queue: 'q1', ifUnused: false, ifEmpty: false, noWait: false })
+  await client.declareQueue(1, 'q1', QUORUM)
+  consumer.send(1, consumeOf('q1', 'again'))
+  await consumer.all()
+  await cluster.pass(1_100)
+  expect(await receivers(consumer)).toEqual(['again'])
+})
+
+test.each([1e300, Number.MAX_SAFE_INTEGER, '9'.repeat(400), '9999-12-31T23:59:59Z'])(
+  'a message for the distant future (%#) is confirmed, and waits across a restart',
+  async (value) => {
+    const { cluster, client, publish } = await open()
+    publish({ 'x-opt-delivery-time': value }, '', 'q1')
+    expect(await client.kinds()).toEqual(['basic.ack'])
+    await cluster.restart('a', true)
+    await cluster.pass(2_000)
+    const { directory, metadata } = cluster.node('a').broker.services
+    const schedule = directory.localQueue(metadata.metadata.queue('/', SCHEDULE_QUEUE).uid)
+    expect(schedule.storedRuns().total).toBe(1)
+  },
+)
 
 test('a transaction delays the message too', async () => {
   const { cluster, client, consumer, publish, inOneSecond } = await open(['a', 'b'], 'tx.select')
