@@ -11,6 +11,7 @@
  * duplicates. A delayed message reaches the queue after its confirm, so its id counts from its first delivery, and
  * only under the same leader: no client can see when that id is safe.
  * SIM-MESSAGE-4 A message is delayed each time that it passes the delayed exchange, and does not expire before its TTL.
+ * A quorum queue does not get it before its `x-opt-delivery-time`.
  * SIM-MESSAGE-5 A message is dead-lettered only for a reason that applies to it.
  */
 import { type FieldTable, fieldToPlain, tableLookup } from '@warren/codec'
@@ -31,8 +32,10 @@ export interface Message {
   readonly expirationMs: number | undefined
   /** The `x-delay` header. */
   readonly delayMs: number | undefined
-  /** The message is published to the delayed exchange instead of the default exchange. */
+  /** The message waits for `delayMs` before it reaches its queue. */
   readonly isDelayed: boolean
+  /** It waits because of `x-opt-delivery-time`, instead of being published to the delayed exchange. */
+  readonly hasDeliveryTime: boolean
   /** The dead-lettering headers of a delivery that a consumer republishes; otherwise empty. */
   readonly inheritedHeaders: FieldTable
 }
@@ -162,9 +165,10 @@ export class MessageLedger {
     return reachableQueues(message).some((queue) => memoryLosses.hasLostSince(queue, atMs))
   }
 
-  /** How often the message has passed the delayed exchange on its way to `queue`. */
+  /** How often the message has been delayed on its way to `queue`. A classic queue ignores a delivery time. */
   #delayCount({ name, message }: Publish, queue: string): number {
-    let count = message.isDelayed ? 1 : 0
+    const mayBeClassic = message.hasDeliveryTime && this.#disturbances.converted.has(message.queue.name)
+    let count = message.isDelayed && !mayBeClassic ? 1 : 0
     let plan = message.queue
     while (plan.name !== queue && droppedQueueName(plan.name) !== queue) {
       const route =

@@ -8,6 +8,7 @@ import type { Message, Publish } from './message-ledger.ts'
 import { BODY_BYTES_MAX, DELAYED_EXCHANGE, GROUP_HEADER, type QueuePlan } from './queue-plan.ts'
 
 const CHANNEL = 1
+const DELIVERY_TIME = 'x-opt-delivery-time'
 const GROUP_COUNT = 4
 /** Both sides of each `x-max-priority` and of a quorum queue's threshold. The selectors match 1 and 2. */
 const PRIORITIES = [0, 1, 1, 2, 2, 3, 4, 5, 9, 10, 254, 255]
@@ -16,6 +17,7 @@ export class PublisherClient implements ClientListener {
   readonly #name: string
   readonly #context: ClientContext
   readonly #client: AmqpClient
+  readonly #host: SimBroker
   readonly #unanswered = new Map<number, Publish>()
   #state: 'opening' | 'open' | 'closed' = 'opening'
   #sequence = 0
@@ -24,6 +26,7 @@ export class PublisherClient implements ClientListener {
   constructor(name: string, host: SimBroker, context: ClientContext) {
     this.#name = name
     this.#context = context
+    this.#host = host
     this.#client = new AmqpClient(host, this)
   }
 
@@ -46,7 +49,7 @@ export class PublisherClient implements ClientListener {
 
   /** Publishes a new message with the headers of a delivery, as task frameworks do to retry a task. */
   republish(queue: QueuePlan, headers: FieldTable): void {
-    const ownHeaders = [GROUP_HEADER, 'x-delay', 'x-deduplication-header']
+    const ownHeaders = [GROUP_HEADER, 'x-delay', DELIVERY_TIME, 'x-deduplication-header']
     const inherited = headers.filter(({ name }) => !ownHeaders.includes(name))
     if (this.#state === 'open') this.#publish(this.#drawMessage(queue, inherited))
   }
@@ -94,13 +97,14 @@ export class PublisherClient implements ClientListener {
       expirationMs: mayExpire && !isDelayed && world.chance(0.1) ? 20 + world.random.below(400) : undefined,
       delayMs,
       isDelayed,
+      hasDeliveryTime: isDelayed && queue.type === 'quorum' && world.chance(0.6),
       inheritedHeaders,
     }
   }
 
   #publish(message: Message): void {
     const { world, ledger } = this.#context
-    const { id, queue, group, delayMs, priority, expirationMs, isDelayed, isPersistent } = message
+    const { id, queue, group, delayMs, priority, expirationMs, isDelayed, hasDeliveryTime, isPersistent } = message
     this.#sequence += 1
     this.#last = message
     const publish = ledger.published(this.#name, this.#sequence, message)
@@ -111,13 +115,16 @@ export class PublisherClient implements ClientListener {
       priority,
       delayMs,
       isDelayed,
+      hasDeliveryTime,
       expirationMs,
       isPersistent,
     })
+    const dueMs = Math.ceil(this.#host.broker.services.clock.wallMs()) + (delayMs ?? 0)
     const headers = plainToTable({
       'x-deduplication-header': id,
       ...(group === undefined ? {} : { [GROUP_HEADER]: group }),
       ...(delayMs === undefined ? {} : { 'x-delay': delayMs }),
+      ...(hasDeliveryTime ? { [DELIVERY_TIME]: dueMs } : {}),
     })
     const properties = {
       deliveryMode: isPersistent ? 2 : 1,
@@ -125,7 +132,7 @@ export class PublisherClient implements ClientListener {
       expiration: expirationMs?.toString(),
       headers: [...headers, ...message.inheritedHeaders],
     }
-    const exchange = isDelayed ? DELAYED_EXCHANGE : ''
+    const exchange = isDelayed && !hasDeliveryTime ? DELAYED_EXCHANGE : ''
     this.#client.send(
       CHANNEL,
       { kind: 'basic.publish', exchange, routingKey: queue.name, mandatory: false, immediate: false },

@@ -100,6 +100,12 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('carried', 'packages/broker/src/queues/message-dispatcher.ts', {
     'halves-the-delay': ['delayMs + Math.ceil(passedMs)', 'Math.ceil(delayMs / 2)'],
   }),
+  ...onlyIn('combined', 'packages/session/src/publishing/special-message.ts', {
+    'ignores-the-delivery-time': ['delayMs: scope.broker.dispatcher.delayFor(held.headers)', 'delayMs: 0'],
+  }),
+  ...onlyIn('combined', 'packages/model/src/routing/delay/held-message.ts', {
+    'holds-a-message-for-no-queue': ['routingKey: first', "routingKey: ''"],
+  }),
   ...onlyIn('greedy', 'packages/session/src/publishing/publisher.ts', {
     'publishes-never-wait-for-a-turn': [
       'this.#scope.mayRun() || end - start > DEFERRED_BYTES_MAX',
