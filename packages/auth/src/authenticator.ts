@@ -78,8 +78,7 @@ export function loginErrorText(mechanism: string, error: LoginError): string {
   return `${mechanism} login refused: user '${error.user}' - invalid credentials`
 }
 
-/** 127.0.0.0/8, also when mapped into IPv6, and ::1. */
-/** As in RabbitMQ, this includes the clients of a Unix domain socket. */
+/** 127.0.0.0/8, also when mapped into IPv6, and ::1. As in RabbitMQ, the clients of a Unix domain socket count too. */
 function isLoopback(host: string): boolean {
   return host === '::1' || host.startsWith('unix:/') || /^(::ffff:)?127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
 }
