@@ -31,7 +31,7 @@ function onlyIn(workload: string, file: string, patches: Parameters<typeof fault
 export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...SERVICE_RULE_FAULTS,
   ...LOSS_RULE_FAULTS,
-  ...onlyIn('aged', 'packages/storage/src/messages/segments/page-numbers.ts', {
+  ...onlyIn('aged', 'packages/storage/src/messages/segments/addresses/page-numbers.ts', {
     'reuses-the-number-of-a-paged-out-page': [' || this.#pagedOut.has(number)', '', 'PAGENUMBER-2'],
   }),
   ...onlyIn('aged', 'packages/model/src/history/lineage.ts', {
