@@ -49,7 +49,12 @@ function open(changes: RecordChanges = {}) {
     fetch() {},
     pauseCompaction: () => () => {},
   }
-  const metadata = { appliedIndex: APPLIED_INDEX, queueByUid: () => state.record, featureFlags: new Set() }
+  const metadata = {
+    appliedIndex: APPLIED_INDEX,
+    queueByUid: () => state.record,
+    member: () => undefined,
+    featureFlags: new Set(),
+  }
   const turn = new Turn(time)
   const registry = new MirrorRegistry({
     catchUp() {},

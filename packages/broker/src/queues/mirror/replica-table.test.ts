@@ -65,7 +65,12 @@ class Mirror {
     const resizeAdmitted = (bytes) => {
       this.leasedBytes = bytes
     }
-    const metadata = { appliedIndex: 10, queueByUid: () => this.queue, featureFlags: { has: () => this.hasFlag } }
+    const metadata = {
+      appliedIndex: 10,
+      queueByUid: () => this.queue,
+      member: () => undefined,
+      featureFlags: { has: () => this.hasFlag },
+    }
     this.registry = new MirrorRegistry({
       catchUp() {},
       nodeId: B,
