@@ -89,6 +89,14 @@ export type Queue = ObjectName &
     /** Only for a queue that is down, and in lists only if `columns` names it. */
     readonly last_known_size?: LastKnownSize
     readonly oldest_message_age_seconds?: number | null
+    /** In milliseconds since 1970. Null if there has been none since `activity_known_since`. */
+    readonly last_publish_at?: number | null
+    /** As `last_publish_at`. */
+    readonly last_delivery_at?: number | null
+    /** When the present leader began to observe the queue, in milliseconds since 1970. */
+    readonly activity_known_since?: number
+    /** The queue has had no publish and no delivery for at least this long. */
+    readonly idle_seconds?: number
     readonly message_stats?: Counted
   }
 

@@ -133,7 +133,10 @@ export const DEVIATIONS: readonly Deviation[] = [
   { why: 'how long the oldest message has waited is shown as well', at: /\.oldest_message_age_seconds$/ },
   { why: 'nacked and refused publishes are counted as well', at: /\.message_stats\.(?:nack|refuse)(?:_details)?$/ },
   { why: 'who made something is not recorded', request: /exchanges/, at: /\.user_who_performed_action$/ },
-  { why: 'when something was last used is not recorded', at: /\.idle_since$/ },
+  {
+    why: 'the times of the last publish and the last delivery replace idle_since',
+    at: /\.(?:idle_since|last_publish_at|last_delivery_at|activity_known_since|idle_seconds)$/,
+  },
   {
     why: 'the queues in the vhosts of the visitor are counted, not their channels',
     request: /overview as bob/,

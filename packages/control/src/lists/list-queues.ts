@@ -12,6 +12,7 @@ import {
   contentPlaces,
   countersListedAs,
   gatherRows,
+  idleSeconds,
   isLocalNode,
   isMirrored,
   isQueueDown,
@@ -110,6 +111,15 @@ const LIVE_COLUMNS: Readonly<Record<string, Live>> = {
   first_offset: ({ stream }) => stream?.firstOffset ?? ABSENT,
   committed_offset: ({ stream }) => (stream === undefined ? ABSENT : stream.endOffset - 1),
   deduplication_ids: ({ idsRemembered }) => idsRemembered ?? ABSENT,
+  last_publish_at: ({ activity }) => timeText(activity?.lastPublishAt),
+  last_delivery_at: ({ activity }) => timeText(activity?.lastDeliveryAt),
+  activity_known_since: ({ activity }) => timeText(activity?.knownSince),
+  idle_seconds: (statistics) => idleSeconds(statistics) ?? ABSENT,
+}
+
+/** In UTC, so that the texts sort by time. */
+function timeText(atMs: number | null | undefined): Json {
+  return typeof atMs === 'number' ? new Date(atMs).toISOString() : ABSENT
 }
 
 /** The leader scans every message for these columns. Older nodes report `disk_writes` only with that scan. */

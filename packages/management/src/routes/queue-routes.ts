@@ -13,6 +13,7 @@ import {
   findingsByQueue,
   gatherRows,
   growQueues,
+  idleSeconds,
   JSON_OBJECT,
   lastKnownSizes,
   listBindings,
@@ -64,11 +65,18 @@ import {
 
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 
+const IDLE_SECONDS = /^\d{1,10}$/
+
 const LIST = {
   GET: adapterEndpoint(listQueues, queuesReply, {
     query: {
       ...PAGED_RATES_QUERY,
       hide_internal: QUERY_FLAG.describe('Omit the queues that the broker declares for its own use'),
+      min_idle_seconds: z
+        .string()
+        .regex(IDLE_SECONDS)
+        .optional()
+        .describe('List only the queues whose idle_seconds is at least this number'),
     },
   }),
 }
@@ -136,7 +144,7 @@ export const QUEUE_ROUTES: Resources = {
 async function queuesReply(call: Call): Promise<Reply> {
   const { query, growthOf } = call
   const all = await performAtPath(call, listQueues, { isSorted: true })
-  const records = query.get('hide_internal') === 'true' ? all.filter(isDeclaredByUser) : all
+  const records = await idleOnly(call, query.get('hide_internal') === 'true' ? all.filter(isDeclaredByUser) : all)
   const isPlain = query.get('disable_stats') === 'true'
   const hasTotals = query.get('enable_queue_totals') === 'true'
   const ownerOf = await ownerDetails(call, isPlain ? [] : records)
@@ -169,6 +177,18 @@ async function queuesReply(call: Call): Promise<Reply> {
   if (page !== undefined || field !== '')
     return selected(await mapInBatches(records, (record) => show(viewOf(record))), query, true)
   return list(mapped(records, (record) => withColumns(query)(show(viewOf(record)))))
+}
+
+/** Applies `min_idle_seconds`. A queue that is down, or whose leader does not report its times, is not known to be idle. */
+async function idleOnly(call: Call, records: readonly QueueRecord[]): Promise<readonly QueueRecord[]> {
+  const given = call.query.get('min_idle_seconds')
+  if (given === null) return records
+  if (!IDLE_SECONDS.test(given)) throw badRequest('min_idle_seconds must be a whole number of at most 10 digits')
+  const numbers = await statisticsOf(call, records)
+  return records.filter(({ uid }) => {
+    const statistics = numbers.get(uid)
+    return statistics !== undefined && (idleSeconds(statistics) ?? -1) >= Number(given)
+  })
 }
 
 /** A federation link marks its queue on the upstream with the argument. */

@@ -5,6 +5,7 @@ import type { QueueRecord } from '@warren/model'
 import {
   consumerCapacity,
   contentPlaces,
+  idleSeconds,
   isMirrored,
   messagesIn,
   movingTo,
@@ -149,9 +150,22 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     ...contents(statistics),
     // Specific to Warren.
     oldest_message_age_seconds: statistics.oldestWaitMs === undefined ? null : statistics.oldestWaitMs / 1000,
+    ...activityFields(statistics),
     ...counterFields(statistics),
     ...(statistics.idsRemembered === undefined ? {} : { deduplication_ids: statistics.idsRemembered }),
     ...(hasActivity(counters) ? { message_stats: growth.details(counters, 'msg_rates', statistics.recent) } : {}),
+  }
+}
+
+/** Absent if an older node leads the queue. */
+function activityFields(statistics: StatisticsJson): Partial<Queue> {
+  const { activity } = statistics
+  if (activity === undefined) return {}
+  return {
+    last_publish_at: activity.lastPublishAt,
+    last_delivery_at: activity.lastDeliveryAt,
+    activity_known_since: activity.knownSince,
+    idle_seconds: idleSeconds(statistics) ?? 0,
   }
 }
 

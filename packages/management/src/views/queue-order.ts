@@ -3,6 +3,7 @@
 import { ITEM_US } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
+  idleSeconds,
   inSlices,
   isQueueDown,
   type Members,
@@ -53,6 +54,9 @@ const ORDERS: ReadonlyMap<string, QueueOrder> = new Map([
   ['consumers', ofNumbers((one) => one.consumers)],
   ['memory', ofNumbers(queueMemoryBytes)],
   ['oldest_message_age_seconds', ofNumbers(({ oldestWaitMs }) => oldestWaitMs)],
+  ['last_publish_at', ofNumbers(({ activity }) => activity?.lastPublishAt ?? undefined)],
+  ['last_delivery_at', ofNumbers(({ activity }) => activity?.lastDeliveryAt ?? undefined)],
+  ['idle_seconds', ofNumbers(idleSeconds)],
   ['message_stats.publish_details.rate', ofNumbers(({ recent }) => recent?.publish ?? 0)],
   ['message_stats.deliver_get_details.rate', ofNumbers(({ recent }) => recent?.deliver_get ?? 0)],
   ['message_stats.ack_details.rate', ofNumbers(({ recent }) => recent?.ack ?? 0)],

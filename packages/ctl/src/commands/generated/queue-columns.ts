@@ -58,4 +58,8 @@ export const QUEUE_COLUMNS: readonly string[] = [
   "first_offset",
   "committed_offset",
   "deduplication_ids",
+  "last_publish_at",
+  "last_delivery_at",
+  "activity_known_since",
+  "idle_seconds",
 ]

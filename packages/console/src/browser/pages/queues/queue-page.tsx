@@ -39,6 +39,7 @@ import { HttpClients, QueueClients } from './clients/queue-clients.tsx'
 import { ChangeForm, RetryForm, Spreading } from './in-place/change-forms.tsx'
 import { Moving, Pausing } from './in-place/operation-forms.tsx'
 import { numberSetting, textSetting } from './in-place/queue-settings.ts'
+import { idleText, LastUse } from './queue-activity.tsx'
 import { confirmDelete, confirmPurge } from './queue-confirmations.ts'
 import { Features } from './queue-features.tsx'
 import { QueueRate, stateOf } from './queues-page.tsx'
@@ -394,6 +395,9 @@ function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
     <Facts
       facts={[
         former.length === 0 ? undefined : ['Former names', <Name key="f" text={former.join(', ')} />],
+        ['Last publish', <LastUse key="p" queue={queue} atMs={queue.last_publish_at} />],
+        ['Last delivery', <LastUse key="d" queue={queue} atMs={queue.last_delivery_at} />],
+        ['Idle for', idleText(queue)],
         ['Arguments', <Arguments key="a" table={queue.arguments} />],
         ['Policy', policy ? link(policy) : <span class="quiet">none</span>],
         operators ? ['Operator policy', link(operators, 'operator')] : undefined,

@@ -26,6 +26,7 @@ import { findingLabel } from '../findings/finding-text.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES, STREAM_ARGUMENTS } from '../policies/known-arguments.ts'
 import { conflictOf } from './in-place/queue-change.ts'
 import { sizeText } from './message-loss.ts'
+import { idleText, LastUse } from './queue-activity.tsx'
 import { confirmBulkAction } from './queue-confirmations.ts'
 import { TypeAndFeatures } from './queue-features.tsx'
 import { shortNodeName } from './short-node-name.ts'
@@ -93,6 +94,22 @@ const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   countColumn('oldest_message_age_seconds', 'Oldest', {
     id: 'oldest',
     cell: ({ oldest_message_age_seconds: age }) => (isKnown(age) ? durationText(age * 1000) : '–'),
+  }),
+  countColumn('idle_seconds', 'Idle', {
+    id: 'idle',
+    isExtra: true,
+    fields: ['idle_seconds', 'last_publish_at', 'last_delivery_at'],
+    cell: idleText,
+  }),
+  countColumn('last_publish_at', 'Last publish', {
+    isExtra: true,
+    fields: ['last_publish_at', 'activity_known_since'],
+    cell: (queue) => <LastUse queue={queue} atMs={queue.last_publish_at} />,
+  }),
+  countColumn('last_delivery_at', 'Last delivery', {
+    isExtra: true,
+    fields: ['last_delivery_at', 'activity_known_since'],
+    cell: (queue) => <LastUse queue={queue} atMs={queue.last_delivery_at} />,
   }),
   countColumn('message_bytes', 'Size', { isExtra: true, cell: ({ message_bytes }) => bytesText(message_bytes) }),
   countColumn('memory', 'Memory', { isExtra: true, cell: ({ memory }) => bytesText(memory) }),
@@ -185,7 +202,22 @@ const INTERNAL_CHOICES = [
   ['shown', 'internal queues shown'],
 ] as const
 
+const IDLE_CHOICES = [
+  ['', 'active and idle'],
+  ['3600', 'idle for an hour'],
+  ['86400', 'idle for a day'],
+  ['604800', 'idle for a week'],
+  ['2592000', 'idle for 30 days'],
+] as const
+
+/** A list of idle queues shows their times. */
+const IDLE_COLUMNS = QUEUE_COLUMNS.flatMap((column) => {
+  if (['trend', 'publish', 'deliver_get'].includes(column.id)) return { ...column, isExtra: true }
+  return ['idle', 'last_publish_at', 'last_delivery_at'].includes(column.id) ? { ...column, isExtra: false } : column
+})
+
 export function QueuesPage(): JSX.Element {
+  const idleSeconds = address.value.query['idle']
   return (
     <>
       <ListPage<Queue>
@@ -193,10 +225,11 @@ export function QueuesPage(): JSX.Element {
         title="Queues"
         path={withQuery(vhostPath('queues'), {
           hide_internal: address.value.query['internal'] === 'shown' ? undefined : true,
+          min_idle_seconds: idleSeconds,
         })}
         isPaged
         isOneLine
-        columns={QUEUE_COLUMNS}
+        columns={idleSeconds === undefined ? QUEUE_COLUMNS : IDLE_COLUMNS}
         keyOf={queueKey}
         nameOf={({ name }) => name}
         fields={['name', 'vhost', 'state', 'messages', 'messages_unacknowledged', 'consumers']}
@@ -221,9 +254,12 @@ export function QueuesPage(): JSX.Element {
           <>
             <VhostChoice />
             <AddressChoice name="internal" label="Internal queues" preset="" values={INTERNAL_CHOICES} />
+            <AddressChoice name="idle" label="Idle time" preset="" values={IDLE_CHOICES} />
           </>
         }
-        empty={<p>No queues yet.</p>}
+        empty={
+          <p>{idleSeconds === undefined ? 'No queues yet.' : 'No queue is known to have been idle for that long.'}</p>
+        }
       />
       {openForm() === 'add' ? <QueueForm /> : null}
     </>
