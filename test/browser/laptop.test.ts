@@ -1,4 +1,5 @@
 // The console on a laptop's screen, with queues of the same name in several vhosts.
+import { readFileSync } from 'node:fs'
 import { chromiumPath } from '@warren/testkit/browser'
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
@@ -44,6 +45,32 @@ describe.runIf(chromiumPath() !== undefined)('at 1366 pixels', () => {
     })
     expect(hidden).toBeLessThanOrEqual(0)
     await tour.inspect('queues of several vhosts')
+  })
+
+  test('the list of idle queues has their times, which also fit and are exported', async () => {
+    const { page } = tour
+    await tour.open(['queues'])
+    await page.getByLabel('Idle time').selectOption('idle 1 hour')
+    await page.getByText('No queue is known to have been idle for that long.').waitFor()
+
+    await tour.open(['queues'], 'idle=0')
+    const unused = page.getByRole('row').filter({ has: page.getByRole('link', { name: SESSION, exact: true }) })
+    await unused.getByText(/^at least \d/).waitFor()
+    expect(await unused.getByText('none known').count()).toBe(2)
+    expect(await page.locator('.scroll').evaluate((list) => list.scrollWidth - list.clientWidth)).toBe(0)
+    await tour.inspect('idle queues')
+
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'CSV' }).click(),
+    ])
+    const { last_publish_at: atMs } = await tour.console.api('GET', 'queues/production/orders')
+    const publishedAt = new Date(atMs).toISOString()
+    expect(readFileSync(await download.path(), 'utf8')).toContain(publishedAt)
+
+    await tour.open(['queues', 'production', 'orders'])
+    await page.locator(`dd time[datetime="${publishedAt}"]`).waitFor()
+    await page.getByText('none since').waitFor()
   })
 
   test('the overview has one notice for the findings of a type, and its figures take one row', async () => {

@@ -14,6 +14,7 @@ import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/v
 import { type Column, countColumn, nameColumn, rateColumn, stateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Clipped, InVhost, ShortenedLink, State, Tag } from '../../parts/name.tsx'
+import { At } from '../../parts/time.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { rateOrZero } from '../../state/api-types.ts'
@@ -26,7 +27,7 @@ import { findingLabel } from '../findings/finding-text.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES, STREAM_ARGUMENTS } from '../policies/known-arguments.ts'
 import { conflictOf } from './in-place/queue-change.ts'
 import { sizeText } from './message-loss.ts'
-import { idleText, LastUse } from './queue-activity.tsx'
+import { idleText } from './queue-activity.tsx'
 import { confirmBulkAction } from './queue-confirmations.ts'
 import { TypeAndFeatures } from './queue-features.tsx'
 import { shortNodeName } from './short-node-name.ts'
@@ -40,6 +41,13 @@ const rate = (counter: string, title: string): Column<Queue> =>
     fields: ['messages', `message_stats.${counter}_details.rate`],
     cell: (queue) => <QueueRate queue={queue} counter={counter} />,
     text: (queue) => queueRate(queue, counter),
+  })
+
+const lastUse = (field: 'last_publish_at' | 'last_delivery_at', title: string): Column<Queue> =>
+  countColumn<Queue>(field, title, {
+    isExtra: true,
+    cell: ({ [field]: atMs }) => (atMs === null ? <span class="quiet">none known</span> : <At ms={atMs} />),
+    text: ({ [field]: atMs }) => (isKnown(atMs) ? new Date(atMs).toISOString() : undefined),
   })
 
 const QUEUE_COLUMNS: readonly Column<Queue>[] = [
@@ -101,16 +109,8 @@ const QUEUE_COLUMNS: readonly Column<Queue>[] = [
     fields: ['idle_seconds', 'last_publish_at', 'last_delivery_at'],
     cell: idleText,
   }),
-  countColumn('last_publish_at', 'Last publish', {
-    isExtra: true,
-    fields: ['last_publish_at', 'activity_known_since'],
-    cell: (queue) => <LastUse queue={queue} atMs={queue.last_publish_at} />,
-  }),
-  countColumn('last_delivery_at', 'Last delivery', {
-    isExtra: true,
-    fields: ['last_delivery_at', 'activity_known_since'],
-    cell: (queue) => <LastUse queue={queue} atMs={queue.last_delivery_at} />,
-  }),
+  lastUse('last_publish_at', 'Last publish'),
+  lastUse('last_delivery_at', 'Last delivery'),
   countColumn('message_bytes', 'Size', { isExtra: true, cell: ({ message_bytes }) => bytesText(message_bytes) }),
   countColumn('memory', 'Memory', { isExtra: true, cell: ({ memory }) => bytesText(memory) }),
 ]
@@ -203,16 +203,17 @@ const INTERNAL_CHOICES = [
 ] as const
 
 const IDLE_CHOICES = [
-  ['', 'active and idle'],
-  ['3600', 'idle for an hour'],
-  ['86400', 'idle for a day'],
-  ['604800', 'idle for a week'],
-  ['2592000', 'idle for 30 days'],
+  ['', 'any activity'],
+  ['3600', 'idle 1 hour'],
+  ['86400', 'idle 1 day'],
+  ['604800', 'idle 7 days'],
+  ['2592000', 'idle 30 days'],
 ] as const
 
-/** A list of idle queues shows their times. */
-const IDLE_COLUMNS = QUEUE_COLUMNS.flatMap((column) => {
-  if (['trend', 'publish', 'deliver_get'].includes(column.id)) return { ...column, isExtra: true }
+/** A list of idle queues shows their times. They replace these columns, so that the list fits a laptop’s screen. */
+const HIDDEN_WHEN_IDLE = ['node', 'messages_unacknowledged', 'trend', 'publish', 'deliver_get', 'oldest']
+const IDLE_COLUMNS = QUEUE_COLUMNS.map((column) => {
+  if (HIDDEN_WHEN_IDLE.includes(column.id)) return { ...column, isExtra: true }
   return ['idle', 'last_publish_at', 'last_delivery_at'].includes(column.id) ? { ...column, isExtra: false } : column
 })
 
