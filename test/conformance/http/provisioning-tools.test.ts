@@ -241,3 +241,16 @@ test('MassTransit declares its topology at each start, and its test harness empt
   expect(await read('/queues/mt')).toEqual([])
   await startAndDeliver()
 })
+
+test('a tool reads an imported operator policy back from the parameters without its origin', async () => {
+  const value = { pattern: '^q', 'apply-to': 'queues', definition: { 'delivery-limit': 3 }, priority: 0 }
+  const parameter = { value, vhost: 'imported', component: 'operator_policy', name: 'limit' }
+  const file = { rabbit_version: '4.2.5', vhosts: [{ name: 'imported' }], parameters: [parameter] }
+  await applyAll([['POST', '/definitions', file]])
+
+  expect(await read('/parameters/operator_policy/imported')).toEqual([parameter])
+  expect(await read('/parameters/operator_policy/imported/limit')).toEqual(parameter)
+  expect(await read('/definitions/imported')).toHaveProperty('parameters', [
+    { ...parameter, origin: { rabbitmq_version: '4.2' } },
+  ])
+})

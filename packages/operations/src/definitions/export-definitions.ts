@@ -102,7 +102,7 @@ export function definitionSections(metadata: Metadata, vhost?: VhostName): reado
   const within = (of: VhostName): JsonObject => (vhost === undefined ? { vhost: of } : {})
   return [
     ...(vhost === undefined ? accessSections(metadata, vhosts) : []),
-    { name: 'parameters', items: [...limits, ...mapped(operatorPolicies, operatorPolicyDefinition)] },
+    { name: 'parameters', items: [...limits, ...mapped(operatorPolicies, exportedOperatorPolicy)] },
     ...(vhost === undefined ? [{ name: 'global_parameters', items: globalParameters(metadata) }] : []),
     { name: 'policies', items: mapped(policies, exportedPolicy) },
     {
@@ -219,10 +219,13 @@ export function operatorPolicyDefinition({
   applyTo,
   definition,
   priority,
-  origin,
 }: PolicyRecord): JsonObject {
   const value = { pattern, 'apply-to': applyTo, definition: definition as Json, priority } // Parsed from JSON.
-  return { value, vhost, component: OPERATOR_POLICY, name, ...originField(origin) }
+  return { value, vhost, component: OPERATOR_POLICY, name }
+}
+
+function exportedOperatorPolicy(policy: PolicyRecord): JsonObject {
+  return { ...operatorPolicyDefinition(policy), ...originField(policy.origin) }
 }
 
 /** An internal queue is not exported, because the broker creates it for its exchange or queue. */
