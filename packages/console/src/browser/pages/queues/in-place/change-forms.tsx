@@ -9,7 +9,7 @@ import { CheckField, ChoiceField, TextField } from '../../../parts/form/fields.t
 import { Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { go } from '../../../state/address-bar.ts'
-import { apiPath } from '../../../state/api.ts'
+import { apiPath, withQuery } from '../../../state/api.ts'
 import { useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'
 import { counted } from '../../../text/amounts.ts'
@@ -23,8 +23,8 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
   const [before] = useState(() => draftOf(queue))
   const [draft, setDraft] = useState(before)
   const set = (part: Partial<Draft>): void => setDraft((last) => ({ ...last, ...part }))
-  const policies = useLive<readonly Policy[]>(apiPath('policies', vhost), false).value ?? []
-  const operatorPolicies = useLive<readonly Policy[]>(apiPath('operator-policies', vhost), false).value ?? []
+  const policies = usePolicies('policies', vhost)
+  const operatorPolicies = usePolicies('operator-policies', vhost)
   const { body, ctl, problem, losses } = queueChange(queue, { before, draft, policies, operatorPolicies })
   const confirmation = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Save queue' }
   return (
@@ -73,6 +73,10 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
       </Form>
     </Panel>
   )
+}
+
+function usePolicies(kind: 'policies' | 'operator-policies', vhost: string): readonly Policy[] {
+  return useLive<readonly Policy[]>(withQuery(apiPath(kind, vhost), { include_origin: 'true' }), false).value ?? []
 }
 
 function draftOf({ name, type = 'classic', arguments: table }: Queue): Draft {

@@ -31,6 +31,24 @@ test('a limit below the queue length loses messages, unless overflow rejects pub
   expect(change(refusing, before, draft).losses).toEqual([])
 })
 
+test("an imported policy's overflow overrides the argument of a quorum queue", () => {
+  const definition = { overflow: 'drop-head' }
+  const plain = { name: 'p', pattern: '.*', 'apply-to': 'queues', priority: 0, definition }
+  const imported = { ...plain, origin: { rabbitmq_version: '4.2' } }
+  const refusing = { ...queue, arguments: { 'x-overflow': 'reject-publish' }, effective_policy_definition: definition }
+  const losses = (type: string, lists: object, changes: Partial<Draft> = {}) => {
+    const from = { ...before, type, rows: [] }
+    const options = { before: from, draft: { ...from, rows: [limit], ...changes }, ...lists }
+    return queueChange({ ...refusing, policy: 'p', operator_policy: 'p' }, options).losses
+  }
+
+  expect(losses('quorum', { policies: [imported] })).toEqual(['6 messages will be dropped, oldest first'])
+  expect(losses('quorum', { operatorPolicies: [imported] })).toHaveLength(1)
+  expect(losses('classic', { policies: [imported] }, { type: 'quorum' })).toHaveLength(1)
+  expect(losses('classic', { policies: [imported] })).toEqual([])
+  expect(losses('quorum', { policies: [plain] })).toEqual([])
+})
+
 test('a limit in a policy that may match the new name or type is reported as a loss', () => {
   const policy = (pattern: string, takes: Policy['apply-to']): Policy => ({
     vhost: '/',

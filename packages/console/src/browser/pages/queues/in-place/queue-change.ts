@@ -55,11 +55,18 @@ export function queueChange(
   const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
   const rules = { ...queue.arguments, ...table }
   const isOther = body.name !== undefined || body.type !== undefined
-  if (!isOther) return { body, ctl, problem, losses: lossesOf(queue, rules, queue.effective_policy_definition) }
+  if (!isOther) {
+    const own = policies.find(({ name }) => name === queue.policy)
+    const operator = operatorPolicies.find(({ name }) => name === queue.operator_policy)
+    const obeyed = obeyedRules(rules, draft, [own, operator])
+    return { body, ctl, problem, losses: lossesOf(queue, obeyed, queue.effective_policy_definition) }
+  }
 
   // Another name or type can select another policy and another operator policy, or none.
   const losses = candidatesOf(policies, draft).flatMap((own) =>
-    candidatesOf(operatorPolicies, draft).flatMap((operator) => lossesUnder(queue, rules, own, operator)),
+    candidatesOf(operatorPolicies, draft).flatMap((operator) =>
+      lossesUnder(queue, obeyedRules(rules, draft, [own, operator]), own, operator),
+    ),
   )
   return { body, ctl, problem, losses }
 }
@@ -82,6 +89,13 @@ export function conflictOf(
   if (has('x-max-priority')) return 'Quorum queues do not support x-max-priority.'
   if (durable === false) return 'A transient queue cannot become a quorum queue.'
   return auto_delete === true ? 'An auto-delete queue cannot become a quorum queue.' : undefined
+}
+
+/** As in the broker, the `overflow` of a policy from RabbitMQ overrides a quorum queue's `x-overflow`. */
+function obeyedRules(rules: Table, { type }: Draft, policies: readonly (Policy | undefined)[]): Table {
+  const overrides = (policy: Policy | undefined): boolean =>
+    policy?.origin?.['rabbitmq_version'] !== undefined && policy.definition['overflow'] !== undefined
+  return type === 'quorum' && policies.some(overrides) ? { ...rules, 'x-overflow': null } : rules
 }
 
 function lossesOf(queue: Queue, rules: Table, policy: Table = {}): readonly string[] {
