@@ -17,8 +17,8 @@ const RAFT_INDEXES = 2 ** 32
 const RAFT_ENTRIES_LEFT = [15, 150] as const
 /** The first era ends the uids of earlier releases. In a later one, every uid of the run has a tag (decision 0081). */
 const ENDING_ERAS = [1, 1, 2, 2_400]
-/** From this term on, a standby site's rounds could not contain the term. */
-const RAFT_TERMS = 2 ** 21
+/** From this term on, the numbers of a standby site's rounds do not contain the term. */
+const RAFT_TERMS = 2 ** 20
 const RAFT_TERMS_LEFT = [1, 6] as const
 /** Peer records have 32 bits for the id of a consumer or a request. */
 const PEER_IDS = 2 ** 32
