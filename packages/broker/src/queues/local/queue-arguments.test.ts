@@ -64,9 +64,11 @@ test('messages expire by the time of the queue or their own, whichever is shorte
 })
 
 test('a time to live beyond 2^31 ms is one', async () => {
-  const { publish, after, drain } = await open({ 'x-message-ttl': 134_217_728_000 })
+  const { cluster, publish, after, drain } = await open({ 'x-message-ttl': 134_217_728_000 })
   publish('one')
-  await after(2 ** 31 + 5)
+  await after(5)
+  cluster.time.skip(2 ** 31) // The node's maintenance would otherwise run two million times.
+  await after(5_000)
   expect(await drain()).toEqual(['one'])
 })
 
