@@ -7,5 +7,6 @@ const SEEDS = Number(process.env['WARREN_SEEDS'] ?? 8)
 const FIRST = Number(process.env['WARREN_SEEDS_FROM'] ?? 1)
 
 test.each([...seedsFrom(FIRST, SEEDS)])('greedy clients of all protocols share the nodes: seed %i', async (seed) => {
-  expect(await new GreedyRun(seed).run()).toBeGreaterThan(0)
+  const { deliveries } = await new GreedyRun(seed).run()
+  expect(deliveries).toBeGreaterThan(0)
 })

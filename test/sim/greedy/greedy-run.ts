@@ -38,11 +38,11 @@ export class GreedyRun {
     this.#burst = Math.floor(this.#world.between(100, 200))
   }
 
-  /** Returns the number of deliveries. */
-  run(): Promise<number> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  run(): Promise<{ readonly deliveries: number }> {
+    return withServiceRules(this.#world, this.#cluster, async () => ({ deliveries: await this.#runWorkload() }))
   }
 
+  /** Returns the number of deliveries. */
   async #runWorkload(): Promise<number> {
     const [world, cluster] = [this.#world, this.#cluster]
     await cluster.form({ onServing: () => {} }, world.pick([1, 2, 3]))
