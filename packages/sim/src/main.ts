@@ -4,12 +4,12 @@
  */
 
 import { parseArgs } from 'node:util'
-import { FIRST_AGED_SEED } from './cluster/age/age-plan.ts'
 import { type Report, WORKLOADS } from './workloads.ts'
+import { CONDITIONS, firstSeedWith, isCondition } from './world/conditions.ts'
 import { TRACE_EVENTS } from './world/trace.ts'
 import { SimulationError } from './world/world.ts'
 
-const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--age] [--trace N] [--failures N]
+const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--with LIST] [--trace N] [--failures N]
 KIND is one of these, or all (the default):
   raft       bare Raft nodes
   metadata   changes of the metadata and the membership, in all partition modes (alias: stored)
@@ -39,22 +39,29 @@ KIND is one of these, or all (the default):
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata) or those
 faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults; for commits also pair and trio).
---age: takes the seeds from ${FIRST_AGED_SEED} on, whose clusters are close to the end of every range.
+--with: takes seeds that have exactly these conditions: all, none, or a comma-separated list of
+${CONDITIONS.join(', ')}. Other seeds draw their conditions.
 --trace: the last N events of a failure, default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 const options = readOptions()
 
 function readOptions() {
-  const { kind, mode, age, seeds, from, trace, failures } = parse()
+  const { kind, mode, with: conditions, seeds, from, trace, failures } = parse()
   const kinds = kind === 'all' ? Object.keys(WORKLOADS) : [kind === 'stored' ? 'metadata' : kind]
   const numbers = {
     seeds: Number(seeds),
-    from: Number(from) + (age ? FIRST_AGED_SEED : 0),
+    from: Number(from) + (conditions === undefined ? 0 : firstSeedOf(conditions)),
     traceEvents: Number(trace),
     failuresMax: Number(failures),
   }
   const areCounts = Object.values(numbers).every((number) => Number.isSafeInteger(number) && number >= 0)
   return areCounts && kinds.every((each) => Object.hasOwn(WORKLOADS, each)) ? { kinds, mode, ...numbers } : refuse()
+}
+
+function firstSeedOf(list: string): number {
+  if (list === 'all') return firstSeedWith(CONDITIONS)
+  const names = list === 'none' ? [] : list.split(',')
+  return names.every(isCondition) ? firstSeedWith(names) : refuse()
 }
 
 function parse() {
@@ -63,7 +70,7 @@ function parse() {
       options: {
         kind: { type: 'string', default: 'all' },
         mode: { type: 'string', default: 'all' },
-        age: { type: 'boolean', default: false },
+        with: { type: 'string' },
         seeds: { type: 'string', default: '100' },
         from: { type: 'string', default: '1' },
         trace: { type: 'string', default: String(TRACE_EVENTS) },

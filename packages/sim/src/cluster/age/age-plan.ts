@@ -2,15 +2,11 @@
  * The age of a run's cluster, which its seed draws. An old cluster begins so close to the end of a range that the range
  * ends, or is renewed, during the workload. The draw has a generator of its own, so a young seed is not affected by it.
  */
-import { present, type Random, SeededRandom } from '@warren/kernel'
+import { present, type Random } from '@warren/kernel'
+import { generatorOf, shareOf } from '../../world/conditions.ts'
 
-/** In every workload, the seeds from this one up to `AGED_SEEDS_END` are old in every range. */
-export const FIRST_AGED_SEED = 2_000_000_000
-export const AGED_SEEDS_END = 2_500_000_000
-/** With any other seed, each range is old with this probability. */
+/** With an ordinary seed, each range is old with this probability. */
 const AGED_SHARE = 0.3
-/** Separates this generator's sequence from that of the world with the same seed. */
-const SEED_MASK = 0x5eed_a9e5
 
 const RAFT_INDEXES = 2 ** 32
 /** Forming a cluster takes about as many entries as the first bound, and a workload seldom more than the second. */
@@ -40,10 +36,8 @@ export interface AgePlan {
 export const YOUNG: AgePlan = { raftIndex: undefined, hasOldQueues: false, hasOldPages: false }
 
 export function drawAge(seed: number): AgePlan {
-  const random = new SeededRandom((seed ^ SEED_MASK) >>> 0)
-  // Neighbouring seeds of this generator start with similar values.
-  for (let i = 0; i < 8; i += 1) random.next()
-  const share = seed >= FIRST_AGED_SEED && seed < AGED_SEEDS_END ? 1 : AGED_SHARE
+  const random = generatorOf(seed, 'age')
+  const share = shareOf(seed, 'age', AGED_SHARE)
   const isOld = (): boolean => random.next() < share
   const entriesLeft = isOld() ? drawScale(random, ...RAFT_ENTRIES_LEFT) : undefined
   const [hasOldQueues, hasOldPages] = [isOld(), isOld()]

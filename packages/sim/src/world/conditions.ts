@@ -1,0 +1,50 @@
+/**
+ * The conditions under which every workload can run. An ordinary seed draws each condition independently, and some
+ * seeds draw none. The highest seeds have fixed conditions instead, so that a seed alone repeats its run.
+ */
+import { type Random, SeededRandom } from '@warren/kernel'
+
+/** A condition's position is its bit in the number of a block of seeds. */
+export const CONDITIONS = ['age', 'degraded', 'second-event', 'upgrade', 'copy', 'clocks', 'settings'] as const
+export type Condition = (typeof CONDITIONS)[number]
+
+/** From this seed on, each block has one combination of the conditions. All blocks end below 2^32. */
+const FIRST_BLOCK_SEED = 1_990_000_000
+const SEEDS_PER_BLOCK = 10_000_000
+/** Separates the sequence of a condition's generator from that of the world with the same seed. */
+const SEED_MASK = 0x5eed_a9e5
+
+export function isCondition(name: string): name is Condition {
+  return CONDITIONS.some((condition) => condition === name)
+}
+
+/** The first of the seeds that have all these conditions and no other. */
+export function firstSeedWith(conditions: readonly Condition[]): number {
+  const block = conditions.reduce((bits, condition) => bits | bitOf(condition), 0)
+  return FIRST_BLOCK_SEED + block * SEEDS_PER_BLOCK
+}
+
+/** The probability with which this seed has the condition: `ordinaryShare`, unless the seed's conditions are fixed. */
+export function shareOf(seed: number, condition: Condition, ordinaryShare: number): number {
+  if (seed < FIRST_BLOCK_SEED) return ordinaryShare
+  const block = Math.floor((seed - FIRST_BLOCK_SEED) / SEEDS_PER_BLOCK)
+  return (block & bitOf(condition)) === 0 ? 0 : 1
+}
+
+/** A condition has a generator of its own, so that its draws do not change a run without it. */
+export function generatorOf(seed: number, condition: Condition): Random {
+  const random = new SeededRandom((seed ^ Math.imul(SEED_MASK, 1 + 2 * CONDITIONS.indexOf(condition))) >>> 0)
+  // Neighbouring seeds of this generator start with similar values.
+  for (let i = 0; i < 8; i += 1) random.next()
+  return random
+}
+
+/** The generator for the details of the condition, or undefined if this seed does not have the condition. */
+export function drawCondition(seed: number, condition: Condition, ordinaryShare: number): Random | undefined {
+  const random = generatorOf(seed, condition)
+  return random.next() < shareOf(seed, condition, ordinaryShare) ? random : undefined
+}
+
+function bitOf(condition: Condition): number {
+  return 1 << CONDITIONS.indexOf(condition)
+}
