@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 
 /**
  * Each in-process node reserves 33 MiB of message pages, and by default V8 runs a full collection after every 64 MiB of
@@ -14,6 +14,10 @@ const FLAGS = [
 
 /** The V8 flags for test workers and the simulator. Flags that V8 lacks are omitted: Node would not start. */
 export function heapFlags(): string[] {
-  const known = new Set(execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' }).split(/\s+/))
-  return FLAGS.filter((flag) => known.has(flag.replace(/^--no-/, '--').replace(/=.*/, '')))
+  // A trial start is many times faster than reading the output of --v8-options from a pipe.
+  return startsWith(FLAGS) ? [...FLAGS] : FLAGS.filter((flag) => startsWith([flag]))
+}
+
+function startsWith(flags: readonly string[]): boolean {
+  return spawnSync(process.execPath, [...flags, '--eval', ''], { stdio: 'ignore' }).status === 0
 }
