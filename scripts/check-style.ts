@@ -42,6 +42,8 @@ const PROTOCOL_IMPORT = {
   use: /^(?:import|export) (?:type )?\{[^}]*?(\w*(?:mqtt|stomp)\w*)[^}]*\} from '/im,
   forbiddenIn: /^packages\/(?:broker|queue)\/src\/(?!.*\.test\.ts$)/,
 }
+/** Product code asks for a capability, and not for the feature flag behind it. */
+const FLAG_QUESTION = /\bfeatureFlags\.(?:has|includes)\((?:'|[A-Z])/
 /** The source of the product, in which a class name has one meaning. */
 const PRODUCT_SOURCE = /^packages\/(?!sim\/|testkit\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
 const EXPORTED_CLASS = /^export (?:abstract )?class (\w+)/gm
@@ -114,6 +116,8 @@ function checkSource(file: string): void {
   const protocolImport = PROTOCOL_IMPORT.forbiddenIn.test(file) ? PROTOCOL_IMPORT.use.exec(text)?.[1] : undefined
   if (protocolImport !== undefined)
     problems.push(`${file}: imports the protocol-specific ${protocolImport}; add a trait to queue-traits.ts in model`)
+  if (PRODUCT_SOURCE.test(file) && FLAG_QUESTION.test(text))
+    problems.push(`${file}: asks for a feature flag; use hasCapability, and add a row to capabilities.ts in model`)
   if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)
   const isCharged = PRODUCT_SOURCE.test(file) && CHARGED_PACKAGES.includes(file.split('/')[1] ?? '')
   if (isCharged) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)

@@ -64,10 +64,10 @@ import {
 import { decideAddVhost, decideDeleteVhost } from './apply/vhost.ts'
 import { decideMergeDefinition, decideSettleDefinitions } from './merge-definition.ts'
 import type { Command } from './schema/command.ts'
-import { PORTABLE_QUEUE_CHANGES } from './schema/feature-flags.ts'
 import { type Decision, refuse } from './state/decision.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
 import type { MetadataState } from './state/state.ts'
+import { hasCapability } from './upgrades/capabilities.ts'
 
 type Deciders = {
   readonly [Kind in Command['kind']]: (state: MetadataState, command: Extract<Command, { kind: Kind }>) => Decision
@@ -140,7 +140,7 @@ const DECIDERS: Deciders = {
 }
 
 export function decide(state: MetadataState, command: Command): Decision {
-  const refusal = state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) ? partitionRefusal(state, command) : undefined
+  const refusal = hasCapability(state.featureFlags, 'mergesQueueChanges') ? partitionRefusal(state, command) : undefined
   if (refusal !== undefined) return refuse(refusal)
   // The entry for this kind.
   const decideKind = DECIDERS[command.kind] as (state: MetadataState, command: Command) => Decision

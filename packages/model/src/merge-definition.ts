@@ -20,13 +20,13 @@ import type {
   Proposal,
   SettleDefinitions,
 } from './schema/command.ts'
-import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES, WARREN_0_5 } from './schema/feature-flags.ts'
 import { UNREACHABLE_MEMBER } from './schema/parameters.ts'
 import type { QueueRecord } from './schema/record.ts'
 import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
 import { isRemoval } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
+import { hasCapability } from './upgrades/capabilities.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
 
@@ -144,7 +144,7 @@ export function decideSettleDefinitions(state: MetadataState, { upTo, sharedUpTo
  * histories, so it records only that it has forgotten the change: it may be one side of an earlier split.
  */
 export function noteDefinition(state: MetadataState, { command, proposer, sequence }: Proposal, index: number): void {
-  if (!state.featureFlags.has(MERGED_DEFINITIONS.name)) return
+  if (!hasCapability(state.featureFlags, 'mergesDefinitions')) return
   if (command.kind === 'changeBindings') {
     for (const one of command.changes) noteDefinition(state, { command: one, proposer, sequence, floor: 0 }, index)
     return
@@ -170,7 +170,7 @@ function replacedPassword({ users }: MetadataState, command: Command): string | 
 
 /** MERGE-4. A standby site can be promoted, so its disc nodes count too. */
 function maySplit({ members, featureFlags }: MetadataState): boolean {
-  const countsStandby = featureFlags.has(WARREN_0_5.name)
+  const countsStandby = hasCapability(featureFlags, 'mergesAfterPromotion')
   let discs = 0
   for (const { role, isStandby } of members.values()) if (role === 'disc' && (countsStandby || !isStandby)) discs += 1
   return discs > 1
@@ -184,10 +184,10 @@ function isDurableChange(state: MetadataState, command: Command): boolean {
     case 'declareExchange':
       return command.durable
     case 'changeQueue':
-      return state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && state.queueByUid(command.uid)?.durable !== false
+      return hasCapability(state.featureFlags, 'mergesQueueChanges') && state.queueByUid(command.uid)?.durable !== false
     case 'addReplica':
     case 'removeReplica':
-      return state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)
+      return hasCapability(state.featureFlags, 'mergesQueueChanges')
     case 'deleteQueue':
     case 'setQueuePaused':
       return state.queue(command.vhost, command.name)?.durable !== false

@@ -54,7 +54,6 @@ import type {
   TermStart,
 } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
-import { EXACT_LIMITS } from './schema/feature-flags.ts'
 import type { MetadataEvent } from './schema/metadata-event.ts'
 import { DEFAULT_QUEUE_TYPE } from './schema/parameters.ts'
 import { QUEUE_TYPE_NAMES } from './schema/queue-types.ts'
@@ -83,6 +82,7 @@ import { parseProposer } from './state/proposer-sessions.ts'
 import { memberKey } from './state/recent-definitions.ts'
 import { SlicedCommand } from './state/slices/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
+import { hasCapability } from './upgrades/capabilities.ts'
 import { AccessControl } from './users/access-control.ts'
 import { disabledFlagOf } from './validation/disabled-flag.ts'
 import { validateCommand } from './validation/validate-command.ts'
@@ -131,7 +131,7 @@ export class Metadata {
     const decision = decide(state, proposal.command)
     if (!decision.ok) return { outcome: decision, events: NO_EVENTS, duplicate: false }
     if (decision.kind === 'keep') return { outcome: ok(decision.value), events: NO_EVENTS, duplicate: false }
-    const countMax = state.featureFlags.has(EXACT_LIMITS.name) ? proposal.countMax : undefined
+    const countMax = hasCapability(state.featureFlags, 'limitsExactly') ? proposal.countMax : undefined
     const refusal = countMax === undefined ? undefined : countLimitRefusal(state, proposal.command, countMax)
     if (refusal !== undefined) return { outcome: fail(refusal), events: NO_EVENTS, duplicate: false }
     const change = new Change(state, index)

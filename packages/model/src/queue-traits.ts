@@ -5,9 +5,9 @@
  */
 import type { Metadata } from './metadata.ts'
 import { isMqttSubscriberQueue, MQTT_NODE_PREFIX, MQTT_SESSION_PREFIX } from './routing/mqtt/subscription-bindings.ts'
-import { MQTT_EXACT_ROUTING } from './schema/feature-flags.ts'
 import { isMqttQueue, MQTT_RETAINED_QUEUE } from './schema/names.ts'
 import type { QueueRecord } from './schema/record.ts'
+import { hasCapability } from './upgrades/capabilities.ts'
 
 /** The queue serves only sessions that end with its node, so its messages are not needed once that node is gone. */
 export function servesCleanSessions({ name }: QueueRecord): boolean {
@@ -30,5 +30,5 @@ export function acceptsTombstones({ name }: QueueRecord): boolean {
  */
 export function ignoresDeduplicationHeader(queue: QueueRecord, metadata: Pick<Metadata, 'featureFlags'>): boolean {
   const isOfMqtt = isMqttQueue(queue.name) || isMqttSubscriberQueue(queue)
-  return isOfMqtt && metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+  return isOfMqtt && hasCapability(metadata.featureFlags, 'routesMqttExactly')
 }

@@ -19,7 +19,7 @@ import {
   plainToTable,
   withMqttPublishId,
 } from '@warren/codec'
-import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING, MQTT_RETAINED_QUEUE } from '@warren/model'
+import { EXPIRY_MS_MAX, hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { type ChannelSink, type ConfirmSink, copyContent, PLAIN_PUBLISH, type SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { withHeaders } from './cluster/node-publisher.ts'
@@ -263,7 +263,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const { broker, expirySeconds } = this.#client
     const ttlMs = Math.min(1000 * expirySeconds + ID_MARGIN_MS, EXPIRY_MS_MAX)
     const [floor = 0] = serial === 0 ? [] : this.#repeatable
-    return broker.metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+    return hasCapability(broker.metadata.metadata.featureFlags, 'routesMqttExactly')
       ? withMqttPublishId(content, { id, floor, ttlMs })
       : withHeaders(content, plainToTable({ 'x-deduplication-header': id, 'x-cache-ttl': ttlMs }))
   }

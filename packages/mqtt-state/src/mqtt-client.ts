@@ -2,7 +2,7 @@
 
 import { hasLongMqttTopic, withMqttOrigin } from '@warren/codec'
 import { present } from '@warren/kernel'
-import { MQTT_LONG_TOPICS, type QueueRecord } from '@warren/model'
+import { flagFor, hasCapability, type QueueRecord } from '@warren/model'
 import { type Backpressure, type BrokerContext, interceptIncoming, whenAll } from '@warren/session'
 import type { ClientContext, MqttNode } from './client-context.ts'
 import { changeExpiry } from './cluster/durable-queues.ts'
@@ -345,9 +345,11 @@ export class MqttClient implements MqttSession, ClientContext {
 
   /** Hot path. */
   #checkTopic(source: Buffer, end: number): void {
-    const flag = MQTT_LONG_TOPICS.name
-    if (hasLongMqttTopic(source, end) && !this.broker.metadata.metadata.featureFlags.has(flag))
-      this.end({ kind: 'longTopic', flag })
+    if (
+      hasLongMqttTopic(source, end) &&
+      !hasCapability(this.broker.metadata.metadata.featureFlags, 'acceptsLongTopics')
+    )
+      this.end({ kind: 'longTopic', flag: flagFor('acceptsLongTopics') })
   }
 
   #createInbound(): Inbound {

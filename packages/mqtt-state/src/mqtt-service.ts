@@ -8,7 +8,7 @@
 import { RouteCache } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
 import type { ExchangeName, NodeId, Timer, UserName } from '@warren/kernel'
-import { MQTT_WILL_FENCING } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import { type BrokerContext, type BrokerExtension, whenAll } from '@warren/session'
 import { NodePublisher } from './cluster/node-publisher.ts'
 import { SharedGroups } from './cluster/shared-groups.ts'
@@ -194,7 +194,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       client.ticket = undefined
       // The answers may have advanced the cluster time, for example after this node has restarted.
       client.connectedMs = Math.max(connectedMs, this.willFences.clusterMs(startMs))
-      if (isConfirmed || !metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name)) done()
+      if (isConfirmed || !hasCapability(metadata.metadata.featureFlags, 'fencesWills')) done()
       else this.#raiseFence(client, answered, done)
     })
   }

@@ -2,7 +2,7 @@
 
 import { plainToTable } from '@warren/codec'
 import { fail } from '@warren/kernel'
-import { type BindingRecord, type Command, MQTT_SESSIONS, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
+import { type BindingRecord, type Command, missingFlagFor, type QueueRecord } from '@warren/model'
 import type { Grant, SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
@@ -81,8 +81,8 @@ export function deletionOf({ vhost, name, uid }: QueueRecord): Command {
 export function sessionRefusal(client: ClientContext): SessionError | undefined {
   const { broker, permissions } = client
   const { metadata } = broker.metadata
-  const flag = [MQTT_SESSIONS, PROTOCOL_EXTENSIONS].find(({ name }) => !metadata.featureFlags.has(name))
-  if (flag !== undefined) return { kind: 'featureFlagDisabled', flag: flag.name }
+  const flag = missingFlagFor(metadata.featureFlags, 'storesMqttSessions', 'storesExtensions')
+  if (flag !== undefined) return { kind: 'featureFlagDisabled', flag }
   const decisions = sessionQueues(client).map(
     ({ name, exclusiveOwner, vhost }): Decision =>
       exclusiveOwner === undefined

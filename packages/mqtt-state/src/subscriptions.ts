@@ -15,9 +15,9 @@ import { contentExchange } from '@warren/codec'
 import {
   type Command,
   FilterIndex,
-  MQTT_EXACT_ROUTING,
-  MQTT_LONG_TOPICS,
+  hasCapability,
   MQTT_RETAINED_QUEUE,
+  missingFlagFor,
   mqttLevels,
   NAME_BYTES_MAX,
   type QueueRecord,
@@ -246,7 +246,8 @@ export class MqttSubscriptions {
     const { featureFlags } = broker.metadata.metadata
     if (isShared(filter)) return Buffer.byteLength(sharedQueueName(filter)) <= NAME_BYTES_MAX
     return (
-      !isLongFilter(filter, space) || [MQTT_LONG_TOPICS, MQTT_EXACT_ROUTING].every(({ name }) => featureFlags.has(name))
+      !isLongFilter(filter, space) ||
+      missingFlagFor(featureFlags, 'acceptsLongTopics', 'routesMqttExactly') === undefined
     )
   }
 
@@ -272,7 +273,7 @@ export class MqttSubscriptions {
   /** Until the feature flag is enabled, an older node may route by the key alone, which matches more than the filter. */
   #mayBeMisrouted({ source, start, hasExtraKeys }: OfferedMessage): boolean {
     const { broker, space } = this.#client
-    const isExact = broker.metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+    const isExact = hasCapability(broker.metadata.metadata.featureFlags, 'routesMqttExactly')
     return !isExact && !hasExtraKeys && contentExchange(source, start) === space.exchange
   }
 

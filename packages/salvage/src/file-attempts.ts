@@ -4,7 +4,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type Clock, type Log, type NodeId, type Timers } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE, type QueueRecord, WARREN_0_5 } from '@warren/model'
+import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { findStored, uncomparedRuns } from './compare-file.ts'
 import { askClearedHorizon, NO_HORIZON } from './copies/cleared-horizon.ts'
@@ -98,7 +98,8 @@ export class FileAttempts {
 
     // A leader of an older version records no cleared topics.
     const isUnchecked =
-      queue?.name === MQTT_RETAINED_QUEUE && !this.#options.metadata.metadata.featureFlags.has(WARREN_0_5.name)
+      queue?.name === MQTT_RETAINED_QUEUE &&
+      !hasCapability(this.#options.metadata.metadata.featureFlags, 'recordsClearedTopics')
     return { ...preview, declares, mayRestoreKeys: preview.mayRestoreKeys || isUnchecked }
   }
 

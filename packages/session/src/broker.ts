@@ -22,7 +22,14 @@ import {
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Decompress } from '@warren/codec'
 import { type NodeId, present, type QueueUid, type Result, type Timers, type WorkSource } from '@warren/kernel'
-import type { Json, MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
+import {
+  type Capability,
+  hasCapability,
+  type Json,
+  type MetadataEvent,
+  type QueueRecord,
+  type UserRecord,
+} from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { StreamGroups } from '@warren/streams'
 import {
@@ -263,8 +270,8 @@ export class Broker {
     return this.#connections.get(serial)?.sink.sessionFacts?.()
   }
 
-  hasFeatureFlag(name: string): boolean {
-    return this.#context.metadata.metadata.featureFlags.has(name)
+  hasCapability(capability: Capability): boolean {
+    return hasCapability(this.#context.metadata.metadata.featureFlags, capability)
   }
 
   listChannels(): readonly ChannelFacts[] {

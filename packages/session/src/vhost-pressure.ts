@@ -16,7 +16,7 @@
 import type { VhostUse } from '@warren/broker'
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Clock, Log } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import type { Broker } from './broker.ts'
 import type { AlarmKind } from './node/alarms.ts'
 
@@ -108,7 +108,7 @@ export class VhostPressure {
     const after = new Map<string, RaisedVhostAlarm>()
     const resource = 'memory'
 
-    for (const vhost of access.metadata.featureFlags.has(WARREN_0_4.name) ? vhosts : []) {
+    for (const vhost of hasCapability(access.metadata.featureFlags, 'raisesVhostAlarms') ? vhosts : []) {
       after.set(vhost, before.get(vhost) ?? { vhost, resource, sinceMs: clock.wallMs() })
       if (!before.has(vhost))
         log.warn('vhost resource alarm set: blocking its publishers', { vhost, resource, use: 'open queues' })
@@ -125,7 +125,7 @@ export class VhostPressure {
     const { broker, metadata: access } = this.#dependencies
     const { metadata } = access
     // An older node would not block the vhost's publishers.
-    if (!metadata.featureFlags.has(WARREN_0_4.name)) return []
+    if (!hasCapability(metadata.featureFlags, 'raisesVhostAlarms')) return []
 
     return broker
       .listVhostUse()

@@ -19,12 +19,12 @@
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import {
   completeReplicas,
+  hasCapability,
   historyPointOf,
   INTERNAL_STREAM_STATES,
   initialOffsetOf,
   type Metadata,
   type QueueRecord,
-  WARREN_0_5,
 } from '@warren/model'
 import type { StreamLog, StreamTracking } from '@warren/storage'
 import { PARENT_END_STATE } from './consuming/parent-gate.ts'
@@ -57,7 +57,7 @@ export function isResetDue(metadata: Metadata, record: QueueRecord, log: StreamL
 
 /** An older node would count the skipped offsets as messages. */
 function skipsOffsets({ featureFlags }: Metadata): boolean {
-  return featureFlags.has(WARREN_0_5.name)
+  return hasCapability(featureFlags, 'skipsLostOffsets')
 }
 
 /** PROMOTED-1. Appends nothing if `isWanted` has turned false while the log was read. */

@@ -15,7 +15,7 @@ export const AMQP10_FAULTS: readonly PlantedFault[] = [
   {
     name: 'amqp10/extension-is-stored-without-the-flag',
     file: 'packages/session/src/publishing/publisher.ts',
-    original: 'featureFlags.has(PROTOCOL_EXTENSIONS.name) ? end : contentFramesEnd(source, end)',
+    original: "hasCapability(featureFlags, 'storesExtensions') ? end : contentFramesEnd(source, end)",
     faulty: 'end',
     test: EXTENSION_TEST,
   },

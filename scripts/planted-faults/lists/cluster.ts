@@ -175,7 +175,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/matches-policies-differently-from-older-members',
     file: 'packages/model/src/policies/policy-table.ts',
-    original: '!this.#featureFlags.has(RABBITMQ_4_POLICY_MATCHING.name)',
+    original: "!hasCapability(this.#featureFlags, 'matchesLikeRabbitmq4')",
     faulty: 'false',
     test: 'packages/model/src/apply/policy.test.ts',
   },
@@ -246,7 +246,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/limit-without-its-flag',
     file: 'packages/model/src/metadata.ts',
-    original: 'state.featureFlags.has(EXACT_LIMITS.name) ? proposal.countMax : undefined',
+    original: "hasCapability(state.featureFlags, 'limitsExactly') ? proposal.countMax : undefined",
     faulty: 'proposal.countMax',
     test: 'packages/model/src/state/count-limit.test.ts',
   },

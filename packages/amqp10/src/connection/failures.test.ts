@@ -15,7 +15,7 @@ const throwing = (error) => () => {
 describe('a bug', () => {
   test('closes only its connection, and reveals no details', async () => {
     const { cluster, broker, admin } = await singleNode()
-    vi.spyOn(broker, 'hasFeatureFlag').mockImplementationOnce(throwing(new TypeError('details')))
+    vi.spyOn(broker, 'hasCapability').mockImplementationOnce(throwing(new TypeError('details')))
 
     const client = await connect(cluster)
 
@@ -25,7 +25,7 @@ describe('a bug', () => {
 
   test('that fails an assertion is not caught', async () => {
     const { cluster, broker } = await singleNode()
-    vi.spyOn(broker, 'hasFeatureFlag').mockImplementationOnce(throwing(new InvariantError('broken')))
+    vi.spyOn(broker, 'hasCapability').mockImplementationOnce(throwing(new InvariantError('broken')))
 
     await expect(connect(cluster)).rejects.toThrow('broken')
   })

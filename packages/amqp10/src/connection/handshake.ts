@@ -1,7 +1,7 @@
 /** The protocol headers, SASL (AMQP 1.0 §5.3) and the exchange of open. SASL is required, as in RabbitMQ. */
 import { type MapEntry, stringValue, symbolValue, toFieldTable, type Value } from '@warren/amqp10-codec'
 import type { FieldTable } from '@warren/codec'
-import { MESSAGE_SELECTORS, PROTOCOL_EXTENSIONS } from '@warren/model'
+import { flagFor } from '@warren/model'
 import type { Broker, ClientConnection, Session, SessionError } from '@warren/session'
 import { ConnectionError } from '../frames/errors.ts'
 import { FRAME_AMQP, FRAME_SASL } from '../frames/frame-reader.ts'
@@ -106,7 +106,7 @@ export class Amqp10Handshake {
       heartbeatSeconds === 0 ? undefined : uint(heartbeatSeconds * 500),
       undefined,
       undefined,
-      symbols(broker.hasFeatureFlag(MESSAGE_SELECTORS.name) ? [...CAPABILITIES, SOLE_CONNECTION] : CAPABILITIES),
+      symbols(broker.hasCapability('appliesSelectors') ? [...CAPABILITIES, SOLE_CONNECTION] : CAPABILITIES),
       undefined,
       serverProperties(broker),
     ]
@@ -144,9 +144,9 @@ export class Amqp10Handshake {
     this.idleMs = idleMs
     this.#namesVhost = hostname.startsWith(VHOST_PREFIX)
     const vhost = this.#namesVhost ? hostname.slice(VHOST_PREFIX.length) : config.defaultVhost
-    if (!broker.hasFeatureFlag(PROTOCOL_EXTENSIONS.name))
-      throw new ConnectionError('not-implemented', `AMQP 1.0 needs the feature flag '${PROTOCOL_EXTENSIONS.name}'`)
-    const isSole = fields.symbols(8).includes(SOLE_CONNECTION) && broker.hasFeatureFlag(MESSAGE_SELECTORS.name)
+    if (!broker.hasCapability('storesExtensions'))
+      throw new ConnectionError('not-implemented', `AMQP 1.0 needs the feature flag '${flagFor('storesExtensions')}'`)
+    const isSole = fields.symbols(8).includes(SOLE_CONNECTION) && broker.hasCapability('appliesSelectors')
     if (isSole) client.uniqueId = this.containerId
     client.openSession(vhost, (session) => {
       this.state = 'running'

@@ -2,7 +2,7 @@
 import type { CommitServer, NodeTransactions, QueueDirectory } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, type QueueUid, type Timer, type Timers, WorkSource } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE, WARREN_0_4 } from '@warren/model'
+import { hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
 import type { RetainedLeader } from '@warren/mqtt-state'
 import { StreamDirectory } from '@warren/streams'
 import { decodeRecord, encodeRecord, NO_DATA } from '../format/records.ts'
@@ -234,7 +234,7 @@ export class BackupService {
     const retained =
       sink.queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
     const transactions = broker.transactions.of(uid)
-    const allowsLongHeads = metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    const allowsLongHeads = hasCapability(metadata.metadata.featureFlags, 'storesLongHeads')
     return new QueueRestore(sink, restore, { directory, clock, retained, transactions, allowsLongHeads })
   }
 }

@@ -1,13 +1,6 @@
 /** The cluster as a backup or a restore uses it: questions that are repeated across leader changes, within a deadline. */
 import type { NodeId } from '@warren/kernel'
-import {
-  type Command,
-  domainErrorText,
-  type Metadata,
-  ONLINE_BACKUP,
-  PROTOCOL_EXTENSIONS,
-  type QueueRecord,
-} from '@warren/model'
+import { type Command, domainErrorText, type Metadata, missingFlagFor, type QueueRecord } from '@warren/model'
 import { BackupError, queueLabel, UnavailableError } from '../backup-error.ts'
 import { NO_DATA } from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
@@ -50,10 +43,10 @@ export class ClusterAccess {
 
   async requireFeatureFlags(): Promise<void> {
     await this.persist(() => this.barrier())
-    const missing = [ONLINE_BACKUP, PROTOCOL_EXTENSIONS].find(({ name }) => !this.metadata.featureFlags.has(name))
+    const missing = missingFlagFor(this.metadata.featureFlags, 'backsUpOnline', 'storesExtensions')
     if (missing === undefined) return
     throw new BackupError(
-      `the feature flag '${missing.name}' is not enabled. Upgrade all nodes, and then run: ctl enable_feature_flag all`,
+      `the feature flag '${missing}' is not enabled. Upgrade all nodes, and then run: ctl enable_feature_flag all`,
     )
   }
 

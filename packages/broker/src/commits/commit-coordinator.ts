@@ -14,7 +14,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, assertNever, type QueueUid } from '@warren/kernel'
-import { isStream, WARREN_0_4 } from '@warren/model'
+import { hasCapability, isStream } from '@warren/model'
 import {
   type Answer,
   type Answered,
@@ -144,7 +144,7 @@ export class CommitCoordinator {
     const stored = (isSafe: boolean): void => this.#stored(isSafe)
 
     // An older mirror can drop the decision without its messages (`Replica`, REPLICA-8).
-    const areMirrorsCurrent = this.#host.metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    const areMirrorsCurrent = hasCapability(this.#host.metadata.metadata.featureFlags, 'shortensCommits')
     if (areMirrorsCurrent && part.isInvisibleUntilSafe) part.storeAndApply(text, stored)
     else part.store(text, stored)
   }

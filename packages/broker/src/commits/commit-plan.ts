@@ -1,5 +1,5 @@
 /** Chooses the way in which a commit is made (`Committer`, COMMIT-3 and COMMIT-5 to COMMIT-7). */
-import { ATOMIC_COMMITS, WARREN_0_4 } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 
 /** Each queue's messages are encoded and stored as text in one turn. This many bytes take about 100 ms. */
@@ -56,7 +56,7 @@ export type CommitPlan =
   | { readonly kind: 'tooLarge' }
 
 export function planOf(shape: CommitShape, featureFlags: ReadonlySet<string>): CommitPlan {
-  const hasPhases = featureFlags.has(ATOMIC_COMMITS.name)
+  const hasPhases = hasCapability(featureFlags, 'commitsAtomically')
 
   // COMMIT-3, COMMIT-7. Without staging, the alternative to a long block takes as long, and is not atomic.
   const isLong = hasPhases && shape.messages + shape.copies > ONE_BLOCK_WORK_MAX
@@ -67,7 +67,7 @@ export function planOf(shape: CommitShape, featureFlags: ReadonlySet<string>): C
   if (shape.isSinglePublish && !shape.mayBeRefusedRemotely) return { kind: 'singlePublish' }
   if (!hasPhases) return { kind: 'notAtomic' }
   const isOneRecord = shape.soleQueueAcks > 0 && shape.soleQueueAcks <= ONE_RECORD_ACKS_MAX
-  if (isOneRecord && featureFlags.has(WARREN_0_4.name)) return { kind: 'acknowledgements' }
+  if (isOneRecord && hasCapability(featureFlags, 'shortensCommits')) return { kind: 'acknowledgements' }
 
   // COMMIT-7
   const hasManyCopies = shape.copies > TWO_PHASE_COPIES_MAX && !shape.isRestOfStaged

@@ -15,7 +15,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assertNever, type LogIndex, type QueueUid } from '@warren/kernel'
-import { COMMIT_QUEUE, type QueueRecord, WARREN_0_5 } from '@warren/model'
+import { COMMIT_QUEUE, hasCapability, type QueueRecord } from '@warren/model'
 import type { GroupReply, GroupRequest, StreamPart } from '../groups/group-messages.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { CommitQueue } from '../queues/local/commit-queue.ts'
@@ -124,7 +124,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
   askStaged({ uid: target, vhost }: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {
     const { metadata } = this.#dependencies.metadata
     const queue = metadata.queue(vhost, COMMIT_QUEUE)
-    if (queue === undefined || !metadata.featureFlags.has(WARREN_0_5.name)) return false
+    if (queue === undefined || !hasCapability(metadata.featureFlags, 'expiresLosslessly')) return false
 
     this.ask(queue.uid, { kind: 'stagedFor', target, id: '', attempt: 0 }, (answer) =>
       done('staged' in answer ? answer.staged : undefined),

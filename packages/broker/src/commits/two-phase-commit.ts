@@ -7,7 +7,7 @@
  */
 
 import { MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
-import { isDelayQueue, isExpiryLossless, isStream, QUEUE_TYPES, type QueueRecord, WARREN_0_4 } from '@warren/model'
+import { hasCapability, isDelayQueue, isExpiryLossless, isStream, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { Lease } from '../memory/lease.ts'
 import { type MemoryRefusal, memoryRefusalText } from '../memory-uses.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
@@ -150,7 +150,7 @@ export class TwoPhaseCommit {
     const isLedHere = (uid: QueueUid): boolean =>
       metadata.queueByUid(uid)?.leader === this.#dependencies.directory.nodeId
     const savesRoundTrip = others.length > 0 && !isLedHere(coordinator) && others.every(([uid]) => isLedHere(uid))
-    return savesRoundTrip && metadata.featureFlags.has(WARREN_0_4.name)
+    return savesRoundTrip && hasCapability(metadata.featureFlags, 'shortensCommits')
   }
 
   #prepareAndSend(coordinator: QueueUid, request: CommitRequest): void {

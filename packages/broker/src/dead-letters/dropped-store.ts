@@ -8,9 +8,9 @@ import {
   declareDroppedQueue,
   droppedQueueName,
   EXPIRY_MS_MAX,
+  hasCapability,
   isDelayQueue,
   isTransactionQueue,
-  KEEP_DROPPED,
   type KeepDroppedSettings,
   type Metadata,
   type PolicyDefinition,
@@ -47,7 +47,7 @@ export class DroppedStore {
   get settings(): KeepDroppedSettings | undefined {
     const { metadata } = this.#dependencies.metadata
     const { record } = this.#source
-    const isOn = metadata.featureFlags.has(KEEP_DROPPED.name) && metadata.queueByUid(record.uid) !== undefined
+    const isOn = hasCapability(metadata.featureFlags, 'retainsDropped') && metadata.queueByUid(record.uid) !== undefined
     return isOn ? keepDroppedOf(metadata, record) : undefined
   }
 

@@ -12,7 +12,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, NodeId, Timer, Timers } from '@warren/kernel'
-import { isStream, type QueueRecord, WARREN_0_4 } from '@warren/model'
+import { hasCapability, isStream, type QueueRecord } from '@warren/model'
 import { isSet, type LimitOwner, type LimitTable, limitReachedText } from './limit-table.ts'
 import type { OwnerTotals, StoredTotals } from './stored-totals.ts'
 import { answerUsage, askUsage } from './usage-requests.ts'
@@ -293,7 +293,7 @@ export class StorageQuotas {
   #reportGrowth(quota: Quota): void {
     if (!this.#isRunning || quota.unreportedBytes < quota.maxBytes * REPORTED_FRACTION) return
     quota.unreportedBytes = 0
-    if (!this.#options.metadata.metadata.featureFlags.has(WARREN_0_4.name)) return
+    if (!hasCapability(this.#options.metadata.metadata.featureFlags, 'reportsQuotaGrowth')) return
     askUsage(this.#options, REQUESTS[quota.here.kind].grown, [quota.here.name], () => {})
   }
 

@@ -21,7 +21,7 @@ import {
   type VhostName,
   WORK,
 } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord, WARREN_0_4 } from '@warren/model'
+import { hasCapability, INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Account } from '../memory/account.ts'
 import { acceptedHeaders, routingSource, takeContent } from '../take-content.ts'
@@ -377,7 +377,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     if (isDeadLetter === true) message.markAsDeadLetter(recentDeaths)
     if (publication.isReplacement === true) message.markAsReplacement()
     if (hiddenKeys !== undefined && hiddenKeys.length > 0) {
-      message.hideKeys(hiddenKeys, this.#options.metadata.metadata.featureFlags.has(WARREN_0_4.name))
+      message.hideKeys(hiddenKeys, hasCapability(this.#options.metadata.metadata.featureFlags, 'storesLongHeads'))
     }
   }
 

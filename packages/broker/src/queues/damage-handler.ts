@@ -15,7 +15,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
-import { RESCUED_MESSAGES } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import type { DamagedMessage, DamageOccasion, MessageLog } from '@warren/storage'
 import type { LocalHandle } from './local/local-handle.ts'
 import type { LocalQueue } from './local/local-queue.ts'
@@ -155,7 +155,7 @@ export class DamageHandler {
       queue: name,
       to,
     })
-    const rescue = metadata.metadata.featureFlags.has(RESCUED_MESSAGES.name) ? { isRescue: true as const } : {}
+    const rescue = hasCapability(metadata.metadata.featureFlags, 'rescuesMessages') ? { isRescue: true as const } : {}
     metadata.propose({ kind: 'transferLeader', uid, to, ...rescue }, (outcome) => {
       if (!outcome.ok) this.#asked.delete(uid) // The next report of the damage retries.
     })

@@ -16,7 +16,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { hasAppliedMirrors, type QueueRecord, WARREN_0_4 } from '@warren/model'
+import { hasAppliedMirrors, hasCapability, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Account } from '../memory/account.ts'
@@ -133,7 +133,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       isRunning: (node) => options.metadata.metadata.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.metadata.member(node)?.incarnation ?? 0,
       requeueNotesMax: () =>
-        options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
+        hasCapability(options.metadata.metadata.featureFlags, 'slicesRequeueNotes')
           ? requeueNotesPerSlice(options.turn)
           : Number.POSITIVE_INFINITY,
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
@@ -312,7 +312,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const { metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     const isMirror = record?.state === 'running' && record.mirrors.includes(this.nodeId)
-    if (!isMirror || !metadata.featureFlags.has(WARREN_0_4.name)) return
+    if (!isMirror || !hasCapability(metadata.featureFlags, 'hasDormantReplicas')) return
 
     const lane = this.#lane(record.leader)
     if (lane === undefined) return

@@ -1,6 +1,6 @@
 /** Derives a node's initial state from the contents of its Raft store. */
 import type { Lineage, NodeId, Random } from '@warren/kernel'
-import { decodeProposal, FORCED_LINEAGE_FLAG, FOUNDING_LINEAGE, Metadata } from '@warren/model'
+import { decodeProposal, FOUNDING_LINEAGE, flagFor, hasCapability, Metadata } from '@warren/model'
 import { RaftNode } from '@warren/raft'
 import type { Peer } from '../interfaces/control.ts'
 import type { RaftRecovery } from '../interfaces/raft-store.ts'
@@ -58,8 +58,8 @@ export function whyNotForced(self: NodeId, hasMetadata: boolean, recovery: RaftR
   const metadata = endOfHistory(restored, snapshot?.index ?? 0, recovery)
   if (metadata.member(self)?.isStandby === true) return 'this node is a standby member: promote its site instead'
 
-  const isKnown = metadata.featureFlags.has(FORCED_LINEAGE_FLAG)
-  return isKnown ? undefined : `the feature flag ${FORCED_LINEAGE_FLAG} is not enabled`
+  const isKnown = hasCapability(metadata.featureFlags, 'continuesWithoutMajority')
+  return isKnown ? undefined : `the feature flag ${flagFor('continuesWithoutMajority')} is not enabled`
 }
 
 /**

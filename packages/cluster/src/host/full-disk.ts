@@ -1,5 +1,5 @@
 import type { NodeId, NodeName } from '@warren/kernel'
-import { FULL_DISK_TOLERANCE } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import type { Message } from '@warren/raft'
 import type { ClusterHost } from './cluster-host.ts'
 
@@ -9,7 +9,7 @@ import type { ClusterHost } from './cluster-host.ts'
  * older versions may be members, any disc node with a full disk has that effect.
  */
 export function fullDisk({ self, node, metadata, canReach, isDiskFull }: ClusterHost): NodeName | undefined {
-  if (!metadata.featureFlags.has(FULL_DISK_TOLERANCE.name)) {
+  if (!hasCapability(metadata.featureFlags, 'toleratesFullDisks')) {
     return [...metadata.members()].find(({ id, role }) => role === 'disc' && isDiskFull(id))?.name
   }
   const voters = node.configuration.voters as readonly NodeId[]
@@ -31,5 +31,5 @@ export function acknowledgesUnstored({ node }: ClusterHost, message: Message): b
  * a voter's match index, and so would not send them again after a restart of this node.
  */
 export function isWithheld(host: ClusterHost, message: Message): boolean {
-  return acknowledgesUnstored(host, message) && !host.metadata.featureFlags.has(FULL_DISK_TOLERANCE.name)
+  return acknowledgesUnstored(host, message) && !hasCapability(host.metadata.featureFlags, 'toleratesFullDisks')
 }

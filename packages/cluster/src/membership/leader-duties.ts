@@ -10,7 +10,7 @@
  * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
 import type { Lineage, NodeId } from '@warren/kernel'
-import { type MemberRecord, possibleSplitRecord, WARREN_0_4 } from '@warren/model'
+import { hasCapability, type MemberRecord, possibleSplitRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
 import { replacementRecord } from '../replicas/member-replacement.ts'
@@ -238,7 +238,7 @@ export class LeaderDuties {
   }
 
   #hasTwoStages(): boolean {
-    return this.#host.metadata.featureFlags.has(WARREN_0_4.name)
+    return hasCapability(this.#host.metadata.featureFlags, 'awaitsUnreachableNodes')
   }
 
   /** SPLIT-1 */

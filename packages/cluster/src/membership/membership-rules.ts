@@ -5,11 +5,12 @@ import {
   completeReplicas,
   DEFAULT_SITE,
   domainErrorText,
+  flagFor,
+  hasCapability,
   type MemberRecord,
   type Metadata,
   namedNodes,
   settledStandbysOf,
-  WARREN_0_5,
 } from '@warren/model'
 import type { Configuration } from '@warren/raft'
 import {
@@ -56,7 +57,7 @@ export function checkSite(
 export function checkNodeGroup(metadata: Metadata, question: JoinQuestion): JoinRefusal | undefined {
   const { name, role, firstNode, site = DEFAULT_SITE } = question
   if (firstNode === undefined) return undefined
-  if (!metadata.featureFlags.has(WARREN_0_5.name)) return GROUPS_UNSUPPORTED
+  if (!hasCapability(metadata.featureFlags, 'runsNodeGroups')) return GROUPS_UNSUPPORTED
   if (role !== 'ram') return { kind: 'siteRefused', text: `the additional node ${name} must be a ram node` }
 
   const first = [...metadata.allMembers()].find((member) => member.name === firstNode)
@@ -146,13 +147,13 @@ export function lastCopyText(metadata: Metadata, leaver: NodeId): string | undef
   const leavers = namedNodes(metadata, leaver)
   const isOnly = (nodes: readonly NodeId[]): boolean =>
     nodes.length > 0 && nodes.every((node) => leavers.includes(node))
-  const canRestore = metadata.featureFlags.has(WARREN_0_5.name)
+  const canRestore = hasCapability(metadata.featureFlags, 'restoresFromStandby')
   for (const queue of metadata.queuesNotAlone()) {
     const { name, vhost, state, standby } = queue
     if (state === 'down' && isOnly(settledStandbysOf(queue)))
       return domainErrorText({ kind: 'lastCopy', queue: name, vhost }).text
     if (canRestore || standby === undefined || !isOnly(completeReplicas(queue))) continue
-    return `the standby site would delete the last copy of queue '${name}' in vhost '${vhost}': move the queue, or enable the feature flag ${WARREN_0_5.name}`
+    return `the standby site would delete the last copy of queue '${name}' in vhost '${vhost}': move the queue, or enable the feature flag ${flagFor('restoresFromStandby')}`
   }
   return undefined
 }

@@ -2,7 +2,7 @@
  * Keeps this node's zone and machine in the metadata equal to its configuration. They are a command of their own
  * instead of a part of `nodeUp`, so that they take effect without a restart when their feature flag is enabled.
  */
-import { FAILURE_DOMAINS } from '@warren/model'
+import { flagFor, hasCapability } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 
 export class OwnLabels {
@@ -20,9 +20,9 @@ export class OwnLabels {
     const { id: node, zone, machine } = self
     const member = metadata.member(node)
     if (member === undefined || (member.zone === zone && member.machine === machine)) return
-    if (!metadata.featureFlags.has(FAILURE_DOMAINS.name)) {
+    if (!hasCapability(metadata.featureFlags, 'spreadsReplicas')) {
       if (!this.#hasWarned)
-        log.warn('zone and machine ignored until a feature flag is enabled', { flag: FAILURE_DOMAINS.name })
+        log.warn('zone and machine ignored until a feature flag is enabled', { flag: flagFor('spreadsReplicas') })
       this.#hasWarned = true
       return
     }

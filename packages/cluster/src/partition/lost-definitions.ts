@@ -11,7 +11,7 @@ import {
   type Command,
   decodeProposal,
   encodeProposal,
-  MERGED_DEFINITIONS,
+  flagFor,
   type MergeDefinition,
   type MergeOrigin,
   type Metadata,
@@ -153,7 +153,7 @@ function proposeAll(
     open -= 1
     if (outcome.ok) changed += outcome.value.changed ? 1 : 0
     else if (outcome.error.kind === 'unavailable') isUnavailable = true
-    else if (outcome.error.kind === 'featureFlagDisabled' && outcome.error.flag === MERGED_DEFINITIONS.name) {
+    else if (outcome.error.kind === 'featureFlagDisabled' && outcome.error.flag === flagFor('mergesDefinitions')) {
       isDisabled = true
     } else {
       const object = describe(definition.command)

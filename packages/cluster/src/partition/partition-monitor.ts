@@ -3,7 +3,7 @@
  * the election of a side and the merge of lineages.
  */
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
-import { drawLineage, FORCED_LINEAGE_FLAG, type NodeIncarnation } from '@warren/model'
+import { drawLineage, hasCapability, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { LineageCheck } from './lineage-check.ts'
@@ -146,7 +146,7 @@ export class PartitionMonitor {
   #startOwnLineage(): void {
     const host = this.#host
     // Members that lack the feature flag could not decode the start of a lineage.
-    if (!this.#policy.isCutOff || !host.metadata.featureFlags.has(FORCED_LINEAGE_FLAG)) return
+    if (!this.#policy.isCutOff || !hasCapability(host.metadata.featureFlags, 'continuesWithoutMajority')) return
     if (host.standbyVoters().length > 0) return // VOTES-2
     const lineage = drawLineage(host.random, host.metadata.lineages)
     host.log.warn('partition detected: continuing without the other side', { from: host.lineage, to: lineage })

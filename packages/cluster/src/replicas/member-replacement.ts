@@ -16,13 +16,14 @@
 import type { NodeId, NodeName, QueueUid } from '@warren/kernel'
 import {
   DEFAULT_SITE,
+  flagFor,
+  hasCapability,
   isBelowMinimum,
   type MemberRecord,
   needsMajority,
   possibleSplitRecord,
   type QueueRecord,
   REPLACED_MEMBER,
-  WARREN_0_5,
   wasReplaced,
 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -84,8 +85,8 @@ export class MemberReplacement {
   /** `member` must be down. Checks one slice of the queues, or only the queue that still is the obstacle. */
   obstacle(member: MemberRecord, { id, site = DEFAULT_SITE }: JoinQuestion): ReplacementObstacle | undefined {
     const { featureFlags, sites, apart } = this.#host.metadata
-    if (!featureFlags.has(WARREN_0_5.name))
-      return { kind: 'refuse', reason: `the feature flag ${WARREN_0_5.name} is disabled` }
+    if (!hasCapability(featureFlags, 'replacesWipedNodes'))
+      return { kind: 'refuse', reason: `the feature flag ${flagFor('replacesWipedNodes')} is disabled` }
     if (member.isStandby || member.site !== site)
       return { kind: 'refuse', reason: 'only nodes of the primary site are replaced automatically' } // WIPED-3
     if (sites.switchover !== undefined) return { kind: 'wait', reason: 'a switchover is in progress' }

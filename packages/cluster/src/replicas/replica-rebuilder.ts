@@ -9,9 +9,9 @@
 import type { Log, NodeId, NodeName } from '@warren/kernel'
 import {
   type Command,
-  FAILURE_DOMAINS,
   groupNodes,
   type Metadata,
+  missingFlagFor,
   needsMajority,
   nodeGroupCount,
   type QueueRecord,
@@ -115,8 +115,8 @@ export class ReplicaRebuilder {
   #isEnabled({ featureFlags }: Metadata, replaced: readonly NodeName[]): boolean {
     const { afterMs, targetGroupSize } = this.#settings
     if (afterMs === undefined && targetGroupSize === undefined && replaced.length === 0) return false
-    const flag = FAILURE_DOMAINS.name
-    if (featureFlags.has(flag)) return true
+    const flag = missingFlagFor(featureFlags, 'spreadsReplicas')
+    if (flag === undefined) return true
     if (!this.#hasWarned) this.#log.warn('replicas are not rebuilt or added until a feature flag is enabled', { flag })
     this.#hasWarned = true
     return false

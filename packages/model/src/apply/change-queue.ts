@@ -13,7 +13,6 @@ import { queueSettings, queueTypeOf } from '../arguments/queue-settings.ts'
 import { quorumDefaultsOf } from '../arguments/quorum-defaults.ts'
 import type { ChangeQueue, DeclareQueue } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { PORTABLE_QUEUE_CHANGES, WARREN_0_4 } from '../schema/feature-flags.ts'
 import { droppedQueueName, isReservedName } from '../schema/names.ts'
 import { isStream, needsMajority } from '../schema/queue-types.ts'
 import type { FormerQueue, QueueRecord } from '../schema/record.ts'
@@ -22,6 +21,7 @@ import { change, changeTo, type Decision, homeNodeDown, keep, refuse } from '../
 import { keyOf } from '../state/partition-rules.ts'
 import { place, placeGroup, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 
 export function decideChangeQueue(state: MetadataState, command: ChangeQueue): Decision {
   const before = state.queueByUid(command.uid)
@@ -133,7 +133,7 @@ function performChange(target: Change, before: QueueRecord, command: ChangeQueue
       droppedQueue,
       changedQueue(state, droppedQueue, droppedQueueChange(state, droppedQueue, command), index),
     )
-  if (state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name) && before.name !== command.name) {
+  if (hasCapability(state.featureFlags, 'mergesQueueChanges') && before.name !== command.name) {
     state.recent.renameDestination(before.vhost, before.name, command.name, index)
   }
 }
@@ -146,7 +146,9 @@ function droppedQueueChange(
 ): ChangeQueue {
   const groupSize = quorumDefaults?.groupSize
   // An older node copies `x-quorum-priorities`, which has no effect until the flag is enabled.
-  const shared = state.featureFlags.has(WARREN_0_4.name) ? withoutQuorumPriorities(declared) : declared
+  const shared = hasCapability(state.featureFlags, 'storesQuorumDefaults')
+    ? withoutQuorumPriorities(declared)
+    : declared
   const facts = { name: droppedQueueName(name), arguments: droppedQueueArguments(name, shared) }
   return {
     kind: 'changeQueue',

@@ -1,13 +1,13 @@
 /** Commands that concern the whole cluster. */
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
 import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
-import { RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION, WARREN_0_4, WARREN_0_6 } from '../schema/feature-flags.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
 import { partedBefore } from '../state/parted.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
+import { flagFor, hasCapability } from '../upgrades/capabilities.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
 import { applyTargetGroupSizes, matchPoliciesAgain } from './policy.ts'
@@ -43,9 +43,9 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
   }
   return change((target) => {
     target.enableFeatureFlag(name)
-    if (name === RABBITMQ_4_POLICY_MATCHING.name) matchPoliciesAgain(target)
-    if (name === WARREN_0_6.name) applyTargetGroupSizes(target)
-    if (name !== REPLICA_SUCCESSION.name) return
+    if (name === flagFor('matchesLikeRabbitmq4')) matchPoliciesAgain(target)
+    if (name === flagFor('appliesTargetGroupSize')) applyTargetGroupSizes(target)
+    if (name !== flagFor('ordersSuccessors')) return
     for (const queue of state.queuesNotAlone()) {
       const known = partedBefore(state, queue)
       if (known !== queue) target.replaceQueue(known)
@@ -76,8 +76,9 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
       changePrimarySite(target, starter.site, 'forced', command.unreachable)
     else cancelSwitchover(target) // SITE-6
 
-    const isOrdered = state.featureFlags.has(REPLICA_SUCCESSION.name)
-    const mayReturn = apart !== undefined && apart.length > 0 && state.featureFlags.has(WARREN_0_4.name)
+    const isOrdered = hasCapability(state.featureFlags, 'ordersSuccessors')
+    const mayReturn =
+      apart !== undefined && apart.length > 0 && hasCapability(state.featureFlags, 'awaitsUnreachableNodes')
     if (isOrdered) yield* takeAllDown(target, stayingNodes(state, command), mayReturn ? 'unreachable' : 'failed')
     for (const id of forgotten) {
       const member = state.members.get(id)

@@ -5,7 +5,6 @@
 import type { Incarnation, NodeName } from '@warren/kernel'
 import type { AddMember, RemoveMember, RenameMember, SetFailureDomain, SetMemberRole } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import type { MemberRecord } from '../schema/record.ts'
 import { DEFAULT_SITE } from '../schema/sites/site.ts'
 import type { Change } from '../state/change.ts'
@@ -13,6 +12,7 @@ import { change, changeInSteps, type Decision, keep, refuse, type Steps } from '
 import { assignStandbys, reassignStandbys } from '../state/sites/standby-placement.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
+import { flagFor, hasCapability } from '../upgrades/capabilities.ts'
 import { clearReplacement, prepareReplacement } from './members/replaced-members.ts'
 import { leaveQueues, takeDown } from './node.ts'
 import { cancelSwitchover } from './site.ts'
@@ -70,7 +70,9 @@ function siteRefusal(state: MetadataState, node: NodeName, site: string): Domain
   if (sites.includes(site)) return undefined
 
   if (standbySite !== undefined || site === DEFAULT_SITE) return { kind: 'unknownSite', node, site, sites }
-  return state.featureFlags.has(WARREN_0_4.name) ? undefined : { kind: 'featureFlagDisabled', flag: WARREN_0_4.name }
+  return hasCapability(state.featureFlags, 'hasStandbySite')
+    ? undefined
+    : { kind: 'featureFlagDisabled', flag: flagFor('hasStandbySite') }
 }
 
 /** A running member is marked down first. */

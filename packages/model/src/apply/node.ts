@@ -31,7 +31,7 @@
 import type { NodeId } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
-import { missingFeatureFlags, QUEUE_MAINTENANCE, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
+import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
@@ -48,6 +48,7 @@ import {
   wouldEmptyFormerReplicas,
 } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange } from './binding.ts'
 import { removeQueue } from './queue.ts'
 
@@ -221,7 +222,7 @@ export function leaveQueues(target: Change, node: NodeId): Steps {
  */
 function groupSizeToRestore(state: MetadataState, queue: QueueRecord, node: NodeId): number | undefined {
   const isReplica = queue.leader === node || queue.mirrors.includes(node)
-  if (!isReplica || !needsMajority(queue) || !state.featureFlags.has(QUEUE_MAINTENANCE.name))
+  if (!isReplica || !needsMajority(queue) || !hasCapability(state.featureFlags, 'movesQueues'))
     return queue.formerGroupSize
   const size = replicaCount(queue)
   return Math.max(queue.formerGroupSize ?? 0, size % 2 === 0 ? size - 1 : size)
@@ -259,7 +260,7 @@ function successorOfRemoved(state: MetadataState, left: QueueRecord): NodeId | u
   const { parted, mirrors, ...queue } = left
   const syncSet = completeReplicas(left)
   const running = [...syncSet, ...parted.toReversed(), ...mirrors].find((node) => state.isRunning(node))
-  if (!state.featureFlags.has(REPLICA_SUCCESSION.name)) return running ?? syncSet[0] ?? mirrors[0]
+  if (!hasCapability(state.featureFlags, 'ordersSuccessors')) return running ?? syncSet[0] ?? mirrors[0]
   if (!queue.durable) return running // A node that is down has lost its copy of a transient queue.
   const best = syncSet.find((node) => state.isRunning(node)) ?? syncSet[0] ?? parted.at(-1)
   const mayLose = queue.settings.mirroring?.promoteOnFailure === 'always'

@@ -7,13 +7,7 @@ import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { VhostTopology } from '../routing/topology.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import {
-  EXACT_LIMITS,
-  RABBITMQ_4_DEFINITIONS,
-  SHOVEL_PROGRESS_FLAG,
-  WARREN_0_4,
-  WARREN_0_5,
-} from '../schema/feature-flags.ts'
+import { RABBITMQ_4_DEFINITIONS, WARREN_0_5 } from '../schema/feature-flags.ts'
 import {
   COMMIT_QUEUE,
   EVENT_EXCHANGE,
@@ -27,6 +21,7 @@ import { LIMITS_NAME, limitIn, SHOVEL, SHOVEL_PROGRESS, USER_LIMITS, VHOST_LIMIT
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange } from './binding.ts'
 
 /**
@@ -46,8 +41,8 @@ export function decideSetParameter(state: MetadataState, command: SetParameter, 
   if (known?.value === value) return keep()
 
   // A changed shovel decides itself which part of its progress still applies. A merged one follows its progress.
-  const keepsProgress = state.featureFlags.has(WARREN_0_4.name) && (isMerged || known !== undefined)
-  const isProgress = component === SHOVEL_PROGRESS && state.featureFlags.has(SHOVEL_PROGRESS_FLAG.name)
+  const keepsProgress = hasCapability(state.featureFlags, 'keepsShovelPositions') && (isMerged || known !== undefined)
+  const isProgress = component === SHOVEL_PROGRESS && hasCapability(state.featureFlags, 'storesShovelProgress')
   const isOrphan = isProgress && !state.parameters.has(parameterKey({ component: SHOVEL, vhost, name }))
   if (isOrphan && !keepsProgress) return keep()
 
@@ -72,7 +67,7 @@ export function decideClearParameter(state: MetadataState, command: ClearParamet
 function removeProgress(target: Change, { vhost, name }: SetParameter | ClearParameter): void {
   const { featureFlags, parameters } = target.state
   const progress = parameters.get(parameterKey({ component: SHOVEL_PROGRESS, vhost, name }))
-  if (progress !== undefined && featureFlags.has(SHOVEL_PROGRESS_FLAG.name)) target.removeParameter(progress)
+  if (progress !== undefined && hasCapability(featureFlags, 'storesShovelProgress')) target.removeParameter(progress)
 }
 
 /** Returns an error if the vhost has reached its `max-queues` limit. */
@@ -86,7 +81,7 @@ export function queueLimitReached(
   if (limits === undefined) return undefined
   const max = limitIn(limits.value, 'max-queues')
   const { queues, clientQueueCount } = topology
-  const isExact = state.featureFlags.has(EXACT_LIMITS.name)
+  const isExact = hasCapability(state.featureFlags, 'limitsExactly')
   const isExempt = isExact ? roleOf(name).isInternal : name === COMMIT_QUEUE || retainedFrom(name) !== undefined
   const count = isExact ? clientQueueCount : queues.size - Number(queues.has(COMMIT_QUEUE))
   return max === undefined || isExempt || count < max

@@ -19,12 +19,13 @@ import { compilePolicyPattern, type Policy, type PolicySubject, type PolicyTable
 import type { ExchangeNode } from '../routing/graph/node.ts'
 import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
 import type { DomainError, PolicyProblem } from '../schema/domain-error.ts'
-import { FEATURE_FLAGS, FEDERATION, LOOK_AROUND, MIRRORED_QUEUES, NEWER_POLICIES } from '../schema/feature-flags.ts'
+import { FEATURE_FLAGS, LOOK_AROUND, NEWER_POLICIES } from '../schema/feature-flags.ts'
 import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { place, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
+import { flagFor, hasCapability } from '../upgrades/capabilities.ts'
 
 const NEWER_TARGETS: readonly PolicyTarget[] = ['classic_queues', 'quorum_queues', 'streams']
 const RATE_KEYS = ['max-delivery-rate', 'max-delivery-burst']
@@ -34,12 +35,12 @@ export function decideSetPolicy(state: MetadataState, command: SetPolicy, isMerg
   const checked = checkedPolicy(state, command, parsePolicyDefinition(command.definition), isMerged)
   if (!checked.ok) return refuse(checked.error)
   const policy = checked.value
-  if (policy.definition['ha-mode'] !== undefined && !state.featureFlags.has(MIRRORED_QUEUES.name)) {
-    return refuse({ kind: 'featureFlagDisabled', flag: MIRRORED_QUEUES.name })
+  if (policy.definition['ha-mode'] !== undefined && !hasCapability(state.featureFlags, 'mirrorsQueues')) {
+    return refuse({ kind: 'featureFlagDisabled', flag: flagFor('mirrorsQueues') })
   }
   const hasUpstreams = Object.keys(policy.definition).some((key) => key.startsWith('federation-upstream'))
-  if (hasUpstreams && !state.featureFlags.has(FEDERATION.name))
-    return refuse({ kind: 'featureFlagDisabled', flag: FEDERATION.name })
+  if (hasUpstreams && !hasCapability(state.featureFlags, 'runsFederation'))
+    return refuse({ kind: 'featureFlagDisabled', flag: flagFor('runsFederation') })
   if (isAlreadySet(state.policies, policy)) return keep()
   return changeInSteps((target) => applyPolicyChange(target, target.putPolicy(policy)))
 }

@@ -12,7 +12,6 @@ import { queueUid } from '../history/lineage.ts'
 import { isReplaceable } from '../history/node-life.ts'
 import type { ConnectionClosed, DeclareQueue, DeleteQueue, SetQueuePaused } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { WARREN_0_4, WARREN_0_5 } from '../schema/feature-flags.ts'
 import type { QueueDeletedReason } from '../schema/metadata-event.ts'
 import {
   droppedQueueName,
@@ -31,6 +30,7 @@ import { spreadInGroup } from '../state/groups/node-groups.ts'
 import { isWanted, placeGroup, placeNew, placesOf } from '../state/placement.ts'
 import { standbyFor } from '../state/sites/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange, removeInbound } from './binding.ts'
 import { queueLimitReached } from './parameter.ts'
 
@@ -135,7 +135,8 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   const { expiresMs = Number.POSITIVE_INFINITY } = queue.settings
   // EXPIRY-4. Older nodes ignore the strategy, and all nodes must decide alike.
   const mayDropMessages = command.unusedMs !== undefined && command.isEmpty !== true
-  const isProtected = mayDropMessages && isExpiryLossless(queue) && state.featureFlags.has(WARREN_0_5.name)
+  const isProtected =
+    mayDropMessages && isExpiryLossless(queue) && hasCapability(state.featureFlags, 'expiresLosslessly')
   if (unusedMs < expiresMs || isProtected) return keep({ kind: 'queueDeleted', changed: false, queue })
   if (isSparedBySwitchover(state, queue, command)) return keep({ kind: 'queueDeleted', changed: false, queue })
   return changeTo((target) => {
@@ -149,7 +150,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
 /** SITE-8. The queue's leader has found it unused, but only because the switchover has disconnected its consumers. */
 function isSparedBySwitchover(state: MetadataState, { durable }: QueueRecord, { epoch }: DeleteQueue): boolean {
   const isPaused = state.sites.switchover?.phase === 'paused'
-  return isPaused && durable && epoch !== undefined && state.featureFlags.has(WARREN_0_5.name)
+  return isPaused && durable && epoch !== undefined && hasCapability(state.featureFlags, 'keepsQueuesInSwitchover')
 }
 
 /** A repeated pause keeps the time of the first. A queue that is down can be paused, and then returns paused. */
@@ -168,7 +169,7 @@ const DELETED_AT_ONCE_MAX = 256
 /** The next command that deletes exclusive queues of a closed connection. It lists them unless it is the last one. */
 export function connectionClosedCommand(state: MetadataState, connection: string): ConnectionClosed {
   const command = { kind: 'connectionClosed', connection } as const
-  if (!state.featureFlags.has(WARREN_0_4.name)) return command
+  if (!hasCapability(state.featureFlags, 'slicesExclusiveDeletions')) return command
 
   const queues: QueueUid[] = []
   let deletedCount = 0

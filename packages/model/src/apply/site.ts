@@ -12,7 +12,7 @@
  */
 import { type NodeId, present } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
-import { missingFeatureFlags, WARREN_0_5 } from '../schema/feature-flags.ts'
+import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { nodeGroupCount } from '../schema/groups/node-group.ts'
 import { isStream, needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
@@ -44,6 +44,7 @@ import {
 } from '../state/sites/standby-placement.ts'
 import { afterLogLoss, afterPromotion, rankLast, restoringInPlace } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { resume, takeAllDown, takeDown } from './node.ts'
 
 /** No exchange was declared before this Raft index. */
@@ -70,7 +71,7 @@ export function decideSetStandbyVhosts(state: MetadataState, command: SetStandby
   if (JSON.stringify(vhosts) === JSON.stringify(state.sites.vhosts)) return keep()
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
 
-  const exposed = state.featureFlags.has(WARREN_0_5.name) ? downQueueOutside(state, vhosts) : undefined
+  const exposed = hasCapability(state.featureFlags, 'restoresFromStandby') ? downQueueOutside(state, vhosts) : undefined
   if (exposed !== undefined) return refuse({ kind: 'lastCopy', queue: exposed.name, vhost: exposed.vhost })
 
   return change((target) => {
@@ -91,7 +92,7 @@ function downQueueOutside(state: MetadataState, vhosts: SetStandbyVhosts['vhosts
 export function decideRebalanceStandby(state: MetadataState): Decision {
   if (state.memberIds('standby').length === 0) return refuse({ kind: 'siteConflict', reason: 'noStandby' })
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
-  if (state.featureFlags.has(WARREN_0_5.name)) return change(beginStandbyMoves)
+  if (hasCapability(state.featureFlags, 'movesStandbysSafely')) return change(beginStandbyMoves)
   return change((target) => reassignStandbys(target, 'rebalance'))
 }
 
@@ -202,7 +203,7 @@ export function changePrimarySite(
   unreachable: readonly NodeId[] = [],
 ): void {
   const { state, index } = target
-  const keepsCopies = state.featureFlags.has(WARREN_0_5.name)
+  const keepsCopies = hasCapability(state.featureFlags, 'keepsQueuesInSwitchover')
   for (const member of keepsCopies ? [...state.members.values()] : []) {
     if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX }) // SITE-8
   }

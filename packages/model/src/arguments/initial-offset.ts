@@ -1,15 +1,15 @@
 /** `x-stream-initial-offset`. Older releases store and ignore the argument, so it waits for the feature flag. */
 import { type FieldTable, tableLookup } from '@warren/codec'
-import { WARREN_0_6 } from '../schema/feature-flags.ts'
 import { isStream } from '../schema/queue-types.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { type Difference, differentArgument } from './field-equality.ts'
 import { valuesOf } from './queue-settings.ts'
 import { SETTINGS } from './setting-table.ts'
 
 /** The offset of the first message, for a stream that has never had one. */
 export function initialOffsetOf({ settings }: QueueRecord, enabled: ReadonlySet<string>): number {
-  return enabled.has(WARREN_0_6.name) ? (valuesOf(settings).initialOffset ?? 0) : 0
+  return hasCapability(enabled, 'appliesInitialOffsets') ? (valuesOf(settings).initialOffset ?? 0) : 0
 }
 
 /** A redeclare may omit the argument, as it could in older releases, but must not give another offset. */
@@ -20,7 +20,7 @@ export function differentInitialOffset(
 ): Difference | undefined {
   const { argument, type } = SETTINGS.initialOffset
   const given = tableLookup(received, argument)
-  if (given === undefined || !isStream(queue) || !enabled.has(WARREN_0_6.name)) return undefined
+  if (given === undefined || !isStream(queue) || !hasCapability(enabled, 'appliesInitialOffsets')) return undefined
   const isSame = type.readArgument(given) === initialOffsetOf(queue, enabled)
   return isSame ? undefined : differentArgument(argument, received, queue.arguments)
 }

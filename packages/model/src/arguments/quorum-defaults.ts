@@ -1,8 +1,9 @@
 /** Decides the `QuorumDefaults` of a queue (decision 0061). A queue never changes its order through an upgrade. */
+
 import type { ChangeQueue, DeclareQueue } from '../schema/command.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import { roleOf } from '../schema/names.ts'
 import type { QueueRecord, QuorumDefaults, QuorumPriorities } from '../schema/record.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { ORIGINAL_DEFAULTS, queueTypeOf } from './queue-settings.ts'
 
 const CURRENT_DEFAULTS: QuorumDefaults = { ...ORIGINAL_DEFAULTS, priorities: 32 }
@@ -13,7 +14,7 @@ export function quorumDefaultsOf(
   enabled: ReadonlySet<string>,
   before?: QueueRecord,
 ): QuorumDefaults | undefined {
-  if (queueTypeOf(command.arguments) !== 'quorum' || !enabled.has(WARREN_0_4.name)) return undefined
+  if (queueTypeOf(command.arguments) !== 'quorum' || !hasCapability(enabled, 'storesQuorumDefaults')) return undefined
   if (before?.settings.type === 'quorum') return before.quorumDefaults ?? ORIGINAL_DEFAULTS
 
   // The broker's own queues ignore priorities.
@@ -42,5 +43,5 @@ export function withCopiedPriorities(
   priorities: QuorumPriorities,
   enabled: ReadonlySet<string>,
 ): Pick<DeclareQueue, 'quorumDefaults'> {
-  return priorities === 2 && !enabled.has(WARREN_0_4.name) ? {} : { quorumDefaults: { priorities } }
+  return priorities === 2 && !hasCapability(enabled, 'storesQuorumDefaults') ? {} : { quorumDefaults: { priorities } }
 }

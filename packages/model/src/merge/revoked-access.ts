@@ -6,10 +6,10 @@
  */
 import { compilePattern } from '../patterns/pattern.ts'
 import type { Command, MergeDefinition } from '../schema/command.ts'
-import { LOOK_AROUND } from '../schema/feature-flags.ts'
 import { definitionKey, keyOf } from '../state/partition-rules.ts'
 import { SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 
 /** What the losing side knows about a user beyond its last change. */
 export interface LostUser {
@@ -110,5 +110,5 @@ function intersection({ featureFlags }: MetadataState, own: string, lost: string
   const lookAhead = (pattern: string): string => `(?=[\\s\\S]*(?:${pattern}))`
   if (own.endsWith(lookAhead(lost)) && own.startsWith('^(?=[')) return own // Another node of that side has merged it.
   const both = `^${lookAhead(own)}${lookAhead(lost)}`
-  return featureFlags.has(LOOK_AROUND.name) && compilePattern(both).ok ? both : ''
+  return hasCapability(featureFlags, 'matchesLookAround') && compilePattern(both).ok ? both : ''
 }

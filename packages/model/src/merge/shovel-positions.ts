@@ -2,18 +2,19 @@
  * A merged shovel starts as soon as it is defined. Without its position it would store a later start, and skip the
  * messages in between. So the position is merged first. This only affects what a node proposes.
  */
+
 import type { MergeDefinition } from '../schema/command.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import { SHOVEL, SHOVEL_PROGRESS } from '../schema/parameters.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 
 /** Moves each position before its shovel, and omits it if this side will not have that shovel. */
 export function withPositionsFirst(
   state: MetadataState,
   definitions: readonly MergeDefinition[],
 ): readonly MergeDefinition[] {
-  if (!state.featureFlags.has(WARREN_0_4.name)) return definitions
+  if (!hasCapability(state.featureFlags, 'keepsShovelPositions')) return definitions
 
   // The positions whose shovels this side lacks, by the keys of those shovels.
   const positions = new Map<string | undefined, MergeDefinition>()

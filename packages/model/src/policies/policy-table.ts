@@ -3,10 +3,10 @@
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { TARGET_GROUP_SIZE_KEY } from '../arguments/settings/setting.ts'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
-import { RABBITMQ_4_POLICY_MATCHING, WARREN_0_6 } from '../schema/feature-flags.ts'
 import { retainedFrom, roleOf } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyDefinition, PolicyRecord, QueueType } from '../schema/record.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { appliedDefinition, isApplicableTo } from './policy-origin.ts'
 
 /**
@@ -91,7 +91,7 @@ export class Policy {
   isFor(subject: PolicySubject, name: string): boolean {
     if (!roleOf(name).hasPolicy) return false
     if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
-    if (this.#needsFlagFor(subject) && !this.#featureFlags.has(RABBITMQ_4_POLICY_MATCHING.name)) return false
+    if (this.#needsFlagFor(subject) && !hasCapability(this.#featureFlags, 'matchesLikeRabbitmq4')) return false
     // A queue of dropped messages is matched by the name of its source queue.
     return this.#subjects.has(subject) && this.#pattern.matches(retainedFrom(name) ?? name)
   }
@@ -100,7 +100,8 @@ export class Policy {
   appliedTo(type: QueueType): PolicyDefinition {
     const applied = this.#applied[type] ?? appliedDefinition(type, this.record)
     this.#applied[type] = applied
-    if (applied[TARGET_GROUP_SIZE_KEY] === undefined || this.#featureFlags.has(WARREN_0_6.name)) return applied
+    if (applied[TARGET_GROUP_SIZE_KEY] === undefined || hasCapability(this.#featureFlags, 'appliesTargetGroupSize'))
+      return applied
 
     // An older node ignores the key, and all nodes must place replicas alike.
     const { [TARGET_GROUP_SIZE_KEY]: _size, ...others } = applied

@@ -2,6 +2,7 @@
  * Feature flags let different versions run in one cluster. A command that an older version cannot read, or would decide
  * differently, takes effect only once its flag is enabled. A flag can be enabled only if every member supports it, and
  * from then on a version without it can neither join nor start. A new cluster enables all flags of its founding node.
+ * Code that depends on a flag asks for a capability (capabilities.ts).
  */
 import type { UserName } from '@warren/kernel'
 import type { Command } from './command.ts'
@@ -21,7 +22,11 @@ function stableFlag(name: string, description: string, commands: FeatureFlag['co
 /**
  * Older members cannot read `startLineage`, so without this flag no node continues without a majority, even if forced.
  */
-export const FORCED_LINEAGE_FLAG = 'forced_lineage'
+export const FORCED_LINEAGE = stableFlag(
+  'forced_lineage',
+  'A cluster that was forced to continue without a quorum is distinguished from the original',
+  ['startLineage'],
+)
 
 /** Required for policies with `ha-mode`, so that no policy promises mirrors that a member cannot host. */
 export const MIRRORED_QUEUES = stableFlag('mirrored_queues', 'Classic queue mirroring by policy', [
@@ -40,12 +45,21 @@ export const REPLICA_SUCCESSION = stableFlag(
 )
 
 /** Older members do not report their applied index, so a proposer cannot wait for them. */
-export const VISIBLE_CHANGES_FLAG = 'seen_changes'
+export const VISIBLE_CHANGES = stableFlag(
+  'seen_changes',
+  'A metadata change is confirmed once every node that serves clients has applied it',
+)
+
 export const MERGED_DEFINITIONS = stableFlag(
   'merged_definitions',
   'Definitions created on the losing side of a partition are merged afterwards',
   ['mergeDefinition', 'settleDefinitions'],
 )
+
+export const PARAMETERS = stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', [
+  'setParameter',
+  'clearParameter',
+])
 
 const OPERATOR_POLICIES = stableFlag(
   'operator_policies',
@@ -299,18 +313,14 @@ export const QUORUM_PRIORITIES_ARGUMENT = 'x-quorum-priorities'
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
-  stableFlag(
-    FORCED_LINEAGE_FLAG,
-    'A cluster that was forced to continue without a quorum is distinguished from the original',
-    ['startLineage'],
-  ),
+  FORCED_LINEAGE,
   stableFlag('policies', 'Policies for queues and exchanges', ['setPolicy', 'clearPolicy']),
   MIRRORED_QUEUES,
   MAINTENANCE_MODE,
   OPERATOR_POLICIES,
   LOOK_AROUND,
   REPLICA_SUCCESSION,
-  stableFlag(VISIBLE_CHANGES_FLAG, 'A metadata change is confirmed once every node that serves clients has applied it'),
+  VISIBLE_CHANGES,
   MERGED_DEFINITIONS,
   QUORUM_QUEUES,
   EXCHANGE_TYPES,
@@ -355,7 +365,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   WARREN_0_4,
   WARREN_0_5,
   WARREN_0_6,
-  stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
+  PARAMETERS,
 ]
 
 export const FEATURE_FLAG_NAMES: readonly string[] = FEATURE_FLAGS.map(({ name }) => name)

@@ -8,8 +8,8 @@
  * (parted-replicas.ts in the broker).
  */
 import type { NodeId } from '@warren/kernel'
-import { REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import type { MetadataState } from './state.ts'
 
 /**
@@ -18,7 +18,7 @@ import type { MetadataState } from './state.ts'
  */
 export function withParted(state: MetadataState, before: QueueRecord, queue: QueueRecord, gone?: NodeId): QueueRecord {
   if (before.syncSet === queue.syncSet && queue.parted.length === 0) return queue // The common case.
-  if (!queue.durable || !state.featureFlags.has(REPLICA_SUCCESSION.name)) return queue
+  if (!queue.durable || !hasCapability(state.featureFlags, 'ordersSuccessors')) return queue
   const left = before.syncSet.filter((node) => !queue.syncSet.includes(node))
   const known = queue.parted.filter((node) => !left.includes(node) && !queue.syncSet.includes(node))
   const parted = [...known, ...left].filter((node) => node !== gone)

@@ -3,7 +3,7 @@
 import { bindingIdentity } from '../routing/graph/binding-identity.ts'
 import type { Command } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import type { MetadataState } from './state.ts'
 
 type Rule<Kind extends Command['kind']> =
@@ -100,7 +100,7 @@ export function definitionKey(command: Command): string | undefined {
  * to run alone. The second check needs `portable_queue_changes`, so that old logs replay unchanged.
  */
 export function partitionRefusal(state: MetadataState, { kind }: Command): DomainError | undefined {
-  const isUnmerged = kind === 'changeQueue' && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)
+  const isUnmerged = kind === 'changeQueue' && !hasCapability(state.featureFlags, 'mergesQueueChanges')
   const changesReplicas = kind === 'addReplica' || kind === 'removeReplica'
   const apart = RULES[kind] === 'refused' || changesReplicas || isUnmerged ? state.apart() : []
   return apart.length === 0 ? undefined : { kind: 'partitioned', nodes: apart.map((id) => state.nodeName(id)) }

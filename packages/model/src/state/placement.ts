@@ -33,10 +33,10 @@ import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { afterRangesOf } from '../history/index-ranges.ts'
 import { begunAt } from '../history/lineage.ts'
 import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
-import { PORTABLE_QUEUE_CHANGES, WARREN_0_5 } from '../schema/feature-flags.ts'
 import { nodeGroupOf } from '../schema/groups/node-group.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import {
   mirrorsOnePerGroup,
   onePerFreeGroup,
@@ -72,7 +72,7 @@ export function place(state: MetadataState, queue: QueueRecord, index: number): 
 export function placesOf(state: MetadataState, { settings: { mirroring } }: QueueRecord): MirrorPlaces | undefined {
   if (mirroring?.mode !== 'nodes' || state.sites.lastChange === undefined) return mirroring
   const isOfThisSite = state.memberIds('primary').some((node) => isListed(state, node, mirroring.nodes))
-  if (isOfThisSite || !state.featureFlags.has(WARREN_0_5.name)) return mirroring
+  if (isOfThisSite || !hasCapability(state.featureFlags, 'mirrorsAfterSiteChange')) return mirroring
   return { mode: 'exactly', count: Math.max(1, mirroring.nodes.length) }
 }
 
@@ -186,7 +186,7 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   if (mirroring?.mode !== 'group') return queue
   // Only a merge after a partition makes a quorum queue of one that is down. Before this flag it got no group.
   const isDown = queue.state === 'down'
-  if (isDown && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)) return queue
+  if (isDown && !hasCapability(state.featureFlags, 'mergesQueueChanges')) return queue
   const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // PLACE-1
   const settled = targetInGroup(state, queue) === undefined ? withoutMove(queue) : cancelMove(queue, index)
   const remaining = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)

@@ -19,7 +19,7 @@ import {
   rewriteContent,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, type VhostName, WORK } from '@warren/kernel'
-import { MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
 import { EXPIRES_AT_HEADER } from '../leader/retained-index.ts'
 import type { TopicSpace } from '../rules/names.ts'
@@ -66,7 +66,7 @@ export class NodePublisher {
   /** The largest body of a retained message. */
   get retainedBytesMax(): number {
     const { config, metadata } = this.#broker
-    const isFlagged = metadata.metadata.featureFlags.has(MQTT_LONG_TOPICS.name)
+    const isFlagged = hasCapability(metadata.metadata.featureFlags, 'acceptsLongTopics')
     return isFlagged ? config.messageBytesMax : Math.min(UNFLAGGED_RETAINED_BYTES_MAX, config.messageBytesMax)
   }
 

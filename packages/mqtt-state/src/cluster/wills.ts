@@ -27,7 +27,7 @@ import type { Lease } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
 import { withMqttOrigin } from '@warren/codec'
 import { assert, type Timer, type UserName } from '@warren/kernel'
-import { type MemberRecord, MQTT_WILL_FENCING } from '@warren/model'
+import { hasCapability, type MemberRecord } from '@warren/model'
 import { type BrokerContext, Grants, interceptIncoming, whenAll } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'
@@ -371,7 +371,7 @@ export class Wills {
     const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `mqttClientKey`.
 
     // WILL-6
-    const hasFencing = this.#broker.metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name)
+    const hasFencing = hasCapability(this.#broker.metadata.metadata.featureFlags, 'fencesWills')
     const named =
       connectedMs !== undefined && hasFencing
         ? withMqttOrigin(content, 0, content.length, { clientId, connectedMs, isWill: true })

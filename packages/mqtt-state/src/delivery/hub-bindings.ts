@@ -10,7 +10,7 @@
 
 import type { ConsumeOptions, ConsumerSink } from '@warren/broker'
 import type { QueueName, Timer } from '@warren/kernel'
-import { type BindingRecord, type Command, MQTT_EXACT_ROUTING, MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
+import { type BindingRecord, type Command, hasCapability, MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { BrokerContext, SessionError } from '@warren/session'
 import { deduplicationArguments, hubBindingFor, type TopicSpace } from '../rules/names.ts'
 import { propose, retry } from '../rules/retry.ts'
@@ -137,7 +137,7 @@ export class HubBindings {
   }
 
   get #isExact(): boolean {
-    return this.#broker.metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+    return hasCapability(this.#broker.metadata.metadata.featureFlags, 'routesMqttExactly')
   }
 
   get #hasQuorum(): boolean {

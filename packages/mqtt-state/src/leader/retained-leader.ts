@@ -19,7 +19,7 @@ import {
   type VhostName,
   WORK,
 } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE, WARREN_0_5 } from '@warren/model'
+import { hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { longTopicBytes, type RetainedFacts, RetainedIndex, retainedBytes } from './retained-index.ts'
 import { type RetainedLimits, RetainedQuota } from './retained-quota.ts'
 
@@ -187,7 +187,8 @@ export class RetainedLeader {
     this.#indexes.set(queue, index)
     // RETAINED-5. The previous leader may have been of a version that records no cleared topics.
     const { metadata, clock } = this.#dependencies
-    if (!metadata.metadata.featureFlags.has(WARREN_0_5.name)) index.cleared.raiseHorizon(clock.wallMs())
+    if (!hasCapability(metadata.metadata.featureFlags, 'recordsClearedTopics'))
+      index.cleared.raiseHorizon(clock.wallMs())
     const limits = this.#dependencies.config?.retainedLimits
     if (limits !== undefined) this.#quotas.set(index, new RetainedQuota(index, limits, queue.readyCount))
     guardAdmission(queue, (message) => this.#admits(index, message))

@@ -21,6 +21,7 @@ import {
   type DeclareQueue,
   EVENT_EXCHANGE,
   type FormerQueue,
+  hasCapability,
   isMqttQueue,
   isQueueType,
   isReservedName,
@@ -28,7 +29,6 @@ import {
   isTransactionQueue,
   LOG_EXCHANGE,
   queueTypeOf,
-  RABBITMQ_4_DEFINITIONS,
   type SetOperatorPolicy,
   type SetPolicy,
   stripLineBreaks,
@@ -231,7 +231,7 @@ function globalParameterCommands({ place, warn }: ImportContext, item: JsonObjec
   const name = textField(item, 'name')
   if (name === 'cluster_name') return [{ kind: 'setClusterName', name: textField(item, 'value') }]
   // Every export of RabbitMQ has global parameters, so they must not fail an import during an upgrade.
-  if (!place.app.metadata.featureFlags.has('parameters')) {
+  if (!hasCapability(place.app.metadata.featureFlags, 'storesParameters')) {
     warn("skipped: the feature flag 'parameters' is not enabled")
     return []
   }
@@ -389,7 +389,7 @@ function bindingCommands(context: ImportContext, item: JsonObject): readonly Com
 /** A file that mentions the event exchange comes from a broker on which it was enabled. */
 function eventExchangeCommands({ place: { app } }: ImportContext, vhost: VhostName): readonly Command[] {
   const isMissing = app.metadata.exchange(vhost, EVENT_EXCHANGE) === undefined
-  return isMissing && app.metadata.featureFlags.has(RABBITMQ_4_DEFINITIONS.name) ? [eventExchangeCommand(vhost)] : []
+  return isMissing && hasCapability(app.metadata.featureFlags, 'hasEventExchange') ? [eventExchangeCommand(vhost)] : []
 }
 
 function destinationOf(item: JsonObject): BindingDestination {

@@ -12,8 +12,8 @@ import {
   replicasMin,
   replicasWanted,
   roleOf,
+  supportsCapability,
   valuesOf,
-  WARREN_0_4,
 } from '@warren/model'
 import { isInMinority, isQueueDown, type Members, synchronisedMirrors } from '../queues/queue-view.ts'
 import { type Finding, findingOf, worstFirst } from './finding.ts'
@@ -62,7 +62,7 @@ export function stateFindings(record: QueueRecord, members: Members): readonly F
 /** An older node accepts the argument as it accepts any unknown one, and would lead the queue without the limit. */
 function ignoredRateLimit({ vhost, name, leader, mirrors }: QueueRecord, members: Members): readonly Finding[] {
   const replicas = [leader, ...mirrors].flatMap((node) => members.get(node) ?? [])
-  const nodes = replicas.filter(({ featureFlags }) => !featureFlags.includes(WARREN_0_4.name)).map((node) => node.name)
+  const nodes = replicas.filter((node) => !supportsCapability(node, 'limitsDeliveryRates')).map((node) => node.name)
   return nodes.length === 0 ? NONE : [findingOf('rate_limit_ignored', { kind: 'queue', vhost, name }, { nodes })]
 }
 

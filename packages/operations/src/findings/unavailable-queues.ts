@@ -1,6 +1,6 @@
 /** The queues that are down, with their last known sizes. */
 import { ok, type QueueUid } from '@warren/kernel'
-import { type QueueRecord, WARREN_0_5 } from '@warren/model'
+import { hasCapability, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { LastKnownSize } from '../node/last-sizes.ts'
 import { hasOnlyCopyOn } from '../node/member-removal.ts'
@@ -78,7 +78,7 @@ export const listUnavailableQueues = defineAction({
       (queue) => queue.leader === member.id && isQueueDown(queue, members),
     )
     const sizes = await lastKnownSizes(context, down)
-    const canRestore = context.app.metadata.featureFlags.has(WARREN_0_5.name)
+    const canRestore = hasCapability(context.app.metadata.featureFlags, 'restoresFromStandby')
     const rows = down.map((queue) => ({
       vhost: queue.vhost,
       name: queue.name,

@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import {
+  hasCapability,
   isAtLeast,
   isForQueueType,
   type Json,
@@ -20,7 +21,6 @@ import {
   policyOrigin,
   type SetOperatorPolicy,
   type SetPolicy,
-  WARREN_0_6,
 } from '@warren/model'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { definitionOf, type TranslatedPolicy, translatePolicy } from './rabbitmq-policy.ts'
@@ -73,7 +73,7 @@ export function importedPolicy(given: JsonObject, source: PolicySource): Transla
   if (origin === undefined) return { policies: [given], changes: [] }
 
   const isForeign = origin.hasForeignNodes === true && nodes !== undefined
-  if (!source.featureFlags.has(WARREN_0_6.name)) return withoutOrigin(policy, origin, source)
+  if (!hasCapability(source.featureFlags, 'storesPolicyOrigins')) return withoutOrigin(policy, origin, source)
   const placed = isForeign ? [`ha-mode nodes names nodes of another cluster, and acts as exactly ${nodes.length}`] : []
   const applyTo = String(policy['apply-to'] ?? 'all') as PolicyTarget // Only compared.
   return {
@@ -156,7 +156,7 @@ export function keepingMeaning<Written extends PolicyCommand>(metadata: Metadata
     isDeepStrictEqual(known.definition, { ...counted, 'dead-letter-strategy': 'at-most-once' })
   if (!isForQuorum && !isDeepStrictEqual(known.definition, counted)) return command
 
-  return metadata.featureFlags.has(WARREN_0_6.name)
+  return hasCapability(metadata.featureFlags, 'storesPolicyOrigins')
     ? { ...command, origin: policyOrigin(isForQuorum ? LATE_3 : undefined, hasForeignNodes) }
     : { ...command, definition: policyDefinitionText(known.definition) }
 }

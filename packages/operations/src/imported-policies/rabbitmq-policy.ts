@@ -4,7 +4,7 @@
  * of that type, but they support different keys. Translating a policy that has been translated changes nothing.
  */
 
-import { isForQueueType, type Json, type PolicyDefinition, RABBITMQ_4_POLICY_MATCHING } from '@warren/model'
+import { isForQueueType, type Json, missingFlagFor, type PolicyDefinition } from '@warren/model'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 
 export interface TranslatedPolicy {
@@ -74,10 +74,10 @@ function forClassicToo(
   origin: TranslationContext,
   changes: string[],
 ): JsonObject[] {
-  const { name } = RABBITMQ_4_POLICY_MATCHING
-  if (origin.featureFlags.has(name)) return [{ ...policy, definition }]
+  const flag = missingFlagFor(origin.featureFlags, 'matchesLikeRabbitmq4')
+  if (flag === undefined) return [{ ...policy, definition }]
   const { 'queue-leader-locator': _, ...others } = definition
-  changes.push(`queue-leader-locator is removed: without the feature flag ${name}, it excludes classic queues`)
+  changes.push(`queue-leader-locator is removed: without the feature flag ${flag}, it excludes classic queues`)
   return Object.keys(others).length === 0 ? [] : [{ ...policy, definition: others }]
 }
 

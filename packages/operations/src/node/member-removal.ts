@@ -8,13 +8,14 @@ import type { NodeId } from '@warren/kernel'
 import {
   type MemberRecord,
   type Metadata,
+  missingFlagFor,
   namedNodes,
   previewRemoval,
   promotedReplicasOf,
   type QueueRecord,
   type RemovalPreview,
   standbySourcesOf,
-  WARREN_0_5,
+  supportsCapability,
 } from '@warren/model'
 import { nextSlice } from './activity.ts'
 import { type DeletedQueue, isTiedToClients } from './deleted-queues.ts'
@@ -53,9 +54,9 @@ export function lastCopyRefusal(
   }
 
   const copied = [...deleted, ...incomplete].filter(({ standby }) => standby !== undefined)
-  const { name } = WARREN_0_5
-  if (copied.length === 0 || metadata.featureFlags.has(name)) return undefined
-  const advice = [...metadata.allMembers()].every(({ featureFlags }) => featureFlags.includes(name))
+  const name = missingFlagFor(metadata.featureFlags, 'restoresFromStandby')
+  if (copied.length === 0 || name === undefined) return undefined
+  const advice = [...metadata.allMembers()].every((member) => supportsCapability(member, 'restoresFromStandby'))
     ? `To restore from that copy instead, first enable the feature flag ${name}.`
     : `A restore needs the feature flag ${name}, which not all members support. To keep the messages, start the node again, or stop the primary site and run promote_standby.`
   return `The standby site would delete the last copy of ${queuesText(copied)}. ${advice} ${FORCE_ADVICE}`

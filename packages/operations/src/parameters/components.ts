@@ -6,15 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { mayEnter, type Principal } from '@warren/auth'
 import { fail, ok, parseTrustedJson, type Result, stringifyJson, type VhostName } from '@warren/kernel'
-import {
-  AMQP10_SHOVELS,
-  type Command,
-  FEDERATION,
-  type FeatureFlag,
-  type Json,
-  type Metadata,
-  SHOVELS,
-} from '@warren/model'
+import { type Capability, type Command, flagFor, hasCapability, type Json, type Metadata } from '@warren/model'
 import {
   isAmqp10,
   parseBrokerAddress,
@@ -41,13 +33,13 @@ interface ComponentParameter {
 
 type Setting = Extract<Command, { kind: 'setParameter' }>
 
-/** The feature flag of each component. Limits are parameters too, but have their own actions. */
-const FLAGS: Readonly<Record<string, FeatureFlag>> = {
-  [SHOVEL]: SHOVELS,
-  [UPSTREAM]: FEDERATION,
-  [UPSTREAM_SET]: FEDERATION,
+/** The capability that each component needs. Limits are parameters too, but have their own actions. */
+const NEEDS: Readonly<Record<string, Capability>> = {
+  [SHOVEL]: 'runsShovels',
+  [UPSTREAM]: 'runsFederation',
+  [UPSTREAM_SET]: 'runsFederation',
 }
-export const COMPONENTS: readonly string[] = Object.keys(FLAGS)
+export const COMPONENTS: readonly string[] = Object.keys(NEEDS)
 
 /** The change to propose, or the validation error. `author` is the HTTP user, who must have access to each vhost named. */
 export function componentCommand(
@@ -56,10 +48,10 @@ export function componentCommand(
   author?: Principal,
 ): Result<Setting, string> {
   const usesAmqp10 = component === SHOVEL && (isAmqp10(value, 'src') || isAmqp10(value, 'dest'))
-  const flag = usesAmqp10 ? AMQP10_SHOVELS : Object.hasOwn(FLAGS, component) ? FLAGS[component] : undefined
-  if (flag === undefined) return invalid([`component ${component} not found`])
-  if (!metadata.featureFlags.has(flag.name))
-    return fail(`The feature flag '${flag.name}' has to be enabled first: older members would not run it`)
+  const needed = usesAmqp10 ? 'runsAmqp10Shovels' : Object.hasOwn(NEEDS, component) ? NEEDS[component] : undefined
+  if (needed === undefined) return invalid([`component ${component} not found`])
+  if (!hasCapability(metadata.featureFlags, needed))
+    return fail(`The feature flag '${flagFor(needed)}' has to be enabled first: older members would not run it`)
   const vhostProblem = (text: string): string | undefined => {
     const wanted = text as VhostName // Only looked up.
     if (author === undefined || (metadata.vhost(wanted) !== undefined && mayEnter(metadata, author, wanted)))

@@ -3,7 +3,7 @@
 import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import {
   compilePattern,
-  FAILURE_DOMAINS,
+  hasCapability,
   hasLabels,
   isQueueType,
   type Metadata,
@@ -189,7 +189,7 @@ const MOVES_PER_QUEUE_MAX = 32
 /** Moves replicas until every queue is spread over zones and machines as well as the running nodes allow. */
 async function spreadReplicas(context: ActionContext, queues: readonly QueueRecord[]): Promise<Outcome<void>> {
   const { metadata } = context.app
-  if (!hasLabels(metadata.members()) || !metadata.featureFlags.has(FAILURE_DOMAINS.name)) return ok(undefined)
+  if (!hasLabels(metadata.members()) || !hasCapability(metadata.featureFlags, 'spreadsReplicas')) return ok(undefined)
   return forEachQueue(queues, ({ uid }) => spreadOne(context, uid))
 }
 

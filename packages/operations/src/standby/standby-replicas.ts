@@ -1,7 +1,7 @@
 /** The actions that choose which queues the standby site copies, and which of its nodes holds each copy. */
 
 import { ok } from '@warren/kernel'
-import { preview, type QueueRecord, WARREN_0_5 } from '@warren/model'
+import { hasCapability, preview, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { nextSlice } from '../node/activity.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
@@ -113,7 +113,7 @@ export const rebalanceStandby = defineAction({
     }
 
     const subject = `${counted(moved, 'standby replica')} ${isDryRun ? 'would' : 'will'}`
-    const consequences = app.metadata.featureFlags.has(WARREN_0_5.name)
+    const consequences = hasCapability(app.metadata.featureFlags, 'movesStandbysSafely')
       ? [
           `${subject} move to another node.`,
           'The old replicas stay until the new ones are complete. The reported lag grows meanwhile.',

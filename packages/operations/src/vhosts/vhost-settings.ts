@@ -6,18 +6,18 @@ import {
   type CommandOk,
   DEFAULT_QUEUE_TYPE,
   EVENT_EXCHANGE_PARAMETER,
+  hasCapability,
   isQueueType,
   LOG_EXCHANGE,
   LOG_EXCHANGE_PARAMETER,
   type Metadata,
+  missingFlagFor,
   type QueueType,
-  RABBITMQ_4_DEFINITIONS,
   TRACING,
   VHOST_DESCRIPTION,
   VHOST_PROTECTION,
   VHOST_TAGS,
   type VhostRecord,
-  WARREN_0_5,
 } from '@warren/model'
 import { z } from 'zod'
 import type { DeletedQueue } from '../node/deleted-queues.ts'
@@ -329,7 +329,8 @@ export function eventExchangeCommand(vhost: VhostName): Command {
 
 /** The command that creates `amq.rabbitmq.log`, if the exchange is missing and can be created. */
 export function logExchangeCommands(metadata: Metadata, vhost: VhostName): readonly Command[] {
-  if (metadata.exchange(vhost, LOG_EXCHANGE) !== undefined || !metadata.featureFlags.has(WARREN_0_5.name)) return []
+  if (metadata.exchange(vhost, LOG_EXCHANGE) !== undefined || !hasCapability(metadata.featureFlags, 'hasLogExchange'))
+    return []
   return [
     { kind: 'setParameter', component: LOG_EXCHANGE_PARAMETER, name: LOG_EXCHANGE_PARAMETER, vhost, value: 'true' },
   ]
@@ -349,8 +350,8 @@ export async function enableEvents(
   app: Pick<AppControl, 'metadata' | 'propose'>,
   vhost: VhostName,
 ): Promise<Outcome<CommandOk>> {
-  const flag = RABBITMQ_4_DEFINITIONS.name
-  if (!app.metadata.featureFlags.has(flag)) return fail({ kind: 'featureFlagDisabled', flag })
+  const flag = missingFlagFor(app.metadata.featureFlags, 'hasEventExchange')
+  if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag })
   if (app.metadata.vhost(vhost) === undefined) {
     const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
     if (!added.ok && added.error.kind !== 'vhostExists') return added

@@ -1,7 +1,7 @@
 /** Asks the leader of a vhost's retained MQTT messages for its time, and since when it knows all cleared topics (RETAINED-5). */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { type Clock, fail, ok, type QueueUid } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE, type QueueRecord, WARREN_0_5 } from '@warren/model'
+import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import { isCount } from './runs.ts'
 
 /** No message has arrived before it. */
@@ -46,7 +46,7 @@ export async function askClearedHorizon(
   queue: QueueRecord,
   knownAheadMs = 0,
 ): Promise<LeaderTimes | undefined> {
-  if (queue.name !== MQTT_RETAINED_QUEUE || !metadata.metadata.featureFlags.has(WARREN_0_5.name))
+  if (queue.name !== MQTT_RETAINED_QUEUE || !hasCapability(metadata.metadata.featureFlags, 'recordsClearedTopics'))
     return { horizonMs: NO_HORIZON }
 
   const askedMs = clock.wallMs()

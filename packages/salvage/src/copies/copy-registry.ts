@@ -25,7 +25,7 @@ import {
   type Timer,
   type Timers,
 } from '@warren/kernel'
-import { WARREN_0_4, WARREN_0_5 } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import { type LostName, NAME_REQUEST } from '../history/lost-names.ts'
 import { DecisionFile } from './decision-file.ts'
 import { copiesOfOlderLeader, type OlderPeers } from './older-peers.ts'
@@ -178,7 +178,7 @@ export class CopyRegistry {
 
   /** False while older nodes may be members. They do not report their copies. */
   get isEnabled(): boolean {
-    return this.#options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    return hasCapability(this.#options.metadata.metadata.featureFlags, 'reportsSavedCopies')
   }
 
   decisionOn(id: string): Decision | undefined {
@@ -204,7 +204,7 @@ export class CopyRegistry {
   /** Asks the members for the name of a copy that was saved without one. */
   async findName(uid: QueueUid): Promise<LostName | undefined> {
     const { metadata } = this.#options.metadata
-    if (!metadata.featureFlags.has(WARREN_0_5.name)) return undefined
+    if (!hasCapability(metadata.featureFlags, 'coordinatesRepublishing')) return undefined
     const answers = Array.from(metadata.allMembers(), ({ id }) => this.#request(id, NAME_REQUEST, { uid }))
     const names = (await Promise.all(answers)).flatMap((answer) => answer?.found ?? [])
     return names.sort((one, other) => other.end.index - one.end.index)[0]
@@ -249,7 +249,7 @@ export class CopyRegistry {
     { isAutomatic, olderPeers }: DutyOptions,
   ): Promise<readonly SavedCopy[] | undefined> {
     const { featureFlags, lineage } = this.#options.metadata.metadata
-    if (olderPeers !== undefined && !featureFlags.has(WARREN_0_5.name)) {
+    if (olderPeers !== undefined && !hasCapability(featureFlags, 'coordinatesRepublishing')) {
       const implied = await copiesOfOlderLeader(olderPeers, leader, local, lineage)
       return implied?.filter(({ isFinished }) => isAutomatic || isFinished)
     }

@@ -4,7 +4,7 @@
  */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { type Clock, type NodeId, ok, type QueueUid } from '@warren/kernel'
-import { type QueueRecord, WARREN_0_5 } from '@warren/model'
+import { hasCapability, type QueueRecord } from '@warren/model'
 import { isCount } from './runs.ts'
 
 /** A holder that has failed blocks the others for this long. A publish without a leader fails within half of it. */
@@ -60,7 +60,7 @@ export class RepublishLocks {
 
   #ask({ uid, leader }: QueueRecord, isRelease: boolean): Promise<boolean> {
     const { metadata } = this.#dependencies
-    if (!metadata.metadata.featureFlags.has(WARREN_0_5.name)) return Promise.resolve(true)
+    if (!hasCapability(metadata.metadata.featureFlags, 'coordinatesRepublishing')) return Promise.resolve(true)
     return new Promise((resolve) => {
       askPeer(metadata, leader, LOCK_REQUEST, { uid, isRelease }, (answer) =>
         resolve(answer.ok && answer.value.isGranted),

@@ -5,7 +5,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, grouped, type NodeId, ok, type Result } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
+import { flagFor } from '@warren/model'
 import type { CopyRegistry, GatheredCopies } from './copy-registry.ts'
 import { type RepublishPreview, sumOfPreviews } from './republish-preview.ts'
 import { type Decision, MAY_UNDO_DELETION, type SavedCopy, type SavedState, shareOf } from './saved-copy.ts'
@@ -61,7 +61,7 @@ interface SavedMessagesOptions {
   readonly clock: Clock
 }
 
-const FLAG_DISABLED = fail<SavedRefusal>({ kind: 'featureFlagDisabled', flag: WARREN_0_4.name })
+const FLAG_DISABLED = fail<SavedRefusal>({ kind: 'featureFlagDisabled', flag: flagFor('reportsSavedCopies') })
 
 /** No method rejects. */
 export class SavedMessages {

@@ -4,7 +4,7 @@
  * `saveForSalvage` has saved the messages.
  */
 import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
-import { type Metadata, type QueueRecord, REPLICA_SUCCESSION, standbysOf } from '@warren/model'
+import { hasCapability, type Metadata, type QueueRecord, standbysOf } from '@warren/model'
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
 import { type Declaration, declarationOf } from './lost-declaration.ts'
 import { parseObject } from './parse-object.ts'
@@ -210,7 +210,7 @@ export function protectingLimits(
  */
 function stillHasMessages(metadata: Metadata, record: QueueRecord, { node, incarnation }: PartedMirror): boolean {
   const member = metadata.member(node)
-  const listed = metadata.featureFlags.has(REPLICA_SUCCESSION.name) ? record.parted : record.mirrors
+  const listed = hasCapability(metadata.featureFlags, 'ordersSuccessors') ? record.parted : record.mirrors
   return member?.running === false && member.incarnation === incarnation && listed.includes(node)
 }
 

@@ -1,7 +1,7 @@
 /** Connects the node's log to `amq.rabbitmq.log`, if `log.exchange` is set. */
 import type { Config } from '@warren/config'
 import type { Log, VhostName } from '@warren/kernel'
-import { LOG_EXCHANGE, WARREN_0_5 } from '@warren/model'
+import { flagFor, LOG_EXCHANGE } from '@warren/model'
 import { logExchangeCommands } from '@warren/operations'
 import type { LogControl } from '@warren/platform'
 import { type BrokerContext, LogExchange } from '@warren/session'
@@ -44,7 +44,7 @@ export class ExchangeLog {
     if (this.#broker.metadata.metadata.exchange(vhost, LOG_EXCHANGE) === undefined)
       log.warn('log exchange not created yet: it needs its vhost, its feature flag and a majority', {
         vhost,
-        flag: WARREN_0_5.name,
+        flag: flagFor('hasLogExchange'),
       })
   }
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer } from '@warren/cluster'
 import { type Address, additionalNodeName, type Config } from '@warren/config'
 import type { Log } from '@warren/kernel'
-import { type Metadata, WARREN_0_5 } from '@warren/model'
+import { flagFor, hasCapability, type Metadata } from '@warren/model'
 import { accepts } from '@warren/platform'
 
 /** Kubernetes can cache the absence of a new pod's name for 30 seconds. */
@@ -11,9 +11,9 @@ const OWN_NAME_MS = 60_000
 const RETRY_MS = 500
 
 export function checkCluster({ nodeName, nodesPerMachine }: Config, metadata: Metadata): void {
-  if (nodesPerMachine > 1 && !metadata.featureFlags.has(WARREN_0_5.name)) {
+  if (nodesPerMachine > 1 && !hasCapability(metadata.featureFlags, 'runsNodeGroups')) {
     throw new Error(
-      `nodes_per_machine = ${nodesPerMachine} needs the feature flag ${WARREN_0_5.name}. Start with one node, and run "ctl enable_feature_flag ${WARREN_0_5.name}" first`,
+      `nodes_per_machine = ${nodesPerMachine} needs the feature flag ${flagFor('runsNodeGroups')}. Start with one node, and run "ctl enable_feature_flag ${flagFor('runsNodeGroups')}" first`,
     )
   }
 

@@ -10,7 +10,7 @@ import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
 import {
   type Command,
-  EXACT_LIMITS,
+  hasCapability,
   isReplaceable,
   type Metadata,
   parsePolicyDefinition,
@@ -34,7 +34,7 @@ export function declarationLimitsFilter(limits: DeclarationLimits, timers: Timer
       metadata.countLimitRefusal(command, countMax, pending.size) &&
       metadata.countLimitRefusal(command, countMax, otherCreations(metadata, command, pending))
     if (refusal !== undefined) return timers.soon(() => done(fail(refusal)))
-    if (!metadata.featureFlags.has(EXACT_LIMITS.name)) pending.add(command)
+    if (!hasCapability(metadata.featureFlags, 'limitsExactly')) pending.add(command)
     const ended: typeof done = (outcome) => {
       pending.delete(command)
       done(outcome)

@@ -3,7 +3,7 @@
  * entry point. The size travels in the command, so nodes with different values still place the queue alike.
  */
 import type { ProposalFilter } from '@warren/cluster'
-import { queueTypeOf, retainedFrom, WARREN_0_4 } from '@warren/model'
+import { hasCapability, queueTypeOf, retainedFrom } from '@warren/model'
 
 export function quorumGroupSizeFilter(groupSize: number | undefined): ProposalFilter {
   return (command, done, { metadata, propose }) => {
@@ -14,7 +14,8 @@ export function quorumGroupSizeFilter(groupSize: number | undefined): ProposalFi
     if (retainedFrom(command.name) !== undefined) return propose(command, done)
 
     // An older node would ignore the size, and place the queue on other nodes than the rest of the cluster does.
-    const applies = queueTypeOf(command.arguments) === 'quorum' && metadata.featureFlags.has(WARREN_0_4.name)
+    const applies =
+      queueTypeOf(command.arguments) === 'quorum' && hasCapability(metadata.featureFlags, 'storesQuorumDefaults')
     return propose(applies ? { ...command, quorumDefaults: { groupSize, ...command.quorumDefaults } } : command, done)
   }
 }

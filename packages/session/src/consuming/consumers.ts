@@ -11,7 +11,15 @@ import type {
 } from '@warren/broker'
 import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
-import { MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, REPLY_QUEUE, roleOf, SELECTOR_ARGUMENT } from '@warren/model'
+import {
+  flagFor,
+  hasCapability,
+  QUEUE_TYPES,
+  type QueueRecord,
+  REPLY_QUEUE,
+  roleOf,
+  SELECTOR_ARGUMENT,
+} from '@warren/model'
 import { heapBytesOf } from '../node/heap-bytes.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { isReplaced, openQueue, queueRefusal } from '../requests/access.ts'
@@ -255,8 +263,8 @@ export class Consumers implements Holding {
     if (queue.kind !== 'stream') refuseStreamArguments(spec, record)
     // The queue's leader applies a selector, and an older one would ignore it.
     const hasSelector = queue.kind !== 'stream' && tableLookup(spec.arguments, SELECTOR_ARGUMENT) !== undefined
-    if (hasSelector && !this.#scope.broker.metadata.metadata.featureFlags.has(MESSAGE_SELECTORS.name))
-      throw new Refusal({ kind: 'featureFlagDisabled', flag: MESSAGE_SELECTORS.name })
+    if (hasSelector && !hasCapability(this.#scope.broker.metadata.metadata.featureFlags, 'appliesSelectors'))
+      throw new Refusal({ kind: 'featureFlagDisabled', flag: flagFor('appliesSelectors') })
     if (!allows.globalPrefetch && this.deliveries.globalPrefetch > 0)
       throw new Refusal({ kind: 'globalPrefetchUnsupported', queue: record })
     const options = {

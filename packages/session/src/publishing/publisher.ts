@@ -29,7 +29,7 @@ import {
   readU32,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, WORK } from '@warren/kernel'
-import { PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
+import { hasCapability, type QueueRecord } from '@warren/model'
 import type { Consumers } from '../consuming/consumers.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'
@@ -290,7 +290,7 @@ export class ChannelPublisher implements Publisher {
 
   #storedEnd(source: Buffer, end: number): number {
     const { featureFlags } = this.#scope.broker.metadata.metadata
-    return featureFlags.has(PROTOCOL_EXTENSIONS.name) ? end : contentFramesEnd(source, end)
+    return hasCapability(featureFlags, 'storesExtensions') ? end : contentFramesEnd(source, end)
   }
 
   /** Retries the publish until the refusal is based on current metadata and permissions, and then throws. */

@@ -42,6 +42,7 @@ import {
   deliverAtProblem,
   futureDeliveryTime,
   type HeadersSource,
+  hasCapability,
   headersAfterDelay,
   heldMessage,
   isRetaining,
@@ -53,8 +54,6 @@ import {
   roleOf,
   routedHeaders,
   transactionOrigin,
-  WARREN_0_4,
-  WARREN_0_6,
   withoutHoldingHeaders,
 } from '@warren/model'
 import { STABLE_CONTENT_BYTES_MIN } from '../node/copy-content.ts'
@@ -159,7 +158,7 @@ export function examinedMessage(
     message.begin(changed, 0, changed.length, isPersistent, bodyBytes, priority, ttlMs)
   }
   if (hiddenKeys.length > 0) {
-    const mayBeLong = scope.broker.metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    const mayBeLong = hasCapability(scope.broker.metadata.metadata.featureFlags, 'storesLongHeads')
     message.hideKeys(mayBeLong ? hiddenKeys : keysOfShortHead(hiddenKeys), mayBeLong)
   }
   return message as CheckedMessage
@@ -240,7 +239,8 @@ export function examineMessage(
   shownHeaders = trace?.ownHeaders ?? shownHeaders
   const changes = replyTo === undefined && shownHeaders === undefined ? undefined : { headers: shownHeaders, replyTo }
   // An older node delivers the message at once, and a delay must not depend on the node that the publisher reaches.
-  const mayWait = (found & HAS_DELIVERY_TIME) !== 0 && broker.metadata.metadata.featureFlags.has(WARREN_0_6.name)
+  const mayWait =
+    (found & HAS_DELIVERY_TIME) !== 0 && hasCapability(broker.metadata.metadata.featureFlags, 'appliesDeliveryTimes')
   const deliveryTimeMs = mayWait ? futureDeliveryTime(headersOf(source, start), broker.clock.wallMs()) : undefined
   return { source, start, end, changes, targets, extraKeys, replyNames, hiddenKeys, delayMs, deliveryTimeMs, trace }
 }

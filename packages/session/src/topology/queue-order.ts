@@ -7,7 +7,7 @@
  */
 import type { QueueHandle } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
-import { entityText, hasPriorities, isReservedName, isStream, type QueueRecord, WARREN_0_4 } from '@warren/model'
+import { entityText, hasCapability, hasPriorities, isReservedName, isStream, type QueueRecord } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { virtualTopicOf } from './activemq-names.ts'
@@ -25,7 +25,7 @@ export function findUngrouped(
 ): QueueUid | undefined {
   const { metadata } = scope.broker.metadata
   // An older leader would cancel the consumers that have a selector.
-  if (!metadata.featureFlags.has(WARREN_0_4.name)) return undefined
+  if (!hasCapability(metadata.featureFlags, 'groupsJmsMessages')) return undefined
   if (scope.broker.metadata.servesAlone) return undefined // ACTIVEMQ-3
   for (const { record } of targets) {
     const queue = metadata.queueByUid(record.uid) // The handle of a former leader keeps an outdated record.

@@ -7,6 +7,7 @@ import {
   checkQueueArguments,
   declarer,
   entityText,
+  hasCapability,
   isReservedName,
   QUEUE_TYPES,
   type QueueRecord,
@@ -15,7 +16,6 @@ import {
   roleOf,
   SERVER_NAMED_PREFIX,
   stripLineBreaks,
-  WARREN_0_6,
   withDefaultType,
 } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
@@ -98,7 +98,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     throw new Refusal({ kind: 'serverNamedQueue', queueType })
   if (isReservedName(given)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: given })
   // An older node ignores the prefix, and a name must not depend on the node that the client reaches.
-  const usesPrefix = serverNamed && metadata.featureFlags.has(WARREN_0_6.name)
+  const usesPrefix = serverNamed && hasCapability(metadata.featureFlags, 'appliesNamePrefixes')
   const prefix = usesPrefix ? namePrefixOf(typed) : undefined
   const name = (serverNamed ? scope.generatedQueueName(prefix) : given) as QueueName // The model validates it.
   const command: TopologyCommand = {

@@ -13,13 +13,7 @@
  * the standby site is known to have is stored too, and a forced promotion discards all later ones (decision 0069).
  */
 import { parseJson } from '@warren/kernel'
-import {
-  type HistoryPoint,
-  type Metadata,
-  type ParameterRecord,
-  SHOVEL_PROGRESS,
-  SHOVEL_PROGRESS_FLAG,
-} from '@warren/model'
+import { type HistoryPoint, hasCapability, type Metadata, type ParameterRecord, SHOVEL_PROGRESS } from '@warren/model'
 import type { StreamPosition } from '../carrying/stream-cursor.ts'
 import { hash } from './owner-of.ts'
 
@@ -183,7 +177,7 @@ export function progressOf(
   definition: Definition,
   progress: Progress,
 ): ParameterRecord | undefined {
-  if (!metadata.featureFlags.has(SHOVEL_PROGRESS_FLAG.name)) return undefined
+  if (!hasCapability(metadata.featureFlags, 'storesShovelProgress')) return undefined
   const place = { ...shovel, component: SHOVEL_PROGRESS }
   const value = encodeProgress(metadata.parameter(place)?.value, definition, progress, metadata)
   return value === undefined ? undefined : { ...place, value }

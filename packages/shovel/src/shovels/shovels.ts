@@ -3,7 +3,7 @@
  * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import { isStream, type Json, type Metadata, type ParameterRecord, SHOVEL, SHOVEL_PROGRESS_FLAG } from '@warren/model'
+import { hasCapability, isStream, type Json, type Metadata, type ParameterRecord, SHOVEL } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
@@ -163,7 +163,7 @@ export class Shovels {
       watchRelease: this.#options.watchRelease,
       stored: () => storedProgress(metadata(), parameter, definition),
       isLocalQueue: this.#isLocalQueue,
-      canStore: () => metadata().featureFlags.has(SHOVEL_PROGRESS_FLAG.name),
+      canStore: () => hasCapability(metadata().featureFlags, 'storesShovelProgress'),
       progressed: (current, settled) => {
         // A shovel that was deleted and defined again has another record, even if its value is the same.
         const isDefined = metadata().parameter(parameter) === parameter || this.#running.get(key)?.shovel === shovel

@@ -4,7 +4,7 @@
  * rejoin.
  */
 import type { NodeId } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, FORCED_LINEAGE_FLAG } from '@warren/model'
+import { FEATURE_FLAG_NAMES, FORCED_LINEAGE } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
@@ -187,7 +187,7 @@ export class Operators {
     if (node.role === 'disc' && others.length < VOTERS_TO_BREAK_ONE) return
     // Without a majority only a forced start helps.
     const left = voters.filter((voter) => voter !== node.id && this.#members().some(({ id }) => id === voter))
-    const mayBeForced = node.service?.metadata.featureFlags.has(FORCED_LINEAGE_FLAG) === true
+    const mayBeForced = node.service?.metadata.featureFlags.has(FORCED_LINEAGE.name) === true
     if (left.length * 2 <= voters.length && !mayBeForced) return
     this.#world.note(node.name, 'breaks')
     node.retire()

@@ -15,7 +15,7 @@
  * listeners. After the last step, the old site could no longer take over again.
  */
 import { assert, type Timer } from '@warren/kernel'
-import { type AdvanceSwitchover, type Switchover, WARREN_0_5 } from '@warren/model'
+import { type AdvanceSwitchover, hasCapability, type Switchover } from '@warren/model'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { RoundResult } from '../rounds/round-runner.ts'
 import type { SiteLoad } from './switchover-plan.ts'
@@ -106,7 +106,8 @@ export class SwitchoverDriver {
 
   /** An older member cannot read these reasons, so it gets the closest one that it knows. */
   #cancelFor(reason: 'cannotServe' | 'queuesAtRisk'): Step {
-    if (this.#options.cluster.metadata.featureFlags.has(WARREN_0_5.name)) return { step: 'cancel', reason }
+    if (hasCapability(this.#options.cluster.metadata.featureFlags, 'checksSwitchoverReadiness'))
+      return { step: 'cancel', reason }
     return { step: 'cancel', reason: reason === 'cannotServe' ? 'membership' : 'nonDurableMessages' }
   }
 

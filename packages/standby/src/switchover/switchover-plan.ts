@@ -6,7 +6,7 @@ import {
   previewSwitchover,
   type QueueRecord,
   type SiteChangePreview,
-  WARREN_0_5,
+  supportsCapability,
 } from '@warren/model'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { Obstacle } from '../interfaces/status.ts'
@@ -163,7 +163,7 @@ export class SwitchoverPlanner {
 
   /** Skips the members of an older release, which do not know the request. */
   #readinessOf(members: readonly MemberRecord[]): Promise<readonly NodeReadiness[]> {
-    const asked = members.filter(({ featureFlags }) => featureFlags.includes(WARREN_0_5.name))
+    const asked = members.filter((member) => supportsCapability(member, 'checksSwitchoverReadiness'))
     return Promise.all(
       asked.map(async (member) => ({ node: member.name, readiness: await this.#ask(member, READINESS) })),
     )

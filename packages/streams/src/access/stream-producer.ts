@@ -30,7 +30,7 @@ import {
   type TrackingEntry,
 } from '@warren/codec'
 import { fail, type MessageRef, ok } from '@warren/kernel'
-import { awaitsReturn, INTERNAL_STREAM_STATES, isBelowMinimum, WARREN_0_4 } from '@warren/model'
+import { awaitsReturn, hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Batch } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
 import type { LeaderLink } from './leader-link.ts'
@@ -200,7 +200,7 @@ export class StreamProducer {
     this.seal()
 
     this.#claimCount += 1
-    const isStored = metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    const isStored = hasCapability(metadata.metadata.featureFlags, 'storesPublisherClaims')
     const claim = { id: `${nodeId} ${incarnation} ${this.#claimCount}`, isStored, claimant }
     this.#claims.set(name, claim)
     this.#claimDeadlinesMs.set(claim, clock.nowMs() + LEADERLESS_MS_MAX)

@@ -12,7 +12,7 @@ import type {
   StreamDone,
 } from '@warren/broker'
 import { fail, ok, type QueueUid, type Result } from '@warren/kernel'
-import { ATOMIC_COMMITS, ATOMIC_GROUP_COMMITS, type MetadataEvent } from '@warren/model'
+import { hasCapability, type MetadataEvent } from '@warren/model'
 import { SubBatchCache } from '../access/sub-batch-cache.ts'
 import type { ConsumerDependencies, GroupOptions, StreamConsumeOptions } from './consume-options.ts'
 import { ContentCache } from './content-cache.ts'
@@ -137,7 +137,8 @@ export class StreamConsumers {
   settlementsOf(outcomes: ReadonlyMap<number, SettleOutcome>): ReadonlyMap<QueueUid, readonly GroupSettlement[]> {
     const { featureFlags } = this.#dependencies.metadata.metadata
     const parts = new Map<QueueUid, GroupSettlement[]>()
-    if (!featureFlags.has(ATOMIC_COMMITS.name) || !featureFlags.has(ATOMIC_GROUP_COMMITS.name)) return parts
+    if (!hasCapability(featureFlags, 'commitsAtomically') || !hasCapability(featureFlags, 'commitsGroupAcks'))
+      return parts
     const feeds = new Map<GroupFeed, Map<number, SettleOutcome>>()
     for (const [index, outcome] of outcomes) {
       const delivery = this.#deliveries.get(index)

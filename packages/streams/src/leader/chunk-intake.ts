@@ -22,7 +22,7 @@ import {
   type TrackingEntry,
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES, WARREN_0_6 } from '@warren/model'
+import { hasCapability, INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
 import type { Batch, BatchId } from '../protocol/stream-messages.ts'
 import type { StreamNetwork } from '../protocol/stream-network.ts'
@@ -237,7 +237,7 @@ export class ChunkIntake {
 
   /** An older leader would take a consumer whose offset was dropped for a new one. */
   #dropObsolete(count: number): number {
-    if (!this.#node.metadata.metadata.featureFlags.has(WARREN_0_6.name)) return 0
+    if (!hasCapability(this.#node.metadata.metadata.featureFlags, 'dropsObsoleteOffsets')) return 0
     const dropped = this.#obsolete.drop(count)
     if (dropped > 0) this.seal() // The next count of the names then reflects the deletions.
     return dropped

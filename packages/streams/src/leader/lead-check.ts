@@ -14,7 +14,7 @@
  * is better even with damage. A log without files counts as lost, except at the first leader of a stream.
  */
 import type { NodeId } from '@warren/kernel'
-import { completeReplicas, type QueueRecord, standbySourcesOf, WARREN_0_5 } from '@warren/model'
+import { completeReplicas, hasCapability, type QueueRecord, standbySourcesOf } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import type { LogSummary } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
@@ -108,7 +108,8 @@ export class LeadCheck {
     if (!isLost(own) || record.epoch === 1 || isPromoted) return false
     if (!completeReplicas(record).every((node) => isLost(this.#answers.get(node) ?? own))) return false
 
-    const isOnlyReplica = record.mirrors.length === 0 && own.endIndex > 0 && metadata.featureFlags.has(WARREN_0_5.name)
+    const isOnlyReplica =
+      record.mirrors.length === 0 && own.endIndex > 0 && hasCapability(metadata.featureFlags, 'reportsLogLoss')
     return isOnlyReplica || standbySourcesOf(metadata, record).length > 0
   }
 

@@ -13,7 +13,7 @@
 import type { Stream, StreamDone } from '@warren/broker'
 import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, EntryCursor } from '@warren/codec'
 import { type Clock, errorMessage, type Log, type Timers } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS, type Metadata, type QueueRecord, SALVAGE_DEDUPLICATION, WARREN_0_5 } from '@warren/model'
+import { hasCapability, INTERNAL_PUBLISHERS, type Metadata, type QueueRecord } from '@warren/model'
 import {
   type Contents,
   NO_EFFECTS,
@@ -217,7 +217,7 @@ export class StreamRepublisher {
     const { stream } = searches
     const plan = await planFile(searches, saved)
     const header = stream.record.settings.stream?.compactionKey
-    const needsWatch = isLimited(stream) && metadata().featureFlags.has(WARREN_0_5.name)
+    const needsWatch = isLimited(stream) && hasCapability(metadata().featureFlags, 'coordinatesRepublishing')
     if (typeof plan === 'string' || !needsWatch) return carryOut(plan, searches, saved, '')
 
     // WATCH-1. The first plan has done the long search, so the watch is short.
@@ -260,7 +260,7 @@ export class StreamRepublisher {
   /** Until all members have the feature flag, every entry is sent as the older versions send it. */
   #entriesOf({ fork, lost }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
     const { crc32, metadata } = this.#options
-    const deduplicates = fork !== undefined && metadata().featureFlags.has(SALVAGE_DEDUPLICATION.name)
+    const deduplicates = fork !== undefined && hasCapability(metadata().featureFlags, 'deduplicatesSalvage')
     // Replicas that send everything need one name, although retention has left each with another first chunk.
     const forkId = fork?.isRemoved === true && permit === 'all' ? `${lost?.end.lineage}-${fork.index}` : fork?.checksum
     const entries: SavedEntry[] = []

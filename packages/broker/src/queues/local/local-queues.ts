@@ -3,7 +3,7 @@
 import { ContentMatcher } from '@warren/amqp10-codec'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers, WORK } from '@warren/kernel'
-import { awaitsEmptying, FENCED_DELETIONS, isExpiryLossless, type QueueRecord } from '@warren/model'
+import { awaitsEmptying, hasCapability, isExpiryLossless, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import type { StoredTotals } from '../../limits/stored-totals.ts'
@@ -334,7 +334,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
       return
     }
     const { vhost, name, uid } = record
-    const isFenced = this.#options.metadata.metadata.featureFlags.has(FENCED_DELETIONS.name)
+    const isFenced = hasCapability(this.#options.metadata.metadata.featureFlags, 'fencesDeletions')
     const conditions = isFenced ? conditionsOf(record, cause) : {}
     this.#options.metadata.propose(
       { kind: 'deleteQueue', vhost, name, uid, force: false, ...conditions },

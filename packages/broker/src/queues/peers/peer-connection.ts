@@ -2,7 +2,7 @@
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { readU64 } from '@warren/codec'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
+import { type Capability, hasCapability } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
@@ -116,7 +116,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       timers,
       log,
       replicas: options.mirrors,
-      canRewind: () => options.metadata.metadata.featureFlags.has(WARREN_0_4.name),
+      canRewind: () => hasCapability(options.metadata.metadata.featureFlags, 'rewindsConsumers'),
       afterPublishes,
       mark: this.#mark,
       lastId: options.lastPeerId,
@@ -146,7 +146,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   opened(): void {
     const { served, publisher, changed, log } = this.#options
-    const namesLimits = (): boolean => this.#hasFeatureFlag
+    const namesLimits = (): boolean => this.#has('namesExceededLimits')
     this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
     this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
     log.info('peer session for queues opened', { peer: this.lane.peer })
@@ -213,7 +213,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   queueFellAsleep(uid: QueueUid): void {
-    if (this.#hasFeatureFlag) this.#produced?.queueFellAsleep(uid)
+    if (this.#has('hasDormantReplicas')) this.#produced?.queueFellAsleep(uid)
     this.queueClosed(uid)
   }
 
@@ -237,8 +237,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.lane.flush()
   }
 
-  get #hasFeatureFlag(): boolean {
-    return this.#options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
+  #has(capability: Capability): boolean {
+    return hasCapability(this.#options.metadata.metadata.featureFlags, capability)
   }
 
   #takeStreamRecord(buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {

@@ -14,7 +14,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import { type MessageRef, type NodeId, NumberRing, type QueueUid } from '@warren/kernel'
-import { WARREN_0_5 } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import { SUSPENDED_MS_MAX } from '../local/takeover/suspended-consumers.ts'
 import {
   KIND_NUMBERED_PUBLISH,
@@ -61,7 +61,7 @@ export class ReplaySender {
 
   /** Hot. */
   get isEnabled(): boolean {
-    return this.#isNumbering || this.#options.metadata.metadata.featureFlags.has(WARREN_0_5.name)
+    return this.#isNumbering || hasCapability(this.#options.metadata.metadata.featureFlags, 'replaysPublishes')
   }
 
   /** Hot. As `writePublish`. The session must be open. */

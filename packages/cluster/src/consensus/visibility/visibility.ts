@@ -22,7 +22,7 @@
  * visible stays visible: all members that wait or have applied it report to the new leader.
  */
 import type { Clock, Incarnation, Lineage, NodeId, Timers } from '@warren/kernel'
-import { type Command, type MemberRecord, type Metadata, VISIBLE_CHANGES_FLAG } from '@warren/model'
+import { type Command, hasCapability, type MemberRecord, type Metadata } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
 import type { AppliedMessage, VisibleMessage } from '../../interfaces/control.ts'
 import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.ts'
@@ -211,7 +211,7 @@ export class Visibility {
   }
 
   get #isOn(): boolean {
-    return this.#replica.metadata.featureFlags.has(VISIBLE_CHANGES_FLAG)
+    return hasCapability(this.#replica.metadata.featureFlags, 'awaitsVisibleChanges')
   }
 
   /** The leases of this term, or undefined if this node is not the leader. */

@@ -13,10 +13,10 @@ import type {
   SetUserTags,
 } from '../../schema/command.ts'
 import type { DomainError } from '../../schema/domain-error.ts'
-import { LOOK_AROUND } from '../../schema/feature-flags.ts'
 import { USER_LIMITS } from '../../schema/parameters.ts'
 import { change, type Decision, keep, refuse } from '../../state/decision.ts'
 import { type MetadataState, parameterKey } from '../../state/state.ts'
+import { flagFor, hasCapability } from '../../upgrades/capabilities.ts'
 
 export function decideAddUser(state: MetadataState, command: AddUser): Decision {
   const { name, passwordHash, tags } = command
@@ -107,8 +107,8 @@ function patternError(state: MetadataState, patterns: readonly string[]): Domain
   for (const pattern of patterns) {
     const compiled = compilePattern(pattern)
     if (!compiled.ok) return { kind: 'invalidRegex', pattern, reason: compiled.error.reason }
-    if (compiled.value.isBeyondRe2 && !state.featureFlags.has(LOOK_AROUND.name)) {
-      return { kind: 'featureFlagDisabled', flag: LOOK_AROUND.name }
+    if (compiled.value.isBeyondRe2 && !hasCapability(state.featureFlags, 'matchesLookAround')) {
+      return { kind: 'featureFlagDisabled', flag: flagFor('matchesLookAround') }
     }
   }
   return undefined

@@ -6,9 +6,9 @@
  */
 import { type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
-import { SUPER_STREAM_BINDINGS } from '../../schema/feature-flags.ts'
 import { isStream } from '../../schema/queue-types.ts'
 import type { ExchangeRecord } from '../../schema/record.ts'
+import { hasCapability } from '../../upgrades/capabilities.ts'
 import type { BindingNode, ExchangeNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
 import { murmurHash3 } from './text-hash.ts'
 
@@ -98,7 +98,7 @@ export class SuperStreamMatcher implements Matcher {
 
   /** The list that keys are hashed over, if any. Until the feature flag is enabled, it is that of the older members. */
   hashedBindings(): readonly BindingNode[] | undefined {
-    if (!this.#featureFlags.has(SUPER_STREAM_BINDINGS.name))
+    if (!hasCapability(this.#featureFlags, 'hashesAllBindings'))
       return this.#hasArgument ? this.#distinctBindings() : undefined
     this.#ordered ??= orderedPartitions(this.bindings())
     return this.isSuperStream ? this.#ordered : undefined

@@ -14,11 +14,11 @@
  * without any other replica is restoring if it has kept a part of its log, only to skip the lost offsets.
  */
 import { type NodeId, present, type QueueUid } from '@warren/kernel'
-import { WARREN_0_5 } from '../../schema/feature-flags.ts'
 import { isStream } from '../../schema/queue-types.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import { hasOtherCopy, promotedReplicasOf, standbysOf } from '../../standby/standby-replicas.ts'
+import { hasCapability } from '../../upgrades/capabilities.ts'
 import type { Change } from '../change.ts'
 import { nextEpoch, promote, without } from '../placement.ts'
 import type { MetadataState } from '../state.ts'
@@ -36,7 +36,7 @@ export function needsRestoreAfterTakeOver(state: MetadataState, queue: QueueReco
 }
 
 function hasStandbyCopy(state: MetadataState, queue: QueueRecord): boolean {
-  return queue.standby !== undefined && state.featureFlags.has(WARREN_0_5.name)
+  return queue.standby !== undefined && hasCapability(state.featureFlags, 'restoresFromStandby')
 }
 
 /**

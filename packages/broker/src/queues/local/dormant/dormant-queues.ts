@@ -18,7 +18,7 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type LogIndex, type NodeId, type QueueUid, type VhostName, WORK } from '@warren/kernel'
-import { type QueueRecord, roleOf, WARREN_0_4 } from '@warren/model'
+import { hasCapability, type QueueRecord, roleOf } from '@warren/model'
 import type { RecoveredQueue } from '@warren/storage'
 import type { MemoryRefusal } from '../../../memory-uses.ts'
 import type { DormantReplica } from '../../mirror/dormant-replica.ts'
@@ -318,7 +318,7 @@ export class DormantQueues {
   /** Other components keep the few internal queues open. A mirror of an older version cannot ask for a session. */
   #applies({ name, mirrors, parted }: QueueRecord): boolean {
     const isAlone = mirrors.length === 0 && parted.length === 0
-    const mayEndSessions = isAlone || this.#options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    const mayEndSessions = isAlone || hasCapability(this.#options.metadata.metadata.featureFlags, 'hasDormantReplicas')
     return mayEndSessions && !roleOf(name).isInternal && this.#options.dormantAfterMs !== Number.POSITIVE_INFINITY
   }
 

@@ -19,12 +19,13 @@ import type { MetadataAccess } from '@warren/cluster'
 import { EPOCH_INDEXES, type Log, type LogIndex, type QueueUid } from '@warren/kernel'
 import {
   baseIndexOf,
+  flagFor,
+  hasCapability,
   hasUsedAllRanges,
   lastRangeOf,
   type QueueRecord,
   RANGES_USABLE,
   rangeOf,
-  WARREN_0_6,
 } from '@warren/model'
 
 /** RESERVE-1. At 347,000 messages per second, this outlasts 90 minutes without a metadata quorum. */
@@ -42,7 +43,7 @@ const OUT_OF_INDEXES_TEXT =
   'queue cannot reserve message indexes: publishes are rejected until the metadata quorum is restored'
 const LAST_RANGE_TEXT =
   'queue has used all its message indexes: publishes are rejected; consume its messages, then delete and declare it again'
-const NEEDS_FLAG_TEXT = `queue needs more message indexes: upgrade all nodes and enable the feature flag ${WARREN_0_6.name}`
+const NEEDS_FLAG_TEXT = `queue needs more message indexes: upgrade all nodes and enable the feature flag ${flagFor('reservesIndexes')}`
 
 /**
  * RESERVE-5. The index above which a new leader assigns its own. The gap grows with the epoch, because two successive
@@ -97,7 +98,7 @@ export class IndexReservations {
     }
     const { metadata } = this.#metadata
     if (metadata.queueByUid(record.uid) === undefined) return // RESERVE-6
-    if (!metadata.featureFlags.has(WARREN_0_6.name)) {
+    if (!hasCapability(metadata.featureFlags, 'reservesIndexes')) {
       this.#reportMissingFlag(record) // RESERVE-4
       return
     }

@@ -8,7 +8,7 @@
  * REUSE-3 A mirror that trusts none of its messages reports the index 0, which no message has. Leaders of all versions take
  * a mirror that reports nothing for a new one, which `ha-sync-mode: manual` leaves unsynchronised.
  */
-import { endOfEpoch, type MemberRecord, type QueueRecord, WARREN_0_6 } from '@warren/model'
+import { endOfEpoch, type MemberRecord, type QueueRecord, supportsCapability } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 
 /** The leader that opens a replication session. */
@@ -32,7 +32,7 @@ export class ReusedIndexes {
     const first = endOfEpoch(record, epoch).max
     if (lastIndex < first) return undefined
 
-    const keepsGap = leader.member?.featureFlags.includes(WARREN_0_6.name) === true // RESERVE-5
+    const keepsGap = supportsCapability(leader.member, 'reservesIndexes') // RESERVE-5
     return keepsGap && leader.epoch === epoch + 1 ? undefined : new ReusedIndexes(first, lastIndex)
   }
 
