@@ -246,6 +246,23 @@ test('a peer that takes the connection and answers nothing is found out by keepa
   await until(() => isClosed, 'the server gives up')
 })
 
+test('a connection stays open while bytes arrive, although no ping is acknowledged', async () => {
+  let readCount = 0
+  const busy = await listen(
+    createServer({ noDelay: true }, (socket) => {
+      socket.on('error', () => undefined)
+      socket.write(frame(SETTINGS, 0, 0, Buffer.alloc(0)))
+      socket.on('data', () => {
+        readCount += 1
+        socket.write(frame(0xf0, 0, 0, Buffer.alloc(1))) // Frames of unknown types are ignored.
+      })
+    }),
+  )
+  const { received } = ourStream(busy, 200)
+  await until(() => readCount >= 6 || received.end !== undefined, 'several pings')
+  expect(received.end).toBeUndefined()
+})
+
 test('a dialer that has given up before the server hears of it harms nobody', async () => {
   const port = await ourServer(echo)
   const opening = frame(HEADERS, END_HEADERS, 1, REQUEST)

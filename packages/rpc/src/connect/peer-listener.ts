@@ -50,6 +50,11 @@ interface PeerListenerOptions {
 }
 
 const HANDSHAKE_MS = 5000
+/**
+ * Node reads nothing from an HTTP/2 connection during a write, which takes many seconds on a full link. So the receivers
+ * of batches detect an unresponsive peer for both streams (DATALINK-2), and this time only frees abandoned connections.
+ */
+const BATCH_SENDER_KEEPALIVE_MS = 300_000
 const UNPROVEN_MAX = 64 // Applies separately to unauthenticated connections and streams.
 const STREAMS_PER_CONNECTION_MAX = 16
 const REJECTED_NAMES_MAX = 100
@@ -172,7 +177,7 @@ export class PeerListener {
     }
     this.#gate.proven(stream.remoteAddress)
     stream.takeUpTo(MESSAGE_BYTES_MAX)
-    stream.keepAlive(keepaliveOf(purpose, this.#options.keepaliveMs))
+    stream.keepAlive(purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, this.#options.keepaliveMs))
     this.#rejected.delete(peer.name)
     const refusal = this.#options.refusal(purpose)
     if (refusal !== undefined) {

@@ -2,25 +2,27 @@ import type { Http2Session } from 'node:http2'
 import { KEEPALIVE_TIMEOUT_TEXT } from '../tls/tls-texts.ts'
 
 /**
- * Sends a PING (RFC 9113 §6.7) every `intervalMs` and closes the session if the previous one was not acknowledged. An
- * unresponsive peer is therefore detected within twice `intervalMs`.
+ * Sends a PING (RFC 9113 §6.7) every `intervalMs`, and closes the session if nothing has arrived since the previous one.
+ * An unresponsive peer is therefore detected within twice `intervalMs`. Any received byte counts, because on a full link
+ * the acknowledgement of a PING waits behind megabytes of data.
  */
 export function keepSessionAlive(session: Http2Session, intervalMs: number): void {
-  let isAnswered = true
-  const giveUp = () => {
-    if (!isAnswered && !session.destroyed) session.destroy(new Error(KEEPALIVE_TIMEOUT_TEXT))
-  }
-  const timer = setInterval(() => {
+  let bytesAtPing: number | undefined
+  const check = () => {
     if (session.destroyed || session.connecting) return
-    if (!isAnswered) {
-      // The acknowledgement may have arrived while this process was blocked, so pending input is read first.
-      setImmediate(giveUp)
+    const { bytesRead } = session.socket
+    if (bytesRead === bytesAtPing) {
+      session.destroy(new Error(KEEPALIVE_TIMEOUT_TEXT))
       return
     }
-    isAnswered = false
-    session.ping((error) => {
-      if (error === null) isAnswered = true
+
+    bytesAtPing = bytesRead
+    timer.refresh() // The peer gets a whole interval, however late this check has run.
+    session.ping(() => {
+      // The acknowledgement counts as received bytes.
     })
-  }, intervalMs)
+  }
+  // Bytes may have arrived while this process was blocked, so pending input is read first.
+  const timer = setInterval(() => setImmediate(check), intervalMs)
   session.once('close', () => clearInterval(timer))
 }
