@@ -9,6 +9,7 @@ import { Cookie } from './auth/cookie.ts'
 import type { Purpose } from './auth/handshake.ts'
 import { NOT_RUNNING_TEXT } from './connect/dial.ts'
 import { DialQueue } from './connect/dial-queue.ts'
+import { HostLookups } from './connect/host-lookups.ts'
 import { type OpenedStream, PeerListener } from './connect/peer-listener.ts'
 import type { ControlHandler } from './control/control-handler.ts'
 import { ControlService } from './control/control-service.ts'
@@ -52,7 +53,8 @@ export class PeerEndpoint {
     const identity = () => ({ ...(endpoint?.identity ?? options.identity), ...(patterns && { patterns }) })
     const patternCheck = new PatternCheck(patterns, log)
     const queue = new DialQueue()
-    const dialOptions = () => ({ cookie, tls, self: identity(), queue, ...(keepaliveMs && { keepaliveMs }) })
+    const lookups = new HostLookups()
+    const dialOptions = () => ({ cookie, tls, self: identity(), queue, lookups, ...(keepaliveMs && { keepaliveMs }) })
     const dataLanes = new GrpcDataLanes({ dialOptions, log })
     const controlLanes = new GrpcControlLanes({
       dialOptions,

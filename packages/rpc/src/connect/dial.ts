@@ -1,5 +1,6 @@
 /** Makes one attempt to open a stream to a node: connection, gRPC stream and handshake. The caller retries. */
 import { randomBytes } from 'node:crypto'
+import type { LookupFunction } from 'node:net'
 import type { PeerAddress, PeerIdentity } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
@@ -11,6 +12,7 @@ import type { TlsIdentity } from '../tls/tls-identity.ts'
 import { tlsDialText } from '../tls/tls-texts.ts'
 import { status } from '../wire/grpc-status.ts'
 import type { DialQueue } from './dial-queue.ts'
+import type { HostLookups } from './host-lookups.ts'
 import { connectSession } from './http2-connect.ts'
 
 export type DialError =
@@ -43,7 +45,9 @@ export interface DialOptions {
   readonly tlsHost?: string | undefined
   readonly self: PeerIdentity
   readonly expectedId?: NodeId
+  /** With `lookups`, it starts when the host name is resolved. */
   readonly timeoutMs: number
+  readonly lookups?: HostLookups
   /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number
   /** A larger message from the other side ends the stream. */
@@ -63,6 +67,8 @@ export interface Dialing {
 /** Nodes of all versions compare this text, so it must not change. */
 export const NOT_RUNNING_TEXT = 'the application is not running on this node'
 
+/** With its default settings, the system gives up on three name servers after this time. */
+const LOOKUP_MS_MAX = 30_000
 const KEEPALIVE_MS = 1000
 /** ctl blocks while its terminal accepts no output, for example on a slow link or after Ctrl-S. */
 const CTL_KEEPALIVE_MS = 60_000
@@ -88,8 +94,7 @@ export function dial(options: DialOptions): Dialing {
 }
 
 function dialNow(options: DialOptions): Dialing {
-  const { purpose, cookie, self, expectedId, timeoutMs, listener } = options
-  const stream = open(options)
+  const { purpose, cookie, self, expectedId, timeoutMs, lookups, listener } = options
   const nonce = randomBytes(32)
   const handshake = new DialerHandshake({ cookie, purpose, self, nonce, ...(expectedId && { expectedId }) })
   let isOver = false
@@ -100,7 +105,22 @@ function dialNow(options: DialOptions): Dialing {
     stream.abort(status.CANCELLED, 'given up')
     listener.onFailed(error)
   }
-  const timer = setTimeout(() => fail({ kind: 'noAnswer', text: `no answer within ${timeoutMs} ms` }), timeoutMs)
+  let timer: NodeJS.Timeout | undefined
+  const failAfter = (delayMs: number, error: DialError) => {
+    clearTimeout(timer)
+    if (!isOver) timer = setTimeout(() => fail(error), delayMs)
+  }
+  const awaitAnswer = () => failAfter(timeoutMs, { kind: 'noAnswer', text: `no answer within ${timeoutMs} ms` })
+  const lookup: LookupFunction = (host, lookupOptions, done) => {
+    failAfter(LOOKUP_MS_MAX, { kind: 'unknownHost', text: `name resolution took more than ${LOOKUP_MS_MAX} ms` })
+    lookups?.lookup(host, lookupOptions, (...answer) => {
+      awaitAnswer()
+      done(...answer)
+    })
+  }
+
+  const stream = open(options, lookups && lookup)
+  if (timer === undefined) awaitAnswer() // No lookup is under way.
   stream.listener = {
     onMessage(message) {
       if (isOver) return
@@ -124,11 +144,13 @@ function dialNow(options: DialOptions): Dialing {
   }
 }
 
-function open({ address, path, purpose, tls, tlsHost, messageBytesMax, ...options }: DialOptions): ByteStream {
+function open(options: DialOptions, lookup: LookupFunction | undefined): ByteStream {
+  const { address, path, purpose, tls, tlsHost, messageBytesMax } = options
   const connection = { address, tls, tlsHost, keepaliveMs: keepaliveOf(purpose, options.keepaliveMs) }
   if (options.openCall !== undefined) return options.openCall({ ...connection, path, messageBytesMax })
   const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
-  return new LaneStream(connectSession(connection), { host: address.host, path, messageBytesMax, isBorrowed })
+  const session = connectSession({ ...connection, lookup })
+  return new LaneStream(session, { host: address.host, path, messageBytesMax, isBorrowed })
 }
 
 function dialErrorOf(end: StreamEnd, tls: TlsIdentity | undefined): DialError {

@@ -1,6 +1,6 @@
 /** Opens the HTTP/2 connection of a lane with Node's own client, over TCP or TLS. */
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
-import { connect as connectTcp } from 'node:net'
+import { connect as connectTcp, type LookupFunction } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import type { PeerAddress } from '@warren/cluster'
 import { keepSessionAlive } from '../streams/session-keepalive.ts'
@@ -21,15 +21,16 @@ interface ConnectOptions {
   readonly tls?: TlsIdentity | undefined
   readonly tlsHost?: string | undefined
   readonly keepaliveMs: number
+  readonly lookup?: LookupFunction | undefined
 }
 
 /** Returns a session that is still connecting. Failures are reported by its 'error' event. */
-export function connectSession({ address, tls, tlsHost, keepaliveMs }: ConnectOptions): ClientHttp2Session {
+export function connectSession({ address, tls, tlsHost, keepaliveMs, lookup }: ConnectOptions): ClientHttp2Session {
   const { host, clusterPort: port } = address
   const socket =
     tls === undefined
-      ? connectTcp({ host, port, noDelay: true })
-      : connectTls({ ...tls.dialOptions(tlsHost ?? host), host, port, ALPNProtocols: ['h2'] })
+      ? connectTcp({ host, port, lookup, noDelay: true })
+      : connectTls({ ...tls.dialOptions(tlsHost ?? host), host, port, lookup, ALPNProtocols: ['h2'] })
   if (tls !== undefined) socket.setNoDelay(true)
   // Some hosts are invalid in a URL (`node.1`, `fe80::1%eth0`), so only the socket and the requests name the host.
   const session = connectHttp2(`${tls === undefined ? 'http' : 'https'}://warren`, {

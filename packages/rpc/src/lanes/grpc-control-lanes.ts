@@ -22,7 +22,7 @@ import { decodeControl, encodeControl } from '../wire/control-wire.ts'
 import { status } from '../wire/grpc-status.ts'
 
 interface GrpcControlLanesOptions {
-  readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue'>
+  readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue' | 'lookups'>
   /** This node's inter-node port. */
   readonly port: () => number
   readonly log: Log

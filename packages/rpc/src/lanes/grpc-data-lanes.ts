@@ -8,7 +8,7 @@ import { WINDOW_BYTES } from './batch-flow.ts'
 import { DataLink } from './data-link.ts'
 
 interface GrpcDataLanesOptions {
-  readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue'>
+  readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue' | 'lookups'>
   readonly log: Log
   readonly windowBytes?: number
 }
