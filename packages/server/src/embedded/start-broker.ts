@@ -11,7 +11,7 @@ import { LogControl, type LogSink, LoopMonitor, MemoryDisk, NodeDisk, NodeNames,
 import { memoryBytes } from '../application/resource-monitor.ts'
 import { IDENTITY_FILE, readAnyIdentity } from '../lifecycle/identity-file.ts'
 import type { IdentityFiles } from '../lifecycle/identity-store.ts'
-import { removals } from '../node/data-removal.ts'
+import { removals } from '../lifecycle/removal/data-removal.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { startRefusalText } from '../node/start-error.ts'
 import type { Broker, BrokerNode, BrokerOptions, BrokerProtocol } from './api.ts'

@@ -28,7 +28,7 @@ import { checkCluster, checkOwnAddress, checkPortsUnused } from './group-checks.
 import { type GroupResponse, NOT_A_MEMBER } from './group-messages.ts'
 import { allSucceed, askAll, groupReply } from './group-requests.ts'
 import { NodeProcess, type ProcessEvents } from './node-process.ts'
-import { SurplusNodes } from './surplus-nodes.ts'
+import { SurplusNodes } from '../lifecycle/removal/surplus-nodes.ts'
 
 /** The commands that change or probe only the process that runs them. */
 const REPEATED_COMMANDS: ReadonlySet<string> = new Set([

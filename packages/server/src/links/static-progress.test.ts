@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { removals } from '../node/data-removal.ts'
+import { removals } from '../lifecycle/removal/data-removal.ts'
 import { openStaticProgress } from './static-progress.ts'
 
 function emptyDirectory() {

@@ -55,15 +55,15 @@ import { discoverPeers } from '../membership/peer-discovery.ts'
 import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
-import { savedOnDisk } from '../partitions/saved-on-disk.ts'
+import { savedOnDisk } from '../lifecycle/removal/saved-on-disk.ts'
 import { awaitGroup } from './group/await-group.ts'
 import { openGroupFolders } from './group/group-folders.ts'
 import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
-import { OwnData } from './own-data.ts'
+import { OwnData } from '../lifecycle/removal/own-data.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
 import { logStartupComplete } from './startup-log.ts'
-import { readStoredMetadata } from './stored-metadata.ts'
+import { readStoredMetadata } from '../lifecycle/removal/stored-metadata.ts'
 
 interface NodeRuntimeOptions
   extends IdentityFiles,

@@ -6,7 +6,7 @@ import { SILENT_LOG } from '@warren/kernel'
 import { type OfflineRemoval, offlineRemoval } from '@warren/operations'
 import { NodeDisk } from '@warren/platform'
 import { IDENTITY_FILE, readAnyIdentity } from '../lifecycle/identity-file.ts'
-import { readStoredMetadata } from './stored-metadata.ts'
+import { readStoredMetadata } from '../lifecycle/removal/stored-metadata.ts'
 
 /**
  * The losses of the removal of the named member. Undefined if the metadata is unreadable. It reads a copy,

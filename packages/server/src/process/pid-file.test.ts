@@ -6,7 +6,7 @@ import { LOCK_FILE } from '@warren/node-files'
 import { expect, onTestFinished, test } from 'vitest'
 import { NodeDisk } from '../../../platform/src/disk/node-disk.ts'
 import { StartReserve } from '../../../platform/src/disk/start-reserve.ts'
-import { removals } from '../node/data-removal.ts'
+import { removals } from '../lifecycle/removal/data-removal.ts'
 import { writePidFile } from './pid-file.ts'
 
 function temporaryDirectory(): string {

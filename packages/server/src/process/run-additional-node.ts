@@ -17,7 +17,7 @@ import {
   type ToAdditionalNode,
 } from '../group/group-messages.ts'
 import { warningsOf } from '../group/group-requests.ts'
-import { removals } from '../node/data-removal.ts'
+import { removals } from '../lifecycle/removal/data-removal.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { startRefusalText } from '../node/start-error.ts'
 import { openDisk, takeDirectory, tuneRuntime, watchProcess, watchTls } from './run-node.ts'

@@ -39,7 +39,7 @@ import { logScarceMemory, memoryLimitBytes } from '../application/resource-monit
 import { Supervisor } from '../group/supervisor.ts'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import { applyRename, renameWithMachine } from '../membership/rename.ts'
-import { removals } from '../node/data-removal.ts'
+import { removals } from '../lifecycle/removal/data-removal.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
 import { reportReachable } from './detach.ts'

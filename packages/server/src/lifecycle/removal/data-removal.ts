@@ -4,8 +4,8 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { GROUP_FOLDER } from '@warren/config'
 import type { NodeDisk } from '@warren/platform'
-import { DATA_FILES, DATA_FOLDERS } from '../lifecycle/data-entries.ts'
-import type { IdentityFiles } from '../lifecycle/identity-store.ts'
+import { DATA_FILES, DATA_FOLDERS } from '../data-entries.ts'
+import type { IdentityFiles } from '../identity-store.ts'
 
 /** Each removal is synced before it resolves, because the identity file then records it as done. */
 export function removals(directory: string, disk: NodeDisk): Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {

@@ -10,9 +10,9 @@ import { additionalNodeName, additionalNodeNumber, type Config, GROUP_FOLDER } f
 import type { Disk, Log } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import { type AppControl, dependsOnNode, findQueue } from '@warren/operations'
-import { isBlank, readAnyIdentity } from '../lifecycle/identity-file.ts'
-import { groupFolderNumbers, openGroupFolder, VACATED_SUFFIX } from '../node/group/group-folders.ts'
-import { savedOnDisk } from '../partitions/saved-on-disk.ts'
+import { isBlank, readAnyIdentity } from '../identity-file.ts'
+import { groupFolderNumbers, openGroupFolder, VACATED_SUFFIX } from '../../node/group/group-folders.ts'
+import { savedOnDisk } from './saved-on-disk.ts'
 
 type App = Pick<AppControl, 'metadata' | 'barrier' | 'forgetMember' | 'view'>
 

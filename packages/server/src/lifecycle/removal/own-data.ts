@@ -9,8 +9,8 @@ import { definitionSections, type NodeControl } from '@warren/operations'
 import { fastCrc32, NODE_CLOCK, randomSalt } from '@warren/platform'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage } from '@warren/streams'
-import { readAnyIdentity } from '../lifecycle/identity-file.ts'
-import type { IdentityStore } from '../lifecycle/identity-store.ts'
+import { readAnyIdentity } from '../identity-file.ts'
+import type { IdentityStore } from '../identity-store.ts'
 import { readStoredMetadata } from './stored-metadata.ts'
 
 /** Stands for any definitions. No client or operator can change them during an import, which a stop can interrupt. */
