@@ -19,6 +19,7 @@ const SECOND_ENTRY_POINTS = new Set([
   '@warren/rpc/client',
   '@warren/operations/types',
   '@warren/server/lifecycle',
+  '@warren/server/removal',
   '@warren/server/stored-queues',
 ])
 const IMPORT =

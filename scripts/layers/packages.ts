@@ -178,6 +178,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'stomp',
       'stream-protocol',
       'server/lifecycle',
+      'server/removal',
       'testkit/fakes',
       'testkit/heap',
       'testkit/ledger',

@@ -1,6 +1,6 @@
 /** Checks the configuration of a node group, and derives that of its additional nodes (decision 0079). */
 import { join } from 'node:path'
-import { type NodeName, parseNodeName } from '@warren/kernel'
+import { additionalNodeName, GROUP_FOLDER, parseNodeName } from '@warren/kernel'
 import type { Config } from './config.ts'
 import { relativeWatermarkBytes } from './settings/resource-settings.ts'
 
@@ -8,9 +8,6 @@ const MIB = 1024 ** 2
 /** With a lower watermark, a node's own size under load raises the memory alarm. */
 const WATERMARK_MIB_MIN = 160
 const PORT_MAX = 65_535
-
-/** In the data directory. It has a folder for each additional node, named by its number. */
-export const GROUP_FOLDER = 'node-group'
 
 interface Machine {
   readonly platform?: string
@@ -54,15 +51,6 @@ export function nodeGroupProblems(config: Config, { platform = 'linux', memoryBy
     )
   }
   return problems.map((problem) => `nodes_per_machine = ${count}: ${problem}`)
-}
-
-/** The first node has the number 1. */
-export function additionalNodeName(firstNode: NodeName, number: number): NodeName {
-  return firstNode.replace('@', `-${number}@`) as NodeName // `nodeGroupProblems` checks the length.
-}
-
-export function additionalNodeNumber(name: NodeName): number {
-  return Number(/-(\d+)@/.exec(name)?.[1])
 }
 
 /** Everything that a machine has only once stays with the first node. */

@@ -112,3 +112,16 @@ test('a subdirectory is a disk of its own', async () => {
   expect(await disk.list()).toEqual([])
   expect(await (await disk.subdirectory('inner')).list()).toEqual(['a'])
 })
+
+test('a link to a directory is listed, and its removal leaves the target', async () => {
+  const disk = await NodeDisk.open(join(path, 'data'))
+  const volume = await NodeDisk.open(join(path, 'volume'))
+  await volume.replaceFile('file', Buffer.from('x'))
+  for (const [name, target] of Object.entries({ linked: 'volume', unmounted: 'absent', file: 'volume/file' }))
+    await symlink(join(path, target), join(path, 'data', name))
+  expect(await disk.listDirectories()).toEqual(['linked', 'unmounted'])
+
+  await disk.removeDirectory('linked')
+  expect(await disk.listDirectories()).toEqual(['unmounted'])
+  expect(await volume.list()).toEqual(['file'])
+})

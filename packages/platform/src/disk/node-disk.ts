@@ -4,7 +4,7 @@
  */
 
 import { constants, fdatasync, writev } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { type FileHandle, lstat, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
 import { whenDescriptorFree } from '../resources/file-descriptors.ts'
@@ -142,12 +142,21 @@ export class NodeDisk implements Disk {
   }
 
   async listDirectories(): Promise<readonly string[]> {
-    const directories = (await listEntries(this.#path)).filter((entry) => entry.isDirectory())
-    return directories.map((entry) => entry.name).sort()
+    const names: string[] = []
+    for (const entry of await listEntries(this.#path)) {
+      const { name } = entry
+      // A link to a volume that is not mounted counts too, so that its data is not taken to be absent.
+      const target = entry.isSymbolicLink() ? await stat(this.#pathOf(name)).catch(() => undefined) : entry
+      if (target === undefined || target.isDirectory()) names.push(name)
+    }
+    return names.sort()
   }
 
   async removeDirectory(name: string): Promise<void> {
     const path = this.#pathOf(name)
+    // Only the link is removed, because its target may hold an operator's files.
+    if ((await lstat(path).catch(() => undefined))?.isSymbolicLink()) return rm(path)
+
     // One file at a time, because a recursive removal would occupy every thread of the pool.
     const entries = await listEntries(path).catch(() => [])
     for (const entry of entries) if (entry.isFile()) await rm(join(path, entry.name), { force: true })

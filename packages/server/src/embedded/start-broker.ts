@@ -211,7 +211,7 @@ function inMemory(): NodeFiles {
 
 async function onDisk(directory: string, log: Log): Promise<NodeFiles> {
   const disk = await NodeDisk.open(directory, log)
-  return { disk, ...removals(directory, disk) }
+  return { disk, ...removals(disk) }
 }
 
 /** The file name under which errors in `settings` are reported. */

@@ -1,8 +1,9 @@
 /** The conditions of a node group that only a started first node can check. Each throws a text for the operator. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer } from '@warren/cluster'
-import { type Address, additionalNodeName, type Config } from '@warren/config'
+import type { Address, Config } from '@warren/config'
 import type { Log } from '@warren/kernel'
+import { additionalNodeName } from '@warren/kernel'
 import { flagFor, hasCapability, type Metadata } from '@warren/model'
 import { accepts } from '@warren/platform'
 

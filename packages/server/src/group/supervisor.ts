@@ -14,21 +14,23 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer } from '@warren/cluster'
 import { additionalNodeConfig, type Config, VERSION } from '@warren/config'
 import { type Disk, errorMessage, fail, type Log, nodeHost, ok, type Result } from '@warren/kernel'
-import { actionErrorText, retireGroupNodes } from '@warren/operations'
+import { actionErrorText, dependsOnNode, findQueue, retireGroupNodes } from '@warren/operations'
 import type { LogControl } from '@warren/platform'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
 import { memoryLimitBytes, WORKING_WATERMARK_BYTES_MIN } from '../application/resource-monitor.ts'
+import { openGroupFolder } from '../lifecycle/removal/group-disks.ts'
+import { SurplusNodes } from '../lifecycle/removal/surplus-nodes.ts'
 import { awaitGroup } from '../node/group/await-group.ts'
-import { hasGroup, openGroupFolder } from '../node/group/group-folders.ts'
+import { hasGroup } from '../node/group/group-folders.ts'
 import type { AdditionalNodes } from '../node/group/group-ports.ts'
 import type { OpenNode } from '../node/open-node.ts'
+import { readPorts } from '../node/read-ports.ts'
 import { EXIT_UNAVAILABLE } from '../node/start-error.ts'
 import type { RunningApp } from '../operator/app-control.ts'
 import { checkCluster, checkOwnAddress, checkPortsUnused } from './group-checks.ts'
 import { type GroupResponse, NOT_A_MEMBER } from './group-messages.ts'
 import { allSucceed, askAll, groupReply } from './group-requests.ts'
 import { NodeProcess, type ProcessEvents } from './node-process.ts'
-import { SurplusNodes } from '../lifecycle/removal/surplus-nodes.ts'
 
 /** The commands that change or probe only the process that runs them. */
 const REPEATED_COMMANDS: ReadonlySet<string> = new Set([
@@ -82,7 +84,11 @@ export class Supervisor implements AdditionalNodes {
 
   constructor(dependencies: SupervisorDependencies) {
     this.#dependencies = dependencies
-    this.#surplus = new SurplusNodes(dependencies)
+    this.#surplus = new SurplusNodes({
+      ...dependencies,
+      ...readPorts(dependencies.log),
+      isNeeded: async (metadata, id) => (await findQueue(metadata, (queue) => dependsOnNode(queue, id))) !== undefined,
+    })
     process.once('exit', () => {
       for (const child of this.#children.values()) child.process.kill() // NODE-GROUP-1
     })

@@ -3,7 +3,6 @@
  * its own, so the simulator runs it.
  */
 export { ApplicationRunner, type StartOptions } from './application-runner.ts'
-export { DATA_FILES, DATA_FOLDERS } from './data-entries.ts'
 export type { Fence, FencedConnection } from './fence.ts'
 export type { PeerState } from './formation/formation-rules.ts'
 export { takeOwnName } from './formation/own-name.ts'

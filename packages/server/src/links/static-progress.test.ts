@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
+import { NodeDisk } from '@warren/platform'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { removals } from '../lifecycle/removal/data-removal.ts'
 import { openStaticProgress } from './static-progress.ts'
@@ -32,7 +33,7 @@ test('a damaged file is ignored, and progress that could not be written does not
 test('progress survives a reset, as the shovel and its remote stream do', async () => {
   const { directory, open } = emptyDirectory()
   open('a').set('a', 'of a')
-  await removals(directory, { syncDirectory: async () => {} }).wipe()
+  await removals(await NodeDisk.open(directory)).wipe()
   expect(open('a').get('a')).toBe('of a')
 })
 

@@ -10,8 +10,8 @@ import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
 import type { Config } from '@warren/config'
-import { CommandRefusal, wrongState } from '@warren/control'
-import { type Disk, type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
+import { CommandRefusal, describeLocalData, wrongState } from '@warren/control'
+import { type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
 import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type {
   AppState,
@@ -48,6 +48,10 @@ import { type Identity, isBlank } from '../lifecycle/identity-file.ts'
 import { type IdentityFiles, IdentityStore } from '../lifecycle/identity-store.ts'
 import { NodeDiscovery } from '../lifecycle/node-discovery.ts'
 import { OwnMembership } from '../lifecycle/own-membership.ts'
+import { openGroupFolders } from '../lifecycle/removal/group-disks.ts'
+import { OwnData } from '../lifecycle/removal/own-data.ts'
+import { savedOnDisk } from '../lifecycle/removal/saved-on-disk.ts'
+import { readStoredMetadata } from '../lifecycle/removal/stored-metadata.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type InterNode, localMember } from '../membership/identity.ts'
 import { joinWithRetries, membershipPorts } from '../membership/membership-ports.ts'
@@ -55,15 +59,13 @@ import { discoverPeers } from '../membership/peer-discovery.ts'
 import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
-import { savedOnDisk } from '../lifecycle/removal/saved-on-disk.ts'
+import { definitionsHash } from './definitions-hash.ts'
 import { awaitGroup } from './group/await-group.ts'
-import { openGroupFolders } from './group/group-folders.ts'
 import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
-import { OwnData } from '../lifecycle/removal/own-data.ts'
+import { readPorts } from './read-ports.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
 import { logStartupComplete } from './startup-log.ts'
-import { readStoredMetadata } from '../lifecycle/removal/stored-metadata.ts'
 
 interface NodeRuntimeOptions
   extends IdentityFiles,
@@ -124,10 +126,11 @@ export class NodeRuntime implements NodeControl {
     this.settings = options.settings
     this.#runner = this.#createRunner()
     this.#ownData = new OwnData({
-      ...options,
-      node: this,
+      ...readPorts(options.log),
+      disk: options.disk,
       identity: this.#identity,
-      groupDisks: () => this.#groupDisks(),
+      hasOnlyDefaults: (metadata) => describeLocalData(metadata, this).length === 0,
+      hashOf: definitionsHash,
     })
     const parts = { identity: this.#identity, membership: this.#membership, runner: this.#runner }
     const isEmpty = async (): Promise<boolean> => {
@@ -204,16 +207,17 @@ export class NodeRuntime implements NodeControl {
     return this.#runner.inTurn(async () => {
       if (this.#runner.state.kind !== 'stopped') return this.app()?.metadata
       if (this.#identity.now.role === 'ram') return this.#ramMetadata
-      return this.isBlank ? undefined : readStoredMetadata(disk, this.id, log)
+      return this.isBlank ? undefined : readStoredMetadata(disk, this.id, readPorts(log))
     })
   }
 
   savedOnDisk(): Promise<readonly SavedOnDisk[]> {
     const { disk, log } = this.#options
-    const read = async (): Promise<readonly SavedOnDisk[]> =>
-      this.#runner.state.kind === 'stopped'
-        ? (await Promise.all([disk, ...(await this.#groupDisks())].map(savedOnDisk))).flat()
-        : []
+    const read = async (): Promise<readonly SavedOnDisk[]> => {
+      if (this.#runner.state.kind !== 'stopped') return []
+      const disks = [disk, ...(await openGroupFolders(disk))]
+      return (await Promise.all(disks.map((each) => savedOnDisk(each, readPorts(log))))).flat()
+    }
     return this.#runner.inTurn(read).catch((error: unknown) => {
       // A damaged file must not prevent the reset that removes it.
       log.warn('salvage: cannot list the saved messages', { reason: errorWithAdvice(error) })
@@ -423,11 +427,6 @@ export class NodeRuntime implements NodeControl {
   #logDeletions(events: readonly MetadataEvent[], forgotten: readonly NodeId[]): void {
     const isForcing = events.some((event) => event.kind === 'memberRemoved' && forgotten.includes(event.member.id))
     if (this.#runner.state.kind === 'running' || isForcing) logDeletionEvents(this.#options.log, events)
-  }
-
-  async #groupDisks(): Promise<readonly Disk[]> {
-    const { additionalNodes, disk, config } = this.#options
-    return additionalNodes === undefined ? [] : openGroupFolders(disk, config.dataDirectory)
   }
 
   #forcedStartFiles(): ForcedStartFiles {

@@ -7,6 +7,7 @@ import { type OfflineRemoval, offlineRemoval } from '@warren/operations'
 import { NodeDisk } from '@warren/platform'
 import { IDENTITY_FILE, readAnyIdentity } from '../lifecycle/identity-file.ts'
 import { readStoredMetadata } from '../lifecycle/removal/stored-metadata.ts'
+import { readPorts } from './read-ports.ts'
 
 /**
  * The losses of the removal of the named member. Undefined if the metadata is unreadable. It reads a copy,
@@ -20,7 +21,7 @@ export async function storedRemoval(directory: string, name: string): Promise<Of
       await cp(join(directory, entry), join(copy, entry), { recursive: true, dereference: true })
     const disk = await NodeDisk.open(copy)
     const identity = await readAnyIdentity(disk)
-    const metadata = identity && (await readStoredMetadata(disk, identity.id, SILENT_LOG))
+    const metadata = identity && (await readStoredMetadata(disk, identity.id, readPorts(SILENT_LOG)))
     const member = [...(metadata?.allMembers() ?? [])].find((one) => one.name === name)
     return metadata && member && (await offlineRemoval(metadata, member))
   } catch {

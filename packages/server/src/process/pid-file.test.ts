@@ -30,6 +30,6 @@ test('a PID file in the data directory survives a reset, and so does the reserve
   writePidFile(pidFile, { dataDirectory, keepsFile: true, log: SILENT_LOG })
   writeFileSync(join(dataDirectory, 'lost-definitions'), '')
   await new StartReserve(dataDirectory).refill()
-  await removals(dataDirectory, await NodeDisk.open(dataDirectory, SILENT_LOG)).wipe()
+  await removals(await NodeDisk.open(dataDirectory, SILENT_LOG)).wipe()
   expect(readdirSync(dataDirectory).sort()).toEqual(['rabbit.pid', 'start-reserve'])
 })

@@ -95,7 +95,7 @@ async function open({ version, config, cookie, logLevel, first }: StartRequest):
     logControl,
     names,
     loopMonitor: new LoopMonitor(log),
-    ...removals(dataDirectory, disk),
+    ...removals(disk),
     firstNode: link,
     onEnd: (exitCode) => process.exit(exitCode),
   })

@@ -38,8 +38,8 @@ import type { TlsFiles } from '@warren/rpc'
 import { logScarceMemory, memoryLimitBytes } from '../application/resource-monitor.ts'
 import { Supervisor } from '../group/supervisor.ts'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
-import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { removals } from '../lifecycle/removal/data-removal.ts'
+import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
 import { reportReachable } from './detach.ts'
@@ -111,7 +111,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
     logControl,
     names,
     loopMonitor: new LoopMonitor(log),
-    ...removals(config.dataDirectory, disk),
+    ...removals(disk),
     onEnd: (exitCode) => void end(exitCode),
   })
   const registration = await register(config, node.clusterPort, log)

@@ -1,8 +1,12 @@
 /** How a simulated node gets its identity, how it founds a cluster, and how it removes its data. */
 import { foundCluster, type LocalMember, type Peer, type RaftRecovery, type RaftStore } from '@warren/cluster'
-import type { Disk, Incarnation, NodeId, NodeName } from '@warren/kernel'
+import type { Disk, Incarnation, Log, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
-import { DATA_FILES, DATA_FOLDERS, type Identity, type IdentityFiles } from '@warren/server/lifecycle'
+import type { Identity, IdentityFiles, IdentityStore } from '@warren/server/lifecycle'
+import { OwnData, removals } from '@warren/server/removal'
+import type { SimDisk } from '../disk/sim-disk.ts'
+import type { SimProcess } from '../process/sim-process.ts'
+import { checksum } from './checksum.ts'
 
 /** Returns a member that a new node may ask to join, if one runs. */
 export type Seed = () => Peer | undefined
@@ -23,17 +27,31 @@ export function found(self: LocalMember, store: RaftStore, state = FOUNDING_STAT
 
 /** The removals take one file at a time, so that a crash can interrupt them. */
 export function identityFiles(disk: Disk, onRaftRemoved: () => void): IdentityFiles {
+  const { forgetRaft, wipe } = removals(disk)
   return {
     disk,
     forgetRaft: () => {
       onRaftRemoved()
-      return disk.removeDirectory('raft')
+      return forgetRaft()
     },
-    wipe: async () => {
+    wipe: () => {
       onRaftRemoved()
-      for (const name of await disk.listDirectories()) if (DATA_FOLDERS.includes(name)) await disk.removeDirectory(name)
-      for (const name of await disk.list()) if (DATA_FILES.includes(name)) await disk.remove(name)
-      await disk.syncDirectory()
+      return wipe()
     },
   }
+}
+
+/** The export of definitions is above the simulator's layer, so the queues stand for all definitions. */
+export function openOwnData(disk: SimDisk, process: SimProcess, identity: IdentityStore, log: Log): OwnData {
+  return new OwnData({
+    disk,
+    identity,
+    log,
+    clock: process,
+    crc32: checksum,
+    drawSalt: () => disk.random.below(2 ** 32),
+    pause: () => new Promise((resolve) => process.soon(resolve)),
+    hasOnlyDefaults: ({ queueCount }) => queueCount === 0,
+    hashOf: (metadata) => JSON.stringify([...metadata.queues()].flatMap(({ durable, name }) => (durable ? name : []))),
+  })
 }

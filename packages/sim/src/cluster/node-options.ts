@@ -41,7 +41,7 @@ export interface NodeHooks {
   /** The feature flags that the node's software supports at first. */
   readonly featureFlags: readonly string[]
   /** The node's peer discovery, which replaces its seed. */
-  readonly discovery?: Pick<DiscoveryDependencies, 'config' | 'probePeer' | 'discoverPeers' | 'isEmpty'>
+  readonly discovery?: Pick<DiscoveryDependencies, 'config' | 'probePeer' | 'discoverPeers'>
   /** Runs before each start of the application, and says whether the start is forced. */
   readonly prepare?: (identity: IdentityStore) => Promise<CoreOptions['forced']>
   /** Replaces options of a start. */

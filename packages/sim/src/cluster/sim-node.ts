@@ -43,7 +43,7 @@ import type { World } from '../world/world.ts'
 import { foundOld } from './age/old-raft-log.ts'
 import { checksum } from './checksum.ts'
 import type { LanePort } from './lane-network.ts'
-import { blankIdentity, FOUNDING_STATE, found, identityFiles } from './node-installation.ts'
+import { blankIdentity, FOUNDING_STATE, found, identityFiles, openOwnData } from './node-installation.ts'
 import { type SimNodeOptions, unreachableTimeoutMs } from './node-options.ts'
 import { SimBroker } from './sim-broker.ts'
 import { dormantAfterMs, lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BYTES_MAX } from './storage-sizes.ts'
@@ -365,7 +365,8 @@ export class SimNode {
       onStopped: () => {},
       onFailure: (error) => this.#failed(error, life),
     })
-    const parts = { identity, membership, runner, clock: process, timers: process, log: this.#log }
+    const isEmpty = (): Promise<boolean> => openOwnData(disk, process, identity, this.#log).isEmpty()
+    const parts = { identity, membership, runner, isEmpty, clock: process, timers: process, log: this.#log }
     const discovery: NodeDiscovery | undefined = hooks.discovery && new NodeDiscovery({ ...hooks.discovery, ...parts })
     this.#runtime = { runner, membership, discovery, life }
     onStarted()

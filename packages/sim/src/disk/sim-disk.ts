@@ -48,6 +48,8 @@ export class SimDisk implements Disk {
   readonly #directory: SimDirectory
   readonly #subdirectories = new Map<string, SimDisk>()
   readonly #writes = new Set<WriteUnderWay>()
+  /** The renames of subdirectories that no sync has covered, oldest first. */
+  readonly #renames = new Set<{ readonly name: string; readonly newName: string }>()
   #parent: SimDisk | undefined = undefined
   #isAttached = true
 
@@ -71,6 +73,7 @@ export class SimDisk implements Disk {
    */
   crash(mode: CrashMode = CRASH_MODES[this.random.below(CRASH_MODES.length)] ?? 'sectorsKept'): SimDisk {
     this.#directory.crash(mode, this.random)
+    if (mode === 'allLost') this.#undoRenames()
     return this.#successor((subdirectory) => subdirectory.crash(mode))
   }
 
@@ -168,7 +171,6 @@ export class SimDisk implements Disk {
     return inode.bytes
   }
 
-  /** The name of a subdirectory is durable at once. */
   async rename(name: string, newName: string): Promise<void> {
     await this.#names(name)
     if (!this.#isAttached) return never()
@@ -177,6 +179,7 @@ export class SimDisk implements Disk {
     if (inode !== undefined) this.#directory.set(newName, inode)
     else if (subdirectory !== undefined) this.#addSubdirectory(newName, subdirectory)
     else throw new Error(`${name}: no such file`)
+    if (subdirectory !== undefined) this.#renames.add({ name, newName })
     this.#directory.remove(name)
     this.#subdirectories.delete(name)
   }
@@ -189,15 +192,19 @@ export class SimDisk implements Disk {
   async removeDirectory(name: string): Promise<void> {
     const subdirectory = this.#subdirectories.get(name)
     for (const file of (await subdirectory?.list()) ?? []) await subdirectory?.remove(file)
+    for (const inner of subdirectory === undefined ? [] : [...subdirectory.#subdirectories.keys()])
+      await subdirectory?.removeDirectory(inner)
     if (!this.#isAttached) return never()
     this.#subdirectories.delete(name)
   }
 
   async syncDirectory(): Promise<void> {
     const names = this.#directory.beginSync()
+    const renames = [...this.#renames]
     await this.perform('sync', '.')
     if (!this.#isAttached) return never()
     this.#directory.completeSync(names)
+    for (const rename of renames) this.#renames.delete(rename)
   }
 
   async subdirectory(name: string): Promise<SimDisk> {
@@ -240,6 +247,16 @@ export class SimDisk implements Disk {
 
   #inheritedDelayMs(): number {
     return this.extraDelayMs + (this.#parent === undefined ? 0 : this.#parent.#inheritedDelayMs())
+  }
+
+  #undoRenames(): void {
+    for (const { name, newName } of [...this.#renames].reverse()) {
+      const subdirectory = this.#subdirectories.get(newName)
+      // Creating or removing a subdirectory is durable at once, and so is the rename that it has followed.
+      if (subdirectory === undefined || this.#subdirectories.has(name)) continue
+      this.#subdirectories.delete(newName)
+      this.#subdirectories.set(name, subdirectory)
+    }
   }
 
   #successor(of: (subdirectory: SimDisk) => SimDisk): SimDisk {

@@ -2,6 +2,7 @@
 import { type NodeName, ok, withoutPort } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { type DiscoveryDependencies, isBlank, type PeerState } from '@warren/server/lifecycle'
+import type { NodeHooks } from '../cluster/node-options.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -29,9 +30,8 @@ export class Deployment {
   }
 
   /** Adds a machine with an empty disk, and does not start it. */
-  add(host: string, onServing: (broker: SimBroker) => void): SimNode {
+  add(host: string, onServing: (broker: SimBroker) => void, hooks: Partial<NodeHooks> = {}): SimNode {
     const nodeName = nameOf(host)
-    let last: SimBroker | undefined
     const node: SimNode = this.#cluster.add(host, {
       role: 'disc',
       seed: undefined,
@@ -46,13 +46,10 @@ export class Deployment {
           },
           discoverPeers: async ({ nodes }) => ok({ nodes }),
           probePeer: (peer) => this.#probe(node, peer),
-          isEmpty: async () => last?.metadata().queueCount === 0,
         },
         onRefused: () => {},
         onServing,
-        onEnded: (broker) => {
-          last = broker
-        },
+        ...hooks,
       },
     })
     this.nodes.push(node)

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { NodeDisk } from '@warren/platform'
 import { expect, onTestFinished, test } from 'vitest'
 import { removals } from './data-removal.ts'
 
@@ -12,7 +13,7 @@ async function afterWipe(files: readonly string[]): Promise<string[]> {
     mkdirSync(dirname(join(directory, file)), { recursive: true })
     writeFileSync(join(directory, file), '')
   }
-  await removals(directory, { syncDirectory: async () => {} }).wipe()
+  await removals(await NodeDisk.open(directory)).wipe()
   return readdirSync(directory).sort()
 }
 
@@ -24,7 +25,7 @@ test('a reset keeps the cookie, and the files and folders of an operator', async
 
 // A new kind of data must be added to data-entries.ts, or to the entries that are expected to remain.
 test('a reset deletes every documented entry of the data directory, except those that outlive an identity', async () => {
-  const architecture = readFileSync(join(import.meta.dirname, '../../../../ARCHITECTURE.md'), 'utf8')
+  const architecture = readFileSync(join(import.meta.dirname, '../../../../../ARCHITECTURE.md'), 'utf8')
   const [table = ''] = /^\| path in the data directory .*?\n\n/ms.exec(architecture) ?? []
   const firstCells = table.split('\n').map((row) => row.split('|')[1] ?? '')
   const paths = firstCells.flatMap((cell) => [...cell.matchAll(/`(.+?)`/g)].map(([, path]) => path))

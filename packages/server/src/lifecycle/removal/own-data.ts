@@ -1,30 +1,25 @@
 /** Tells a node's own data from what its configuration creates, and would create again after a reset (SEPARATE-4). */
 
-import { createHash } from 'node:crypto'
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { describeLocalData } from '@warren/control'
-import { type Disk, errorMessage, type Log, type NodeId, stringifyJson } from '@warren/kernel'
+import { type Disk, errorMessage, type NodeId } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import { definitionSections, type NodeControl } from '@warren/operations'
-import { fastCrc32, NODE_CLOCK, randomSalt } from '@warren/platform'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage } from '@warren/streams'
 import { readAnyIdentity } from '../identity-file.ts'
 import type { IdentityStore } from '../identity-store.ts'
-import { readStoredMetadata } from './stored-metadata.ts'
+import { openGroupFolders } from './group-disks.ts'
+import { type ReadPorts, readStoredMetadata } from './stored-metadata.ts'
 
 /** Stands for any definitions. No client or operator can change them during an import, which a stop can interrupt. */
 const IMPORTING = 'importing'
 /** The logs are only read, so the size has no effect. */
 const STREAM_SETTINGS = { segmentBytes: 2 ** 29 }
 
-interface OwnDataDependencies {
-  readonly node: NodeControl
+interface OwnDataDependencies extends ReadPorts {
   readonly identity: IdentityStore
   readonly disk: Disk
-  /** The folders of the additional nodes. */
-  readonly groupDisks: () => Promise<readonly Disk[]>
-  readonly log: Log
+  /** Whether the metadata has only the default user and vhost, as they are configured. */
+  readonly hasOnlyDefaults: (metadata: Metadata) => boolean
+  readonly hashOf: (metadata: Metadata) => string
 }
 
 export class OwnData {
@@ -41,21 +36,22 @@ export class OwnData {
 
   /** Must be called before the node serves, in every start, because an earlier one may have left its import unfinished. */
   async endImport(metadata: Metadata): Promise<void> {
-    if (this.#dependencies.identity.now.configuredHash === IMPORTING) await this.#store(hashOf(metadata))
+    const { identity, hashOf } = this.#dependencies
+    if (identity.now.configuredHash === IMPORTING) await this.#store(hashOf(metadata))
   }
 
   /** Only while the application is stopped. False if the data cannot be read. */
   async isEmpty(): Promise<boolean> {
-    const { node, disk, log } = this.#dependencies
-    const metadata = await readStoredMetadata(disk, node.id, log)
+    const { identity, disk, log } = this.#dependencies
+    const metadata = await readStoredMetadata(disk, identity.now.id, this.#dependencies)
     if (metadata === undefined || !this.#isOnlyConfigured(metadata)) return false
     try {
       if (metadata.queueCount === 0) return true
-      for (const folder of await this.#dependencies.groupDisks()) {
-        const identity = await readAnyIdentity(folder)
-        if (identity !== undefined && (await this.#hasMessages(folder, identity.id))) return false
+      for (const folder of await openGroupFolders(disk)) {
+        const additional = await readAnyIdentity(folder)
+        if (additional !== undefined && (await this.#hasMessages(folder, additional.id))) return false
       }
-      return !(await this.#hasMessages(disk, node.id))
+      return !(await this.#hasMessages(disk, identity.now.id))
     } catch (error) {
       log.warn('cannot read the stored messages: this node is not reset automatically', { reason: errorMessage(error) })
       return false
@@ -63,10 +59,10 @@ export class OwnData {
   }
 
   #isOnlyConfigured(metadata: Metadata): boolean {
-    const { node, identity } = this.#dependencies
+    const { identity, hasOnlyDefaults, hashOf } = this.#dependencies
     const { configuredHash, contacts } = identity.now
     // Another member may have messages in the imported queues.
-    if (configuredHash === undefined || contacts.length > 0) return describeLocalData(metadata, node).length === 0
+    if (configuredHash === undefined || contacts.length > 0) return hasOnlyDefaults(metadata)
     return configuredHash === IMPORTING || configuredHash === hashOf(metadata)
   }
 
@@ -76,23 +72,17 @@ export class OwnData {
   }
 
   async #hasMessages(disk: Disk, nodeId: NodeId): Promise<boolean> {
-    const { log } = this.#dependencies
+    const { crc32, clock, drawSalt, pause, log } = this.#dependencies
     const failure = Promise.withResolvers<never>()
-    const ports = { crc32: fastCrc32, log, onFailure: failure.reject }
+    const ports = { crc32, log, onFailure: failure.reject }
     const read = async (): Promise<boolean> => {
       const folder = await disk.subdirectory('messages')
-      const opened = await MessageLog.open({
-        ...ports,
-        disk: folder,
-        nodeId,
-        salt: randomSalt(),
-        pause: nextTurn,
-      })
+      const opened = await MessageLog.open({ ...ports, disk: folder, nodeId, salt: drawSalt(), pause })
       const hasQueued = [...opened.recovered.values()].some(({ indexes }) => indexes.length > 0)
       await opened.log.close()
       if (hasQueued) return true
 
-      const { store, released } = await openStreamStorage({ ...ports, disk, clock: NODE_CLOCK })
+      const { store, released } = await openStreamStorage({ ...ports, disk, clock })
       try {
         for (const name of store.names) if ((await store.openLog(name, STREAM_SETTINGS)).endOffset > 0) return true
         return false
@@ -103,15 +93,4 @@ export class OwnData {
     }
     return Promise.race([read(), failure.promise])
   }
-}
-
-function hashOf(metadata: Metadata): string {
-  const hash = createHash('sha256')
-  for (const { name, items } of definitionSections(metadata)) {
-    for (const item of items) {
-      // A transient object does not outlast a stop.
-      if (item['durable'] !== false) hash.update(name + stringifyJson(item))
-    }
-  }
-  return hash.digest('hex')
 }

@@ -1,16 +1,24 @@
 /** Reads the metadata of a disc node whose application is stopped. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { crc32 } from 'node:zlib'
 import { endOfHistory } from '@warren/cluster'
-import type { Disk, Log, NodeId } from '@warren/kernel'
+import type { Clock, Disk, Log, NodeId } from '@warren/kernel'
 import { Metadata } from '@warren/model'
-import { randomSalt } from '@warren/platform'
-import { RaftLog } from '@warren/storage'
+import { type Crc32, RaftLog } from '@warren/storage'
+
+/** The ports with which the logs of a stopped application are opened. */
+export interface ReadPorts {
+  readonly crc32: Crc32
+  readonly clock: Clock
+  readonly log: Log
+  readonly drawSalt: () => number
+  /** Lets the event loop turn during a long recovery. */
+  readonly pause: () => Promise<void>
+}
 
 /** Includes changes that may not be committed. Undefined if the Raft log is unreadable, which a reset must survive. */
-export async function readStoredMetadata(disk: Disk, nodeId: NodeId, log: Log): Promise<Metadata | undefined> {
+export async function readStoredMetadata(disk: Disk, nodeId: NodeId, ports: ReadPorts): Promise<Metadata | undefined> {
+  const { crc32, drawSalt, pause, log } = ports
   try {
-    const options = { nodeId, salt: randomSalt(), pause: nextTurn }
+    const options = { nodeId, salt: drawSalt(), pause }
     const {
       log: store,
       hardState,

@@ -4,41 +4,45 @@
  * NODE-GROUP-5 A folder is marked as vacated only after its process has exited, and while no queue has a replica on its node.
  * The mark precedes the removal of the member, so the next start can finish the work after a crash.
  */
-import { rename, rm } from 'node:fs/promises'
-import { join } from 'node:path'
-import { additionalNodeName, additionalNodeNumber, type Config, GROUP_FOLDER } from '@warren/config'
-import type { Disk, Log } from '@warren/kernel'
-import type { MemberRecord } from '@warren/model'
-import { type AppControl, dependsOnNode, findQueue } from '@warren/operations'
+import type { Config } from '@warren/config'
+import { additionalNodeName, additionalNodeNumber, type Disk, GROUP_FOLDER, type NodeId } from '@warren/kernel'
+import type { MemberRecord, Metadata } from '@warren/model'
+import type { AppControl } from '@warren/operations'
 import { isBlank, readAnyIdentity } from '../identity-file.ts'
-import { groupFolderNumbers, openGroupFolder, VACATED_SUFFIX } from '../../node/group/group-folders.ts'
+import { listGroupFolders, nodeNumbersOf, openGroupFolder, VACATED_SUFFIX } from './group-disks.ts'
 import { savedOnDisk } from './saved-on-disk.ts'
+import type { ReadPorts } from './stored-metadata.ts'
 
 type App = Pick<AppControl, 'metadata' | 'barrier' | 'forgetMember' | 'view'>
 
-interface SurplusDependencies {
-  readonly config: Config
+interface SurplusDependencies extends Pick<ReadPorts, 'crc32' | 'clock' | 'log'> {
+  readonly config: Pick<Config, 'nodeName' | 'nodesPerMachine' | 'dataDirectory'>
   readonly disk: Disk
-  readonly log: Log
+  /** Whether a queue depends on a replica on the member. */
+  readonly isNeeded: (metadata: Metadata, id: NodeId) => Promise<boolean>
 }
 
 export class SurplusNodes {
   /** The nodes that have lost their data, and have yet to replace their member. No start waits for them. */
   readonly unjoined = new Set<number>()
   readonly #dependencies: SurplusDependencies
+  /** The folders of the group, as of the latest listing. */
+  #folders: readonly string[] = []
 
   constructor(dependencies: SurplusDependencies) {
     this.#dependencies = dependencies
   }
 
+  /** A folder that the supervisor has created counts from the next `dropUnused` or `removeVacated` on. */
   get numbers(): readonly number[] {
-    const { dataDirectory, nodesPerMachine } = this.#dependencies.config
-    return groupFolderNumbers(dataDirectory).filter((number) => number > nodesPerMachine && !this.unjoined.has(number))
+    const { nodesPerMachine } = this.#dependencies.config
+    return nodeNumbersOf(this.#folders).filter((number) => number > nodesPerMachine && !this.unjoined.has(number))
   }
 
   /** A node that has never joined is not started again, because the operator may have lowered the count after its failure. */
   async dropUnused(app: App): Promise<void> {
     this.unjoined.clear()
+    await this.#list()
     for (const number of this.numbers) {
       const identity = await readAnyIdentity(await openGroupFolder(this.#dependencies.disk, number))
       const isUnused = identity === undefined ? this.member(app, number) === undefined : isBlank(identity)
@@ -68,11 +72,10 @@ export class SurplusNodes {
     // A blank node would replace that member, and empty its queues.
     if (member !== undefined)
       throw new Error(`a peer denies that ${this.#path(number)} has the data of member ${member.name}`)
-    const folder = `${this.#path(number)}.forgotten-${Date.now()}`
-    await rename(this.#path(number), folder)
-    await this.#sync()
+    const suffix = `.forgotten-${Math.floor(this.#dependencies.clock.wallMs())}`
+    await this.#rename(`${number}`, `${number}${suffix}`)
     this.#dependencies.log.error('node group: the cluster has removed an additional node: its data is set aside', {
-      folder,
+      folder: this.#path(number) + suffix,
     })
   }
 
@@ -89,33 +92,34 @@ export class SurplusNodes {
     if (!barrier.ok) throw new Error(barrier.error.text)
     this.checkUndivided(app)
     if (await this.#hasReplica(app, number)) throw new Error('a queue still has a replica on the node')
-    const saved = await savedOnDisk(await openGroupFolder(this.#dependencies.disk, number))
+    const saved = await savedOnDisk(await openGroupFolder(this.#dependencies.disk, number), this.#dependencies)
     if (saved.length > 0) throw new Error('the node has messages that are saved for republishing')
     await this.#mark(number)
   }
 
   async removeVacated(app: App): Promise<void> {
-    const { config, log } = this.#dependencies
-    for (const number of groupFolderNumbers(config.dataDirectory, VACATED_SUFFIX)) {
+    const { config, disk, log } = this.#dependencies
+    await this.#list()
+    for (const number of nodeNumbersOf(this.#folders, VACATED_SUFFIX)) {
       const node = additionalNodeName(config.nodeName, number)
       const member = this.member(app, number)
       if (await this.#hasReplica(app, number)) {
         // A policy or an operator has chosen the stopped node since. It runs again, and is vacated once more.
-        await rename(this.#path(number) + VACATED_SUFFIX, this.#path(number))
+        await this.#rename(`${number}${VACATED_SUFFIX}`, `${number}`)
         continue
       }
       const forgotten = member && (await app.forgetMember(member.id))
       if (forgotten?.ok === false) throw new Error(`${node} was not removed from the cluster: ${forgotten.error.kind}`)
-      await rm(this.#path(number) + VACATED_SUFFIX, { recursive: true })
-      await this.#sync()
+      const group = await disk.subdirectory(GROUP_FOLDER)
+      await group.removeDirectory(`${number}${VACATED_SUFFIX}`)
+      await group.syncDirectory()
       log.info('node group: surplus node removed', { node })
     }
   }
 
   async #hasReplica(app: App, number: number): Promise<boolean> {
     const id = this.member(app, number)?.id
-    if (id === undefined) return false
-    return (await findQueue(app.metadata, (queue) => dependsOnNode(queue, id))) !== undefined
+    return id !== undefined && this.#dependencies.isNeeded(app.metadata, id)
   }
 
   /** The member may still have the name from before a rename of the first node. */
@@ -126,16 +130,23 @@ export class SurplusNodes {
     )
   }
 
-  async #mark(number: number): Promise<void> {
-    await rename(this.#path(number), this.#path(number) + VACATED_SUFFIX)
-    await this.#sync()
+  #mark(number: number): Promise<void> {
+    return this.#rename(`${number}`, `${number}${VACATED_SUFFIX}`)
   }
 
-  async #sync(): Promise<void> {
-    await (await this.#dependencies.disk.subdirectory(GROUP_FOLDER)).syncDirectory()
+  async #rename(name: string, newName: string): Promise<void> {
+    const group = await this.#dependencies.disk.subdirectory(GROUP_FOLDER)
+    await group.rename(name, newName)
+    await group.syncDirectory() // NODE-GROUP-5
+    await this.#list()
   }
 
+  async #list(): Promise<void> {
+    this.#folders = await listGroupFolders(this.#dependencies.disk)
+  }
+
+  /** For logs and errors. */
   #path(number: number): string {
-    return join(this.#dependencies.config.dataDirectory, GROUP_FOLDER, String(number))
+    return `${this.#dependencies.config.dataDirectory}/${GROUP_FOLDER}/${number}`
   }
 }

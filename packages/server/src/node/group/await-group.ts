@@ -1,6 +1,7 @@
 /** NODE-GROUP-2 also holds when the cluster restarts the applications of a group, as after a promotion or a partition. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { additionalNodeNumber, type Config } from '@warren/config'
+import type { Config } from '@warren/config'
+import { additionalNodeNumber } from '@warren/kernel'
 import { type MemberRecord, nodeGroupOf } from '@warren/model'
 import type { AppControl } from '@warren/operations'
 
