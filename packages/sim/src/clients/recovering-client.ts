@@ -19,6 +19,8 @@ export interface Application {
   /** Called for each new connection. */
   readonly setUp?: (client: RecoveringClient) => void
   readonly delivered?: (body: string, acknowledge: () => void) => void
+  /** Called with each confirm, after `confirm.select`. */
+  readonly confirmed?: (confirm: Extract<Method, { readonly kind: 'basic.ack' | 'basic.nack' }>) => void
 }
 
 export class RecoveringClient {
@@ -68,7 +70,7 @@ export class RecoveringClient {
     this.request({ kind: 'basic.qos', prefetchSize: 0, prefetchCount, global: false }, succeeded)
   }
 
-  /** Publishes a persistent message without a confirm, if the client is connected. */
+  /** Publishes a persistent message, if the client is connected. */
   publish(routingKey: string, body: string): void {
     if (!this.isOpen) return
     const method = { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false } as const
@@ -114,6 +116,7 @@ export class RecoveringClient {
     if (method.kind === 'basic.deliver') {
       const ack = { kind: 'basic.ack', deliveryTag: method.deliveryTag, multiple: false } as const
       this.#application.delivered?.(String(content?.body), () => client.send(CHANNEL, ack))
-    } else if (method.kind.endsWith('-ok')) this.#requests.shift()?.()
+    } else if (method.kind === 'basic.ack' || method.kind === 'basic.nack') this.#application.confirmed?.(method)
+    else if (method.kind.endsWith('-ok')) this.#requests.shift()?.()
   }
 }

@@ -1,6 +1,7 @@
 /** Injects random faults into a SimCluster from `begin` until `heal`. */
 import { HEALTHY_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
+import { ClusterDegradation } from './degraded/cluster-degradation.ts'
 import type { LaneFabric } from './lane-fabric.ts'
 import type { SimNode } from './sim-node.ts'
 
@@ -20,8 +21,11 @@ const SUSPICION_MS_MAX = 900
 const LEASE_MS = 500
 const SUSPICION_WAIT_MS = 100
 const SUSPICION_POLL_MS = 10
+/** The other faults begin up to this long after a part is degraded, so that some fall into the demotion of its node. */
+const DEMOTION_MS = 3_000
 
 export class ClusterFaults {
+  readonly degraded: ClusterDegradation
   readonly #world: World
   readonly #network: SimNetwork
   readonly #fabric: LaneFabric
@@ -47,6 +51,7 @@ export class ClusterFaults {
     this.#network = network
     this.#fabric = fabric
     this.#nodes = nodes
+    this.degraded = new ClusterDegradation(world, network)
     this.#areClocksSteady = world.chance(0.7)
     this.#gapMsMax = world.between(GAP_MS_MAX / 6, GAP_MS_MAX)
   }
@@ -58,6 +63,12 @@ export class ClusterFaults {
   begin(mode: FaultMode): void {
     if (mode === 'none') return
     this.#isActive = true
+    if (mode === 'all-faults') this.degraded.begin(this.#nodes())
+    if (this.degraded.isActive) this.#later(this.#world.between(0, DEMOTION_MS), () => this.#beginStrikes(mode))
+    else this.#beginStrikes(mode)
+  }
+
+  #beginStrikes(mode: FaultMode): void {
     this.#strikeLater(mode === 'crashes' ? 'crashes' : 'all')
     if (mode === 'all-faults') this.#suspectLater()
   }
@@ -86,6 +97,7 @@ export class ClusterFaults {
   }
 
   heal(): void {
+    this.degraded.end()
     if (!this.#isActive) return
     this.#isActive = false
     this.#round += 1

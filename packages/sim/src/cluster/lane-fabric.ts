@@ -28,7 +28,7 @@ export class LaneFabric {
   readonly #sessions = new Map<string, Session>()
   /** The ends whose next delivery is scheduled. */
   readonly #pumping = new Set<LaneEnd>()
-  /** For the ends of lanes between two sites: when each batch in flight has covered the distance. */
+  /** For the ends of lanes between two sites or over a slow link: when each batch in flight has covered the distance. */
   readonly #dueAtMs = new WeakMap<LaneEnd, number[]>()
 
   /** If `isManual`, the fabric connects and delivers nothing, and a test drives `lanes`. */
@@ -38,7 +38,7 @@ export class LaneFabric {
     this.#isManual = isManual
     if (isManual) return
     this.lanes.windowBytes = WINDOW_BYTES
-    this.lanes.onSend = (end) => this.#sent(end)
+    this.lanes.onSend = (end, bytes) => this.#sent(end, bytes)
   }
 
   port(node: NodeId, process: SimProcess): LanePort {
@@ -71,11 +71,13 @@ export class LaneFabric {
     }
   }
 
-  #sent(sender: LaneEnd): void {
-    const distanceMs = this.#network.distanceMs(sender.port.process.name, this.lanes.port(sender.peer).process.name)
+  #sent(sender: LaneEnd, bytes: number): void {
+    const [from, to] = [sender.port.process.name, this.lanes.port(sender.peer).process.name]
+    const distanceMs = this.#network.distanceMs(from, to)
     const dueAtMs = this.#dueAtMs.get(sender) ?? (distanceMs > 0 ? [] : undefined)
     if (dueAtMs !== undefined) {
-      dueAtMs.push(this.#world.nowMs + distanceMs)
+      const firstByteMs = Math.max(this.#world.nowMs + distanceMs, dueAtMs.at(-1) ?? 0)
+      dueAtMs.push(firstByteMs + this.#network.transmissionMs(from, to, bytes))
       this.#dueAtMs.set(sender, dueAtMs)
     }
     this.#pump(sender)

@@ -12,7 +12,7 @@ export class LaneNetwork {
   /** Whether receivers get a copy that is overwritten afterwards, which exposes one that keeps a view of it. */
   isStrict = true
   /** Called when a batch has been queued. */
-  onSend: (end: LaneEnd) => void = () => {}
+  onSend: (end: LaneEnd, bytes: number) => void = () => {}
   /** Called when a lane breaks at that node's end. */
   onBroken: (node: NodeId, peer: NodeId) => void = () => {}
   /** How often `onBroken` was called. */
@@ -150,7 +150,7 @@ export class LaneEnd {
     this.#batches.push(batch)
     this.bytes += batch.length
     this.#isFull = this.bytes > network.windowBytes
-    network.onSend(this)
+    network.onSend(this, batch.length)
     return !this.#isFull
   }
 

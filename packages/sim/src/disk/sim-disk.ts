@@ -19,6 +19,9 @@ import { type CrashMode, SimInode } from './sim-inode.ts'
 /** `make` creates a file or its replacement. `make` and `grow` need disk space. */
 type SimDiskOperation = 'read' | 'write' | 'sync' | 'make' | 'grow' | 'names'
 
+/** Delays an operation until it calls `proceed`. `bytes` is the size of a write, and otherwise 0. */
+export type DiskThrottle = (operation: SimDiskOperation, bytes: number, proceed: () => void) => void
+
 interface SimDiskOptions {
   readonly timers: Timers
   readonly random: Random
@@ -41,6 +44,8 @@ export class SimDisk implements Disk {
   fault: (operation: SimDiskOperation, file: string) => Error | undefined = () => undefined
   /** This is added to the duration of each operation, also in subdirectories, to model a hanging disk. */
   extraDelayMs = 0
+  /** Covers the subdirectories too, and outlasts a crash. */
+  throttle: DiskThrottle | undefined = undefined
   readonly sectorBytes: number
   readonly random: Random
   readonly #timers: Timers
@@ -233,7 +238,17 @@ export class SimDisk implements Disk {
   }
 
   /** Calls back after a delay, unless the process ends first. */
-  later(operation: SimDiskOperation, file: string, done: DiskDone): void {
+  later(operation: SimDiskOperation, file: string, done: DiskDone, bytes = 0): void {
+    const { throttle } = this.#root()
+    if (throttle === undefined) this.#complete(operation, file, done)
+    else throttle(operation, bytes, () => this.#complete(operation, file, done))
+  }
+
+  #root(): SimDisk {
+    return this.#parent === undefined ? this : this.#parent.#root()
+  }
+
+  #complete(operation: SimDiskOperation, file: string, done: DiskDone): void {
     this.#timers.after(this.random.next() * this.#delayMsMax + this.#inheritedDelayMs(), () => {
       if (this.#isAttached) done(this.fault(operation, file))
     })
@@ -263,6 +278,7 @@ export class SimDisk implements Disk {
     this.#isAttached = false
     const next = this.#sameKind(this.#directory)
     next.fault = this.fault
+    next.throttle = this.throttle
     for (const [name, subdirectory] of this.#subdirectories) next.#addSubdirectory(name, of(subdirectory))
     return next
   }
@@ -303,13 +319,14 @@ class SimFile implements DiskFile {
     const write = { inode: this.#inode, offset, before }
     this.#disk.began(write)
     this.#inode.write(written, offset)
-    this.#disk.later('write', this.name, (error) => {
+    const ended: DiskDone = (error) => {
       this.#disk.ended(write)
       const now = Buffer.concat(buffers)
       if (!now.equals(written)) throw new Error(`${this.name}: bytes changed while they were written at ${offset}`)
       if (error !== undefined) this.#inode.fail(this.#inode.beginSync(), this.#disk.random)
       done(error)
-    })
+    }
+    this.#disk.later('write', this.name, ended, written.length)
   }
 
   sync(done: DiskDone): void {

@@ -19,7 +19,7 @@ export function watchFailures(world: World, cluster: SimCluster): FailureHistory
 
   let [brokenCount, jumpedMs] = [0, 0]
   const sample = (): readonly Condition[] => {
-    const conditions: Condition[] = faults.lastingCount > 0 ? ['delay'] : []
+    const conditions: Condition[] = faults.lastingCount > 0 || faults.degraded.isActive ? ['delay'] : []
     if (network.hasFaults || fabric.lanes.brokenCount > brokenCount || faults.jumpedMs > jumpedMs)
       conditions.push('failure')
     brokenCount = fabric.lanes.brokenCount

@@ -18,10 +18,20 @@ export const HEALTHY_NETWORK: NetworkConditions = {
   repeatChance: 0,
 }
 
+/** The link between one machine and all others. */
+interface SlowLink {
+  readonly processes: readonly string[]
+  /** One way. */
+  readonly delayMs: number
+  /** For each direction of each data lane. */
+  readonly bytesPerMs: number
+}
+
 export class SimNetwork {
   conditions: NetworkConditions = HEALTHY_NETWORK
   /** The one-way delay that a message between two sites takes in addition. */
   siteDelayMs = 0
+  slowLink: SlowLink | undefined = undefined
   /** By process. A process without an entry is in the site that has no name. */
   readonly sites = new Map<string, string>()
   readonly #world: World
@@ -89,8 +99,20 @@ export class SimNetwork {
 
   /** The additional delay of every message between these processes. */
   distanceMs(from: string, to: string | undefined): number {
-    if (to === undefined || this.sites.get(from) === this.sites.get(to)) return 0
-    return this.siteDelayMs + (this.#congestionMs.get(`${from}>${to}`) ?? 0)
+    if (to === undefined) return 0
+    const linkMs = this.#slowLinkBetween(from, to)?.delayMs ?? 0
+    if (this.sites.get(from) === this.sites.get(to)) return linkMs
+    return linkMs + this.siteDelayMs + (this.#congestionMs.get(`${from}>${to}`) ?? 0)
+  }
+
+  /** The time for which a batch occupies its data lane. */
+  transmissionMs(from: string, to: string, bytes: number): number {
+    return bytes / (this.#slowLinkBetween(from, to)?.bytesPerMs ?? Number.POSITIVE_INFINITY)
+  }
+
+  #slowLinkBetween(from: string, to: string): SlowLink | undefined {
+    const link = this.slowLink
+    return link?.processes.includes(from) === link?.processes.includes(to) ? undefined : link
   }
 
   /** Adds a delay to one direction between two processes of different sites. */

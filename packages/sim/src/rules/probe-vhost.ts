@@ -55,7 +55,7 @@ export class ProbeVhost {
   }
 
   /** The command that declares a durable queue on any running node. */
-  declaration(name: string, table: PlainTable = {}, autoDelete = false): Command {
+  declaration(name: string, table: PlainTable = {}, autoDelete = false): Extract<Command, { kind: 'declareQueue' }> {
     const flags = { durable: true, autoDelete, exclusive: false, serverNamed: false }
     // A node that returns from a stall holds its clients' requests until it is running again. This command bypasses that.
     const running = this.nodes.filter(({ id }) => this.cluster.newestMetadata.member(id)?.running === true)

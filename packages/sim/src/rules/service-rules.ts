@@ -22,6 +22,7 @@ import type { World } from '../world/world.ts'
 import { checkAlarmEnds } from './alarm-probe.ts'
 import { checkOrderlyClose } from './batch-probe.ts'
 import { checkOpenConnections } from './connection-audit.ts'
+import { checkDegradedPart, type DegradedReport } from './degraded-probe.ts'
 import { ElectionProbe } from './election-probe.ts'
 import { MemoryAudit } from './memory-audit.ts'
 import { ProbeVhost } from './probe-vhost.ts'
@@ -35,16 +36,19 @@ export async function withServiceRules<Report extends object>(
   world: World,
   cluster: SimCluster,
   workload: () => Promise<Report>,
-): Promise<Report & AgeReport> {
+): Promise<Report & AgeReport & DegradedReport> {
   cluster.age.draw()
+  cluster.faults.degraded.draw()
   const memory = new MemoryAudit(world, cluster)
   const report = await workload()
   const age = cluster.age.report(cluster.newestMetadata.appliedIndex)
   cluster.endWorkload()
   await checkOpenConnections(cluster)
-  await runProbes(await ProbeVhost.create(world, cluster, 'probes'))
+  const vhost = await ProbeVhost.create(world, cluster, 'probes')
+  await runProbes(vhost)
+  const degraded = await checkDegradedPart(vhost)
   await memory.check()
-  return { ...report, ...age }
+  return { ...report, ...age, ...degraded }
 }
 
 async function runProbes(vhost: ProbeVhost): Promise<void> {
