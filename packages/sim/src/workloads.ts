@@ -20,6 +20,7 @@ import { StallRun } from './stalls/stall-run.ts'
 import { StandbyRun } from './standby/standby-run.ts'
 import { StreamRun } from './streams/stream-run.ts'
 import { TransactionalRun } from './transactional/transactional-run.ts'
+import { blockStartOf } from './world/conditions.ts'
 
 export type Report = { readonly [name: string]: number | string }
 type Run = { readonly mode: string; run(): Report | Promise<Report> }
@@ -33,7 +34,11 @@ const GROUPED_KINDS = ['mirror', 'quorum', 'maintenance', 'stream', 'mqtt', 'sal
 function inTurn(kinds: readonly string[], firstSeed: number): (seed: number, traceEvents: number) => Run {
   return (seed, traceEvents) => {
     const kind = present(kinds[seed % kinds.length])
-    const run = present(WORKLOADS[kind])(firstSeed + Math.floor(seed / kinds.length), traceEvents)
+    const blockStart = blockStartOf(seed)
+    const run = present(WORKLOADS[kind])(
+      firstSeed + blockStart + Math.floor((seed - blockStart) / kinds.length),
+      traceEvents,
+    )
     return { mode: kind, run: () => run.run() }
   }
 }

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { FIRST_GROUPED_SEED } from '../cluster/groups/node-groups.ts'
+import { FIRST_SLICED_SEED } from '../process/sliced-commands.ts'
 import { CONDITIONS, drawCondition, firstSeedWith } from './conditions.ts'
 
 const conditionsOf = (seed) => CONDITIONS.filter((condition) => drawCondition(seed, condition, 0.5) !== undefined)
@@ -6,7 +8,8 @@ const conditionsOf = (seed) => CONDITIONS.filter((condition) => drawCondition(se
 test.each([[[]], [['age']], [['degraded', 'clocks']], [CONDITIONS]])(
   'a block of seeds has exactly %j',
   (conditions) => {
-    for (const offset of [0, 1, 9_999_999]) expect(conditionsOf(firstSeedWith(conditions) + offset)).toEqual(conditions)
+    for (const offset of [0, 1, 999_999, FIRST_GROUPED_SEED, FIRST_SLICED_SEED])
+      expect(conditionsOf(firstSeedWith(conditions) + offset)).toEqual(conditions)
   },
 )
 

@@ -1,6 +1,6 @@
 /**
  * The conditions under which every workload can run. An ordinary seed draws each condition independently, and some
- * seeds draw none. The highest seeds have fixed conditions instead, so that a seed alone repeats its run.
+ * seeds draw none. Blocks of seeds have fixed conditions instead, so that a seed alone repeats its run.
  */
 import { type Random, SeededRandom } from '@warren/kernel'
 
@@ -8,9 +8,11 @@ import { type Random, SeededRandom } from '@warren/kernel'
 export const CONDITIONS = ['age', 'degraded', 'second-event', 'upgrade', 'copy', 'clocks', 'settings'] as const
 export type Condition = (typeof CONDITIONS)[number]
 
-/** From this seed on, each block has one combination of the conditions. All blocks end below 2^32. */
-const FIRST_BLOCK_SEED = 1_990_000_000
-const SEEDS_PER_BLOCK = 10_000_000
+/** From this seed on, which is above those of CI, each block has one combination of the conditions. */
+const FIRST_BLOCK_SEED = 372_000_000
+const SEEDS_PER_BLOCK = 1_000_000
+/** The blocks end here, and recur in the ranges of seeds that select node groups and sliced commands. */
+const SEEDS_PER_VARIANT = 500_000_000
 /** Separates the sequence of a condition's generator from that of the world with the same seed. */
 const SEED_MASK = 0x5eed_a9e5
 
@@ -24,10 +26,15 @@ export function firstSeedWith(conditions: readonly Condition[]): number {
   return FIRST_BLOCK_SEED + block * SEEDS_PER_BLOCK
 }
 
+/** The first seed of the block that this seed is in, or 0 for an ordinary seed. */
+export function blockStartOf(seed: number): number {
+  return seed % SEEDS_PER_VARIANT < FIRST_BLOCK_SEED ? 0 : seed - (seed % SEEDS_PER_BLOCK)
+}
+
 /** The probability with which this seed has the condition: `ordinaryShare`, unless the seed's conditions are fixed. */
 export function shareOf(seed: number, condition: Condition, ordinaryShare: number): number {
-  if (seed < FIRST_BLOCK_SEED) return ordinaryShare
-  const block = Math.floor((seed - FIRST_BLOCK_SEED) / SEEDS_PER_BLOCK)
+  if (blockStartOf(seed) === 0) return ordinaryShare
+  const block = Math.floor(((seed % SEEDS_PER_VARIANT) - FIRST_BLOCK_SEED) / SEEDS_PER_BLOCK)
   return (block & bitOf(condition)) === 0 ? 0 : 1
 }
 
