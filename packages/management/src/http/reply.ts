@@ -3,11 +3,11 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { pipeline, Readable } from 'node:stream'
-import { createGunzip, createGzip, gzipSync } from 'node:zlib'
+import { gzipSync } from 'node:zlib'
 import { stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { nextSlice } from '@warren/operations'
+import { GZIP_HEADER, GzipEncoder, type Gzipped, inflatedChunks } from './gzip-encoder.ts'
 
 export type Reply = Content & { readonly headers?: Headers }
 type Content =
@@ -19,7 +19,7 @@ type Content =
   | { readonly kind: 'binary'; readonly bytes: number; readonly parts: AsyncIterable<Buffer> }
   | { readonly kind: 'text'; readonly type: string; readonly parts: Iterable<string> }
   /** Content that is already compressed with gzip. */
-  | { readonly kind: 'gzipped'; readonly type: string; readonly bytes: Buffer }
+  | ({ readonly kind: 'gzipped'; readonly type: string } & Gzipped)
 type Headers = Readonly<Record<string, string>>
 
 export const NO_CONTENT: Reply = { kind: 'empty', status: 204 }
@@ -61,7 +61,7 @@ export async function send(reply: Reply, request: IncomingMessage, response: Ser
     return
   }
   if (reply.kind === 'gzipped') {
-    sendGzipped(reply, request, response)
+    await sendGzipped(reply, request, response)
     return
   }
   response.statusCode = reply.kind === 'json' ? (reply.status ?? 200) : 200
@@ -69,7 +69,7 @@ export async function send(reply: Reply, request: IncomingMessage, response: Ser
   if (reply.kind === 'binary') {
     response.setHeader('content-type', 'application/octet-stream')
     response.setHeader('content-length', reply.bytes)
-    if (hasBody) for await (const part of reply.parts) if (!response.write(part)) await drained(response, response)
+    if (hasBody) for await (const part of reply.parts) if (!response.write(part)) await drained(response)
     response.end()
     return
   }
@@ -89,24 +89,28 @@ export async function send(reply: Reply, request: IncomingMessage, response: Ser
     response.end()
     return
   }
-  const output = isCompressed ? createGzip() : response
-  if (output !== response) output.pipe(response)
-  output.write(first)
+  const encoder = isCompressed ? new GzipEncoder() : undefined
+  if (isCompressed) response.write(GZIP_HEADER)
+  response.write(encoder?.block(first) ?? first)
   let chunk: string | undefined = second
   while (chunk !== undefined && !response.destroyed) {
-    // The socket's timeout disconnects a client that stops reading.
-    if (!output.write(chunk)) await drained(output, response)
-    await nextSlice()
+    await sendChunk(encoder?.block(chunk) ?? chunk, response)
     chunk = chunks.next().value
   }
-  output.end()
+  response.end(encoder?.trailer())
 }
 
-function sendGzipped(
+async function sendChunk(chunk: string | Buffer, response: ServerResponse): Promise<void> {
+  // The socket's timeout disconnects a client that stops reading.
+  if (!response.write(chunk)) await drained(response)
+  await nextSlice()
+}
+
+async function sendGzipped(
   reply: Extract<Reply, { kind: 'gzipped' }>,
   request: IncomingMessage,
   response: ServerResponse,
-): void {
+): Promise<void> {
   const takesGzip = acceptsGzip(request.headers['accept-encoding'])
   const { bytes } = reply
   if (takesGzip) response.setHeader('content-encoding', 'gzip')
@@ -115,18 +119,24 @@ function sendGzipped(
   response.setHeader('content-length', takesGzip ? bytes.length : bytes.readUInt32LE(bytes.length - 4))
   if (request.method === 'HEAD') response.end()
   else if (takesGzip) response.end(bytes)
-  // The bytes are shared, so a slow client holds only one chunk of its own. Only a closed connection fails the pipeline.
-  else pipeline(Readable.from([bytes]), createGunzip(), response, () => undefined)
+  else {
+    // The bytes are shared, so a slow client holds only one chunk of its own.
+    for (const chunk of inflatedChunks(reply)) {
+      if (response.destroyed) break
+      await sendChunk(chunk, response)
+    }
+    response.end()
+  }
 }
 
-function drained(output: NodeJS.WritableStream, response: ServerResponse): Promise<void> {
+function drained(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
-      output.off('drain', done)
+      response.off('drain', done)
       response.off('close', done)
       resolve()
     }
-    output.once('drain', done)
+    response.once('drain', done)
     response.once('close', done)
     if (response.destroyed) done()
   })

@@ -1,11 +1,9 @@
 /** Caches the responses that consoles poll, so that twenty open consoles cost about as much as one. */
 
-import { promisify } from 'node:util'
-import { gzip } from 'node:zlib'
 import { nextSlice } from '@warren/operations'
+import { gzipChunks } from './gzip-encoder.ts'
 import { chunksOf, type Reply } from './reply.ts'
 
-const compress = promisify(gzip)
 const RESPONSES_MAX = 200
 /** For all compressed responses together. */
 const BYTES_MAX = 16 * 1024 ** 2
@@ -53,11 +51,13 @@ export class ResponseCache {
 /** Serialises and compresses the response once for all clients. */
 async function compressed(reply: Reply): Promise<Reply> {
   if (reply.kind !== 'list' && (reply.kind !== 'json' || reply.status !== undefined)) return reply
-  let text = ''
-  for (const chunk of chunksOf(reply)) {
-    if (text !== '') await nextSlice()
-    text += chunk
-  }
   const headers = { ...reply.headers, 'cache-control': 'no-cache' }
-  return { kind: 'gzipped', type: 'application/json', bytes: await compress(text), headers }
+  return { kind: 'gzipped', type: 'application/json', ...(await gzipChunks(inSlices(chunksOf(reply)))), headers }
+}
+
+async function* inSlices(chunks: Iterable<string>): AsyncIterable<string> {
+  for (const chunk of chunks) {
+    yield chunk
+    await nextSlice()
+  }
 }

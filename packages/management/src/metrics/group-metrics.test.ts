@@ -13,7 +13,7 @@ function packed(text: string): Promise<string> {
 }
 
 async function merged(...nodes: string[]): Promise<string> {
-  return gunzipSync(await mergeMetrics(await Promise.all(nodes.map(packed)))).toString()
+  return gunzipSync((await mergeMetrics(await Promise.all(nodes.map(packed)))).bytes).toString()
 }
 
 test.for<[string, number]>([

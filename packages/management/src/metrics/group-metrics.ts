@@ -5,11 +5,10 @@
  * A queue has 3 KB of per-object metrics, so the whole text can exceed a node's heap. It therefore stays compressed,
  * except for the family that is being merged.
  */
-import { buffer } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
-import { constants, createGzip, deflateSync, inflateSync } from 'node:zlib'
+import { constants, deflateSync, inflateSync } from 'node:zlib'
 import { ITEM_US, itemsPerSlice } from '@warren/kernel'
 import { nextSlice } from '@warren/operations'
+import { type Gzipped, gzipChunks } from '../http/gzip-encoder.ts'
 
 /** These describe the machine or the cluster, so the first node's samples stand for the group. */
 const OF_FIRST_NODE =
@@ -51,8 +50,8 @@ export async function packMetrics(parts: Iterable<string>): Promise<string> {
 }
 
 /** The first node comes first. Returns the text, compressed with gzip. */
-export function mergeMetrics(packed: readonly string[]): Promise<Buffer> {
-  return pipeline(mergedChunks(packed), createGzip(FASTEST), buffer)
+export function mergeMetrics(packed: readonly string[]): Promise<Gzipped> {
+  return gzipChunks(mergedChunks(packed))
 }
 
 async function* mergedChunks(packed: readonly string[]): AsyncIterable<string> {

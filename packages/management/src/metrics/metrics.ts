@@ -131,8 +131,8 @@ export class Metrics {
     // A sum without one node would look like a reset of all counters.
     if (!others.ok) return { kind: 'json', status: 503, value: { error: 'Service Unavailable', reason: others.error } }
     if (others.value.length === 0) return { kind: 'text', type: TYPE, parts: own }
-    const bytes = await mergeMetrics([await packMetrics(own), ...others.value])
-    return { kind: 'gzipped', type: TYPE, bytes, headers: { 'cache-control': 'no-cache' } }
+    const merged = await mergeMetrics([await packMetrics(own), ...others.value])
+    return { kind: 'gzipped', type: TYPE, ...merged, headers: { 'cache-control': 'no-cache' } }
   }
 }
 
