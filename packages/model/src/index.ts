@@ -74,6 +74,9 @@ export {
   servesCleanSessions,
   servesPersistentSession,
 } from './queue-traits.ts'
+export * from './recovery/copy-role.ts'
+export * from './recovery/member-state.ts'
+export * from './recovery/removal-loss.ts'
 export {
   DELIVERY_TIME_BYTES,
   delayOf,

@@ -7,6 +7,7 @@
  * nothing about. A planned switchover changes nothing, so the members of both sites count.
  */
 import type { Metadata } from './metadata.ts'
+import { isMemberAbsent } from './recovery/member-state.ts'
 import type { SetParameter } from './schema/command.ts'
 import { UNREACHABLE_MEMBER } from './schema/parameters.ts'
 import type { MemberRecord } from './schema/record.ts'
@@ -29,14 +30,15 @@ export function possibleSplits(metadata: Metadata): PossibleSplits {
   const { promotions } = metadata.sites
   const parts = promotions === 0 ? [] : [`promotion ${promotions}`]
   let isOngoing = false
-  for (const { id, incarnation, returns, running, isStandby } of metadata.allMembers()) {
+  for (const member of metadata.allMembers()) {
+    const { id, incarnation, returns } = member
     const lost = metadata.parameter({ component: UNREACHABLE_MEMBER, vhost: '', name: id })?.value
     if (lost === undefined) continue
     const [lostIncarnation = 0, lostReturns = 0] = (lost.match(/\d+/g) ?? []).map(Number)
     const hasReturned = incarnation === lostIncarnation ? returns > lostReturns : incarnation > lostIncarnation
     parts.push(`${lost}:${Number(hasReturned)}`)
     // The parameter is set before the member is declared down.
-    isOngoing ||= !hasReturned && !running && !isStandby
+    isOngoing ||= !hasReturned && isMemberAbsent(member)
   }
   return { version: parts.join(), isOngoing }
 }

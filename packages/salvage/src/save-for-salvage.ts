@@ -15,7 +15,7 @@
  */
 import { NOTES } from '@warren/broker'
 import { assert, type Disk, DiskFullError, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
-import { completeReplicas, type Metadata, type QueueRecord } from '@warren/model'
+import { type Metadata, type QueueRecord, wasInSync } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 import type { Crc32, MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import { type Runs, runsBelow, toRuns } from './copies/runs.ts'
@@ -183,8 +183,7 @@ async function planQueues(
     const promoted = promotedQueues?.get(uid)
     const plan = planOf(options, history, { uid, lost, end, found, queue }, promoted?.index)
     const isReported = promoted !== undefined && found !== undefined && !isSavedWhole(found)
-    const isCountedOn =
-      found !== undefined && [found.leader, ...completeReplicas(found), ...found.parted].includes(self)
+    const isCountedOn = found !== undefined && wasInSync(found, self)
     const hasAny = offsetOf(plan.keepFrom, queue.indexes) < queue.indexes.length || role !== undefined
     if (hasAny)
       saves.push({

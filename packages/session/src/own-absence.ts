@@ -7,7 +7,7 @@
  * ABSENCE-9 A permission that was revoked during the absence ends its subscriptions as soon as this node applies the
  * change, and so before the node returns (ABSENCE-8).
  */
-import type { MetadataEvent, QueueRecord } from '@warren/model'
+import { type MetadataEvent, mayMemberReturn, type QueueRecord } from '@warren/model'
 import type { BrokerExtension } from './broker-assembly.ts'
 import type { OpenConnection } from './client-connection.ts'
 import type { BrokerContext } from './node/broker-context.ts'
@@ -69,7 +69,7 @@ export class OwnAbsence {
   get #isAbsent(): boolean {
     const { metadata, nodeId, incarnation } = this.#broker
     const member = metadata.metadata.member(nodeId)
-    return member?.mayReturn === true && member.incarnation === incarnation
+    return mayMemberReturn(member) && member?.incarnation === incarnation
   }
 
   #selectHolders(): void {

@@ -7,7 +7,15 @@ import type { CacheHolder, Stream, StreamDamageFacts, StreamPlugin, StreamPlugin
 import { VhostLeases, writeConsumerFacts } from '@warren/broker'
 import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
-import { hasAppliedMirrors, isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import {
+  hasAppliedMirrors,
+  isMemberLive,
+  isStandbyOf,
+  isStream,
+  keepsCopy,
+  type MetadataEvent,
+  type QueueRecord,
+} from '@warren/model'
 import { type QueueIdentity, salvageTarget } from '@warren/salvage'
 import type { LogVerification } from '@warren/storage'
 import { ProducerPool } from './access/producer-pool.ts'
@@ -252,9 +260,7 @@ export class StreamDirectory implements StreamPlugin {
   /** A parted replica stays, because it may be the last copy (parted-replicas.ts). */
   #hasReplica(record: QueueRecord | undefined): boolean {
     const { nodeId } = this.#node
-    return (
-      record !== undefined && (record.leader === nodeId || isFollower(record, nodeId) || record.parted.includes(nodeId))
-    )
+    return record !== undefined && keepsCopy(record, nodeId)
   }
 
   /**
@@ -324,7 +330,7 @@ export class StreamDirectory implements StreamPlugin {
     if (body.kind !== 'toCoordinator' || body.sender === undefined || member === undefined) return false
     const { incarnation, returns } = body.sender
     if (member.incarnation !== incarnation) return member.incarnation < incarnation
-    return member.returns < returns && (member.running || member.mayReturn)
+    return member.returns < returns && isMemberLive(member)
   }
 
   #receive(from: NodeId, { uid, epoch, body }: Envelope, bytes: Buffer): void {

@@ -157,7 +157,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/removed-mirror-drops-the-last-copy',
     file: 'packages/broker/src/queues/mirror-registry.ts',
-    original: ' || isCountedOn(queue, this.nodeId)) return',
+    original: ' || awaitsRelease(queue, this.nodeId)) return',
     faulty: ') return',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },

@@ -16,7 +16,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { hasAppliedMirrors, hasCapability, type QueueRecord } from '@warren/model'
+import { awaitsRelease, hasAppliedMirrors, hasCapability, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Account } from '../memory/account.ts'
@@ -31,7 +31,7 @@ import { MirrorLeader } from './mirror/mirror-leader.ts'
 import type { MirrorLane, MirrorLeaderHost } from './mirror/mirrored-queue.ts'
 import { LeaderRounds } from './mirror/overload/leader-rounds.ts'
 import { SyncSetProposals } from './mirror/overload/sync-set-proposals.ts'
-import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
+import { PartedReplicas } from './mirror/parted-replicas.ts'
 import type { Replica, ReplicaHost } from './mirror/replica.ts'
 import { ReplicaTable } from './mirror/replica-table.ts'
 import { proposeWith } from './mirror/sync-set-changes.ts'
@@ -246,7 +246,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const { uid, leader, epoch } = queue
     const replica = this.replicas.find(uid)
     replica?.markPossiblyOutOfSync()
-    if (replica === undefined || isCountedOn(queue, this.nodeId)) return
+    if (replica === undefined || awaitsRelease(queue, this.nodeId)) return
     if (replica.leader !== leader || replica.epoch !== epoch) this.drop(uid)
     else this.#dropLater(uid)
   }

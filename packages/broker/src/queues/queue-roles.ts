@@ -13,9 +13,11 @@ import {
   isExpiryLossless,
   isStandbyOf,
   isStream,
+  keepsCopy,
   livesAlone,
   type Metadata,
   type MetadataEvent,
+  mayMemberReturn,
   performAll,
   QUEUE_TYPES,
   type QueueRecord,
@@ -353,7 +355,7 @@ export class QueueRoles {
       remote.promoted(record.uid)
       this.lead(record)
     }
-    remote.update(record, this.#parts.metadata.metadata.member(record.leader)?.mayReturn === true)
+    remote.update(record, mayMemberReturn(this.#parts.metadata.metadata.member(record.leader)))
     if (leadership.isAnnounced) unclaimed.releaseIfStray(record, nodeId)
     changed()
   }
@@ -488,7 +490,7 @@ export class QueueRoles {
 
 /** Whether the node keeps its messages of a queue that it no longer leads. */
 function keepsReplica(record: QueueRecord, node: NodeId): boolean {
-  return record.mirrors.includes(node) || record.parted.includes(node) || isStandbyOf(record, node)
+  return record.leader !== node && keepsCopy(record, node)
 }
 
 /**

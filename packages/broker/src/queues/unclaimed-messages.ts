@@ -9,7 +9,7 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
-import { isStandbyOf, type Metadata, type QueueRecord } from '@warren/model'
+import { keepsCopy, type Metadata, type QueueRecord } from '@warren/model'
 import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import type { Turn } from '../turn.ts'
@@ -82,10 +82,9 @@ export class UnclaimedMessages {
    * return.
    */
   releaseIfStray(record: QueueRecord, nodeId: NodeId): void {
-    if (isStandbyOf(record, nodeId)) return
-    const { uid, leader, mirrors, parted } = record
+    const { uid, leader } = record
     const recovered = this.#queues.get(uid)
-    if (recovered === undefined || leader === nodeId || mirrors.includes(nodeId) || parted.includes(nodeId)) return
+    if (recovered === undefined || keepsCopy(record, nodeId)) return
     if (!this.#isConnected(leader)) return
     for (const key of recovered.notes.keys()) this.#forget(uid, key) // The notes refer to the released messages.
     const { firsts, counts, size } = IndexRuns.of(recovered.indexes)

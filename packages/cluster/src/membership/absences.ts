@@ -8,7 +8,7 @@
  * leaderships that have moved, and closed the clients that cannot continue (ABSENCE-6).
  */
 import type { NodeId } from '@warren/kernel'
-import type { MemberRecord } from '@warren/model'
+import { type MemberRecord, mayMemberReturn } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 
 /** A longer gap between two ticks is a stall of this node, in which no member could have returned through it. */
@@ -39,9 +39,9 @@ export class Absences {
     const gapMs = Math.min(nowMs - this.#tickAtMs, TICK_GAP_MS_MAX)
     this.#tickAtMs = nowMs
 
-    for (const id of this.#absences.keys()) if (metadata.member(id)?.mayReturn !== true) this.#absences.delete(id)
+    for (const id of this.#absences.keys()) if (!mayMemberReturn(metadata.member(id))) this.#absences.delete(id)
     for (const member of metadata.members()) {
-      if (!member.mayReturn) continue
+      if (!mayMemberReturn(member)) continue
       const absence = this.#absenceOf(member)
       const { id, incarnation, returns } = member
       if (absence === undefined) this.#absences.set(id, { incarnation, returns, elapsedMs: 0 })
@@ -60,7 +60,7 @@ export class Absences {
   proposeOwnReturn(): void {
     const { self, log } = this.#host
     const record = this.#host.metadata.member(self.id)
-    if (this.#isReturning || record?.mayReturn !== true || !this.#host.hasLeader()) return
+    if (this.#isReturning || record === undefined || !mayMemberReturn(record) || !this.#host.hasLeader()) return
 
     this.#isReturning = true
     const command = {

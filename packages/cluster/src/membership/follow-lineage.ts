@@ -16,7 +16,7 @@
  * once under the first two conditions. The machine thus keeps its clients and transient queues, as a single node does.
  */
 import type { Lineage, NodeId } from '@warren/kernel'
-import { FOUNDING_LINEAGE, groupNodes, type Metadata, type QueueRecord } from '@warren/model'
+import { FOUNDING_LINEAGE, groupNodes, type Metadata, mayMemberReturn, type QueueRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { LogPosition } from '../protocol/partition-messages.ts'
 
@@ -47,7 +47,7 @@ export function mayFollow(metadata: Metadata, id: NodeId, lineage: Lineage, posi
 
   const hasStayed = member.running && groupNodes(metadata, later.node).includes(id) // LINEAGE-3
   const isForced = later.apart === undefined
-  if (!hasStayed && (isForced || !member.mayReturn)) return false
+  if (!hasStayed && (isForced || !mayMemberReturn(member))) return false
   if (!hasStayed && metadata.queuesNotAlone().some((queue) => mayHaveLostMessages(queue, id))) return false
 
   return position.voters.length === 2 && position.voters.includes(later.node)

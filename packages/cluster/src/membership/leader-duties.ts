@@ -9,8 +9,8 @@
  *
  * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
-import type { Lineage, NodeId } from '@warren/kernel'
-import { hasCapability, type MemberRecord, possibleSplitRecord } from '@warren/model'
+import { assertNever, type Lineage, type NodeId } from '@warren/kernel'
+import { hasCapability, type MemberRecord, memberState, possibleSplitRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
 import { replacementRecord } from '../replicas/member-replacement.ts'
@@ -99,8 +99,23 @@ export class LeaderDuties {
     if (node.role !== 'leader') return
     for (const member of metadata.members()) {
       if (member.id === self.id || this.#proposed.has(member.id)) continue
-      if (member.running) this.#check(member)
-      else if (member.mayReturn) this.#checkAbsent(member)
+      const state = memberState(member)
+      switch (state) {
+        case 'running':
+          this.#check(member)
+          break
+        case 'unreachable':
+          this.#checkAbsent(member)
+          break
+        case 'joined':
+        case 'down':
+        case 'standby':
+        case 'missedPromotion':
+        case 'removed':
+          break // The member has no incarnation that could end.
+        default:
+          assertNever(state)
+      }
     }
   }
 

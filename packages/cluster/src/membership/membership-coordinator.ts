@@ -12,6 +12,7 @@ import {
   DEFAULT_SITE,
   FOUNDING_LINEAGE,
   type MemberRecord,
+  mayMemberReturn,
   missingFeatureFlags,
   namedNodes,
   possibleSplitRecord,
@@ -331,7 +332,7 @@ export class MembershipCoordinator {
     const { metadata, vitals } = this.#host
     const isOfSide = (id: NodeId): boolean =>
       id === requester || (lineage !== undefined && vitals(id)?.lineage === lineage)
-    const absent = [...metadata.members()].filter(({ id, mayReturn }) => mayReturn && isOfSide(id))
+    const absent = [...metadata.members()].filter((member) => mayMemberReturn(member) && isOfSide(member.id))
     for (const { id, incarnation, returns } of absent)
       this.#host.propose({ kind: 'nodeDown', node: id, incarnation, returns }, () => {})
     return absent.length > 0

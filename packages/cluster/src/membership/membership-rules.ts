@@ -2,7 +2,6 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import {
   type Command,
-  completeReplicas,
   DEFAULT_SITE,
   domainErrorText,
   flagFor,
@@ -10,7 +9,7 @@ import {
   type MemberRecord,
   type Metadata,
   namedNodes,
-  settledStandbysOf,
+  removalLoss,
 } from '@warren/model'
 import type { Configuration } from '@warren/raft'
 import {
@@ -145,14 +144,12 @@ export function demotionsBeforeStop(
 export function lastCopyText(metadata: Metadata, leaver: NodeId): string | undefined {
   if (metadata.standbySite === undefined) return undefined
   const leavers = namedNodes(metadata, leaver)
-  const isOnly = (nodes: readonly NodeId[]): boolean =>
-    nodes.length > 0 && nodes.every((node) => leavers.includes(node))
-  const canRestore = hasCapability(metadata.featureFlags, 'restoresFromStandby')
   for (const queue of metadata.queuesNotAlone()) {
-    const { name, vhost, state, standby } = queue
-    if (state === 'down' && isOnly(settledStandbysOf(queue)))
+    const { name, vhost, state } = queue
+    const loss = removalLoss(metadata, queue, leavers)
+    if (loss.kind === 'standbyReplica' && loss.isLast && state === 'down')
       return domainErrorText({ kind: 'lastCopy', queue: name, vhost }).text
-    if (canRestore || standby === undefined || !isOnly(completeReplicas(queue))) continue
+    if (loss.kind !== 'messages' || loss.standby !== 'discarded') continue
     return `the standby site would delete the last copy of queue '${name}' in vhost '${vhost}': move the queue, or enable the feature flag ${flagFor('restoresFromStandby')}`
   }
   return undefined

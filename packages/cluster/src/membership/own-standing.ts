@@ -1,6 +1,6 @@
 /** Tracks this node's status in the cluster: caught up, announced, or declared down or removed while it still runs. */
 import type { Log } from '@warren/kernel'
-import { DEFAULT_SITE, type Metadata } from '@warren/model'
+import { DEFAULT_SITE, isMemberLive, type Metadata } from '@warren/model'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 
@@ -93,8 +93,7 @@ export class OwnStanding {
     else if (hasSiteChanged) this.declareDown('siteChanged')
     else if (this.#isStandby && record.incarnation > incarnation)
       this.declareDown('down') // RESTORED-1
-    else if (this.isAnnounced && !((record.running || record.mayReturn) && record.incarnation === incarnation))
-      this.declareDown('down')
+    else if (this.isAnnounced && !(isMemberLive(record) && record.incarnation === incarnation)) this.declareDown('down')
   }
 
   declareDown(reason: DeclaredDown): void {

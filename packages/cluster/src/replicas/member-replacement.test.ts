@@ -139,7 +139,7 @@ test('WIPED-3: no member is replaced while another lineage is running', () => {
 })
 
 test('WIPED-2: a replacement waits for an unsynchronised mirror, and scans the queues only once meanwhile', () => {
-  const replicas = { leader: 'a', mirrors: ['b', 'c'], syncSet: ['a'], parted: [] }
+  const replicas = { leader: 'a', mirrors: ['b', 'c'], syncSet: ['a'], parted: [], quorum: [] }
   const queue = { uid: 1, durable: true, state: 'running', settings: { type: 'classic' }, ...replicas }
   const metadata = { sites: {}, apart: [], lineages: [], queues: vi.fn(() => [queue]), queueByUid: () => queue }
   const replacement = new MemberReplacement(new ScriptedNode({ metadata, members: { c: { running: false } } }).host)

@@ -13,7 +13,7 @@
  * WIPED-6 A returning disk waits while its successor has the only replica of a durable queue. The successor's directory is
  * usually temporary, so the operator must first move those queues, or give up their messages.
  */
-import type { NodeId, NodeName, QueueUid } from '@warren/kernel'
+import { assertNever, type NodeId, type NodeName, type QueueUid } from '@warren/kernel'
 import {
   DEFAULT_SITE,
   flagFor,
@@ -24,6 +24,7 @@ import {
   possibleSplitRecord,
   type QueueRecord,
   REPLACED_MEMBER,
+  removalLoss,
   wasReplaced,
 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
@@ -146,15 +147,24 @@ export class MemberReplacement {
   }
 
   #obstacleOf(queue: QueueRecord, node: NodeId, isReturn: boolean): ReplacementObstacle | undefined {
-    const { durable, leader, mirrors, parted, syncSet, standby } = queue
-    if (!durable || !(leader === node || mirrors.includes(node) || parted.includes(node))) return undefined
-    if (leader === node && mirrors.length === 0) {
-      if (isReturn) return { kind: 'wait', reason: `it has the only replica of ${nameOf(queue)}`, remedy: MOVE_FIRST } // WIPED-6
-      // An empty stream would reuse its offsets, and a restore from the standby site is an operator's decision.
-      if (standby === undefined && queue.settings.type !== 'stream') return undefined // WIPED-1
-      const where = standby === undefined ? '' : ' in the primary site'
-      return { kind: 'refuse', reason: `it has the only replica of ${nameOf(queue)}${where}` }
+    if (!queue.durable) return undefined
+    const loss = removalLoss(this.#host.metadata, queue, [node])
+    switch (loss.kind) {
+      case 'nothing':
+      case 'standbyReplica': // WIPED-3 has refused a standby member.
+        return undefined
+      case 'partedCopy':
+      case 'replica':
+        return this.#replicaObstacle(queue)
+      case 'messages':
+        return loss.fallback === 'mirror' ? this.#replicaObstacle(queue) : onlyReplicaObstacle(queue, isReturn)
+      default:
+        return assertNever(loss)
     }
+  }
+
+  #replicaObstacle(queue: QueueRecord): ReplacementObstacle | undefined {
+    const { mirrors, syncSet } = queue
     if (!this.#isAvailable(queue))
       return { kind: 'wait', reason: `${nameOf(queue)} has too few running replicas in sync` }
     if (!needsMajority(queue) && mirrors.some((mirror) => this.#host.runs(mirror) && !syncSet.includes(mirror)))
@@ -166,6 +176,15 @@ export class MemberReplacement {
     if (needsMajority(queue) && isBelowMinimum(queue)) return false
     return queue.state === 'running' && this.#host.runs(queue.leader)
   }
+}
+
+function onlyReplicaObstacle(queue: QueueRecord, isReturn: boolean): ReplacementObstacle | undefined {
+  const { standby } = queue
+  if (isReturn) return { kind: 'wait', reason: `it has the only replica of ${nameOf(queue)}`, remedy: MOVE_FIRST } // WIPED-6
+  // An empty stream would reuse its offsets, and a restore from the standby site is an operator's decision.
+  if (standby === undefined && queue.settings.type !== 'stream') return undefined // WIPED-1
+  const where = standby === undefined ? '' : ' in the primary site'
+  return { kind: 'refuse', reason: `it has the only replica of ${nameOf(queue)}${where}` }
 }
 
 function nameOf({ name, vhost }: QueueRecord): string {

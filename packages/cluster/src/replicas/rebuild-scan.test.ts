@@ -11,6 +11,8 @@ const QUEUE = {
   leader: 'a',
   mirrors: ['b', 'c'],
   syncSet: ['b'],
+  quorum: [],
+  parted: [],
   settings: { type: 'quorum' },
 }
 const CLASSIC = { ...QUEUE, settings: { type: 'classic' } }

@@ -10,6 +10,7 @@ import type { Log, NodeId, NodeName } from '@warren/kernel'
 import {
   type Command,
   groupNodes,
+  hostsReplica,
   type Metadata,
   missingFlagFor,
   needsMajority,
@@ -89,9 +90,7 @@ export class ReplicaRebuilder {
       if (isSyncing(metadata, queue)) syncing += 1
 
       // A queue may lack a free node for days, and evaluating its repair every second would stall the Raft leader.
-      const hasFreeNode = openGroups.some((ids) =>
-        ids.every((id) => id !== queue.leader && !queue.mirrors.includes(id)),
-      )
+      const hasFreeNode = openGroups.some((ids) => ids.every((id) => !hostsReplica(queue, id)))
       const hasLostReplica = replaced.length > 0 && queue.formerGroupSize !== undefined
       const restoredSize = hasLostReplica ? replicasWanted(queue, memberCount) : 0
       if (replicaCount(queue) < restoredSize) isRestored = false

@@ -3,6 +3,7 @@
  * them.
  */
 import type { Incarnation, NodeName } from '@warren/kernel'
+import { isMemberLive } from '../recovery/member-state.ts'
 import type { AddMember, RemoveMember, RenameMember, SetFailureDomain, SetMemberRole } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import type { MemberRecord } from '../schema/record.ts'
@@ -88,7 +89,7 @@ export function decideRemoveMember(state: MetadataState, command: RemoveMember):
 
 /** Removes the member, its replicas and its proposer sessions. */
 export function* expelMember(target: Change, member: MemberRecord): Steps {
-  if (member.running || member.mayReturn) yield* takeDown(target, member, 'stopped')
+  if (isMemberLive(member)) yield* takeDown(target, member, 'stopped')
   yield* leaveQueues(target, member.id)
   countStreamRestores(target)
   target.removeMember(target.state.members.get(member.id) ?? member)

@@ -14,6 +14,7 @@
 
 import type { NodeId } from '@warren/kernel'
 import { lastRangeOf, RANGES_USABLE } from '../history/index-ranges.ts'
+import { hostsReplica } from '../recovery/copy-role.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type {
   AddReplica,
@@ -180,7 +181,7 @@ function findRefusal(
 export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica, isMerged = false): Decision {
   const queue = quorumQueue(state, uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
-  if (queue.leader === node || queue.mirrors.includes(node)) return keep()
+  if (hostsReplica(queue, node)) return keep()
   if (siblingReplica(state, queue, node) !== undefined) return keep() // NODEGROUP-1
   const isAvailable = isMerged ? state.isPrimary(node) : state.isRunning(node)
   if (!isAvailable) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })

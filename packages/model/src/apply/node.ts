@@ -29,6 +29,8 @@
  * Its bindings are deleted with it. A change of the primary site passes the chain on to the new site's members (SITE-8).
  */
 import type { NodeId } from '@warren/kernel'
+import { hostsReplica } from '../recovery/copy-role.ts'
+import { isMemberLive, mayMemberReturn } from '../recovery/member-state.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
 import { missingFeatureFlags } from '../schema/feature-flags.ts'
@@ -55,7 +57,7 @@ import { removeQueue } from './queue.ts'
 export function decideNodeDown(state: MetadataState, command: NodeDown): Decision {
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
-  if (!(member.running || member.mayReturn) || !isCurrent(member, command)) return keep()
+  if (!isMemberLive(member) || !isCurrent(member, command)) return keep()
   return changeInSteps((target) => takeDown(target, member, command.planned === true ? 'stopped' : 'failed'))
 }
 
@@ -69,7 +71,7 @@ export function decideNodeUnreachable(state: MetadataState, command: NodeUnreach
 export function decideNodeReturned(state: MetadataState, command: NodeReturned): Decision {
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
-  if (!member.mayReturn || !isCurrent(member, command)) return keep()
+  if (!mayMemberReturn(member) || !isCurrent(member, command)) return keep()
   return changeInSteps(function* (target) {
     target.replaceMember('nodeUp', { ...member, running: true, mayReturn: false, returns: member.returns + 1 })
     target.endApart(member.id)
@@ -94,7 +96,7 @@ export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   const missing = missingFeatureFlags(state.featureFlags, command.featureFlags ?? [])
   if (missing.length > 0) return refuse({ kind: 'featureFlagsMissing', node: member.name, flags: missing })
   return changeInSteps(function* (target) {
-    if (running || member.mayReturn) yield* stopMember(target, member, 'restarted')
+    if (isMemberLive(member)) yield* stopMember(target, member, 'restarted')
     startMember(target, member, command)
     removeLostTransientExchanges(target)
     state.proposers.forget(member.id, received)
@@ -221,8 +223,7 @@ export function leaveQueues(target: Change, node: NodeId): Steps {
  * tolerates no more failures, and usually means that the node's successor has its replica already.
  */
 function groupSizeToRestore(state: MetadataState, queue: QueueRecord, node: NodeId): number | undefined {
-  const isReplica = queue.leader === node || queue.mirrors.includes(node)
-  if (!isReplica || !needsMajority(queue) || !hasCapability(state.featureFlags, 'movesQueues'))
+  if (!hostsReplica(queue, node) || !needsMajority(queue) || !hasCapability(state.featureFlags, 'movesQueues'))
     return queue.formerGroupSize
   const size = replicaCount(queue)
   return Math.max(queue.formerGroupSize ?? 0, size % 2 === 0 ? size - 1 : size)
@@ -341,8 +342,8 @@ function chainStart(target: Change, command: NodeUp): number {
 }
 
 /** SITE-8. True for a member of a new primary site until its first start in that role. */
-function hasInheritedChain({ running, mayReturn, upSince }: MemberRecord): boolean {
-  return !running && !mayReturn && upSince > 0
+function hasInheritedChain(member: MemberRecord): boolean {
+  return !isMemberLive(member) && member.upSince > 0
 }
 
 /** Restarts the down queues that this node led or may now lead, and places mirrors on it. */

@@ -12,6 +12,7 @@
  */
 import { type NodeId, present } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
+import { isMemberLive, mayMemberReturn } from '../recovery/member-state.ts'
 import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { nodeGroupCount } from '../schema/groups/node-group.ts'
 import { isStream, needsMajority } from '../schema/queue-types.ts'
@@ -122,7 +123,7 @@ export function decideReportLogLoss(state: MetadataState, { node, incarnation, l
   if (member.isStandby || incarnation <= member.incarnation) return keep()
 
   return changeInSteps(function* (target) {
-    if (member.running || member.mayReturn) yield* takeDown(target, member, 'failed')
+    if (isMemberLive(member)) yield* takeDown(target, member, 'failed')
     yield* state.visitNotAlone((queue) => {
       const changed = afterLogLoss(state, queue, node, target.index)
       if (changed !== queue) target.replaceQueue(changed)
@@ -208,7 +209,8 @@ export function changePrimarySite(
     if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX }) // SITE-8
   }
   performAll(takeAllDown(target, [], 'failed'))
-  for (const member of [...state.members.values()]) if (member.mayReturn) performAll(takeDown(target, member, 'failed'))
+  for (const member of [...state.members.values()])
+    if (mayMemberReturn(member)) performAll(takeDown(target, member, 'failed'))
 
   for (const member of [...state.members.values()]) {
     const isStandby = member.site !== site

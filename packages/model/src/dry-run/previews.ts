@@ -1,16 +1,17 @@
 /** The losses of removing a member and of changing the primary site, as a dry run of their commands finds them. */
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
+import { removalLoss } from '../recovery/removal-loss.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { namedNodes } from '../schema/groups/node-group.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, replicasMin } from '../schema/quorum.ts'
 import type { ExchangeRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
-import { settledStandbysOf } from '../standby/standby-replicas.ts'
 import type { DryRunPart, DryRunScript } from './dry-run.ts'
 import { promotion, switchover } from './site-scripts.ts'
 
 interface Metadata {
+  readonly featureFlags: ReadonlySet<string>
   allMembers(): Iterable<MemberRecord>
   dryRun(script: DryRunScript): Iterable<DryRunPart>
 }
@@ -62,12 +63,13 @@ export function previewRemoval(
   nextSlice: NextSlice,
 ): Promise<Result<RemovalPreview, DomainError>> {
   const removed = namedNodes(metadata, id)
-  const isOnly = (nodes: readonly NodeId[]): boolean =>
-    nodes.length > 0 && nodes.every((node) => removed.includes(node))
   const tests = {
     restored: (before, after) => removed.includes(before.leader) && after.isRestoring === true,
     incomplete: (before, after) => after.isRestoring !== true && !completeReplicas(before).includes(after.leader),
-    withoutStandby: (before) => isOnly(settledStandbysOf(before)),
+    withoutStandby: (before) => {
+      const loss = removalLoss(metadata, before, removed)
+      return loss.kind === 'standbyReplica' && loss.isLast
+    },
   } satisfies Record<string, QueueTest>
   return preview(metadata, () => removed.map((node) => ({ kind: 'removeMember', id: node })), tests, nextSlice)
 }

@@ -1,5 +1,6 @@
 /** The commands by which the primary site changes, until the queues run in the new site. Dry runs apply them. */
 import type { Incarnation, Lineage, NodeId } from '@warren/kernel'
+import { isMemberAbsent } from '../recovery/member-state.ts'
 import type { Command } from '../schema/command.ts'
 import { promotedReplicasOf } from '../standby/standby-replicas.ts'
 import type { MetadataState } from '../state/state.ts'
@@ -33,7 +34,7 @@ export function* switchover(copy: MetadataState): Iterable<Command> {
 function* startsOfPrimaryNodes(copy: MetadataState, absent: readonly NodeId[] = []): Iterable<Command> {
   const featureFlags = [...copy.featureFlags]
   for (const member of [...copy.members.values()]) {
-    if (member.isStandby || member.running || absent.includes(member.id)) continue
+    if (!isMemberAbsent(member) || absent.includes(member.id)) continue
     const { id: node, host, clusterPort, amqpPort, version } = member
     const incarnation = (member.incarnation + 1) as Incarnation
     yield { kind: 'nodeUp', node, incarnation, host, clusterPort, amqpPort, version, featureFlags, reachableNodes: [] }

@@ -4,6 +4,7 @@
  * is next read, with the same result on every replica.
  */
 import type { Epoch, NodeId } from '@warren/kernel'
+import { mayMemberReturn } from '../recovery/member-state.ts'
 import type { EpochRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { SiteChange } from '../schema/sites/site.ts'
 import { afterRangesOf } from './index-ranges.ts'
@@ -41,7 +42,7 @@ export function awaitsReturn(
 ): boolean {
   if (queue?.state !== 'down') return false
   const returning = members.unfinished?.returningNode // SLICED-5
-  return [queue.leader, ...queue.syncSet].some((node) => node === returning || members.member(node)?.mayReturn === true)
+  return [queue.leader, ...queue.syncSet].some((node) => node === returning || mayMemberReturn(members.member(node)))
 }
 
 /** True for a transient queue that waits for an unreachable node. A client may replace or delete it (ABSENCE-4). */

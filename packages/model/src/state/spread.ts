@@ -6,6 +6,7 @@
  * names are local to their zone.
  */
 import type { NodeId } from '@warren/kernel'
+import { hostsReplica } from '../recovery/copy-role.ts'
 import type { MemberRecord, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { onePerFreeGroup } from './groups/node-groups.ts'
 import type { MetadataState } from './state.ts'
@@ -38,9 +39,7 @@ export function pickSpread(
 
 /** Returns the members that may get a replica of `queue`, ordered by their number of replicas and then by name. */
 export function freeNodes(state: MetadataState, queue: QueueRecord): readonly NodeId[] {
-  const free = [...state.members.values()].filter(
-    ({ id }) => state.takesReplicas(id) && id !== queue.leader && !queue.mirrors.includes(id),
-  )
+  const free = [...state.members.values()].filter(({ id }) => state.takesReplicas(id) && !hostsReplica(queue, id))
   free.sort((left, right) => {
     const difference = state.replicaCount(left.id) - state.replicaCount(right.id)
     return difference === 0 ? (left.name < right.name ? -1 : 1) : difference

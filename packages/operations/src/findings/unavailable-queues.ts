@@ -1,9 +1,8 @@
 /** The queues that are down, with their last known sizes. */
 import { ok, type QueueUid } from '@warren/kernel'
-import { hasCapability, type QueueRecord } from '@warren/model'
+import { losesEveryCopy, type QueueRecord, removalLoss } from '@warren/model'
 import { z } from 'zod'
 import type { LastKnownSize } from '../node/last-sizes.ts'
-import { hasOnlyCopyOn } from '../node/member-removal.ts'
 import type { Place } from '../node/node-control.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
 import { defineAction, refusal, seesVhost } from '../registry/action.ts'
@@ -78,11 +77,10 @@ export const listUnavailableQueues = defineAction({
       (queue) => queue.leader === member.id && isQueueDown(queue, members),
     )
     const sizes = await lastKnownSizes(context, down)
-    const canRestore = hasCapability(context.app.metadata.featureFlags, 'restoresFromStandby')
     const rows = down.map((queue) => ({
       vhost: queue.vhost,
       name: queue.name,
-      only_replica: hasOnlyCopyOn(queue, member.id, canRestore),
+      only_replica: queue.durable && losesEveryCopy(removalLoss(context.app.metadata, queue, [member.id])),
       last_known_size: sizes.get(queue.uid) ?? null,
     }))
 

@@ -6,6 +6,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import {
+  losesEveryCopy,
   type MemberRecord,
   type Metadata,
   missingFlagFor,
@@ -14,6 +15,7 @@ import {
   promotedReplicasOf,
   type QueueRecord,
   type RemovalPreview,
+  removalLoss,
   standbySourcesOf,
   supportsCapability,
 } from '@warren/model'
@@ -30,17 +32,11 @@ export async function removalLosses(metadata: Metadata, node: NodeId): Promise<R
 
   // The last disc node cannot be removed, but its data can be wiped.
   const wiped = namedNodes(metadata, node)
-  const deleted = [...metadata.queues()].filter((queue) => wiped.some((id) => hasOnlyCopyOn(queue, id)))
+  const deleted = [...metadata.queues()].filter((queue) => {
+    // No removal is committed, so a standby replica keeps its copy with any feature flags.
+    return queue.durable && queue.standby === undefined && losesEveryCopy(removalLoss(metadata, queue, wiped))
+  })
   return { deleted, deletedExchanges: [], restored: [], incomplete: [], withoutStandby: [] }
-}
-
-/** `countsStandby`: the standby replica would survive the node. */
-export function hasOnlyCopyOn(
-  { durable, leader, mirrors, parted, standby }: QueueRecord,
-  node: NodeId,
-  countsStandby = true,
-): boolean {
-  return durable && leader === node && mirrors.length + parted.length === 0 && (standby === undefined || !countsStandby)
 }
 
 /** RESORT-7 */

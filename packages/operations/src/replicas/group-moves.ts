@@ -1,6 +1,14 @@
 /** Moves replicas between the nodes of a node group: to even them out, or to empty the nodes that are about to be removed. */
-import { type NodeId, ok, type QueueUid } from '@warren/kernel'
-import { isPinned, type MemberRecord, type Metadata, nodeGroupOf, type QueueRecord, standbysOf } from '@warren/model'
+import { assertNever, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import {
+  isPinned,
+  type MemberRecord,
+  type Metadata,
+  nodeGroupOf,
+  type QueueRecord,
+  removalLoss,
+  standbysOf,
+} from '@warren/model'
 import { nodeSnapshot } from '../cluster/cluster-nodes.ts'
 import { eachQueue, findQueue } from '../node/each-queue.ts'
 import { forEachQueue, moveEnded } from '../queues/replica-progress.ts'
@@ -57,7 +65,7 @@ export async function retireGroupNodes(context: ActionContext, ids: readonly Nod
 }
 
 async function checkEmpty(context: ActionContext, { id, name }: MemberRecord): Promise<Outcome<void>> {
-  const queue = await findQueue(context.app.metadata, (each) => dependsOnNode(each, id))
+  const queue = await findDependentQueue(context.app.metadata, id)
   if (queue !== undefined) {
     const advice = context.app.isStandby
       ? 'its new standby replica is not complete yet'
@@ -70,10 +78,24 @@ async function checkEmpty(context: ActionContext, { id, name }: MemberRecord): P
   return refusal('rejected', `node ${name} has messages that were saved for republishing: republish or discard them`)
 }
 
-/** A former replica is needed only while the queue is down. */
-export function dependsOnNode(queue: QueueRecord, node: NodeId): boolean {
-  if (queue.leader === node || queue.mirrors.includes(node)) return !isPinned(queue)
-  return standbysOf(queue).includes(node) || (queue.state === 'down' && queue.parted.includes(node))
+/** A queue that prevents the automatic removal of the node, which must not even cost a replica. */
+export function findDependentQueue(metadata: Metadata, node: NodeId): Promise<QueueRecord | undefined> {
+  return findQueue(metadata, (queue) => {
+    const loss = removalLoss(metadata, queue, [node])
+    switch (loss.kind) {
+      case 'nothing':
+        return false
+      case 'partedCopy':
+        return queue.state === 'down'
+      case 'standbyReplica':
+        return true
+      case 'replica':
+      case 'messages':
+        return !isPinned(queue) // A pinned queue ends with the node's clients.
+      default:
+        return assertNever(loss)
+    }
+  })
 }
 
 function openNodes(members: readonly MemberRecord[]): readonly NodeId[] {

@@ -27,7 +27,7 @@ test('of the queues of a lost history those count that the node led, mirrored, o
   const none = { leader: other, mirrors: [], parted: [], syncSet: [other], epoch: 1, epochs: [], settings: {} }
   const queues = [
     { uid: 1, ...none, leader: self, parted: [other, third] },
-    { uid: 2, ...none, mirrors: [self] },
+    { uid: 2, ...none, mirrors: [self], quorum: [] },
     { uid: 3, ...none, parted: [self] },
     { uid: 4, ...none },
   ]

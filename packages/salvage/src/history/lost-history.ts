@@ -4,7 +4,7 @@
  * `saveForSalvage` has saved the messages.
  */
 import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
-import { hasCapability, type Metadata, type QueueRecord, standbysOf } from '@warren/model'
+import { hasCapability, keepsCopy, type Metadata, type QueueRecord } from '@warren/model'
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
 import { type Declaration, declarationOf } from './lost-declaration.ts'
 import { parseObject } from './parse-object.ts'
@@ -102,7 +102,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     const identity = { uid, vhost, name, isUnchanged: record.former === undefined }
     const limits = dropLimitsOf(record.settings)
     if (record.durable) allQueues.push({ ...identity, limits })
-    if (![leader, ...record.mirrors, ...record.parted, ...standbysOf(record)].includes(self)) continue
+    if (!keepsCopy(record, self)) continue
     const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
     const declaration = metadata && record.durable ? declarationOf(metadata, record) : undefined

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Peer } from '@warren/cluster'
 import { additionalNodeConfig, type Config, VERSION } from '@warren/config'
 import { type Disk, errorMessage, fail, type Log, nodeHost, ok, type Result } from '@warren/kernel'
-import { actionErrorText, dependsOnNode, findQueue, retireGroupNodes } from '@warren/operations'
+import { actionErrorText, findDependentQueue, retireGroupNodes } from '@warren/operations'
 import type { LogControl } from '@warren/platform'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
 import { memoryLimitBytes, WORKING_WATERMARK_BYTES_MIN } from '../application/resource-monitor.ts'
@@ -87,7 +87,7 @@ export class Supervisor implements AdditionalNodes {
     this.#surplus = new SurplusNodes({
       ...dependencies,
       ...readPorts(dependencies.log),
-      isNeeded: async (metadata, id) => (await findQueue(metadata, (queue) => dependsOnNode(queue, id))) !== undefined,
+      isNeeded: async (metadata, id) => (await findDependentQueue(metadata, id)) !== undefined,
     })
     process.once('exit', () => {
       for (const child of this.#children.values()) child.process.kill() // NODE-GROUP-1

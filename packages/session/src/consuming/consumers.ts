@@ -14,6 +14,7 @@ import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
 import {
   flagFor,
   hasCapability,
+  mayMemberReturn,
   QUEUE_TYPES,
   type QueueRecord,
   REPLY_QUEUE,
@@ -344,7 +345,7 @@ export class Consumers implements Holding {
     if (!subscription.isSubscribed()) return
 
     const { record } = consumer.source.queue
-    const isReplacedInAbsence = metadata.member(record.leader)?.mayReturn === true && isReplaced(metadata, record)
+    const isReplacedInAbsence = mayMemberReturn(metadata.member(record.leader)) && isReplaced(metadata, record)
     if (reason === 'leaderDown' || isReplacedInAbsence) followQueue(broker, consumer, subscription)
     else subscription.cancel()
   }

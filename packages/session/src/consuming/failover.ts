@@ -11,7 +11,7 @@
 import { type QueueError, type QueueHandle, SUSPENDED_MS_MAX } from '@warren/broker'
 import { tableLookup } from '@warren/codec'
 import { assertNever } from '@warren/kernel'
-import { awaitsReturn, type Metadata } from '@warren/model'
+import { awaitsReturn, isMemberLive, type Metadata, mayMemberReturn } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { isReplaced } from '../requests/access.ts'
 import type { Consumer } from './consumer.ts'
@@ -111,7 +111,7 @@ function nextStep({ metadata: service, directory, clock, nodeId }: BrokerContext
   if (hasExited && !hasMoved && record.mirrors.length === 0) return { kind: 'cancel' }
   if ((hasExited || hasMoved) && cancelsOnFailover(consumer)) return { kind: 'cancel' }
 
-  const isCurrent = service.isCurrent(clock.nowMs()) && metadata.member(nodeId)?.mayReturn !== true
+  const isCurrent = service.isCurrent(clock.nowMs()) && !mayMemberReturn(metadata.member(nodeId))
   if (!isCurrent && !servesAlone) return { kind: 'retry' } // RESUME-2
   const queue = directory.get(record)
   return queue.isDown ? { kind: 'retry' } : { kind: 'consume', queue }
@@ -130,7 +130,7 @@ function stepWithoutQueue(metadata: Metadata, consumer: Consumer): Step {
 
 function isLeaderGone(metadata: Metadata, { leader }: Consumer): boolean {
   const member = leader && metadata.member(leader.id)
-  return member === undefined || member.incarnation !== leader?.incarnation || !(member.running || member.mayReturn)
+  return member === undefined || member.incarnation !== leader?.incarnation || !isMemberLive(member)
 }
 
 function cancelsOnFailover({ options }: Consumer): boolean {

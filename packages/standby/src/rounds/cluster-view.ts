@@ -1,13 +1,13 @@
 /** The facts in the metadata on which a round depends. Each function is O(members). */
 import type { MetadataAccess } from '@warren/cluster'
-import { type Metadata, possibleSplits } from '@warren/model'
+import { isMemberAbsent, type Metadata, possibleSplits } from '@warren/model'
 import type { Obstacle } from '../interfaces/status.ts'
 
 /** Changes with every change after which earlier marks say nothing about the present nodes and replicas. */
 export function viewOf(metadata: Metadata): string {
   const { assignedAt, rebalanceBegunAt, switchover } = metadata.sites
   const members = [...metadata.allMembers()]
-    .filter(({ running, isStandby }) => running || isStandby)
+    .filter((member) => !isMemberAbsent(member))
     .map(({ id, incarnation, returns }) => [id, incarnation, returns])
   return JSON.stringify([
     metadata.lineage,

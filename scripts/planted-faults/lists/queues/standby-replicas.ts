@@ -177,8 +177,8 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
     name: 'standby-replica/releases-its-messages-as-strays',
     rules: ['STANDBYCOPY-4'],
     file: 'packages/broker/src/queues/unclaimed-messages.ts',
-    original: 'if (isStandbyOf(record, nodeId)) return',
-    faulty: '',
+    original: 'keepsCopy(record, nodeId)',
+    faulty: '(keepsCopy(record, nodeId) && record.standby !== nodeId)',
     test: REPLICA_TEST,
   },
   {

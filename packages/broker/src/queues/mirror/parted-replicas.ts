@@ -6,7 +6,7 @@
  * leader is asked again, because a proposal from an earlier epoch is refused.
  */
 import type { Epoch, NodeId, QueueUid } from '@warren/kernel'
-import type { Command, Metadata, QueueRecord } from '@warren/model'
+import { awaitsRelease, type Command, type Metadata, type QueueRecord } from '@warren/model'
 import { KIND_MIRROR_LEAVE, KIND_MIRROR_MAY_LEAVE, writeMirrorNumbers } from '../wire/mirror-codec.ts'
 import type { MirrorLane } from './mirrored-queue.ts'
 
@@ -31,7 +31,7 @@ export class PartedReplicas {
 
   /** Called for a queue whose metadata changed, and for every mirrored queue at startup. */
   consider(queue: QueueRecord): void {
-    if (!isCountedOn(queue, this.#options.nodeId)) this.#queues.delete(queue.uid)
+    if (!awaitsRelease(queue, this.#options.nodeId)) this.#queues.delete(queue.uid)
     else if (!this.#queues.has(queue.uid)) {
       this.#queues.add(queue.uid)
       this.#ask(queue)
@@ -42,7 +42,7 @@ export class PartedReplicas {
     const metadata = this.#options.metadata()
     for (const uid of this.#queues) {
       const queue = metadata.queueByUid(uid)
-      if (queue === undefined || !isCountedOn(queue, this.#options.nodeId)) this.#queues.delete(uid)
+      if (queue === undefined || !awaitsRelease(queue, this.#options.nodeId)) this.#queues.delete(uid)
       else this.#ask(queue)
     }
   }
@@ -75,9 +75,4 @@ export class PartedReplicas {
     writeMirrorNumbers(lane.writer, kind, queue)
     lane.mark()
   }
-}
-
-/** Whether the node no longer mirrors the queue, but its replica may be the last copy. */
-export function isCountedOn({ leader, mirrors, parted }: QueueRecord, node: NodeId): boolean {
-  return parted.includes(node) && leader !== node && !mirrors.includes(node)
 }

@@ -1,6 +1,6 @@
 /** The commands on the cluster's status, feature flags, members, Erlang cookie and definitions. */
 import { effectiveHandling } from '@warren/cluster'
-import { type MemberRecord, onlineGroupCount } from '@warren/model'
+import { isMemberAbsent, type MemberRecord, onlineGroupCount } from '@warren/model'
 import {
   type ActionInput,
   actionErrorText,
@@ -168,7 +168,7 @@ function versionFacts(node: NodeSnapshot): Json {
 async function rotateCookie({ node, app, log }: AppContext): Promise<ControlReply> {
   const members = [...app.metadata.allMembers()]
   // A standby member is never recorded as running. If it does not respond, the first step fails and changes nothing.
-  const stopped = members.filter(({ running, isStandby }) => !running && !isStandby).map(({ name }) => name)
+  const stopped = members.filter(isMemberAbsent).map(({ name }) => name)
   if (stopped.length > 0) {
     return refused(
       `${stopped.join(', ')} would not receive the new cookie. Start it, or remove it with forget_cluster_node`,

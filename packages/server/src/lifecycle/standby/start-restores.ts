@@ -1,7 +1,7 @@
 /** The steps of a node's start that concern the restores of its queues (decision 0074). */
 import type { LocalMember, MetadataService, ProposeOutcome } from '@warren/cluster'
 import { type Clock, DiskFullError, type Log, type Timers } from '@warren/kernel'
-import { completeReplicas, hasCapability, hasOtherCopy, isStream, type QueueRecord } from '@warren/model'
+import { completeReplicas, hasCapability, hasOtherCopy, isStream, type QueueRecord, wasInSync } from '@warren/model'
 import type { LossWatcher, StreamStore } from '@warren/storage'
 import { askSyncedBlock } from '../history/peer-logs.ts'
 
@@ -20,8 +20,7 @@ export function watchLogLoss(
 ): LossWatcher {
   const isActive = (): boolean =>
     hasCapability(service.metadata.featureFlags, 'reportsLogLoss') && [...service.metadata.allMembers()].length > 1
-  const isAffected = (queue: QueueRecord): boolean =>
-    hasOtherCopy(queue) && (completeReplicas(queue).includes(node) || queue.parted.includes(node))
+  const isAffected = (queue: QueueRecord): boolean => hasOtherCopy(queue) && wasInSync(queue, node)
   const isNeeded = (): boolean => service.metadata.queuesNotAlone().some(isAffected)
   const ownStreams = (): readonly QueueRecord[] =>
     [...service.metadata.queues()].filter((queue) => isStream(queue) && completeReplicas(queue).includes(node))

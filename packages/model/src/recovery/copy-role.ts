@@ -1,0 +1,69 @@
+/**
+ * The role of one node's copy of a queue or stream, derived from the queue's record. docs/recovery-model.md has the
+ * transitions. A role does not say whether the node runs: see member-state.ts.
+ */
+import type { NodeId } from '@warren/kernel'
+import type { QueueRecord } from '../schema/record.ts'
+import { isStandbyOf } from '../standby/standby-replicas.ts'
+
+export type CopyRole =
+  | 'leader'
+  /** A mirror in the sync set. */
+  | 'inSync'
+  /** A mirror that has left the sync set, after which nothing could be confirmed (QUORUM-3). */
+  | 'complete'
+  /** A mirror that has left the sync set, and may lack later messages. */
+  | 'outdated'
+  /** A mirror that is not known to have been in sync. */
+  | 'unsynced'
+  /** No longer a mirror. The node keeps its copy until the leader releases it (state/parted.ts). */
+  | 'parted'
+  | 'standby'
+  /** A standby replica that a rebalance is still copying. */
+  | 'newStandby'
+  | 'none'
+
+export function copyRole(queue: QueueRecord, node: NodeId): CopyRole {
+  if (queue.leader === node) return 'leader'
+  if (queue.mirrors.includes(node)) {
+    if (queue.syncSet.includes(node)) return 'inSync'
+    if (queue.quorum.includes(node)) return 'complete'
+    return queue.parted.includes(node) ? 'outdated' : 'unsynced'
+  }
+  if (isStandbyOf(queue, node)) return queue.extraStandbys?.movingTo === node ? 'newStandby' : 'standby'
+  return queue.parted.includes(node) ? 'parted' : 'none'
+}
+
+type Question = 'isKept' | 'isReplica' | 'wasInSync' | 'awaitsRelease'
+
+const ANSWERS: Readonly<Record<CopyRole, Readonly<Record<Question, boolean>>>> = {
+  leader: { isKept: true, isReplica: true, wasInSync: true, awaitsRelease: false },
+  inSync: { isKept: true, isReplica: true, wasInSync: true, awaitsRelease: false },
+  complete: { isKept: true, isReplica: true, wasInSync: true, awaitsRelease: false },
+  outdated: { isKept: true, isReplica: true, wasInSync: true, awaitsRelease: false },
+  unsynced: { isKept: true, isReplica: true, wasInSync: false, awaitsRelease: false },
+  parted: { isKept: true, isReplica: false, wasInSync: true, awaitsRelease: true },
+  standby: { isKept: true, isReplica: false, wasInSync: false, awaitsRelease: false },
+  newStandby: { isKept: true, isReplica: false, wasInSync: false, awaitsRelease: false },
+  none: { isKept: false, isReplica: false, wasInSync: false, awaitsRelease: false },
+}
+
+/** True if the node must not delete its messages of the queue. */
+export function keepsCopy(queue: QueueRecord, node: NodeId): boolean {
+  return ANSWERS[copyRole(queue, node)].isKept
+}
+
+/** True for the leader and its mirrors. */
+export function hostsReplica(queue: QueueRecord, node: NodeId): boolean {
+  return ANSWERS[copyRole(queue, node)].isReplica
+}
+
+/** True if confirms have depended on the node's copy, so that the cluster may fall back on it. */
+export function wasInSync(queue: QueueRecord, node: NodeId): boolean {
+  return ANSWERS[copyRole(queue, node)].wasInSync
+}
+
+/** True if the node keeps its copy only until the leader releases it. */
+export function awaitsRelease(queue: QueueRecord, node: NodeId): boolean {
+  return ANSWERS[copyRole(queue, node)].awaitsRelease
+}

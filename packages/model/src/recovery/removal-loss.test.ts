@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest'
+import { addStandby } from '../builders.arbitrary.ts'
+import { previewRemoval } from '../dry-run/previews.ts'
+import { allFlagsExcept } from '../metadata.arbitrary.ts'
+import { WARREN_0_5 } from '../schema/feature-flags.ts'
+import { ALL, placedQueue, QUORUM } from '../state/placement.arbitrary.ts'
+import { awaitsRelease, copyRole, hostsReplica, keepsCopy, wasInSync } from './copy-role.ts'
+import { losesEveryCopy, removalLoss } from './removal-loss.ts'
+
+const EVERY_ROLE = {
+  leader: 'a',
+  mirrors: [...'bcde'],
+  syncSet: [...'ab'],
+  quorum: [...'abc'],
+  parted: [...'cdf'],
+  standby: 'g',
+  extraStandbys: { nodes: ['h'], movingTo: 'h' },
+}
+const NODES = [...'abcdefghi']
+
+test('each copy of a queue has one role', () => {
+  const roles = NODES.map((node) => copyRole(EVERY_ROLE, node))
+  expect(roles.join(' ')).toBe('leader inSync complete outdated unsynced parted standby newStandby none')
+})
+
+test.each([
+  [keepsCopy, 'abcdefgh'],
+  [hostsReplica, 'abcde'],
+  [wasInSync, 'abcdf'],
+  [awaitsRelease, 'f'],
+])('%o is true for the nodes %s', (question, nodes) => {
+  expect(NODES.filter((node) => question(EVERY_ROLE, node)).join('')).toBe(nodes)
+})
+
+test.each([
+  ['i', { kind: 'nothing' }],
+  ['f', { kind: 'partedCopy' }],
+  ['h', { kind: 'standbyReplica', isLast: false }],
+  ['g', { kind: 'standbyReplica', isLast: true }],
+  ['abf', { kind: 'replica' }],
+  ['abc', { kind: 'messages', fallback: 'mirror' }],
+  ['abcde', { kind: 'messages', fallback: 'parted' }],
+  ['fedcba', { kind: 'messages', fallback: 'none' }],
+])('the removal of the nodes %s loses %o', (nodes, loss) => {
+  expect(removalLoss({ featureFlags: new Set() }, EVERY_ROLE, [...nodes])).toMatchObject(loss)
+})
+
+const PLACEMENTS = [
+  {},
+  { parted: 'b' },
+  { ...ALL, mirrors: 'b' },
+  { ...ALL, mirrors: 'b', parted: 'b' },
+  { ...ALL, mirrors: 'bc', syncSet: 'ab' },
+  { ...QUORUM, mirrors: 'bc', quorum: 'ab', parted: 'cb' },
+]
+const SITES = [{}, { hasStandby: true }, { hasStandby: true, featureFlags: allFlagsExcept(WARREN_0_5) }]
+
+test.each(PLACEMENTS)('the loss agrees with the removal itself (REMOVAL-1): %j', async (placement) => {
+  for (const { hasStandby, featureFlags } of SITES) {
+    const { replica, queue } = placedQueue({ ...placement, down: 'abc', state: 'down', featureFlags })
+    const { metadata } = replica
+    if (hasStandby) replica.do(addStandby('x'))
+
+    for (const node of 'abcd') {
+      const loss = removalLoss(metadata, metadata.queueByUid(queue.uid), [node])
+      const { deleted, restored, incomplete } = (await previewRemoval(metadata, node, async () => {})).value
+      expect(losesEveryCopy(loss), 'deleted').toBe(deleted.length > 0)
+      expect(loss.standby === 'restored', 'restored').toBe(restored.length > 0)
+      expect(loss.kind === 'messages', 'any loss').toBe([...deleted, ...restored, ...incomplete].length > 0)
+    }
+  }
+})
