@@ -28,3 +28,8 @@ test('a label that is stated twice, or cited but not stated, is a problem', () =
     'b.test.ts: cites the rule DEMO-2, which no file header states',
   ])
 })
+
+test.each(['DE-MO', 'DEMOS'])('the prefix %s is refused beside DEMO', (prefix) => {
+  const files = [HEADER, { path: 'b.ts', text: ` * ${prefix}-1 Another rule.` }]
+  expect(checkRules(files)).toContain(`the rule prefixes DEMO and ${prefix} are too similar: rename one`)
+})

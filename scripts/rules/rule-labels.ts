@@ -40,6 +40,14 @@ function rulesExecutedBy({ path, text }: RuleFile): readonly string[] {
   })
 }
 
+/** A reader takes prefixes that differ only in a hyphen or a plural for the same set of rules. */
+function confusablePrefixes(prefixes: Iterable<string>): readonly string[] {
+  const alike = Map.groupBy(prefixes, (prefix) => prefix.replace(/-|S$/g, ''))
+  return [...alike.values()]
+    .filter((group) => group.length > 1)
+    .map((group) => `the rule prefixes ${group.join(' and ')} are too similar: rename one`)
+}
+
 /** Returns the problems. */
 export function checkRules(files: readonly RuleFile[]): readonly string[] {
   const problems: string[] = []
@@ -52,6 +60,7 @@ export function checkRules(files: readonly RuleFile[]): readonly string[] {
     }
   }
   const prefixes = new Set([...definitions.keys()].map(prefixOf))
+  problems.push(...confusablePrefixes(prefixes))
   for (const { path, text } of files) {
     for (const label of new Set(labelsIn(text))) {
       if (TEST_FILE.test(path) && !prefixes.has(prefixOf(label))) continue // Test data, such as the name WORKER-2.

@@ -64,7 +64,7 @@ test('a rate is divided among the nodes on which there are publishers', async ()
   expect([sent > 360, sent < 440, sent]).toEqual([true, true, sent])
 })
 
-test('publishers that start on three nodes at once share the rate from the start (RATES-1)', async () => {
+test('publishers that start on three nodes at once share the rate from the start (RATESHARE-1)', async () => {
   const cluster = await BrokerCluster.open(['a', 'b', 'c'])
   const clients = [await publisher(cluster, 'a'), await publisher(cluster, 'b'), await publisher(cluster, 'c')]
   await cluster.commit({ kind: 'setParameter', ...VHOST, value: '{"max-messages-per-second":300}' })

@@ -38,7 +38,7 @@ describe.each([
     return { ...cluster, a, b, setRate, rateOf }
   }
 
-  test('the only node with publishers gets the whole rate at once (RATES-1)', () => {
+  test('the only node with publishers gets the whole rate at once (RATESHARE-1)', () => {
     const { a, rateOf } = open()
 
     flood(a)
@@ -47,7 +47,7 @@ describe.each([
     expect(rateOf(a)).toBeCloseTo(200, -1)
   })
 
-  test('a node gives up half of the rate while another node is throttled too (RATES-1)', () => {
+  test('a node gives up half of the rate while another node is throttled too (RATESHARE-1)', () => {
     const { a, b, time, rateOf } = open()
     flood(a)
 
@@ -80,7 +80,7 @@ describe.each([
     expect(rateOf(a)).toBeCloseTo(left, -1)
   })
 
-  test('a node that has been idle starts again with the burst of an even share (RATES-1)', () => {
+  test('a node that has been idle starts again with the burst of an even share (RATESHARE-1)', () => {
     const { a, time } = open()
     const stop = flood(a)
     stop()

@@ -3,7 +3,7 @@
  * their usage once a second. Nodes that throttle no publisher keep what they use, and the remainder is divided evenly
  * among the others.
  *
- * RATES-1 A node whose publishers start has an even share of the rate. It asks as soon as that share is too small, and
+ * RATESHARE-1 A node whose publishers start has an even share of the rate. It asks as soon as that share is too small, and
  * the nodes that it asks then ask in turn. So publishers that start on several nodes do not each get the whole rate.
  */
 import type { MetadataAccess } from '@warren/cluster'
@@ -117,7 +117,7 @@ export class PublishMeters {
 
     const { clock, timers } = this.#options
     const throttled = (): void => {
-      if (metered.sharedWith === undefined) this.#ask([metered]) // RATES-1
+      if (metered.sharedWith === undefined) this.#ask([metered]) // RATESHARE-1
     }
     const meter = new PublishMeter(owner, limits, this.#evenShareOf(limits), { clock, timers, throttled })
     const used = { messagesPerSecond: 0, bytesPerSecond: 0 }
@@ -170,7 +170,7 @@ export class PublishMeters {
     const { meter, used, wasThrottled, sharedWith } = metered
     if (sharedWith !== undefined && !sharedWith.has(from)) {
       sharedWith.add(from)
-      this.#options.timers.soon(() => this.#ask([metered])) // RATES-1
+      this.#options.timers.soon(() => this.#ask([metered])) // RATESHARE-1
     }
     return [used.messagesPerSecond, used.bytesPerSecond, wasThrottled || meter.hasThrottled ? 1 : 0]
   }

@@ -182,7 +182,7 @@ export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica
   const queue = quorumQueue(state, uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
   if (hostsReplica(queue, node)) return keep()
-  if (siblingReplica(state, queue, node) !== undefined) return keep() // NODEGROUP-1
+  if (siblingReplica(state, queue, node) !== undefined) return keep() // SIBLING-1
   const isAvailable = isMerged ? state.isPrimary(node) : state.isRunning(node)
   if (!isAvailable) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
   if (queue.state === 'down' && !isMerged) return refuse(homeNodeDown(state, queue))

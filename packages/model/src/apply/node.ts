@@ -286,7 +286,7 @@ function successorOf(state: MetadataState, queue: QueueRecord, end: NodeEnd): No
   if (queue.mirrors.length === 0) return undefined // The common case.
   const outOfSync = mayLoseMessages(queue, end)
     ? queue.mirrors.filter((node) => node !== targetInGroup(state, queue))
-    : [] // NODEGROUP-4
+    : [] // SIBLING-4
   return successorAmong(state, queue, completeReplicas(queue)) ?? successorAmong(state, queue, outOfSync)
 }
 

@@ -149,7 +149,7 @@ function replacedBy(state: MetadataState, queue: QueueRecord, { from, to }: Repl
   const mode = placesOf(state, queue)?.mode
   if (mode === undefined) return leader
   const sibling = siblingReplica(state, queue, to)
-  if (sibling !== undefined) return sibling // NODEGROUP-1
+  if (sibling !== undefined) return sibling // SIBLING-1
   const isReplica = from === leader || mirrors.includes(from)
   // PLACE-3 replaces a mirror that is down, and the modes `all` and `nodes` decide by themselves which replicas remain.
   return isReplica && (mode === 'group' || (mode === 'exactly' && state.isRunning(from))) ? from : to
@@ -275,7 +275,7 @@ function handOver(
   if (successor !== undefined) return promote(state, queue, { successor, index })
   if (queue.move !== undefined || isWanted(state, queue.leader, places)) return queue
 
-  // A listed node of the leader's own group cannot get a mirror (NODEGROUP-1), so the leader moves there.
+  // A listed node of the leader's own group cannot get a mirror (SIBLING-1), so the leader moves there.
   const to = withSiblings(state, queue.leader).find(mayLead)
   return to === undefined ? queue : startMove(queue, { from: queue.leader, to }, index)
 }

@@ -59,7 +59,7 @@ describe.each(REPLICATED)('%s', (_, policy, table) => {
     return cluster
   }
 
-  test('NODEGROUP-1, NODEGROUP-3: new queues are spread over each group, with one replica in it', () => {
+  test('SIBLING-1, SIBLING-3: new queues are spread over each group, with one replica in it', () => {
     expect(declared('aAbBcC').replicas).toEqual(['abc', 'ABC'])
   })
 
@@ -69,7 +69,7 @@ describe.each(REPLICATED)('%s', (_, policy, table) => {
     expect(stateFindings(cluster.queue('q'), membersOf(cluster))).toEqual([])
   })
 
-  test('NODEGROUP-2: the restart of a machine moves no replica', () => {
+  test('SIBLING-2: the restart of a machine moves no replica', () => {
     const cluster = declared('aAbBcC')
     for (const node of 'Bb') cluster.stop(node)
     for (const node of 'bB') cluster.start(node)
@@ -147,7 +147,7 @@ test('a node with saved messages is not retired', async () => {
   expect(await retireGroupNodes(cluster, ['A'])).toMatchObject(failure('rejected', 'saved for republishing'))
 })
 
-test('NODEGROUP-4: a machine that fails during a move keeps the complete replica', () => {
+test('SIBLING-4: a machine that fails during a move keeps the complete replica', () => {
   const cluster = new Groups('aA')
   cluster.policy('all', undefined, { 'ha-promote-on-failure': 'always' })
   cluster.declare('q')

@@ -35,7 +35,7 @@ test.each([
   ['a node may be on another side', 'partition', CLEAN, ({ metadata }) => metadata.apart.push({ node: 'b' })],
   ['an answer is not clean', 'changing', { ...CLEAN, isClean: false }, () => {}],
   ['a mark times out', 'linkTooSlow', { ...CLEAN, isClean: false }, ({ time }) => time.advance(MARK_TIMEOUT_MS)],
-])('if %s during a round, the obstacle is %s (ROUND-5)', (_, kind, report, meanwhile) => {
+])('if %s during a round, the obstacle is %s (SERIES-5)', (_, kind, report, meanwhile) => {
   const setup = running()
   setup.barriers.pop()()
   meanwhile(setup)

@@ -12,7 +12,7 @@ test('a cluster without standby members has no timer and sends nothing', async (
   expect(sites.a.standby.status().lag).toBeUndefined()
 })
 
-test('a round is released after the next one, and reported after a third (ROUND-1, ROUND-2)', async () => {
+test('a round is released after the next one, and reported after a third (SERIES-1, SERIES-2)', async () => {
   const sites = await ScriptedSites.start()
   const { marks } = sites.b.queues
   await sites.rounds(2)
@@ -41,7 +41,7 @@ const SERIES_ENDS = {
   'a new Raft leader': (sites) => Object.assign(sites, { leader: 'b', term: 2 }),
 }
 
-test.each(Object.keys(SERIES_ENDS))('the round before %s is never released by name (ROUND-3)', async (name) => {
+test.each(Object.keys(SERIES_ENDS))('the round before %s is never released by name (SERIES-3)', async (name) => {
   const sites = await ScriptedSites.start()
   await sites.rounds(3)
   const last = sites.b.queues.marks.at(-1).round
@@ -63,7 +63,7 @@ const OBSTACLES = [
   [{ kind: 'linkTooSlow' }, ({ b }) => Object.assign(b.streams, { delayMs: undefined })],
 ]
 
-test.each(OBSTACLES)('the lag stops, and names the reason: %j (ROUND-5)', async (obstacle, cause) => {
+test.each(OBSTACLES)('the lag stops, and names the reason: %j (SERIES-5)', async (obstacle, cause) => {
   const sites = await ScriptedSites.start()
   await sites.rounds(3)
   const { confirmedBeforeMs } = sites.a.lag
@@ -88,7 +88,7 @@ test('the lag advances again when the node of a queue that was down has returned
   expect(sites.a.lag.obstacle).toBeUndefined()
 })
 
-test('a deposed Raft leader asks for no mark (ROUND-4)', async () => {
+test('a deposed Raft leader asks for no mark (SERIES-4)', async () => {
   const sites = await ScriptedSites.start()
   sites.leader = undefined
   sites.a.isDeposed = true

@@ -1,9 +1,9 @@
 /**
  * Runs the rounds while this node is the Raft leader, one at a time.
  *
- * ROUND-4 A round takes its start time first, then passes a read barrier, and only then reads the metadata. It therefore
+ * SERIES-4 A round takes its start time first, then passes a read barrier, and only then reads the metadata. It therefore
  * knows every node and queue that had confirmed a message by that time, also if this node was deposed unnoticed.
- * ROUND-5 A round is clean only if every running node gave a clean answer, no covered queue is down, no other side of a
+ * SERIES-5 A round is clean only if every running node gave a clean answer, no covered queue is down, no other side of a
  * partition may exist, and the view of the cluster has not changed meanwhile.
  * DIVERGENCE-5 A round that finds new messages appends a Raft entry. A primary site that is restored from a snapshot
  * without those messages also lacks that entry, so the standby site can tell the restore from a crash.
@@ -83,7 +83,7 @@ export class RoundRunner {
       return
     }
 
-    // ROUND-4
+    // SERIES-4
     const start = { startedAtMs: clock.nowMs(), startedAtWallMs: clock.wallMs() }
     cluster.barrier((error) => {
       if (this.#isStopped) return
@@ -160,7 +160,7 @@ export class RoundRunner {
     if (isMarked) this.#markedWrites = writes
   }
 
-  /** ROUND-5. Of several reasons, returns the one that an operator should address first. */
+  /** SERIES-5. Of several reasons, returns the one that an operator should address first. */
   #whyNotClean(round: Round, answers: readonly MarkAnswer[]): Obstacle | undefined {
     const { cluster } = this.#options
     const outage = unreachableStandbys(cluster) ?? round.uncovered ?? uncoveredMessages(cluster)

@@ -3,12 +3,12 @@
  * of the cluster and the same gaps on every node. In a series, each queue has had one leader, which has sent every new
  * message to the standby replica.
  *
- * ROUND-1 The changes before a round's marks are released only when the next round of the same series has ended. Such a
+ * SERIES-1 The changes before a round's marks are released only when the next round of the same series has ended. Such a
  * change depends only on messages that were confirmed before that next round began, which its marks cover. One round
  * is not enough: a node may mark before a result is published to it, and another after the request was acknowledged.
- * ROUND-2 A round is complete when a third round of the series has carried its release to the standby members. Only
+ * SERIES-2 A round is complete when a third round of the series has carried its release to the standby members. Only
  * then is its start reported, because notes, such as a commit's parts, are stored at their release.
- * ROUND-3 A release is announced only within its series, so that it names a mark that the node itself has made.
+ * SERIES-3 A release is announced only within its series, so that it names a mark that the node itself has made.
  */
 import type { Mark } from '@warren/broker'
 
@@ -41,11 +41,11 @@ export class RoundSeries {
   }
 
   markFor(round: number): Mark {
-    const released = this.#rounds.at(-2) // ROUND-1, ROUND-3
+    const released = this.#rounds.at(-2) // SERIES-1, SERIES-3
     return { round, mayRelease: this.#rounds.length > 0, releasedRound: released?.round ?? 0 }
   }
 
-  /** The latest complete round (ROUND-2). */
+  /** The latest complete round (SERIES-2). */
   get complete(): CleanRound | undefined {
     return this.#rounds.at(-3)
   }

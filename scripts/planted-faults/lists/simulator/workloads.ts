@@ -75,7 +75,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     'later-slices-have-no-events': ['applySlice(sliceQueues)', 'applySlice(sliceQueues).slice(0, 0)', 'SLICED-2'],
   }),
   ...onlyIn('groups', 'packages/model/src/state/groups/node-groups.ts', {
-    'two-replicas-on-a-machine': ['if (!hasNodeGroups(state)) return candidates', 'return candidates', 'NODEGROUP-1'],
+    'two-replicas-on-a-machine': ['if (!hasNodeGroups(state)) return candidates', 'return candidates', 'SIBLING-1'],
   }),
   ...onlyIn('once', 'packages/broker/src/queues/deduplication/deduplication.ts', {
     'stores-a-known-id-again': ['!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))', 'false'],

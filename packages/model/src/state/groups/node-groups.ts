@@ -1,11 +1,11 @@
 /**
  * Places replicas within node groups (node-group.ts). Nothing here has an effect in a cluster without them.
  *
- * NODEGROUP-1 A running queue has at most one replica in a node group, besides the target of a move within that group.
+ * SIBLING-1 A running queue has at most one replica in a node group, besides the target of a move within that group.
  * The command that puts the target in the sync set removes the other replica, so a sync set never has both.
- * NODEGROUP-2 A replica whose node is down still occupies its group, because the nodes of a group start one by one.
- * NODEGROUP-3 A new queue is led by the node of its group that leads the fewest, unless the queue is exclusive.
- * NODEGROUP-4 No policy promotes the unsynchronised target of a move within a group. It fails with the replica that it
+ * SIBLING-2 A replica whose node is down still occupies its group, because the nodes of a group start one by one.
+ * SIBLING-3 A new queue is led by the node of its group that leads the fewest, unless the queue is exclusive.
+ * SIBLING-4 No policy promotes the unsynchronised target of a move within a group. It fails with the replica that it
  * would replace, and that replica returns with the messages.
  */
 import type { NodeId } from '@warren/kernel'
@@ -47,7 +47,7 @@ export function targetInGroup(state: PlacementState, { move }: QueueRecord): Nod
   return move !== undefined && areSiblings(state, move.from, move.to) ? move.to : undefined
 }
 
-/** NODEGROUP-1, NODEGROUP-2. Of each group without one of the `replicas`, keeps the candidate with the fewest replicas. */
+/** SIBLING-1, SIBLING-2. Of each group without one of the `replicas`, keeps the candidate with the fewest replicas. */
 export function onePerFreeGroup(
   state: PlacementState,
   replicas: readonly NodeId[],
@@ -60,7 +60,7 @@ export function onePerFreeGroup(
 }
 
 /**
- * NODEGROUP-1. Returns the mirrors that remain if only the most complete replica of each group stays. A group has two
+ * SIBLING-1. Returns the mirrors that remain if only the most complete replica of each group stays. A group has two
  * after a former replica has been promoted, or after a restore has abandoned a move.
  */
 export function mirrorsOnePerGroup(state: PlacementState, queue: QueueRecord): readonly NodeId[] {
@@ -82,7 +82,7 @@ function firstOfEachGroup(state: PlacementState, nodes: readonly NodeId[]): read
 }
 
 /**
- * NODEGROUP-3, for a new queue with its mirrors. Among equals the leader stays, which saves forwarding. For a stream only
+ * SIBLING-3, for a new queue with its mirrors. Among equals the leader stays, which saves forwarding. For a stream only
  * streams count, so that the partitions of a super stream spread however the queues are placed.
  */
 export function spreadInGroup(

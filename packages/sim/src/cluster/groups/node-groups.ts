@@ -1,6 +1,6 @@
 /**
  * Runs a workload on machines with several nodes, which crash, lose power and start together. It moves replicas within
- * their groups during the faults, and checks NODEGROUP-1 after every command.
+ * their groups during the faults, and checks SIBLING-1 after every command.
  */
 import type { NodeId } from '@warren/kernel'
 import { type Command, groupNodes, type Metadata, type QueueRecord } from '@warren/model'
@@ -31,7 +31,7 @@ export function operateGroups(world: World, metadata: CommittedMetadata, faults:
   metadata.onCommitted(({ kind }) => {
     for (const queue of metadata.committed.queues()) {
       const crowded = crowdedNodes(metadata.committed, queue)
-      if (crowded.length > 0) world.fail(`NODEGROUP-1: after ${kind}, queue ${queue.name} has replicas on ${crowded}`)
+      if (crowded.length > 0) world.fail(`SIBLING-1: after ${kind}, queue ${queue.name} has replicas on ${crowded}`)
     }
   })
   const move = (): void => {
