@@ -100,11 +100,14 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
   const { config, self, log } = options
   // Imported late, because the LDAP and OAuth 2 libraries take memory that most nodes can save.
   const external = config.backends && (await import('@warren/auth-backends'))
+  let progressWritten: (() => Promise<void>) | undefined
   let definitions: DefinitionMemory | undefined
   return startInOrder(
     coreOptions(options, () => definitions),
     {
       openServices: (parts, onStop) => {
+        // This runs after the broker has stopped, because a stopped shovel reports again after its last confirms.
+        onStop('shovel positions', () => progressWritten?.())
         const services = openServices(options, parts, onStop, external?.openBackends)
         definitions = chargeDefinitions(services, parts.metadata, onStop)
         definitions.isStarting = true
@@ -113,7 +116,8 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
       createListeners: ({ broker }, fence, onStop) => createListeners(options, broker, fence, onStop),
       complete: (core, { resources, spans }, clientListeners, onStop) => {
         const { metadata, broker } = core
-        const shovels = startShovels({ metadata, broker, self: self.id, config, log })
+        const shovels = startShovels({ metadata, broker, self: self.id, disk: options.disk, config, log })
+        progressWritten = shovels.progressWritten
         onStop('shovels', () => shovels.stop())
         const exchangeLog = new ExchangeLog(options, { ...broker.services, metadata, directory: broker.directory })
         onStop('log exchange', () => exchangeLog.stop())

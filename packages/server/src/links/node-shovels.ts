@@ -5,6 +5,7 @@ import type { MetadataService } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import {
   type Clock,
+  type Disk,
   errorMessage,
   type Log,
   type NodeId,
@@ -37,6 +38,7 @@ interface NodeShovelsOptions {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly self: NodeId
+  readonly disk: Disk
   readonly config: Pick<
     Config,
     'staticShovels' | 'dataDirectory' | 'linkTls' | 'areShovelQueuesPredeclared' | 'shovelMode'
@@ -51,12 +53,15 @@ export interface NodeShovels {
   /** No shovel or link runs before this call, because its destination may not have its bindings yet. */
   release(): void
   stop(): void
+  /** Resolves when the positions that static shovels have reported are on disk. */
+  progressWritten(): Promise<void>
 }
 
 /** Call this once the cluster knows the node as running. By then the nodes that ran its shovels have released them. */
 export function startShovels(options: NodeShovelsOptions): NodeShovels {
   const { metadata, broker, self, config, log } = options
   const staticNames = config.staticShovels.map(({ name }) => name)
+  const staticProgress = openStaticProgress(config.dataDirectory, options.disk, staticNames, log.scope('shovel'))
   let isReleased = false
   const mayRun = (): boolean => isReleased && !metadata.status().isPaused && broker.connectionRefusal === undefined
   const amqp10 = innerAmqp10()
@@ -83,14 +88,10 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
     mayRun: () => config.shovelMode === 'standard' && mayRun(),
     areQueuesPredeclared: config.areShovelQueuesPredeclared,
     staticShovels: config.staticShovels,
-    staticProgress: openStaticProgress(config.dataDirectory, staticNames, log.scope('shovel')),
+    staticProgress,
     watchRelease: () => broker.directory.streams.standby.watchRelease(),
     saveProgress: progressSaver(metadata, log.scope('shovel'), NODE_CLOCK),
-    finished: ({ component, vhost, name }) =>
-      metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {
-        if (!outcome.ok)
-          log.scope('shovel').warn('a finished shovel is still defined', { vhost, name, ...outcome.error })
-      }),
+    finished: (parameter) => deleteFinished(metadata, parameter, log.scope('shovel')),
   })
   const federationLinks = new FederationLinks({
     ...parts,
@@ -114,6 +115,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
     shovels,
     federationLinks,
     dialer,
+    progressWritten: staticProgress.written,
     release: () => {
       isReleased = true
       follow()
@@ -125,6 +127,12 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
       federationLinks.stop()
     },
   }
+}
+
+function deleteFinished(metadata: MetadataService, { component, vhost, name }: ParameterRecord, log: Log): void {
+  metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {
+    if (!outcome.ok) log.warn('a finished shovel is still defined', { vhost, name, ...outcome.error })
+  })
 }
 
 /** Proposes the progress of dynamic shovels, and logs at most one failure a minute for all of them. */

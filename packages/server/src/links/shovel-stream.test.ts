@@ -74,7 +74,13 @@ async function running(protocol: string, options = {}) {
       },
       memoryOf: () => ({ lease: () => ({ resize() {}, release() {} }), isFull: () => false }),
       staticShovels: isStatic ? [{ name: 's', settings: readShovel(definition) }] : [],
-      staticProgress: { get: (name) => files.get(name), set: (name, value) => node.mayStore && files.set(name, value) },
+      staticProgress: {
+        get: (name) => files.get(name),
+        set(name, value, settled) {
+          if (node.mayStore) files.set(name, value)
+          settled()
+        },
+      },
       clusterName: () => 'c',
       metadata: () => replica.metadata,
       mayRun: () => true,

@@ -71,7 +71,8 @@ export type WatchRelease = () => () => boolean
 /** The encoded progress of this node's static shovels, by name. It survives a restart of the node. */
 export interface StaticProgress {
   get(name: string): string | undefined
-  set(name: string, value: string): void
+  /** Calls `settled` when the write has succeeded or failed. Until then, `get` returns the earlier value. */
+  set(name: string, value: string, settled: () => void): void
 }
 
 /** SHOVEL-14. Progress that was proposed before a change may also be applied after it. */

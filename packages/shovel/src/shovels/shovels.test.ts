@@ -375,9 +375,16 @@ describe('progress (SHOVEL-7)', () => {
 })
 
 describe('static shovels', () => {
-  function staticNode(changes: object, staticProgress = new Map<string, string>()): Node {
+  function staticNode(changes: object, file = new Map<string, string>()): Node {
     const consumerArguments = [{ name: 'x-large', value: { type: 'long', value: 2n ** 60n } }]
     const settings = { ...shovelSettings(changes), static: { ...STATIC_OPTIONS, consumerArguments } }
+    const staticProgress = {
+      get: (name) => file.get(name),
+      set(name, value, settled) {
+        file.set(name, value)
+        settled()
+      },
+    }
     return new Node({ staticShovels: [{ name: 'fixed', settings }], staticProgress })
   }
 

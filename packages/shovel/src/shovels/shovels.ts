@@ -132,8 +132,8 @@ export class Shovels {
       const progressed = ({ left, ...position }: Progress, settled: () => void): void => {
         if (left !== undefined) this.#staticLeft.set(name, left)
         const value = encodeProgress(staticProgress?.get(name), definition, position, metadata())
-        if (value !== undefined) staticProgress?.set(name, value)
-        settled()
+        if (value === undefined || staticProgress === undefined) settled()
+        else staticProgress.set(name, value, settled)
       }
       const stored = (): Progress => ({
         ...decodeProgress(staticProgress?.get(name), definition, metadata()),

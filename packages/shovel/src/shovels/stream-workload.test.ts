@@ -127,7 +127,11 @@ class Side {
       staticShovels: file === undefined ? [] : [{ name: 's', settings: readShovel(world.definition) }],
       staticProgress: {
         get: (name) => file?.get(name),
-        set: (name, value) => node.isAlive && !world.isFault(3) && file?.set(name, value),
+        set: (name, value, settled) =>
+          time.after(10, () => {
+            if (node.isAlive && !world.isFault(3)) file?.set(name, value)
+            settled()
+          }),
       },
       clusterName: () => 'c',
       metadata: () => replica.metadata,
