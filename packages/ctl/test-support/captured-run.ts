@@ -42,7 +42,8 @@ export async function captureRun(
       addIntent: async () => NO_INTENT,
     },
     localNodes: async () => [],
-    findNode: async (name) => ok({ name, host: 'hare', port: 25672, tlsHost: 'hare', source: 'default' }),
+    findNode: async (name) =>
+      ok({ name, expectedName: name, host: 'hare', port: 25672, tlsHost: 'hare', source: 'default' }),
     ...rest,
   })
   return { exitCode, out, err }

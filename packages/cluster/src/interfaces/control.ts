@@ -10,6 +10,8 @@ import type { Message } from '@warren/raft'
 export interface PeerAddress {
   readonly host: string
   readonly clusterPort: number
+  /** Set if the address was found by a name, which the node there must have (NAMED-1). `rabbit@` matches any host. */
+  readonly expectedName?: string | undefined
 }
 
 export interface Peer extends PeerAddress {
@@ -129,6 +131,8 @@ export type AskError =
   | { readonly kind: 'versionMismatch'; readonly text: string }
   /** The process is running, but its application is stopped. */
   | { readonly kind: 'notRunning'; readonly text: string }
+  /** A node without the expected name has the address. */
+  | { readonly kind: 'otherNode'; readonly text: string }
   | { readonly kind: 'timeout' }
   /** The peer received the request and refused it. */
   | { readonly kind: 'refused'; readonly text: string }

@@ -1,7 +1,7 @@
 /** Selects the target node, finds its address and credentials, and builds the request. */
 
 import { fail, ok, type Result } from '@warren/kernel'
-import type { ControlFailure, ControlRequest, ExecuteOptions, NodeLocation } from '@warren/rpc/client'
+import type { ControlFailure, ControlRequest, ExecuteOptions } from '@warren/rpc/client'
 import { findCookie } from '../invocation/cookie.ts'
 import { completeNodeName } from '../invocation/node-name.ts'
 import { findTls } from '../invocation/tls.ts'
@@ -42,12 +42,13 @@ export async function findContact(invocation: Invocation, run: CtlRun): Promise<
   if (!cookie.ok) return commandFailed(EXIT_CONFIG, `Error: ${cookie.error}`)
   const tls = findTls({ options: invocation.tls, environment: run.environment, location: location.value })
   if (!tls.ok) return commandFailed(EXIT_CONFIG, `Error: ${tls.error}`)
+  // A command for a stopped node falls back to that node's data directory, so only the whole name may answer.
+  const expectedName = invocation.spec.whileDown === undefined ? location.value.expectedName : invocation.node
   return ok({
-    address: location.value,
+    address: { ...location.value, expectedName },
     cookie: cookie.value,
     tls: tls.value,
     tlsHost: location.value.tlsHost,
-    nodeName: nameToCheck(invocation, location.value),
     clientName: clientName(run),
   })
 }
@@ -70,14 +71,6 @@ export function commandFailed(exitCode: number, text: string): Result<never, Com
 
 export function clientName({ osProcessId, hostName }: Pick<CtlRun, 'osProcessId' | 'hostName'>): string {
   return `ctl-${osProcessId}@${hostName}`
-}
-
-/**
- * The name that the responding node must have, because another node may have taken over the port. With an explicit
- * port, the host may be any address of the machine, and is not compared.
- */
-function nameToCheck({ spec, node }: Invocation, { source }: NodeLocation): string {
-  return source === 'explicit' && spec.whileDown === undefined ? node.replace(/@.*/, '@') : node
 }
 
 /** The timeout of commands that declare none. */

@@ -94,12 +94,12 @@ export type JoinOutcome = 'joined' | 'joinedAsStandby' | 'alreadyMember'
 
 export type JoinRefusal =
   | { readonly kind: 'onlyDiscNode' }
-  /** The seed's inter-node port does not answer, or refuses the cookie. */
+  /** The seed's inter-node port does not answer, refuses the cookie, or belongs to another node. */
   | {
       readonly kind: 'unreachable'
       readonly host: string
       readonly port: number
-      readonly reason: 'unknownHost' | 'refused' | 'noAnswer' | 'cookieMismatch'
+      readonly reason: 'unknownHost' | 'refused' | 'noAnswer' | 'cookieMismatch' | 'otherNode'
     }
   /** The seed's process answers, but its application is stopped. */
   | { readonly kind: 'remoteNotRunning' }

@@ -22,10 +22,9 @@ function run(
 ) {
   const rows: Json[] = []
   const result = executeControl({
-    address: { host: '127.0.0.1', port: node.endpoint.port },
+    address: { host: '127.0.0.1', port: node.endpoint.port, expectedName: options.nodeName },
     cookie: Buffer.from(options.cookie ?? 'SECRETCOOKIE'),
     clientName: 'ctl-1@here',
-    nodeName: options.nodeName,
     request: { command: 'list_queues', arguments: [], options: {}, ...request },
     timeoutMs: options.timeoutMs ?? 5000,
     onRow: (row) => rows.push(row),

@@ -34,14 +34,12 @@ export type ControlFailure =
   | { readonly kind: 'connectionLost'; readonly text: string }
 
 export interface ExecuteOptions {
-  readonly address: { readonly host: string; readonly port: number }
+  readonly address: { readonly host: string; readonly port: number; readonly expectedName?: string | undefined }
   readonly cookie: Uint8Array
   /** Omitted for a plain connection. */
   readonly tls?: TlsIdentity | undefined
   /** The host name that the node's certificate must match. Default: the host of `address`. */
   readonly tlsHost?: string | undefined
-  /** If set, any other node is refused. `rabbit@` matches that name on any host. */
-  readonly nodeName?: string | undefined
   /** The client's name in the node's log, such as `ctl-4711@host`. */
   readonly clientName: string
   readonly request: ControlRequest
@@ -62,7 +60,7 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
   // Imported late, because a node needs grpc-js only while it looks for its peers.
   const { CallStream } = await import('../streams/call-stream.ts')
   if (options.signal?.aborted === true) return fail(CANCELLED)
-  const { host, port } = options.address
+  const { host, port, expectedName } = options.address
   return new Promise((resolve) => {
     let stream: ByteStream | undefined
     const channel = new DataChannel((frame) => stream?.send(encodeFrame(frame)))
@@ -78,7 +76,7 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
     const timedOut = () => finish(fail({ kind: 'timeout', timeoutMs: options.timeoutMs }))
     const timer = afterLongDelay(startTimer, options.timeoutMs, timedOut)
     const dialing = dial({
-      address: { host, clusterPort: port },
+      address: { host, clusterPort: port, expectedName },
       path: EXECUTE_PATH,
       purpose: 'ctl',
       cookie: new Cookie(options.cookie),
@@ -90,12 +88,8 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
       openCall: (call) => new CallStream(call),
       listener: {
         onFailed: (error) => finish(fail(failureOf(error, host, port))),
-        onOpen: (opened, peer) => {
+        onOpen: (opened) => {
           stream = opened
-          if (!isMeant(peer.name, options.nodeName)) {
-            const text = `a different node is listening at that address: ${peer.name}`
-            return finish(fail({ kind: 'unreachable', host, port, reason: 'otherNode', text }))
-          }
           opened.listener = {
             onMessage: (message) => receive(message, options.onRow, channel, finish),
             onEnd: (end) => finish(fail({ kind: 'connectionLost', text: end.text })),
@@ -105,11 +99,6 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
       },
     })
   })
-}
-
-function isMeant(answering: string, meant: string | undefined): boolean {
-  if (meant === undefined) return true
-  return meant.endsWith('@') ? answering.startsWith(meant) : answering === meant
 }
 
 function receive(
@@ -146,6 +135,7 @@ function failureOf(error: DialError, host: string, port: number): ControlFailure
     case 'unknownHost':
     case 'refused':
     case 'noAnswer':
+    case 'otherNode':
       return { kind: 'unreachable', host, port, reason: error.kind, text }
     case 'notWarren':
     case 'malformed':

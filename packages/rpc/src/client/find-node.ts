@@ -1,10 +1,17 @@
-/** Resolves a node name to the address of its control service. */
+/**
+ * Finds a named node, for ctl, peer discovery, `join_cluster` and `update_cluster_nodes`.
+ *
+ * NAMED-1 The address of a named node includes the name that must answer there, and `dial` sends nothing to a node of
+ * another name. The port may be only a guess, and nodes of different clusters can share a cookie.
+ */
 import { fail, ok, type Result } from '@warren/kernel'
 import { findRegisteredNode, type RegisteredNode, registryDirectory } from '@warren/node-files'
 
 export interface NodeLocation extends OwnFiles {
   /** The node name without a port. */
   readonly name: string
+  /** NAMED-1. With an explicit port it has no host part, because the host may be any address of the machine. */
+  readonly expectedName: string
   readonly host: string
   readonly port: number
   /** The host part of the name, which the certificate must match even if `host` is the loopback address. */
@@ -33,7 +40,13 @@ export async function findNode(
     if (Number(port) === 0 || Number(port) > PORT_MAX) return fail({ kind: 'badName', text: `no such port: ${port}` })
     const files = await filesOf(node, Number(port), directory)
     const bare = host.replace(/^\[|\]$/g, '')
-    const location = { name: node, host: bare, port: Number(port), tlsHost: bare }
+    const location = {
+      name: node,
+      expectedName: node.replace(/@.*/, '@'),
+      host: bare,
+      port: Number(port),
+      tlsHost: bare,
+    }
     return ok({ ...location, source: 'explicit', ...files })
   }
   const at = name.indexOf('@')
@@ -42,9 +55,9 @@ export async function findNode(
   const entry = await findRegisteredNode(name, directory)
   if (entry !== undefined) {
     const { host, clusterPort, cookieFile, tls } = entry
-    return ok({ name, host, port: clusterPort, tlsHost, source: 'registry', cookieFile, tls })
+    return ok({ name, expectedName: name, host, port: clusterPort, tlsHost, source: 'registry', cookieFile, tls })
   }
-  return ok({ name, host: tlsHost, port: DEFAULT_CLUSTER_PORT, tlsHost, source: 'default' })
+  return ok({ name, expectedName: name, host: tlsHost, port: DEFAULT_CLUSTER_PORT, tlsHost, source: 'default' })
 }
 
 /** Returns the files of the local node with this name, but only if it also has this port. */

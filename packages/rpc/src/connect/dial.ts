@@ -24,6 +24,8 @@ export type DialError =
   /** The port belongs to a server that does not implement Warren's gRPC service. */
   | { readonly kind: 'notWarren'; readonly text: string }
   | { readonly kind: 'noAnswer'; readonly text: string }
+  /** The node does not have the `expectedName` of the address. */
+  | { readonly kind: 'otherNode'; readonly text: string }
   /** One side uses TLS and the other does not, or a certificate was not accepted. */
   | { readonly kind: 'tlsMismatch'; readonly text: string }
 
@@ -127,9 +129,12 @@ function dialNow(options: DialOptions): Dialing {
       const step = handshake.step(message)
       if (!step.ok) return fail(step.error)
       if (step.value.kind === 'send') return stream.send(step.value.message)
+      const { peer } = step.value
+      if (!isExpected(peer.name, options.address))
+        return fail({ kind: 'otherNode', text: `a different node is listening at that address: ${peer.name}` })
       isOver = true
       clearTimeout(timer)
-      listener.onOpen(stream, step.value.peer, streamId(nonce))
+      listener.onOpen(stream, peer, streamId(nonce))
     },
     onEnd: (end) => fail(dialErrorOf(end, options.tls)),
   }
@@ -142,6 +147,11 @@ function dialNow(options: DialOptions): Dialing {
       stream.abort(status.CANCELLED, 'given up')
     },
   }
+}
+
+/** NAMED-1 */
+function isExpected(name: string, { expectedName = name }: PeerAddress): boolean {
+  return expectedName.endsWith('@') ? name.startsWith(expectedName) : name === expectedName
 }
 
 function open(options: DialOptions, lookup: LookupFunction | undefined): ByteStream {

@@ -222,6 +222,7 @@ function reasonOf(error: DialError): DisconnectReason {
     case 'tlsMismatch':
       return 'unauthenticated'
     case 'wrongNode':
+    case 'otherNode':
     case 'notWarren':
     case 'malformed':
       return 'rejected'

@@ -238,6 +238,7 @@ function askErrorOf(error: DialError): AskError {
     case 'cookieMismatch':
     case 'versionMismatch':
     case 'notRunning':
+    case 'otherNode':
       return error
     case 'tlsMismatch':
       return { kind: 'versionMismatch', text: error.text }

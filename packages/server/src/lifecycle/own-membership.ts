@@ -288,7 +288,8 @@ function joinRefusal(error: JoinError, address: PeerAddress): JoinRefusal {
     case 'timeout':
       return { kind: 'unreachable', ...where, reason: 'noAnswer' }
     case 'cookieMismatch':
-      return { kind: 'unreachable', ...where, reason: 'cookieMismatch' }
+    case 'otherNode':
+      return { kind: 'unreachable', ...where, reason: error.kind }
     case 'notRunning':
       return { kind: 'remoteNotRunning' }
     case 'versionMismatch':

@@ -26,7 +26,9 @@ export function membershipPorts({ config, interNode, log }: MembershipDependenci
     identify: (self) => interNode.identify(self),
     async locate(node) {
       const found = await findNode(node)
-      return found.ok ? ok({ host: found.value.host, clusterPort: found.value.port }) : found
+      if (!found.ok) return found
+      const { host, port, expectedName } = found.value
+      return ok({ host, clusterPort: port, expectedName })
     },
     resolves,
   }

@@ -33,7 +33,7 @@ export async function probePeer({ cookie, tls, self, ownPort }: ProbeOptions, pe
   if (!location.ok) return { kind: 'silent', reason: location.error.text, responds: false }
   const { name, host, port, tlsHost } = location.value
   const answer = await executeControl({
-    address: { host, port },
+    address: { host, port, expectedName: name }, // The rules of formation compare whole names.
     cookie,
     tls,
     tlsHost,
@@ -44,13 +44,12 @@ export async function probePeer({ cookie, tls, self, ownPort }: ProbeOptions, pe
   })
   if (!answer.ok) return unreachable(answer.error)
   const facts = (answer.value ?? {}) as Partial<FormationState> // An older version omits some fields.
-  if (facts.name !== name) return { kind: 'silent', reason: `the port belongs to ${facts.name}`, responds: false }
   const { site, listed, membership, hasDiscovery = false } = facts
   if (facts.state === 'blank') return { kind: 'blank', ...(site !== undefined && { site }), ...(listed && { listed }) }
 
   return {
     kind: 'member',
-    address: { host, clusterPort: port },
+    address: { host, clusterPort: port, expectedName: name },
     isRunning: facts.running === true,
     ...(facts.standby === true && { isStandby: true }),
     ...(membership && { membership, hasDiscovery }),
@@ -66,7 +65,7 @@ function unreachable(failure: ControlFailure): PeerState {
     case 'commandFailed':
       return { kind: 'silent', reason: failure.text, responds: true }
     case 'unreachable':
-      return { kind: 'silent', reason: failure.reason, responds: false }
+      return { kind: 'silent', reason: failure.reason === 'otherNode' ? failure.text : failure.reason, responds: false }
     case 'timeout':
     case 'connectionLost':
       return { kind: 'silent', reason: 'noAnswer', responds: false }
