@@ -10,6 +10,7 @@ export type {
   ControlMessage,
   ControlResponse,
   DisconnectReason,
+  DuplicateRefusal,
   LogHistory,
   OwnVitals,
   Peer,
@@ -51,6 +52,15 @@ export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-de
 export { effectiveHandling, type PartitionHandling } from './partition/partition-handling.ts'
 export type { PartitionEvent } from './partition/partition-notifier.ts'
 export { type Answered, BatchedRequest, type RequestDependencies } from './peers/batched-request.ts'
+export {
+  BRIEF_CONNECT_MS,
+  type Caller,
+  type Duplicate,
+  duplicateText,
+  type ProbeProcess,
+  type ProbeResult,
+  ProcessGuard,
+} from './peers/process-guard.ts'
 export type { PromotionCounts } from './peers/promotion-count.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
 export type { PromotionReport, PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'

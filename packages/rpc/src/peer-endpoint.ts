@@ -3,14 +3,23 @@
  * process. Each start and stop of the application is signalled through `setIdentity`, the lanes' listeners and
  * `setPeers`.
  */
-import type { ControlLanes, DataLanes, PeerIdentity } from '@warren/cluster'
+import { randomUUID } from 'node:crypto'
+import {
+  type ControlLanes,
+  type DataLanes,
+  type DuplicateRefusal,
+  type PeerIdentity,
+  type ProbeProcess,
+  ProcessGuard,
+} from '@warren/cluster'
 import type { Log } from '@warren/kernel'
 import { Cookie } from './auth/cookie.ts'
 import type { Purpose } from './auth/handshake.ts'
-import { NOT_RUNNING_TEXT } from './connect/dial.ts'
+import { NOT_RUNNING_TEXT, type NodeDialOptions } from './connect/dial.ts'
 import { DialQueue } from './connect/dial-queue.ts'
 import { HostLookups } from './connect/host-lookups.ts'
 import { type OpenedStream, PeerListener } from './connect/peer-listener.ts'
+import { dialCheckOf, processProbe } from './connect/process-probe.ts'
 import type { ControlHandler } from './control/control-handler.ts'
 import { ControlService } from './control/control-service.ts'
 import { GrpcControlLanes } from './lanes/grpc-control-lanes.ts'
@@ -33,9 +42,21 @@ interface PeerEndpointOptions {
   readonly keepaliveMs?: number
   /** See `PeerIdentity`. */
   readonly patterns?: string | undefined
+  /** The process id of the first node of this node's group. Default: a new one. */
+  readonly process?: string | undefined
+  /** Called each time that a peer refuses this process. */
+  readonly onDuplicate?: (refusal: DuplicateRefusal) => void
+}
+
+/** The means by which a node tells the processes of one member apart. */
+interface Processes {
+  readonly own: string
+  readonly guard: ProcessGuard
+  readonly probe: ProbeProcess
 }
 
 export class PeerEndpoint {
+  readonly processes: Processes
   readonly #listener: PeerListener
   readonly #controlLanes: GrpcControlLanes
   readonly #dataLanes: GrpcDataLanes
@@ -49,12 +70,38 @@ export class PeerEndpoint {
     const service = new ControlService({ handler: options.controlHandler, log })
     // The lanes and the listener read `endpoint` only when a connection is made.
     let endpoint: PeerEndpoint | undefined
-    const { patterns } = options
-    const identity = () => ({ ...(endpoint?.identity ?? options.identity), ...(patterns && { patterns }) })
+    const { patterns, process = randomUUID(), onDuplicate = () => {} } = options
+    const identity = (): PeerIdentity => ({
+      ...(endpoint?.identity ?? options.identity),
+      process,
+      clusterPort: endpoint?.port ?? port,
+      ...(patterns && { patterns }),
+    })
     const patternCheck = new PatternCheck(patterns, log)
     const queue = new DialQueue()
     const lookups = new HostLookups()
-    const dialOptions = () => ({ cookie, tls, self: identity(), queue, lookups, ...(keepaliveMs && { keepaliveMs }) })
+    const probe = processProbe(() => ({ cookie, tls, self: identity(), lookups }))
+    const guard: ProcessGuard = new ProcessGuard({
+      clock: { nowMs: () => performance.now(), wallMs: () => Date.now() },
+      log,
+      probe,
+      self: identity,
+      addressOf: (peer) => controlLanes.addressOf(peer),
+      isConnected: (peer) => controlLanes.isConnected(peer),
+      disconnect: (peer) => {
+        for (const lanes of [controlLanes, dataLanes]) lanes.disconnect(peer, 'the node has a new process')
+      },
+    })
+    const check = dialCheckOf(guard, onDuplicate)
+    const dialOptions = (): NodeDialOptions => ({
+      cookie,
+      tls,
+      self: identity(),
+      queue,
+      lookups,
+      check,
+      ...(keepaliveMs && { keepaliveMs }),
+    })
     const dataLanes = new GrpcDataLanes({ dialOptions, log })
     const controlLanes = new GrpcControlLanes({
       dialOptions,
@@ -67,8 +114,19 @@ export class PeerEndpoint {
       routeStream(opened, controlLanes, dataLanes, service)
     }
     const refusal = (purpose: Purpose) => refusalOf(purpose, controlLanes, dataLanes)
-    const listener = await PeerListener.open({ host, port, cookie, tls, identity, log, refusal, onOpen, keepaliveMs })
-    endpoint = new PeerEndpoint(listener, controlLanes, dataLanes, options.identity)
+    const listener = await PeerListener.open({
+      host,
+      port,
+      cookie,
+      tls,
+      identity,
+      log,
+      refusal,
+      guard,
+      onOpen,
+      keepaliveMs,
+    })
+    endpoint = new PeerEndpoint(listener, controlLanes, dataLanes, options.identity, { own: process, guard, probe })
     return endpoint
   }
 
@@ -77,7 +135,9 @@ export class PeerEndpoint {
     controlLanes: GrpcControlLanes,
     dataLanes: GrpcDataLanes,
     identity: PeerIdentity,
+    processes: Processes,
   ) {
+    this.processes = processes
     this.#listener = listener
     this.#controlLanes = controlLanes
     this.#dataLanes = dataLanes

@@ -128,6 +128,7 @@ export async function openNode(
     controlHandler: options.handler ?? NO_COMMANDS,
     tls: options.tls,
     patterns: options.patterns,
+    onDuplicate: ({ text }) => log.warn('refused as a duplicate', { text }),
     ...(options.detectsSilence === true ? {} : { keepaliveMs: LONG_KEEPALIVE_MS }),
     log,
   })

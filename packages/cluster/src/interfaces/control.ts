@@ -26,6 +26,17 @@ export interface PeerIdentity {
   readonly incarnation: number
   /** The library and version that evaluate policy and permission patterns, if the peer reported them. */
   readonly patterns?: string
+  /** Random for each start of a process. The nodes of a node group share it. Absent from an older release. */
+  readonly process?: string
+  /** The inter-node port. Absent from an older release. */
+  readonly clusterPort?: number
+}
+
+/** A peer has refused this process, because another one has its node id (DUPLICATE-1), or may have it (DUPLICATE-2). */
+export interface DuplicateRefusal {
+  readonly kind: 'duplicate'
+  readonly isCertain: boolean
+  readonly text: string
 }
 
 export type ControlResponse = Result<Uint8Array, string>
@@ -133,6 +144,7 @@ export type AskError =
   | { readonly kind: 'notRunning'; readonly text: string }
   /** A node without the expected name has the address. */
   | { readonly kind: 'otherNode'; readonly text: string }
+  | DuplicateRefusal
   | { readonly kind: 'timeout' }
   /** The peer received the request and refused it. */
   | { readonly kind: 'refused'; readonly text: string }
@@ -143,6 +155,8 @@ export interface Question {
   readonly timeoutMs: number
   /** If set, a response from any other node counts as `unreachable`. */
   readonly expectedId?: NodeId | undefined
+  /** The id under which this node asks, if that is not its present one. */
+  readonly asId?: NodeId | undefined
 }
 
 export interface Answer {

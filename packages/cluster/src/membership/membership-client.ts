@@ -5,7 +5,7 @@
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
-import type { AskError, ControlLanes, Peer, PeerAddress } from '../interfaces/control.ts'
+import type { AskError, ControlLanes, DuplicateRefusal, Peer, PeerAddress } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
 import {
@@ -46,6 +46,8 @@ export function joinCluster(
     readonly lanes: Pick<ControlLanes, 'ask'>
     readonly self: LocalMember
     readonly formerId: NodeId
+    /** See `Question`. */
+    readonly asId?: NodeId | undefined
     /** If `id` is given, only that node may answer. Another node may have its address by now. */
     readonly seed: PeerAddress & { readonly id?: NodeId }
   },
@@ -55,7 +57,8 @@ export function joinCluster(
   const where = { host, clusterPort, featureFlags, site, firstNode }
   const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
   const type = joinRequestFor(question)
-  options.lanes.ask(options.seed, { ...nonMemberQuestion(type, question), expectedId: options.seed.id }, (response) => {
+  const request = { ...nonMemberQuestion(type, question), expectedId: options.seed.id, asId: options.asId }
+  options.lanes.ask(options.seed, request, (response) => {
     if (!response.ok && type !== JOIN && isUnknownInOlderNodeText(response.error, type.name))
       return done(
         fail({ kind: 'joinRefused', refusal: firstNode === undefined ? SITES_UNSUPPORTED : GROUPS_UNSUPPORTED }),
@@ -81,6 +84,7 @@ function isUnknownInOlderNodeText(error: AskError, request: string): boolean {
 }
 
 export type LeaveError =
+  | DuplicateRefusal
   | { readonly kind: 'leaveRefused'; readonly refusal: LeaveRefusal }
   | { readonly kind: 'lastCopy'; readonly text: string }
   /** No other member answered, or none could commit it. */
@@ -103,6 +107,7 @@ export function leaveCluster(
       return
     }
     options.lanes.ask(contact, nonMemberQuestion(LEAVE, question), (response) => {
+      if (!response.ok && response.error.kind === 'duplicate') return done(fail(response.error))
       if (!response.ok) return askFrom(i + 1, response.error.kind)
       const answer = LEAVE.answer.decode(response.value.payload)
       if (!answer.ok) return askFrom(i + 1, answer.error)

@@ -27,6 +27,7 @@ import {
 } from './finding.ts'
 import {
   domainFindings,
+  duplicateFindings,
   eachLedQueue,
   memberFindings,
   queueContext,
@@ -339,7 +340,14 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
   )
   const ofDomains = domainFindings(app.metadata, await failureDomains(app.metadata))
   const ofSites = [...standbyFindings(app), ...(await keptFindingsOfCluster(app))]
-  return [...memberFindings(app), ...ofAlarms, ...snapshots.flatMap(stallFindings), ...ofDomains, ...ofSites]
+  return [
+    ...memberFindings(app),
+    ...ofAlarms,
+    ...snapshots.flatMap(stallFindings),
+    ...duplicateFindings(snapshots),
+    ...ofDomains,
+    ...ofSites,
+  ]
 }
 
 async function blockedConnections(place: Place): Promise<number> {

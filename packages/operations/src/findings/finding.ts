@@ -49,6 +49,7 @@ export const NODE_FINDINGS = {
   damaged: 'error',
   stuck: 'error',
   node_stalled: 'warning',
+  duplicate_node: 'warning',
   kept_messages: 'warning',
   dead_letters_blocked: 'warning',
   commits_blocked: 'warning',

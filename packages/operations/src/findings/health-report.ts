@@ -1,4 +1,5 @@
 /** Counts findings, queue states and replicas for the metrics. It asks no other node, so a failure delays no scrape. */
+
 import { type Metadata, nodeGroupCount, replicasWanted, roleOf } from '@warren/model'
 import { type FailureDomains, failureDomains } from '../cluster/failure-domains.ts'
 import { eachQueue } from '../node/each-queue.ts'
@@ -8,7 +9,14 @@ import type { LeaderQueueState } from '../node/node-reports.ts'
 import type { Members } from '../queues/queue-view.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
-import { domainFindings, eachLedQueue, memberFindings, serviceFindings, stallFindings } from './local-findings.ts'
+import {
+  domainFindings,
+  duplicateFindings,
+  eachLedQueue,
+  memberFindings,
+  serviceFindings,
+  stallFindings,
+} from './local-findings.ts'
 import { type MutedTest, mutedTest } from './mutes.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindings, standbyFindings } from './standby-findings.ts'
@@ -61,6 +69,7 @@ export async function healthReport(place: Place): Promise<HealthReport> {
   tally.add([...standbyFindings(app), ...keptFindings(node.name, app.savedMessages.keptCount())])
   const snapshot = node.snapshot()
   tally.add(stallFindings(snapshot))
+  tally.add(duplicateFindings([snapshot]))
   tally.add(snapshot.alarms.map(() => findingOf('alarm', { kind: 'node', name: node.name }, {})))
   let oldestWaitMs = 0
   await eachLedQueue(app, (queue, findings) => {

@@ -69,6 +69,20 @@ export function stallFindings({ name, lastStall }: NodeSnapshot): readonly Findi
   return [findingOf('node_stalled', { kind: 'node', name }, facts, atMs)]
 }
 
+/** Several nodes usually refuse the same copy, which is reported once. */
+export function duplicateFindings(snapshots: readonly NodeSnapshot[]): readonly Finding[] {
+  const all = snapshots.flatMap(({ duplicates = [] }) => duplicates)
+  const distinct = new Map(all.map((duplicate) => [`${duplicate.member} ${duplicate.copyAddress}`, duplicate]))
+  return Array.from(distinct.values(), ({ member: name, address, copyName, copyAddress, sinceMs }) =>
+    findingOf(
+      'duplicate_node',
+      { kind: 'node', name },
+      { address, copy_name: copyName, copy_address: copyAddress },
+      sinceMs,
+    ),
+  )
+}
+
 /** The members as this node sees them. */
 export function memberFindings(app: AppControl): readonly Finding[] {
   const { quorumAdvice, metadata } = app

@@ -72,7 +72,7 @@ export type StartRefusal =
       readonly advice?: string
     }
   | { readonly kind: 'bootFailed'; readonly text: string }
-  /** This node or its cluster was restored from an older copy. Unlike `bootFailed`, the start is not repeated. */
+  /** This node or its cluster runs on a copy of its data. Unlike `bootFailed`, the start is not repeated. */
   | { readonly kind: 'diverged'; readonly text: string }
   /** A stop was requested during the start. */
   | { readonly kind: 'stopped' }

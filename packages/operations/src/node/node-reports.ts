@@ -14,6 +14,7 @@ import type {
   TransactionSummary,
   TransactionTotals,
 } from '@warren/broker'
+import type { Duplicate } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MqttCounts } from '@warren/mqtt-state'
@@ -182,6 +183,8 @@ export type NodeSnapshot = {
   readonly loopDelayCpuMsBySecond: readonly number[]
   /** The last stall of a second or more of CPU time, if it was within five minutes. Absent from older nodes. */
   readonly lastStall?: StallReport
+  /** The second processes of members that this node has refused within an hour. Absent from older nodes. */
+  readonly duplicates?: readonly Duplicate[]
   /** The messages that this node saved for republishing, as the losing side of a partition. */
   readonly keptAside: readonly SalvageReport[]
 }

@@ -8,7 +8,7 @@
  * altered in transit and no proof can be replayed on another stream.
  */
 
-import type { PeerIdentity } from '@warren/cluster'
+import type { DuplicateRefusal, PeerIdentity } from '@warren/cluster'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 import type { Cookie } from './cookie.ts'
@@ -53,6 +53,7 @@ interface DialerOptions {
 type DialerStep =
   | { readonly kind: 'send'; readonly message: Buffer }
   | { readonly kind: 'open'; readonly peer: PeerIdentity }
+  | DuplicateRefusal
 
 export class DialerHandshake {
   readonly hello: Buffer
@@ -73,9 +74,11 @@ export class DialerHandshake {
     if (this.#challenge === undefined) return this.#challenged(message, handshake)
     const welcome = handshake.welcome?.hmac
     const { bytes, peer } = this.#challenge
-    if (welcome && this.#options.cookie.isProof(welcome, 'listener', this.hello, bytes))
-      return ok({ kind: 'open', peer })
-    return fail({ kind: 'cookieMismatch', text: COOKIE_MISMATCH_TEXT })
+    if (!welcome || !this.#options.cookie.isProof(welcome, 'listener', this.hello, bytes))
+      return fail({ kind: 'cookieMismatch', text: COOKIE_MISMATCH_TEXT })
+    const duplicate = handshake.welcome?.duplicate
+    if (!duplicate) return ok({ kind: 'open', peer })
+    return ok({ kind: 'duplicate', isCertain: duplicate.isCertain === true, text: duplicate.text ?? '' })
   }
 
   #challenged(message: Uint8Array, handshake: warren.peer.Handshake.$Shape): Result<DialerStep, HandshakeError> {
@@ -163,6 +166,11 @@ export class ListenerHandshake {
   }
 }
 
+/** HANDSHAKE-1. This refusal can end the dialer's process, so it comes with the listener's proof. */
+export function withRefusal(welcome: Buffer, { text, isCertain }: DuplicateRefusal): Buffer {
+  return encode({ welcome: { ...decode(welcome)?.welcome, duplicate: { text, isCertain } } })
+}
+
 /** Derives a stream id that both ends know from the dialer's nonce. */
 export function streamId(nonce: Uint8Array): string {
   return Buffer.from(nonce.subarray(0, STREAM_ID_BYTES)).toString('hex')
@@ -188,9 +196,9 @@ function versionText({ protocolVersion }: Versions): string {
 }
 
 function identityOf(identity: warren.peer.Identity.$Shape | null | undefined): PeerIdentity {
-  const { id, name, incarnation, patterns } = identity ?? {}
+  const { id, name, incarnation, patterns, process, clusterPort } = identity ?? {}
   const who = { id: (id ?? '') as NodeId, name: (name ?? '') as NodeName, incarnation: incarnation ?? 0 }
-  return patterns ? { ...who, patterns } : who
+  return { ...who, ...(patterns && { patterns }), ...(process && { process }), ...(clusterPort ? { clusterPort } : {}) }
 }
 
 function encode(handshake: warren.peer.Handshake.$Properties): Buffer {

@@ -141,6 +141,7 @@ function failureOf(error: DialError, host: string, port: number): ControlFailure
     case 'malformed':
     case 'notRunning':
     case 'wrongNode':
+    case 'duplicate':
       return { kind: 'unreachable', host, port, reason: 'notWarren', text }
   }
 }

@@ -1,7 +1,7 @@
 /** Makes one attempt to open a stream to a node: connection, gRPC stream and handshake. The caller retries. */
 import { randomBytes } from 'node:crypto'
 import type { LookupFunction } from 'node:net'
-import type { PeerAddress, PeerIdentity } from '@warren/cluster'
+import type { DuplicateRefusal, PeerAddress, PeerIdentity } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
 import { DialerHandshake, type HandshakeError, type Purpose, SAME_VERSION_TEXT, streamId } from '../auth/handshake.ts'
@@ -17,6 +17,7 @@ import { connectSession } from './http2-connect.ts'
 
 export type DialError =
   | HandshakeError
+  | DuplicateRefusal
   | { readonly kind: 'unknownHost'; readonly text: string }
   | { readonly kind: 'refused'; readonly text: string }
   /** The process is listening, but its application is stopped. */
@@ -35,6 +36,19 @@ interface DialedListener {
   /** Never called after `onOpen`. */
   onFailed(error: DialError): void
 }
+
+/** Sees the outcome of each dial of a node's lanes. */
+export interface DialCheck {
+  /** Why no lane may lead to the process that has answered, or undefined if one may. */
+  checkLane(peer: PeerIdentity): DialError | undefined
+  onFailed(error: DialError, expectedId: NodeId | undefined): void
+}
+
+/** The options that all dials of one node share. */
+export type NodeDialOptions = Pick<
+  DialOptions,
+  'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue' | 'lookups' | 'check'
+>
 
 export interface DialOptions {
   readonly address: PeerAddress
@@ -58,6 +72,9 @@ export interface DialOptions {
   readonly queue?: DialQueue
   /** Opens the stream with grpc-js. Without it, the stream is a lane. */
   readonly openCall?: (options: CallOptions) => ByteStream
+  readonly check?: DialCheck
+  /** Called when the TCP connection of a lane is established. */
+  readonly onConnect?: () => void
   readonly listener: DialedListener
 }
 
@@ -105,6 +122,7 @@ function dialNow(options: DialOptions): Dialing {
     isOver = true
     clearTimeout(timer)
     stream.abort(status.CANCELLED, 'given up')
+    options.check?.onFailed(error, expectedId)
     listener.onFailed(error)
   }
   let timer: NodeJS.Timeout | undefined
@@ -129,9 +147,12 @@ function dialNow(options: DialOptions): Dialing {
       const step = handshake.step(message)
       if (!step.ok) return fail(step.error)
       if (step.value.kind === 'send') return stream.send(step.value.message)
+      if (step.value.kind === 'duplicate') return fail(step.value)
       const { peer } = step.value
       if (!isExpected(peer.name, options.address))
         return fail({ kind: 'otherNode', text: `a different node is listening at that address: ${peer.name}` })
+      const refusal = purpose === 'ask' ? undefined : options.check?.checkLane(peer)
+      if (refusal !== undefined) return fail(refusal)
       isOver = true
       clearTimeout(timer)
       listener.onOpen(stream, peer, streamId(nonce))
@@ -159,7 +180,7 @@ function open(options: DialOptions, lookup: LookupFunction | undefined): ByteStr
   const connection = { address, tls, tlsHost, keepaliveMs: keepaliveOf(purpose, options.keepaliveMs) }
   if (options.openCall !== undefined) return options.openCall({ ...connection, path, messageBytesMax })
   const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
-  const session = connectSession({ ...connection, lookup })
+  const session = connectSession({ ...connection, lookup, onConnect: options.onConnect })
   return new LaneStream(session, { host: address.host, path, messageBytesMax, isBorrowed })
 }
 

@@ -21,16 +21,25 @@ interface ConnectOptions {
   readonly tls?: TlsIdentity | undefined
   readonly tlsHost?: string | undefined
   readonly keepaliveMs: number
+  readonly onConnect?: (() => void) | undefined
   readonly lookup?: LookupFunction | undefined
 }
 
 /** Returns a session that is still connecting. Failures are reported by its 'error' event. */
-export function connectSession({ address, tls, tlsHost, keepaliveMs, lookup }: ConnectOptions): ClientHttp2Session {
+export function connectSession({
+  address,
+  tls,
+  tlsHost,
+  keepaliveMs,
+  lookup,
+  onConnect,
+}: ConnectOptions): ClientHttp2Session {
   const { host, clusterPort: port } = address
   const socket =
     tls === undefined
       ? connectTcp({ host, port, lookup, noDelay: true })
       : connectTls({ ...tls.dialOptions(tlsHost ?? host), host, port, lookup, ALPNProtocols: ['h2'] })
+  if (onConnect !== undefined) socket.once('connect', onConnect)
   if (tls !== undefined) socket.setNoDelay(true)
   // Some hosts are invalid in a URL (`node.1`, `fe80::1%eth0`), so only the socket and the requests name the host.
   const session = connectHttp2(`${tls === undefined ? 'http' : 'https'}://warren`, {

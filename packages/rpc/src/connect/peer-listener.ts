@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { createServer, type Server as NetServer, type Socket } from 'node:net'
-import type { PeerIdentity } from '@warren/cluster'
+import type { DuplicateRefusal, PeerIdentity, ProcessGuard } from '@warren/cluster'
 import type { Log } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
 import {
@@ -13,6 +13,7 @@ import {
   ListenerHandshake,
   type ListenerStep,
   type Purpose,
+  withRefusal,
 } from '../auth/handshake.ts'
 import { type ByteStream, CONTROL_PATH, DATA_PATH, EXECUTE_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import type { ServerStream } from '../streams/server-stream.ts'
@@ -43,6 +44,8 @@ interface PeerListenerOptions {
   readonly log: Log
   /** Why an authenticated stream is refused (the application is stopped), or undefined to accept it. */
   readonly refusal: (purpose: Purpose) => string | undefined
+  /** Decides about each authenticated stream, except those of ctl. */
+  readonly guard: Pick<ProcessGuard, 'admit'>
   /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number | undefined
   /** Sets `stream.listener` before it returns. */
@@ -170,7 +173,7 @@ export class PeerListener {
   }
 
   #opened(stream: ServerStream, opened: ListenerStep & { readonly kind: 'open' }, purposes: readonly Purpose[]): void {
-    const { peer, purpose, id, message } = opened
+    const { peer, purpose } = opened
     if (!purposes.includes(purpose)) {
       stream.abort(status.INVALID_ARGUMENT, `wrong gRPC method for a ${purpose} stream`)
       return
@@ -179,7 +182,36 @@ export class PeerListener {
     stream.takeUpTo(MESSAGE_BYTES_MAX)
     stream.keepAlive(purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, this.#options.keepaliveMs))
     this.#rejected.delete(peer.name)
-    const refusal = this.#options.refusal(purpose)
+    if (purpose === 'ctl' || this.#options.refusal(purpose) !== undefined) {
+      this.#respond(stream, opened, undefined)
+      return
+    }
+
+    let isWaiting = true
+    stream.listener = {
+      onMessage: () => stream.abort(status.INVALID_ARGUMENT, 'a message before the welcome'),
+      onEnd: () => {
+        isWaiting = false
+      },
+    }
+    const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
+    const caller = { peer, source, isWaiting: () => isWaiting }
+    this.#options.guard.admit(caller, (duplicate) => this.#respond(stream, opened, duplicate))
+  }
+
+  #respond(
+    stream: ServerStream,
+    opened: ListenerStep & { readonly kind: 'open' },
+    duplicate: DuplicateRefusal | undefined,
+  ): void {
+    const { peer, purpose, id, message } = opened
+    if (duplicate !== undefined) {
+      // An older release would take any welcome for an acceptance. It logs the text of the status, and dials again.
+      if (peer.process !== undefined) stream.send(withRefusal(message, duplicate))
+      stream.abort(status.ABORTED, duplicate.text)
+      return
+    }
+    const refusal = this.#options.refusal(purpose) // The application may have stopped during the guard's probe.
     if (refusal !== undefined) {
       stream.abort(status.UNAVAILABLE, refusal) // Sent instead of the welcome, so the stream never opens.
       return

@@ -115,6 +115,8 @@ export class Redial {
     const options = dialOptions()
     search.dialing = dial({
       ...options,
+      // A failure at a guessed address says nothing about the peer's process.
+      ...(options.check && { check: { ...options.check, onFailed: () => {} } }),
       address,
       tlsHost: options.tlsHost ?? options.address.host,
       timeoutMs: SEARCH_TIMEOUT_MS,
@@ -228,6 +230,7 @@ function reasonOf(error: DialError): DisconnectReason {
       return 'rejected'
     case 'unknownHost':
     case 'noAnswer':
+    case 'duplicate':
       return 'unreachable'
   }
 }

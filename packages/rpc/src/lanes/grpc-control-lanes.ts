@@ -15,14 +15,14 @@ import type {
 } from '@warren/cluster'
 import { fail, type Log, type NodeId, nodeHost, ok, type Result } from '@warren/kernel'
 import { AddressSearch } from '../connect/address-search.ts'
-import { type DialError, type DialOptions, dial, NOT_RUNNING_TEXT } from '../connect/dial.ts'
+import { type DialError, dial, NOT_RUNNING_TEXT, type NodeDialOptions } from '../connect/dial.ts'
 import { Redial } from '../connect/redial.ts'
 import { type ByteStream, CONTROL_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import { decodeControl, encodeControl } from '../wire/control-wire.ts'
 import { status } from '../wire/grpc-status.ts'
 
 interface GrpcControlLanesOptions {
-  readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue' | 'lookups'>
+  readonly dialOptions: () => NodeDialOptions
   /** This node's inter-node port. */
   readonly port: () => number
   readonly log: Log
@@ -100,8 +100,10 @@ export class GrpcControlLanes implements ControlLanes {
       done(answer)
     }
     const timer = setTimeout(() => finish(fail({ kind: 'timeout' })), timeoutMs)
+    const own = this.#options.dialOptions()
     const dialing = dial({
-      ...this.#options.dialOptions(),
+      ...own,
+      self: { ...own.self, id: question.asId ?? own.self.id },
       ...(expectedId && { expectedId }),
       address,
       path: CONTROL_PATH,
@@ -176,6 +178,21 @@ export class GrpcControlLanes implements ControlLanes {
     }
   }
 
+  addressOf(peer: NodeId): PeerAddress | undefined {
+    return this.#outgoing.get(peer)?.peer
+  }
+
+  /** Whether a stream is open in either direction. */
+  isConnected(peer: NodeId): boolean {
+    return this.#incoming.has(peer) || this.#outgoing.get(peer)?.stream !== undefined
+  }
+
+  disconnect(peer: NodeId, reason: string): void {
+    this.#incoming.get(peer)?.stream.abort(status.ABORTED, reason)
+    this.#incoming.delete(peer)
+    this.#outgoing.get(peer)?.redial.reset()
+  }
+
   /** Closes all streams. Those to current peers are reopened with this node's present identity. */
   reset(): void {
     this.#dropIncoming('this node has a new identity')
@@ -239,6 +256,7 @@ function askErrorOf(error: DialError): AskError {
     case 'versionMismatch':
     case 'notRunning':
     case 'otherNode':
+    case 'duplicate':
       return error
     case 'tlsMismatch':
       return { kind: 'versionMismatch', text: error.text }

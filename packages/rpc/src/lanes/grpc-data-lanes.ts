@@ -1,14 +1,14 @@
 /** `DataLanes` over gRPC: maintains a `DataLink` for each peer and dials its inward stream. */
 import type { DataLaneListener, DataLanes, Peer, PeerIdentity } from '@warren/cluster'
 import type { Log, NodeId } from '@warren/kernel'
-import type { DialOptions } from '../connect/dial.ts'
+import type { NodeDialOptions } from '../connect/dial.ts'
 import { Redial } from '../connect/redial.ts'
 import { type ByteStream, DATA_PATH } from '../streams/byte-stream.ts'
 import { WINDOW_BYTES } from './batch-flow.ts'
 import { DataLink } from './data-link.ts'
 
 interface GrpcDataLanesOptions {
-  readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue' | 'lookups'>
+  readonly dialOptions: () => NodeDialOptions
   readonly log: Log
   readonly windowBytes?: number
 }
@@ -75,6 +75,10 @@ export class GrpcDataLanes implements DataLanes {
     for (const [peer, link] of this.#links) {
       if (link.isIdle && !this.#dialers.has(peer)) this.#links.delete(peer) // The node is no longer a peer.
     }
+  }
+
+  disconnect(peer: NodeId, reason: string): void {
+    this.#links.get(peer)?.close(reason)
   }
 
   /** Ends all sessions. Those to current peers are reopened with this node's present identity. */

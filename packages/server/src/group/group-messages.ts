@@ -23,6 +23,8 @@ export interface StartRequest {
   readonly logLevel: LogLevel | undefined
   /** The present address of the first node. */
   readonly first: Peer
+  /** The `process` of the group's `PeerIdentity`. */
+  readonly groupProcess: string
 }
 
 export type GroupRequest =

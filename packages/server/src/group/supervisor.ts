@@ -226,7 +226,7 @@ export class Supervisor implements AdditionalNodes {
 
   #spawn(number: number): Child {
     const { config: configured, log, logControl, node, onSignal } = this.#dependencies
-    const { runtime, cookie } = node()
+    const { runtime, cookie, process: groupProcess } = node()
     const config = additionalNodeConfig({ ...configured, ...runtime.settings.current }, number)
     const events: ProcessEvents = {
       onSignal,
@@ -239,7 +239,7 @@ export class Supervisor implements AdditionalNodes {
     }
     const spawned = new NodeProcess(config, log, events)
     const start = { version: VERSION, config, cookie: cookie.secret, logLevel: logControl.level, first: this.#first() }
-    const child: Child = { process: spawned, started: spawned.ask({ kind: 'start', ...start }) }
+    const child: Child = { process: spawned, started: spawned.ask({ kind: 'start', ...start, groupProcess }) }
     void child.started.then((outcome) => {
       child.hasFailed = !outcome.ok
     })

@@ -1,4 +1,5 @@
 import { LAG_FILE } from '@warren/standby'
+import { REFUSED_COPY_FILE } from './history/copied-node.ts'
 import { PEER_LOGS_FILE } from './history/peer-logs.ts'
 
 /**
@@ -11,5 +12,6 @@ export const DATA_FILES: readonly string[] = [
   'lost-history.json',
   'lost-definitions',
   LAG_FILE,
+  REFUSED_COPY_FILE,
   PEER_LOGS_FILE,
 ]

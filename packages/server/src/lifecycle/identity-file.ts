@@ -40,6 +40,8 @@ export interface Identity {
   readonly seed?: NodeName
   /** The name before the node last followed its host name. */
   readonly formerName?: NodeName
+  /** The name before any rename, until the next start is counted. The directory may be a copy of that node's. */
+  readonly renamedFrom?: NodeName | undefined
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
   readonly lacksMetadata?: boolean
   /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */

@@ -71,7 +71,7 @@ export class IdentityStore {
     const { incarnation: previous, unannounced } = this.#now
     const incarnation = (previous + 1) as Incarnation
     const first = unannounced?.last === previous ? unannounced.first : incarnation
-    await this.keep({ ...this.#now, incarnation, unannounced: { first, last: incarnation } })
+    await this.keep({ ...this.#now, incarnation, unannounced: { first, last: incarnation }, renamedFrom: undefined })
     return this.#now
   }
 

@@ -43,3 +43,16 @@ test('a first join needs the seed, and every join needs its cookie', async () =>
   expect((await join(() => UNREACHABLE, [])).outcome.ok).toBe(false)
   expect((await join(() => fail({ kind: 'cookieMismatch', text: '' }))).outcome.ok).toBe(false)
 })
+
+test('IMAGE-1: a standalone node joins a cluster that has its id under another name', async () => {
+  const clone = answer({ kind: 'alreadyMember', members: [{ ...SEED, id: 'old' }], lineage: 0 })
+  const respond = ({ payload }) => (JSON.parse(Buffer.from(payload)).formerId === 'old' ? clone : JOINED)
+  expect(await join(respond, [])).toEqual({ outcome: ok('joined'), isWiped: true })
+  expect(await join(respond), 'a renamed member').toEqual({ outcome: ok('alreadyMember'), isWiped: false })
+})
+
+test.each([[[]], [[SEED]]])('a copy of a running member is not told that it is a member', async (contacts) => {
+  const listed = answer({ kind: 'alreadyMember', members: [{ ...SEED, id: 'old', name: 'rabbit@self' }], lineage: 0 })
+  const respond = ({ asId }) => (asId === 'new' ? listed : fail({ kind: 'duplicate', isCertain: true, text: 'a copy' }))
+  expect(await join(respond, contacts)).toMatchObject({ outcome: { error: { text: 'a copy' } }, isWiped: false })
+})

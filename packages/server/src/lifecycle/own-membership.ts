@@ -1,6 +1,9 @@
 /**
  * Changes the cluster membership and type of this node: form, join, leave and reset. The caller ensures that the
  * application is stopped meanwhile.
+ *
+ * IMAGE-1 Standalone nodes from one machine image have the same id. Such a node is a member already only if the member
+ * with its id also has its name, and no other process runs as that member.
  */
 import {
   type AskMembersError,
@@ -196,7 +199,7 @@ export class OwnMembership {
       askMembers({ lanes: this.#ports.lanes, id, seed: address }, resolve)
     })
     if (!members.ok) {
-      if (members.error.kind === 'notMember') return fail({ kind: 'notMember' })
+      if (members.error.kind === 'notMember' || members.error.kind === 'duplicate') return fail({ kind: 'notMember' })
       const refusal = joinRefusal(members.error, address)
       return fail(refusal.kind === 'unreachable' ? refusal : { kind: 'seedNotRunning' })
     }
@@ -228,17 +231,32 @@ export class OwnMembership {
     })
     if (left.ok) return ok(undefined)
     if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })
-    if (left.error.kind === 'lastCopy') return fail({ kind: 'unavailable', text: left.error.text })
+    if (left.error.kind === 'lastCopy' || left.error.kind === 'duplicate')
+      return fail({ kind: 'unavailable', text: left.error.text })
     return left.error.refusal.kind === 'onlyDiscNode' ? fail({ kind: 'onlyDiscNode' }) : ok(undefined)
   }
 
-  #askToJoin(next: Identity, formerId: NodeId, seed: PeerAddress): Promise<Result<Joined, JoinError>> {
+  #askToJoin(next: Identity, formerId: NodeId, seed: PeerAddress, asId?: NodeId): Promise<Result<Joined, JoinError>> {
     const self = this.#ports.describe(next)
-    return new Promise((resolve) => joinCluster({ lanes: this.#ports.lanes, self, formerId, seed }, resolve))
+    return new Promise((resolve) => joinCluster({ lanes: this.#ports.lanes, self, formerId, seed, asId }, resolve))
+  }
+
+  /** IMAGE-1. The first request is made under the new id, because the seed may have the present one. */
+  async #askAsStandalone(next: Identity, seed: PeerAddress): Promise<Result<Joined, JoinError>> {
+    const joined = await this.#askToJoin(next, this.#id, seed, next.id)
+    if (!joined.ok || joined.value.members.some(({ id }) => id === next.id) || joined.value.kind === 'joined')
+      return joined
+
+    // A replaced member is listed only by its name (WIPED-5).
+    const { members } = joined.value
+    const member = members.find(({ id }) => id === this.#id) ?? members.find(({ name }) => name === this.#name)
+    const formerId = member?.name === this.#name ? this.#id : next.id
+    return this.#askToJoin(next, formerId, seed, formerId)
   }
 
   async #joinThrough(next: Identity, seed: PeerAddress): Promise<JoinAttempt> {
-    const joined = await this.#askToJoin(next, this.#id, seed)
+    const isStandalone = this.#identity.now.contacts.length === 0
+    const joined = await (isStandalone ? this.#askAsStandalone(next, seed) : this.#askToJoin(next, this.#id, seed))
     if (!joined.ok) return fail(joinRefusal(joined.error, seed))
     // If `next` is already a member, an earlier request succeeded and its response was lost.
     const isSelf = joined.value.members.some(({ id }) => id === next.id)
@@ -295,6 +313,8 @@ function joinRefusal(error: JoinError, address: PeerAddress): JoinRefusal {
     case 'versionMismatch':
     case 'refused':
       return { kind: 'incompatible', text: error.text }
+    case 'duplicate':
+      return { kind: error.isCertain ? 'incompatible' : 'unavailable', text: error.text }
     case 'joinRefused':
       return error.refusal
     case 'unavailable':

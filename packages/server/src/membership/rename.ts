@@ -40,6 +40,7 @@ function renamedIdentity(identity: Identity, renames: Renames): Identity {
   return {
     ...identity,
     name: renamed(identity.name, renames),
+    renamedFrom: identity.name,
     contacts: identity.contacts.map((contact) => renamedContact(contact, renames)),
   }
 }

@@ -94,6 +94,7 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
     onMembers: () => undefined,
     probePeer: async () => ({ kind: 'silent', reason: '', responds: false }),
     interNode: {
+      processes: { guard: { duplicates: () => [] } },
       control: endpoint.control,
       data: endpoint.data,
       port: endpoint.port,

@@ -8,7 +8,7 @@
 
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
+import type { DuplicateRefusal, Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, describeLocalData, wrongState } from '@warren/control'
 import { type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
@@ -44,6 +44,7 @@ import { type Application, type ApplicationOptions, startApplication } from '../
 import { ApplicationRunner, type Booting, type Running, type StartOptions } from '../lifecycle/application-runner.ts'
 import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
 import { takeOwnName } from '../lifecycle/formation/own-name.ts'
+import { CopiedNode } from '../lifecycle/history/copied-node.ts'
 import { type Identity, isBlank } from '../lifecycle/identity-file.ts'
 import { type IdentityFiles, IdentityStore } from '../lifecycle/identity-store.ts'
 import { NodeDiscovery } from '../lifecycle/node-discovery.ts'
@@ -111,6 +112,7 @@ export class NodeRuntime implements NodeControl {
   readonly #runner: ApplicationRunner<Application, RunningApp>
   readonly #discovery: NodeDiscovery
   readonly #ownData: OwnData
+  readonly #copy: CopiedNode
   readonly #events = new EventEmitter().setMaxListeners(0)
   /** The identity under which this process has loaded the definitions. A reset or a join changes the identity. */
   #loadedAs: NodeId | undefined = undefined
@@ -125,6 +127,16 @@ export class NodeRuntime implements NodeControl {
     this.cookie = options.cookie
     this.settings = options.settings
     this.#runner = this.#createRunner()
+    const { own, probe, guard } = options.interNode.processes
+    this.#copy = new CopiedNode({
+      ...options,
+      identity: this.#identity,
+      process: own,
+      clusterPort: options.interNode.port,
+      probe,
+      wasAccepted: () => guard.wasAccepted,
+      exit: () => options.onEnd(EXIT_UNAVAILABLE),
+    })
     this.#ownData = new OwnData({
       ...readPorts(options.log),
       disk: options.disk,
@@ -165,6 +177,11 @@ export class NodeRuntime implements NodeControl {
 
   noteFormationCaller(caller: string): void {
     this.#discovery.callers.note(caller)
+  }
+
+  /** A command for a stopped node reports the refusal itself, and the first node of a group decides for the others. */
+  refusedAsCopy(refusal: DuplicateRefusal): void {
+    if (this.#runner.state.kind !== 'stopped' && this.#options.firstNode === undefined) this.#copy.refused(refusal)
   }
 
   get awaited(): string | undefined {
@@ -297,6 +314,7 @@ export class NodeRuntime implements NodeControl {
       outlastRefusal: (remote, state) => this.#discovery.outlastRefusal(remote, state),
       start: (identity, options) => this.#start(identity, options),
       control: (application, { incarnation }) => {
+        this.#copy.hasStarted = true
         this.#discovery.refuseClientsWhileAlone(application)
         return new RunningApp({ application, incarnation, self: this.id, answerPeer })
       },
@@ -317,6 +335,8 @@ export class NodeRuntime implements NodeControl {
 
   async #prepare(state: Booting): Promise<Result<StartOptions['forced'], StartRefusal>> {
     this.#ramMetadata = undefined
+    const checked = await this.#copy.check()
+    if (!checked.ok) return checked
     const formed = await (this.#options.firstNode?.join(this.#membership, state.stopAsked.signal) ??
       this.#discovery.prepare(state))
     if (!formed.ok) return formed

@@ -4,6 +4,7 @@
  */
 
 import type { NoteLogin } from '@warren/auth'
+import type { DuplicateRefusal } from '@warren/cluster'
 import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
 import { ControlCommands } from '@warren/control'
 import { type Disk, errorMessage, type Log, type NodeName, nodeHost, present, type Result } from '@warren/kernel'
@@ -51,6 +52,8 @@ interface NodeDependencies extends Pick<IdentityFiles, 'wipe' | 'forgetRaft'> {
   readonly additionalNodes?: AdditionalNodes | undefined
   /** Set for the additional nodes of a node group. */
   readonly firstNode?: FirstNode
+  /** For an additional node: `OpenNode.process` of the first node. */
+  readonly process?: string
   /** Called when the node has stopped for good: on request (exit code 0), or because its disk failed. */
   readonly onEnd: (exitCode: number) => void
 }
@@ -59,6 +62,8 @@ export interface OpenNode {
   readonly runtime: NodeRuntime
   readonly clusterPort: number
   readonly cookie: Cookie
+  /** See `PeerIdentity`. */
+  readonly process: string
   /** Runs a ctl command of the group's first node. */
   execute(request: ControlRequest): Promise<ControlReply>
   start(): Promise<Result<void, StartRefusal>>
@@ -70,16 +75,14 @@ export interface OpenNode {
 export async function openNode(dependencies: NodeDependencies): Promise<OpenNode> {
   const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd, additionalNodes } = dependencies
   const cookie = new Cookie(dependencies.cookie)
-  const keeper = { file: config.cookieFile, isGiven: config.cookie !== undefined }
   const identity = await ownIdentity(disk, config)
   names.learn([identity, ...identity.contacts])
   // The endpoint, the commands and the runtime depend on each other, so these parts are set later.
-  const parts: { commands?: ControlCommands; setupLink?: SetupLink | undefined } = {}
-  const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, () => parts.commands)
+  const parts: { commands?: ControlCommands; runtime?: NodeRuntime; setupLink?: SetupLink | undefined } = {}
+  const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, parts)
   const otherListeners: ListenerSnapshot[] = []
   const audit = config.auditDirectory ? new AuditLog(config.auditDirectory, config.nodeName, log) : undefined
   const certificates = loadCertificates(config, log.scope('connection'))
-  const isInImage = config.rabbitmqDirectories.length > 0
   const runtime = new NodeRuntime({
     config,
     additionalNodes,
@@ -93,17 +96,18 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     environment: describeConfig(config),
     loopMonitor,
     otherListeners,
-    cookie: new NodeCookie(cookie, keeper),
+    cookie: new NodeCookie(cookie, { file: config.cookieFile, isGiven: config.cookie !== undefined }),
     wipe,
     forgetRaft,
     onEnd,
     settings: new RunningSettings(config, dependencies.logControl),
     probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName, ownPort: endpoint.port }, peer),
     interNode: interNodeOf(endpoint, config.nodeName, names, tls),
-    joinPatienceMs: isInImage ? IMAGE_JOIN_PATIENCE_MS : JOIN_PATIENCE_MS,
+    joinPatienceMs: joinPatienceOf(config),
     onMembers: (members) => names.learn(members),
     answerPeer: (query: Json) => parts.commands?.answerPeer(query) ?? Promise.reject(new Error('the node is starting')),
   })
+  parts.runtime = runtime
   parts.commands = new ControlCommands({ node: runtime, log, audited: audit?.command })
   const migration = new MigrationSupervisor(runtime, log)
   const closeHttp = await openHttpPorts(config, {
@@ -118,6 +122,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   return {
     runtime,
     clusterPort: endpoint.port,
+    process: endpoint.processes.own,
     cookie,
     execute: (request) => present(parts.commands).execute(request, () => undefined, config.firstNode),
     start: async () => {
@@ -149,6 +154,11 @@ export function loadCertificates({ clientTls, pluginListeners }: Config, log: Lo
   )
 }
 
+function joinPatienceOf(config: Config): number {
+  const isInImage = config.rabbitmqDirectories.length > 0
+  return isInImage ? IMAGE_JOIN_PATIENCE_MS : JOIN_PATIENCE_MS
+}
+
 async function ownIdentity(disk: Disk, config: Config): Promise<Identity> {
   const known = await readIdentity(disk, config.nodeName)
   if (known !== undefined) return known
@@ -163,7 +173,7 @@ function interNodeOf(
   names: NodeNames,
   tls: TlsIdentity | undefined,
 ): InterNode {
-  const { control, data, port } = endpoint
+  const { control, data, port, processes } = endpoint
   const identify: InterNode['identify'] = (identity) => {
     names.learn([identity])
     endpoint.setIdentity(identity)
@@ -172,6 +182,7 @@ function interNodeOf(
     control,
     data,
     port,
+    processes,
     advertisedHost: nodeHost(self),
     identify,
     get expiresAtMs() {
@@ -188,13 +199,14 @@ async function openEndpoint(
     log,
     additionalNodes,
     firstNode,
+    process,
   }: Omit<NodeDependencies, 'cookie'> & { readonly cookie: Cookie },
   { id, name, incarnation }: Identity,
-  commands: () => ControlCommands | undefined,
+  parts: { readonly commands?: ControlCommands; readonly runtime?: NodeRuntime },
 ): Promise<PeerEndpoint> {
   const controlHandler: ControlHandler = {
     async execute(request, emitRow, client, channel) {
-      const own = commands()
+      const own = parts.commands
       if (own === undefined) return { kind: 'error', exitCode: EXIT_UNAVAILABLE, text: 'the node is starting' }
       const run = (): Promise<ControlReply> => own.execute(request, emitRow, client, channel)
       return firstNode?.refusalOf(request) ?? additionalNodes?.execute(request, run) ?? run()
@@ -203,9 +215,10 @@ async function openEndpoint(
   try {
     const place = { host: config.clusterHost, port: config.clusterPort, log }
     const keepaliveMs = (config.netTicktimeSeconds * 1000) / 2
-    const identity = { id, name, incarnation }
+    const onDuplicate = (refusal: DuplicateRefusal) => parts.runtime?.refusedAsCopy(refusal)
+    const self = { identity: { id, name, incarnation }, process, onDuplicate }
     return await openWhenFree(place, () =>
-      PeerEndpoint.open({ ...place, patterns: PATTERN_LIBRARY, cookie, tls, controlHandler, identity, keepaliveMs }),
+      PeerEndpoint.open({ ...place, patterns: PATTERN_LIBRARY, cookie, tls, controlHandler, ...self, keepaliveMs }),
     )
   } catch (error) {
     const reason = errorMessage(error)

@@ -17,6 +17,7 @@ import {
 } from '@warren/platform'
 import type { Application } from '../application/application.ts'
 import { diskFreeLimitBytes, memoryLimitBytes } from '../application/resource-monitor.ts'
+import type { InterNode } from '../membership/identity.ts'
 import { salvageReports } from '../partitions/salvage-reports.ts'
 import type { RunningSettings } from './running-settings.ts'
 
@@ -25,7 +26,7 @@ interface SnapshotSources {
   readonly disk: Disk
   /** Undefined while the application is stopped. */
   readonly application: Application | undefined
-  readonly interNode: { readonly port: number; readonly expiresAtMs?: number | undefined }
+  readonly interNode: Pick<InterNode, 'port' | 'expiresAtMs' | 'processes'>
   /** The listeners other than those for clients and for other nodes. */
   readonly otherListeners: readonly ListenerSnapshot[]
   readonly loopMonitor: LoopMonitor
@@ -68,6 +69,7 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
       sockets: connections,
       socketsLimit: clientSocketsMax() ?? 0,
     },
+    duplicates: interNode.processes.guard.duplicates(),
     netTicktimeSeconds: config.netTicktimeSeconds,
     authMechanisms: config.authMechanisms,
     protocolPlugins: settings.plugins.enabled,

@@ -68,7 +68,7 @@ function endFrozenGroup(): void {
   }, LAST_LINE_MS)
 }
 
-async function open({ version, config, cookie, logLevel, first }: StartRequest): Promise<AdditionalNode> {
+async function open({ version, config, cookie, logLevel, first, groupProcess }: StartRequest): Promise<AdditionalNode> {
   watchForFreeze(() => runTimeNs(FIRST_NODE_PID), config, endFrozenGroup)
   if (version !== VERSION) throw new Error(`version ${VERSION} is installed, but ${version} is running; restart Warren`)
   const { nodeName, dataDirectory, logOutputs: outputs, scopeLevels } = config
@@ -97,6 +97,7 @@ async function open({ version, config, cookie, logLevel, first }: StartRequest):
     loopMonitor: new LoopMonitor(log),
     ...removals(disk),
     firstNode: link,
+    process: groupProcess,
     onEnd: (exitCode) => process.exit(exitCode),
   })
   watchProcess(node, log)

@@ -11,6 +11,7 @@ import type {
   ControlMessage,
   Peer,
   PeerAddress,
+  PeerIdentity,
 } from '@warren/cluster'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { SimProcess } from '../process/sim-process.ts'
@@ -93,6 +94,12 @@ export class SimControlLanes implements ControlLanes {
     this.#life = identity.process.life
   }
 
+  /** This process's part of a handshake. */
+  get self(): PeerIdentity {
+    const { id, name, incarnation, address, process } = this.identity
+    return { id, name, incarnation, clusterPort: address.clusterPort, process: `${process.name} ${this.#life}` }
+  }
+
   get isAlive(): boolean {
     return this.identity.process.isAlive && this.identity.process.life === this.#life
   }
@@ -161,7 +168,7 @@ export class SimControlLanes implements ControlLanes {
           this.#travel(target.identity.process.name, process.name, () => {
             process.run(() => {
               if (!response.ok) finish(fail({ kind: 'refused', text: response.error }))
-              else finish(ok({ from: target.identity, payload: response.value }))
+              else finish(ok({ from: target.self, payload: response.value }))
             })
           })
         })

@@ -188,6 +188,10 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
       advice: `${cause} The node’s page shows its current workload.`,
     }
   },
+  duplicate_node: ({ address, copy_address: copy }) => ({
+    title: `runs at ${String(address)}, and a copy of it at ${String(copy)} was refused`,
+    advice: 'Stop the copy. Then delete its data directory, or make it a separate cluster with ctl detach_copy.',
+  }),
   no_zone: () => ({
     title: 'has no zone, although other nodes have one',
     advice: 'Set node.zone and restart the node. Until then, replicas are placed as if it were in a zone of its own.',
