@@ -205,6 +205,7 @@ export const LONG: readonly string[] = [
   'packages/sim/src/disk/failed-write.test.ts',
   'packages/sim/src/disk/unstored-queue.test.ts',
   'packages/sim/src/members/node-groups.test.ts',
+  'packages/sim/src/rules/demotion.test.ts',
   'packages/sim/src/salvage/replica-move.test.ts',
   'packages/sim/src/sites/absent-standby.test.ts',
   'packages/sim/src/sites/damaged-standby.test.ts',

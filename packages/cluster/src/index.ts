@@ -20,6 +20,7 @@ export type {
   Question,
   VhostAlarm,
 } from './interfaces/control.ts'
+export type { DiskActivity, DiskSample, HealthReport, MemberHealth } from './interfaces/health.ts'
 export { type DataLaneListener, type DataLanes, LANE_BATCH_BYTES_MAX, LANE_PREFIX_BYTES } from './interfaces/lane.ts'
 export {
   type ClusterStatus,

@@ -26,10 +26,13 @@ import { clusterStatus } from './cluster-status.ts'
 import { logHistoryOf } from './consensus/log-history.ts'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
+import { Demotions } from './health/demotions.ts'
+import { HealthWatch } from './health/health-watch.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import { acknowledgesUnstored, fullDisk, isWithheld } from './host/full-disk.ts'
 import { LocalVitals } from './host/local-vitals.ts'
 import type { Heartbeat, Peer, PeerMismatch, PeerVitals } from './interfaces/control.ts'
+import type { MemberHealth } from './interfaces/health.ts'
 import type { DataLanes } from './interfaces/lane.ts'
 import {
   type BarrierDone,
@@ -81,6 +84,8 @@ export class MetadataService implements MetadataAccess {
   readonly #coordinator: MembershipCoordinator
   readonly #absences: Absences
   readonly #duties: LeaderDuties
+  readonly #health: HealthWatch
+  readonly #demotions: Demotions
   readonly #labels: OwnLabels
   readonly #rebuilder: ReplicaRebuilder
   readonly #membershipCheck: MembershipCheck
@@ -118,7 +123,7 @@ export class MetadataService implements MetadataAccess {
       watch: this.#watch,
       promotions: this.#promotions,
       ownVitals: () => this.#vitals.current(),
-      isDiskFull: (node) => this.#isDiskFull(node),
+      isDiskFull: (node) => this.#vitals.isDiskFull(node),
       startOwnLineage: (lineage, apart) => this.#startOwnLineage(lineage, { forgotten: [], apart }),
       promoteSite: (lineage, unreachable) => this.#promote(lineage, unreachable),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
@@ -138,6 +143,8 @@ export class MetadataService implements MetadataAccess {
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
+    this.#health = new HealthWatch(this.#host, { ...options, tickMs, sendHeartbeats: () => this.#watch.beat() })
+    this.#demotions = new Demotions(this.#host, this.#health)
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
@@ -172,7 +179,10 @@ export class MetadataService implements MetadataAccess {
       tickMs: this.#settings.tickMs,
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
-      onVitals: (vitals) => this.#promotions.learn(vitals),
+      onVitals: (vitals) => {
+        this.#health.received(vitals.health)
+        this.#promotions.learn(vitals)
+      },
       onHeartbeat: this.#options.onHeartbeat,
       onLoss: () => this.#duties.checkMembers(),
       lineage: () => this.#replica.lineage,
@@ -197,6 +207,7 @@ export class MetadataService implements MetadataAccess {
       lineage: lineage ?? FOUNDING_LINEAGE,
       isSameLineage: (node) => this.#watch.isReachable(node),
       fullDisk: () => fullDisk(this.#host),
+      mayWriteBehind: () => this.#health.mayWriteBehind,
       send: (message) => this.#sendRaftMessage(message),
       tell: (node, message) => lanes.send(node, message),
       membersChanged: () => this.#membersChanged(),
@@ -218,6 +229,7 @@ export class MetadataService implements MetadataAccess {
       watch: this.#watch,
       promotions: this.#promotions,
       isRunning: () => this.#standing.isAnnounced,
+      health: () => this.#health.reportOf(this.#options.self.id),
       applicationLoad: () => this.#options.vitals?.(),
     })
   }
@@ -415,6 +427,14 @@ export class MetadataService implements MetadataAccess {
     return this.#watch.mismatch(node)
   }
 
+  health(node: NodeId): MemberHealth {
+    return this.#health.healthOf(node)
+  }
+
+  reportLateNodes(nodes: readonly NodeId[]): void {
+    this.#health.reportLateNodes(nodes)
+  }
+
   hasExited(node: NodeId): boolean {
     return this.#watch.detector.isGone(node, this.metadata.member(node)?.incarnation ?? 0)
   }
@@ -530,14 +550,9 @@ export class MetadataService implements MetadataAccess {
     }
 
     const to = message.to as NodeId
-    // The leader must learn of the full disk first, or it would count these entries as stored (DRIVER-7).
+    // The leader must receive `isWriteBehind` first, or it would count these entries as stored (DRIVER-7).
     if (acknowledgesUnstored(this.#host, message)) this.#watch.beatTo(to)
     this.#options.lanes.send(to, { kind: 'raft', lineage: this.#replica.lineage, message })
-  }
-
-  #isDiskFull(node: NodeId): boolean {
-    if (node === this.#options.self.id) return this.#vitals.isDiskFull
-    return this.reachable(node) && this.#watch.vitals(node)?.alarms.includes('diskFull') === true
   }
 
   #tick(nowMs: number, owed: number): void {
@@ -545,6 +560,7 @@ export class MetadataService implements MetadataAccess {
     // authority. A follower does not, because it could not receive heartbeats during that time.
     const ticks = this.isLeader ? Math.max(1, Math.min(owed, TICKS_OWED_MAX)) : 1
     this.#replica.tick(nowMs, ticks)
+    this.#health.tick(nowMs)
     this.#watch.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#absences.tick(nowMs)
@@ -558,6 +574,7 @@ export class MetadataService implements MetadataAccess {
     if (!this.#standing.isAnnounced) return
     this.#absences.proposeOwnReturn()
     this.#labels.publish()
+    this.#demotions.tick(nowMs)
     this.#rebuilder.tick(nowMs, this.isLeader)
   }
 

@@ -3,6 +3,7 @@
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
 import type { ControlLanes, Heartbeat, OwnVitals, Peer } from './interfaces/control.ts'
+import type { DiskActivity } from './interfaces/health.ts'
 import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/metadata-access.ts'
 import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
@@ -52,6 +53,8 @@ export interface MetadataServiceOptions {
   readonly checkStandbyStart?: CheckStart
   /** Enforce this node's configuration, in this order. */
   readonly proposalFilters?: readonly ProposalFilter[]
+  /** Default: the node reports no health, and is never demoted. */
+  readonly diskActivity?: DiskActivity
   /** Supplies the application's part of each heartbeat. */
   readonly vitals?: () => OwnVitals
   /** Receives the heartbeats of the peers that have not diverged. */

@@ -21,6 +21,7 @@ import {
   decideSetFailureDomain,
   decideSetMemberRole,
 } from './apply/member.ts'
+import { decideSetDemotion } from './apply/members/demotion.ts'
 import {
   decideAddReplica,
   decideGrowReplicas,
@@ -101,6 +102,7 @@ const DECIDERS: Deciders = {
   nodeDown: decideNodeDown,
   nodeUnreachable: decideNodeUnreachable,
   nodeReturned: decideNodeReturned,
+  setDemotion: decideSetDemotion,
   setDraining: decideSetDraining,
   setFailureDomain: decideSetFailureDomain,
   connectionClosed: decideConnectionClosed,

@@ -120,6 +120,7 @@ const ESTIMATES: Estimates = {
   invalidateStandbyLag: null,
   beginSwitchover: null,
   advanceSwitchover: null,
+  setDemotion: null,
   setDraining: null,
   setFailureDomain: null,
   startLineage: null,

@@ -153,6 +153,7 @@ type OperatorError = Extract<
       | 'lastReplica'
       | 'lastCopy'
       | 'nodeDraining'
+      | 'nodeDemoted'
       | 'cannotPause'
       | 'cannotMove'
       | 'invalidPolicy'
@@ -218,26 +219,23 @@ function operatorText(error: OperatorError): string {
       return `the mirrors of ${queueText(error)} have changed since the report`
     case 'notSynchronised':
       return `node '${error.node}' has no synchronised mirror of ${queueText(error)}`
-    case 'nodeDraining':
-      return `node '${error.node}' is under maintenance`
     case 'cannotPause':
       return `cannot pause ${queueText(error)}: ${PAUSE_REFUSALS[error.reason]}`
     case 'cannotMove':
       return `cannot move ${queueText(error)}: ${MOVE_REFUSALS[error.reason]}`
     case 'lastReplica':
       return `node '${error.node}' has the only replica of ${queueText(error)}`
-    case 'nodeNotRunning':
-      return `node '${error.node}' is not running`
     case 'invalidPolicy':
       return policyProblemsText(error.problems)
     case 'noSuchPolicy':
       return `policy '${error.policy}' in vhost '${error.vhost}' does not exist`
+    case 'nodeNotRunning':
+    case 'nodeDraining':
     case 'noSuchMember':
-      return `node '${error.node}' is not in the cluster`
     case 'memberNameTaken':
-      return `a node named '${error.node}' is already in the cluster`
     case 'lastDiscMember':
-      return `'${error.node}' is the only disc node in the cluster`
+    case 'nodeDemoted':
+      return memberText(error)
     case 'partitioned':
       return `this change is refused during a network partition: wait until ${error.nodes.join(', ')} is reachable, or run forget_cluster_node`
     case 'standbyMember':
@@ -253,6 +251,30 @@ function operatorText(error: OperatorError): string {
       return 'the operation was already applied, but its outcome is not known'
     default:
       return featureFlagText(error)
+  }
+}
+
+function memberText(
+  error: Extract<
+    OperatorError,
+    { kind: 'nodeNotRunning' | 'nodeDraining' | 'noSuchMember' | 'memberNameTaken' | 'lastDiscMember' | 'nodeDemoted' }
+  >,
+): string {
+  switch (error.kind) {
+    case 'nodeDemoted':
+      return `node '${error.node}' is demoted because its disk or CPU was slow: retry when it has recovered`
+    case 'nodeNotRunning':
+      return `node '${error.node}' is not running`
+    case 'nodeDraining':
+      return `node '${error.node}' is under maintenance`
+    case 'noSuchMember':
+      return `node '${error.node}' is not in the cluster`
+    case 'memberNameTaken':
+      return `a node named '${error.node}' is already in the cluster`
+    case 'lastDiscMember':
+      return `'${error.node}' is the only disc node in the cluster`
+    default:
+      return assertNever(error)
   }
 }
 

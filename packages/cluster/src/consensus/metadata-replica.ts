@@ -71,6 +71,8 @@ interface MetadataReplicaOptions {
   readonly isSameLineage: (node: NodeId) => boolean
   /** Returns the name of a node whose disk is full, if a majority needs that node. */
   readonly fullDisk: () => string | undefined
+  /** See `RaftDriverHost`. */
+  readonly mayWriteBehind: () => boolean
   readonly send: (message: Message) => void
   readonly tell: (node: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when the members, their addresses or their running state may have changed. */
@@ -370,6 +372,7 @@ export class MetadataReplica {
       hasUnfinishedEntry: () => this.metadata.unfinished !== undefined,
       batchScale: () => Math.min(BATCH_SCALE_MAX, 1 + Math.floor(this.metadata.queueCount / QUEUES_PER_BATCH_SCALE)),
       storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
+      mayWriteBehind: this.#options.mayWriteBehind,
       setAheadOfStore: (isAhead) => {
         this.#storedQueues = isAhead ? (this.#storedQueues ?? this.#ownQueues()) : undefined
       },

@@ -13,7 +13,8 @@
  * DRIVER-7 The exception to DRIVER-1 to DRIVER-3: a follower whose store waits for disk space goes on without it, so that it
  * keeps applying changes and serving clients. Until those writes are durable, it sends no vote and acknowledges only
  * entries that are committed already. No majority therefore depends on state that its restart would lose. A heartbeat
- * that reports the full disk precedes each such acknowledgement, so the leader does not count the entries as stored.
+ * that reports this precedes each such acknowledgement, so the leader does not count the entries as stored. A follower
+ * whose disk is slow or hangs does the same, while a healthy majority does not need it.
  * DRIVER-8 Such a node may restart without the others, and would then discard the messages of the queues that it leads
  * or mirrors only by unstored entries. So no confirm depends on its copy of those queues (`MetadataAccess.isStored`).
  * DRIVER-9 A snapshot of a large state collects its records over several turns. No entry is applied meanwhile.
@@ -39,6 +40,8 @@ export interface RaftDriverHost {
   batchScale?(): number
   /** Whether a restart without a leader must reach the state that was applied before (DRIVER-10). */
   storesCommitFirst(): boolean
+  /** Whether the disk is slow or hangs, and a majority does without it (DRIVER-7). */
+  mayWriteBehind?(): boolean
   /** Called with true before each unstored entry or snapshot is applied, and with false once all are stored. */
   setAheadOfStore(isAhead: boolean): void
   /** Starts replacing the state with a snapshot from the leader. The replacement takes effect in the last step. */
@@ -69,7 +72,7 @@ interface RaftDriverOptions {
 
 /** The load counts as low while non-empty Readys have fewer entries than this on average. */
 const LOW_LOAD_ENTRIES = 2
-/** The writes of DRIVER-7 are in memory. Beyond this, about 200,000 changes, the node waits for disk space. */
+/** The writes of DRIVER-7 are in memory. Beyond this, about 200,000 changes, the node waits for its disk. */
 const BEHIND_BYTES_MAX = 64 * 1024 ** 2
 /** The memory of an entry besides its data. */
 const ENTRY_BYTES = 200
@@ -166,7 +169,8 @@ export class RaftDriver {
   }
 
   #turn(): void {
-    if (!this.#isStopped && this.#store.isBlocked === true) this.#writeBehind()
+    const isStoreLate = this.#store.isBlocked === true || (this.#writing && this.#host.mayWriteBehind?.()) === true
+    if (!this.#isStopped && isStoreLate) this.#writeBehind()
     if (this.#isStopped) return
     const ready = this.#next()
     if (ready !== undefined) this.#apply(ready, 0)

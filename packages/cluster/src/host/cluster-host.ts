@@ -45,8 +45,6 @@ export type ClusterHost = Readonly<ReturnType<typeof makeClusterHost>>
 
 export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
   const { self } = parts
-  const runs = (node: NodeId): boolean =>
-    node === self.id || (replica.metadata.member(node)?.running === true && !watch.detector.isSuspected(node))
   return {
     ...parts,
     node: replica.node,
@@ -81,24 +79,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     /** On the leader: the last index that the node has reported as applied, or 0. */
     appliedBy: (node: NodeId): number => replica.visibility.appliedBy(node),
     ...standbyView({ replica, watch, ...parts }),
-    /** Whether the node is running, as far as this node can tell. */
-    runs,
-    /**
-     * Whether a majority can rely on the node, once `leaver` has left. A node with a full disk counts only if no voter
-     * with disk space stays.
-     */
-    staysWithout(leaver: NodeId): (node: NodeId) => boolean {
-      const hasSpace = (node: NodeId): boolean => runs(node) && !parts.isDiskFull(node)
-      const voters = replica.node.configuration.voters as readonly NodeId[]
-      return voters.some((voter) => voter !== leaver && hasSpace(voter)) ? hasSpace : runs
-    },
-    /** On the leader: the running voter that lags least, among those with disk space if there are any. */
-    successor(): NodeId | undefined {
-      const stays = this.staysWithout(self.id)
-      const matchOf = (node: NodeId): number => replica.node.progress(node)?.matchIndex ?? -1
-      const voters = replica.node.configuration.voters as readonly NodeId[]
-      return voters.filter((node) => matchOf(node) >= 0 && stays(node)).sort((a, b) => matchOf(b) - matchOf(a))[0]
-    },
+    ...majorityView({ replica, watch, ...parts }),
     /** Whether the peer is reachable and follows the same lineage. */
     canReach: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
     /** Whether the peer is reachable and follows another lineage. */
@@ -134,6 +115,37 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
       done: (answer: Answer | undefined) => void,
     ): void {
       askPeer(watch.requests, node, type, question, (answer) => done(answer.ok ? answer.value : undefined))
+    },
+  }
+}
+
+/** The nodes on which a majority can rely. */
+function majorityView({ replica, watch, self, ...parts }: HostParts) {
+  const runs = (node: NodeId): boolean =>
+    node === self.id || (replica.metadata.member(node)?.running === true && !watch.detector.isSuspected(node))
+  const isStoreBehind = (node: NodeId): boolean =>
+    parts.isDiskFull(node) || (node === self.id ? replica.node : watch.vitals(node))?.isWriteBehind === true
+  return {
+    /** Whether the node may acknowledge entries that it has not stored, and cannot vote or lead (DRIVER-7). */
+    isStoreBehind,
+    /** Whether the node is running, as far as this node can tell. */
+    runs,
+    /**
+     * Whether a majority can rely on the node, once `leaver` has left. A node with a full disk counts only if no voter
+     * with disk space stays.
+     */
+    staysWithout(leaver: NodeId): (node: NodeId) => boolean {
+      const hasSpace = (node: NodeId): boolean => runs(node) && !parts.isDiskFull(node)
+      const voters = replica.node.configuration.voters as readonly NodeId[]
+      return voters.some((voter) => voter !== leaver && hasSpace(voter)) ? hasSpace : runs
+    },
+    /** On the leader: the running voter that lags least, preferably one that has disk space and is not demoted. */
+    successor(): NodeId | undefined {
+      const stays = this.staysWithout(self.id)
+      const matchOf = (node: NodeId): number => replica.node.progress(node)?.matchIndex ?? -1
+      const voters = replica.node.configuration.voters as readonly NodeId[]
+      const best = voters.filter((node) => matchOf(node) >= 0 && stays(node)).sort((a, b) => matchOf(b) - matchOf(a))
+      return best.find((node) => replica.metadata.member(node)?.demotion === undefined) ?? best[0]
     },
   }
 }

@@ -1,4 +1,6 @@
 /** Collects the vitals that this node sends with each heartbeat. */
+import type { NodeId } from '@warren/kernel'
+import { hasCapability } from '@warren/model'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { OwnVitals, PeerVitals } from '../interfaces/control.ts'
 import type { RaftStore } from '../interfaces/raft-store.ts'
@@ -13,6 +15,7 @@ interface LocalVitalsOptions {
   readonly watch: PeerWatch
   readonly promotions: PromotionCount
   readonly isRunning: () => boolean
+  readonly health: () => PeerVitals['health']
   readonly applicationLoad: () => OwnVitals | undefined
 }
 
@@ -23,8 +26,11 @@ export class LocalVitals {
     this.#options = options
   }
 
-  get isDiskFull(): boolean {
-    return this.#load().alarms.includes('diskFull')
+  /** By the vitals of this node, or of a reachable peer. */
+  isDiskFull(node: NodeId): boolean {
+    const { replica, watch } = this.#options
+    if (node === replica.node.id) return this.#load().alarms.includes('diskFull')
+    return watch.isReachable(node) && watch.vitals(node)?.alarms.includes('diskFull') === true
   }
 
   current(): PeerVitals {
@@ -35,18 +41,21 @@ export class LocalVitals {
       ...promotions.reported,
       isRunning: isRunning(),
       reachableNodes: watch.reachablePeers().map(({ node }) => node),
+      health: this.#options.health(),
+      isWriteBehind: replica.node.isWriteBehind || undefined,
       ...this.#load(),
     }
   }
 
   /**
-   * The application raises its alarms only once it runs, but the Raft log can be full during the start. The disk also
-   * counts as full until the writes that have waited for space are durable (DRIVER-7).
+   * The application raises its alarms only once it runs, but the Raft log can be full during the start. An older leader
+   * does not read `isWriteBehind`, so for it the disk counts as full until the writes that have waited are durable (DRIVER-7).
    */
   #load(): OwnVitals {
     const { replica, store, applicationLoad } = this.#options
     const load = applicationLoad() ?? NO_LOAD
-    const isLogFull = store.isBlocked === true || replica.node.isWriteBehind
+    const isBehind = replica.node.isWriteBehind && !hasCapability(replica.metadata.featureFlags, 'demotesNodes')
+    const isLogFull = store.isBlocked === true || isBehind
     return isLogFull && !load.alarms.includes('diskFull') ? { ...load, alarms: [...load.alarms, 'diskFull'] } : load
   }
 }

@@ -5,6 +5,7 @@
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
 import type { TermStart } from '@warren/model'
 import type { Message } from '@warren/raft'
+import type { HealthReport } from './health.ts'
 
 /** The address of a node's inter-node listener. */
 export interface PeerAddress {
@@ -73,6 +74,10 @@ export interface PeerVitals {
   readonly vhostAlarms?: readonly VhostAlarm[] | undefined
   /** The last block that the node's message log has synced in this incarnation (PEERLOG-1). */
   readonly syncedBlock?: number | undefined
+  /** Absent from an older version. */
+  readonly health?: HealthReport | undefined
+  /** Set while the node acknowledges Raft entries that it has not stored (DRIVER-7). */
+  readonly isWriteBehind?: true | undefined
 }
 
 /** The vitals that the application supplies. */

@@ -1,6 +1,7 @@
 /** The cluster as the broker sees it. `MetadataService` implements it, and tests may use a simpler implementation. */
 import type { Incarnation, Lineage, NodeId, NodeName, QueueUid, Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, MemberRecord, MemberRole, Metadata, MetadataEvent } from '@warren/model'
+import type { MemberHealth } from './health.ts'
 import type { Unsubscribe } from './subscription.ts'
 
 /** The description of this node that it sends when it joins and at each start. */
@@ -113,7 +114,7 @@ export interface MetadataAccess {
   /** Whether this node holds its lease. The cluster declares a node down only after the lease has ended. */
   isCurrent(nowMs: number): boolean
   /**
-   * For a queue that this node leads or mirrors: false while a full disk keeps the node from storing the change that made
+   * For a queue that this node leads or mirrors: false while a full or slow disk keeps the node from storing the change that made
    * it do so. Its copy of the queue must then count for no confirm (DRIVER-8). Cheap.
    */
   isStored(uid: QueueUid): boolean
@@ -132,6 +133,10 @@ export interface MetadataAccess {
   handle(name: string, handler: RequestHandler): void
   /** Always true for the local node. */
   reachable(node: NodeId, incarnation?: number): boolean
+  /** The health of any member, as this node knows it. */
+  health(node: NodeId): MemberHealth
+  /** Sets the peers for whose late replicas this node's queues no longer wait. The other nodes learn of them. */
+  reportLateNodes(nodes: readonly NodeId[]): void
   /** Whether the member's port refuses connections, so that its running incarnation has probably exited. */
   hasExited(node: NodeId): boolean
   /** As in `status`: the node serves clients, but no metadata change can succeed and no node can be declared down. */

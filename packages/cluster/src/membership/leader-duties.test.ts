@@ -30,6 +30,7 @@ test.each([
     isInOtherLineage: () => false,
     isStopping: () => false,
     isDiskFull: () => false,
+    isStoreBehind: () => false,
     canReach: () => true,
     standbyVoters: () => [],
     propose,

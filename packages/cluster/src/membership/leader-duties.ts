@@ -86,7 +86,7 @@ export class LeaderDuties {
     // A successor would need this node's vote, which may not fit on the disk.
     if (fullDisk(this.#host) !== undefined) return
     const successor = this.#host.successor()
-    if (successor === undefined || isDiskFull(successor)) return
+    if (successor === undefined || this.#host.isStoreBehind(successor)) return
     this.#yieldedAtMs = clock.nowMs()
     log.warn('the disk is full: transferring raft leadership', { to: successor })
     node.transferLeadership(successor)
@@ -164,7 +164,7 @@ export class LeaderDuties {
     let index = node.commitIndex
     for (const { id, incarnation, running, role, firstNode } of metadata.members()) {
       if (id === self.id) continue
-      if (!running || !this.#host.canReach(id) || this.#host.isDiskFull(id)) return 0
+      if (!running || !this.#host.canReach(id) || this.#host.isStoreBehind(id)) return 0
       // A restart loses the entries that the member has acknowledged while its disk was full (DRIVER-7).
       if (detector.incarnation(id) > incarnation) return 0
       const storesLog = role === 'disc' || firstNode !== undefined
@@ -176,9 +176,9 @@ export class LeaderDuties {
 
   /** MERGE-4. A promotion keeps all stored entries (PROMOTE-4), so the member need not have applied them. */
   #sharedWithStandby({ id, incarnation }: MemberRecord): number {
-    const { node, detector, canReach, isDiskFull } = this.#host
+    const { node, detector, canReach, isStoreBehind } = this.#host
     const hasMerged = detector.incarnation(id) === incarnation // LEARNER-6
-    return canReach(id) && hasMerged && !isDiskFull(id) ? (node.progress(id)?.matchIndex ?? 0) : 0
+    return canReach(id) && hasMerged && !isStoreBehind(id) ? (node.progress(id)?.matchIndex ?? 0) : 0
   }
 
   #restoreVote(): void {
@@ -296,7 +296,7 @@ export class LeaderDuties {
     let reachableCount = 0
     for (const member of metadata.members()) if (this.#host.canReach(member.id)) reachableCount += 1
     const successor = node.configuration.voters.find((voter) => {
-      if (voter === node.id || !this.#host.canReach(voter as NodeId) || this.#host.isDiskFull(voter as NodeId))
+      if (voter === node.id || !this.#host.canReach(voter as NodeId) || this.#host.isStoreBehind(voter as NodeId))
         return false
       const reachableNodes = this.#host.reachableFrom(voter as NodeId).filter((peer) => !this.#host.isStandby(peer))
       return reachableNodes.includes(id) && reachableNodes.length > reachableCount
@@ -322,7 +322,7 @@ export class LeaderDuties {
     const { node, log } = this.#host
     // A node that has joined but never started would not help a majority, so it must have announced itself.
     if (member.role !== 'disc' || !member.running || !node.configuration.learners.includes(member.id)) return
-    if (this.#host.isStopping(member.id, member.incarnation) || this.#host.isDiskFull(member.id)) return
+    if (this.#host.isStopping(member.id, member.incarnation) || this.#host.isStoreBehind(member.id)) return
     const progress = node.progress(member.id)
     if (progress === undefined || !progress.isActive || !this.#host.canReach(member.id)) return
     if (progress.matchIndex === 0 || progress.matchIndex < node.commitIndex) return

@@ -44,8 +44,8 @@ export class VoteHandover {
   }
 
   #demote(): void {
-    const { node, self, log, metadata, canReach, isDiskFull } = this.#host
-    const isUsable = (id: NodeId): boolean => (id === self.id || canReach(id)) && !isDiskFull(id)
+    const { node, self, log, metadata, canReach, isStoreBehind } = this.#host
+    const isUsable = (id: NodeId): boolean => (id === self.id || canReach(id)) && !isStoreBehind(id)
     const peer = voterToDemote(node.configuration.voters as readonly NodeId[], this.#host.standbyVoters(), isUsable)
     if (peer === undefined || !this.#host.changeVoters({ kind: 'demoteVoter', peer })) return
     log.info('switchover: standby node is no longer a voter', { node: metadata.member(peer)?.name })

@@ -136,6 +136,7 @@ export function changeRefused(error: ActionError): Failure {
     case 'invalidPolicy':
     case 'notSynchronised':
     case 'nodeDraining':
+    case 'nodeDemoted':
     case 'homeNodeDown':
     case 'noSuchQueue':
     case 'featureFlagDisabled':

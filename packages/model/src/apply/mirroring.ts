@@ -49,6 +49,7 @@ import {
 import { decideStandbyMove } from '../state/sites/standby-placement.ts'
 import { bestMove, moveFrom } from '../state/spread.ts'
 import type { MetadataState } from '../state/state.ts'
+import { withoutDemotedLeader } from './members/demotion.ts'
 
 export function decideGrowSyncSet(state: MetadataState, command: GrowSyncSet): Decision {
   const { uid, node } = command
@@ -62,7 +63,8 @@ export function decideGrowSyncSet(state: MetadataState, command: GrowSyncSet): D
   }
   if (!state.isRunning(node)) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
   return change((target) => {
-    target.replaceQueue(place(state, { ...queue, syncSet: [...queue.syncSet, node] }, target.index))
+    const grown = place(state, { ...queue, syncSet: [...queue.syncSet, node] }, target.index)
+    target.replaceQueue(grown.epoch === queue.epoch ? withoutDemotedLeader(state, grown, target.index) : grown)
   })
 }
 
@@ -103,6 +105,7 @@ export function decideTransferLeader(state: MetadataState, command: TransferLead
   if (queue.leader === to) return keep()
   if (state.members.get(to)?.isDraining === true && command.isRescue !== true)
     return refuse({ kind: 'nodeDraining', node: state.nodeName(to) })
+  if (state.isDemoted(to) && command.isRescue !== true) return refuse({ kind: 'nodeDemoted', node: state.nodeName(to) })
   // A stream's leader that cannot open its log cannot bring a replica into the sync set, but must be replaceable.
   const isComplete = isStream(queue) && completeReplicas(queue).includes(to) && state.isRunning(to)
   if (!queue.syncSet.includes(to) && !isComplete) {
@@ -122,6 +125,7 @@ export function decideMoveQueue(state: MetadataState, { uid, node }: MoveQueue):
   const requested = queue.move?.isRequested === true ? queue.move : undefined
   if ((requested?.to ?? queue.leader) === node) return keep()
   if (node === queue.leader) return change((target) => target.replaceQueue(cancelMove(queue, target.index)))
+  if (state.isDemoted(node)) return refuse({ kind: 'nodeDemoted', node: state.nodeName(node) })
   const error = findMoveRefusal(state, queue, node)
   if (error !== undefined) return refuse(error)
   return change((target) => target.replaceQueue(requestMove(state, queue, state.sharedId(node), target.index)))

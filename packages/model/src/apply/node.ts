@@ -167,7 +167,10 @@ export function takeOver(target: Change, forced: NodeId): void {
 }
 
 function markDown(target: Change, member: MemberRecord, end: NodeEnd): void {
-  const fate = end === 'unreachable' ? { mayReturn: true } : { mayReturn: false, upSince: 0, isDraining: false }
+  const fate =
+    end === 'unreachable'
+      ? { mayReturn: true }
+      : { mayReturn: false, upSince: 0, isDraining: false, demotion: undefined }
   target.replaceMember(member.running ? 'nodeDown' : 'memberChanged', { ...member, running: false, ...fate })
 }
 
@@ -290,10 +293,10 @@ function successorOf(state: MetadataState, queue: QueueRecord, end: NodeEnd): No
   return successorAmong(state, queue, completeReplicas(queue)) ?? successorAmong(state, queue, outOfSync)
 }
 
-/** Returns the first running node, preferring one that is not drained. */
+/** Returns the first running node, preferring one that is not demoted, and then one that is not drained. */
 function successorAmong(state: MetadataState, { leader }: QueueRecord, nodes: readonly NodeId[]): NodeId | undefined {
   const running = nodes.filter((node) => node !== leader && state.isRunning(node))
-  return running.find((node) => state.takesReplicas(node)) ?? running[0]
+  return state.healthiest(running.toSorted((a, b) => Number(state.takesReplicas(b)) - Number(state.takesReplicas(a))))
 }
 
 /** True if the policy allows promoting a mirror that is not in sync. */
@@ -327,6 +330,7 @@ function startMember(target: Change, member: MemberRecord, command: NodeUp): voi
     returns: 0,
     upSince,
     isDraining: false,
+    demotion: undefined,
     featureFlags: command.featureFlags ?? [],
   })
 }

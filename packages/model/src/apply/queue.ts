@@ -32,6 +32,7 @@ import { standbyFor } from '../state/sites/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange, removeInbound } from './binding.ts'
+import { withHealthyLeader } from './members/demotion.ts'
 import { queueLimitReached } from './parameter.ts'
 
 const FIRST_EPOCH = 1 as Epoch
@@ -81,9 +82,13 @@ function removeReplaced(target: Change, queue: QueueRecord): void {
 /** `command` must have passed the checks of `decideDeclareQueue`. */
 export function addQueue(target: Change, command: DeclareQueue): QueueRecord {
   const { index, state } = target
-  const placed = placeNew(state, newQueue(state, command, index))
+  const placed = placeNew(state, withHealthyLeader(state, newQueue(state, command, index)))
   const places = placesOf(state, placed)
-  const spread = spreadInGroup(state, placed, (node) => places === undefined || isWanted(state, node, places))
+  const spread = spreadInGroup(
+    state,
+    placed,
+    (node) => !state.isDemoted(node) && (places === undefined || isWanted(state, node, places)),
+  )
   const queue = state.shared.record(withQuorum(spread))
   target.addQueue(queue)
   return queue

@@ -24,6 +24,7 @@ import type {
 import {
   readApart,
   readBinding,
+  readDemotion,
   readFormer,
   readNode,
   readParameter,
@@ -137,6 +138,10 @@ const READERS: Readers = {
   nodeReturned(command) {
     const message = embedded<'NodePeriod'>(command.nodeReturned)
     return { kind: 'nodeReturned', ...readNode(message), returns: wireInteger(message.returns) }
+  },
+  setDemotion(command) {
+    const message = embedded<'SetDemotion'>(command.setDemotion)
+    return { kind: 'setDemotion', ...readNode(message), demotion: readDemotion(message.demotion) }
   },
   setDraining(command) {
     const message = embedded<'SetDraining'>(command.setDraining)

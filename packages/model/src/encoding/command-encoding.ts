@@ -40,6 +40,7 @@ const WRITERS: Writers = {
   nodeDown: (command) => ({ nodeDown: command }),
   nodeUnreachable: (command) => ({ nodeUnreachable: command }),
   nodeReturned: (command) => ({ nodeReturned: command }),
+  setDemotion: (command) => ({ setDemotion: { ...command, demotion: command.demotion ?? null } }),
   setDraining: (command) => ({ setDraining: command }),
   setFailureDomain: ({ node, zone = null, machine = null }) => ({ setFailureDomain: { node, zone, machine } }),
   startLineage: ({ forgotten, apart = [], unreachable = [], ...command }) => ({

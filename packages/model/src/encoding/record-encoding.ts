@@ -21,6 +21,7 @@ import { policyOrigin } from '../policies/policy-origin.ts'
 import type {
   BindingDestination,
   BindingRecord,
+  Demotion,
   EpochRecord,
   ExchangeRecord,
   ExtraStandbys,
@@ -57,12 +58,13 @@ export function writeMember(member: MemberRecord): Written<'Member'> {
     site,
     isStandby,
     hasMissedPromotion = null,
+    demotion = null,
     ...rest
   } = member
   // Omitted when false or 0, so that the state hash matches that of versions without these fields.
   const newer = { ...(isDraining && { isDraining }), ...(mayReturn && { mayReturn }), ...(returns > 0 && { returns }) }
   const ofSite = { ...(site !== DEFAULT_SITE && { site }), ...(isStandby && { isStandby }), hasMissedPromotion }
-  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], zone, machine, ...newer, ...ofSite }
+  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], zone, machine, demotion, ...newer, ...ofSite }
 }
 
 export function readMember(message: Read<'Member'>): MemberRecord {
@@ -86,9 +88,16 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     site: message.site ?? DEFAULT_SITE,
     isStandby: message.isStandby,
     ...(wireInteger(message.joinedAt) > 0 && { joinedAt: wireInteger(message.joinedAt) }),
+    ...(message.demotion != null && { demotion: readDemotion(message.demotion) }),
     ...(message.firstNode != null && { firstNode: message.firstNode as NodeName }),
     ...(message.hasMissedPromotion === true && { hasMissedPromotion: true }),
   }
+}
+
+export function readDemotion(text: string | null | undefined): Demotion | undefined {
+  if (text == null) return undefined
+  if (text === 'slow' || text === 'hung') return text
+  throw new MalformedError(`unknown demotion '${text}'`)
 }
 
 export function writeVhost(vhost: VhostRecord): Written<'AddVhost'> {

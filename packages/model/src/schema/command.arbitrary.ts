@@ -209,6 +209,12 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
   fc
     .tuple(nodes, incarnations, fc.boolean())
     .map(([node, incarnation, isDraining]) => setDraining(node, incarnation, isDraining)),
+  fc.record({
+    kind: fc.constant('setDemotion' as const),
+    node: nodes,
+    incarnation: incarnations,
+    demotion: fc.constantFrom('slow', 'hung', undefined),
+  }),
   fc.record({ kind: fc.constant('reserveIndexes' as const), uid: uids, epoch: epochs, lastRange: fc.nat(6) }),
   fc.record({ kind: fc.constant('shrinkSyncSet' as const), uid: uids, epoch: epochs, node: nodes }),
   fc.record(

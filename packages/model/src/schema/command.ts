@@ -19,6 +19,7 @@ import type {
 } from '@warren/kernel'
 import type {
   BindingRecord,
+  Demotion,
   FormerQueue,
   MemberRole,
   NodeIncarnation,
@@ -311,6 +312,14 @@ export interface SetDraining {
   readonly isDraining: boolean
 }
 
+/** Begins, changes or ends the demotion of a running member. */
+export interface SetDemotion {
+  readonly kind: 'setDemotion'
+  readonly node: NodeId
+  readonly incarnation: Incarnation
+  readonly demotion: Demotion | undefined
+}
+
 /** Replaces both labels of a member. Existing replicas stay where they are. */
 export interface SetFailureDomain {
   readonly kind: 'setFailureDomain'
@@ -403,6 +412,7 @@ export type Command =
   | NodeUnreachable
   | NodeReturned
   | SetDraining
+  | SetDemotion
   | SetFailureDomain
   | ConnectionClosed
   | StartLineage

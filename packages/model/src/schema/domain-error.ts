@@ -130,6 +130,7 @@ export type DomainError =
   /** The queue's only replica cannot be removed. */
   | { readonly kind: 'lastReplica'; readonly node: NodeName; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'nodeDraining'; readonly node: NodeName }
+  | { readonly kind: 'nodeDemoted'; readonly node: NodeName }
   | {
       readonly kind: 'cannotPause'
       readonly queue: string

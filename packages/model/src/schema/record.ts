@@ -434,6 +434,9 @@ export interface NodeIncarnation {
 
 export type MemberRole = 'disc' | 'ram'
 
+/** Why other nodes have taken over a member's leaders. Mirrored queues still wait for a member that is only `slow`. */
+export type Demotion = 'slow' | 'hung'
+
 export interface MemberRecord {
   readonly id: NodeId
   readonly name: NodeName
@@ -456,6 +459,8 @@ export interface MemberRecord {
   readonly upSince: number
   /** True in maintenance mode, in which the node leads only queues that no other node can. A restart resets it. */
   readonly isDraining: boolean
+  /** See apply/members/demotion.ts. It ends with the incarnation. */
+  readonly demotion?: Demotion | undefined
   /** The flags that the node's latest incarnation supports. */
   readonly featureFlags: readonly string[]
   /**

@@ -75,6 +75,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   nodeReturned: 'transient',
   standbyUp: 'transient',
   advanceSwitchover: 'transient',
+  setDemotion: 'transient',
   setDraining: 'transient',
   setFailureDomain: 'transient',
   setMemberRole: 'transient',

@@ -271,7 +271,7 @@ function handOver(
 ): QueueRecord {
   const mayLead = (node: NodeId): boolean => state.takesReplicas(node) && isWanted(state, node, places)
   if (mayLead(queue.leader)) return queue
-  const successor = queue.syncSet.find(mayLead)
+  const successor = state.healthiest(queue.syncSet.filter(mayLead))
   if (successor !== undefined) return promote(state, queue, { successor, index })
   if (queue.move !== undefined || isWanted(state, queue.leader, places)) return queue
 
@@ -346,7 +346,7 @@ export function fillWithAnyMember(
 /** PLACE-7 */
 function openLeader(state: MetadataState, queue: QueueRecord): NodeId {
   if (state.members.get(queue.leader)?.isDraining !== true) return queue.leader
-  return freeNodes(state, queue)[0] ?? queue.leader
+  return state.healthiest(freeNodes(state, queue)) ?? queue.leader
 }
 
 /**

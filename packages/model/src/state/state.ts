@@ -276,6 +276,16 @@ export class MetadataState {
     return member?.running === true && !member.isDraining
   }
 
+  isDemoted(node: NodeId): boolean {
+    return this.members.get(node)?.demotion !== undefined
+  }
+
+  /** The first of the nodes that are least demoted (DEMOTION-3). */
+  healthiest(nodes: readonly NodeId[]): NodeId | undefined {
+    const isSlow = (node: NodeId): boolean => this.members.get(node)?.demotion === 'slow'
+    return nodes.find((node) => !this.isDemoted(node)) ?? nodes.find(isSlow) ?? nodes[0]
+  }
+
   /**
    * Returns the queue's policy merged with its operator policy. Undefined if it has neither. With `type`, the result
    * has the keys that such a queue obeys; without, those that were written.

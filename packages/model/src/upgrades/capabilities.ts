@@ -51,6 +51,7 @@ interface CapabilityRow {
 
 const CAPABILITIES = {
   // 0.6.0
+  demotesNodes: { flag: WARREN_0_6, without: 'A slow node, or one whose disk hangs, keeps its leaders.' },
   reservesIndexes: {
     flag: WARREN_0_6,
     without: 'A queue that exhausts the indexes of its epoch continues in those of the next.',

@@ -90,6 +90,7 @@ const LIMITS: Limits = {
   invalidateStandbyLag: null,
   beginSwitchover: null,
   advanceSwitchover: null,
+  setDemotion: null,
   setDraining: null,
   setFailureDomain: null, // The configuration limits the labels.
   connectionClosed: null,

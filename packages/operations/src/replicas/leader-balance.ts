@@ -37,7 +37,7 @@ export class LeaderCounts {
 
 /**
  * Evens out the leaders of each queue type, and then their totals. Each step reduces the imbalance of a type, or keeps
- * it and reduces that of the totals, so the loops end. Nodes that are down or in maintenance receive no leaders.
+ * it and reduces that of the totals, so the loops end. Nodes that are down, demoted or in maintenance receive no leaders.
  *
  * Leaders first move to in-sync replicas, which is free. Only an imbalance of a type that remains after that justifies
  * copying a queue to a node for which `mayCopy` is true. A node group counts as its first node.
@@ -54,7 +54,9 @@ export function balancingMoves<Queue extends LedQueue>(
   const inSyncOn = ({ syncSet }: Queue, first: NodeId): NodeId | undefined =>
     syncSet.find((node) => firstOf(node) === first)
   const open = members
-    .filter(({ id, running, isDraining }) => running && !isDraining && firstOf(id) === id)
+    .filter(
+      ({ id, running, isDraining, demotion }) => running && !isDraining && demotion === undefined && firstOf(id) === id,
+    )
     .map(({ id }) => id)
   const counts = new LeaderCounts([])
   for (const { leader, settings } of queues) counts.add(firstOf(leader), settings.type, 1)

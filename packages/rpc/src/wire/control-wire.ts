@@ -1,5 +1,5 @@
 /** Encodes and decodes control messages, one per gRPC message. */
-import type { Alarm, ControlMessage, ControlResponse, LogHistory, VhostAlarm } from '@warren/cluster'
+import type { Alarm, ControlMessage, ControlResponse, HealthReport, LogHistory, VhostAlarm } from '@warren/cluster'
 import { assertNever, fail, type Lineage, type NodeId, type NodeName, ok } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 import { raftFromWire, raftToWire, withDefaults } from './raft-wire.ts'
@@ -47,6 +47,8 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
           knownPromotions,
           syncedBlock: message.syncedBlock ?? null,
           history: message.history === undefined ? null : historyToWire(message.history),
+          health: message.health === undefined ? null : { ...message.health, lateNodes: [...message.health.lateNodes] },
+          isWriteBehind: message.isWriteBehind ?? null,
           alarms: [...alarms],
           reachableNodes: [...reachableNodes],
           vhostAlarms: [...vhostAlarms],
@@ -87,6 +89,8 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         ...(counts.knownPromotions > 0 && counts),
         ...(syncedBlock != null && syncedBlock > 0 && { syncedBlock }),
         ...(history != null && { history: historyFromWire(history) }),
+        ...(envelope.heartbeat.health != null && { health: healthFromWire(envelope.heartbeat.health) }),
+        ...(envelope.heartbeat.isWriteBehind === true && { isWriteBehind: true }),
         name: (name ?? '') as NodeName,
         lineage: lineageFromWire(lineage),
         reachableNodes: (reachableNodes ?? []) as NodeId[],
@@ -126,6 +130,11 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
 /** Protobuf omits 0, the founding lineage. */
 function lineageFromWire(lineage: number | null | undefined): Lineage {
   return (lineage ?? 0) as Lineage
+}
+
+function healthFromWire(health: warren.peer.HealthReport.$Properties): HealthReport {
+  const none = { syncMs: 0, oldestWriteMs: 0, idleMs: 0, peakMs: 0, diskDelayMs: 0, cpuDelayMs: 0, highDelayMs: 0 }
+  return { ...withDefaults(health, none), lateNodes: (health.lateNodes ?? []) as NodeId[] }
 }
 
 function historyToWire(history: LogHistory): warren.peer.LogHistory.$Properties {

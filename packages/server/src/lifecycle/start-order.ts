@@ -47,6 +47,8 @@ import { Broker, type BrokerOptions } from '@warren/session'
 import { readStoredLag, type Standby } from '@warren/standby'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage, SavedStreams, type StreamOptions } from '@warren/streams'
+import { DiskWatch } from './disk/disk-watch.ts'
+import { WatchedDisk } from './disk/watched-disk.ts'
 import type { Fence } from './fence.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
 import { PeerLogs } from './history/peer-logs.ts'
@@ -89,7 +91,10 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly random: Random
   readonly log: Log
   readonly heartbeatMs: number
-  readonly cluster: Pick<ServiceOptions, 'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters'>
+  readonly cluster: Pick<
+    ServiceOptions,
+    'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters' | 'diskActivity'
+  >
   readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`> | 'pageNumbers'>
   readonly streams: Pick<StoreOptions, 'threads' | Extract<keyof StoreOptions, `${string}Bytes`>>
   readonly salvage: 'republish' | 'keep'
@@ -175,8 +180,15 @@ export async function startInOrder<Opened extends Services, Listeners extends Pa
 ): Promise<Result<App, ApplicationRefusal>> {
   const steps: Parameters<OnStop>[] = []
   const stop = (): Promise<void> => unwind(steps, options.log)
+  const diskActivity = new DiskWatch(options.disk, options.clock, options.log.scope('storage'))
+  steps.push(['disk probe', () => diskActivity.close()])
+  const watched = {
+    ...options,
+    disk: new WatchedDisk(options.disk, diskActivity),
+    cluster: { ...options.cluster, diskActivity },
+  }
   try {
-    const started = await startSteps(options, host, (...step) => steps.push(step), stop)
+    const started = await startSteps(watched, host, (...step) => steps.push(step), stop)
     if (!started.ok) await stop()
     return started
   } catch (error) {

@@ -1,0 +1,137 @@
+import { expect, test } from 'vitest'
+import { degrade } from '../cluster/degraded/degraded-part.ts'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { World } from '../world/world.ts'
+import { ProbeVhost } from './probe-vhost.ts'
+import { TimedFlow } from './timed-flow.ts'
+
+const QUORUM = { 'x-queue-type': 'quorum' }
+
+/** A cluster with the default `net_ticktime`. Its first node leads Raft. */
+async function start(size = 3) {
+  const world = new World(1)
+  const cluster = new SimCluster(world, { ...DEFAULT_SETTINGS, heartbeatMs: 1_250 })
+  await cluster.form({ onServing() {} }, size)
+  const vhost = await ProbeVhost.create(world, cluster, 'v')
+  const demotions = []
+  cluster.metadata.onCommitted(({ kind, demotion }) => kind === 'setDemotion' && demotions.push(demotion))
+  return {
+    world,
+    cluster,
+    vhost,
+    demotions,
+    nodes: vhost.nodes,
+    degrade: (node, kind) => degrade(world, cluster.network, [node], kind),
+    async flow(name, leader, client, table = {}) {
+      await cluster.commit([{ ...vhost.declaration(name, table), leader: leader.id }])
+      const flow = new TimedFlow(vhost, client, name)
+      await vhost.expect('a confirm', () => flow.hasConfirmSince(0))
+      return flow
+    },
+  }
+}
+
+test('a node whose disk hangs hands over Raft and its queues, and keeps serving its clients (HEALTH-3, DEMOTION-1)', async () => {
+  const { world, cluster, vhost, nodes, degrade, flow } = await start()
+  const [a, b] = nodes
+  const replicated = [await flow('quorum', a, b, QUORUM)]
+  const unrelated = await flow('unrelated', b, b)
+  await cluster.commit([{ ...vhost.declaration('transient'), durable: false, leader: a.id }])
+  const transient = new TimedFlow(vhost, a, 'transient')
+  const startMs = world.nowMs
+
+  degrade(a, 'hungDisk')
+  await cluster.commit([vhost.declaration('meanwhile')])
+  await cluster.pass(12_000)
+
+  expect(a.service.isLeader).toBe(false)
+  expect(b.service.health(a.id)).toMatchObject({ state: 'hung', part: 'disk', isDemoted: true })
+  expect(b.service.vitals(a.id).alarms).toEqual([])
+  for (const each of [unrelated, transient]) expect(each.waitsMs(startMs).at(-1), each.queue).toBeLessThan(1_000)
+  for (const each of replicated) expect(each.waitsMs(startMs).at(-1), each.queue).toBeLessThan(3_000)
+  for (const each of [...replicated, transient]) each.isPublishing = false
+  await cluster.pass(3_000)
+  expect([...replicated, transient].filter((each) => !each.isComplete).map(({ queue }) => queue)).toEqual([])
+  expect(transient.client.connections).toBe(1)
+})
+
+test('a demoted node gets no new durable queue and no transferred one (DEMOTION-3)', async () => {
+  const { cluster, vhost, nodes, degrade, flow, demotions } = await start()
+  const [a, b] = nodes
+  await flow('quorum', a, a, QUORUM)
+  degrade(b, 'slowSyncs')
+  await vhost.expect('a demotion', () => demotions.length > 0)
+
+  await flow('new', b, b)
+  expect(vhost.queue('new').leader).not.toBe(b.id)
+  const transfer = { kind: 'transferLeader', uid: vhost.queue('quorum').uid, to: b.id }
+  expect(cluster.newestMetadata.evaluate(transfer)).toMatchObject({ error: { kind: 'nodeDemoted' } })
+})
+
+test('a queue whose majority needs its slow leader stays there (DEMOTION-2)', async () => {
+  const { vhost, nodes, degrade, flow, demotions } = await start()
+  await flow('two', nodes[1], nodes[0], { ...QUORUM, 'x-quorum-initial-group-size': 2 })
+  degrade(nodes[1], 'slowSyncs')
+  await vhost.expect('a demotion', () => demotions.length > 0)
+  expect(vhost.queue('two').leader).toBe(nodes[1].id)
+})
+
+test.each([1, 2])('a cluster of %i only reports a hung disk, also an idle one (HEALTH-1)', async (size) => {
+  const { cluster, nodes, degrade, demotions } = await start(size)
+  const repair = degrade(nodes.at(-1), 'hungDisk')
+  await cluster.pass(13_000)
+  expect(nodes[0].service.health(nodes.at(-1).id)).toMatchObject({ state: 'hung', isDemoted: false })
+
+  repair()
+  await cluster.pass(8_000)
+  expect(nodes[0].service.health(nodes.at(-1).id).state).toBe('healthy')
+  expect(demotions).toEqual([])
+})
+
+test.each(['hungDisk', 'slowSyncs', 'throttledCpu'])(
+  '%s on all nodes demotes none, although only one is busy and recovers last (HEALTH-1, HEALTH-2)',
+  async (kind) => {
+    const { cluster, nodes, degrade, flow, demotions } = await start()
+    await flow('classic', nodes[2], nodes[2])
+    const repairs = nodes.map((node) => degrade(node, kind))
+    await cluster.pass(8_000)
+    for (const repair of repairs) {
+      repair()
+      await cluster.pass(700)
+    }
+    await cluster.pass(8_000)
+    expect(demotions).toEqual([])
+  },
+)
+
+test('a demotion outlasts its fault, and twice as long after a relapse (HEALTH-4)', async () => {
+  const { world, cluster, nodes, degrade, flow, demotions } = await start()
+  for (const holdMs of [30_000, 60_000]) {
+    const publisher = await flow(`quorum-${holdMs}`, nodes[1], nodes[0], QUORUM)
+    const repair = degrade(nodes[1], 'hungDisk')
+    await cluster.pass(3_000)
+    repair()
+    publisher.isPublishing = false
+    const repairedMs = world.nowMs
+    await cluster.until('the demotion ends', holdMs + 10_000, () => demotions.at(-1) === undefined)
+    expect(world.nowMs - repairedMs).toBeGreaterThan(holdMs)
+  }
+  expect(demotions).toEqual(['hung', 'slow', undefined, 'hung', 'slow', undefined])
+  await cluster.settle('the node is back in all sync sets')
+})
+
+test('a node that has recovered takes over when the next disk hangs (HEALTH-5)', async () => {
+  const { world, cluster, vhost, nodes, degrade, flow } = await start()
+  const [a, b] = nodes
+  const publisher = await flow('quorum', b, b, QUORUM)
+  const repair = degrade(b, 'hungDisk')
+  await cluster.pass(3_000)
+  repair()
+  await cluster.pass(7_000)
+
+  const startMs = world.nowMs
+  degrade(cluster.nodes.get(vhost.queue('quorum').leader), 'hungDisk')
+  await cluster.pass(6_000)
+  expect(a.service.health(b.id).isDemoted).toBe(false)
+  expect(publisher.hasConfirmSince(startMs)).toBe(true)
+})
