@@ -201,7 +201,7 @@ export class Broker {
     this.#connections.set(connection.serial, connection)
     this.counters.connectionsOpened += 1
     const { connectionsMax } = config
-    const isOverLimit = connectionsMax !== undefined && this.#connections.size > connectionsMax
+    const isOverLimit = connectionsMax !== undefined && this.counters.limitedConnections > connectionsMax
     const refusal = this.isStopped ? 'stopped' : this.#connectionRefusal
     if (refusal !== undefined || isOverLimit) {
       log.warn('connection refused', { connection: connection.name, reason: refusal ?? 'limit' })

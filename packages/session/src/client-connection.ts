@@ -80,6 +80,8 @@ export class OpenConnection implements SessionHost {
   session: OpenSession | undefined = undefined
   /** The remaining input ends with the protocol's close (FINISH-1). */
   hasOrderlyEnd = false
+  /** False once the transport has closed (FINISH-4). */
+  countsTowardsLimits = true
   /** For authentication backends. MQTT sets it before it authenticates. */
   mqtt: Attempt['mqtt'] = undefined
   readonly #broker: BrokerContext
@@ -129,6 +131,7 @@ export class OpenConnection implements SessionHost {
     this.#transportInput = this.account.lease('input')
     this.#guard = guard
     guard.add(this)
+    broker.counters.limitedConnections += 1
     const hasTls = transport.facts.tls !== undefined
     this.mechanisms =
       transport.mechanisms ?? broker.config.authMechanisms.filter((mechanism) => mechanism !== 'EXTERNAL' || hasTls)
@@ -276,6 +279,15 @@ export class OpenConnection implements SessionHost {
     }
   }
 
+  /** FINISH-4. Idempotent. */
+  leaveLimits(): void {
+    if (!this.countsTowardsLimits) return
+    this.countsTowardsLimits = false
+    this.#broker.counters.limitedConnections -= 1
+    this.#slot?.keepOnlyClientId()
+    this.session?.leaveChannelLimits()
+  }
+
   /** No socket limits the number of connections that outlast their transports, so their memory counts as input. */
   chargeAsInput(): void {
     if (!this.#isClosed) this.#transportInput.resize(CONNECTION_BYTES + (this.session?.blockedBytes ?? 0))
@@ -310,6 +322,7 @@ export class OpenConnection implements SessionHost {
   /** The transport has closed: closes the session and removes the connection from the node. */
   release(): void {
     this.close()
+    this.leaveLimits()
     this.reading.releaseAll()
     this.input.clear()
     this.#transportInput.release()
@@ -492,6 +505,7 @@ export class OpenConnection implements SessionHost {
   }
 
   #open(vhost: VhostName, done: (session: Session) => void): void {
+    if (!this.countsTowardsLimits) this.#slot?.keepOnlyClientId() // The client has left during its login.
     this.work.vhost = vhost
     this.account.enter(vhost)
     this.sink.output.chargeTo?.(this.account.ofVhost(vhost))

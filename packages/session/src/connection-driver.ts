@@ -12,6 +12,8 @@
  * other clients or prolong the alarm. If it would, its input, which is in memory anyway, is processed despite the alarm.
  * `Alarms` limits the total of such input, because short connections could otherwise exhaust the memory or the disk.
  * Beyond that total the input waits while there is memory for it, but delays other clients only for a limited time.
+ * FINISH-4 A connection whose transport has closed counts towards no connection or channel limit, because the client that
+ * needs its place may be the one that ends the alarm. It keeps its client id, and only memory limits such connections.
  */
 import type { Broker } from './broker.ts'
 import type { ClientConnection, ProtocolNames } from './client-connection.ts'
@@ -191,6 +193,7 @@ export class ConnectionDriver {
   /** Discards further output. The protocol calls `client.release` once it has processed the remaining input. */
   transportClosed(): void {
     this.#isTransportClosed = true
+    this.client.leaveLimits()
     this.#liveness.setHeartbeats(0, 0)
     this.output.close()
     this.client.reading.releaseAll()

@@ -11,6 +11,7 @@
  * connection ended during the alarm.
  */
 
+import type { LimitSlot } from '@warren/broker'
 import type { Principal } from '@warren/auth'
 import type { Account, ConnectionFacts, FlowGate, Lease, MemoryRefusal, RouteCache } from '@warren/broker'
 import { type BasicProperties, tableLookup } from '@warren/codec'
@@ -74,6 +75,7 @@ export interface SessionHost {
   readonly counters: ProtocolCounters
   readonly hasChannelRules: boolean
   readonly mayExceedNodeChannelLimit: boolean
+  readonly countsTowardsLimits: boolean
   /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void
 }
@@ -105,6 +107,8 @@ export class OpenSession implements ChannelHost {
   isExemptFromAlarms = false
   readonly #broker: BrokerContext
   readonly #host: SessionHost
+  /** Those of the channels that count towards the limits. Allocated with the first. */
+  #channelSlots: Set<LimitSlot> | undefined = undefined
   #ownsQueues = false
   /** The wall time at which an alarm blocked the connection. */
   #blockedAtMs: number | undefined = undefined
@@ -178,8 +182,8 @@ export class OpenSession implements ChannelHost {
   admitChannel(done: (create: CreateChannel) => void): void {
     const { config, counters, connectionLimiter, metadata, nodeId } = this.#broker
     const { sink, mayExceedNodeChannelLimit } = this.#host
-    const { hasChannelRules } = this
-    const max = hasChannelRules && !mayExceedNodeChannelLimit ? config.channelsPerNodeMax : undefined
+    const isLimited = this.hasChannelRules && this.#host.countsTowardsLimits
+    const max = isLimited && !mayExceedNodeChannelLimit ? config.channelsPerNodeMax : undefined
     this.#broker.turn.scheduler.charge(WORK.request)
     if (max !== undefined && counters.limitedChannels >= max) {
       sink.refused({ kind: 'nodeChannelLimit', node: metadata.metadata.member(nodeId)?.name ?? nodeId, max })
@@ -192,16 +196,19 @@ export class OpenSession implements ChannelHost {
     }
     const lease = taken.value
     const slot = connectionLimiter.createSlot(
-      hasChannelRules ? [{ what: 'channels', kind: 'user', name: this.user }] : [],
+      isLimited ? [{ what: 'channels', kind: 'user', name: this.user }] : [],
     )
     const create: CreateChannel = (number, channelSink) => {
       const channel = new OpenChannel(new ChannelScope(this.#broker, this, number, channelSink), () => {
         this.channels.delete(channel)
         lease.release()
-        if (hasChannelRules) counters.limitedChannels -= 1
-        slot.leave()
+        this.#leaveChannelSlot(slot)
       })
-      if (hasChannelRules) counters.limitedChannels += 1
+      if (isLimited && this.#host.countsTowardsLimits) {
+        this.#channelSlots ??= new Set()
+        this.#channelSlots.add(slot)
+        counters.limitedChannels += 1
+      } else slot.leave() // FINISH-4
       this.channels.add(channel)
       return channel
     }
@@ -219,6 +226,17 @@ export class OpenSession implements ChannelHost {
       (full) =>
         full === undefined ? done(create) : sink.refused({ kind: 'userChannelLimit', user: this.user, max: full.max }),
     )
+  }
+
+  /** FINISH-4 */
+  leaveChannelLimits(): void {
+    for (const slot of this.#channelSlots ?? []) this.#leaveChannelSlot(slot)
+  }
+
+  #leaveChannelSlot(slot: LimitSlot): void {
+    const wasCounted = this.#channelSlots?.delete(slot) === true
+    if (wasCounted) this.#broker.counters.limitedChannels -= 1
+    slot.leave()
   }
 
   /** According to this node's metadata, which may be slightly behind. */

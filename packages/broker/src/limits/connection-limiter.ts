@@ -84,8 +84,8 @@ export class ConnectionLimiter {
   }
 
   /** For `LimitSlot`. */
-  release(slot: LimitSlot): void {
-    for (const scope of slot.scopes) {
+  release(slot: LimitSlot, scopes = slot.scopes): void {
+    for (const scope of scopes) {
       const taken = this.#at(scope)
       if (slot.isGranted) taken.granted -= 1
       else withdraw(taken, slot)
@@ -193,7 +193,7 @@ function withdraw({ asking }: Taken, slot: LimitSlot): void {
 
 /** One connection or channel, counted against the limits of its vhost and its user. */
 export class LimitSlot {
-  readonly scopes: readonly LimitScope[]
+  scopes: readonly LimitScope[]
   /** For the limiter: the slot has been granted. */
   isGranted = false
   /** For the limiter: a node that goes first has asked since this slot's question was sent. */
@@ -221,6 +221,13 @@ export class LimitSlot {
    */
   enter(done: Entered): void {
     this.#connectionLimiter.enter(this, done)
+  }
+
+  /** Frees a granted slot's place in every limit but that of its client id. */
+  keepOnlyClientId(): void {
+    if (this.#hasEnded || !this.isGranted) return
+    this.#connectionLimiter.release(this, this.scopes.filter(({ kind }) => kind !== 'client'))
+    this.scopes = this.scopes.filter(({ kind }) => kind === 'client')
   }
 
   /** Idempotent. */

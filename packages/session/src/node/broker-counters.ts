@@ -55,6 +55,8 @@ export class BrokerCounters {
   channelsClosed = 0
   /** The open channels that count towards `channel_max_per_node`. */
   limitedChannels = 0
+  /** The connections that count towards `connection_max` (FINISH-4). */
+  limitedConnections = 0
   /** Declarations by clients. */
   queuesDeclared = 0
   /** Both count queues from every entry point. See `countsChurn`. */
