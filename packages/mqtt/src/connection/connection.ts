@@ -134,7 +134,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   /** MQTTCONN-6 */
   finishBeforeTakeover(abandon: () => void): boolean {
     const { reading, account, isBlocked } = this.#connection
-    const wasDelayed = isBlocked || reading.isPaused || this.awaitsPredecessor || this.#transport.hasHeldInput === true
+    const isHeld = isBlocked || this.awaitsPredecessor || this.#transport.hasHeldInput === true
+    const wasDelayed = isHeld || reading.isPaused
     // A half-open connection can have stopped in the middle of a packet.
     const isCutOff = this.#isMidPacket && this.#recentBytes + this.#earlierBytes === 0
     const mayHaveInput = this.#isInBurst || wasDelayed || (this.#intake.pendingBytes > 0 && !isCutOff)
@@ -148,8 +149,9 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       silentMs: this.#broker.services.clock.nowMs() - this.#activeAtMs,
       isFull: () => this.#intake.pendingBytes > READ_AHEAD_BYTES_MIN && account.isFull('input'),
       mayWaitInSocket: () => this.#mayWaitInSocket,
-      isIncomplete: () => this.#intake.endsWithinPacket() || this.#transport.hasIncompleteInput?.() === true,
-      isDelayedBurst: () => wasDelayed && this.#isInBurst,
+      pause: isHeld ? 'lasting' : wasDelayed ? 'brief' : 'none',
+      endsWithinPacket: () => this.#intake.endsWithinPacket(),
+      isInBurst: () => this.#isInBurst,
       ended: () => (this.#hasDisconnect() ? this.#driver.finishInput('orderly') : abandon()),
     })
     this.#takeover = { readAhead, abandon }

@@ -182,7 +182,10 @@ test.each([
   [100, 'nothing', 40],
   [100, 'a rate limit', 40],
   [100, 'an alarm', 40],
-  [1_000, 'nothing', 1_010],
+  [1_000, 'nothing', 90],
+  [1_000, 'a rate limit', 90],
+  [1_000, 'an alarm', 90],
+  [10_000, 'a rate limit', 1_010],
 ])('a client that keeps publishing %i bytes, delayed by %s, is replaced within %i ms', async (bytes, delay, waitMs) => {
   const { world, cluster, first } = await start()
   first.publish('other', Buffer.alloc(10_000))
@@ -237,6 +240,38 @@ test('the read-ahead follows a backlog of whole packets in TLS records', async (
   }
 
   expect(await subscriber.messages()).toEqual(texts(30))
+})
+
+test('a client that writes each packet in two WebSocket frames is replaced although it keeps sending', async () => {
+  const { world, cluster, first } = await start()
+  first.transport.facts = { ...first.transport.facts, isWebSocket: true }
+  const packet = first.encode({ cmd: 'publish', topic: 'other', payload: Buffer.alloc(1_000), qos: 0 })
+  first.bytes(packet.subarray(0, 1))
+
+  world.attempt(GATEWAY)
+  for (let round = 0; round < 10 && !first.isClosed; round += 1) {
+    first.bytes([...packet.subarray(1), packet[0]])
+    await cluster.pass(20)
+  }
+
+  await first.expectClosed(TAKEN_OVER)
+})
+
+test('the read-ahead follows the slow backlog of a client whose socket a pause has filled', async () => {
+  const { world, cluster, subscriber, first } = await start()
+  await limitRate(cluster)
+  first.send(...readings(SLOW_BATCH))
+
+  world.attempt(GATEWAY)
+  await cluster.quiet()
+  for (let round = 0; round < 15; round += 1) {
+    first.publish('other', Buffer.alloc(round === 0 ? 60_000 : 1_000))
+    await cluster.pass(100)
+  }
+  first.send(DISCONNECT)
+  await cluster.pass(2 * SLOW_BATCH_MS)
+
+  expect(await subscriber.messages()).toEqual(texts(SLOW_BATCH))
 })
 
 const HALF_PACKET = [0x30, 100, 0]

@@ -2,9 +2,10 @@
  * Decides how long a connection that is being taken over reads ahead in search of a DISCONNECT. Only the input that its
  * client sent before the takeover counts, and that can still be in the socket buffers of either side.
  *
- * A backlog arrives in full TCP segments, so a few small, whole packets show that none is left. Larger input may be a
- * backlog, and probably is one if it stops within a packet or follows a pause of this node. The node cannot probe the
- * client instead: any output resets a closed socket, which discards the backlog.
+ * A backlog arrives in full TCP segments, which seldom end where the client has ended a write. So a client whose input
+ * keeps ending there is connected and has caught up. Only larger flights may still be a backlog behind a proxy, and
+ * probably are one if they follow a pause of this node. The node cannot probe the client instead: any output resets a
+ * closed socket, which discards the backlog.
  */
 import type { Timer, Timers } from '@warren/kernel'
 import type { Transport } from '@warren/session'
@@ -25,21 +26,33 @@ const ROUNDS_MAX = 1_000
 const SEGMENT_BYTES_MIN = 256
 /** One small round can be the end of a segment that the previous round began. */
 const SMALL_ROUNDS_MAX = 3
+/** Less than TCP's initial window, so a sender with a backlog has more than this in each flight. */
+const FLIGHT_BYTES_MIN = 8_192
+/** A client has caught up after this many smaller rounds that end with one of its writes. */
+const WHOLE_ROUNDS_MAX = 8
+/** A segment can end with a write by chance, so this many rounds that are cut off outweigh one that is not. */
+const CUT_ROUNDS_PER_WHOLE = 3
+/** A pause has held a client back only if it has filled this node's socket, which holds more than this. */
+const FULL_SOCKET_BYTES = 49_152
 
 interface ReadAheadHost {
   readonly timers: Timers
   /** Nothing else pauses it during the read-ahead. */
-  readonly transport: Pick<Transport, 'hasHeldInput' | 'pauseReading' | 'resumeReading'>
+  readonly transport: Pick<
+    Transport,
+    'facts' | 'hasIncompleteInput' | 'hasHeldInput' | 'pauseReading' | 'resumeReading'
+  >
   /** How long the client had been silent before the takeover. */
   readonly silentMs: number
   /** The node has no memory for more unprocessed input. */
   isFull(): boolean
   /** Whether the time for which this node does not read is unlimited. */
   mayWaitInSocket(): boolean
-  /** The input so far stops within a packet, a TLS record or a WebSocket frame. */
-  isIncomplete(): boolean
-  /** This node had paused the client before the takeover, and much input is arriving. */
-  isDelayedBurst(): boolean
+  /** Whether this node was not reading at the takeover. A `brief` pause may have begun only a moment before. */
+  readonly pause: 'none' | 'brief' | 'lasting'
+  endsWithinPacket(): boolean
+  /** Much input is arriving. */
+  isInBurst(): boolean
   /** Called once, unless `cancel` comes first. */
   ended(): void
 }
@@ -53,6 +66,11 @@ export class ReadAhead {
   #uncertainRounds = 0
   /** Consecutive rounds, apart from silent ones, with less than a segment of whole packets. */
   #smallRounds = 0
+  #wholeRounds = 0
+  /** The rounds in which this node has read. */
+  #countedRounds = 0
+  #lastFlightBytes = 0
+  #wasHeldBack = false
   #receivedBytes = 0
   #roundBytes = 0
   #isPaused = false
@@ -103,15 +121,35 @@ export class ReadAhead {
     else this.#countRound()
     this.#roundBytes = 0
 
-    const hasCaughtUp = this.#silentRoundsLeft <= 0 || this.#smallRounds >= SMALL_ROUNDS_MAX
+    const hasCaughtUp =
+      this.#silentRoundsLeft <= 0 || this.#smallRounds >= SMALL_ROUNDS_MAX || this.#wholeRounds >= WHOLE_ROUNDS_MAX
     if (hasCaughtUp || this.#uncertainRounds >= UNCERTAIN_ROUNDS_MAX || this.#rounds >= ROUNDS_MAX) this.end()
     else this.#timer = host.timers.after(ROUND_MS, () => this.#nextRound())
   }
 
+  /** Whether the input stops within one of the client's writes. Some clients write a packet in several records or frames. */
+  #isCutOff(): boolean {
+    const { transport } = this.#host
+    if (transport.hasIncompleteInput?.() === true) return true
+    const showsWrites = transport.facts.tls !== undefined || transport.facts.isWebSocket === true
+    return !(showsWrites && this.#lastFlightBytes < FLIGHT_BYTES_MIN) && this.#host.endsWithinPacket()
+  }
+
   #countRound(): void {
-    const isIncomplete = this.#host.isIncomplete()
+    const { pause } = this.#host
+    this.#countedRounds += 1
     this.#silentRoundsLeft -= 1
-    if (!isIncomplete && !this.#host.isDelayedBurst()) this.#uncertainRounds += 1
+    if (this.#roundBytes > 0) this.#lastFlightBytes = this.#roundBytes
+    if (pause !== 'none' && this.#countedRounds <= SILENT_ROUNDS_MIN)
+      this.#wasHeldBack = this.#receivedBytes >= FULL_SOCKET_BYTES
+
+    const isIncomplete = this.#isCutOff()
+    const isDelayedBurst = (pause === 'lasting' || this.#wasHeldBack) && this.#host.isInBurst()
+    if (!isIncomplete && !isDelayedBurst) this.#uncertainRounds += 1
+    if (this.#roundBytes > 0 && !this.#wasHeldBack) {
+      const isWhole = !isIncomplete && this.#roundBytes < FLIGHT_BYTES_MIN
+      this.#wholeRounds = Math.max(0, this.#wholeRounds + (isWhole ? 1 : -1 / CUT_ROUNDS_PER_WHOLE))
+    }
     if (isIncomplete || this.#roundBytes >= SEGMENT_BYTES_MIN) this.#smallRounds = 0
     else if (this.#roundBytes > 0) this.#smallRounds += 1
   }
