@@ -336,14 +336,20 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (publish.step === 'new') publish.step = 'ready'
     if (publish.step !== 'allowed' || publish.checked === undefined) return true
     publish.step = 'storing'
-    this.#client.node.publisher.retain(this.#client.space.vhost, publish.checked, (isSafe, limit) => {
-      // The store's queue must not be published to while it reports.
-      this.#client.broker.timers.soon(() => {
-        if (!isSafe) this.#answer(publish.packetId, rejection(limit ?? this.#exceededQuota(publish)))
-        this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // INBOUND-1
-        this.#whenStored?.()
-      })
-    })
+    this.#client.node.publisher.retain(
+      this.#client.space.vhost,
+      publish.checked,
+      (isSafe, limit, stamped = publish.content) => {
+        this.#waitingBytes += stamped.length - publish.content.length
+        publish.content = stamped
+        // The store's queue must not be published to while it reports.
+        this.#client.broker.timers.soon(() => {
+          if (!isSafe) this.#answer(publish.packetId, rejection(limit ?? this.#exceededQuota(publish)))
+          this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // INBOUND-1
+          this.#whenStored?.()
+        })
+      },
+    )
     return true
   }
 

@@ -345,8 +345,8 @@ describe('retained messages', () => {
     return services.retained.match.askLeader.mock.calls.map(([{ filter }]) => filter)
   }
 
-  test('are looked up for one SUBSCRIBE at a time, and not for a shared subscription', () => {
-    expect(lookups({}, [SHARED], ['a', SHARED], ['b'])).toEqual(['a'])
+  test('are looked up at each SUBSCRIBE, and not for a shared subscription', () => {
+    expect(lookups({}, [SHARED], ['a', SHARED], ['b'])).toEqual(['a', 'b'])
   })
 
   test('are not looked up in a vhost that discards them', () => {

@@ -11,6 +11,7 @@ import {
   type QueueHandle,
   type UnackedSource,
 } from '@warren/broker'
+import type { RetainedStamp } from '@warren/codec'
 import { contentExchange } from '@warren/codec'
 import {
   type Command,
@@ -31,6 +32,7 @@ import type { Hub } from './delivery/hub.ts'
 import { type OfferedMessage, type Terms, termsOf } from './delivery/offered-message.ts'
 import { CONSUMER_TAG, QueueSource, type SourceClient } from './delivery/queue-source.ts'
 import { RetainedReplay } from './delivery/retained-replay.ts'
+import { RetainedSnapshots } from './delivery/retained-snapshots.ts'
 import {
   type GrantedSubscription,
   permittedSubscriptions,
@@ -144,6 +146,7 @@ export class MqttSubscriptions {
       const replayed = granted.filter((subscription) => this.#receivesRetained(subscription))
       // A message may be routed as soon as one node has applied its binding.
       const added = granted.filter(({ filter }) => !this.#byFilter.has(filter))
+      this.#beginSnapshot(added.filter((subscription) => this.#receivesRetained(subscription)))
       for (const subscription of added) this.#activate(subscription)
       this.#reserve(added.reduce((sum, { filter }) => sum + subscriptionBindingBytes(filter), 0))
       this.#route(granted, (error) => {
@@ -151,6 +154,7 @@ export class MqttSubscriptions {
         if (!this.#client.isOpen) return
         if (error === undefined) this.#subscribed(granted, replayed, () => done(outcomes))
         else {
+          this.#client.outbound.snapshots?.finish([])
           for (const { filter } of added) this.#deactivate(filter, () => {})
           const failure = this.#failure(error)
           done(outcomes.map((outcome) => (typeof outcome === 'number' ? failure : outcome)))
@@ -161,8 +165,15 @@ export class MqttSubscriptions {
 
   /** Whether a SUBSCRIBE is followed by the retained messages. Call it before the subscription is activated. */
   #receivesRetained({ filter, retainHandling }: MqttSubscription): boolean {
-    if (isShared(filter) || retainHandling === SEND_NEVER) return false
+    if (isShared(filter) || retainHandling === SEND_NEVER || this.#client.space.discardsRetained) return false
     return retainHandling === SEND_ALWAYS || !this.#byFilter.has(filter) // MQTT-3.3.1-9 to MQTT-3.3.1-11
+  }
+
+  #beginSnapshot(added: readonly MqttSubscription[]): void {
+    const { outbound, broker } = this.#client
+    if (added.length === 0) return
+    outbound.snapshots ??= new RetainedSnapshots(broker.clock)
+    outbound.snapshots.begin(added.map(({ filter }) => filter))
   }
 
   unsubscribe(requested: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void {
@@ -302,13 +313,21 @@ export class MqttSubscriptions {
     const client = this.#client
     for (const subscription of subscriptions) this.#activate(subscription)
     const retained = client.broker.metadata.metadata.queue(client.space.vhost, MQTT_RETAINED_QUEUE)
-    if (retained !== undefined && replayed.length > 0 && !client.space.discardsRetained) {
-      if (this.#replay?.isDone !== false)
-        this.#replay = new RetainedReplay(client, client.node, retained.uid, (filter) => this.#byFilter.has(filter))
-      this.#replay.add(replayed)
+    const { snapshots } = client.outbound
+    const finish = (stamps: readonly RetainedStamp[]): void => {
+      if (snapshots !== undefined) client.outbound.skip(snapshots.finish(stamps))
+      acknowledge()
+      for (const { filter } of subscriptions) if (isShared(filter)) this.#join(filter)
     }
-    acknowledge()
-    for (const { filter } of subscriptions) if (isShared(filter)) this.#join(filter)
+    if (retained === undefined || replayed.length === 0) {
+      finish([])
+      return
+    }
+
+    if (this.#replay?.isDone !== false)
+      this.#replay = new RetainedReplay(client, client.node, retained.uid, (filter) => this.#byFilter.has(filter))
+    snapshots?.lookupBegun()
+    this.#replay.add(replayed, finish) // RETAINED-6
   }
 
   #activate(subscription: GrantedSubscription): void {
@@ -332,6 +351,7 @@ export class MqttSubscriptions {
     if (this.#byFilter.delete(filter)) this.#count(filter, -1)
     this.#index?.delete(this.#levelsOf(filter))
     this.#hub?.remove(this.#client, filter)
+    this.#client.outbound.snapshots?.unsubscribed(filter)
     this.#shared?.delete(filter)
     if (source === undefined) done()
     else source.stop(done)

@@ -5,7 +5,7 @@
 
 import type { DepartureQueue, SnapshotSource, TtlEras, Turn } from '@warren/broker'
 import { NOTES, queuesOf, withUnstaged } from '@warren/broker'
-import { ByteWriter } from '@warren/codec'
+import { ByteWriter, readRetainedStamp, withoutRetainedStamp } from '@warren/codec'
 import {
   fail,
   headBodyBytes,
@@ -240,7 +240,10 @@ export class QueueSnapshot {
     this.#messageLog.locate(at)
     const { buffer, recordStart, contentEnd } = this.#messageLog.located
     const message = this.#message
-    message.read(buffer, recordStart, contentEnd)
+    // A backup may be restored to a cluster whose nodes cannot read a stamp.
+    const unstamped = readRetainedStamp(buffer, contentEnd) && withoutRetainedStamp(buffer, recordStart, contentEnd)
+    if (unstamped === undefined) message.read(buffer, recordStart, contentEnd)
+    else message.read(unstamped, 0, unstamped.length)
     // A delayed message keeps its due time. Any other keeps its age, so that no TTL passes while it is in the backup.
     if (!isDelayQueue(source.queue.record.name)) message.depart(wallMs)
     writeEntry(writer, message, isRedelivered, eras.ttlOf(index), details)

@@ -7,6 +7,7 @@
  * With 8 added to the first byte, the text of a `PublishId` and its length in one byte follow the properties. With
  * 16 added, the routing key is truncated, because the topic is too long for it, and the topic's length has two bytes.
  * With 32 added, the time at which the publisher connected follows the first byte as u48, and a further 64 marks a will.
+ * With 128 added, a `RetainedStamp` precedes the topic, as u48 and u32.
  */
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { readU16 } from '../bytes/integers.ts'
@@ -25,6 +26,9 @@ const HAS_ID = 8
 const LONG_TOPIC = 16
 const HAS_CONNECT_TIME = 32
 const WILL = 64
+const HAS_STAMP = 128
+const STAMP_SOURCE_BYTES = 6
+const STAMP_BYTES = 10
 const CONNECT_TIME_BYTES = 6
 const KEY_BYTES_MAX = 255
 const DOT = 0x2e
@@ -157,6 +161,49 @@ export function readMqttOrigin(source: Buffer, end: number): MqttOrigin | undefi
   }
 }
 
+/** Is the same in the stored and in the routed copy of a retained message. No client sees it. */
+export interface RetainedStamp {
+  /** Identifies a sequence of one node. */
+  readonly source: number
+  /** Ascends in the order in which that node stores its messages. */
+  readonly serial: number
+}
+
+/** A copy of a content that has the MQTT extension and no stamp, with the stamp. */
+export function withRetainedStamp(content: Buffer, { source, serial }: RetainedStamp): Buffer {
+  const extension = contentFramesEnd(content, content.length)
+  const at = stampAt(content, extension)
+  const writer = new ByteWriter(content.length + STAMP_BYTES)
+  writer.range(content, 0, at)
+  writer.reserve(STAMP_SOURCE_BYTES)
+  writer.buffer.writeUIntBE(source, at, STAMP_SOURCE_BYTES)
+  writer.u32(serial)
+  writer.range(content, at, content.length - EXTENSION_TRAILER_BYTES)
+  writer.buffer[extension] = (content[extension] as number) | HAS_STAMP
+  endExtension(EXTENSION_MQTT, extension, writer)
+  return writer.view()
+}
+
+/** A copy of the bytes from `start` to `end`, which end with a content that has a stamp, without the stamp. */
+export function withoutRetainedStamp(source: Buffer, start: number, end: number): Buffer {
+  const extension = contentFramesEnd(source, end)
+  const at = stampAt(source, extension)
+  const writer = new ByteWriter(end - start)
+  writer.range(source, start, at)
+  writer.range(source, at + STAMP_BYTES, end - EXTENSION_TRAILER_BYTES)
+  writer.buffer[extension - start] = (source[extension] as number) & ~HAS_STAMP
+  endExtension(EXTENSION_MQTT, extension - start, writer)
+  return writer.view()
+}
+
+export function readRetainedStamp(content: Buffer, end: number): RetainedStamp | undefined {
+  if (extensionKind(content, end) !== EXTENSION_MQTT) return undefined
+  const extension = contentFramesEnd(content, end)
+  if (((content[extension] as number) & HAS_STAMP) === 0) return undefined
+  const at = stampAt(content, extension)
+  return { source: content.readUIntBE(at, STAMP_SOURCE_BYTES), serial: content.readUInt32BE(at + STAMP_SOURCE_BYTES) }
+}
+
 /** Hot path: reads a content of any protocol in place. The fields are valid until the next `read`. */
 export class MqttContent implements MqttExtension {
   qos: 0 | 1 | 2 = 0
@@ -259,8 +306,12 @@ function isLongTopic(source: Buffer, extension: number): boolean {
   return ((source[extension] as number) & LONG_TOPIC) !== 0
 }
 
-function topicLengthAt(source: Buffer, extension: number): number {
+function stampAt(source: Buffer, extension: number): number {
   return extension + (((source[extension] as number) & HAS_CONNECT_TIME) === 0 ? 1 : 1 + CONNECT_TIME_BYTES)
+}
+
+function topicLengthAt(source: Buffer, extension: number): number {
+  return stampAt(source, extension) + (((source[extension] as number) & HAS_STAMP) === 0 ? 0 : STAMP_BYTES)
 }
 
 function topicStartOf(source: Buffer, extension: number): number {

@@ -52,6 +52,8 @@ interface CapabilityRow {
 const CAPABILITIES = {
   // 0.6.0
   demotesNodes: { flag: WARREN_0_6, without: 'A slow node, or one whose disk hangs, keeps its leaders.' },
+  stampsRetained: { flag: WARREN_0_6, without: 'A retained MQTT message that crosses a SUBSCRIBE can arrive twice.' },
+  confirmsReplays: { flag: WARREN_0_6, without: "A broken lane fails the receipt of STOMP's DISCONNECT." },
   reservesIndexes: {
     flag: WARREN_0_6,
     without: 'A queue that exhausts the indexes of its epoch continues in those of the next.',

@@ -1,6 +1,7 @@
 import { InternalPublisher } from '@warren/broker'
-import { readContentProperties } from '@warren/codec'
-import { MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE } from '@warren/model'
+import { readContentProperties, readRetainedStamp, withoutRetainedStamp } from '@warren/codec'
+import { SeededRandom } from '@warren/kernel'
+import { MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, WARREN_0_6 } from '@warren/model'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { FakeNode, mqttContent, SPACE } from '../../test-support/fake-node.ts'
 import { expiryOf } from '../leader/retained-index.ts'
@@ -9,6 +10,7 @@ import { NodePublisher } from './node-publisher.ts'
 /** `stored` has the contents that were sent to the retained queue, and `routed` all others. */
 function open({ isConfirmed = true } = {}) {
   const node = new FakeNode()
+  node.broker.random = new SeededRandom(1)
   node.broker.directory.publishing = { ...node.broker, scheduler: node.broker.turn.scheduler, isStopped: () => false }
   const [stored, routed] = [[], []]
   const spy = vi.spyOn(InternalPublisher.prototype, 'publishTo').mockImplementation(([queue], { ended }, content) => {
@@ -108,4 +110,17 @@ test.each([
   expect(stored.length > 1).toBe(isRepeated)
   expect(routed.length).toBeGreaterThan(0)
   expect(done).toHaveBeenCalledTimes(1)
+})
+
+test('a retained message gets a stamp only with the feature flag, and is unchanged without it', () => {
+  const { node, publisher, stored, done } = open()
+  const content = mqttContent('t', { retain: true })
+  node.declare(MQTT_RETAINED_QUEUE)
+
+  publisher.retain('/', content, done)
+  node.flags.delete(WARREN_0_6.name)
+  publisher.retain('/', content, done)
+
+  expect(stored.map((each) => readRetainedStamp(each, each.length)?.serial)).toEqual([1, undefined])
+  expect(withoutRetainedStamp(stored[0], 0, stored[0].length)).toEqual(content)
 })

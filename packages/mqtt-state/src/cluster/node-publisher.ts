@@ -17,6 +17,7 @@ import {
   MqttContent,
   plainToTable,
   rewriteContent,
+  withRetainedStamp,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, type VhostName, WORK } from '@warren/kernel'
 import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
@@ -31,6 +32,9 @@ import { declareQuorumQueue } from './durable-queues.ts'
 const RETAINED_LIMITS = { 'x-max-length': 250_000, 'x-max-length-bytes': 1024 ** 3, 'x-overflow': 'reject-publish' }
 /** An older node fetches a retained message in one response of at most 16 MiB. */
 const UNFLAGGED_RETAINED_BYTES_MAX = 4 * 1024 ** 2
+/** A stamp's serial has 32 bits, and its source 48. The source is drawn again long before the serials end. */
+const STAMPS_PER_SOURCE = 2 ** 24
+const HALF_SOURCE = 2 ** 24
 const LOGGED_TOPIC_MAX = 255
 /** How long a fence's verdict holds. It is short enough for `WILL_FENCE_MS` to cover a will that is sent at its end. */
 const VERDICT_MS = 10_000
@@ -54,6 +58,7 @@ export class NodePublisher {
   readonly #content = new MqttContent()
   /** The callers that wait for the retained queue of a vhost. */
   readonly #declaring = new Map<VhostName, (() => void)[]>()
+  #stamp = { source: 0, serial: STAMPS_PER_SOURCE }
 
   constructor(broker: BrokerContext, isRunning: () => boolean) {
     this.#broker = broker
@@ -93,8 +98,16 @@ export class NodePublisher {
     }
   }
 
-  /** Follows `prepareRetained`. `done` means the same as a confirm or a nack, and gets the limit of a refusal. */
-  retain(vhost: VhostName, content: CheckedContent, done: (isSafe: boolean, limit?: string) => void): void {
+  /**
+   * Follows `prepareRetained`. `done` means the same as a confirm or a nack, and gets the limit of a refusal.
+   * After a success it gets the content to route, which has the stamp of the stored one (RETAINED-7).
+   */
+  retain(
+    vhost: VhostName,
+    checked: CheckedContent,
+    done: (isSafe: boolean, limit?: string, stamped?: Buffer) => void,
+  ): void {
+    const content = this.#stamped(checked)
     const queue = this.#retainedQueue(vhost)
     if (queue === undefined || contentBodyBytes(content, 0) > this.retainedBytesMax) {
       done(false)
@@ -111,7 +124,7 @@ export class NodePublisher {
       refused: (_queue, limit) => {
         reachedLimit = limit
       },
-      ended: (isSafe) => done(isSafe, reachedLimit),
+      ended: (isSafe) => done(isSafe, reachedLimit, isSafe ? content : undefined),
     }
     this.#retainedPublisher.publishTo([queue], publication, stored, 0, stored.length)
   }
@@ -139,17 +152,22 @@ export class NodePublisher {
         }),
       )
     }
+    let routed: Buffer = content
+    const store: Attempt = (sent) =>
+      this.retain(space.vhost, content, (isSafe, _limit, stamped) => {
+        routed = stamped ?? content
+        sent(isSafe)
+      })
     const route = (): void => {
       let targets: readonly QueueRecord[] | undefined
       const reached = new Set<QueueUid>()
       const send = (ended: (isSafe: boolean) => void): void => {
         targets ??= this.#route(space, content)
-        this.#publisher.publishTo(targets, { reached, ended }, content, 0, content.length)
+        this.#publisher.publishTo(targets, { reached, ended }, routed, 0, routed.length)
       }
       insist((ended, again) => this.#sendInTurn(space.vhost, fence, send, ended, again), done)
     }
-    if (retain && !isStored && !space.discardsRetained)
-      this.prepareRetained(space.vhost, () => insist((sent) => this.retain(space.vhost, content, sent), route))
+    if (retain && !isStored && !space.discardsRetained) this.prepareRetained(space.vhost, () => insist(store, route))
     else route()
   }
 
@@ -187,6 +205,15 @@ export class NodePublisher {
     router.route(vhost, exchange, contentRoutingKey(content, 0), routingSource(content, 0), records, undefined, topic)
     this.#broker.turn.scheduler.charge(router.takeExaminedCount() * WORK.binding)
     return records
+  }
+
+  #stamped(content: Buffer): Buffer {
+    const { metadata, random } = this.#broker
+    if (!hasCapability(metadata.metadata.featureFlags, 'stampsRetained')) return content
+    if (this.#stamp.serial === STAMPS_PER_SOURCE)
+      this.#stamp = { source: random.below(HALF_SOURCE) * HALF_SOURCE + random.below(HALF_SOURCE), serial: 0 }
+    this.#stamp.serial += 1
+    return withRetainedStamp(content, this.#stamp)
   }
 
   #retainedQueue(vhost: VhostName): QueueRecord | undefined {

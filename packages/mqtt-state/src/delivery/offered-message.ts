@@ -15,6 +15,7 @@ export interface Terms {
   readonly qos: Qos
   readonly retainAsPublished: boolean
   readonly subscriptionIds: readonly number[]
+  readonly subscriptions?: readonly MqttSubscription[]
 }
 
 /** A client gets one copy, at the highest QoS and with all identifiers (MQTT-3.3.4-2). Undefined without subscriptions. */
@@ -25,6 +26,7 @@ export function termsOf(subscriptions: readonly MqttSubscription[]): Terms | und
     qos: subscriptions.reduce<Qos>((highest, { qos }) => Math.max(qos, highest) as Qos, 0),
     retainAsPublished: subscriptions.some(({ retainAsPublished }) => retainAsPublished),
     subscriptionIds: ids.length === 0 ? NO_IDS : ids,
+    subscriptions,
   }
 }
 

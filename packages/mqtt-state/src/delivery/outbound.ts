@@ -12,6 +12,7 @@ import type { SessionState } from '../leader/session-notes.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
 import { Flights, IN_FLIGHT_MAX, type Origin } from './flights.ts'
 import type { OfferedMessage, Terms } from './offered-message.ts'
+import type { RetainedSnapshots } from './retained-snapshots.ts'
 import type { NodeWaitingMessages, Waiting, WaitingMessages } from './waiting-messages.ts'
 
 /** For messages that were published at QoS 0, whose publishers prefer new values to old ones. */
@@ -75,6 +76,8 @@ interface Receiver {
 
 export class Outbound {
   readonly flights: Flights
+  /** Undefined until the client has subscribed with retained messages. */
+  snapshots: RetainedSnapshots | undefined = undefined
   readonly #receiver: Receiver
   readonly #store: SessionStore | undefined
   readonly #totals: DeliveryTotals
@@ -134,6 +137,12 @@ export class Outbound {
   /** Hot path. */
   offer(message: OfferedMessage, terms: Terms, origin: Origin | undefined, isRedelivered: boolean): void {
     const { content, ttlLeftMs } = message
+    const snapshots = content.retain && !isRedelivered ? this.snapshots : undefined
+    if (snapshots?.skips(message, terms) === true) {
+      origin?.queue.settle(origin.index, 'ack')
+      return
+    }
+
     const qos = Math.min(content.qos, terms.qos) as Qos
     const retain = content.retain && terms.retainAsPublished
     const isDuplicate = isRedelivered && qos > 0
@@ -150,6 +159,7 @@ export class Outbound {
     } else if (origin !== undefined || this.#admits(qos, content.qos)) {
       const waiting = this.#waiting.holdOffered(message, qos, retain, terms.subscriptionIds, origin, isDuplicate)
       this.#backlog.push(waiting)
+      snapshots?.held(waiting, message, terms)
       this.#countBacklog(waiting, 1)
       if (isClear && this.#needsRecord(qos)) this.#sendWaiting()
     }
@@ -176,16 +186,25 @@ export class Outbound {
 
   /** Forgets the waiting messages of a consumer that has ended. Their queue delivers them again. */
   withdraw(isWithdrawn: (origin: Origin | undefined) => boolean): void {
+    this.#removeFromBacklog(({ origin }) => isWithdrawn(origin), 'return')
+  }
+
+  /** RETAINED-7 */
+  skip(messages: ReadonlySet<Waiting>): void {
+    if (messages.size > 0) this.#removeFromBacklog((message) => messages.has(message), 'ack')
+  }
+
+  #removeFromBacklog(isRemoved: (message: Waiting) => boolean, outcome: 'ack' | 'return'): void {
     const waiting = this.#backlog.slice(this.#head)
     this.#backlog = []
     this.#head = 0
     for (const message of waiting) {
       if (message === undefined) continue
-      if (!isWithdrawn(message.origin)) this.#backlog.push(message)
+      if (!isRemoved(message)) this.#backlog.push(message)
       else {
         this.#countBacklog(message, -1)
         this.#waiting.release(message)
-        message.origin?.queue.settle(message.origin.index, 'return')
+        message.origin?.queue.settle(message.origin.index, outcome)
       }
     }
   }

@@ -25,7 +25,11 @@ function open() {
     position === GONE ? undefined : { position, qos: 2, expiresMs: node.time.wallMs() + 500 }
   const bodies = { read: (_uid, indexes, done) => done(indexes.map(bodyOf)) }
   const replay = new RetainedReplay(client, { retained, bodies }, uid, () => true)
-  const add = (...filters: string[]) => replay.add(filters.map((filter) => subscription(filter)))
+  const add = (...filters: string[]) =>
+    replay.add(
+      filters.map((filter) => subscription(filter)),
+      () => {},
+    )
   function answer(matches) {
     lookups.shift().done(matches)
     node.settle()
@@ -43,7 +47,7 @@ test.each([
   (id, subscriptionIds) => {
     const { node, replay, sent, answer } = open()
 
-    replay.add([subscription('t', { id })])
+    replay.add([subscription('t', { id })], () => {})
     answer({ indexes: [1] })
 
     expect(sent).toMatchObject([{ qos: 1, retain: true, subscriptionIds, expiresAtMs: node.time.nowMs() + 500 }])
@@ -114,7 +118,8 @@ test('matches from before the loss of the quorum are not sent, because newer mes
 
 test('lookups that fail together at the loss of the quorum are each resumed once', () => {
   const { node, lookups, add, answer, setAlone } = open()
-  add('a', 'b')
+  add('first', 'a', 'b')
+  answer({ indexes: [] })
   setAlone(true)
   answer(undefined)
   answer(undefined)
@@ -148,9 +153,10 @@ test('a closed connection stops waiting for the quorum', () => {
 })
 
 test('a client is disconnected above 20,000 waiting filters, and a long filter counts several times', () => {
-  const { client, add } = open()
+  const { client, add, answer } = open()
 
   add(...Array(200).fill('x'.repeat(99 * 256))) // Each counts once, and once more for every 256 characters.
+  answer({ indexes: [], rest: { after: 1, upTo: 2 } })
   expect(client.end).not.toHaveBeenCalled()
 
   add('t')

@@ -6,7 +6,8 @@
  * A lookup needs a metadata quorum. Without one the other messages flow, and the lookups continue when it returns.
  */
 
-import type { LogIndex, QueueUid } from '@warren/kernel'
+import type { RetainedStamp } from '@warren/codec'
+import { type LogIndex, present, type QueueUid } from '@warren/kernel'
 import { whenAll } from '@warren/session'
 import type { RetainedBodies, RetainedBody } from '../leader/retained-bodies.ts'
 import type { IndexRange, RetainedLeader, RetainedMatches } from '../leader/retained-leader.ts'
@@ -23,11 +24,14 @@ const FILTERS_MAX = 20_000
 const FILTER_CHARACTERS = 256
 
 const QUORUM_CHECK_MS = 1_000
+const NO_MATCHES: RetainedMatches = { indexes: [], rest: undefined }
 
 interface Lookup {
   readonly subscription: MqttSubscription
   /** Undefined until the filter has been looked up. */
   matches: RetainedMatches | undefined
+  /** The snapshot of its SUBSCRIBE, if there is one. */
+  range: IndexRange | undefined
 }
 
 export class RetainedReplay {
@@ -39,6 +43,10 @@ export class RetainedReplay {
   #lookups: Lookup[] = []
   /** Increases when the lookups are postponed, which ends the questions in progress. */
   #round = 0
+  /** `idle`: no lookup is left. The other messages still wait while `#isAdding`. */
+  #state: 'idle' | 'sending' | 'postponed' = 'idle'
+  /** A SUBSCRIBE waits for its snapshot. */
+  #isAdding = false
 
   constructor(
     client: SourceClient,
@@ -54,18 +62,46 @@ export class RetainedReplay {
   }
 
   get isDone(): boolean {
-    return this.#lookups.length === 0
+    return this.#state === 'idle' && !this.#isAdding
   }
 
-  add(subscriptions: readonly MqttSubscription[]): void {
-    const { isDone } = this
-    for (const subscription of subscriptions) this.#lookups.push({ subscription, matches: undefined })
-    const extra = this.#lookups.reduce(
-      (sum, each) => sum + Math.floor(each.subscription.filter.length / FILTER_CHARACTERS),
-      0,
-    )
-    if (this.#lookups.length + extra > FILTERS_MAX) this.#client.end({ kind: 'retainedBacklogLimit', max: FILTERS_MAX })
-    else if (isDone) this.#client.outbound.sendRetained([], () => this.#continue())
+  /**
+   * RETAINED-6. Calls `acknowledge` once the snapshot is fixed, and before any of its messages is sent. The first lookup
+   * does not wait for earlier subscriptions, whose messages may need the client's further input.
+   */
+  add(subscriptions: readonly MqttSubscription[], acknowledge: (stamps: readonly RetainedStamp[]) => void): void {
+    const all = [...this.#lookups.map(({ subscription }) => subscription), ...subscriptions]
+    if (all.reduce((sum, { filter }) => sum + 1 + Math.floor(filter.length / FILTER_CHARACTERS), 0) > FILTERS_MAX) {
+      this.#client.end({ kind: 'retainedBacklogLimit', max: FILTERS_MAX })
+      return
+    }
+
+    const round = this.#round
+    const added = (answer?: RetainedMatches): void => {
+      const first = round === this.#round ? answer : undefined
+      const range = first?.snapshot && { after: 0, upTo: first.snapshot.upTo }
+      const wasIdle = this.#state === 'idle'
+      // Only the first lookups keep their matches, which bounds the memory of a client that does not read.
+      for (const [at, subscription] of subscriptions.entries())
+        this.#lookups.push({
+          subscription,
+          matches: at === 0 && this.#lookups.length < PAGE ? first : undefined,
+          range,
+        })
+      this.#isAdding = false
+      if (wasIdle) this.#state = 'sending'
+      acknowledge(first?.snapshot?.stamps ?? [])
+      if (wasIdle) this.#continue()
+    }
+    if (this.#state === 'postponed') {
+      added()
+      return
+    }
+
+    this.#isAdding = true
+    if (this.#state === 'idle') this.#client.outbound.sendRetained([], () => {})
+    const question = { uid: this.#uid, filter: present(subscriptions[0]).filter }
+    this.#ask((answered) => this.#leader.match.askLeader(question, answered), NO_MATCHES, added, added)
   }
 
   #continue(): void {
@@ -73,13 +109,15 @@ export class RetainedReplay {
     const isFinished = ({ matches }: Lookup): boolean => matches?.indexes.length === 0 && matches.rest === undefined
     this.#lookups = this.#lookups.filter((lookup) => !isFinished(lookup))
     const [lookup] = this.#lookups
-    if (lookup === undefined) this.#client.outbound.endRetained()
-    else if (lookup.matches === undefined) {
+    if (lookup === undefined) {
+      this.#state = 'idle'
+      if (!this.#isAdding) this.#client.outbound.endRetained()
+    } else if (lookup.matches === undefined) {
       const unknown = this.#lookups.slice(0, PAGE).filter(({ matches }) => matches === undefined)
       const round = this.#round
       whenAll(
         unknown,
-        (each, done) => round === this.#round && this.#match(each, undefined, done),
+        (each, done) => round === this.#round && this.#match(each, each.range, done),
         () => this.#continue(),
       )
     } else if (lookup.matches.indexes.length === 0) this.#match(lookup, lookup.matches.rest, () => this.#continue())
@@ -89,14 +127,18 @@ export class RetainedReplay {
   #postpone(): void {
     const { broker, outbound, isOpen } = this.#client
     this.#round += 1
+    this.#state = 'postponed'
     if (!isOpen) return
     outbound.endRetained()
     broker.timers.after(QUORUM_CHECK_MS, () => {
       if (broker.metadata.servesAlone || !this.#client.isOpen) this.#postpone()
       else {
         outbound.sendRetained([], () => {
-          this.#lookups = this.#lookups.filter(({ subscription }) => this.#isSubscribed(subscription.filter))
-          for (const lookup of this.#lookups) lookup.matches = undefined // Newer messages may have been delivered since.
+          // Newer messages may have been delivered since the earlier matches and snapshots.
+          this.#lookups = this.#lookups
+            .filter(({ subscription }) => this.#isSubscribed(subscription.filter))
+            .map(({ subscription }) => ({ subscription, matches: undefined, range: undefined }))
+          this.#state = 'sending'
           this.#continue()
         })
       }
@@ -105,10 +147,9 @@ export class RetainedReplay {
 
   #match(lookup: Lookup, range: IndexRange | undefined, done: () => void): void {
     const question = { uid: this.#uid, filter: lookup.subscription.filter, range }
-    const nothing: RetainedMatches = { indexes: [], rest: undefined }
     this.#ask(
       (answered) => this.#leader.match.askLeader(question, answered),
-      nothing,
+      NO_MATCHES,
       (matches) => {
         lookup.matches = matches
         done()
@@ -146,19 +187,24 @@ export class RetainedReplay {
     }
   }
 
-  /** `ifDeleted` is the answer if the queue of retained messages no longer exists. */
+  /**
+   * `ifDeleted` is the answer if the queue of retained messages no longer exists. A question with `withoutQuorum` neither
+   * postpones the replay nor ends when that happens.
+   */
   #ask<Answer>(
     ask: (answered: (answer: Answer | undefined) => void) => void,
     ifDeleted: Answer,
     done: (answer: Answer) => void,
+    withoutQuorum?: () => void,
   ): void {
     const client = this.#client
     const { broker } = client
     const round = this.#round
-    const isWanted = (): boolean => client.isOpen && round === this.#round
+    const isWanted = (): boolean => client.isOpen && (round === this.#round || withoutQuorum !== undefined)
     retry(broker, { subject: 'retained MQTT messages', isWanted, failed: (error) => client.end(error) }, (again) => {
       if (broker.metadata.servesAlone) {
-        this.#postpone()
+        if (withoutQuorum === undefined) this.#postpone()
+        else withoutQuorum()
         return
       }
       ask((answer) => {

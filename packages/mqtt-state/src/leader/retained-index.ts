@@ -10,7 +10,15 @@
  */
 
 import { type BrowsableQueue, ClearedTopics, type PeekedMessage, type QueueSafety } from '@warren/broker'
-import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
+import {
+  contentBodyBytes,
+  fieldInteger,
+  MqttContent,
+  type RetainedStamp,
+  readContentHeaders,
+  readRetainedStamp,
+  tableLookup,
+} from '@warren/codec'
 import {
   HEAD_DEAD_LETTER,
   headFlags,
@@ -30,6 +38,10 @@ const INDEXING_UNITS = SLICE_UNITS / INDEXED_PER_SLICE
 /** Large results are cached, up to 8 MB, because they are asked for page by page and by many clients at once. */
 const CACHED_MATCHES_MIN = 256
 const CACHED_INDEXES_MAX = 1_000_000
+/** More than the nodes of a large cluster. */
+const STAMP_SOURCES_MAX = 128
+/** The routed copy of a stored message reaches its subscribers within this time, even through a stall. */
+export const STAMP_MS = 120_000
 
 export interface RetainedFacts {
   readonly topic: string
@@ -70,6 +82,10 @@ export class RetainedIndex {
     maxSize: CACHED_INDEXES_MAX,
     sizeCalculation: ({ length }, key) => length + Math.ceil(key.length / 4),
   })
+  /** The last indexed stamp of each source. */
+  readonly #stamps = new LRUCache<number, { readonly serial: number; readonly arrivedMs: number }>({
+    max: STAMP_SOURCES_MAX,
+  })
   #indexedTo = 0
   /** The callers that wait for the next round. Undefined while no round runs. */
   #waiting: CaughtUp[] | undefined = undefined
@@ -93,6 +109,12 @@ export class RetainedIndex {
   lastIndexOf(topic: string): LogIndex | undefined {
     const index = this.#tree.get(topic)?.index
     return index !== undefined && this.queue.holds(index) ? index : undefined
+  }
+
+  /** RETAINED-7. The recent sources, each with its last serial up to `indexedTo`. */
+  lastStamps(wallMs: number): readonly RetainedStamp[] {
+    const recent = [...this.#stamps].filter(([, { arrivedMs }]) => wallMs - arrivedMs < STAMP_MS)
+    return recent.map(([source, { serial }]) => ({ source, serial }))
   }
 
   topicOf({ source, contentStart, contentEnd }: MessageRef): string {
@@ -210,6 +232,9 @@ export class RetainedIndex {
       this.queue.remove(index)
       return
     }
+
+    const stamp = isRepublished ? undefined : readRetainedStamp(source, contentEnd)
+    if (stamp !== undefined) this.#stamps.set(stamp.source, { serial: stamp.serial, arrivedMs })
 
     if (bytes === 0) this.cleared.add(topic, arrivedMs)
     if (before !== undefined) this.remove(before)

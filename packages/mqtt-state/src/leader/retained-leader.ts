@@ -10,6 +10,7 @@ import {
   VhostLeases,
 } from '@warren/broker'
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
+import type { RetainedStamp } from '@warren/codec'
 import {
   type Clock,
   type Log,
@@ -56,6 +57,8 @@ export interface RetainedMatches {
   readonly indexes: readonly LogIndex[]
   /** The range that has further matches. It ends where the queue ended at the first question. */
   readonly rest: IndexRange | undefined
+  /** The end of the store, in the answer to a question without a range. A node before 0.6.0 omits it. */
+  readonly snapshot?: { readonly upTo: number; readonly stamps: readonly RetainedStamp[] } | undefined
 }
 
 interface ReadQuestion {
@@ -234,8 +237,10 @@ export class RetainedLeader {
     const page = [...all.subarray(0, MATCHES_MAX)] as LogIndex[] // The queue's own indexes.
     const rest = all.length > page.length ? { after: page.at(-1) ?? upTo, upTo } : undefined
     this.#directory.turn.scheduler.charge(LOOKUP_UNITS + page.length)
+    const snapshot =
+      range === undefined ? { upTo, stamps: index.lastStamps(this.#dependencies.clock.wallMs()) } : undefined
     // The subscriber's node may still have the body of a message that was removed.
-    return { indexes: page.filter((each) => index.queue.holds(each)), rest }
+    return { indexes: page.filter((each) => index.queue.holds(each)), rest, snapshot }
   }
 
   #read({ uid, indexes, offset }: ReadQuestion, done: Answered<readonly string[]>): void {
