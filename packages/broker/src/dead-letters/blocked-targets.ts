@@ -103,6 +103,19 @@ export class BlockedTargets<Message extends DeadMessage> {
     })
   }
 
+  /** Removes the matching messages among the first `max` of each target, and returns each once for each target. */
+  withdraw(max: number, isWithdrawn: (message: Message) => boolean): readonly Message[] {
+    return [...this.#targets.values()].flatMap((target) => {
+      const examined = target.messages.slice(target.first, target.first + max)
+      const withdrawn = examined.filter(isWithdrawn)
+      target.first += withdrawn.length
+      this.waitingCount -= withdrawn.length
+      for (const [at, message] of examined.filter((each) => !isWithdrawn(each)).entries())
+        target.messages[target.first + at] = message
+      return withdrawn
+    })
+  }
+
   close(): void {
     this.#timer?.cancel()
     this.#targets.clear()

@@ -23,13 +23,14 @@ import { forwardedFrom } from '../publishing/forwarded-message.ts'
 import type { OutgoingMessage, PublishingDependencies } from '../publishing/internal-publisher.ts'
 import { type DeadLetter, type DeadLetterSource, writeDeadLetter, writeDueMessage } from './dead-letter.ts'
 import { isCycle } from './death-record.ts'
+import { returnsToSource } from './return-route.ts'
 
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
 /** A dead-lettered message with its route, which may differ from the address in its content. */
 export type RoutedDeadLetter = DeadLetter & Pick<OutgoingMessage, 'exchange' | 'ttlMs'>
 
-type BuilderDependencies = Pick<PublishingDependencies, 'clock' | 'log'>
+type BuilderDependencies = Pick<PublishingDependencies, 'clock' | 'log' | 'metadata'>
 
 export class DeadLetterBuilder {
   readonly #source: DeadLetterSource
@@ -96,14 +97,23 @@ export class DeadLetterBuilder {
     this.#writer.trim()
   }
 
-  /** Whether to skip a target with which the message would cycle, or wait in this queue, forever. */
-  isSkipped(deadLetter: RoutedDeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
+  /** Whether to skip a target with which the message would cycle, or wait in this queue, forever. `isBacklog`: EXPIRY-10. */
+  isSkipped(deadLetter: RoutedDeadLetter, bodyBytes: number, target: QueueRecord, isBacklog: boolean): boolean {
+    const { name, settings } = target
     const source = this.#source.record.name
     const header = (key: string): FieldValue | undefined => tableLookup(deadLetter.headers, key)
     // Only a scheduled message still has the address for which its publisher's permissions were checked.
     const origin = source === SCHEDULE_QUEUE ? transactionOrigin(name, deadLetter.exchange) : 'indirect'
     if (isDelayQueue(source) ? source === SCHEDULE_QUEUE && name === source : isCycle(deadLetter, name)) {
       this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
+    } else if (
+      isBacklog &&
+      returnsToSource(this.#dependencies.metadata.metadata, this.#source.record, target, deadLetter)
+    ) {
+      this.#warnOnce(
+        'dead-letter target leads back to the expired queue: its messages are not sent to this target',
+        name,
+      )
     } else if (neverTakes(settings, bodyBytes)) {
       this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
     } else if (isTransactionQueue(name) && !readTransactionHeaders(header, bodyBytes, origin).ok) {

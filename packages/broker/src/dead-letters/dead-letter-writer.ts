@@ -15,7 +15,7 @@
  * routed again at each retry, so that a new binding takes effect, but skip the targets that they have been given to.
  */
 import { contentBodyBytes } from '@warren/codec'
-import { type Position, present, type QueueUid, type Timer } from '@warren/kernel'
+import { type LogIndex, type Position, present, type QueueUid, type Timer } from '@warren/kernel'
 import { expiryStrategyOf, type QueueRecord } from '@warren/model'
 import type { DeadMessage, Endings } from '@warren/queue'
 import {
@@ -155,6 +155,38 @@ export class DeadLetterWriter {
     }
     this.#builder.trim()
     this.#recordIfBlocked()
+  }
+
+  /**
+   * EXPIRY-9. Makes the messages that have expired only with their queue ready again, unless a target has them. They are
+   * among the first `max`. Returns false if some are left because an attempt has not ended.
+   */
+  recallExpired(max: number): boolean {
+    const endings = this.#endings
+    const pending = this.#publisher.pending().map(({ dead }) => dead.index)
+    const underWay = new Set(pending.filter((index) => endings.isRevocable(index)))
+    const isRecalled = (index: LogIndex, dead = this.#retries.get(index)?.dead): boolean =>
+      endings.isRevocable(index) && !underWay.has(index) && dead?.isTaken !== true
+
+    const blocked = new Set(this.#blocked.withdraw(max, (dead) => isRecalled(dead.index, dead)))
+    const unassigned: DeadMessage[] = []
+    const retried: BlockedTarget<Leaving>[] = []
+    for (const dead of this.#postponed.splice(0)) (isRecalled(dead.index) ? unassigned : this.#postponed).push(dead)
+    for (const dead of endings.withdraw(max, isRecalled)) {
+      const retry = this.#retries.get(dead.index)
+      this.#retries.delete(dead.index)
+      if (retry === undefined) unassigned.push(dead)
+      else {
+        blocked.add(retry.dead)
+        retried.push(...retry.targets)
+      }
+    }
+
+    this.#wereBlockedCount -= blocked.size
+    if (blocked.size + unassigned.length > 0) this.#contents.dropCopies()
+    for (const dead of [...blocked, ...unassigned]) this.#leave(dead, 'readyAgain')
+    for (const target of retried) this.#blocked.retried(target)
+    return underWay.size === 0
   }
 
   /** This node no longer leads the queue. The next leader dead-letters the remaining messages. */
@@ -297,7 +329,9 @@ export class DeadLetterWriter {
         dead.isTaken ||= isRetained
         return this.#choose(
           attempt,
-          routed.filter((queue) => !this.#builder.isSkipped(deadLetter, bodyBytes, queue)),
+          routed.filter(
+            (queue) => !this.#builder.isSkipped(deadLetter, bodyBytes, queue, this.#endings.isRevocable(dead.index)),
+          ),
         )
       },
       refused: (target) => this.#blocked.pause(target),

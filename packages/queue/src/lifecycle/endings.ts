@@ -179,6 +179,21 @@ export class Endings {
     return true
   }
 
+  /** Removes and returns the waiting dead letters that match. Beyond the retries, it examines only `max`. */
+  withdraw(max: number, isWithdrawn: (index: LogIndex) => boolean): readonly DeadMessage[] {
+    const first = this.#retries.splice(0)
+    let count = Math.min(max, this.#waiting.size)
+    while (count > 0 && !isWithdrawn(this.#waiting.at(count - 1) as LogIndex)) count -= 1
+
+    // The messages in between become retries, so that they keep their turns.
+    for (; count > 0; count -= 1) {
+      this.next()
+      first.push({ index: this.nextIndex, ending: this.nextEnding, turn: this.nextTurn })
+    }
+    for (const message of first) if (!isWithdrawn(message.index)) this.#retries.push(message)
+    return first.filter(({ index }) => isWithdrawn(index))
+  }
+
   /** Schedules another attempt, at the message's original position (`nextTurn`). Returns false if it is gone. */
   scheduleRetry(index: LogIndex, ending: DeadEnding, turn: number): boolean {
     if (!this.table.has(index)) return false

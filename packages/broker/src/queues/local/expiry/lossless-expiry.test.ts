@@ -431,3 +431,66 @@ test('EXPIRY-7: a staged message that outlasts the period, undecided and then re
   expect(exists()).toBe(false)
   expect(await drain('dead')).toHaveLength(1)
 })
+
+describe('EXPIRY-9: a consumer that returns gets the backlog in order', () => {
+  const TEXTS = Array.from({ length: 1030 }, (_, at) => `m${at}`)
+
+  test.each([
+    ['missing', 'dead', undefined],
+    ['the queue itself', 'q', undefined],
+    ['full', 'dead', { 'x-max-length': 1, 'x-overflow': 'reject-publish' }],
+  ])('if the target is %s', async (_, key, table) => {
+    const { cluster, handle, publish, pass, drain } = await open(
+      { ...TO_DEAD, 'x-dead-letter-routing-key': key },
+      { hasTarget: false },
+    )
+    if (table !== undefined) {
+      await cluster.declare('dead', 'c', { arguments: table })
+      cluster.publish('c', [handle('c', 'dead')], 'filler')
+    }
+    await publish(...TEXTS)
+    await pass(2500)
+
+    expect(await drain('q')).toEqual(TEXTS)
+    expect(handle().awake().pump.blockedDeadLetterCount).toBe(0)
+  })
+
+  test.each([
+    [100, ['one*', 'later']],
+    [1500, ['later', 'one*']],
+  ])('except behind an attempt that takes over a second (%i ms)', async (ms, seen) => {
+    const { cluster, handle, publish, pass } = await open(TO_DEAD)
+    const sink = new TestSink()
+    await publish('one')
+    cluster.network.port('a').hold('c')
+    await pass(1100)
+
+    consume(handle(), sink, { noAck: true })
+    await publish('later')
+    await pass(ms)
+    cluster.network.break('a', 'c')
+    await pass(300)
+
+    expect(sink.seen).toEqual(seen)
+  })
+})
+
+test.each([
+  ['back', 'q', true],
+  ['back through a second one', 'second', true],
+  ['elsewhere', 'parked', false],
+])('EXPIRY-10: the backlog survives a retry queue that leads %s', async (_, key, staysInQueue) => {
+  const { cluster, publish, pass, exists, drain } = await open(TO_DEAD, { hasTarget: false })
+  const retryTo = (to) => ({
+    arguments: { 'x-message-ttl': 300, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': to },
+  })
+  await cluster.declare('dead', 'c', retryTo(key))
+  await cluster.declare('second', 'c', retryTo('q'))
+  await cluster.declare('parked', 'c')
+  await publish('one', 'two')
+
+  await pass(2500)
+
+  expect(exists()).toBe(staysInQueue)
+  expect(await drain(staysInQueue ? 'q' : 'parked')).toEqual(['one', 'two'])
+})

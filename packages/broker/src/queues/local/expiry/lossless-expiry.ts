@@ -16,14 +16,19 @@
  * EXPIRY-8 A message that has expired only with its queue is never dropped for lack of a target. It becomes ready again
  * if the queue loses its strategy or its dead-letter exchange, and for the next leader and in a backup it is ready.
  * Its TTL and the length limits then apply to it again.
+ * EXPIRY-9 Such messages also become ready again when a client subscribes, gets or declares. Deliveries wait briefly for
+ * the attempts that are under way, so that the order is kept.
+ * EXPIRY-10 They are not sent to a retry queue, which would return them after the deletion and so drop them.
  *
  * Each step sets a short lease for the next one, so a use of the queue ends the expiry by renewing the lease. Nothing is
  * stored: after a restart or a failover, the period starts again, and DELETE-1 voids the earlier leader's proposal.
  */
-import { assert, assertNever } from '@warren/kernel'
+
+import { assert, assertNever, type Timers } from '@warren/kernel'
 import { awaitsEmptying, type QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../../queue-operations.ts'
+import { Wait, type WaitEndings } from '../../../wait.ts'
 import type { QueuePump } from '../pump/queue-pump.ts'
 import type { QueueTimes } from '../pump/queue-times.ts'
 import { type CheckDependencies, DeletionCheck } from './deletion-check.ts'
@@ -43,8 +48,9 @@ const CHECK_STEPS_MAX = 30
 interface ExpiringQueue {
   readonly record: QueueRecord
   readonly machine: QueueMachine<LocalRequest>
-  readonly pump: Pick<QueuePump, 'blockedDeadLetterCount' | 'mark'>
+  readonly pump: Pick<QueuePump, 'blockedDeadLetterCount' | 'mark' | 'recallExpired' | 'sliced' | 'isStopped'>
   readonly consumerRegistry: { readonly userCount: number }
+  readonly isClosed: boolean
   readonly hasCommits: boolean
   readonly hasPendingChanges: boolean
 }
@@ -54,6 +60,10 @@ interface Deletion {
   readonly isUnderWay: boolean
   expired(failed: () => void, cause: 'expiredEmpty'): void
 }
+
+type PauseEnd = 'fulfilled' | 'timedOut'
+/** EXPIRY-9. The wait holds the queue's deliveries. */
+const PAUSE_ENDINGS: WaitEndings<ExpiringQueue, PauseEnd> = { fulfilled: resumeDeliveries, timedOut: resumeDeliveries }
 
 type Step = 'awaitEmptying' | 'wait' | 'deadLetter' | 'awaitCommits' | 'delete'
 
@@ -71,16 +81,22 @@ export class LosslessExpiry {
   readonly #queue: ExpiringQueue
   readonly #deletion: Deletion
   readonly #times: QueueTimes
+  readonly #timers: Timers
+  /** EXPIRY-9. Attempts from before the client's return are under way. */
+  #isRecalling = false
+  /** A batch has expired since the last recall. */
+  #hasBatch = false
 
   constructor(
     queue: ExpiringQueue,
     deletion: Deletion,
-    dependencies: CheckDependencies & { readonly times: QueueTimes },
+    dependencies: CheckDependencies & { readonly times: QueueTimes; readonly timers: Timers },
   ) {
     this.#dependencies = dependencies
     this.#queue = queue
     this.#deletion = deletion
     this.#times = dependencies.times
+    this.#timers = dependencies.timers
   }
 
   /** EXPIRY-2. A new consumer does not renew the lease, but it ends the expiry too. */
@@ -97,6 +113,29 @@ export class LosslessExpiry {
   interrupt(): void {
     this.#check = undefined
     this.#unseal()
+  }
+
+  /** EXPIRY-9 */
+  clientReturned(): void {
+    const { pump } = this.#queue
+    if (!this.#hasBatch) return
+    this.#hasBatch = false
+    const isComplete = pump.recallExpired(BATCH_MESSAGES)
+    if (isComplete) return
+
+    pump.sliced.block()
+    this.#recallLater(new Wait(this.#queue, PAUSE_ENDINGS), 0)
+  }
+
+  #recallLater(pause: Wait<ExpiringQueue, PauseEnd>, waitedMs: number): void {
+    this.#isRecalling = true
+    this.#timers.after(pause.hasEnded ? CHECK_STEP_MS : STEP_MS, () => {
+      this.#isRecalling = false
+      const isComplete = this.#queue.pump.recallExpired(BATCH_MESSAGES)
+      if (!isComplete) this.#recallLater(pause, waitedMs + STEP_MS)
+      if (isComplete) pause.end('fulfilled')
+      else if (waitedMs >= WAIT_MS) pause.end('timedOut')
+    })
   }
 
   #unseal(): void {
@@ -121,6 +160,7 @@ export class LosslessExpiry {
       case 'deadLetter':
         assert(machine.endings.isDeadLettering, 'EXPIRY-1: the expired messages stay until their targets have them')
         machine.expireBacklog(BATCH_MESSAGES - machine.endings.table.size)
+        this.#hasBatch = true
         pump.mark()
         if (this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch' // EXPIRY-2
         this.#times.setLease(record.uid, STEP_MS)
@@ -180,6 +220,7 @@ export class LosslessExpiry {
   #nextStep(): Step {
     const { record, machine, pump, hasPendingChanges } = this.#queue
     if (this.#phase === 'proposed' || this.#deletion.isUnderWay) return 'wait'
+    if (this.#isRecalling) return 'wait'
     if (hasPendingChanges || pump.blockedDeadLetterCount > 0) return 'wait'
 
     // EXPIRY-1. A message from basic.get may be unacknowledged, although the queue has no consumer.
@@ -194,4 +235,10 @@ export class LosslessExpiry {
     const { readyCount, delayed } = this.#queue.machine
     return readyCount + delayed.size
   }
+}
+
+function resumeDeliveries({ pump, isClosed }: ExpiringQueue): void {
+  if (isClosed || pump.isStopped) return
+  pump.sliced.unblock()
+  pump.mark()
 }

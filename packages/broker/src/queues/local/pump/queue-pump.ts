@@ -338,10 +338,19 @@ export class QueuePump implements TurnMember {
     this.#host.countDeadLetters()
   }
 
+  /** As `DeadLetterWriter.recallExpired`. */
+  recallExpired(max: number): boolean {
+    return this.#host.end !== undefined || (this.#openDeadLetters()?.recallExpired(max) ?? true)
+  }
+
   #writeDeadLetters(): void {
-    if (this.#isStopped) return // A writer that is created now would never be closed.
+    this.#openDeadLetters()?.write()
+  }
+
+  #openDeadLetters(): DeadLetterWriter | undefined {
+    if (this.#isStopped) return undefined // A writer that is created now would never be closed.
     this.#deadLetterNotes ??= new DeadLetterNotes(this.#queue)
-    if (this.#deadLetterNotes.isReplaying) return
+    if (this.#deadLetterNotes.isReplaying) return undefined
     this.#deadLetters ??= new DeadLetterWriter(
       this,
       this.#machine.endings,
@@ -349,6 +358,6 @@ export class QueuePump implements TurnMember {
       this.#dependencies.publishing,
     )
     this.#host.countDeadLetters()
-    this.#deadLetters.write()
+    return this.#deadLetters
   }
 }
