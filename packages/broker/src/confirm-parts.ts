@@ -15,6 +15,54 @@ export interface ConfirmParts {
    * has caused the refusal, if that is known.
    */
   partFailed(seqNo: number, limit?: string): void
+  /** Defined if the client may ask later for the outcome of its publishes that `mayWait`. See `deferPart`. */
+  readonly deferred?: DeferredParts | undefined
+}
+
+/**
+ * Settles a part that begins to wait for a node, so that it delays no later confirm. The part fails, unless the tracker
+ * takes late outcomes. The caller must then report the outcome once to the returned tracker.
+ */
+export function deferPart(tracker: ConfirmParts | undefined, seqNo: number): DeferredParts | undefined {
+  const deferred = tracker?.deferred
+  deferred?.expect(seqNo, 1)
+  if (deferred === undefined) tracker?.partFailed(seqNo)
+  else tracker?.partDone(seqNo)
+  return deferred
+}
+
+/** The combined outcome of one client's deferred parts. It may outlast the client's connection. */
+export class DeferredParts implements ConfirmParts {
+  hasFailed = false
+  /** As in `partFailed`. */
+  limit: string | undefined = undefined
+  /** Called whenever no part is left. A connection clears it when it closes. */
+  onSettled: (() => void) | undefined = undefined
+  #left = 0
+
+  /** A part can be deferred again. */
+  get deferred(): DeferredParts {
+    return this
+  }
+
+  get isSettled(): boolean {
+    return this.#left === 0
+  }
+
+  expect(_seqNo: number, parts: number): void {
+    this.#left += parts
+  }
+
+  partDone(): void {
+    this.#left -= 1
+    if (this.#left === 0) this.onSettled?.()
+  }
+
+  partFailed(_seqNo?: number, limit?: string): void {
+    this.hasFailed = true
+    this.limit ??= limit
+    this.partDone()
+  }
 }
 
 /**
@@ -51,6 +99,10 @@ export class SplitPublish implements ConfirmParts {
     this.#tracker = tracker
     this.#seqNo = seqNo
     tracker.expect(seqNo, pieces)
+  }
+
+  get deferred(): DeferredParts | undefined {
+    return this.#tracker.deferred
   }
 
   expect(piece: number, parts: number): void {

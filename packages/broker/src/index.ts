@@ -4,7 +4,14 @@ export type * from './client-facts.ts'
 export { type Commit, type CommitOutcome, type CommitPublish, type Removals, readPublish } from './commits/commit.ts'
 export { CommitServer } from './commits/commit-server.ts'
 export { Committer } from './commits/committer.ts'
-export { type ConfirmParts, RepeatedPublish, SinglePublish, SplitPublish } from './confirm-parts.ts'
+export {
+  type ConfirmParts,
+  DeferredParts,
+  deferPart,
+  RepeatedPublish,
+  SinglePublish,
+  SplitPublish,
+} from './confirm-parts.ts'
 export { type DeadLetterFacts, writeDeadLetter } from './dead-letters/dead-letter.ts'
 export type { GateWaiter } from './flow-gate.ts'
 export { FlowGate } from './flow-gate.ts'
@@ -90,7 +97,7 @@ export type { QueueWaits } from './queues/local/pump/message-waits.ts'
 export type { PumpedQueue } from './queues/local/pump/pumped-queue.ts'
 export { IDLE_STATISTICS, type QueueContents } from './queues/local/pump/queue-statistics.ts'
 export { deletionResult } from './queues/local/queue-deletion.ts'
-export { SUSPENDED_MS_MAX } from './queues/local/takeover/suspended-consumers.ts'
+export { SUBSCRIPTION_REQUEST } from './queues/local/takeover/subscription-request.ts'
 export { type RestoreSink, SnapshotSource } from './queues/local/views/backup-views.ts'
 export type { NotingQueue, QueueSafety, UnlistedQueue } from './queues/local/views/noting-queue.ts'
 export { type BrowsableQueue, guardAdmission } from './queues/local/views/noting-queue.ts'
@@ -131,3 +138,4 @@ export { NodeTransactions, type TransactionTotals } from './transactional-exchan
 export { readPlan } from './transactional-exchange/release-plan.ts'
 export { queuesOf, withUnstaged } from './transactional-exchange/staged-message.ts'
 export { Turn, type TurnMember } from './turn.ts'
+export { DISCONNECTED_MS_MAX } from './wait.ts'

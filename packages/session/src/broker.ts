@@ -48,6 +48,7 @@ import { whenAll } from './node/when-all.ts'
 import { OwnAbsence } from './own-absence.ts'
 import { RouteSweeper } from './route-sweeper.ts'
 import type { OpenChannel } from './session-channel.ts'
+import { answerSubscriptions } from './subscription-answers.ts'
 import { MemoryGuard } from './transport/memory-guard.ts'
 import { Outbox } from './transport/outbox.ts'
 import { OutboxPool } from './transport/outbox-pool.ts'
@@ -133,6 +134,7 @@ export class Broker {
     this.transactions = transactions
     this.commits = commits
     this.services = context
+    answerSubscriptions(metadata, this.#connections)
     // Listeners are called in the order of their subscription, and the directory subscribes when it opens.
     const absence = new OwnAbsence(context, this.#connections)
     const beforeQueues = [

@@ -1,6 +1,6 @@
 export { CONVERT_STRINGS_PREFIX, PUBLISHER_HEADER } from '@warren/amqp10-codec'
 export type { Account, BrowsedPage, CacheHolder, GotMessage, Lease, OffsetSpec, SettleOutcome } from '@warren/broker'
-export { BodyCopies } from '@warren/broker'
+export { BodyCopies, DeferredParts } from '@warren/broker'
 export {
   JMS_GROUP_HEADER,
   NO_LOCAL_ARGUMENT,

@@ -123,6 +123,10 @@ export class OpenChannel {
     return this.#consumers.byTag.size + (this.#streams?.consumerCount ?? 0)
   }
 
+  hasConsumer(channelName: string, tag: string): boolean {
+    return this.#consumers.byTag.has(tag) && this.#scope.name === channelName
+  }
+
   get publisher(): Publisher {
     return this.#publisher
   }

@@ -11,9 +11,8 @@
  * connection ended during the alarm.
  */
 
-import type { LimitSlot } from '@warren/broker'
 import type { Principal } from '@warren/auth'
-import type { Account, ConnectionFacts, FlowGate, Lease, MemoryRefusal, RouteCache } from '@warren/broker'
+import type { Account, ConnectionFacts, FlowGate, Lease, LimitSlot, MemoryRefusal, RouteCache } from '@warren/broker'
 import { type BasicProperties, tableLookup } from '@warren/codec'
 import { type ExchangeName, type Result, type UserName, type VhostName, WORK, type WorkSource } from '@warren/kernel'
 import { FORWARDER_PROPERTY, type QueueRecord } from '@warren/model'
@@ -195,9 +194,7 @@ export class OpenSession implements ChannelHost {
       return
     }
     const lease = taken.value
-    const slot = connectionLimiter.createSlot(
-      isLimited ? [{ what: 'channels', kind: 'user', name: this.user }] : [],
-    )
+    const slot = connectionLimiter.createSlot(isLimited ? [{ what: 'channels', kind: 'user', name: this.user }] : [])
     const create: CreateChannel = (number, channelSink) => {
       const channel = new OpenChannel(new ChannelScope(this.#broker, this, number, channelSink), () => {
         this.channels.delete(channel)

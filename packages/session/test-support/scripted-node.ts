@@ -205,6 +205,7 @@ export class ScriptedNode {
       dispatcher: {
         publish: (targets, _count, message, tracker, seqNo) => this.#dispatch(targets, message, tracker, seqNo),
         wouldWait: () => false,
+        reachesNoneNow: () => false,
         delayFor: (headers) => delayOf(headers, time.wallMs()),
       },
       turn: new Turn(time),

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { openStalling } from '../../amqp/test-support/stalling-cluster.ts'
 import { StompClient } from '../test-support/stomp-client.ts'
 
@@ -16,4 +16,77 @@ test("a subscription, and messages without a receipt, wait for their queue's sta
   await resume('c')
 
   expect(await client.summary()).toEqual(['MESSAGE in transit', 'MESSAGE absent'])
+})
+
+describe('the receipt of DISCONNECT reports the outcome of the messages that have waited (STOMP-6, REPLAY-4)', () => {
+  const STREAM = { table: { 'x-queue-type': 'stream', 'x-initial-cluster-size': 1 } }
+  const REJECTED = [expect.stringContaining('Message rejected')]
+
+  /** Sends two messages at one stage of a stall of node c, and then DISCONNECT. */
+  async function disconnectInStall(stage, facts = {}) {
+    const opened = await openStalling(facts)
+    const { cluster, stall, declare } = opened
+    const client = await StompClient.open(cluster)
+    if (facts.mirrors !== undefined) await declare('nodeUnreachable', 'b')
+    if (stage === 'unanswered') cluster.node('c').lanes.hold('a')
+    if (stage === 'in transit') cluster.node('a').lanes.hold('c')
+    if (stage === 'unsent') await stall('c')
+    for (const body of ['1', '2'])
+      await client.send('SEND', { destination: '/amq/queue/q', persistent: true }, body).frames()
+    if (stage !== 'unsent') await stall('c')
+    await cluster.pass(1000)
+
+    expect(await client.send('DISCONNECT', { receipt: 'bye' }).summary()).toEqual([])
+    return { ...opened, client }
+  }
+
+  test.each([
+    ['unanswered', {}],
+    ['in transit', {}],
+    ['unsent', {}],
+    ['in transit', { mirrors: ['b'] }],
+    ['in transit', STREAM],
+    ['unsent', STREAM],
+  ])('messages that were %s are stored in a queue with %j', async (stage, facts) => {
+    const { client, resume } = await disconnectInStall(stage, facts)
+
+    await resume('c')
+
+    expect(await client.summary()).toEqual(['RECEIPT bye'])
+  })
+
+  test.each(['unanswered', 'in transit', 'unsent'])('a full queue refuses a message that was %s', async (stage) => {
+    const { client, resume } = await disconnectInStall(stage, {
+      table: { 'x-max-length': 1, 'x-overflow': 'reject-publish' },
+    })
+
+    await resume('c')
+
+    expect(await client.summary()).toEqual(REJECTED)
+  })
+
+  test.each([
+    ['in transit', {}],
+    ['unsent', {}],
+    ['in transit', { mirrors: ['b'] }],
+    ['in transit', STREAM],
+  ])('messages that were %s are dropped with the node of a queue with %j', async (stage, facts) => {
+    const { cluster, client, declare } = await disconnectInStall(stage, facts)
+
+    for (const node of ['b', 'c']) await declare('nodeDown', node)
+    await cluster.pass(2000)
+
+    expect(await client.summary()).toEqual(REJECTED)
+  })
+
+  test('a node that has restarted confirms no copy', async () => {
+    const { cluster } = await openStalling()
+    const client = await StompClient.open(cluster)
+    cluster.node('a').lanes.hold('c')
+    await client.send('SEND', { destination: '/amq/queue/q' }, 'lost').frames()
+
+    await cluster.restart('c', true)
+
+    expect(await client.send('DISCONNECT', { receipt: 'bye' }).summary()).toEqual(REJECTED)
+  })
 })

@@ -6,8 +6,10 @@
  * read. Only a settlement may pass the SEND frames that an alarm blocks (ALARM-2).
  * STOMP-5 Frames that arrived before the transport closed are still executed (FINISH-1 to FINISH-3).
  */
+
 import { ByteWriter } from '@warren/codec'
 import { type Clock, InvariantError } from '@warren/kernel'
+import type { DeferredParts } from '@warren/session'
 import {
   type Broker,
   type ClientConnection,
@@ -24,6 +26,7 @@ import {
   type SessionError,
   type Transport,
 } from '@warren/session'
+import { rejection } from './commands/receipts.ts'
 import type { Md5, StompConfig } from './commands/stomp-config.ts'
 import { type SessionHost, StompSession, stompErrorOf } from './commands/stomp-session.ts'
 import { type Frame, type Headers, quoted, StompError } from './frames/frame.ts'
@@ -234,12 +237,22 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     if (error.isFatal) this.#end()
   }
 
-  disconnected(receiptId: string | undefined): void {
-    this.#client.close(() => {
+  /** STOMP-6. The session closes first, so that the wait for the `deferred` messages holds nothing but the socket. */
+  disconnected(receiptId: string | undefined, deferred: DeferredParts): void {
+    const respond = (): void => {
       if (this.#state === 'closed') return
+      if (receiptId !== undefined && deferred.hasFailed) {
+        this.fail(rejection('an earlier message', deferred.limit), receiptId)
+        return
+      }
       if (receiptId !== undefined) this.frames.receipt(receiptId)
       this.#close()
       this.#end()
+    }
+    this.#client.close(() => {
+      const isAwaited = receiptId !== undefined && this.#state !== 'closed' && !this.#driver.isTransportClosed
+      if (isAwaited && !deferred.isSettled) deferred.onSettled = () => this.#services.timers.soon(respond)
+      else respond()
     })
   }
 

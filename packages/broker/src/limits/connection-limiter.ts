@@ -226,7 +226,10 @@ export class LimitSlot {
   /** Frees a granted slot's place in every limit but that of its client id. */
   keepOnlyClientId(): void {
     if (this.#hasEnded || !this.isGranted) return
-    this.#connectionLimiter.release(this, this.scopes.filter(({ kind }) => kind !== 'client'))
+    this.#connectionLimiter.release(
+      this,
+      this.scopes.filter(({ kind }) => kind !== 'client'),
+    )
     this.scopes = this.scopes.filter(({ kind }) => kind === 'client')
   }
 

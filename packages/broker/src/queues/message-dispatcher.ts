@@ -39,9 +39,7 @@ class SortedTargets {
     return this
   }
 
-  /** The publish fails, although the target may still get the message. */
   addAwaited(target: QueueHandle): void {
-    this.local.addRefusal()
     this.awaited ??= []
     this.awaited.push(target)
   }
@@ -91,6 +89,15 @@ export class MessageDispatcher {
     )
   }
 
+  /** Whether none of the targets would get a message that `mayWait` at once. */
+  reachesNoneNow(targets: readonly QueueHandle[]): boolean {
+    for (let i = 0; i < targets.length; i += 1) {
+      const target = targets[i] as QueueHandle // i < targets.length.
+      if (target.takesPublishes && (this.#waiting.isEmpty || !this.#waiting.has(target.record.uid))) return false
+    }
+    return true
+  }
+
   /**
    * Enqueues the message in the first `targetCount` of `targets`, which must be distinct. The message is copied once
    * for all local queues, once for each other leader, and once for each stream or remote mirrored queue.
@@ -98,7 +105,7 @@ export class MessageDispatcher {
    * Calls `tracker.expect(seqNo, parts)` first, and then settles the parts, possibly during this call. A publish
    * without targets is confirmed. A target that is unavailable or full misses the message and fails the publish, but the
    * other targets still get the message (decision 0007). A message that `mayWait` reaches an unavailable target later,
-   * although its publish has failed.
+   * and that part is settled as in `deferPart`.
    *
    * Returns a shut gate if the publisher must stop reading until it opens (`FlowGate.wait`). The message was still
    * accepted. The gate of an overload takes precedence over that of an outage.
@@ -126,7 +133,8 @@ export class MessageDispatcher {
 
     // Write the local copy.
     const { local, awaited, clientCount, resendCount } = sorted
-    const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message)
+    if (awaited !== undefined && tracker?.deferred === undefined) local.addRefusal() // As in `deferPart`.
+    const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message, tracker?.deferred)
     const { isRefused, reachedLimit, memoryGate, wakeGate } = local
     const publisher = this.#publisher
     const parts = publisher.publishTo(local, message)

@@ -67,6 +67,10 @@ export class TracedPublish implements ConfirmParts {
     if (this.#tracker === undefined) this.#end()
   }
 
+  get deferred(): ConfirmParts['deferred'] {
+    return this.#tracker?.deferred
+  }
+
   expect(seqNo: number, parts: number): void {
     this.#parts = parts
     this.#tracker?.expect(seqNo, parts)

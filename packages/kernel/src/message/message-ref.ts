@@ -35,6 +35,14 @@ import {
 const NO_HEAD = -1
 const NO_SOURCE = Buffer.alloc(0)
 
+/** A mandatory message goes back to its publisher when the last of its queues has missed it. */
+interface PendingReturn {
+  /** The queues that the message waits for, or has been sent to. */
+  queueCount: number
+  /** One object serves all messages of a channel, which clears `returned` when it closes. */
+  readonly channel: { returned: ((message: MessageRef) => void) | undefined }
+}
+
 export class MessageRef {
   /** Holds the content in wire form (decision 0004) from `contentStart` to `contentEnd`, during the call only. */
   source: Buffer = NO_SOURCE
@@ -47,6 +55,8 @@ export class MessageRef {
   ttlMs = NO_TTL
   /** The client would not notice a nack, so the publish waits for an unreachable node. It is not part of the head. */
   mayWait = false
+  /** Set with `mayWait`, for a mandatory message that reaches its queues only by waiting. */
+  pendingReturn: PendingReturn | undefined = undefined
   /** The offset of the head in `source`, or `NO_HEAD` if a new head must be written. */
   #headStart = NO_HEAD
   #flags = 0
@@ -96,6 +106,7 @@ export class MessageRef {
     const { source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs } = other
     this.begin(source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs)
     this.mayWait = other.mayWait
+    this.pendingReturn = other.pendingReturn
     this.#headStart = other.#headStart
     this.#flags = other.#flags
     this.#arrival = other.#arrival

@@ -8,7 +8,7 @@
  * RESUME-3 The connection is closed if the consumer cannot resume for any other reason.
  */
 
-import { type QueueError, type QueueHandle, SUSPENDED_MS_MAX } from '@warren/broker'
+import { DISCONNECTED_MS_MAX, type QueueError, type QueueHandle } from '@warren/broker'
 import { tableLookup } from '@warren/codec'
 import { assertNever } from '@warren/kernel'
 import { awaitsReturn, isMemberLive, type Metadata, mayMemberReturn } from '@warren/model'
@@ -59,7 +59,7 @@ export function followQueue(broker: BrokerContext, consumer: Consumer, subscript
     waitedMs += delayMs
 
     if (exclusiveRefusals > EXCLUSIVE_REFUSALS_MAX) close('another consumer has taken the queue')
-    else if (waitedMs > SUSPENDED_MS_MAX) close("the queue's leader is unavailable")
+    else if (waitedMs > DISCONNECTED_MS_MAX) close("the queue's leader is unavailable")
     else timers.after(delayMs, proceed)
   }
   const consume = (queue: QueueHandle): void => {

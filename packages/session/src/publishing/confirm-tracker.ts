@@ -30,6 +30,8 @@ export interface ConfirmSink {
    * limit that has caused the refusal, if any.
    */
   rejected(seqNo: number, limit?: string): void
+  /** If defined, a publish that waits for a node counts as confirmed, and this receives its real outcome. */
+  readonly deferred?: ConfirmParts['deferred']
 }
 
 export class ConfirmTracker implements ConfirmParts, TurnMember {
@@ -72,6 +74,10 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     this.#publisher = publisher
     this.#turn = turn
     this.#sink = sink
+  }
+
+  get deferred(): ConfirmParts['deferred'] {
+    return this.#sink.deferred
   }
 
   /** Publishes that have not been announced. */

@@ -7,7 +7,6 @@
 import {
   type ConfirmParts,
   isHistoryOnly,
-  isNoneUp,
   type Lease,
   publishDelayed,
   type QueueHandle,
@@ -34,6 +33,7 @@ import type { Consumers } from '../consuming/consumers.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import { LateReturns } from '../requests/late-returns.ts'
 import { addGroups, findUngrouped } from '../topology/queue-order.ts'
 import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
 import { ExchangeTally } from './exchange-tally.ts'
@@ -104,6 +104,7 @@ export class ChannelPublisher implements Publisher {
   readonly #consumers: Consumers
   /** Pays for a message that waits to be published. */
   readonly #waitingLease: Lease
+  readonly #lateReturns: LateReturns
   readonly #properties = new PropertyScan()
   readonly #message = new MessageRef()
   /** The address of the last publish, and its route. */
@@ -136,6 +137,7 @@ export class ChannelPublisher implements Publisher {
     this.#scope = scope
     this.#consumers = consumers
     this.#waitingLease = scope.host.lease('input')
+    this.#lateReturns = new LateReturns(scope, this)
     this.isIntercepting = scope.broker.config.incomingInterceptors !== undefined
   }
 
@@ -197,6 +199,7 @@ export class ChannelPublisher implements Publisher {
 
   close(): void {
     this.confirms?.close()
+    this.#lateReturns.close()
     this.transaction?.rollback()
     this.#waitingLease.release()
   }
@@ -398,14 +401,17 @@ export class ChannelPublisher implements Publisher {
     message.mayWait = confirms === undefined || this.isOutcomeIgnored
 
     // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
-    const isReturned = isMandatory && (this.#reachesNone(targets, message) || isHistoryOnly(targets))
+    const isReturned = isMandatory && (this.#lateReturns.reachesNone(targets, message) || isHistoryOnly(targets))
     if (isReturned) {
       this.returned += 1
       this.#scope.sink.returned(this.#confirms === undefined ? 0 : this.#lastSeqNo, source, contentStart, contentEnd)
     }
+    const mayReturnLater = isMandatory && !isReturned && confirms === undefined
+    message.pendingReturn = mayReturnLater ? this.#lateReturns.pendingFor(targets) : undefined
 
     // With confirms, a message for queues that are down is rejected, which does not count as dropped.
-    const isDropped = targets.length === 0 || (confirms === undefined && this.#reachesNone(targets, message))
+    const isDropped =
+      targets.length === 0 || (confirms === undefined && this.#lateReturns.reachesNone(targets, message))
     if (isDropped && !isReturned) this.dropped += 1
 
     if (targets.length === 0) {
@@ -422,13 +428,10 @@ export class ChannelPublisher implements Publisher {
   #dispatchHeld(held: HeldCopy, message: CheckedMessage, delayMs: number, confirms: ConfirmParts | undefined): void {
     const halves = confirms && new SplitPublish(confirms, this.#lastSeqNo, 2)
     held.message.mayWait = message.mayWait
+    held.message.pendingReturn = message.pendingReturn
     this.#dispatch(held.message, held.schedule, held.delayMs, halves, 0)
     if (held.others.length > 0) this.#dispatch(message, held.others, delayMs, halves, 1)
     else halves?.expect(1, 0)
-  }
-
-  #reachesNone(targets: readonly QueueHandle[], message: CheckedMessage): boolean {
-    return isNoneUp(targets) && !this.#scope.broker.dispatcher.wouldWait(targets, message)
   }
 
   #dispatch(

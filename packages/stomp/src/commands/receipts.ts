@@ -5,9 +5,10 @@
  * rejected.
  * STOMP-2 A frame that asked for a receipt and whose message was rejected gets an ERROR instead, and the connection
  * closes.
+ * STOMP-6 A message without a receipt that waits for a stalled node delays only the receipt of DISCONNECT.
  */
 import { NumberRing } from '@warren/kernel'
-import type { ConfirmSink } from '@warren/session'
+import { type ConfirmSink, DeferredParts } from '@warren/session'
 import { StompError } from '../frames/frame.ts'
 import type { StompFrameWriter } from '../frames/frame-writer.ts'
 
@@ -33,6 +34,8 @@ export function rejection(subject: string, limit: string | undefined): StompErro
 }
 
 export class Receipts implements ConfirmSink {
+  /** STOMP-6 */
+  readonly deferred = new DeferredParts()
   hasRejected = false
   /** The storage or memory limit that the last rejected message has exceeded, if any. */
   exceededLimit: string | undefined = undefined

@@ -9,6 +9,7 @@ import type { Clock } from '@warren/kernel'
 import {
   type ChannelSink,
   type CreateChannel,
+  type DeferredParts,
   type Lease,
   PLAIN_PUBLISH,
   type PublishMode,
@@ -53,7 +54,7 @@ export interface SessionHost extends ReceiptHost {
   /** The channel is idle again. */
   progressed(): void
   /** The client has sent DISCONNECT, and all its work is done. */
-  disconnected(receiptId: string | undefined): void
+  disconnected(receiptId: string | undefined, deferred: DeferredParts): void
 }
 
 interface Transaction {
@@ -150,6 +151,7 @@ export class StompSession implements ChannelSink {
 
   /** The connection has closed. */
   close(): void {
+    this.#receipts.deferred.onSettled = undefined
     this.#subscriptions.browsers.close()
     for (const transaction of [this.#committing, ...this.#transactions.values()]) transaction?.lease.release()
     this.#transactions.clear()
@@ -412,7 +414,7 @@ export class StompSession implements ChannelSink {
       if (receiptId !== undefined && this.#receipts.hasRejected)
         throw rejection('an earlier message', this.#receipts.exceededLimit)
       this.#isClosing = true
-      this.#channel.close(() => this.#host.disconnected(receiptId))
+      this.#channel.close(() => this.#host.disconnected(receiptId, this.#receipts.deferred))
     }
     this.#steps.add(close, { isDue: () => this.#receipts.isSettled })
   }

@@ -18,7 +18,7 @@
  */
 
 import type { ConfirmParts, Lease, PublisherClaimant, QueueError, StreamDone } from '@warren/broker'
-import { FlowGate, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
+import { deferPart, FlowGate, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import {
   ByteWriter,
   ChunkBuilder,
@@ -387,8 +387,23 @@ export class StreamProducer {
     const batches = this.#unanswered.filter(({ mayWait }) => !(keepsWaiting && mayWait))
     this.#unanswered = this.#unanswered.filter(({ mayWait }) => keepsWaiting && mayWait)
     this.#answered = this.#sequence
-    this.#confirms.failAll()
+    this.#failOrDeferConfirms()
     this.#release(batches, error)
+  }
+
+  /** PRODUCER-6. The outcome of a batch that stays is still open. */
+  #failOrDeferConfirms(): void {
+    const staying = new Set(this.#unanswered.map(({ message }) => message.sequence))
+    const open: (readonly [sequence: number, tracker: ConfirmParts])[] = []
+    this.#confirms.takeAll((sequence, tracker, seqNo) => {
+      if (!staying.has(sequence)) {
+        tracker.partFailed(seqNo)
+        return
+      }
+      const deferred = deferPart(tracker, seqNo)
+      if (deferred !== undefined) open.push([sequence, deferred])
+    })
+    for (const [sequence, tracker] of open) this.#confirms.add(sequence, tracker, 0)
   }
 
   #release(batches: readonly SentBatch[], error: QueueError | undefined): void {

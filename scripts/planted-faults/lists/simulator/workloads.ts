@@ -94,7 +94,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     'keeps-the-consumer-of-a-former-leader': ['return record.mirrors.length > 0', 'return false', 'ABSENCE-6'],
   }),
   ...onlyIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', {
-    'loses-the-publishes-in-transit': ['if (copies.isEmpty) return', 'return this.drop()', 'REPLAY-1'],
+    'loses-the-publishes-in-transit': ["this.#wait?.end('fulfilled')", 'this.drop()', 'REPLAY-1'],
     'enqueues-a-replayed-publish-again': ['return this.#next < this.#firstNew', 'return false', 'REPLAY-2'],
   }),
   ...onlyIn('carried', 'packages/broker/src/queues/message-dispatcher.ts', {

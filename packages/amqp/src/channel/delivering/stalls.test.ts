@@ -241,3 +241,34 @@ test('a mirrored auto-delete queue lets the client of a failed node recover else
   await passSlowly(cluster, 10_000)
   expect(hasQueue()).toBe(false)
 })
+
+describe('a consumer that has left during a stall (SUSPENDED-4)', () => {
+  async function afterDeparture(facts, leave = (holder) => holder.vanish()) {
+    const opened = await openStalling(facts)
+    const holder = await opened.consumer('a', { exclusive: true })
+    await opened.stall('c')
+    await leave(holder)
+    await opened.resume('c')
+    return opened
+  }
+
+  test.each([
+    ['a', {}],
+    ['b', { autoDelete: true }],
+    ['c', { autoDelete: true }],
+  ])('makes way for a successor on node %s, with the backlog of a queue with %j', async (node, facts) => {
+    const { consumer, publish } = await afterDeparture(facts)
+    await publish('job')
+
+    expect(await eventsOf(await consumer(node, { exclusive: true }))).toEqual(['job'])
+  })
+
+  test('by cancelling does not keep its queue from if-unused', async () => {
+    const cancel = (holder) => holder.call(1, { kind: 'basic.cancel', consumerTag: 't', noWait: false })
+    const { client, hasQueue } = await afterDeparture({}, cancel)
+
+    await (await client('b')).call(1, { ...DELETE, ifUnused: true })
+
+    expect(hasQueue()).toBe(false)
+  })
+})

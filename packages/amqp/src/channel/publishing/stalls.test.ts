@@ -246,3 +246,57 @@ test('a publish with a confirm is nacked instead of waiting', async () => {
 
   expect(await contents()).toEqual([])
 })
+
+describe('a mandatory publish that waits (WAITING-4)', () => {
+  test.each([
+    ['its node is gone', {}, ({ declare }) => declare('nodeDown', 'c')],
+    ['its queue is deleted', { durable: false }, ({ declare }) => declare('nodeDown', 'c')],
+    ['the wait times out (WAIT-2)', {}, ({ cluster }) => passSlowly(cluster, 61_000)],
+  ])('is returned when %s', async (_, facts, end) => {
+    const opened = await open(facts)
+    const { cluster, send, publisher, waitingBytes } = opened
+    cluster.network.break('a', 'c')
+    for (const body of ['one', 'two']) await send(body, { mandatory: true })
+    await send('optional')
+
+    await end(opened)
+    await cluster.pass(500)
+
+    const events = (await publisher.all()).map(({ method, body }) => `${method.kind} ${body}`)
+    expect(events).toEqual(['basic.return one', 'basic.return two'])
+    expect(waitingBytes()).toBe(0)
+  })
+
+  test.each([
+    ['misses it too', ['basic.return']],
+    ['gets it later', []],
+    ['gets it at once', []],
+  ])('and whose second queue %s causes %j', async (second, events) => {
+    const { cluster, send, publisher, client, declare } = await open()
+    await (await client('b')).declareQueue(1, 'other')
+    for (const queue of ['q', 'other']) await publisher.call(1, bindOf(queue, 'amq.fanout', ''))
+    for (const peer of second === 'gets it at once' ? ['c'] : ['b', 'c']) cluster.network.break('a', peer)
+    await send('job', { exchange: 'amq.fanout', mandatory: true })
+
+    await declare('nodeDown', 'c')
+    await cluster.pass(500)
+    if (second === 'misses it too') await declare('nodeDown', 'b')
+    else cluster.network.connect('a', 'b')
+    await cluster.pass(500)
+
+    expect(await eventsOf(publisher)).toEqual(events)
+  })
+
+  test('is not returned to a later channel with the same number', async () => {
+    const { cluster, send, publisher, stall, declare } = await open()
+    await stall('c')
+    await send('job', { mandatory: true })
+    await publisher.call(1, { kind: 'channel.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+    await publisher.channel(1)
+
+    await declare('nodeDown', 'c')
+    await cluster.pass(500)
+
+    expect(await eventsOf(publisher)).toEqual([])
+  })
+})

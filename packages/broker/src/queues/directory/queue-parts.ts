@@ -300,7 +300,8 @@ export class QueueParts {
       ...settings,
       log: settings.log.scope('queue'),
       handleOf: (queue) => this.#directory.get(queue),
-      publish: (queue, message) => this.dispatcher.publish([this.#directory.get(queue)], 1, message, undefined, 0),
+      publish: (queue, message, tracker) =>
+        this.dispatcher.publish([this.#directory.get(queue)], 1, message, tracker, 0),
     })
   }
 

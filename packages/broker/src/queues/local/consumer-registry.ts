@@ -7,6 +7,8 @@ import type {
   ConsumeOptions,
   ConsumerFacts,
   ConsumerHandle,
+  ConsumerIdentity,
+  DeleteOptions,
   GotMessage,
   LocalRequest,
   QueueError,
@@ -32,6 +34,9 @@ interface ConsumedQueue {
   /** The answer to every request once the queue is closed; undefined while it is open. */
   readonly closedWith: QueueError | undefined
   readonly pump: QueuePump
+  /** The queue stays awake while this is above zero. */
+  pins: number
+  clientReturned(): void
 }
 
 export interface ConsumerDependencies extends SelectorDependencies {
@@ -76,6 +81,27 @@ export class ConsumerRegistry implements AwaitingQueue {
     return this.#machine.consumerCount + this.#dependencies.suspended.countOf(this)
   }
 
+  /** SUSPENDED-4. Calls `proceed` once `add` can decide about this consumer, which is usually at once. */
+  beforeAdd(consumer: ConsumerIdentity, proceed: () => void): void {
+    if (this.#dependencies.suspended.excludes(this, consumer)) this.#verifySuspended(proceed)
+    else proceed()
+  }
+
+  /** As `beforeAdd`, for the deletion of the queue. It also waits for the pending deliveries. */
+  beforeDelete({ ifUnused }: DeleteOptions, proceed: () => void): void {
+    const hasOnlySuspended = this.#machine.consumerCount === 0 && this.userCount > 0
+    if (ifUnused && hasOnlySuspended) this.#verifySuspended(() => this.#pump.afterDeliveries(proceed))
+    else this.#pump.afterDeliveries(proceed)
+  }
+
+  #verifySuspended(proceed: () => void): void {
+    this.#queue.pins += 1
+    this.#dependencies.suspended.verify(this, () => {
+      this.#queue.pins -= 1
+      proceed()
+    })
+  }
+
   /** `noAck` may differ from the option: deliveries to another node stay unacknowledged until that node has taken them. */
   add(options: ConsumeOptions, noAck: boolean): Result<LocalConsumer, QueueError> {
     if (this.#queue.closedWith !== undefined || this.#deletion.isUnderWay) return fail({ kind: 'notFound' })
@@ -94,6 +120,7 @@ export class ConsumerRegistry implements AwaitingQueue {
     }
     this.#machine.returns.countsFailures ||= options.usesCredit === true
     this.#dependencies.suspended.added(this, options)
+    this.#queue.clientReturned()
     this.#claimed?.resume(added.value)
     this.#pump.markIfBusy()
     return ok(this.#handleOf(added.value))
@@ -142,6 +169,7 @@ export class ConsumerRegistry implements AwaitingQueue {
   get(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
     if (this.#deletion.delays(() => this.get(noAck, done, isWanted), done)) return
     this.renewLease() // The queue must not expire while the request waits.
+    this.#queue.clientReturned()
     this.#pump.afterDeliveries(() => {
       this.renewLease()
       this.#take(noAck, done, isWanted)

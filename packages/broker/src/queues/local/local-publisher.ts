@@ -350,6 +350,16 @@ export class LocalPublisher {
     return this.#join(this.#only, 1, persistent)
   }
 
+  /** The parts of a publish that is safe when the log has synced everything so far. */
+  logParts(): LocalParts {
+    const { appendedSequence, durableSequence } = this.#messageLog
+    const parts = this.#parts
+    parts.mirroredCount = 0
+    parts.logSequence = appendedSequence > durableSequence ? appendedSequence : 0
+    if (parts.logSequence > 0) this.#turn.logDirty()
+    return parts
+  }
+
   /** Adds the first `count` of `queues`, which already have the message, to the last publish. Returns all its parts. */
   #join(queues: readonly LocalQueue[], count: number, persistent: boolean): LocalParts {
     const parts = this.#parts

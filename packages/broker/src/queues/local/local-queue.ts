@@ -406,7 +406,7 @@ export class LocalQueue {
   }
 
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {
-    done(this.consumerRegistry.add(options, options.noAck))
+    this.consumerRegistry.beforeAdd(options, () => done(this.consumerRegistry.add(options, options.noAck)))
   }
 
   /** `isWanted` says whether the client still waits when the queue is able to answer. */
@@ -447,7 +447,7 @@ export class LocalQueue {
   }
 
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
-    this.pump.afterDeliveries(() => {
+    this.consumerRegistry.beforeDelete(options, () => {
       const { readyCount, delayed } = this.machine
       const waiting = readyCount + delayed.size + this.pump.blockedDeadLetterCount
       const obstacle = this.#closedWith ?? obstacleTo(options, waiting, this.consumerRegistry.userCount)
@@ -466,6 +466,7 @@ export class LocalQueue {
   declared(done: (result: Result<QueueStatistics, QueueError>) => void): void {
     if (this.#deletion.delays(() => this.declared(done), done)) return
     this.#dependencies.renew(this.#record)
+    this.clientReturned()
     this.statistics(done)
   }
 
@@ -482,6 +483,11 @@ export class LocalQueue {
   #expireWithoutLoss(): void {
     this.#expiry ??= new LosslessExpiry(this, this.#deletion, this.#dependencies)
     this.#expiry.proceed()
+  }
+
+  /** EXPIRY-9 */
+  clientReturned(): void {
+    this.#expiry?.clientReturned()
   }
 
   leaseRenewed(): void {

@@ -8,14 +8,7 @@ import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
-import {
-  isForLeader,
-  KIND_NUMBERED_PUBLISH,
-  KIND_NUMBERING,
-  KIND_PUBLISH,
-  KIND_RECEIVED,
-  KIND_STREAM,
-} from '../wire/peer-codec.ts'
+import { isForLeader, KIND_NUMBERED_PUBLISH, KIND_NUMBERING, KIND_RECEIVED, KIND_STREAM } from '../wire/peer-codec.ts'
 import { PeerLane, type PeerLaneListener } from '../wire/peer-lane.ts'
 import { isWellFormed } from '../wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../wire/resend-codec.ts'
@@ -107,7 +100,11 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.lane = new PeerLane({ peer, lanes, buffers, lineage, random, timers, scheduler, log, listener: this })
     const afterPublishes = options.resendBuffers.afterPublishes.bind(options.resendBuffers)
     const replay = { ...options, lane: this.lane, mark: this.#mark }
-    this.#replaySender = new ReplaySender(replay, options.resendBuffers.slabs, options.publisher.time)
+    this.#replaySender = new ReplaySender(
+      { ...replay, track: (tracker, seqNo) => this.client.track(tracker, seqNo) },
+      options.resendBuffers.slabs,
+      options.publisher.time,
+    )
     this.#replayReceiver = new ReplayReceiver(replay)
     this.client = new PeerClient({
       replay: this.#replaySender,
@@ -164,6 +161,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#produced?.close()
     this.#produced = undefined
     this.#replayReceiver.closed()
+    this.#replaySender.closed()
     this.#options.log.info('peer session for queues closed', { peer: this.lane.peer })
     // Handles are replaced before any callback runs, so that a retry gets a new handle.
     this.client.closed(this.#options.changed)
@@ -251,9 +249,14 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   #takeNumbered(buffer: Buffer, start: number, end: number): boolean {
     const receiver = this.#replayReceiver
     if (receiver.mustPark) return false
-    const isTaken = receiver.isRepeated || this.#server?.record(KIND_PUBLISH, buffer, start, end) !== false
-    if (isTaken) receiver.advance(end - start)
-    return isTaken
+    if (receiver.isRepeated) this.#server?.answerRepeated(buffer, start, receiver.wasAccepted)
+    else {
+      const outcome = this.#server?.publish(buffer, start, end)
+      if (outcome === 'parked') return false
+      if (outcome === 'refused') receiver.refused()
+    }
+    receiver.advance(end - start)
+    return true
   }
 
   #takeProduced(buffer: Buffer, start: number, end: number): boolean {

@@ -8,14 +8,17 @@
  * REPLAY-1 The copies are the first publishes of a session, so none is overtaken.
  * REPLAY-2 The receiver skips the numbers that it has had. After a restart it cannot know them, and skips all copies.
  * REPLAY-3 A node that was declared unreachable parks these publishes until it has returned, because its queues are down.
+ * REPLAY-4 If a client may ask for the outcome later (`deferPart`), the copy stays until it is answered. The receiver
+ * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
  *
  * The lane's limits bound the copies. They are dropped as in WAITING-3.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import { type MessageRef, type NodeId, NumberRing, type QueueUid } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
-import { SUSPENDED_MS_MAX } from '../local/takeover/suspended-consumers.ts'
+import { hasCapability, mayMemberReturn } from '@warren/model'
+import type { ConfirmParts } from '../../confirm-parts.ts'
+import { type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../wait.ts'
 import {
   KIND_NUMBERED_PUBLISH,
   KIND_NUMBERING,
@@ -25,6 +28,7 @@ import {
 } from '../wire/peer-codec.ts'
 import type { PeerLane } from '../wire/peer-lane.ts'
 import { writePublish } from '../wire/write-publish.ts'
+import type { RemotePublishes } from './client/remote-publishes.ts'
 import { type SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
 /** A report costs a write, so it waits for this much or for the next tick. */
@@ -41,8 +45,13 @@ interface ReplayOptions {
   readonly mark: () => void
 }
 
-export class ReplaySender {
-  readonly #options: ReplayOptions
+interface SenderOptions extends ReplayOptions {
+  /** Returns the sequence under which the peer will answer in this session. */
+  readonly track: RemotePublishes['add']
+}
+
+export class ReplaySender implements ConfirmParts {
+  readonly #options: SenderOptions
   readonly #time: { readonly nowMs: number }
   readonly #copies: UnconfirmedPublishes
   /** For each copy, the number of its target queues and then their uids. */
@@ -51,9 +60,18 @@ export class ReplaySender {
   #peerIncarnation = 0
   /** The session has had its numbering record. */
   #isNumbering = false
-  #disconnectedMs = 0
+  /** The highest number that the peer has reported in this session. */
+  #reported = 0
+  /** It holds the copies from the end of a session until the next one. */
+  #wait: Wait<UnconfirmedPublishes, NodeWaitEnd> | undefined = undefined
+  readonly #endings: WaitEndings<UnconfirmedPublishes, NodeWaitEnd> = {
+    fulfilled: (copies) => this.#resend(copies),
+    nodeGone: (copies) => this.#discard(copies),
+    timedOut: (copies) => this.#discard(copies),
+    stopped: (copies) => this.#discard(copies),
+  }
 
-  constructor(options: ReplayOptions, slabs: SlabPool, time: { readonly nowMs: number }) {
+  constructor(options: SenderOptions, slabs: SlabPool, time: { readonly nowMs: number }) {
     this.#options = options
     this.#time = time
     this.#copies = new UnconfirmedPublishes(slabs)
@@ -65,39 +83,75 @@ export class ReplaySender {
   }
 
   /** Hot. As `writePublish`. The session must be open. */
-  publish(sequence: number, targets: readonly QueueUid[], count: number, message: MessageRef): void {
-    const { lane, metadata } = this.#options
+  publish(
+    targets: readonly QueueUid[],
+    count: number,
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+  ): void {
+    const { lane, metadata, track } = this.#options
+    const isDeferrable =
+      tracker?.deferred !== undefined && hasCapability(metadata.metadata.featureFlags, 'confirmsReplays')
+    let sequence = 0
+    if (isDeferrable)
+      sequence = track(this, this.#copies.next) // REPLAY-4
+    else if (tracker !== undefined) sequence = track(tracker, seqNo)
+
     if (this.#copies.isEmpty) this.#peerIncarnation = metadata.metadata.member(lane.peer)?.incarnation ?? 0
     if (!this.#isNumbering) this.#writeNumbering()
     writePublish(lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, message)
 
-    this.#copies.add(message, 0, undefined, 0, this.#time.nowMs)
+    this.#copies.add(message, 0, isDeferrable ? tracker : undefined, seqNo, this.#time.nowMs)
     this.#targets.push(count)
     for (let i = 0; i < count; i += 1) this.#targets.push(targets[i] as QueueUid) // i < count.
   }
 
-  /** REPLAY-1 */
-  opened(): void {
+  expect(): void {}
+
+  partDone(number: number): void {
+    this.#copies.takeTracker(number)?.partDone(this.#copies.takenSeqNo)
+    this.received(this.#reported)
+  }
+
+  partFailed(number: number, limit?: string): void {
+    if (!this.#isNumbering) return // The session has ended, and the copy waits for the next one.
+    this.#copies.takeTracker(number)?.partFailed(this.#copies.takenSeqNo, limit)
+    this.received(this.#reported)
+  }
+
+  /** Call it before the session's unanswered publishes are failed. */
+  closed(): void {
     const copies = this.#copies
     this.#isNumbering = false
-    this.#disconnectedMs = 0
-    if (copies.isEmpty) return
+    this.#reported = 0
+    for (let number = copies.oldest; number < copies.next; number += 1) copies.deferTracker(number)
+    this.#wait = copies.isEmpty ? undefined : new Wait(copies, this.#endings)
+  }
 
+  opened(): void {
+    this.#wait?.end('fulfilled')
+  }
+
+  /** REPLAY-1 */
+  #resend(copies: UnconfirmedPublishes): void {
     this.#writeNumbering()
     let at = 0
     for (let number = copies.oldest; copies.find(number, this.#time.nowMs); number += 1) {
       const count = this.#targets.at(at)
       const targets = Array.from({ length: count }, (_, i) => this.#targets.at(at + 1 + i) as QueueUid) // As pushed.
-      writePublish(this.#options.lane.writer, KIND_NUMBERED_PUBLISH, 0, targets, count, copies.found)
+      const sequence = copies.hasTracker(number) ? this.#options.track(this, number) : 0
+      writePublish(this.#options.lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, copies.found)
       at += 1 + count
     }
     this.#options.mark()
   }
 
-  /** Releases the copies up to this number. */
+  /** Releases the copies up to this number, except as in REPLAY-4. */
   received(number: number): void {
     const copies = this.#copies
-    while (!copies.isEmpty && copies.oldest <= number) {
+    this.#reported = number
+    while (!copies.isEmpty && copies.oldest <= number && !copies.hasTracker(copies.oldest)) {
       copies.take(copies.oldest)
       for (let left = this.#targets.shift(); left > 0; left -= 1) this.#targets.shift()
     }
@@ -105,16 +159,18 @@ export class ReplaySender {
 
   tick(): void {
     const { lane, metadata } = this.#options
-    if (lane.isOpen) return
-    const member = metadata.metadata.member(lane.peer)
-    this.#disconnectedMs = member?.mayReturn === true ? 0 : this.#disconnectedMs + TICK_MS
-    const isGone = member === undefined || !(member.running || member.mayReturn)
-    if (isGone || this.#disconnectedMs > SUSPENDED_MS_MAX) this.drop()
+    if (!lane.isOpen) this.#wait?.count(outageOfMember(metadata.metadata.member(lane.peer)), TICK_MS)
   }
 
   /** The session must be closed. */
   drop(): void {
-    this.received(Number.POSITIVE_INFINITY)
+    this.#wait?.end('stopped')
+  }
+
+  #discard(copies: UnconfirmedPublishes): void {
+    for (let number = copies.oldest; number < copies.next; number += 1)
+      copies.takeTracker(number)?.partFailed(copies.takenSeqNo)
+    this.received(copies.next - 1)
   }
 
   #writeNumbering(): void {
@@ -137,6 +193,8 @@ export class ReplayReceiver {
   #next = 1
   /** Lower numbers are repetitions. */
   #firstNew = 1
+  /** REPLAY-4. No publish from this number on was refused, or sent to an earlier incarnation of this node. */
+  #firstAccepted = 1
   #unreportedBytes = 0
   #unreportedCount = 0
 
@@ -149,10 +207,20 @@ export class ReplayReceiver {
     return this.#next < this.#firstNew
   }
 
+  /** REPLAY-4. For a repetition. */
+  get wasAccepted(): boolean {
+    return this.#next >= this.#firstAccepted
+  }
+
+  /** A queue has refused the session's next publish. */
+  refused(): void {
+    this.#firstAccepted = this.#next + 1
+  }
+
   /** Hot. REPLAY-3 */
   get mustPark(): boolean {
     const { metadata, nodeId } = this.#options
-    return metadata.metadata.member(nodeId)?.mayReturn === true
+    return mayMemberReturn(metadata.metadata.member(nodeId))
   }
 
   /** Handles a numbering record. */
@@ -164,6 +232,8 @@ export class ReplayReceiver {
     if (peerIncarnation !== this.#peerIncarnation) this.#firstNew = hasRestarted ? firstUnsent : this.#next
     // A peer that has forgotten this node, in another lineage, begins its numbers again.
     else this.#firstNew = Math.min(this.#firstNew, firstUnsent)
+    const isSamePeer = peerIncarnation === this.#peerIncarnation
+    this.#firstAccepted = isSamePeer ? Math.min(this.#firstAccepted, this.#firstNew) : this.#firstNew
     this.#peerIncarnation = peerIncarnation
   }
 

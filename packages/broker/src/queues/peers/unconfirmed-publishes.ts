@@ -5,7 +5,7 @@
  */
 import { MessageRef } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
-import type { ConfirmParts } from '../../confirm-parts.ts'
+import { type ConfirmParts, deferPart } from '../../confirm-parts.ts'
 
 /** One broadcast may give each of thousands of buffers a single record. */
 const SLAB_BYTES_MIN = 256
@@ -183,12 +183,23 @@ export class UnconfirmedPublishes {
     return true
   }
 
-  /** Fails the tracker of an unsettled publish, which stays in the ring. */
-  failTracker(sequence: number): void {
+  /** Applies `deferPart` to the tracker of an unsettled publish, which stays in the ring. */
+  deferTracker(sequence: number): void {
+    const deferred = deferPart(this.takeTracker(sequence), this.takenSeqNo)
+    this.#trackers[sequence & (this.#slabs.length - 1)] = deferred
+  }
+
+  hasTracker(sequence: number): boolean {
+    return this.#trackers[sequence & (this.#slabs.length - 1)] !== undefined
+  }
+
+  /** Removes only the tracker of an unsettled publish, and leaves its number in `takenSeqNo`. */
+  takeTracker(sequence: number): ConfirmParts | undefined {
     const slot = sequence & (this.#slabs.length - 1)
     const tracker = this.#trackers[slot]
     this.#trackers[slot] = undefined
-    tracker?.partFailed(this.#numbers[slot * FIELDS + SEQ_NO] as number) // Within bounds by the mask.
+    this.takenSeqNo = this.#numbers[slot * FIELDS + SEQ_NO] as number // Within bounds by the mask.
+    return tracker
   }
 
   /** The flags of an unsettled publish, or 0. */

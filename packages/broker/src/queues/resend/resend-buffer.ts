@@ -31,12 +31,12 @@
  */
 
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
-import { awaitsReturn, isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
+import { isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Lease } from '../../memory/lease.ts'
+import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../wait.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
-import { SUSPENDED_MS_MAX } from '../local/takeover/suspended-consumers.ts'
 import { admitProducer } from '../local/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
@@ -69,6 +69,13 @@ export function isResent(record: QueueRecord): boolean {
 }
 
 export class ResendBuffer implements GateWaiter {
+  static readonly #RETURN_ENDINGS: WaitEndings<ResendBuffer, NodeWaitEnd> = {
+    fulfilled: (buffer) => buffer.pump(),
+    nodeGone: (buffer) => buffer.#giveUpPublishes(),
+    timedOut: (buffer) => buffer.#giveUpPublishes(),
+    stopped: (buffer) => buffer.#settleAll(true),
+  }
+
   readonly uid: QueueUid
   readonly gate = new FlowGate()
   readonly #resendBuffers: ResendBuffers
@@ -87,8 +94,8 @@ export class ResendBuffer implements GateWaiter {
   /** Actions that must wait until the publishes before `sequence` have been sent. */
   readonly #waitingActions: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
-  /** RESEND-8. The time without a lane to a running leader. Undefined unless publishes are kept. */
-  #disconnectedMs: number | undefined = undefined
+  /** RESEND-8. It holds the publishes that `mayWait`. */
+  #returnWait: Wait<ResendBuffer, NodeWaitEnd> | undefined = undefined
   /** RESEND-6. The constructor activates the buffer. */
   #isSuspended = true
   /** WINDOW-1. Defined while the queue counts in it. */
@@ -283,12 +290,12 @@ export class ResendBuffer implements GateWaiter {
     this.#isKnownOpen = false
     if (this.#target !== undefined) {
       this.#stopWaiting()
-      this.#disconnectedMs = undefined
-      this.pump()
+      if (this.#returnWait?.hasEnded === false) this.#returnWait.end('fulfilled')
+      else this.pump()
     } else if (!this.#mayFindLeader || this.#hasGivenUp) {
       this.#stopWaiting()
       if (this.#keepsWaitingPublishes) this.#awaitReturn()
-      else this.#settleAll(!this.#areSessionsGone)
+      else this.#giveUpPublishes()
     } else {
       if (this.#isOfCleanSessions && this.#exitCheck === undefined) this.#checkExitLater()
       this.#leaderless ??= this.#resendBuffers.timers.after(LEADERLESS_MS_MAX, () => this.#giveUp())
@@ -346,19 +353,29 @@ export class ResendBuffer implements GateWaiter {
 
   /** RESEND-8 */
   get #keepsWaitingPublishes(): boolean {
-    const { metadata, isFilling } = this.#resendBuffers
-    const hasCapacity = this.#disconnectedMs !== undefined || !isFilling
+    const hasCapacity = this.#returnWait?.hasEnded === false || !this.#resendBuffers.isFilling
     if (this.#unconfirmed.isEmpty || !hasCapacity) return false
-    if (this.#record.state === 'down') return awaitsReturn(metadata.metadata, this.#record)
-    return !isResent(this.#record) && (this.#disconnectedMs ?? 0) < SUSPENDED_MS_MAX
+    return this.#record.state === 'down' || !isResent(this.#record)
+  }
+
+  #giveUpPublishes(): void {
+    this.#returnWait = undefined
+    this.#settleAll(!this.#areSessionsGone)
   }
 
   #awaitReturn(): void {
-    this.#disconnectedMs = this.#record.state === 'down' ? 0 : (this.#disconnectedMs ?? 0) + RETURN_CHECK_MS
+    const wait =
+      this.#returnWait?.hasEnded === false
+        ? this.#returnWait
+        : new Wait<ResendBuffer, NodeWaitEnd>(this, ResendBuffer.#RETURN_ENDINGS)
+    this.#returnWait = wait
+    wait.count(outageOfQueue(this.#resendBuffers.metadata.metadata, this.#record), RETURN_CHECK_MS)
+    if (wait.hasEnded) return
+
     const unconfirmed = this.#unconfirmed
     for (let sequence = unconfirmed.oldest; sequence < unconfirmed.next; sequence += 1) {
       if ((unconfirmed.flagsOf(sequence) & MAY_WAIT) === 0) this.#settle(sequence, sequence + 1, true)
-      else unconfirmed.failTracker(sequence)
+      else unconfirmed.deferTracker(sequence)
     }
     this.#cursor = unconfirmed.next // No publish counts as unsent until `retarget` starts again with the oldest.
     this.#settle(0, 0, true) // Opens the gates.
@@ -516,6 +533,7 @@ export class ResendBuffer implements GateWaiter {
     this.#isSuspended = false // A later publish must not find a new target.
     this.#stopWaiting()
     this.#hasGivenUp = true
+    if (isFailed) this.#returnWait?.end('stopped')
     this.#settleAll(isFailed)
     this.#lease.release()
     this.#vhostPart.waiting.delete(this)

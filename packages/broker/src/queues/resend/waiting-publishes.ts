@@ -4,20 +4,21 @@
  *
  * WAITING-1 A publish waits until its queue takes publishes again, and no later publish to that queue overtakes it.
  * WAITING-2 No publisher waits for an unreachable node. Beyond the memory limit its messages are dropped instead.
- * WAITING-3 The messages are dropped when their queue is deleted or its node is gone, or after `SUSPENDED_MS_MAX`
- * without a lane to a node that still counts as running.
+ * WAITING-3 The messages are dropped when their queue is deleted or its node is gone, or when the wait times out (WAIT-2).
+ * WAITING-4 A mandatory message that is dropped for all its queues is returned, if its channel is still open.
  *
  * The messages are in memory only: if this node crashes, none of them was confirmed.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { type Clock, Fifo, type Log, MessageRef, type QueueUid, type Timers, WORK } from '@warren/kernel'
+import { type Clock, copyUnits, Fifo, type Log, MessageRef, type QueueUid, type Timers, WORK } from '@warren/kernel'
 import { awaitsReturn, isStream, type QueueRecord } from '@warren/model'
+import type { DeferredParts } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import type { Account } from '../../memory/account.ts'
 import type { Lease } from '../../memory/lease.ts'
 import type { QueueOperations } from '../../queue-operations.ts'
 import type { Turn } from '../../turn.ts'
-import { SUSPENDED_MS_MAX } from '../local/takeover/suspended-consumers.ts'
+import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../wait.ts'
 
 /** For each vhost. `flush` passes a backlog on at once, and a lane or a resend buffer accepts twice as much. */
 const WAITING_BYTES_MAX = 67_108_864
@@ -33,6 +34,9 @@ interface WaitingMessage {
   readonly record: Buffer
   readonly sinceMs: number
   readonly lease: Lease
+  readonly pendingReturn: MessageRef['pendingReturn']
+  /** Has one part for each backlog. */
+  readonly deferred: DeferredParts | undefined
   /** The number of backlogs that have the message. */
   targetCount: number
 }
@@ -44,9 +48,10 @@ interface Backlog {
   readonly gate: FlowGate
   /** The gate that the last message has found shut. Only this backlog waits for it. */
   blockedBy?: FlowGate | undefined
-  /** A sum of check intervals, which unlike the clock does not include a stall of this node. */
-  disconnectedMs: number
 }
+
+type BacklogEnd = NodeWaitEnd | 'queueDeleted'
+type BacklogWait = Wait<Backlog, BacklogEnd>
 
 interface WaitingPublishesOptions {
   readonly metadata: Pick<MetadataAccess, 'metadata' | 'hasExited'>
@@ -56,12 +61,23 @@ interface WaitingPublishesOptions {
   readonly timers: Timers
   readonly log: Log
   readonly handleOf: (queue: QueueRecord) => Target
-  readonly publish: (queue: QueueRecord, message: MessageRef) => FlowGate | undefined
+  readonly publish: (
+    queue: QueueRecord,
+    message: MessageRef,
+    tracker: DeferredParts | undefined,
+  ) => FlowGate | undefined
 }
 
 export class WaitingPublishes {
   readonly #options: WaitingPublishesOptions
-  readonly #backlogs = new Map<QueueUid, Backlog>()
+  readonly #backlogs = new Map<QueueUid, BacklogWait>()
+  readonly #endings: WaitEndings<Backlog, BacklogEnd> = {
+    fulfilled: (backlog) => this.#remove(backlog),
+    queueDeleted: (backlog) => this.#drop(backlog, 'the queue was deleted'),
+    nodeGone: (backlog) => this.#drop(backlog, 'the node is gone'),
+    timedOut: (backlog) => this.#drop(backlog, 'the node stays unreachable'),
+    stopped: (backlog) => this.#drop(backlog, 'this node stops'),
+  }
   /** The queue whose oldest message is being passed to the dispatcher. */
   #sendingUid: QueueUid | undefined = undefined
   /** A round over all backlogs is scheduled or in progress. */
@@ -96,20 +112,25 @@ export class WaitingPublishes {
   }
 
   /** Stores one copy for all targets, which belong to one vhost. Returns the gate of a backlog that is being sent. */
-  add(targets: readonly Target[], message: MessageRef): FlowGate | undefined {
+  add(targets: readonly Target[], message: MessageRef, deferred?: DeferredParts): FlowGate | undefined {
     const { account, clock } = this.#options
     const queue = targets[0]?.record
     if (queue === undefined) return undefined
     // The gate limits the messages for a queue that has returned.
     const admitted = this.hasCapacity(queue, message) ? targets : targets.filter((target) => target.takesPublishes)
     if (admitted.length < targets.length) this.#warn(queue, 'the memory limit is reached') // WAITING-2
+
+    const { pendingReturn } = message
+    deferred?.expect(0, targets.length)
+    if (pendingReturn !== undefined) pendingReturn.queueCount += targets.length
+    for (let i = admitted.length; i < targets.length; i += 1) reportMiss(message, { pendingReturn, deferred })
     if (admitted.length === 0) return undefined
 
     const record = Buffer.allocUnsafeSlow(message.recordBytes)
     message.write(record, 0)
     const lease = account.ofVhost(queue.vhost).lease('stalled')
     lease.resizeAdmitted(record.length + MESSAGE_BYTES + admitted.length * TARGET_BYTES) // Admitted above.
-    const waiting = { record, sinceMs: clock.nowMs(), lease, targetCount: admitted.length }
+    const waiting = { record, sinceMs: clock.nowMs(), lease, pendingReturn, deferred, targetCount: admitted.length }
 
     let gate: FlowGate | undefined
     for (const target of admitted) {
@@ -126,20 +147,21 @@ export class WaitingPublishes {
   flush(targets: readonly Target[]): void {
     for (const target of targets) {
       const { uid } = target.record
-      const backlog = this.has(uid) ? this.#backlogs.get(uid) : undefined
+      const backlog = this.has(uid) ? this.#backlogs.get(uid)?.held : undefined
       while (backlog !== undefined && this.#readyTarget(backlog) !== undefined) this.#sendOldest(backlog)
     }
   }
 
   /** The application stops. */
   close(): void {
-    for (const backlog of this.#backlogs.values()) this.#drop(backlog, 'this node stops')
+    for (const wait of this.#backlogs.values()) wait.end('stopped')
   }
 
   #backlogOf(queue: QueueRecord): Backlog {
     const known = this.#backlogs.get(queue.uid)
-    const backlog = known ?? { queue, messages: new Fifo<WaitingMessage>(), gate: new FlowGate(), disconnectedMs: 0 }
-    this.#backlogs.set(queue.uid, backlog)
+    if (known !== undefined) return known.held
+    const backlog: Backlog = { queue, messages: new Fifo<WaitingMessage>(), gate: new FlowGate() }
+    this.#backlogs.set(queue.uid, new Wait(backlog, this.#endings))
     return backlog
   }
 
@@ -150,15 +172,16 @@ export class WaitingPublishes {
   }
 
   /** Checks or sends the backlogs from the last one on, one slice at a time. */
-  #continueRound(remaining: Backlog[]): void {
+  #continueRound(remaining: BacklogWait[]): void {
     const { turn, timers } = this.#options
     const { scheduler } = turn
     const untilUnits = scheduler.units + scheduler.sliceUnits
 
-    for (let backlog = remaining.at(-1); backlog !== undefined; backlog = remaining.at(-1)) {
-      const target = this.#readyTarget(backlog)
+    for (let wait = remaining.at(-1); wait !== undefined; wait = remaining.at(-1)) {
+      const backlog = wait.held
+      const target = wait.hasEnded ? undefined : this.#readyTarget(backlog)
       const isBlocked = target?.shutGate !== undefined || backlog.blockedBy?.isShut === true
-      if (target === undefined) this.#keepOrDrop(backlog)
+      if (target === undefined) this.#keepOrDrop(wait)
       if (target === undefined || isBlocked) remaining.pop()
       else backlog.blockedBy = this.#sendOldest(backlog)
 
@@ -180,49 +203,46 @@ export class WaitingPublishes {
   }
 
   /** WAITING-3 */
-  #keepOrDrop(backlog: Backlog): void {
-    if (backlog.messages.size === 0) return
+  #keepOrDrop(wait: BacklogWait): void {
     const { metadata } = this.#options.metadata
-    const queue = metadata.queueByUid(backlog.queue.uid)
-    const isAwaited = awaitsReturn(metadata, queue)
-    backlog.disconnectedMs = isAwaited ? 0 : backlog.disconnectedMs + CHECK_MS
-
-    if (queue === undefined) this.#drop(backlog, 'the queue was deleted')
-    else if (queue.state === 'down' && !isAwaited) this.#drop(backlog, 'the node is gone')
-    else if (backlog.disconnectedMs > SUSPENDED_MS_MAX) this.#drop(backlog, 'the node stays unreachable')
-    else backlog.gate.open() // WAITING-2
+    const queue = metadata.queueByUid(wait.held.queue.uid)
+    if (queue === undefined) wait.end('queueDeleted')
+    else wait.count(outageOfQueue(metadata, queue), CHECK_MS)
+    wait.held.gate.open() // WAITING-2
   }
 
   #sendOldest(backlog: Backlog): FlowGate | undefined {
     const { clock, publish } = this.#options
     const oldest = backlog.messages.peek()
     if (oldest === undefined) return undefined
-    const message = new MessageRef()
-    message.read(oldest.record, 0, oldest.record.length)
+    const message = messageOf(oldest)
     message.waited(clock.nowMs() - oldest.sinceMs)
     message.mayWait = true
 
     // A full local queue makes its deliveries during a publish, and these may flush another backlog.
     const outerUid = this.#sendingUid
     this.#sendingUid = backlog.queue.uid
-    const gate = publish(backlog.queue, message)
+    const gate = publish(backlog.queue, message, oldest.deferred)
     this.#sendingUid = outerUid
-    this.#removeOldest(backlog)
+    oldest.deferred?.partDone() // The dispatcher has added its own parts.
+    takeOldest(backlog)
+    if (backlog.messages.size === 0) this.#backlogs.get(backlog.queue.uid)?.end('fulfilled')
     return gate
   }
 
   #drop(backlog: Backlog, reason: string): void {
+    const { turn } = this.#options
     this.#warn(backlog.queue, reason)
-    for (let left = backlog.messages.size; left > 0; left -= 1) this.#removeOldest(backlog)
+    this.#remove(backlog)
+    turn.inSlices(() => {
+      const oldest = takeOldest(backlog)
+      if (oldest === undefined) return undefined
+      reportMiss(messageOf(oldest), oldest)
+      return turn.costOf(WORK.record + (oldest.pendingReturn === undefined ? 0 : copyUnits(oldest.record.length)))
+    })
   }
 
-  #removeOldest({ queue, messages, gate }: Backlog): void {
-    const oldest = messages.shift()
-    if (oldest === undefined) return
-    oldest.targetCount -= 1
-    if (oldest.targetCount === 0) oldest.lease.release()
-    if (messages.size > 0) return
-
+  #remove({ queue, gate }: Backlog): void {
     this.#backlogs.delete(queue.uid)
     gate.open()
   }
@@ -233,4 +253,29 @@ export class WaitingPublishes {
     this.#warnedAtMs = clock.nowMs()
     log.warn("queue's node is unreachable: dropping publishes without confirms", { vhost, queue, reason })
   }
+}
+
+function takeOldest({ messages }: Backlog): WaitingMessage | undefined {
+  const oldest = messages.shift()
+  if (oldest === undefined) return undefined
+  oldest.targetCount -= 1
+  if (oldest.targetCount === 0) oldest.lease.release()
+  return oldest
+}
+
+function messageOf({ record }: WaitingMessage): MessageRef {
+  const message = new MessageRef()
+  message.read(record, 0, record.length)
+  return message
+}
+
+/** One of the message's queues will not get it. */
+function reportMiss(
+  message: MessageRef,
+  { pendingReturn, deferred }: Pick<WaitingMessage, 'pendingReturn' | 'deferred'>,
+): void {
+  deferred?.partFailed()
+  if (pendingReturn === undefined) return
+  pendingReturn.queueCount -= 1
+  if (pendingReturn.queueCount === 0) pendingReturn.channel.returned?.(message) // WAITING-4
 }

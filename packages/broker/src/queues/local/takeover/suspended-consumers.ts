@@ -7,35 +7,41 @@
  * connection (ABSENCE-6).
  * SUSPENDED-3 The wait ends when the consumer's node is gone, has been connected for `RETURN_MS`, or has given up.
  * A mirrored auto-delete queue waits for at least `RETURN_MS`, in which the client can recover through another node.
+ * SUSPENDED-4 A client that leaves during the wait cannot cancel at the leader. So the leader asks the consumer's node
+ * before it refuses a request because of a suspended consumer.
  */
-import type { MetadataAccess } from '@warren/cluster'
-import { type NodeId, type Timers, WORK } from '@warren/kernel'
-import { hasEnded, type MemberRecord, type QueueRecord, servesPersistentSession } from '@warren/model'
+
+import { type NodeId, WORK } from '@warren/kernel'
+import { hasEnded, type MemberRecord, mayMemberReturn, type QueueRecord, servesPersistentSession } from '@warren/model'
 import type { ConsumeOptions, ConsumerIdentity } from '../../../queue-operations.ts'
 import type { Turn } from '../../../turn.ts'
+import { DISCONNECTED_MS_MAX, type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../../wait.ts'
+import { askIfSubscribed, type SubscriptionDependencies } from './subscription-request.ts'
 
-/** How long a node waits for a running peer that it cannot reach. It is RabbitMQ's default `net_ticktime`. */
-export const SUSPENDED_MS_MAX = 60_000
 /** Enough for a client whose connection was closed to recover: the Java and .NET clients wait for 5 seconds. */
 const RETURN_MS = 10_000
 const CHECK_MS = 250
+/** SUSPENDED-4. Well below the time for which another node waits for the answer to the delayed request. */
+const VERIFY_MS_MAX = 2_000
 
-interface Suspension {
+/** A consumer's place in its queue. */
+interface Place {
+  readonly queue: AwaitingQueue
   /** The consumer's node when the suspension began. */
   readonly member: MemberRecord
-  readonly connectionId: string
+  readonly consumer: ConsumerIdentity
   readonly isExclusive: boolean
-  /** Sums of check intervals, which unlike the clock do not include a stall of this node. */
+  /** A sum of check intervals, as in WAIT-2. */
   connectedMs: number
-  disconnectedMs: number
   /** The remaining time for which the suspension lasts even if the node is gone. */
   graceMs: number
 }
 
-interface SuspensionsOptions {
+type SuspensionEnd = NodeWaitEnd | 'clientLeft' | 'superseded'
+type Suspension = Wait<Place, SuspensionEnd>
+
+interface SuspensionsOptions extends SubscriptionDependencies {
   readonly nodeId: NodeId
-  readonly metadata: Pick<MetadataAccess, 'metadata'>
-  readonly timers: Timers
   readonly turn: Turn
   readonly isConnected: (node: NodeId) => boolean
 }
@@ -51,6 +57,14 @@ export interface AwaitingQueue {
 export class SuspendedConsumers {
   readonly #options: SuspensionsOptions
   readonly #byQueue = new Map<AwaitingQueue, Map<string, Suspension>>()
+  readonly #endings: WaitEndings<Place, SuspensionEnd> = {
+    fulfilled: (place) => this.#free(place),
+    superseded: (place) => this.#free(place),
+    stopped: (place) => this.#free(place),
+    clientLeft: (place) => this.#free(place), // `verify` notifies the queue, after the request that has waited.
+    nodeGone: (place) => this.#abandon(place),
+    timedOut: (place) => this.#abandon(place),
+  }
   #isCheckDue = false
   #isStopped = false
 
@@ -69,11 +83,13 @@ export class SuspendedConsumers {
     if (this.#isStopped || member === undefined) return
     const { autoDelete, mirrors } = queue.record
     const graceMs = cause === 'lost' && autoDelete && mirrors.length > 0 ? RETURN_MS : 0
-    if (graceMs === 0 && !(member.mayReturn || (cause === 'lost' && member.running))) return
+    if (graceMs === 0 && !(mayMemberReturn(member) || (cause === 'lost' && member.running))) return
 
-    const { connectionId, exclusive: isExclusive } = consumer
+    const { connectionId, channelName, consumerTag, exclusive: isExclusive } = consumer
+    const identity = { connectionId, channelName, consumerTag }
+    const place = { queue, member, consumer: identity, isExclusive, connectedMs: 0, graceMs }
     const suspensions = this.#byQueue.get(queue) ?? new Map<string, Suspension>()
-    suspensions.set(keyOf(consumer), { member, connectionId, isExclusive, connectedMs: 0, disconnectedMs: 0, graceMs })
+    suspensions.set(keyOf(consumer), new Wait(place, this.#endings))
     this.#byQueue.set(queue, suspensions)
     this.#checkLater()
   }
@@ -81,7 +97,7 @@ export class SuspendedConsumers {
   /** SUSPENDED-2. A new MQTT connection takes its session over, and the session fences the earlier one. */
   excludes(queue: AwaitingQueue, { connectionId }: ConsumerIdentity): boolean {
     const holder = this.#exclusiveOf(queue)
-    if (holder === undefined || holder.connectionId === connectionId || servesPersistentSession(queue.record))
+    if (holder === undefined || holder.consumer.connectionId === connectionId || servesPersistentSession(queue.record))
       return false
     return !this.#hasLeft(holder)
   }
@@ -90,12 +106,43 @@ export class SuspendedConsumers {
   added(queue: AwaitingQueue, consumer: ConsumeOptions): void {
     const suspensions = this.#byQueue.get(queue)
     if (suspensions === undefined) return
-    suspensions.delete(keyOf(consumer))
-    if (suspensions.size === 0 || consumer.exclusive || this.#exclusiveOf(queue) !== undefined) this.forget(queue)
+    suspensions.get(keyOf(consumer))?.end('fulfilled')
+    if (consumer.exclusive || this.#exclusiveOf(queue) !== undefined) this.#endAll(queue, 'superseded')
   }
 
+  /**
+   * SUSPENDED-4. Ends the suspensions of clients that have left, up to the first that has not, and then calls `proceed`.
+   * A successor that subscribes in `proceed` keeps an auto-delete queue.
+   */
+  verify(queue: AwaitingQueue, proceed: () => void): void {
+    const untilMs = this.#options.clock.nowMs() + VERIFY_MS_MAX
+    const unasked = [...(this.#byQueue.get(queue)?.values() ?? [])]
+    const departed: Suspension[] = []
+    const finish = (): void => {
+      const wasAwaiting = this.#byQueue.has(queue)
+      for (const suspension of departed) suspension.end('clientLeft')
+      proceed()
+      if (wasAwaiting && !this.#byQueue.has(queue)) queue.suspensionsEnded()
+    }
+    const askNext = (): void => {
+      const next = unasked.pop()
+      if (next === undefined) {
+        finish()
+        return
+      }
+      askIfSubscribed(this.#options, next.held.member.id, next.held.consumer, untilMs, (isSubscribed) => {
+        if (this.#isStopped) return
+        if (isSubscribed) unasked.length = 0
+        else departed.push(next)
+        askNext()
+      })
+    }
+    askNext()
+  }
+
+  /** The queue has closed. */
   forget(queue: AwaitingQueue): void {
-    this.#byQueue.delete(queue)
+    this.#endAll(queue, 'stopped')
   }
 
   /** The application stops. */
@@ -104,14 +151,29 @@ export class SuspendedConsumers {
     this.#byQueue.clear()
   }
 
+  #endAll(queue: AwaitingQueue, how: SuspensionEnd): void {
+    for (const suspension of this.#byQueue.get(queue)?.values() ?? []) suspension.end(how)
+  }
+
+  #free({ queue, consumer }: Place): void {
+    const suspensions = this.#byQueue.get(queue)
+    suspensions?.delete(keyOf(consumer))
+    if (suspensions?.size === 0) this.#byQueue.delete(queue)
+  }
+
+  #abandon(place: Place): void {
+    this.#free(place)
+    if (!this.#byQueue.has(place.queue)) place.queue.suspensionsEnded()
+  }
+
   /** An exclusive consumer is the only suspended one of its queue. */
-  #exclusiveOf(queue: AwaitingQueue): Suspension | undefined {
+  #exclusiveOf(queue: AwaitingQueue): Place | undefined {
     const [first] = this.#byQueue.get(queue)?.values() ?? []
-    return first?.isExclusive === true ? first : undefined
+    return first?.held.isExclusive === true ? first.held : undefined
   }
 
   /** Whether the consumer's node has been declared unreachable or down. */
-  #hasLeft({ member: { id, incarnation, returns } }: Suspension): boolean {
+  #hasLeft({ member: { id, incarnation, returns } }: Place): boolean {
     const member = this.#options.metadata.metadata.member(id)
     return member === undefined || hasEnded(member, incarnation, returns)
   }
@@ -134,43 +196,37 @@ export class SuspendedConsumers {
       return undefined
     }
 
-    const [queue, suspensions] = entry
-    this.#check(queue, suspensions)
+    const [, suspensions] = entry
+    for (const suspension of suspensions.values()) this.#check(suspension)
     return this.#options.turn.costOf(suspensions.size === 0 ? WORK.request : suspensions.size * WORK.record)
   }
 
-  #check(queue: AwaitingQueue, suspensions: Map<string, Suspension>): void {
-    for (const [key, suspension] of suspensions) {
-      this.#countInterval(suspension)
-      // An MQTT session's expiry interval begins when the cluster ends its connection.
-      if (this.#isOver(suspension) || (servesPersistentSession(queue.record) && this.#hasLeft(suspension)))
-        suspensions.delete(key)
-    }
-    if (suspensions.size > 0) return
-
-    this.forget(queue)
-    queue.suspensionsEnded()
-  }
-
-  #countInterval(suspension: Suspension): void {
-    const { metadata, nodeId, isConnected } = this.#options
-    if (metadata.metadata.unfinished !== undefined) return // The consumer may need a later slice to resume (SLICED-5).
-
-    const { id } = suspension.member
-    suspension.graceMs -= CHECK_MS
-    if (metadata.metadata.member(id)?.mayReturn === true || metadata.metadata.member(nodeId)?.mayReturn === true) {
-      suspension.connectedMs = 0
-      suspension.disconnectedMs = 0
-    } else if (id === nodeId || isConnected(id)) suspension.connectedMs += CHECK_MS
-    else suspension.disconnectedMs += CHECK_MS
-  }
-
   /** SUSPENDED-3 */
-  #isOver({ member: { id, incarnation }, connectedMs, disconnectedMs, graceMs }: Suspension): boolean {
-    if (graceMs > 0) return false
-    const member = this.#options.metadata.metadata.member(id)
-    const isGone = member?.incarnation !== incarnation || !(member.running || member.mayReturn)
-    return isGone || connectedMs >= RETURN_MS || disconnectedMs >= SUSPENDED_MS_MAX + RETURN_MS
+  #check(suspension: Suspension): void {
+    const {
+      metadata: { metadata },
+      nodeId,
+      isConnected,
+    } = this.#options
+    const place = suspension.held
+    const { id, incarnation } = place.member
+    const member = metadata.member(id)
+    const outage = member?.incarnation === incarnation ? outageOfMember(member) : 'gone'
+    // The consumer may need a later slice to resume (SLICED-5).
+    const intervalMs = metadata.unfinished === undefined ? CHECK_MS : 0
+    place.graceMs -= intervalMs
+
+    // An MQTT session's expiry interval begins when the cluster ends its connection.
+    if (servesPersistentSession(place.queue.record) && this.#hasLeft(place)) suspension.end('nodeGone')
+    else if (outage === 'gone') {
+      if (place.graceMs <= 0) suspension.end('nodeGone')
+    } else if (outage === 'absent' || mayMemberReturn(metadata.member(nodeId))) {
+      place.connectedMs = 0
+      suspension.count('absent', intervalMs)
+    } else if (id === nodeId || isConnected(id)) {
+      place.connectedMs += intervalMs
+      if (place.connectedMs >= RETURN_MS) suspension.end('timedOut')
+    } else suspension.count('disconnected', intervalMs, DISCONNECTED_MS_MAX + RETURN_MS)
   }
 }
 

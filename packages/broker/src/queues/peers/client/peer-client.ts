@@ -89,7 +89,13 @@ interface PeerClientOptions {
   /** The peer's `ReplaySender`. */
   readonly replay: {
     readonly isEnabled: boolean
-    publish(sequence: number, targets: readonly QueueUid[], count: number, message: MessageRef): void
+    publish(
+      targets: readonly QueueUid[],
+      count: number,
+      message: MessageRef,
+      tracker: ConfirmParts | undefined,
+      seqNo: number,
+    ): void
   }
   readonly clock: Clock
   readonly timers: Timers
@@ -183,11 +189,18 @@ export class PeerClient implements ConsumerPeer {
       tracker?.partFailed(seqNo)
       return
     }
-    const sequence = tracker === undefined ? 0 : this.#publishes.add(tracker, seqNo)
-    if (message.mayWait && this.#replay.isEnabled) this.#replay.publish(sequence, this.#targets, count, message)
-    else writePublish(this.#lane.writer, KIND_PUBLISH, sequence, this.#targets, count, message)
+    if (message.mayWait && this.#replay.isEnabled) this.#replay.publish(this.#targets, count, message, tracker, seqNo)
+    else {
+      const sequence = tracker === undefined ? 0 : this.#publishes.add(tracker, seqNo)
+      writePublish(this.#lane.writer, KIND_PUBLISH, sequence, this.#targets, count, message)
+    }
     this.#mark()
     if (this.#lane.isCongested) this.gate.shut()
+  }
+
+  /** For `ReplaySender`, as `RemotePublishes.add`. */
+  track(tracker: ConfirmParts, seqNo: number): number {
+    return this.#publishes.add(tracker, seqNo)
   }
 
   /** Returns the collector for a queue's settlements. It stays the same until `forgetQueue`. */

@@ -87,7 +87,7 @@ function serve() {
     purge: (done) => pending.push(done),
     settle: (index, outcome) => events.push(`${outcome} ${index}`),
     annotate: (index, annotations) => events.push(`annotate ${index} ${annotations}`),
-    consumerRegistry: { add: ({ sink }) => sinks.push(sink) && ok(handle) },
+    consumerRegistry: { beforeAdd: (_, proceed) => proceed(), add: ({ sink }) => sinks.push(sink) && ok(handle) },
   })
   const served = {
     hasProducer: () => false,

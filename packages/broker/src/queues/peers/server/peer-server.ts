@@ -120,6 +120,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #mark: () => void
   readonly #namesLimits: () => boolean
   readonly #consumers = new Map<number, PeerConsumer>()
+  /** The ids of the consumers that wait for SUSPENDED-4, and that the peer has not cancelled. */
+  readonly #undecided = new Set<number>()
   readonly #excess: WindowExcess = { bytes: 0 }
   /** Cancelled consumers whose successor waits for the peer's second cancel. */
   readonly #handingOver = new Map<number, LocalConsumer>()
@@ -153,7 +155,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   record(kind: number, buffer: Buffer, start: number, end: number): boolean {
     switch (kind) {
       case KIND_PUBLISH:
-        return this.#publish(buffer, start, end)
+        return this.publish(buffer, start, end) !== 'parked'
       case KIND_SETTLE:
         this.#settle(buffer, start, end)
         return true
@@ -223,7 +225,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#unacked.clear()
   }
 
-  #publish(buffer: Buffer, start: number, end: number): boolean {
+  /** Hot. */
+  publish(buffer: Buffer, start: number, end: number): 'accepted' | 'refused' | 'parked' {
     const sequence = readU64(buffer, start) // `isWellFormed` has checked the length.
     const isAnswered = sequence > 0
     const record = start + PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * UID_BYTES
@@ -238,7 +241,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         const isInOrder = queue.takesUnfenced && !(isAnswered && this.#served.hasProducer(queue, this.#lane.peer))
         targets.add(queue, isInOrder ? queue.admit(message, isAnswered) : 'unsafe') // PEERSERVER-6
       } else if (handle !== undefined) handle.admitTo(targets, message, isAnswered)
-      else if (this.#served.isNotAppliedYet(uid)) return false
+      else if (this.#served.isNotAppliedYet(uid)) return 'parked'
       else if (this.#served.isSealed(uid))
         targets.addRefusal() // EXPIRY-3
       else if (this.#served.isKnown(uid)) targets.addRefusal() // The queue has another leader.
@@ -249,7 +252,22 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     if (isAnswered && isRefused) this.#refuse(sequence, reachedLimit)
     else if (isAnswered) this.#parts.await(this, sequence, parts)
     this.considerFlow()
-    return true
+    return isRefused ? 'refused' : 'accepted'
+  }
+
+  /** REPLAY-4. Answers a publish that an earlier session has handled, without enqueuing it again. */
+  answerRepeated(buffer: Buffer, start: number, wasAccepted: boolean): void {
+    const sequence = readU64(buffer, start)
+    if (sequence === 0) return
+
+    // The log's sync is all that a queue without mirrors needs. For any other, the outcome is unknown.
+    let isStored = wasAccepted
+    for (let i = 0; i < readU16(buffer, start + 8); i += 1) {
+      const uid = readU64(buffer, start + PUBLISH_HEADER_BYTES + i * UID_BYTES) as QueueUid
+      isStored &&= this.#served.localHandle(uid)?.record.mirrors.length === 0
+    }
+    if (isStored) this.#parts.await(this, sequence, this.#publisher.logParts())
+    else this.#refuse(sequence, undefined)
   }
 
   #refuse(sequence: number, limit: string | undefined): void {
@@ -370,7 +388,15 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       return
     }
 
-    const queue = woken.value
+    this.#undecided.add(record.consumerId)
+    woken.value.consumerRegistry.beforeAdd(record, () => {
+      const isWanted = this.#undecided.delete(record.consumerId) && !this.#isClosed
+      if (isWanted) this.#addConsumer(id, woken.value, record)
+      else this.#answers.status(id, { kind: 'leaderDown' })
+    })
+  }
+
+  #addConsumer(id: number, queue: LocalQueue, record: ReturnType<typeof readConsume>): void {
     const consumer = new PeerConsumer({
       record,
       lane: this.#lane,
@@ -390,6 +416,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   }
 
   #cancel(id: number, consumerId: number, delaysHandOver: boolean): void {
+    this.#undecided.delete(consumerId)
     const { handle } = this.#consumers.get(consumerId) ?? {}
     if (!delaysHandOver) {
       this.#handingOver.get(consumerId)?.handOver()
