@@ -57,6 +57,7 @@ test.each([
 
 test('a refused retained message is reported with the limit that its queue names', () => {
   const node = new FakeNode()
+  node.broker.random = new SeededRandom(1)
   const refuse = (_message, tracker, seqNo) => tracker.partFailed(seqNo, 'vhost is full')
   node.broker.directory.publishing = {
     ...node.broker,
@@ -68,7 +69,7 @@ test('a refused retained message is reported with the limit that its queue names
 
   new NodePublisher(node.broker, () => true).retain('/', mqttContent('t', { body: 'x' }), done)
 
-  expect(done.mock.calls).toEqual([[false, 'vhost is full']])
+  expect(done.mock.calls).toEqual([[false, 'vhost is full', undefined]])
 })
 
 test('a retained message is stored with its time of expiry in place of its TTL (RETAINED-1)', () => {
