@@ -60,7 +60,11 @@ async function build({ rolldown }) {
     join(root, 'packages', folder, 'src/main.ts'),
   ])
   const bundle = await rolldown({
-    input: { ...Object.fromEntries(sources), index: join(root, 'packages/server/src/index.ts') },
+    input: {
+      ...Object.fromEntries(sources),
+      index: join(root, 'packages/server/src/index.ts'),
+      'log-worker': join(root, 'packages/platform/src/logging/log-worker.ts'),
+    },
     platform: 'node',
     external: withDependencies ? [] : isDependency,
     transform: { target: TARGET },

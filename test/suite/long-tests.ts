@@ -163,6 +163,7 @@ export const LONG: readonly string[] = [
   'packages/platform/src/heap/heap-limit.test.ts',
   'packages/platform/src/heap/young-generation.test.ts',
   'packages/platform/src/logging/log-output.test.ts',
+  'packages/platform/src/logging/log-thread.test.ts',
   'packages/platform/src/logging/log-targets.test.ts',
   'packages/platform/src/resources/file-descriptors.test.ts',
   'packages/platform/src/sockets/ports.test.ts',

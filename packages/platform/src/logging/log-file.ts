@@ -1,6 +1,6 @@
 /**
  * Appends log lines to a file, and rotates it. The path is checked before each line, so logrotate or another process
- * may rename, truncate or delete the file at any time. A line reaches the operating system before `write` returns.
+ * may rename, truncate or delete the file at any time. `write` blocks, so a `LogThread` calls it.
  */
 import {
   closeSync,

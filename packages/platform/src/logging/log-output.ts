@@ -88,7 +88,7 @@ function isFull(error: unknown): boolean {
 
 /**
  * Returns a non-blocking descriptor. A pipe or terminal is opened again, because other processes such as the shell may
- * share the inherited descriptor. A regular file never blocks.
+ * share the inherited descriptor. A regular file has no such mode, and needs a `LogThread`.
  */
 export function openConsole(stream: keyof typeof DESCRIPTORS): number {
   const inherited = DESCRIPTORS[stream]

@@ -25,30 +25,30 @@ function open(...keys: string[]) {
   return { log, lines, control, path, files }
 }
 
-test('each output has its own level, until an operator sets one', () => {
+test('each output has its own level, until an operator sets one', async () => {
   const { log, lines, control, files } = open('file.level = debug', 'console.level = error')
   log.debug('one')
   control.level = 'info'
   log.debug('two')
   log.info('three')
-  expect(files()).toEqual({ a: 'one\nthree\n' })
+  await expect.poll(files, WAIT).toEqual({ a: 'one\nthree\n' })
   expect(lines).toEqual([expect.stringContaining('three')])
 })
 
-test('a category with a file is logged only there', () => {
+test('a category with a file is logged only there', async () => {
   const { log, files } = open('connection.file = c')
   log.scope('connection').info('one')
   log.scope('queue').info('two')
-  expect(files()).toEqual({ c: 'one\n', a: 'two\n' })
+  await expect.poll(files, WAIT).toEqual({ c: 'one\n', a: 'two\n' })
 })
 
 test.each([
   [0, { a: '7\n' }],
   [2, { a: '7\n', 'a.0': '5\n6\n', 'a.1': '3\n4\n' }],
-])('rotation by size keeps %i files', (count, expected) => {
+])('rotation by size keeps %i files', async (count, expected) => {
   const { log, files } = open('file.rotation.size = 4', `file.rotation.count = ${count}`)
   for (const text of '1234567') log.info(text)
-  expect(files()).toEqual(expected)
+  await expect.poll(files, WAIT).toEqual(expected)
 })
 
 test('a file from before the rotation time is rotated and compressed', async () => {
@@ -77,23 +77,25 @@ test.each([
   expect(lastScheduledMs(schedule, Date.parse('2027-03-10T12:30'))).toBe(Date.parse(`2027-${expected}`))
 })
 
-test('a file that another program renames is created again', () => {
+test('a file that another program renames is created again', async () => {
   const { log, files, path } = open()
   log.info('one')
+  await expect.poll(files, WAIT).toEqual({ a: 'one\n' })
   renameSync(path('a'), path('b'))
   log.info('two')
-  expect(files()).toEqual({ b: 'one\n', a: 'two\n' })
+  await expect.poll(files, WAIT).toEqual({ b: 'one\n', a: 'two\n' })
 })
 
-test('lines go to the console while their file cannot be written', () => {
+test('lines go to the console while their file cannot be written', async () => {
   const { log, lines, path } = open('console = false', 'file = folder/a')
   writeFileSync(path('folder'), '')
   log.info('one')
   log.info('two')
+  await expect.poll(() => lines, WAIT).toHaveLength(3)
   rmSync(path('folder'))
   log.info('three')
   expect(lines).toEqual([expect.stringContaining('log output failed'), 'one\n', 'two\n'])
-  expect(readFileSync(path('folder/a'), 'utf8')).toBe('three\n')
+  await expect.poll(() => readFileSync(path('folder/a'), 'utf8'), WAIT).toBe('three\n')
 })
 
 test.each([
@@ -152,10 +154,10 @@ test.each([
   ['use_colors = on', '\u001b[33mone\u001b[0m\n'],
   ['use_colors = off', 'one\n'],
   ['color_esc_seqs.warning = \\033[35m', '\u001b[35mone\u001b[0m\n'],
-])('log.console.%s affects only the console', (key, expected) => {
+])('log.console.%s affects only the console', async (key, expected) => {
   const { log, lines, control, files } = open(`console.${key}`, 'console.formatter.plaintext.format = $msg')
   log.warn('one')
   expect(lines).toEqual([expected])
-  expect(files()).toEqual({ a: 'one\n' })
+  await expect.poll(files, WAIT).toEqual({ a: 'one\n' })
   expect(control.recent.last(1)).toEqual(['one'])
 })

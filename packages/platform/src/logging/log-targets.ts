@@ -1,13 +1,16 @@
 /** Opens the configured outputs of the log. A line that a file or syslog cannot take goes to the console instead. */
+
+import { fstatSync } from 'node:fs'
 import type { LogLevel, LogOutputConfig, LogStyle } from '@warren/config'
 import { errorMessage, type LogFields } from '@warren/kernel'
-import { LogFile } from './log-file.ts'
 import { type EventLevel, type FormatEvent, formatterOf } from './log-format.ts'
 import { LogOutput, openConsole } from './log-output.ts'
+import { logThread } from './log-thread.ts'
 import { SyslogOutput } from './syslog-output.ts'
 
 /** An output that keeps failing is reported this often. */
 const REPORT_MS = 60_000
+const DROPPED = 'log lines were dropped because the log output was blocked'
 const RESET_COLOR = '\u001b[0m'
 
 export interface LogSink {
@@ -33,12 +36,8 @@ export function openTargets(
   const consoleStyle: LogStyle = ofConsole?.style ?? { format: 'text' }
   const warn = (text: string, fields: LogFields): void =>
     terminal.write(formatterOf(consoleStyle)('warn', '', text, { ...base, ...fields }), 'warn')
-  const terminal: LogSink =
-    consoleSink ??
-    new LogOutput(
-      (lines) => warn('log lines were dropped because the log output was blocked', { lines }),
-      openConsole(ofConsole?.kind === 'stderr' ? 'stderr' : 'stdout'),
-    )
+  const warnOfDropped = (lines: number): void => warn(DROPPED, { lines })
+  const terminal = consoleSink ?? openTerminal(ofConsole?.kind === 'stderr' ? 'stderr' : 'stdout', warnOfDropped)
 
   const sinkOf = (output: LogOutputConfig): LogSink => {
     if (output.kind === 'exchange') return exchangeSink
@@ -49,22 +48,20 @@ export function openTargets(
       reportedAtMs = performance.now()
       warn('log output failed', { output: logLocationOf(output), reason: errorMessage(error) })
     }
-    const sink: LogSink & { readonly isDelivering?: boolean } =
-      output.kind === 'file'
-        ? new LogFile(output.path, output.rotation, report)
-        : new SyslogOutput(output.server, report)
     const isAlsoOnConsole = ofConsole !== undefined && output.scope === undefined
-    return {
-      write(line, level) {
-        try {
-          sink.write(line, level)
-          if (sink.isDelivering === false && !isAlsoOnConsole) terminal.write(line, level)
-        } catch (error) {
-          report(error)
-          if (!isAlsoOnConsole) terminal.write(line, level)
-        }
-      },
+    const fallBack = (line: string | undefined): void => {
+      if (line !== undefined && !isAlsoOnConsole) terminal.write(line, 'warn')
     }
+    if (output.kind === 'syslog') return withFallback(new SyslogOutput(output.server, report), report, fallBack)
+    const write = logThread().open(
+      { path: output.path, rotation: output.rotation },
+      (error, line) => {
+        report(error)
+        fallBack(line)
+      },
+      (lines) => write(formatterOf(output.style)('warn', '', DROPPED, { ...base, lines })),
+    )
+    return { write }
   }
   // `log_tail` shows the line of the last target, which should be the console's.
   const inOrder = outputs.toSorted((one, other) => Number(other.kind === 'exchange') - Number(one.kind === 'exchange'))
@@ -74,6 +71,32 @@ export function openTargets(
     format: formatterOf(output.style),
     sink: sinkOf(output),
   }))
+}
+
+function openTerminal(stream: 'stdout' | 'stderr', onDropped: (lines: number) => void): LogSink {
+  const descriptor = openConsole(stream)
+  const direct = new LogOutput(onDropped, descriptor)
+  if (!fstatSync(descriptor).isFile()) return direct
+  // A disk that returns an error, such as a full one, does not hang. `LogOutput` keeps the line and retries.
+  return { write: logThread().open({ descriptor }, (_error, line = '') => direct.write(line), onDropped) }
+}
+
+function withFallback(
+  syslog: SyslogOutput,
+  report: (error: unknown) => void,
+  fallBack: (line: string) => void,
+): LogSink {
+  return {
+    write(line, level) {
+      try {
+        syslog.write(line, level)
+        if (!syslog.isDelivering) fallBack(line)
+      } catch (error) {
+        report(error)
+        fallBack(line)
+      }
+    },
+  }
 }
 
 function withColors(sink: LogSink, colors: Readonly<Record<EventLevel, string>> | undefined): LogSink {

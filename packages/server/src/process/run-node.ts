@@ -20,6 +20,7 @@ import {
 import {
   diskAdvice,
   errorWithAdvice,
+  flushLogFiles,
   GrowthAllowance,
   IdleCollection,
   type InterNodeCertificate,
@@ -80,6 +81,7 @@ export async function runNode(config: Config, reload: () => Config | undefined):
     })
   } catch (error) {
     if (!(error instanceof Error)) throw error
+    flushLogFiles()
     for (const line of errorWithAdvice(error).split('\n')) console.error(`warren: ${escapeControls(line)}`)
     process.exit(error instanceof StartError ? error.exitCode : EXIT_UNAVAILABLE)
   }
