@@ -9,8 +9,10 @@ import type { Requirement, Step } from './step.ts'
 const DEBIAN_PACKAGES = [
   'chromium-headless-shell',
   'e2fsprogs',
+  'gcc',
   'haproxy',
   'iproute2',
+  'libc6-dev',
   'mmdebstrap',
   'mosquitto',
   'mosquitto-clients',

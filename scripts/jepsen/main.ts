@@ -5,6 +5,7 @@
 //   npm run jepsen -- --failover --system both --rounds 40    two nodes: how long until the survivor serves
 import { writeFileSync } from 'node:fs'
 import {
+  DISK_FAULT_KINDS,
   type Failover,
   faultKinds,
   type JepsenResult,
@@ -66,7 +67,7 @@ async function roundsOf(system: System, mode: Mode): Promise<JepsenResult | unde
       keepsLogs,
       workloads,
       rounds: count,
-      faults: fault === 'mixed' ? faultKinds(nodes) : [fault],
+      faults: fault === 'mixed' ? faultKinds(nodes) : fault === 'disks' ? DISK_FAULT_KINDS : [fault],
       onRound: (round) => console.log(roundLine(round)),
       onLogs: (folder) => console.error(`the nodes' logs are in ${folder}`),
     })

@@ -1,5 +1,6 @@
 // The command line of `npm run jepsen`.
 import {
+  DISK_FAULT_KINDS,
   FAULT_KINDS,
   type FaultKind,
   SYSTEMS,
@@ -19,6 +20,8 @@ SYSTEM is one of ${SYSTEMS.join(', ')}, or both (one after the other); default w
 MODE is all or one of ${MODES.join(', ')}; default auto. RabbitMQ has ${RABBITMQ_MODES.join(', ')}.
 N is 2 to 9; default 3.
 KIND is mixed (all of them in turn; the default) or one of ${FAULT_KINDS.join(', ')} (a bridge needs 4 nodes).
+  KIND can also be disks (both in turn), ${DISK_FAULT_KINDS.join(' or ')}: another node then loses power. These run on
+  Warren only, and need a C compiler and loop devices.
 ROUNDS: default 20. SEED: default 1.
 --workloads LIST: the workloads beside the queue workload, on Warren only: all, none, or some of
   ${WORKLOAD_KINDS.join(',')}. The default is all, and none in a comparison with RabbitMQ.
@@ -31,7 +34,7 @@ export interface Options {
   readonly systems: readonly System[]
   readonly nodes: number
   readonly nodesPerMachine: number
-  readonly fault: FaultKind | 'mixed'
+  readonly fault: FaultKind | 'mixed' | 'disks'
   readonly workloads: readonly WorkloadKind[]
   readonly rounds: number
   readonly seed: number
@@ -66,12 +69,15 @@ export function readOptions(): Options {
   const numberOf = (text: string, min: number, max: number) => wholeNumber(text, { min, max, usage: USAGE })
   const modes = flags.mode === 'all' ? MODES : MODES.filter((each) => each === flags.mode)
   const systems = flags.system === 'both' ? SYSTEMS : SYSTEMS.filter((each) => each === flags.system)
-  const fault = (['mixed', ...FAULT_KINDS] as const).find((each) => each === flags.fault) ?? stop(USAGE)
+  const fault =
+    (['mixed', 'disks', ...FAULT_KINDS, ...DISK_FAULT_KINDS] as const).find((each) => each === flags.fault) ??
+    stop(USAGE)
   const nodes = numberOf(flags.nodes, 2, 9)
   const nodesPerMachine = numberOf(flags['nodes-per-machine'], 1, flags.failover || flags.system !== 'warren' ? 1 : 4)
   const modesOf = (system: System) =>
     system === 'warren' ? modes : modes.filter((each) => RABBITMQ_MODES.includes(each))
   if (modes.length === 0 || systems.length === 0 || (fault === 'bridge' && nodes < BRIDGE_NODES_MIN)) stop(USAGE)
+  if (['disks', ...DISK_FAULT_KINDS].includes(fault) && flags.system !== 'warren') stop(USAGE)
   if (!flags.failover && systems.some((system) => modesOf(system).length === 0)) stop(USAGE)
   return {
     isFailover: flags.failover,

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { present, SeededRandom } from '@warren/kernel'
 import { ConfirmedLoad, drain, open } from '@warren/testkit/clients'
+import { Volume } from '@warren/testkit/hardware'
 import { RestartLedger } from '@warren/testkit/ledger'
 import {
   childProcessIds,
@@ -15,7 +16,6 @@ import {
   type LocalNodeOptions,
   until,
 } from '@warren/testkit/nodes'
-import { Volume } from './volume.ts'
 
 const NODES = 4
 const SHRINK_MS = 90_000

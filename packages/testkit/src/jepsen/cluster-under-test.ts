@@ -1,4 +1,5 @@
 // The operations that the queue workload needs from a Warren or RabbitMQ cluster in network namespaces.
+import type { HardwareFaults } from '../hardware/index.ts'
 import type { Cut } from '../network/cut.ts'
 
 interface NodeUnderTest {
@@ -17,7 +18,15 @@ export interface QueuePlaces {
   readonly inSync: readonly string[]
 }
 
+export interface DisksUnderTest {
+  degrade(number: number, faults: HardwareFaults): void
+  /** Unplugs and kills the node, and discards its unsynced data. */
+  losePower(number: number): Promise<void>
+}
+
 export interface ClusterUnderTest {
+  /** Only a cluster that was started for disk faults has them. */
+  readonly disks?: DisksUnderTest | undefined
   readonly nodes: readonly NodeUnderTest[]
   node(number: number): NodeUnderTest
   /** Mirrors the queues whose names begin with `prefix` on all nodes, with automatic synchronisation. */

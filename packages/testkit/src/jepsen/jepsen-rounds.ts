@@ -104,7 +104,8 @@ export interface JepsenResult extends Pick<JepsenOptions, 'system' | 'mode' | 'n
 
 export function startUnderTest(
   system: System,
-  options: Pick<JepsenOptions, 'mode' | 'nodes' | 'nodesPerMachine' | 'ticktimeSeconds' | 'workloads'>,
+  options: Pick<JepsenOptions, 'mode' | 'nodes' | 'nodesPerMachine' | 'ticktimeSeconds' | 'workloads'> &
+    Partial<Pick<JepsenOptions, 'faults'>>,
 ): Promise<ClusterUnderTest> {
   return system === 'warren' ? WarrenUnderTest.start(options) : RabbitmqUnderTest.start(options)
 }

@@ -1,13 +1,15 @@
 // Warren in namespaces, for the queue workload.
 import { copyFileSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { DegradableHardware } from '../hardware/index.ts'
 import type { Cut } from '../network/cut.ts'
 import { type Mode, settingsOf } from '../network/expectation.ts'
 import { NetworkCluster } from '../network/network-cluster.ts'
 import { type LogEntry, readLog } from '../network/node-log.ts'
 import { logViolations } from '../network/partition-rounds.ts'
 import type { LocalNode } from '../nodes/index.ts'
-import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
+import type { ClusterUnderTest, DisksUnderTest, QueuePlaces } from './cluster-under-test.ts'
+import { type FaultKind, isDiskFault } from './fault.ts'
 
 const ASK_MS = 5_000
 /** The queue workload alone needs only AMQP 0-9-1. */
@@ -17,9 +19,16 @@ const NOTHING_CUT = { kind: 'split', text: '', sides: undefined, victim: undefin
 
 export class WarrenUnderTest implements ClusterUnderTest {
   readonly #cluster: NetworkCluster
+  readonly #hardware: DegradableHardware | undefined
+  readonly disks: DisksUnderTest | undefined
 
-  private constructor(cluster: NetworkCluster) {
+  private constructor(cluster: NetworkCluster, hardware: DegradableHardware | undefined) {
     this.#cluster = cluster
+    this.#hardware = hardware
+    this.disks = hardware && {
+      degrade: (number, faults) => hardware.degrade(number, faults),
+      losePower: (number) => cluster.losePower(number),
+    }
   }
 
   static async start(options: {
@@ -28,9 +37,11 @@ export class WarrenUnderTest implements ClusterUnderTest {
     nodesPerMachine?: number
     ticktimeSeconds: number
     workloads?: readonly string[]
+    faults?: readonly FaultKind[]
   }): Promise<WarrenUnderTest> {
     const { mode, nodes, nodesPerMachine = 1, ticktimeSeconds, workloads = [] } = options
     const settings = settingsOf(mode, (number) => `rabbit@warren${number}`)
+    const hardware = options.faults?.some(isDiskFault) ? new DegradableHardware() : undefined
     return new WarrenUnderTest(
       await NetworkCluster.start({
         count: nodes,
@@ -38,7 +49,10 @@ export class WarrenUnderTest implements ClusterUnderTest {
         settings: [...settings, `net_ticktime = ${ticktimeSeconds}`],
         ports: workloads.length > 0 ? PORTS : {},
         flags: ['--log-format', 'json'],
+        hardware,
+        hasVolumes: hardware !== undefined,
       }),
+      hardware,
     )
   }
 
@@ -125,6 +139,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
   }
 
   close(): Promise<void> {
+    this.#hardware?.remove()
     return this.#cluster.close()
   }
 

@@ -124,6 +124,16 @@ export class Namespaces {
     await ip(this.#namespace('hub'), [`link set ${this.#link}a${number} ${isUp ? 'up' : 'down'}`])
   }
 
+  /** Limits the rate at which a node receives from the others, with a buffer of 100 ms. Returns a function that undoes it. */
+  limitLink(number: number, megabitsPerSecond: number): () => void {
+    const tc = (verb: string, ...rest: readonly string[]): void => {
+      const device = ['dev', `${this.#link}a${number}`, 'root']
+      execFileSync('tc', ['-n', this.#namespace('hub'), 'qdisc', verb, ...device, ...rest], { timeout: IP_MS })
+    }
+    tc('add', 'tbf', 'rate', `${megabitsPerSecond}mbit`, 'burst', '16kb', 'latency', '100ms')
+    return () => tc('delete')
+  }
+
   /** Also ends the processes that still run in the namespaces. */
   remove(): void {
     process.off('exit', this.#onExit)

@@ -2,7 +2,8 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Authority } from '../certificates/index.ts'
-import { LocalNode, type LocalNodeOptions, until } from '../nodes/index.ts'
+import type { DegradableHardware } from '../hardware/index.ts'
+import { LocalNode, type LocalNodeOptions, nodeNumber, until } from '../nodes/index.ts'
 import { startDelayRelay } from '../relay/index.ts'
 import type { Cut } from './cut.ts'
 import type { Namespaces } from './namespaces.ts'
@@ -36,6 +37,10 @@ interface NetworkClusterOptions {
   readonly hasTls?: boolean
   /** The round-trip time between nodes with different values of `siteOf`. Such links cannot be cut. */
   readonly siteRoundTripMs?: number
+  /** Its disk faults affect a node's data and its log. */
+  readonly hardware?: DegradableHardware | undefined
+  /** Puts each node's data on a volume of its own, for `losePower`. */
+  readonly hasVolumes?: boolean
 }
 
 export class NetworkCluster {
@@ -55,6 +60,7 @@ export class NetworkCluster {
     const cluster = new NetworkCluster(networked, joinedCount)
     await networked.started(async () => {
       writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
+      if (options.hasVolumes === true) for (const each of nodes) networked.addVolume(each.options.folder)
       if (options.hasTls === true) issueCertificates(networked)
       if (siteRoundTripMs !== undefined) {
         const routes = await namespaces.routeThroughHub((from, to) => siteOf?.(from) !== siteOf?.(to))
@@ -71,6 +77,10 @@ export class NetworkCluster {
 
   get nodes(): readonly LocalNode[] {
     return this.#networked.nodes
+  }
+
+  get namespaces(): Namespaces {
+    return this.#networked.namespaces
   }
 
   node(number: number): LocalNode {
@@ -106,6 +116,13 @@ export class NetworkCluster {
 
   plug(number: number): Promise<void> {
     return this.#networked.namespaces.plug(number, true)
+  }
+
+  /** Ends a node without notice to its peers, and discards its unsynced data. The node stays unplugged. */
+  async losePower(number: number): Promise<void> {
+    await this.unplug(number)
+    await this.node(number).kill()
+    await nodeNumber(this.#networked.volumes, number).losePower()
   }
 
   close(): Promise<void> {
@@ -158,7 +175,7 @@ function localNode(number: number, { namespaces, folder }: NodePlace, options: N
     site: siteOf?.(number),
     flags: ['--config', configFile, ...flags, ...(flagsOf?.(number) ?? [])],
     address: namespaces.clientAddress(number),
-    launcher: namespaces.launcher(number),
+    launcher: [...namespaces.launcher(number), ...(options.hardware?.launcher(number, join(folder, host, name)) ?? [])],
     ...(hasTls === true ? { tls } : {}),
   })
 }

@@ -1,7 +1,8 @@
 // Warren or RabbitMQ processes, each in its own network namespace, with one folder for all their files.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
+import { Volume } from '../hardware/index.ts'
 import { nodeNumber } from '../nodes/index.ts'
 import { isLeftOver, Namespaces } from './namespaces.ts'
 
@@ -24,7 +25,11 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
   readonly nodes: readonly Node[]
   readonly namespaces: Namespaces
   readonly folder: string
-  readonly #onExit = (): void => rmSync(this.folder, { recursive: true, force: true })
+  readonly volumes: Volume[] = []
+  readonly #onExit = (): void => {
+    for (const volume of this.volumes) volume.detach()
+    rmSync(this.folder, { recursive: true, force: true })
+  }
 
   private constructor(namespaces: Namespaces, make: (number: number, place: NodePlace) => Node) {
     this.namespaces = namespaces
@@ -51,6 +56,11 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
     }
   }
 
+  /** Mounts a volume that is removed with the nodes. */
+  addVolume(path: string): void {
+    this.volumes.push(new Volume(dirname(path), basename(path)))
+  }
+
   node(number: number): Node {
     return nodeNumber(this.nodes, number)
   }
@@ -67,7 +77,10 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
 
 /** Also removes the folders of earlier runs that were killed. */
 function temporaryFolder(): string {
-  for (const name of readdirSync(tmpdir()))
-    if (isLeftOver(OUR_FOLDER.exec(name))) rmSync(join(tmpdir(), name), { recursive: true, force: true })
+  for (const name of readdirSync(tmpdir())) {
+    if (!isLeftOver(OUR_FOLDER.exec(name))) continue
+    Volume.detachAllIn(join(tmpdir(), name))
+    rmSync(join(tmpdir(), name), { recursive: true, force: true })
+  }
   return mkdtempSync(join(tmpdir(), `warren-network-${process.pid}-`))
 }

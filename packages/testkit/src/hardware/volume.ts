@@ -3,7 +3,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, renameSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { until } from '@warren/testkit/nodes'
+import { until } from '../nodes/index.ts'
 
 /** With these options, ext4 writes as little as possible without a sync. */
 const MOUNT_OPTIONS = 'loop,noatime,commit=600,noauto_da_alloc,noinit_itable'
@@ -13,12 +13,19 @@ export class Volume {
   readonly path: string
   readonly #image: string
 
-  constructor(folder: string) {
-    this.path = join(folder, 'volume')
+  /** Creates the image in `folder`, and mounts it in the subfolder `name`. */
+  constructor(folder: string, name = 'volume') {
+    this.path = join(folder, name)
     this.#image = join(folder, 'image')
-    mkdirSync(this.path)
+    mkdirSync(this.path, { recursive: true })
     execFileSync('mkfs.ext4', ['-q', '-E', 'lazy_journal_init=1', this.#image, '8G'])
     this.#mount()
+  }
+
+  /** Detaches the volumes that a killed process has left below a folder. */
+  static detachAllIn(folder: string): void {
+    const paths = execFileSync('findmnt', ['-lno', 'TARGET'], { encoding: 'utf8' }).split('\n')
+    for (const path of paths) if (path.startsWith(`${folder}/`)) spawnSync('umount', ['--lazy', path])
   }
 
   /** Discards everything that has not reached the device. The processes that use the volume must have been killed. */

@@ -1,0 +1,2 @@
+export { DegradableHardware, type HardwareFaults } from './degradable-hardware.ts'
+export { Volume } from './volume.ts'
