@@ -22,6 +22,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
     'CPU time and stalls while two queues take, recover and lose 50 million messages',
   ],
   aged: ['./aged.ts', 'CPU time per message on three old nodes, in pairs with three young ones'],
+  degraded: ['./degraded/main.ts', 'confirms beside a slow or hung node, in pairs with RabbitMQ (Linux, root)'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   steps: ['./steps.ts', 'event loop delay while a large message is copied or encoded'],
   devices: ['./protocols/devices/main.ts', 'the cost of MQTT sessions beside Mosquitto; mass reconnects and failover'],
@@ -45,6 +46,7 @@ const AS_INSTALLED = [
   'capacity',
   'standby',
   'forgotten',
+  'degraded',
 ]
 
 const [first] = process.argv.slice(2)
@@ -60,7 +62,8 @@ else if (benchmark === undefined) stop(list)
 else {
   const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|arguments|help)\b/.test(word))
   const comparesRabbitmq =
-    ['messages', 'memory', 'commits', 'protocols', 'streams'].includes(name) || process.argv.includes('--rabbitmq')
+    ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded'].includes(name) ||
+    process.argv.includes('--rabbitmq')
   if (comparesRabbitmq && needsPeer && !process.env['COMPARED_RABBITMQ']) selectReferenceRelease()
   const isAgainstSources = process.argv.some((word) => word.startsWith('--against'))
   if (AS_INSTALLED.includes(name) && !isAgainstSources && !process.argv.includes('--help'))

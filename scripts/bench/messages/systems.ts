@@ -87,7 +87,7 @@ export async function warrenOf(name: string, cluster: ProcessCluster, nodes: 1 |
   }
 }
 
-function leadsMetadata({ logFile }: LocalNode): boolean {
+export function leadsMetadata({ logFile }: LocalNode): boolean {
   return (
     readFileSync(logFile, 'utf8')
       .match(/(?<= role=)\w+(?= term=)/g)
