@@ -86,6 +86,7 @@ const REFUSED: readonly (readonly [values: object, error: RegExp])[] = [
   [{ site: JOINING_SITE }, /needs the cookie/],
   [{ site: { name: 'east' }, networkPolicy: { enabled: true } }, /site.networkPeers/],
   [{ site: { name: 'east\nloopback_users = none' } }, /site/],
+  [{ finishUpgrade: { enabled: 'false' } }, /finishUpgrade/],
   [{ jobs: null }, /--reset-then-reuse-values/],
 ]
 
@@ -142,6 +143,7 @@ export async function checkChart(folder: string): Promise<void> {
   await checkValues(folder)
   await checkStandbySite(folder)
   await checkNodeGroups(folder)
+  await checkFinishUpgrade(folder)
   for (const [values, error] of REFUSED) await assert.rejects(render(folder, values), error, JSON.stringify(values))
   passed(`${REFUSED.length} misspelt, unsafe or injecting values are refused`)
 }
@@ -163,6 +165,16 @@ async function checkNodeGroups(folder: string): Promise<void> {
   assert.match(rendered, /^ +nodes_per_machine = 4$/m)
   assert.equal(rendered.match(/"port":25675/g)?.length, 2, 'ingress and egress for the additional nodes')
   passed('the network policy allows the inter-node ports of node groups')
+}
+
+async function checkFinishUpgrade(folder: string): Promise<void> {
+  const jobOf = async (values: object) =>
+    /^kind: Job\nmetadata:\n {2}name: (.{1,63})$/m.exec(await render(folder, values))?.[1]
+  const requested = { finishUpgrade: { enabled: true }, fullnameOverride: 'w'.repeat(52) }
+  assert.equal(await jobOf({}), undefined, 'no Job by default')
+  assert.equal(await jobOf({ ...requested, replicas: 0 }), undefined, 'no Job without nodes')
+  assert.notEqual(present(await jobOf(requested), 'the Job'), await jobOf({ ...requested, image: { tag: 'next' } }))
+  passed('feature flags are enabled only on request, by a new Job for each image')
 }
 
 async function checkValues(folder: string): Promise<void> {

@@ -174,6 +174,13 @@ backup:
   arguments: []
   timeoutSeconds: 21600
 
+# A Job that enables all feature flags once the nodes of both sites are upgraded.
+# This cannot be undone: the previous version no longer starts, also after `helm rollback`.
+finishUpgrade:
+  enabled: false
+  # The Job fails if the nodes are not upgraded within this time.
+  timeoutSeconds: 86400
+
 # `helm test` checks that all nodes are one cluster without alarms.
 test:
   # Also sends messages as a temporary user, which needs the internal authentication backend.
@@ -182,7 +189,7 @@ test:
   # With TLS: a name of the Service that is in the certificate. The default is NAME.NAMESPACE.svc.
   host: ''
 
-# The pods of the backup and of `helm test`. They share the nodes' image, security context and choice of machines.
+# The pods of the Jobs and of `helm test`. They share the nodes' image, security context and choice of machines.
 jobs:
   resources:
     requests: { cpu: 100m, memory: 256Mi }

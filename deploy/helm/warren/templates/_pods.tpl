@@ -1,4 +1,4 @@
-{{/* The parts that the nodes' pods share with the pods of the backup and of `helm test`. */}}
+{{/* The parts that the nodes' pods share with the pods of the Jobs and of `helm test`. */}}
 
 {{- define "warren.podSettings" -}}
 securityContext:

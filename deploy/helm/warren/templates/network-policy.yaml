@@ -43,7 +43,7 @@ spec:
     - {{ toJson . }}
     {{- end }}
 ---
-# The pods of the backup and of `helm test`.
+# The pods of the Jobs and of `helm test`.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
