@@ -29,6 +29,7 @@ import {
   domainFindings,
   duplicateFindings,
   eachLedQueue,
+  guaranteeFindings,
   memberFindings,
   queueContext,
   serviceFindings,
@@ -347,6 +348,7 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     ...duplicateFindings(snapshots),
     ...ofDomains,
     ...ofSites,
+    ...guaranteeFindings(app.metadata),
   ]
 }
 

@@ -28,6 +28,8 @@ export const CLUSTER_FINDINGS = {
   node_down: 'warning',
   zone_critical: 'warning',
   no_zone: 'warning',
+  too_few_disc_nodes: 'warning',
+  upgrade_unfinished: 'warning',
   queue_unavailable: 'error',
   replicas_out_of_sync: 'warning',
   under_replicated: 'warning',

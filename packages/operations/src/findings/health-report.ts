@@ -13,6 +13,7 @@ import {
   domainFindings,
   duplicateFindings,
   eachLedQueue,
+  guaranteeFindings,
   memberFindings,
   serviceFindings,
   stallFindings,
@@ -67,6 +68,7 @@ export async function healthReport(place: Place): Promise<HealthReport> {
   const tally = survey.tally.copy()
   tally.add([...memberFindings(app), ...domainFindings(metadata, domains), ...serviceFindings(place)])
   tally.add([...standbyFindings(app), ...keptFindings(node.name, app.savedMessages.keptCount())])
+  tally.add(guaranteeFindings(metadata))
   const snapshot = node.snapshot()
   tally.add(stallFindings(snapshot))
   tally.add(duplicateFindings([snapshot]))

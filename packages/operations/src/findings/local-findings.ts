@@ -6,6 +6,7 @@
 import { ITEM_US } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
+import { discNodeShortage, unfinishedUpgrade } from '../cluster/weaker-guarantees.ts'
 import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
@@ -110,6 +111,15 @@ export function memberFindings(app: AppControl): readonly Finding[] {
     found.push(findingOf('node_down', { kind: 'node', name }, { maintenance }, firstMissed([name])))
   }
   return found
+}
+
+export function guaranteeFindings(metadata: Metadata): readonly Finding[] {
+  const cluster = { kind: 'cluster', name: metadata.clusterName } as const
+  const [shortage, upgrade] = [discNodeShortage(metadata), unfinishedUpgrade(metadata)]
+  return [
+    ...(shortage === undefined ? [] : [findingOf('too_few_disc_nodes', cluster, shortage)]),
+    ...(upgrade === undefined ? [] : [findingOf('upgrade_unfinished', cluster, upgrade)]),
+  ]
 }
 
 /** A zone or machine that contains the whole cluster is not reported, because no placement could survive its loss. */

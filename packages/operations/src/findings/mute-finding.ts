@@ -33,6 +33,8 @@ const MUTABLE_TYPES = [
   'under_replicated',
   'zone_critical',
   'no_zone',
+  'too_few_disc_nodes',
+  'upgrade_unfinished',
   'paused',
   'rate_limit_ignored',
   'policy_discards_messages',
@@ -44,7 +46,7 @@ const MUTABLE_TYPES = [
   'kept_messages',
 ] as const
 
-type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'shovel' | 'federation link'
+type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'cluster' | 'shovel' | 'federation link'
 
 /** The other mutable findings are about queues. */
 const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
@@ -57,6 +59,8 @@ const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
   no_zone: 'node',
   kept_messages: 'node',
   zone_critical: 'zone',
+  too_few_disc_nodes: 'cluster',
+  upgrade_unfinished: 'cluster',
   standby_lagging: 'site',
   standby_incomplete: 'site',
   switchover_stuck: 'site',
@@ -64,7 +68,10 @@ const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
 
 const FINDING_ARGUMENTS = [
   { name: 'code', text: 'Type or code of the finding, as shown by list_findings' },
-  { name: 'name', text: 'Name of the queue, node, zone, site, shovel or federation link, as shown by list_findings' },
+  {
+    name: 'name',
+    text: 'Name of the queue, node, zone, site, cluster, shovel or federation link, as shown by list_findings',
+  },
 ] as const
 
 export const muteFinding = defineAction({
@@ -74,7 +81,9 @@ export const muteFinding = defineAction({
     code: z.enum([...MUTABLE_TYPES.map(findingCode), ...MUTABLE_TYPES]).describe('The type or the code of the finding'),
     name: z
       .string()
-      .describe('The name of the queue, node, zone, site, shovel or federation link that the finding is about'),
+      .describe(
+        'The name of the queue, node, zone, site, cluster, shovel or federation link that the finding is about',
+      ),
     vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
     muted: z.boolean(),
   }),
@@ -85,7 +94,7 @@ export const muteFinding = defineAction({
     // Nodes of every version look a mute up by its code.
     const code = findingCode(type)
     const subject = MUTE_SUBJECTS[type] ?? 'queue'
-    const hasVhost = subject !== 'node' && subject !== 'zone' && subject !== 'site'
+    const hasVhost = subject !== 'node' && subject !== 'zone' && subject !== 'site' && subject !== 'cluster'
     const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
     const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
     const object = await objectNamed(context, subject, { vhost, name })
@@ -140,6 +149,7 @@ async function objectNamed(
   if (subject === 'queue') return metadata.queue(vhost, name as QueueName) // The name is only looked up.
   if (subject === 'node') return [...metadata.allMembers()].find((member) => member.name === name)
   if (subject === 'site') return [...metadata.allMembers()].some(({ site }) => site === name) ? { name } : undefined
+  if (subject === 'cluster') return metadata.clusterName === name ? { name } : undefined
   if (subject === 'zone')
     return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
   const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)

@@ -1,6 +1,6 @@
 /** The cluster page: members, resource usage and cluster-wide settings. */
 
-import type { SalvageReport } from '@warren/operations/types'
+import type { ListedFinding, SalvageReport } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count } from '../../parts/amount.tsx'
@@ -18,6 +18,7 @@ import { isAdministrator } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
+import { FindingNotice } from '../findings/findings.tsx'
 import {
   type ClusterFacts,
   type ClusterMember,
@@ -143,11 +144,19 @@ export function ClusterPage(): JSX.Element {
   )
 }
 
+/** These findings apply while all nodes are healthy, so nothing else on the page would show them. */
+const WEAKER_GUARANTEES: readonly ListedFinding['type'][] = ['too_few_disc_nodes', 'upgrade_unfinished']
+
 function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
   const { tone, text } = clusterSummary(facts)
+  const findings = useLive<readonly ListedFinding[]>('api/findings').value ?? []
+  const weaker = findings.filter(({ type }) => WEAKER_GUARANTEES.includes(type))
   return (
     <>
-      <Notice tone={tone} title={text} />
+      {weaker.map((finding) => (
+        <FindingNotice key={finding.type} finding={finding} isOwn />
+      ))}
+      <Notice tone={tone === 'good' && weaker.length > 0 ? 'plain' : tone} title={text} />
       {separations(facts).map(({ text: apart, sinceMs }) => (
         <Notice
           key={apart}

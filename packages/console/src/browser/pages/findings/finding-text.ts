@@ -192,6 +192,14 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `runs at ${String(address)}, and a copy of it at ${String(copy)} was refused`,
     advice: 'Stop the copy. Then delete its data directory, or make it a separate cluster with ctl detach_copy.',
   }),
+  too_few_disc_nodes: ({ disc_nodes: count, ram_nodes: nodes }) => ({
+    title: `only ${counted(number(count), 'disc node')}, so the cluster lacks the guarantees of three nodes`,
+    advice: `${count === 1 ? 'No queue fails over while the disc node is down.' : 'By default both sides of a partition keep serving, so messages can be repeated or lost.'} Ram nodes have no vote: ${names(nodes)}. Add disc nodes, or move the queues off a ram node and run “ctl change_cluster_node_type disc”.`,
+  }),
+  upgrade_unfinished: ({ disabled_flags: flags, older_nodes: nodes }) => ({
+    title: `the upgrade is unfinished, with ${counted(list(flags).length, 'feature flag')} disabled`,
+    advice: `The cluster has only the guarantees of the older version. ${list(nodes).length === 0 ? 'Run' : `Upgrade ${names(nodes)}, and then run`} “ctl enable_feature_flag all”. That cannot be undone.`,
+  }),
   no_zone: () => ({
     title: 'has no zone, although other nodes have one',
     advice: 'Set node.zone and restart the node. Until then, replicas are placed as if it were in a zone of its own.',

@@ -41,7 +41,7 @@ interface FindingProps {
   readonly canMute?: boolean
 }
 
-function FindingNotice(props: FindingProps): JSX.Element {
+export function FindingNotice(props: FindingProps): JSX.Element {
   const { finding } = props
   return (
     <Notice tone={toneOf(finding)} title={<Title {...props} />}>
