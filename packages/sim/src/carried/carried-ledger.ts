@@ -1,7 +1,7 @@
 /**
  * Checks messages that the broker itself forwards: those that an exchange delays, and those that an operator moves.
  *
- * SIM-SHOVEL-1 A delayed message does not arrive early by more than the clocks have jumped, unless an operator released
+ * SIM-SHOVEL-1 A delayed message does not arrive early by more than the clock steps in its life, unless an operator released
  * it.
  * SIM-SHOVEL-2 Every confirmed message arrives unless an operator deleted it, and only published messages arrive.
  * SIM-SHOVEL-3 Without faults a message arrives once, on time and without the `redelivered` flag, however often it was
@@ -25,6 +25,7 @@ interface Facts {
   movers: number
   /** When an operator first tried to move or delete the message, or Infinity. */
   handledAtMs: number
+  readonly publishedAtMs: number
   hasArrived: boolean
 }
 
@@ -35,25 +36,25 @@ export class CarriedLedger {
   readonly #world: World
   readonly #isFaultless: boolean
   readonly #failures: FailureHistory
-  readonly #jumpedMs: () => number
   /** A message is settled once it has arrived or was deleted. */
   readonly #messages = new Ledger<Facts>((reason) => this.#world.fail(reason))
 
-  constructor(
-    world: World,
-    failures: FailureHistory,
-    options: { readonly isFaultless: boolean; readonly jumpedMs: () => number },
-  ) {
+  constructor(world: World, failures: FailureHistory, options: { readonly isFaultless: boolean }) {
     this.#world = world
     this.#failures = failures
     this.#isFaultless = options.isFaultless
-    this.#jumpedMs = options.jumpedMs
   }
 
   published(id: string, delayMs: number | undefined): void {
     this.counts.published += 1
     const dueMs = delayMs === undefined ? undefined : this.#world.nowMs + delayMs
-    this.#messages.add(id, { dueMs, movers: 0, handledAtMs: Number.POSITIVE_INFINITY, hasArrived: false })
+    this.#messages.add(id, {
+      publishedAtMs: this.#world.nowMs,
+      dueMs,
+      movers: 0,
+      handledAtMs: Number.POSITIVE_INFINITY,
+      hasArrived: false,
+    })
   }
 
   confirmed(id: string): void {
@@ -86,7 +87,7 @@ export class CarriedLedger {
     const entry = this.#messages.get(id)
     const { dueMs = Number.POSITIVE_INFINITY, handledAtMs, movers, isSettled, hasArrived } = entry
     const lateMs = this.#world.nowMs - dueMs
-    const earlyMsMax = this.#jumpedMs() + HANDOVER_MS * this.leaders
+    const earlyMsMax = this.#world.clockSteps.since(entry.publishedAtMs) + HANDOVER_MS * this.leaders
     entry.hasArrived = true
     entry.isSettled = true
     this.counts[hasArrived ? 'repeated' : 'arrived'] += 1

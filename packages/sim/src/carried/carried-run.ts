@@ -39,7 +39,6 @@ export class CarriedRun {
     this.#isFaultless = world.chance(0.2)
     const ledger = new CarriedLedger(world, watchFailures(world, this.#cluster), {
       isFaultless: this.#isFaultless,
-      jumpedMs: () => this.#cluster.faults.jumpedMs,
     })
     this.#dependencies = { world, ledger, isEnding: false }
   }

@@ -1,6 +1,7 @@
 /** The settings of a simulated node, and the hooks through which a workload observes and operates it. */
+
 import type { WatchEndings } from '@warren/broker'
-import type { MetadataService, PartitionHandling } from '@warren/cluster'
+import type { MetadataService } from '@warren/cluster'
 import type { MemberRole, Metadata } from '@warren/model'
 import type {
   CoreOptions,
@@ -15,13 +16,12 @@ import type { World } from '../world/world.ts'
 import type { ClusterAge } from './age/cluster-age.ts'
 import type { LaneFabric } from './lane-fabric.ts'
 import type { Seed } from './node-installation.ts'
+import type { MixableSettings, MixedSettings } from './settings/mixed-settings.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimNode } from './sim-node.ts'
 
 /** The configuration that all nodes of a cluster share. */
-export interface NodeSettings {
-  readonly partitionHandling: PartitionHandling
-  readonly heartbeatMs: number
+export interface NodeSettings extends MixableSettings {
   /** No node continues alone or is force-started. Only then is there one committed metadata for checks to read. */
   readonly hasOneHistory: boolean
   /** The data lanes connect and deliver only when a test asks for it. */
@@ -74,6 +74,7 @@ export interface SimNodeOptions {
   readonly control: ControlFabric
   readonly data: LaneFabric
   readonly settings: NodeSettings
+  readonly mixedSettings: MixedSettings
   readonly age: ClusterAge
   /** The metadata that the checks read, if the cluster has one history. */
   readonly committed: Metadata | undefined

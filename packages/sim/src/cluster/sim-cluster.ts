@@ -2,6 +2,7 @@
  * A cluster of real nodes over simulated networks, and the driver of a run: it forms the cluster, injects faults, heals
  * it, and runs the events.
  */
+
 import type { Peer } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
@@ -10,11 +11,13 @@ import { ControlFabric } from '../network/control-fabric.ts'
 import { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import { ClusterAge } from './age/cluster-age.ts'
+import { WrongClocks } from './clocks/wrong-clocks.ts'
 import { ClusterFaults } from './cluster-faults.ts'
 import { ClusterMetadata } from './cluster-metadata.ts'
 import { drawGroups, isGrouped, operateGroups } from './groups/node-groups.ts'
 import { LaneFabric } from './lane-fabric.ts'
 import type { NodeHooks, NodeSettings, SimNodeOptions } from './node-options.ts'
+import { MixedSettings } from './settings/mixed-settings.ts'
 import type { SimBroker } from './sim-broker.ts'
 import { SimNode } from './sim-node.ts'
 import { StreamSyncCheck } from './stream-sync-check.ts'
@@ -44,6 +47,8 @@ export class SimCluster {
   readonly control: ControlFabric
   readonly metadata: ClusterMetadata
   readonly faults: ClusterFaults
+  readonly clocks: WrongClocks
+  readonly mixedSettings: MixedSettings
   readonly streams: StreamSyncCheck
   readonly age: ClusterAge
   /** By their first ids. */
@@ -62,6 +67,8 @@ export class SimCluster {
     this.#world = world
     this.age = new ClusterAge(world)
     this.network = new SimNetwork(world)
+    this.clocks = new WrongClocks(world)
+    this.mixedSettings = new MixedSettings(world, settings)
     this.fabric = new LaneFabric(world, this.network, settings.hasManualLanes)
     this.control = new ControlFabric(world, this.network)
     this.metadata = new ClusterMetadata(world, this.nodes)
@@ -136,6 +143,7 @@ export class SimCluster {
       control: this.control,
       data: this.fabric,
       settings,
+      mixedSettings: this.mixedSettings,
       age: this.age,
       committed: settings.hasOneHistory ? this.metadata.committed : undefined,
       onMetadata: (service) =>
@@ -146,6 +154,7 @@ export class SimCluster {
         this.onBroker(host)
       },
     })
+    node.process.onStart = () => this.clocks.booted(node.process)
     this.nodes.set(node.id, node)
     if (options.site !== undefined) this.network.sites.set(name, options.site)
     return node

@@ -417,6 +417,7 @@ export class SimNode {
     this.incarnation = identity.incarnation
     data.ended(this.#lanes.node) // The lanes of the previous incarnation are closed.
     if (this.#lanes.node !== self.id) this.#lanes = data.port(self.id, process)
+    const { heartbeatMs, partitionHandling } = this.#options.mixedSettings.next(process.name)
     const core: CoreOptions = {
       ...options,
       self,
@@ -431,9 +432,9 @@ export class SimNode {
       drawSalt: () => random.below(2 ** 32),
       describeError: (error) => this.#describe(error),
       found: (store) => this.#found(self, store),
-      heartbeatMs: settings.heartbeatMs,
+      heartbeatMs,
       cluster: {
-        partitionHandling: settings.partitionHandling,
+        partitionHandling,
         settings: {
           snapshotLogBytes: world.pick(SNAPSHOT_LOG_BYTES) ?? 0,
           unreachableTimeoutMs: unreachableTimeoutMs(settings),

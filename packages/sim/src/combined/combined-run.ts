@@ -46,13 +46,7 @@ export class CombinedRun {
     this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'all-faults']) ?? 'all-faults'
     const memoryLosses = new MemoryLosses(world, this.#cluster.nodes)
-    this.#disturbances = new Disturbances(
-      world,
-      this.faultMode,
-      memoryLosses,
-      () => this.#cluster.faults.jumpedMs,
-      watchFailures(world, this.#cluster),
-    )
+    this.#disturbances = new Disturbances(world, this.faultMode, memoryLosses, watchFailures(world, this.#cluster))
     this.#context = {
       world,
       plans: drawQueuePlans(world),

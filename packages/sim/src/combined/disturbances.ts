@@ -16,7 +16,6 @@ export class Disturbances {
   readonly converted = new Set<string>()
   readonly #world: World
   readonly #failures: Pick<FailureHistory, 'mayDelay'>
-  readonly #jumpedMs: () => number
   readonly #crashTimes: number[] = []
   readonly #leaderChangeTimes = new Map<string, number[]>()
   /** The last time at which each queue changed its leader, or a node still knew an earlier one. */
@@ -28,23 +27,16 @@ export class Disturbances {
   /** The last time at which each queue could not form its group, according to the metadata of some node. */
   readonly #unableToFormAtMs = new Map<string, number>()
 
-  constructor(
-    world: World,
-    faults: FaultMode,
-    memoryLosses: MemoryLosses,
-    jumpedMs: () => number,
-    failures: Pick<FailureHistory, 'mayDelay'>,
-  ) {
+  constructor(world: World, faults: FaultMode, memoryLosses: MemoryLosses, failures: Pick<FailureHistory, 'mayDelay'>) {
     this.#failures = failures
     this.#world = world
     this.faults = faults
     this.memoryLosses = memoryLosses
-    this.#jumpedMs = jumpedMs
   }
 
-  /** By how much a deadline that the broker computed may differ from true time. */
-  get clockErrorMs(): number {
-    return this.#jumpedMs() + CLOCK_TOLERANCE_MS
+  /** By how much a deadline that the broker computed at `sinceMs` may differ from true time. */
+  clockErrorMs(sinceMs: number): number {
+    return this.#world.clockSteps.since(sinceMs) + CLOCK_TOLERANCE_MS
   }
 
   /** The probes that follow the workload break lanes in every mode. */

@@ -137,7 +137,7 @@ export class MessageLedger {
       }
       if (reason === 'expired') earliestMs += ttlMsOf(message)
     }
-    if (this.#world.nowMs + this.#disturbances.clockErrorMs < earliestMs) {
+    if (this.#world.nowMs + this.#disturbances.clockErrorMs(publish.atMs) < earliestMs) {
       this.#world.fail(`SIM-MESSAGE-4: ${queue} delivered ${name}, which is not due before ${earliestMs.toFixed(1)} ms`)
     }
   }

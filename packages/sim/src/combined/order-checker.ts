@@ -270,7 +270,7 @@ export class OrderChecker {
     // A requeue beyond the limit starts no retry delay, and the next leader may not have its record.
     if (history.receivers.length > limit && !isStored(requeue)) return
     this.counts.retryChecks += 1
-    if (atMs + disturbances.clockErrorMs >= requeue.atMs + plan.retryDelayMs) return
+    if (atMs + disturbances.clockErrorMs(requeue.atMs) >= requeue.atMs + plan.retryDelayMs) return
     const delay = `${(atMs - requeue.atMs).toFixed(0)} ms into its retry delay of ${plan.retryDelayMs} ms`
     this.#world.fail(`SIM-ORDER-5: ${subscription.tag} received ${publish.name} ${delay}`)
   }

@@ -66,7 +66,11 @@ export class CommitRun {
     const world = new World(seed, traceEvents)
     this.#world = world
     this.plan = drawCommitPlan(world)
-    const pairSettings = { ...AUTOHEAL_SETTINGS, partitionHandling: { kind: 'auto' } } as const
+    const pairSettings = {
+      ...AUTOHEAL_SETTINGS,
+      partitionHandling: { kind: 'auto' },
+      mayMixPartitionHandling: true,
+    } as const
     this.#cluster = new SimCluster(world, this.plan.layout === 'pair' ? pairSettings : DEFAULT_SETTINGS)
     this.#ledger = new CommitLedger(world, watchFailures(world, this.#cluster))
     this.#trioFaults = new StallAndOutage(world, this.#cluster, this.#ledger)

@@ -20,6 +20,7 @@ export function changingCluster(
 ): SimCluster {
   const cluster = new SimCluster(world, {
     partitionHandling: handling,
+    mayMixPartitionHandling: true,
     heartbeatMs: DEFAULT_CLUSTER_SETTINGS.heartbeatMs,
     hasOneHistory: false,
     cluster: { snapshotLogBytes, turnChangesMax: TURN_CHANGES_MAX },

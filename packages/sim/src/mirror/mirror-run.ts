@@ -133,11 +133,10 @@ export class MirrorRun {
     this.#ledger.isRepeating = isRepeating
     this.#workload = new MirrorWorkload(this.#metadata, dependencies, rules, nodes)
     this.#cluster.fabric.lanes.onBroken = (node) => this.#ledger.laneBroke(node)
-    const jumpedMs = () => this.#cluster.faults.jumpedMs
     this.#losses = new Losses(world, this.#nodes)
     this.#rot = isRotting === true ? new RottingDisks(world, this.#ledger, nodes) : undefined
     this.#rate = isRateLimited ? new RateOperator(world, this.#cluster) : undefined
-    const checks = { world, ledger: this.#ledger, losses: this.#losses, jumpedMs }
+    const checks = { world, ledger: this.#ledger, losses: this.#losses }
     this.#routes = new DeadLetterRoutes(world, this.#nodes)
     this.#endings = new Endings({ ...checks, routes: this.#routes, checker: this.#checker, truth: () => truth })
     this.#drain = new Drain({ ...checks, nodes: this.#nodes, isRotting: isRotting === true })

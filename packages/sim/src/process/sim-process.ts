@@ -9,6 +9,8 @@ const SOON_MS = 0.01 // A turn of the event loop.
 
 export class SimProcess implements Clock, Timers {
   readonly name: string
+  /** Called at each start, before the process runs. */
+  onStart: () => void = () => {}
   readonly #world: World
   #isAlive = false
   /** Counts the starts. Callbacks of an earlier start are dropped. */
@@ -43,6 +45,7 @@ export class SimProcess implements Clock, Timers {
     this.#life += 1
     this.#isAlive = true
     this.#isStopped = false
+    this.onStart()
   }
 
   crash(): void {
@@ -125,6 +128,13 @@ export class SimProcess implements Clock, Timers {
   jumpClock(ms: number): void {
     if (ms > 0) this.#anchorLocalMs += ms
     else this.#wallOffsetMs += ms
+    this.#world.clockSteps.record(this.#world.nowMs, ms)
+  }
+
+  /** Sets the wall clock forward or back. Monotonic time continues. */
+  stepWallClock(ms: number): void {
+    this.#wallOffsetMs += ms
+    this.#world.clockSteps.record(this.#world.nowMs, ms)
   }
 
   #runIn(life: number, action: () => void): void {

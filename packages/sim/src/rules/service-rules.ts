@@ -16,6 +16,7 @@
  * The rules apply to the workload's clients and queues. Many workloads call the broker without a connection, so probes
  * then use the cluster that the workload has left behind. The `service` workload runs the same probes during faults.
  */
+
 import type { AgeReport } from '../cluster/age/cluster-age.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
@@ -24,6 +25,7 @@ import { checkOrderlyClose } from './batch-probe.ts'
 import { checkOpenConnections } from './connection-audit.ts'
 import { checkDegradedPart, type DegradedReport } from './degraded-probe.ts'
 import { ElectionProbe } from './election-probe.ts'
+import { checkHeartbeats } from './heartbeat-probe.ts'
 import { MemoryAudit } from './memory-audit.ts'
 import { ProbeVhost } from './probe-vhost.ts'
 import { WorkerProbe } from './worker-probe.ts'
@@ -39,16 +41,19 @@ export async function withServiceRules<Report extends object>(
 ): Promise<Report & AgeReport & DegradedReport> {
   cluster.age.draw()
   cluster.faults.degraded.draw()
+  cluster.clocks.draw()
+  cluster.mixedSettings.draw()
   const memory = new MemoryAudit(world, cluster)
   const report = await workload()
   const age = cluster.age.report(cluster.newestMetadata.appliedIndex)
   cluster.endWorkload()
   await checkOpenConnections(cluster)
+  await checkHeartbeats(world, cluster)
   const vhost = await ProbeVhost.create(world, cluster, 'probes')
   await runProbes(vhost)
   const degraded = await checkDegradedPart(vhost)
   await memory.check()
-  return { ...report, ...age, ...degraded }
+  return { ...report, ...age, ...degraded, ...cluster.clocks.counts, ...cluster.mixedSettings.counts }
 }
 
 async function runProbes(vhost: ProbeVhost): Promise<void> {

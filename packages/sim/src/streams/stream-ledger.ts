@@ -6,6 +6,7 @@
  * SIM-STREAM-3 A confirmed message is committed, and every reader gets it, on every node, unless retention, a head
  * truncation or compaction may have removed it.
  * SIM-STREAM-4 No message is stored twice, although nodes resend batches and named publishers repeat messages.
+ * SIM-STREAM-5 A message expires by its `max-age`, whatever the times of the messages before it are.
  */
 import type { StreamLog } from '@warren/storage'
 import type { World } from '../world/world.ts'
@@ -16,6 +17,7 @@ import type { StreamPlan } from './stream-plan.ts'
 const SEGMENT_SLACK_BYTES = 6_000
 
 export interface Published {
+  readonly atMs: number
   readonly key: string | undefined
   /** The id of the same connection's previous message with this key. */
   readonly previous: string | undefined
@@ -26,10 +28,11 @@ export class StreamLedger {
   readonly counts = { published: 0, confirmed: 0, failed: 0, read: 0, removed: 0 }
   readonly plan: StreamPlan
   readonly #world: World
-  /** The latest time that any node's clock may have shown. */
+  /** The latest time that any node's clock shows. */
   readonly #latestWallMs: () => number
   readonly #histories = new Map<string, StreamHistory>()
   readonly #published = new Map<string, Published>()
+  readonly #lastAppends = new Map<string, { readonly log: StreamLog; readonly atMs: number }>()
 
   constructor(world: World, plan: StreamPlan, latestWallMs: () => number) {
     this.#world = world
@@ -52,6 +55,7 @@ export class StreamLedger {
     const history = this.history(stream)
     const [append, commit] = [log.append.bind(log), log.commit.bind(log)]
     log.append = (builder, epoch) => {
+      if (builder.records > 0) this.#lastAppends.set(stream, { log, atMs: this.#world.nowMs })
       const chunk = append(builder, epoch)
       history.appended(Buffer.from(chunk)) // The log reuses the buffers of large chunks.
       return chunk
@@ -72,7 +76,7 @@ export class StreamLedger {
 
   published(id: string, key?: string, previous?: string): void {
     this.counts.published += 1
-    this.#published.set(id, { key, previous, stored: undefined })
+    this.#published.set(id, { atMs: this.#world.nowMs, key, previous, stored: undefined })
   }
 
   confirmed(id: string): void {
@@ -102,13 +106,25 @@ export class StreamLedger {
     const { bytesMax, ageMsMax, segmentBytes, isCompacted } = this.plan
     const { id, timeMs, appendedBefore } = history.messages[offset] as StoredMessage // The offset is committed.
     if (offset < history.headOffset) return true
-    if (ageMsMax !== undefined) return this.#latestWallMs() - timeMs >= ageMsMax
+    if (ageMsMax !== undefined) {
+      const stepsMs = this.#world.clockSteps.since(this.find(id).atMs)
+      return this.#latestWallMs() + stepsMs - timeMs >= ageMsMax
+    }
     if (bytesMax !== undefined) {
       return history.appendedBytes - appendedBefore + Math.min(segmentBytes * 2, SEGMENT_SLACK_BYTES) > bytesMax
     }
     const { key } = this.find(id)
     if (!isCompacted || key === undefined) return false
     return history.messages.some((later) => later.offset > offset && this.find(later.id).key === key)
+  }
+
+  /** The streams whose leader still has a message that it has appended after `sinceMs`, and after the last clock step. */
+  unexpired(sinceMs: number): readonly string[] {
+    if (this.plan.ageMsMax === undefined) return []
+    return [...this.#lastAppends]
+      .filter(([, { atMs }]) => atMs >= sinceMs && this.#world.clockSteps.since(atMs) === 0)
+      .filter(([, { log }]) => log.firstOffset < log.endOffset)
+      .map(([stream]) => `SIM-STREAM-5: ${stream} keeps messages beyond its max-age`)
   }
 
   #stored(history: StreamHistory, { id, offset }: StoredMessage): void {

@@ -23,6 +23,8 @@ const FAULT_MS = 4_000
 /** Long enough for a node's group members to give up the partitions whose leader it cannot reach. */
 const LINK_CUT_MS = 9_000
 const RECOVERY_MS_MAX = 60_000
+/** Several times the `max-age` of a run. */
+const RETENTION_MS_MAX = 15_000
 const DRAIN_STEP_MS = 250
 
 export class StreamRun {
@@ -44,9 +46,7 @@ export class StreamRun {
     this.#world = world
     this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults', 'all-faults']) ?? 'none'
-    const latestWallMs = () =>
-      Math.max(...[...this.#cluster.nodes.values()].map(({ process }) => process.wallMs())) +
-      this.#cluster.faults.jumpedMs
+    const latestWallMs = () => Math.max(...[...this.#cluster.nodes.values()].map(({ process }) => process.wallMs()))
     const drawn = drawStreamPlan(world)
     // A move could give up the only intact copy of a corrupt segment, and a stream on all nodes cannot move.
     const isMoving = (isZoned || isMaintained) && drawn.hazard !== 'corruption'
@@ -84,9 +84,11 @@ export class StreamRun {
     if (this.faultMode === 'crashes' && world.chance(0.2)) await this.#cutOneLink()
     this.#context.isDraining = true
     const recoveryMs = await cluster.heal()
+    const healedAtMs = world.nowMs
     this.#named.create(1) // The healed cluster must confirm it.
     for (const clients of this.#clients.values()) clients.readEverything()
     await this.#drain()
+    await cluster.eventually(RETENTION_MS_MAX, () => ledger.unexpired(healedAtMs))
     for (const clients of this.#clients.values()) clients.releaseStreams()
     this.#named.leave()
     const { crashes, stops, cuts } = this.#cluster.faults

@@ -1,5 +1,7 @@
 /** The virtual time, random source and trace of a run. A run has no other clock or source of randomness. */
+
 import { assert, SeededRandom } from '@warren/kernel'
+import { ClockSteps } from './clock-steps.ts'
 import { type Event, EventHeap } from './event-heap.ts'
 import { TRACE_EVENTS, Trace } from './trace.ts'
 
@@ -34,6 +36,7 @@ export class World {
   hasWorkloadEnded = false
   /** Until a data directory is restored from a copy, no node may report that. */
   hasRestoredNodes = false
+  readonly clockSteps = new ClockSteps()
   readonly #events = new EventHeap()
   readonly #trace: Trace
   #nowMs = 0

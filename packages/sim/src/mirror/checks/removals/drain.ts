@@ -12,7 +12,7 @@ import { copyOf, isDeadLetter } from '../message-copy.ts'
 import type { QueueLedger } from '../queue-ledger.ts'
 import type { Losses } from './losses.ts'
 
-/** A TTL may be exceeded by a mirror's delay in learning the leader's time, and by clock jumps. */
+/** A TTL may be exceeded by a mirror's delay in learning the leader's time, and by clock steps during the message's life. */
 const LATE_MS = 5_000
 /** Mirrors learn of removed messages within this time. */
 const TOLD_MS = 100
@@ -22,8 +22,6 @@ export interface DrainOptions {
   readonly ledger: Ledger
   readonly losses: Losses
   readonly nodes: ReadonlyMap<NodeId, SimNode>
-  /** The sum of all clock jumps. */
-  readonly jumpedMs: () => number
   /** A leader may hand over to a mirror that has an intact copy of a corrupt message. */
   readonly isRotting: boolean
 }
@@ -116,12 +114,12 @@ export class Drain {
   }
 
   #checkDeadlines(queue: QueueLedger, leader: SimNode): void {
-    const { world, ledger, jumpedMs } = this.#options
+    const { world, ledger } = this.#options
     const local = this.#local(queue, leader)
     const { endings } = local.machine
     local.forEachStored(0, (index) => {
-      const { copy, expiresByMs } = ledger.entry(queue.uid, queue.byIndex.get(index) ?? '')
-      if (endings.table.has(index) || expiresByMs + LATE_MS + jumpedMs() > world.nowMs) return
+      const { copy, bornMs, expiresByMs } = ledger.entry(queue.uid, queue.byIndex.get(index) ?? '')
+      if (endings.table.has(index) || expiresByMs + LATE_MS + world.clockSteps.since(bornMs) > world.nowMs) return
       world.fail(`${copy} is in queue ${queue.name} still, and its time was over at ${expiresByMs} ms`)
     })
   }

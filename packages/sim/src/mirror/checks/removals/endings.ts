@@ -2,7 +2,7 @@
  * Checks each message that a leader removes: it must end once, and for a reason that applies.
  *
  * - Acknowledged, rejected or purged: a client did that.
- * - Expired: its TTL has passed, allowing for clock jumps and for `HANDOVER_MS` with each leader.
+ * - Expired: its TTL has passed, allowing for clock steps during its life and for `HANDOVER_MS` with each leader.
  * - Damaged: see losses.ts.
  * - Dropped: the queue exceeds its limit. For a delivery limit, only its existence is checked.
  * - Dead-lettered: the dead-lettered message is already in each target queue and is owed there, unless it would cycle
@@ -38,8 +38,6 @@ export class Endings {
   readonly #losses: Losses
   readonly #routes: DeadLetterRoutes
   readonly #truth: () => Metadata
-  /** The sum of all clock jumps. */
-  readonly #jumpedMs: () => number
   readonly counts: Record<Ending, number> = {
     acknowledged: 0,
     rejected: 0,
@@ -62,7 +60,6 @@ export class Endings {
     readonly losses: Losses
     readonly routes: DeadLetterRoutes
     readonly truth: () => Metadata
-    readonly jumpedMs: () => number
   }) {
     this.#world = options.world
     this.#ledger = options.ledger
@@ -70,7 +67,6 @@ export class Endings {
     this.#losses = options.losses
     this.#routes = options.routes
     this.#truth = options.truth
-    this.#jumpedMs = options.jumpedMs
   }
 
   gone(
@@ -112,7 +108,7 @@ export class Endings {
     const { name, usedMs, record } = this.#ledger.queue(uid)
     const expiresMs = record.settings.expiresMs ?? Number.POSITIVE_INFINITY
     this.queuesExpired += 1
-    if (this.#world.nowMs + this.#jumpedMs() + 1 >= usedMs + expiresMs) return
+    if (this.#world.nowMs + this.#world.clockSteps.since(usedMs) + 1 >= usedMs + expiresMs) return
     this.#world.fail(`queue ${name} has expired, and was used at ${usedMs} ms`)
   }
 
@@ -145,7 +141,7 @@ export class Endings {
         case 'rejected':
           return entry.isRejected
         case 'expired':
-          return nowMs + this.#jumpedMs() + HANDOVER_MS * entry.holders >= entry.expiresFromMs
+          return nowMs + this.#world.clockSteps.since(entry.bornMs) + HANDOVER_MS * entry.holders >= entry.expiresFromMs
         case 'overflow':
           return isOverfull(queue, local)
         case 'deliveryLimit':
