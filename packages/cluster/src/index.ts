@@ -11,6 +11,7 @@ export type {
   ControlResponse,
   DisconnectReason,
   DuplicateRefusal,
+  Heartbeat,
   LogHistory,
   OwnVitals,
   Peer,
@@ -62,6 +63,7 @@ export {
   type ProbeResult,
   ProcessGuard,
 } from './peers/process-guard.ts'
+export { LEASE_HEARTBEATS } from './peers/peer-settings.ts'
 export type { PromotionCounts } from './peers/promotion-count.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
 export type { PromotionReport, PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'

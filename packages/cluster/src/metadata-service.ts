@@ -140,7 +140,7 @@ export class MetadataService implements MetadataAccess {
     const { tickMs } = this.#settings
     this.#ticker = new Ticker({ clock, timers, tickMs, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
     this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
-    this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
+    this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#watch.settings)
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
     this.#health = new HealthWatch(this.#host, { ...options, tickMs, sendHeartbeats: () => this.#watch.beat() })
@@ -176,6 +176,8 @@ export class MetadataService implements MetadataAccess {
       timers,
       log,
       heartbeatMs: this.#settings.heartbeatMs,
+      formerHeartbeatMs: this.#options.formerHeartbeatMs,
+      startsLineages: () => this.#startUp === undefined && self.role === 'disc' && this.#partition.startsOwnLineages,
       tickMs: this.#settings.tickMs,
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
@@ -204,6 +206,7 @@ export class MetadataService implements MetadataAccess {
       random,
       log: log.scope('raft'),
       settings: this.#settings,
+      leases: this.#watch.settings,
       lineage: lineage ?? FOUNDING_LINEAGE,
       isSameLineage: (node) => this.#watch.isReachable(node),
       fullDisk: () => fullDisk(this.#host),
@@ -245,6 +248,10 @@ export class MetadataService implements MetadataAccess {
   /** Whether the node has started as a standby member. It does not change until the service stops (LEARNER-5). */
   get isStandby(): boolean {
     return this.#standing.isStandby
+  }
+
+  get timing(): Pick<PeerWatch, 'settings' | 'clockAheadMs'> {
+    return this.#watch
   }
 
   get leaderId(): NodeId | undefined {

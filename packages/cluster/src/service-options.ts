@@ -35,6 +35,8 @@ export interface MetadataServiceOptions {
   readonly random: Random
   readonly log: Log
   readonly settings?: Partial<ClusterSettings>
+  /** MIXED-3. The heartbeat interval of an earlier start, if it was longer. */
+  readonly formerHeartbeatMs?: number | undefined
   /** The lineage that a blank log follows: from the join, or the last known one. Default: the founding lineage. */
   readonly lineage?: Lineage
   /** The forced promotions of that lineage, and the most that the node has known of. Default: none. */

@@ -169,6 +169,7 @@ export class ScriptedNode {
       request: (to: string, name: string, payload, done) =>
         this.#record(to, { name, payload }, done, (bytes: Uint8Array) => bytes),
     },
+    settings: { mayPeerStartLineage: false },
     detector: {
       isUp: (id: string) => this.peers[id]?.isUp === true,
       isSuspected: (id: string) => this.peers[id]?.isUp === false,

@@ -52,6 +52,8 @@ export class TestNode {
   alarms: readonly Alarm[] = []
   vhostAlarms: readonly VhostAlarm[] | undefined = undefined
   labels: Pick<LocalMember, 'zone' | 'machine'> = {}
+  /** Replaces the cluster's options from the next start on. */
+  overrides: Partial<MetadataServiceOptions> = {}
   /** What partitions asked of it, in order. */
   readonly partition: string[] = []
   /** Of a history that it has left, for the one that it follows. */
@@ -245,7 +247,7 @@ export class TestNode {
       ...(this.lineage === undefined ? {} : { lineage: this.lineage }),
       vitals: () => ({ connections: this.connections, alarms: this.alarms, vhostAlarms: this.vhostAlarms }),
     }
-    const service = new MetadataService(options)
+    const service = new MetadataService({ ...options, ...this.overrides })
     service.onEvents((events) => this.events.push(...events.map(({ kind }) => kind)))
     service.onMembers((members) => {
       this.contacts = members

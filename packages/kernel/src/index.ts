@@ -1,5 +1,6 @@
 export { assert, assertNever, InvariantError, present } from './assert.ts'
 export type { Clock, Timer, Timers } from './clock.ts'
+export { ClockOffset } from './clock-offset.ts'
 export { Fifo } from './collections/fifo.ts'
 export { grouped } from './collections/grouped.ts'
 export { MinHeap } from './collections/min-heap.ts'

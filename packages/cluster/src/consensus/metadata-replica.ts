@@ -54,7 +54,7 @@ import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
 import { ReadBarrier } from './read-barrier.ts'
 import { raftNodeOf } from './recovered-node.ts'
 import { SliceTimer } from './slice-timer.ts'
-import { type Answer, Visibility } from './visibility/visibility.ts'
+import { type Answer, type LeaseLengths, Visibility } from './visibility/visibility.ts'
 
 interface MetadataReplicaOptions {
   readonly self: LocalMember
@@ -66,6 +66,7 @@ interface MetadataReplicaOptions {
   readonly random: Random
   readonly log: Log
   readonly settings: ClusterSettings
+  readonly leases: LeaseLengths
   /** The lineage that a blank node follows. */
   readonly lineage: Lineage
   readonly isSameLineage: (node: NodeId) => boolean
@@ -91,8 +92,6 @@ const STOPPING_TEXT = 'this node is stopping'
 const RETRY_MS = 100
 const READ_RETRY_MS = 500 // A read takes one round trip, so no response by then means that a message was lost.
 const BARRIER_WAITERS_MAX = 100_000
-/** Half the failure detection time, so that the previous leader's leases end soon after an election. */
-const LEASE_HEARTBEATS = 2
 /** DRIVER-12. Each step adds a few milliseconds to a turn, less than these queues add to a garbage collection. */
 const QUEUES_PER_BATCH_SCALE = 16_384
 const BATCH_SCALE_MAX = 16
@@ -155,8 +154,8 @@ export class MetadataReplica {
       retryMs: READ_RETRY_MS,
       waitersMax: BARRIER_WAITERS_MAX,
     })
-    const { heartbeatMs, deadlineMs } = settings
-    this.visibility = new Visibility({ ...options, replica: this, leaseMs: heartbeatMs * LEASE_HEARTBEATS, deadlineMs })
+    const { deadlineMs } = settings
+    this.visibility = new Visibility({ ...options, replica: this, deadlineMs })
   }
 
   get metadata(): Metadata {

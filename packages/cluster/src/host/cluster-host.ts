@@ -49,7 +49,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     ...parts,
     node: replica.node,
     requests: watch.requests,
-    detector: watch.detector,
+    ...peerView(watch),
     get metadata() {
       return replica.metadata
     },
@@ -148,6 +148,10 @@ function majorityView({ replica, watch, self, ...parts }: HostParts) {
       return best.find((node) => replica.metadata.member(node)?.demotion === undefined) ?? best[0]
     },
   }
+}
+
+function peerView({ detector, settings }: PeerWatch) {
+  return { detector, mayPeerStartLineage: () => settings.mayPeerStartLineage }
 }
 
 /** The facts that standby members add to the view. */

@@ -91,6 +91,22 @@ export interface Heartbeat extends PeerAddress, PeerVitals {
   readonly name: NodeName
   /** Absent from an older version, and while the sender restores a snapshot. */
   readonly history?: LogHistory | undefined
+  /** Both are absent from an older version. */
+  readonly settings?: SharedSettings | undefined
+  readonly clock?: { readonly wallMs: number; readonly nowMs: number } | undefined
+}
+
+/** The settings of a node on which the safety of other nodes depends (peers/peer-settings.ts). */
+export interface SharedSettings {
+  /** The heartbeat interval of the node's own `net_ticktime`. */
+  readonly configuredMs: number
+  /** The shortest configured interval that the node knows of. */
+  readonly intervalMs: number
+  /** The time after which every lease that the node has granted or confirmed has ended. */
+  readonly leasesLeftMs: number
+  /** Whether the node continues without a majority, and whether one of its peers does. */
+  readonly startsLineages: boolean
+  readonly peerStartsLineages: boolean
 }
 
 /** Identifies a node's Raft log (peers/divergence.ts). */
@@ -118,6 +134,8 @@ export interface VisibleMessage {
   readonly index: number
   /** The timestamp of the receiver's report, at which its lease starts. Undefined if no lease is granted. */
   readonly stampMs?: number | undefined
+  /** The length of that lease. Absent from an older version. */
+  readonly leaseMs?: number | undefined
 }
 
 export type ControlMessage =

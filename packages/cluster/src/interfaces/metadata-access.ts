@@ -28,7 +28,7 @@ export interface LocalMember {
 export interface ClusterSettings {
   /** Raft's unit of time. An election starts after 10 to 20 ticks without a message from the leader. */
   readonly tickMs: number
-  /** The heartbeat interval. A peer is suspected after four missed heartbeats. */
+  /** The heartbeat interval, unless a peer has a shorter one. A peer is suspected after four missed heartbeats. */
   readonly heartbeatMs: number
   /** How long a member that was declared unreachable may take to return, before its transient queues are deleted. */
   readonly unreachableTimeoutMs: number

@@ -4,9 +4,11 @@
  * waits for two. An ended lease alone is not enough, because every node loses its lease during an election.
  * The unreachable voters must form a majority by themselves, so one of two nodes is never isolated.
  */
+
 import type { NodeId } from '@warren/kernel'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import type { FailureDetector } from '../peers/failure-detector.ts'
+import type { PeerSettings } from '../peers/peer-settings.ts'
 
 const MISSED_HEARTBEATS = 2
 /** After a long turn the timer runs before the waiting heartbeats are read, so one tick proves nothing. */
@@ -15,14 +17,14 @@ const CONFIRMING_TICKS = 2
 export class IsolationDetector {
   readonly #self: NodeId
   readonly #detector: FailureDetector
-  readonly #timeoutMs: number
+  readonly #settings: PeerSettings
   readonly #listeners = new Set<() => void>()
   #isolatedTicks = 0
 
-  constructor(self: NodeId, detector: FailureDetector, heartbeatMs: number) {
+  constructor(self: NodeId, detector: FailureDetector, settings: PeerSettings) {
     this.#self = self
     this.#detector = detector
-    this.#timeoutMs = heartbeatMs * MISSED_HEARTBEATS
+    this.#settings = settings
   }
 
   listen(listener: () => void): Unsubscribe {
@@ -35,7 +37,9 @@ export class IsolationDetector {
     const isMajority = (nodes: readonly NodeId[]): boolean => nodes.length * 2 > voters.length
     // A node whose process has ended has to restart before it votes, so the full failure detection time applies.
     const late = others.filter(
-      (node) => !detector.hasHeartbeatSince(node, nowMs - this.#timeoutMs) && !detector.isGone(node, 0),
+      (node) =>
+        !detector.hasHeartbeatSince(node, nowMs - MISSED_HEARTBEATS * this.#settings.expectedMs(node)) &&
+        !detector.isGone(node, 0),
     )
     const suspected = others.filter((node) => detector.isSuspected(node))
     const isIsolated = !hasLease && (isMajority(late) || isMajority(suspected))

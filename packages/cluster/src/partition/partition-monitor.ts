@@ -68,9 +68,16 @@ export class PartitionMonitor {
     return this.isCutOff && !this.isPaused && this.membersOfOtherLineages().length === 0
   }
 
-  /** Whether a disc node without a majority continues in a new lineage, if it is configured like this node. */
+  /** Whether some disc node may continue in a new lineage when it has no majority (MIXED-4). */
   get startsLineages(): boolean {
-    return startsLineages(this.#handling, this.#view().discNodes)
+    return this.startsOwnLineages || this.#host.mayPeerStartLineage()
+  }
+
+  /** Whether this node's own setting allows that. */
+  get startsOwnLineages(): boolean {
+    let discNodes = 0
+    for (const { role } of this.#host.metadata.members()) if (role === 'disc') discNodes += 1
+    return startsLineages(this.#handling, discNodes)
   }
 
   get suspectsSplit(): boolean {

@@ -5,7 +5,7 @@ import { FailureDetector } from './failure-detector.ts'
 const hare = 'hare' as NodeId
 
 function watching(): FailureDetector {
-  const detector = new FailureDetector({ timeoutMs: 100 })
+  const detector = new FailureDetector({ timeoutMs: () => 100 })
   detector.step({ kind: 'watch', node: hare }, 0)
   return detector
 }
@@ -102,7 +102,7 @@ test('strangers are not heard', () => {
 })
 
 test("this node's short stalls do not count as a peer's silence, up to a second timeout", () => {
-  const detector = new FailureDetector({ timeoutMs: 100, tickMs: 5 })
+  const detector = new FailureDetector({ timeoutMs: () => 100, tickMs: 5 })
   detector.step({ kind: 'watch', node: hare }, 0)
   for (let nowMs = 0; nowMs <= 200; nowMs += 40) expect(detector.step({ kind: 'tick' }, nowMs)).toEqual([])
   expect(detector.step({ kind: 'tick' }, 240)).toEqual([{ kind: 'peerSuspected', node: hare, silentMs: 240 }])

@@ -32,14 +32,15 @@ type Peer = {
 }
 
 export class FailureDetector {
-  readonly #timeoutMs: number
+  /** The timeout for a peer, or without one the shortest timeout. */
+  readonly #timeoutMs: (node?: NodeId) => number
   /** A longer time between two ticks is a stall of this node. */
   readonly #tickGapMsMax: number
   readonly #peers = new Map<NodeId, Peer>()
   #tickAtMs: number | undefined = undefined
 
-  constructor(options: { timeoutMs: number; tickMs?: number }) {
-    this.#tickGapMsMax = 2 * (options.tickMs ?? options.timeoutMs)
+  constructor(options: { timeoutMs: (node?: NodeId) => number; tickMs?: number }) {
+    this.#tickGapMsMax = 2 * (options.tickMs ?? options.timeoutMs())
     this.#timeoutMs = options.timeoutMs
   }
 
@@ -155,7 +156,7 @@ export class FailureDetector {
     // waiting in the sockets.
     const sleptMs = this.#tickAtMs === undefined ? 0 : nowMs - this.#tickAtMs
     this.#tickAtMs = nowMs
-    if (sleptMs > this.#timeoutMs / 2) {
+    if (sleptMs > this.#timeoutMs() / 2) {
       for (const peer of this.#peers.values()) peer.lastHeartbeatMs = Math.min(nowMs, peer.lastHeartbeatMs + sleptMs)
       return []
     }
@@ -166,8 +167,9 @@ export class FailureDetector {
     const effects: PeerEffect[] = []
     for (const [node, peer] of this.#peers) {
       const silentMs = nowMs - peer.lastHeartbeatMs
-      peer.excusedMs = Math.min(this.#timeoutMs, peer.excusedMs + stalledMs)
-      if (peer.state === 'suspected' || silentMs <= this.#timeoutMs + peer.excusedMs) continue
+      const timeoutMs = this.#timeoutMs(node)
+      peer.excusedMs = Math.min(timeoutMs, peer.excusedMs + stalledMs)
+      if (peer.state === 'suspected' || silentMs <= timeoutMs + peer.excusedMs) continue
       peer.state = 'suspected'
       effects.push({ kind: 'peerSuspected', node, silentMs })
     }

@@ -20,6 +20,7 @@ function watching(overrides = {}) {
     timers: time,
     log,
     heartbeatMs: 500,
+    startsLineages: () => false,
     lineage: () => 5,
     history: () => undefined,
     ownVitals: () => vitals,

@@ -1,6 +1,7 @@
 /**
  * Keeps the lanes connected to the peers, sends heartbeats, tracks reachability and dispatches all control messages.
  */
+
 import {
   assertNever,
   type Clock,
@@ -33,7 +34,9 @@ import { NON_MEMBER_REQUESTS } from '../protocol/membership-messages.ts'
 import { haveDiverged } from './divergence.ts'
 import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
+import { PeerClocks } from './peer-clocks.ts'
 import { PeerRequests } from './peer-requests.ts'
+import { PeerSettings } from './peer-settings.ts'
 
 interface PeerWatchOptions {
   readonly self: LocalMember
@@ -44,6 +47,9 @@ interface PeerWatchOptions {
   readonly timers: Timers
   readonly log: Log
   readonly heartbeatMs: number
+  readonly formerHeartbeatMs?: number | undefined
+  /** Whether this node continues without a majority. */
+  readonly startsLineages: () => boolean
   readonly tickMs: number
   readonly onRaftMessage: (message: Message) => void
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | VisibleMessage) => void
@@ -59,11 +65,11 @@ interface PeerWatchOptions {
   readonly onDivergedLeader: (leader: NodeId, heartbeat: Heartbeat) => void
 }
 
-const MISSED_HEARTBEATS_MAX = 4
-
 export class PeerWatch {
   readonly requests: PeerRequests
   readonly detector: FailureDetector
+  readonly settings: PeerSettings
+  readonly #clocks: PeerClocks
   readonly #options: PeerWatchOptions
   readonly #book: PeerBook
   readonly #reachableListeners = new Set<(node: NodeId, reachable: boolean) => void>()
@@ -77,10 +83,12 @@ export class PeerWatch {
   #heartbeatSequence = 0
 
   constructor(options: PeerWatchOptions) {
-    const { self, contacts, lanes, clock, timers, heartbeatMs, tickMs } = options
+    const { self, contacts, lanes, clock, timers, tickMs } = options
     this.#options = options
     this.#book = new PeerBook(self.id, contacts, self.firstNode)
-    this.detector = new FailureDetector({ timeoutMs: heartbeatMs * MISSED_HEARTBEATS_MAX, tickMs })
+    this.settings = new PeerSettings(options)
+    this.#clocks = new PeerClocks(clock)
+    this.detector = new FailureDetector({ timeoutMs: (node) => this.settings.timeoutMs(node), tickMs })
     const isConnected = (node: NodeId) => this.#book.isConnected(node)
     this.requests = new PeerRequests({ self: self.id, lanes, clock, timers, isConnected })
   }
@@ -139,17 +147,37 @@ export class PeerWatch {
     return this.detector.isUp(node) ? this.#vitals.get(node) : undefined
   }
 
+  /** How far this node's clock is ahead of the others. A node group has one clock, so only its first node counts. */
+  get clockAheadMs(): number {
+    const { self, metadata } = this.#options
+    const machines = [...metadata().allMembers()].filter(
+      ({ id, name, firstNode }) => firstNode === undefined && name !== self.firstNode && this.detector.isUp(id),
+    )
+    return this.#clocks.aheadMs(machines.map(({ id }) => id))
+  }
+
   /** Sends heartbeats now, so that changed vitals arrive before the next message. */
   beat(): void {
     for (const node of this.#book.peers.keys()) this.beatTo(node)
   }
 
   beatTo(node: NodeId): void {
-    const { lanes, self, ownVitals } = this.#options
+    const { lanes, self, clock, ownVitals } = this.#options
     const { incarnation, name, host, clusterPort } = self
     const sequence = this.#heartbeatSequence
     const history = this.#options.history()
-    lanes.send(node, { kind: 'heartbeat', incarnation, sequence, name, host, clusterPort, history, ...ownVitals() })
+    lanes.send(node, {
+      kind: 'heartbeat',
+      incarnation,
+      sequence,
+      name,
+      host,
+      clusterPort,
+      history,
+      settings: this.settings.report(),
+      clock: { wallMs: clock.wallMs(), nowMs: clock.nowMs() },
+      ...ownVitals(),
+    })
   }
 
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe {
@@ -174,7 +202,7 @@ export class PeerWatch {
     this.requests.tick(nowMs)
     // A new suspicion is reported at once, because the leader may be about to decide which node is down.
     const isNews = this.#detect({ kind: 'tick' })
-    if (!isNews && nowMs - this.#heartbeatAtMs < this.#options.heartbeatMs) return
+    if (!isNews && nowMs - this.#heartbeatAtMs < this.settings.shortestMs) return // MIXED-1
     this.#heartbeatAtMs = nowMs
     this.#updatePeers() // Temporary contacts may have expired.
     this.#heartbeatSequence += 1
@@ -189,6 +217,8 @@ export class PeerWatch {
     for (const node of changes.removed) {
       this.#detect({ kind: 'forget', node })
       this.#vitals.delete(node)
+      this.settings.forget(node)
+      this.#clocks.forget(node)
       this.#rejections.delete(node)
       this.#diverged.delete(node)
     }
@@ -229,6 +259,8 @@ export class PeerWatch {
       host,
       clusterPort,
       history: _history,
+      settings: _settings,
+      clock: _clock,
       ...vitals
     } = heartbeat
     if (this.#hasDiverged(id, heartbeat)) {
@@ -246,9 +278,20 @@ export class PeerWatch {
     const isAddress = host !== '' && clusterPort > 0
     if (isAddress && this.#book.recordHeartbeat({ id, name, host, clusterPort }, this.#options.clock.nowMs()))
       this.#updatePeers()
+    this.#recordSettings(id, heartbeat)
     // The leader must not count this node's earlier report against a peer that is back.
     if (this.#detect({ kind: 'heartbeat', from: id, incarnation })) this.beat()
     if (before?.reachableNodes.some((node) => !reachableNodes.includes(node))) this.#options.onLoss()
+  }
+
+  #recordSettings(id: NodeId, { incarnation, settings, clock }: Heartbeat): void {
+    if (!this.#book.peers.has(id) || incarnation < this.detector.incarnation(id)) return
+    this.#clocks.record(id, clock)
+    const { intervalMs } = this.settings
+    if (this.settings.record(id, settings)) this.beat()
+    if (this.settings.intervalMs === intervalMs) return
+    const seconds = this.settings.timeoutMs(undefined) / 1000
+    this.#options.log.info('net_ticktime changed: the lowest value of all nodes applies', { seconds })
   }
 
   /** The earlier verdict stands while the logs cannot be compared. */

@@ -1,5 +1,5 @@
 /** Encodes and decodes control messages, one per gRPC message. */
-import type { Alarm, ControlMessage, ControlResponse, HealthReport, LogHistory, VhostAlarm } from '@warren/cluster'
+import type { Alarm, ControlMessage, ControlResponse, HealthReport, Heartbeat, LogHistory, VhostAlarm } from '@warren/cluster'
 import { assertNever, fail, type Lineage, type NodeId, type NodeName, ok } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 import { raftFromWire, raftToWire, withDefaults } from './raft-wire.ts'
@@ -49,6 +49,8 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
           history: message.history === undefined ? null : historyToWire(message.history),
           health: message.health === undefined ? null : { ...message.health, lateNodes: [...message.health.lateNodes] },
           isWriteBehind: message.isWriteBehind ?? null,
+          settings: message.settings ?? null,
+          clock: message.clock ?? null,
           alarms: [...alarms],
           reachableNodes: [...reachableNodes],
           vhostAlarms: [...vhostAlarms],
@@ -57,8 +59,10 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
     }
     case 'applied':
       return { applied: message }
-    case 'seen':
-      return { seen: { lineage: message.lineage, index: message.index, stampMs: message.stampMs ?? null } }
+    case 'seen': {
+      const { lineage, index, stampMs = null, leaseMs = null } = message
+      return { seen: { lineage, index, stampMs, leaseMs } }
+    }
     case 'request':
       return { request: message }
     case 'response':
@@ -91,6 +95,8 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         ...(history != null && { history: historyFromWire(history) }),
         ...(envelope.heartbeat.health != null && { health: healthFromWire(envelope.heartbeat.health) }),
         ...(envelope.heartbeat.isWriteBehind === true && { isWriteBehind: true }),
+        ...settingsFromWire(envelope.heartbeat.settings),
+        ...clockFromWire(envelope.heartbeat.clock),
         name: (name ?? '') as NodeName,
         lineage: lineageFromWire(lineage),
         reachableNodes: (reachableNodes ?? []) as NodeId[],
@@ -109,8 +115,14 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
       return { kind: 'applied', lineage: lineageFromWire(envelope.applied.lineage), ...report }
     }
     case 'seen': {
-      const { lineage, index, stampMs } = envelope.seen
-      return { kind: 'seen', lineage: lineageFromWire(lineage), index: index ?? 0, stampMs: stampMs ?? undefined }
+      const { lineage, index, stampMs, leaseMs } = envelope.seen
+      return {
+        kind: 'seen',
+        lineage: lineageFromWire(lineage),
+        index: index ?? 0,
+        stampMs: stampMs ?? undefined,
+        ...(leaseMs != null && isDuration(leaseMs) && { leaseMs }),
+      }
     }
     case 'request': {
       const { id, name, payload } = envelope.request
@@ -125,6 +137,33 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
     default:
       return undefined
   }
+}
+
+/** Invalid settings count as absent, because timers and leases are derived from them. */
+function settingsFromWire(
+  wire: warren.peer.SharedSettings.$Properties | null | undefined,
+): Pick<Heartbeat, 'settings'> {
+  if (wire == null) return {}
+  const settings = withDefaults(wire, {
+    configuredMs: 0,
+    intervalMs: 0,
+    leasesLeftMs: 0,
+    startsLineages: false,
+    peerStartsLineages: false,
+  })
+  const isValid =
+    isDuration(settings.configuredMs) && isDuration(settings.intervalMs) && Number.isFinite(settings.leasesLeftMs)
+  return isValid ? { settings } : {}
+}
+
+function clockFromWire(wire: warren.peer.ClockReading.$Properties | null | undefined): Pick<Heartbeat, 'clock'> {
+  if (wire == null) return {}
+  const clock = withDefaults(wire, { wallMs: 0, nowMs: 0 })
+  return Number.isFinite(clock.wallMs + clock.nowMs) ? { clock } : {}
+}
+
+function isDuration(ms: number): boolean {
+  return Number.isFinite(ms) && ms > 0
 }
 
 /** Protobuf omits 0, the founding lineage. */

@@ -10,9 +10,14 @@ test.each([
 ])('after a stall, clients wait until the links to other nodes %s', async (_, linkedAtMs, expectedMs) => {
   const time = new ManualTime()
   const self = { id: 'a', incarnation: 1, running: true }
-  const service = { mayServe: () => true, barrier: (done) => done(), metadata: { member: () => self } }
+  const service = {
+    timing: { settings: { shortestMs: 500 } },
+    mayServe: () => true,
+    barrier: (done) => done(),
+    metadata: { member: () => self },
+  }
   const clock = { nowMs: () => time.nowMs(), wallMs: () => 0 }
-  const options = { self, heartbeatMs: 500, clock, timers: time, log: SILENT_LOG }
+  const options = { self, clock, timers: time, log: SILENT_LOG }
   let waitedMs = 0
   const fence = openFence(service, new Turn(time).scheduler, options, () => waitedMs >= linkedAtMs)
 

@@ -21,7 +21,7 @@ beforeEach(() => {
   scheduler = new Scheduler(NODE_TIMERS)
   fence = new Fence({
     clocks: [() => nowMs, () => wallMs],
-    staleMs: 1000,
+    staleMs: () => 1000,
     verify: async () => verdicts.shift() ?? true,
     mayServe: () => mayServe,
     scheduler,
@@ -122,7 +122,7 @@ test('an answer to what was asked before another gap does not open it', async ()
   const verify = () => new Promise<boolean>((answer) => answers.push(answer))
   fence = new Fence({
     clocks: [() => nowMs, () => wallMs],
-    staleMs: 1000,
+    staleMs: () => 1000,
     verify,
     mayServe: () => mayServe,
     scheduler,

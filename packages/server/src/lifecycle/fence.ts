@@ -24,7 +24,7 @@ interface FenceOptions {
   /** In milliseconds. A sleeping machine stops some clocks but not others, and a false alarm costs only one check. */
   readonly clocks: readonly (() => number)[]
   /** After a stall of this length, other nodes may have declared this node down. */
-  readonly staleMs: number
+  readonly staleMs: () => number
   /** Resolves to true if the cluster still accepts this incarnation of the node. */
   readonly verify: () => Promise<boolean>
   /** Whether client requests may be processed now. Called for every input, so it must be cheap. */
@@ -42,6 +42,8 @@ export interface FencedConnection {
 type Deferred = { readonly go: () => void; readonly drop: () => void }
 
 const BEATS = 8 // Clock readings per `staleMs`, so that an idle loop does not look stalled.
+/** `staleMs` can fall to 500 ms between two readings, when a peer starts with the lowest `net_ticktime`. */
+const BEAT_MS_MAX = 320
 const VERIFY_RETRY_MS = 200
 /** Short, because most waits for a Raft leader end with the next election. */
 const INPUT_POLL_MS = 10
@@ -112,7 +114,7 @@ export class Fence {
 
   #beatLater(): Timer {
     const { timers, staleMs, clocks } = this.#options
-    return timers.after(staleMs / BEATS, () => {
+    return timers.after(Math.min(staleMs() / BEATS, BEAT_MS_MAX), () => {
       this.#timer = this.#beatLater()
       this.#detectStall()
       this.#beatsAtMs = clocks.map((clock) => clock())
@@ -126,7 +128,7 @@ export class Fence {
     for (let i = 0; i < clocks.length; i += 1) {
       missedMs = Math.max(missedMs, (clocks[i]?.() ?? 0) - (this.#beatsAtMs[i] ?? 0))
     }
-    if (missedMs < staleMs) return
+    if (missedMs < staleMs()) return
     this.#stalls += 1
     this.#beatsAtMs = clocks.map((clock) => clock())
     if (this.#isShut) return

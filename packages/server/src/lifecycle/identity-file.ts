@@ -16,6 +16,8 @@ export interface Identity {
   readonly unannounced?: { readonly first: Incarnation; readonly last: Incarnation } | undefined
   /** The other members as last known. They are dialled before the metadata is available. */
   readonly contacts: readonly Peer[]
+  /** The longest configured heartbeat interval under which the node may have confirmed a current lease (MIXED-3). */
+  readonly heartbeatMs?: number
   /** No other member is a disc node. */
   readonly isOnlyDisc: boolean
   /**

@@ -4,6 +4,7 @@ import type { MetadataService, Peer, Superseded } from '@warren/cluster'
 import { type Disk, DiskFullError, type Incarnation, type NodeId, type QueueUid, retryWhileFull } from '@warren/kernel'
 import { FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { type PartedMirror, rememberHistory } from '@warren/salvage'
+import type { HeartbeatRecord } from './former-heartbeat.ts'
 import { rememberDefinitions } from './history/lost-definitions.ts'
 import type { StartRecord } from './history/restored-node.ts'
 import { type Identity, writeIdentity } from './identity-file.ts'
@@ -76,10 +77,12 @@ export class IdentityStore {
   }
 
   /** RESTORED-1, for the start that `boot` has just counted. */
-  startRecord(): StartRecord {
+  startRecord(): StartRecord & HeartbeatRecord {
     const { incarnation, unannounced } = this.#now
     return {
       firstUnannounced: unannounced?.first ?? incarnation,
+      storedHeartbeatMs: this.#now.heartbeatMs,
+      storeHeartbeat: (heartbeatMs) => this.keep({ ...this.#now, heartbeatMs }),
       storeAnnouncement: () => this.keep({ ...this.#now, unannounced: undefined }),
     }
   }

@@ -90,7 +90,6 @@ const LINK_POLL_MS = 20
 
 interface FenceOptions {
   readonly self: LocalMember
-  readonly heartbeatMs: number
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
@@ -104,7 +103,7 @@ interface FenceOptions {
 export function openFence(
   metadata: MetadataService,
   scheduler: Scheduler,
-  { self, heartbeatMs, clock, timers, log }: FenceOptions,
+  { self, clock, timers, log }: FenceOptions,
   isLinked: () => boolean,
 ): Fence {
   const whenLinked = (done: () => void, waitedMs = 0): void => {
@@ -113,7 +112,7 @@ export function openFence(
   }
   return new Fence({
     clocks: [() => clock.nowMs(), () => clock.wallMs()],
-    staleMs: heartbeatMs * STALE_HEARTBEATS,
+    staleMs: () => metadata.timing.settings.shortestMs * STALE_HEARTBEATS, // MIXED-1
     scheduler,
     timers,
     mayServe: () => metadata.mayServe(clock.nowMs()),

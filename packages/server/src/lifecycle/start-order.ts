@@ -30,7 +30,7 @@ import {
   type Timer,
   type Timers,
 } from '@warren/kernel'
-import type { MemberRecord, Metadata } from '@warren/model'
+import { hasCapability, type MemberRecord, type Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
 import {
   CopyRegistry,
@@ -50,6 +50,7 @@ import { openStreamStorage, SavedStreams, type StreamOptions } from '@warren/str
 import { DiskWatch } from './disk/disk-watch.ts'
 import { WatchedDisk } from './disk/watched-disk.ts'
 import type { Fence } from './fence.ts'
+import { type HeartbeatRecord, recordHeartbeat } from './former-heartbeat.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
 import { PeerLogs } from './history/peer-logs.ts'
 import type { ReplacedNode } from './history/replaced-node.ts'
@@ -84,7 +85,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly promotions?: PromotionCounts
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
   readonly forced: { readonly forget: readonly NodeId[] } | undefined
-  readonly startRecord: StartRecord
+  readonly startRecord: StartRecord & HeartbeatRecord
   readonly control: ControlLanes
   readonly data: DataLanes
   readonly clock: Clock
@@ -227,7 +228,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   onStop('saved copies', () => registry.stop())
   let queueWrites = (): number => 0
   const brokerOptions = { ...options, ...options.brokerTime, data: metadata.guardLanes(options.data) }
-  const storage = await openStreams(brokerOptions, onStop, () => queueWrites())
+  const storage = await openStreams(brokerOptions, metadata, onStop, () => queueWrites())
   const savedStreams = new SavedStreams({
     diverged: storage.diverged,
     registry,
@@ -284,6 +285,7 @@ async function startMetadata(
   const service: MetadataService = new MetadataService({
     ...cluster,
     settings: { ...cluster.settings, heartbeatMs },
+    formerHeartbeatMs: await recordHeartbeat(options, onStop),
     self,
     contacts,
     store: source.store,
@@ -354,9 +356,15 @@ function memberStates(service: MetadataService, contacts: readonly Peer[]): read
   return known.map(({ record, reachable }) => `${record.name} ${reachable ? 'reachable' : 'unreachable'}`)
 }
 
-async function openStreams(options: CoreOptions, onStop: OnStop, queueWrites: () => number): Promise<StreamOptions> {
+async function openStreams(
+  options: CoreOptions,
+  service: MetadataService,
+  onStop: OnStop,
+  queueWrites: () => number,
+): Promise<StreamOptions> {
   const { disk, crc32, clock, timers, log, onFailure } = options
-  const ports = { disk, crc32, clock, log: log.scope('storage'), onFailure }
+  const mayReverseTime = (): boolean => hasCapability(service.metadata.featureFlags, 'reversesChunkTimes')
+  const ports = { disk, crc32, clock, mayReverseTime, log: log.scope('storage'), onFailure }
   const storage = await openStreamStorage({ ...options.streams, ...ports, sharing: { timers, queueWrites } })
   onStop('stream logs', async () => {
     await storage.released.close()

@@ -17,7 +17,7 @@ async function connect(cluster: BrokerCluster) {
   let nowMs = 0
   const fence = new Fence({
     clocks: [() => nowMs],
-    staleMs: 60_000,
+    staleMs: () => 60_000,
     verify: () => new Promise(() => {}),
     mayServe: () => true,
     scheduler: new Scheduler(BACKGROUND_TIMERS),

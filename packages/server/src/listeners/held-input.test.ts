@@ -66,7 +66,7 @@ async function listenBehindFence(layer: string, { logsIn = true, spec = LAYERS[l
   const log = SILENT_LOG
   const fence = new Fence({
     clocks: [],
-    staleMs: 60_000,
+    staleMs: () => 60_000,
     verify: async () => true,
     mayServe: () => true,
     scheduler,

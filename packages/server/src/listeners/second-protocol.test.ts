@@ -90,7 +90,7 @@ async function start(proxyTimeoutMs?: number) {
   const mayServe = () => node.mayServe
   const fence = new Fence({
     clocks: [],
-    staleMs: 60_000,
+    staleMs: () => 60_000,
     verify: async () => true,
     mayServe,
     scheduler: broker.turn.scheduler,

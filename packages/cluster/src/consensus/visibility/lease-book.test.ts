@@ -37,10 +37,10 @@ test('after an election everybody may have a lease, for as long as one lasts and
 test('a member that applies nothing is waited for until its lease ends, however often it reports', () => {
   const book = bookOf({ hasPredecessor: false })
   book.reported(b, report(5), true)
-  expect(book.renew(b, 0, 5)).toBe(true)
+  expect(book.renew(b, 0, 5, LEASE_MS)).toBe(true)
   for (let nowMs = 100; nowMs <= LEASE_MS; nowMs += 100) {
     book.reported(b, report(5), true)
-    expect(book.renew(b, nowMs, 6)).toBe(false)
+    expect(book.renew(b, nowMs, 6, LEASE_MS)).toBe(false)
     book.advance(8, [b], nowMs)
     expect(book.visibleIndex).toBe(5)
   }
@@ -51,20 +51,20 @@ test('who lacks what was answered without it gets no lease, but is waited for fr
   const book = bookOf({ hasPredecessor: false })
   book.advance(8, [b], 0)
   book.reported(b, report(7), true)
-  expect(book.renew(b, 0, 6)).toBe(false)
+  expect(book.renew(b, 0, 6, LEASE_MS)).toBe(false)
   expect(book.advance(9, [b], 1)).toBe(false)
   book.reported(b, report(8), true)
-  expect(book.renew(b, 2, 6)).toBe(true)
+  expect(book.renew(b, 2, 6, LEASE_MS)).toBe(true)
 })
 
 test('nobody gets a lease of a leader that may lack what the one before has answered', () => {
   const book = new LeaseBook({ leaseMs: LEASE_MS, nowMs: 0, hasPredecessor: true })
   book.reported(b, report(7), true)
-  expect(book.renew(b, 0, 0)).toBe(false)
+  expect(book.renew(b, 0, 0, LEASE_MS)).toBe(false)
   book.caughtUp(8)
-  expect(book.renew(b, 0, 0)).toBe(false)
+  expect(book.renew(b, 0, 0, LEASE_MS)).toBe(false)
   book.reported(b, report(8), true)
-  expect(book.renew(b, 0, 0)).toBe(true)
+  expect(book.renew(b, 0, 0, LEASE_MS)).toBe(true)
 })
 
 test('who waits is named once for each index that is reached', () => {

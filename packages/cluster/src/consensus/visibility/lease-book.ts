@@ -22,7 +22,6 @@ type Holder = {
 const MARGIN = 1.1
 
 export class LeaseBook {
-  readonly #leaseMs: number
   /** Until this time, any member may hold a lease from a previous leader (VISIBLE-3). */
   readonly #inheritedUntilMs: number
   readonly #holders = new Map<NodeId, Holder>()
@@ -31,10 +30,9 @@ export class LeaseBook {
   /** The highest index that previous leaders may have acknowledged. Infinite until this leader has caught up. */
   #answeredBefore = Number.POSITIVE_INFINITY
 
-  /** `hasPredecessor` is true if earlier leaders of this lineage may have granted leases. */
+  /** `hasPredecessor` is true if earlier leaders of this lineage may have granted leases, which end within `leaseMs`. */
   constructor(options: { readonly leaseMs: number; readonly nowMs: number; readonly hasPredecessor: boolean }) {
     const { leaseMs, nowMs, hasPredecessor } = options
-    this.#leaseMs = leaseMs
     this.#inheritedUntilMs = hasPredecessor ? nowMs + leaseMs * MARGIN : Number.NEGATIVE_INFINITY
   }
 
@@ -83,10 +81,10 @@ export class LeaseBook {
    * that has not applied it gets no extension, so a slow member delays responses for one lease at most. A member that
    * has applied it but lacks an acknowledged change is waited for again, but may not serve yet (VISIBLE-4).
    */
-  renew(node: NodeId, nowMs: number, lateIndex: number): boolean {
+  renew(node: NodeId, nowMs: number, lateIndex: number, leaseMs: number): boolean {
     const holder = this.#holders.get(node)
     if (holder === undefined || holder.appliedIndex < lateIndex) return false
-    holder.untilMs = nowMs + this.#leaseMs * MARGIN
+    holder.untilMs = Math.max(holder.untilMs, nowMs + leaseMs * MARGIN) // An earlier lease may have been longer.
     return holder.appliedIndex >= Math.max(this.#answeredBefore, this.#visibleIndex)
   }
 

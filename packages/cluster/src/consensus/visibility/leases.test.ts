@@ -23,7 +23,7 @@ function serving(...changes) {
     clock: time,
     timers: time,
     tell,
-    leaseMs: LEASE_MS,
+    leases: { leaseMs: () => LEASE_MS, configuredLeaseMs: LEASE_MS, inheritedLeaseMs: LEASE_MS },
     deadlineMs: 5000,
   })
   const outcomes = []

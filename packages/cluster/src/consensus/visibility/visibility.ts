@@ -8,8 +8,8 @@
  * VISIBLE-2 A lease starts at the timestamp in the member's report and ends `leaseMs` later by the member's clock. It
  * is granted only after a majority has confirmed the leadership since that report, so no lease lasts more than
  * `leaseMs` beyond the election of the next leader.
- * VISIBLE-3 A new leader assumes that every member holds a lease from its predecessor, until `leaseMs` and a margin
- * have passed.
+ * VISIBLE-3 A new leader assumes that every member holds a lease from its predecessor, until the longest possible
+ * lease (MIXED-3) and a margin have passed.
  * VISIBLE-4 A member without a lease gets one only after it has applied every change that was acknowledged without it.
  * VISIBLE-5 An unreachable member is declared down only when its lease has ended (LeaderDuties).
  *
@@ -21,11 +21,13 @@
  * again. A deposed leader gets no majority, and so no lease for itself or others. A change that one leader declared
  * visible stays visible: all members that wait or have applied it report to the new leader.
  */
+
 import type { Clock, Incarnation, Lineage, NodeId, Timers } from '@warren/kernel'
 import { type Command, hasCapability, type MemberRecord, type Metadata } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
 import type { AppliedMessage, VisibleMessage } from '../../interfaces/control.ts'
 import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.ts'
+import type { PeerSettings } from '../../peers/peer-settings.ts'
 import { LeaseBook, type Stamp } from './lease-book.ts'
 
 /** The local replica. */
@@ -39,6 +41,8 @@ interface LocalReplica {
   barrier(done: BarrierDone): void
 }
 
+export type LeaseLengths = Pick<PeerSettings, 'leaseMs' | 'configuredLeaseMs' | 'inheritedLeaseMs'>
+
 interface VisibilityOptions {
   readonly self: { readonly id: NodeId; readonly incarnation: Incarnation }
   readonly replica: LocalReplica
@@ -46,7 +50,7 @@ interface VisibilityOptions {
   readonly timers: Timers
   readonly tell: (node: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** How long a member may serve clients without a message from the leader. */
-  readonly leaseMs: number
+  readonly leases: LeaseLengths
   /** How long `whenVisible` tries. */
   readonly deadlineMs: number
 }
@@ -82,6 +86,8 @@ export class Visibility {
   readonly #replica: LocalReplica
   readonly #deferred = new PendingAnswers()
   #leaseUntilMs = Number.NEGATIVE_INFINITY
+  /** The length of the last lease that a leader has granted to this node. */
+  #grantedMs = Number.POSITIVE_INFINITY
   #visibleIndex = 0
   #reportedAtMs = Number.NEGATIVE_INFINITY
   /** Whether a client's change was applied in this turn. */
@@ -158,8 +164,10 @@ export class Visibility {
   receive(from: NodeId, message: AppliedMessage | VisibleMessage): void {
     if (message.lineage !== this.#replica.lineage) return
     if (message.kind === 'seen') {
-      if (message.stampMs !== undefined)
-        this.#leaseUntilMs = Math.max(this.#leaseUntilMs, message.stampMs + this.#options.leaseMs)
+      if (message.stampMs !== undefined) {
+        this.#grantedMs = message.leaseMs ?? this.#options.leases.configuredLeaseMs // MIXED-2
+        this.#leaseUntilMs = Math.max(this.#leaseUntilMs, message.stampMs + this.#grantedMs)
+      }
       this.#markVisible(message.index)
       return
     }
@@ -188,7 +196,8 @@ export class Visibility {
 
   tick(nowMs: number): void {
     this.#deferred.tick(nowMs)
-    const renewalMs = this.#options.leaseMs / RENEWALS
+    const { self, leases } = this.#options
+    const renewalMs = Math.min(this.#grantedMs, leases.leaseMs(self.id)) / RENEWALS
     if (this.#leading === undefined) {
       const isUrgent = this.#deferred.from > 0 || nowMs >= this.#leaseUntilMs
       if (isUrgent || nowMs - this.#reportedAtMs >= renewalMs) this.#report()
@@ -223,9 +232,9 @@ export class Visibility {
   }
 
   #begin(hasPredecessor: boolean): void {
-    const { clock, leaseMs } = this.#options
+    const { clock, leases } = this.#options
     this.#bookTerm = this.#replica.node.term
-    this.#book = new LeaseBook({ leaseMs, nowMs: clock.nowMs(), hasPredecessor })
+    this.#book = new LeaseBook({ leaseMs: leases.inheritedLeaseMs, nowMs: clock.nowMs(), hasPredecessor })
   }
 
   #report(): void {
@@ -255,17 +264,18 @@ export class Visibility {
       this.#isProving = false
       if (error !== undefined || this.#leading !== book || node.term !== term) return
       this.#provedAtMs = startMs
-      this.#leaseUntilMs = startMs + this.#options.leaseMs
+      this.#leaseUntilMs = startMs + this.#options.leases.leaseMs(this.#options.self.id)
       book.caughtUp(this.#replica.appliedIndex)
       for (const stamp of stamps) this.#renew(book, stamp)
     })
   }
 
   #renew(book: LeaseBook, { node, stampMs }: Stamp): void {
-    const { clock, tell } = this.#options
+    const { clock, tell, leases } = this.#options
+    const leaseMs = leases.leaseMs(node)
     const { lineage, metadata } = this.#replica
-    if (metadata.member(node)?.running !== true || !book.renew(node, clock.nowMs(), this.#lateIndex)) return
-    tell(node, { kind: 'seen', lineage, index: this.#visibleIndex, stampMs })
+    if (metadata.member(node)?.running !== true || !book.renew(node, clock.nowMs(), this.#lateIndex, leaseMs)) return
+    tell(node, { kind: 'seen', lineage, index: this.#visibleIndex, stampMs, leaseMs })
   }
 
   /** Releases the responses whose change is now visible (VISIBLE-1). Does nothing on a follower. */

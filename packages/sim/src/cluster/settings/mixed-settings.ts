@@ -2,10 +2,11 @@
  * The condition `settings`: each start of a node may have other settings, as in a change that is rolled out or back. The
  * first node keeps those of the workload, from which the checks take their time limits.
  */
+
+import type { PartitionHandling } from '@warren/cluster'
 import { present, type Random } from '@warren/kernel'
 import { drawCondition } from '../../world/conditions.ts'
 import type { World } from '../../world/world.ts'
-import type { PartitionHandling } from '@warren/cluster'
 
 export interface MixableSettings {
   readonly partitionHandling: PartitionHandling
