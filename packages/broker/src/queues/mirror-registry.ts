@@ -354,12 +354,12 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   /** Handles one mirror record from a peer. Returns false if the record must wait for the metadata. */
-  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean {
+  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean {
     const uid = readU64(buffer, start) as QueueUid
     const epoch = readU32(buffer, start + 8) as Epoch
     const body = start + MIRROR_HEADER_BYTES
     if (kind === KIND_MIRROR_OPEN || kind === KIND_MIRROR_REQUEUES)
-      return this.#open(from, kind, uid, epoch, buffer, body, end)
+      return this.#open(from, kind, uid, epoch, buffer, body, end, aheadMs)
     if (kind === KIND_MIRROR_LEAVE || kind === KIND_MIRROR_MAY_LEAVE) {
       if (kind === KIND_MIRROR_LEAVE) this.parted.asked(from, uid, epoch)
       else if (this.parted.allowed(uid, epoch)) this.replicas.findOpen(uid)?.sessionEnded()
@@ -376,7 +376,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       return true
     }
     const replica = this.replicas.findOpen(uid)
-    if (replica?.leader === from && replica.epoch === epoch) this.#toReplica(replica, kind, buffer, body, end)
+    if (replica?.leader !== from || replica.epoch !== epoch) return true
+    replica.laneAheadMs = aheadMs
+    this.#toReplica(replica, kind, buffer, body, end)
     return true
   }
 
@@ -396,7 +398,16 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   /** For the record that starts a session, and for the requeue notes that precede it. */
-  #open(from: NodeId, kind: number, uid: QueueUid, epoch: Epoch, buffer: Buffer, body: number, end: number): boolean {
+  #open(
+    from: NodeId,
+    kind: number,
+    uid: QueueUid,
+    epoch: Epoch,
+    buffer: Buffer,
+    body: number,
+    end: number,
+    aheadMs?: number,
+  ): boolean {
     const { metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     if (record === undefined) return !metadata.mayBeDeclaredLater(uid)
@@ -415,6 +426,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const isWaking = this.replicas.findDormant(uid) !== undefined
     const replica = this.hold(record)
     if (epoch < replica.epoch) return true
+    replica.laneAheadMs = aheadMs
     if (kind === KIND_MIRROR_REQUEUES) {
       const requeues = readMirrorRequeues(buffer, body + 8, end)
       this.turn.scheduler.charge(requeues.notes.length * WORK.note)

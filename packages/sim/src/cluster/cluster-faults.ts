@@ -205,12 +205,13 @@ export class ClusterFaults {
     poll()
   }
 
-  /** A forward jump models a suspended machine, and a backward jump a clock that was set. */
+  /** The wall clock is set forward or back, or monotonic time jumps forward. In a suspend, `#stop`, both advance. */
   #jump(node: SimNode): void {
     const ms = this.#world.between(-2_000, 2_000)
     this.#world.note('clock jumps', node.id, ms)
     this.jumpedMs += Math.abs(ms)
-    node.process.jumpClock(ms)
+    if (ms < 0 || this.#world.chance(0.5)) node.process.stepWallClock(ms)
+    else node.process.jumpMonotonicClock(ms)
   }
 
   #crash(node: SimNode): void {

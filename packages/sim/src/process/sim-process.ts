@@ -131,6 +131,12 @@ export class SimProcess implements Clock, Timers {
     this.#world.clockSteps.record(this.#world.nowMs, ms)
   }
 
+  /** Monotonic time jumps forward, and the wall clock stays right. */
+  jumpMonotonicClock(ms: number): void {
+    this.jumpClock(ms)
+    this.#wallOffsetMs -= ms
+  }
+
   /** Sets the wall clock forward or back. Monotonic time continues. */
   stepWallClock(ms: number): void {
     this.#wallOffsetMs += ms

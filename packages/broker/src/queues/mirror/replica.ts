@@ -84,6 +84,8 @@ export class Replica implements TurnMember {
   /** Transient messages are logged too. */
   isAlwaysDurable: boolean
   notes: QueueNotes
+  /** How far this node's clock is ahead of the leader's, at the current record (CLOCK-2). */
+  laneAheadMs: number | undefined = undefined
   readonly #isDurable: boolean
   readonly #host: ReplicaHost
   readonly #messages: ReplicaMessages
@@ -105,8 +107,8 @@ export class Replica implements TurnMember {
   #watermark: string | undefined = undefined
   #isInSync = false
   #lastIndex = 0
-  /** How far this node's clock is ahead of the leader's. */
-  #aheadMs = 0
+  /** As `laneAheadMs`, at the start of the session. A leader of an older version sends no later readings. */
+  #sessionAheadMs = 0
   #isClosed = false
 
   constructor(record: QueueRecord, host: ReplicaHost) {
@@ -127,6 +129,9 @@ export class Replica implements TurnMember {
   }
   get leader(): NodeId | undefined {
     return this.#leader
+  }
+  get #aheadMs(): number {
+    return this.laneAheadMs ?? this.#sessionAheadMs
   }
   get size(): number {
     return this.#messages.size
@@ -274,7 +279,7 @@ export class Replica implements TurnMember {
     if (this.#requeues?.precedes(epoch, session) !== true) {
       if (epoch > this.#epoch) this.sessionEnded() // REPLICA-2
       this.#epoch = epoch
-      this.#aheadMs = clockLeadMs(wallMs, leaderWallMs)
+      this.#sessionAheadMs = clockLeadMs(wallMs, leaderWallMs)
       this.#requeues = new ReceivedRequeues(this.notes, epoch, session)
     }
     for (const note of notes) this.#requeues.receive(inMirrorTime(note, this.#aheadMs))
@@ -301,7 +306,7 @@ export class Replica implements TurnMember {
     this.#leader = leader
     this.#epoch = epoch
     if (this.#reused === undefined) this.#sourceEpoch = epoch
-    this.#aheadMs = clockLeadMs(wallMs, opened.wallMs)
+    this.#sessionAheadMs = clockLeadMs(wallMs, opened.wallMs)
     if (this.#requeues?.precedes(epoch, opened.session) !== true) this.#requeues = undefined
 
     const stored = this.#messages.runs()
@@ -318,9 +323,10 @@ export class Replica implements TurnMember {
 
   /** Replaces the notes by the leader's, except for `commitNotes`, which change with the settlements (REPLICA-8). */
   #takeNotes(leaderNotes: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
-    const storable = this.#withheldIds.withhold(leaderNotes, missing) // REPLICA-5
+    const converted = leaderNotes.map((note) => inMirrorTime(note, this.#aheadMs))
+    const storable = this.#withheldIds.withhold(converted, missing) // REPLICA-5
     const skipped = new Set([NOTES.delivered, ...commitNotes.map(([key]) => key)])
-    const taken = storable.filter(([key]) => !skipped.has(key)).map((note) => inMirrorTime(note, this.#aheadMs))
+    const taken = storable.filter(([key]) => !skipped.has(key))
     this.notes.takeAll([...taken, ...commitNotes], { skipsReturns: this.#requeues !== undefined })
 
     // REPLICA-4: the watermark stays out of the notes, and so out of the log.
@@ -423,7 +429,7 @@ export class Replica implements TurnMember {
   /** Hot. As `message`, for a standby replica, which logs every message and acknowledges none (STANDBYCOPY-1). */
   storeForStandby(index: LogIndex, aheadMs: number, source: Buffer, start: number, end: number): void {
     this.isAlwaysDurable = true
-    this.#aheadMs = aheadMs
+    this.laneAheadMs = aheadMs
     this.message(index, true, source, start, end)
   }
 

@@ -30,9 +30,18 @@ export function inMirrorTime(note: Note, aheadMs: number): Note {
   const [key, text] = note
   if (aheadMs === 0 || text === '') return note
   if (key.startsWith(NOTES.clearedTopic) || key === NOTES.clearedHorizon) return [key, String(Number(text) + aheadMs)]
+  if (key.startsWith(NOTES.id)) return [key, withShiftedExpiry(text, aheadMs)]
   if (!key.startsWith(NOTES.returns)) return note
   const [returns = 0, untilMs = 0, group = 0, releases, outcomes] = text.split(' ').map(Number)
   return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group, releases, outcomes)]
+}
+
+/** The second field of a deduplication id is its expiry time, 0 or `-` (remembered-ids.ts). */
+function withShiftedExpiry(text: string, aheadMs: number): string {
+  const start = text.indexOf(' ') + 1
+  const end = text.indexOf(' ', start)
+  const untilMs = Number(text.slice(start, end))
+  return untilMs > 0 ? text.slice(0, start) + (untilMs + aheadMs) + text.slice(end) : text
 }
 
 /** Restoring the counts of a message from its note takes about as long as loading this many. */

@@ -1,4 +1,5 @@
 /** Both directions of queue traffic with one peer (`PeerClient` and `PeerServer`), and the lane that they share. */
+
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { readU64 } from '@warren/codec'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
@@ -8,13 +9,21 @@ import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
-import { isForLeader, KIND_NUMBERED_PUBLISH, KIND_NUMBERING, KIND_RECEIVED, KIND_STREAM } from '../wire/peer-codec.ts'
+import {
+  isForLeader,
+  KIND_CLOCK,
+  KIND_NUMBERED_PUBLISH,
+  KIND_NUMBERING,
+  KIND_RECEIVED,
+  KIND_STREAM,
+} from '../wire/peer-codec.ts'
 import { PeerLane, type PeerLaneListener } from '../wire/peer-lane.ts'
 import { isWellFormed } from '../wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../wire/resend-codec.ts'
 import { isStandbyKind } from '../wire/standby-codec.ts'
 import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
+import { LaneClock } from './lane-clock.ts'
 import { ReplayReceiver, ReplaySender } from './publish-replay.ts'
 import { PeerServer, type ServedQueues } from './server/peer-server.ts'
 import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
@@ -71,8 +80,8 @@ export interface MirrorRecords extends LocatesReplicated {
   closed(peer: NodeId): void
   /** The lane to the peer is writable again. */
   writable(peer: NodeId): void
-  /** Returns false if the record must wait for the metadata. */
-  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean
+  /** Returns false if the record must wait for the metadata. `aheadMs` is that of `LaneClock`. */
+  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean
 }
 
 /** Handles the records between a primary node and a standby member. */
@@ -86,6 +95,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   readonly lane: PeerLane
   readonly client: PeerClient
   readonly #options: PeerConnectionOptions
+  readonly #clock: LaneClock
   readonly #mark: () => void
   readonly #replaySender: ReplaySender
   readonly #replayReceiver: ReplayReceiver
@@ -98,6 +108,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const { peer, lanes, buffers, lineage, random, timers, log, clock } = options
     const { scheduler } = options.turn
     this.lane = new PeerLane({ peer, lanes, buffers, lineage, random, timers, scheduler, log, listener: this })
+    this.#clock = new LaneClock(clock, options.turn, options.publisher.time)
+    this.lane.writer.clock = this.#clock
     const afterPublishes = options.resendBuffers.afterPublishes.bind(options.resendBuffers)
     const replay = { ...options, lane: this.lane, mark: this.#mark }
     this.#replaySender = new ReplaySender(
@@ -162,6 +174,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#produced = undefined
     this.#replayReceiver.closed()
     this.#replaySender.closed()
+    this.#clock.closed()
     this.#options.log.info('peer session for queues closed', { peer: this.lane.peer })
     // Handles are replaced before any callback runs, so that a retry gets a new handle.
     this.client.closed(this.#options.changed)
@@ -179,8 +192,10 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     }
     const { mirrors, standby } = this.#options
     const { peer } = this.lane
-    if (isMirrorKind(kind))
-      return (standby.handlesSessionsOf(peer, buffer, start) ? standby : mirrors).record(peer, kind, buffer, start, end)
+    if (isMirrorKind(kind)) {
+      const handler = standby.handlesSessionsOf(peer, buffer, start) ? standby : mirrors
+      return handler.record(peer, kind, buffer, start, end, this.#clock.aheadMs)
+    }
     if (isStandbyKind(kind)) return standby.record(peer, kind, buffer, start, end)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {
@@ -191,6 +206,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     if (kind === KIND_NUMBERED_PUBLISH) return this.#takeNumbered(buffer, start, end)
     if (isForLeader(kind)) return this.#server === undefined || this.#server.record(kind, buffer, start, end)
     if (kind === KIND_NUMBERING) this.#replayReceiver.numbering(buffer, start)
+    else if (kind === KIND_CLOCK) this.#clock.receive(buffer, start)
     else if (kind === KIND_RECEIVED) this.#replaySender.received(readU64(buffer, start))
     else this.client.record(kind, buffer, start, end, isOwned)
     return true

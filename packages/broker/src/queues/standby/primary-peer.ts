@@ -40,8 +40,9 @@ interface WaitingMark {
 export class PrimaryPeer {
   readonly node: NodeId
   readonly lane: MirrorLane
-  /** How far this node's clock is ahead of the peer's. */
-  aheadMs = 0
+  /** The offset of `LaneClock` at the current record. Undefined for an older version, whose marks are sampled instead. */
+  laneAheadMs: number | undefined = undefined
+  #sampledAheadMs = 0
   readonly #host: PrimaryPeerHost
   /** ANSWER-2. `appliedIndex` is that of this node's metadata when the latest record was discarded. */
   readonly #lacking = new Map<QueueUid, { appliedIndex: number; hasAsked: boolean }>()
@@ -56,14 +57,18 @@ export class PrimaryPeer {
     this.#host = host
   }
 
+  /** How far this node's clock is ahead of the peer's. */
+  get aheadMs(): number {
+    return clockLeadMs(this.laneAheadMs ?? this.#sampledAheadMs)
+  }
+
   get hasClockSample(): boolean {
     return this.#clockSamples.length > 0
   }
 
   sampleClock(aheadMs: number): void {
     this.#clockSamples = [...this.#clockSamples.slice(1 - CLOCK_SAMPLES), aheadMs]
-    const lowest = Math.min(...this.#clockSamples)
-    this.aheadMs = clockLeadMs(lowest)
+    this.#sampledAheadMs = Math.min(...this.#clockSamples)
   }
 
   /** Whether the metadata has the peer feed this node's replica of the queue. */

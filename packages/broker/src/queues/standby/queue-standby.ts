@@ -70,7 +70,7 @@ export class QueueStandby implements StandbyRecords, StandbyStore {
     return this.replicas.isStandby || this.feeds.feedOf(peer) !== undefined || this.#client.awaits(peer, buffer, start)
   }
 
-  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean {
+  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean {
     const feed = this.feeds.feedOf(peer)
     const body = start + MIRROR_HEADER_BYTES
     const uid = readU64(buffer, start) as QueueUid // Unless it is a mark or its answer.
@@ -82,7 +82,8 @@ export class QueueStandby implements StandbyRecords, StandbyStore {
     else if (kind === KIND_STANDBY_FETCH) return this.#server.receive(peer, buffer, start)
     else
       return (
-        this.#client.receive(peer, kind, buffer, start, end) || this.replicas.record(peer, kind, buffer, start, end)
+        this.#client.receive(peer, kind, buffer, start, end) ||
+        this.replicas.record(peer, kind, buffer, start, end, aheadMs)
       )
     return true
   }

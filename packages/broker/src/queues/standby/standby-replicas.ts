@@ -85,11 +85,12 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   }
 
   /** Handles one record of a replication session. Returns false if the record must wait for the metadata. */
-  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean {
+  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean {
     const uid = readU64(buffer, start) as QueueUid
     const epoch = readU32(buffer, start + 8) as Epoch
     const body = start + MIRROR_HEADER_BYTES
     const peer = this.#peerOf(from)
+    peer.laneAheadMs = aheadMs
 
     if (kind === KIND_MIRROR_REQUEUES) {
       const { session, notes } = readMirrorRequeues(buffer, body + 8, end)

@@ -47,6 +47,8 @@ export class BatchWriter {
   /** The caller writes the body of the current record here. */
   buffer: Buffer = NO_BUFFER
   offset = 0
+  /** Writes the reading that must precede a record with a wall time (CLOCK-2). */
+  clock: { send(writer: BatchWriter): void } | undefined = undefined
   readonly #buffers: BufferPool
   readonly #emit: (batch: Buffer) => void
   readonly #deferrals: Deferrals | undefined

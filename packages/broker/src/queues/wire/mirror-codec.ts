@@ -58,6 +58,15 @@ export function isMirrorKind(kind: number): boolean {
   return kind >= KIND_MIRROR_NOTE && kind <= KIND_MIRROR_REQUEUES
 }
 
+function mayHaveTimes(kind: number): boolean {
+  return (
+    kind === KIND_MIRROR_MESSAGE ||
+    kind === KIND_MIRROR_NOTE ||
+    kind === KIND_MIRROR_OPEN ||
+    kind === KIND_MIRROR_REQUEUES
+  )
+}
+
 export interface MirrorHeader {
   readonly uid: QueueUid
   readonly epoch: Epoch
@@ -71,6 +80,7 @@ function beginMirrorRecord(
   bodyBytes: number,
   contentBytes = 0,
 ): number {
+  if (mayHaveTimes(kind)) writer.clock?.send(writer)
   writer.begin(kind, MIRROR_HEADER_BYTES + bodyBytes, contentBytes)
   writeU64(writer.buffer, writer.offset, header.uid)
   writeU32(writer.buffer, writer.offset + 8, header.epoch)

@@ -39,6 +39,7 @@
  *               | u32 remaining | content
  * In both directions:
  *   history     u64 lineage of the sender's metadata. It is the only record of a greeting. Older nodes omit it.
+ *   clock       f64 wall time | f64 monotonic time of the sender (lane-clock.ts). Older nodes ignore it.
  *   fragment    u32 total bytes | u32 offset | part of a record (kind and body) that is too large for one batch.
  *               No other record comes between the fragments of one record.
  */
@@ -54,6 +55,7 @@ export const BATCH_HEADER_BYTES = 9
 export const RECORD_HEADER_BYTES = 5
 /** A record with a larger body is sent in fragments. The receiver can then retain its content without a copy. */
 export const RECORD_BODY_BYTES_MAX = 65_536
+export const CLOCK_BYTES = 16
 export const FRAGMENT_HEADER_BYTES = 8
 /** The broker's limit for a body, 512 MiB, plus 16 MiB for the properties. */
 export const FRAGMENTED_BYTES_MAX = 553_648_128
@@ -72,6 +74,7 @@ export const KIND_HISTORY = 11
 export const KIND_NUMBERING = 12
 export const KIND_NUMBERED_PUBLISH = 13
 export const KIND_RECEIVED = 14
+export const KIND_CLOCK = 15
 export const KIND_CONSUME = 16
 export const KIND_CANCEL = 17
 export const KIND_GET = 18

@@ -85,6 +85,8 @@ function fixedBytes(kind: number): number {
       return peer.NUMBERING_BYTES
     case peer.KIND_RECEIVED:
       return peer.RECEIVED_BYTES
+    case peer.KIND_CLOCK:
+      return peer.CLOCK_BYTES
     case peer.KIND_CREDIT:
       return 12
     case standby.KIND_STANDBY_MARK:
