@@ -1,9 +1,11 @@
 /** The log of one stream on one node. `stream-types.ts` describes the interface, and `log-writer.ts` the invariants. */
+
 import type { ChunkBuilder } from '@warren/codec'
 import { assert } from '@warren/kernel'
 import type { LogVerification } from '../log-verification.ts'
 import type { LogDirectory } from './files/log-directory.ts'
 import { StreamState } from './files/stream-state.ts'
+import { CLOCK_TOLERANCE_MS, findByTime, isInFuture, reversalsOf } from './log/chunk-times.ts'
 import { chunksInRange } from './log/chunks-in-range.ts'
 import { DamageList } from './log/damage-list.ts'
 import { LogCore } from './log/log-core.ts'
@@ -94,6 +96,13 @@ export class SegmentedLog implements StreamLog {
     return this.#writer.appended.timeMs
   }
 
+  get futureMs(): number {
+    if (this.firstOffset >= this.endOffset) return 0
+    const stored = reversalsOf(this.#core).filter(({ index }) => index > this.firstIndex)
+    const latestMs = stored.reduce((latest, { previousTimeMs }) => Math.max(latest, previousTimeMs), this.lastTimeMs)
+    return isInFuture(this.#core, latestMs) ? latestMs - this.#core.directory.shared.clock.wallMs() : 0
+  }
+
   get lastChunkOffset(): number {
     return this.#writer.appended.lastChunkOffset
   }
@@ -131,7 +140,8 @@ export class SegmentedLog implements StreamLog {
   get mayMissDeletions(): boolean {
     const { settings, directory } = this.#core
     if (settings.compaction === undefined || this.endIndex === this.firstIndex) return false
-    return directory.shared.clock.wallMs() - this.lastTimeMs > (settings.compaction.deletionMs ?? DELETION_MS)
+    // A time far in the future says nothing about how long the replica was away.
+    return Math.abs(directory.shared.clock.wallMs() - this.lastTimeMs) > (settings.compaction.deletionMs ?? DELETION_MS)
   }
 
   get diskBytes(): number {
@@ -157,11 +167,19 @@ export class SegmentedLog implements StreamLog {
     return this.#core.directory.shared.chunkBuffers.take(bytes)
   }
 
+  nextTimeMs(timeMs: number): number {
+    const { lastTimeMs } = this
+    if (timeMs >= lastTimeMs) return timeMs
+    return lastTimeMs - timeMs > CLOCK_TOLERANCE_MS && this.#core.directory.shared.mayReverseTime()
+      ? timeMs
+      : lastTimeMs
+  }
+
   append(builder: ChunkBuilder, epoch: number): Buffer {
     assert(this.#core.cuts === 0, 'nothing is appended during a truncation')
     const { clock, crc32 } = this.#core.directory.shared
-    const { index, offset, timeMs: lastTimeMs } = this.#writer.appended
-    const timeMs = Math.max(lastTimeMs, Math.floor(clock.wallMs()))
+    const { index, offset } = this.#writer.appended
+    const timeMs = this.nextTimeMs(Math.floor(clock.wallMs()))
     const chunk = builder.seal({ epoch, firstIndex: index, firstOffset: offset, timeMs }, crc32)
     if (!this.#writer.jobs.isClosed) this.#writer.append(chunk)
     return chunk
@@ -261,7 +279,9 @@ export class SegmentedLog implements StreamLog {
   }
 
   async offsetAt(timeMs: number): Promise<number> {
-    const { start } = await this.#core.find((boundary) => boundary.timeMs >= timeMs)
+    // A reader that asks for a time in the future may have a better clock than this node.
+    const skippableIndex = isInFuture(this.#core, timeMs) ? 0 : this.endIndex
+    const { start } = await findByTime(this.#core, timeMs, { limitIndex: this.endIndex, skippableIndex })
     return Math.max(start.offset, this.firstOffset)
   }
 
@@ -291,6 +311,7 @@ export class SegmentedLog implements StreamLog {
 
   maintain(): void {
     this.#idleRounds += 1
+    this.#retention.watchReversals()
     this.#startUpkeep()
     if (!this.#core.isPaused && this.#compaction.isDue) void this.#compaction.run()
   }

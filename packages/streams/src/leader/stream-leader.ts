@@ -183,11 +183,11 @@ export class StreamLeader {
 
   /** As `append`, for a restore: the chunk starts at `offset` and has the time `timeMs`, unless the log is beyond them. */
   appendRestored(builder: ChunkBuilder, offset: number, timeMs: number): void {
-    const { endIndex, endOffset, lastTimeMs } = this.log
+    const { endIndex, endOffset } = this.log
     const position = {
       firstIndex: endIndex,
       firstOffset: Math.max(offset, endOffset),
-      timeMs: Math.max(timeMs, lastTimeMs),
+      timeMs: this.log.nextTimeMs(timeMs),
     }
     this.log.appendChunks(builder.seal({ epoch: this.#epochId, ...position }, this.#node.crc32))
     this.#markEnd()

@@ -1,6 +1,6 @@
 import { chunkBytes, chunkEndIndex, chunkEndOffset, chunkTimeMs } from '@warren/codec'
 
-/** A boundary between chunks: the index, offset and time at which the earlier chunk ends. All three only grow. */
+/** A boundary between chunks: the index, offset and time at which the earlier chunk ends. Only the time can fall (CHUNKTIME-1). */
 export interface Boundary {
   readonly index: number
   readonly offset: number

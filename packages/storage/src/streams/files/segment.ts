@@ -45,6 +45,11 @@ export class StreamSegment {
     return this.end.index === this.start.index
   }
 
+  /** CHUNKTIME-1 */
+  get isReversal(): boolean {
+    return this.end.timeMs < this.start.timeMs
+  }
+
   fileName(kind: 'segment' | 'index' | 'checkpoint' | 'state'): string {
     const { index, offset, timeMs } = this.start
     const first = String(index).padStart(16, '0')

@@ -12,7 +12,7 @@
  * STREAMLOG-6 A verified log has a segment, even if it has no chunks. A log without one is new or lost, and is
  * unverified.
  */
-import { chunkEndIndex } from '@warren/codec'
+import { chunkEndIndex, chunkTimeMs } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { type LogDirectory, writeAndSync } from '../files/log-directory.ts'
 import { type Boundary, markAfter, markAt } from '../files/mark.ts'
@@ -71,9 +71,16 @@ export class LogWriter {
     if (this.tail.unsyncedBytes === 0) return
     const directory = this.#directory
     const segmentBytes = Math.min(this.segmentBytes, SEGMENT_BYTES_MAX)
-    if (this.#isRollDue || (directory.segments.at(-1)?.end.position ?? segmentBytes) >= segmentBytes) await this.roll()
+    const last = directory.segments.at(-1)
+    let unsynced = this.tail.unsynced()
+    const isReversal = chunkTimeMs(present(unsynced[0])) < this.durable.timeMs // CHUNKTIME-1
+    const isFull = last === undefined || last.isReversal || last.end.position >= segmentBytes
+    if (this.#isRollDue || isFull || isReversal) {
+      await this.roll()
+      unsynced = this.tail.unsynced()
+    }
     const segment = this.#last()
-    const batch = leading(this.tail.unsynced(), Math.min(BATCH_BYTES_MAX, segmentBytes - segment.end.position))
+    const batch = leading(unsynced, isReversal ? 0 : Math.min(BATCH_BYTES_MAX, segmentBytes - segment.end.position))
     this.#hasDebris = true
     await directory.use(segment, (file) => writeAndSync(file, batch, segment.end.position))
     this.#hasDebris = false
@@ -247,12 +254,13 @@ export class LogWriter {
   }
 }
 
-/** The chunks up to and including the one that reaches `bytes`. */
+/** The chunks up to and including the one that reaches `bytes`, or that precedes a reversal. */
 function leading(chunks: Buffer[], bytes: number): Buffer[] {
   let total = 0
-  const last = chunks.findIndex((chunk) => {
+  const last = chunks.findIndex((chunk, n) => {
     total += chunk.length
-    return total >= bytes
+    const next = chunks[n + 1]
+    return total >= bytes || (next !== undefined && chunkTimeMs(next) < chunkTimeMs(chunk))
   })
   return last < 0 ? chunks : chunks.slice(0, last + 1)
 }

@@ -22,6 +22,8 @@ export interface StreamStoreOptions {
   readonly readBytes?: number
   /** The memory for the keys of one compaction pass. The default is 32 MiB. */
   readonly compactionKeyBytes?: number
+  /** Whether all replicas can store a chunk with an earlier time than the one before it. The default is false. */
+  readonly mayReverseTime?: () => boolean
   /** Called at most once, after a failed write or sync. Nothing becomes durable afterwards, so the node must stop. */
   onFailure(error: Error): void
 }
@@ -119,6 +121,10 @@ export interface StreamLog {
   readonly commitIndex: number
   /** The time of the last chunk, or 0. Chunk times never decrease. */
   readonly lastTimeMs: number
+  /** How far the latest time of any stored chunk is ahead of the clock, or 0. O(segments). */
+  readonly futureMs: number
+  /** The time for the next chunk, if it is written at `timeMs`. A small step back repeats the last time. */
+  nextTimeMs(timeMs: number): number
   /** The first offset of the last chunk that has messages, or -1. */
   readonly lastChunkOffset: number
   readonly epochs: readonly EpochStart[]

@@ -8,6 +8,7 @@
  * and so does the last tracking entry of each name. A replica that copies the result therefore gets the same state.
  * KEYS-4 No tracking entry before the log's `keptTrackingIndex` is removed because of an entry after that index.
  */
+
 import {
   chunkBytes,
   chunkEndIndex,
@@ -21,6 +22,7 @@ import {
 import type { StreamSegment } from '../files/segment.ts'
 import { isDamage, type Run, scan } from '../files/segment-scan.ts'
 import type { StreamState } from '../files/stream-state.ts'
+import { isInFuture, type Reversal, reversalsOf } from '../log/chunk-times.ts'
 import type { LogCore } from '../log/log-core.ts'
 import type { StreamCompaction } from '../shared/stream-types.ts'
 import { rewriteSegments } from './segment-rewrite.ts'
@@ -39,6 +41,7 @@ export class CompactionPass {
   readonly #latestOffsets = new Map<string, number>()
   readonly #entry = new EntryCursor()
   readonly #epochStarts: ReadonlySet<number>
+  readonly #reversals: readonly Reversal[]
   readonly #deletionCutOffMs: number
   /** Set when a segment cannot be rewritten. It may hold older messages of any key, so deletions must stay (KEYS-2). */
   #hasSkipped = false
@@ -48,6 +51,7 @@ export class CompactionPass {
     this.#rules = rules
     this.endIndex = cleanIndex
     this.#epochStarts = new Set(core.writer.durable.epochs.map((epoch) => epoch.firstIndex))
+    this.#reversals = reversalsOf(core).filter(({ previousTimeMs }) => !isInFuture(core, previousTimeMs))
     this.#deletionCutOffMs = core.directory.shared.clock.wallMs() - (rules.deletionMs ?? DELETION_MS)
   }
 
@@ -163,7 +167,10 @@ export class CompactionPass {
     if (keyed === undefined) return false
     if (entry.offset < (this.#latestOffsets.get(keyed.key) ?? 0)) return true
     if (!keyed.isDeletion) return false
-    const timeMs = chunkTimeMs(buffer, at)
+    // A deletion is no older than the chunks before it, even if the leader's clock was behind.
+    let timeMs = chunkTimeMs(buffer, at)
+    for (const { index, previousTimeMs } of this.#reversals)
+      if (index < chunkEndIndex(buffer, at)) timeMs = Math.max(timeMs, previousTimeMs)
     if (timeMs < this.#deletionCutOffMs && chunkEndIndex(buffer, at) <= this.endIndex && !this.#hasSkipped) return true
     this.oldestDeletionMs = Math.min(this.oldestDeletionMs, timeMs)
     return false
@@ -176,7 +183,8 @@ function mergeGroups(segments: readonly StreamSegment[], segmentBytes: number): 
   let bytes = Number.POSITIVE_INFINITY
   for (const segment of segments) {
     bytes += segment.end.position
-    if (bytes > segmentBytes) {
+    const isApart = segment.isReversal || groups.at(-1)?.[0]?.isReversal === true // CHUNKTIME-1
+    if (bytes > segmentBytes || isApart) {
       groups.push([])
       bytes = segment.end.position
     }

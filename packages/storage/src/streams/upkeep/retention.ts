@@ -2,16 +2,23 @@
  * Removes a stream's oldest messages. Expired and truncated messages become unreadable at once, and their files go when
  * a whole segment is unreadable. The size limit removes whole segments, never the last. Nothing uncommitted is removed.
  */
+
 import type { StreamSegment } from '../files/segment.ts'
+import { CLOCK_TOLERANCE_MS, findByTime, isInFuture, reversalsOf } from '../log/chunk-times.ts'
 import type { LogCore } from '../log/log-core.ts'
 
 /** Finding the first unexpired chunk takes two reads, so it is repeated after 1 % of the age, or at most this long. */
 const AGE_CHECK_MS_MAX = 60_000
+/** A time in the future may mean that this node's own clock is behind. NTP gets this long to correct it. */
+const FUTURE_WAIT_MS_MAX = 600_000
 
 export class Retention {
   readonly #core: LogCore
   /** No message expires before the cut-off time passes this. */
   #oldestTimeMs = 0
+  /** The cut-off time of the last check. An earlier one means that the clock was set back. */
+  #checkedCutOffMs = Number.NEGATIVE_INFINITY
+  #future: readonly { readonly index: number; readonly sinceMs: number }[] = []
 
   constructor(core: LogCore) {
     this.#core = core
@@ -42,9 +49,10 @@ export class Retention {
 
   #isAgeDue(): boolean {
     const core = this.#core
-    return (
-      core.commitIndex > 0 && core.firstOffset < core.writer.durable.offset && this.#cutOffMs() > this.#oldestTimeMs
-    )
+    if (core.settings.maxAgeMs === undefined || core.commitIndex === 0) return false
+    const cutOffMs = this.#cutOffMs()
+    const isDue = cutOffMs > this.#oldestTimeMs || cutOffMs < this.#checkedCutOffMs
+    return isDue && core.firstOffset < core.writer.durable.offset
   }
 
   async #expire(): Promise<void> {
@@ -52,11 +60,33 @@ export class Retention {
     const { truncations } = core.directory
     const cutOffMs = this.#cutOffMs()
     const limitIndex = Math.min(core.commitIndex, core.writer.durable.index)
-    const { start, end } = await core.find(({ index, timeMs }) => timeMs >= cutOffMs || index > limitIndex)
+    this.watchReversals()
+    const skippableIndex = this.#skippableIndex()
+    const { start, end } = await findByTime(core, cutOffMs, { limitIndex, skippableIndex })
     if (core.isPaused || truncations !== core.directory.truncations) return
     core.removedOffset = Math.max(core.removedOffset, start.offset)
     const pauseMs = Math.min((core.settings.maxAgeMs ?? 0) / 100, AGE_CHECK_MS_MAX)
-    this.#oldestTimeMs = Math.max(end?.timeMs ?? 0, cutOffMs + pauseMs)
+    this.#checkedCutOffMs = cutOffMs
+    // CHUNKTIME-2: a chunk in the future expires with a later one, so its own time does not say when to check again.
+    const isFuture = end !== undefined && isInFuture(core, end.timeMs)
+    this.#oldestTimeMs = Math.max(isFuture ? cutOffMs + CLOCK_TOLERANCE_MS : (end?.timeMs ?? 0), cutOffMs + pauseMs)
+  }
+
+  /** Call it regularly. Notes since when the chunks before each reversal have been in the future. */
+  watchReversals(): void {
+    const core = this.#core
+    if (core.settings.maxAgeMs === undefined) return
+    const nowMs = core.directory.shared.clock.nowMs()
+    this.#future = reversalsOf(core)
+      .filter(({ previousTimeMs }) => isInFuture(core, previousTimeMs))
+      .map(({ index }) => this.#future.find((known) => known.index === index) ?? { index, sinceMs: nowMs })
+  }
+
+  #skippableIndex(): number {
+    const { directory, settings } = this.#core
+    const latestMs = directory.shared.clock.nowMs() - Math.min(settings.maxAgeMs ?? 0, FUTURE_WAIT_MS_MAX)
+    const recent = this.#future.find(({ sinceMs }) => sinceMs > latestMs)
+    return recent === undefined ? (this.#future.at(-1)?.index ?? 0) : recent.index - 1
   }
 
   #removable(): StreamSegment | undefined {
