@@ -54,6 +54,7 @@ export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-de
 export { effectiveHandling, type PartitionHandling } from './partition/partition-handling.ts'
 export type { PartitionEvent } from './partition/partition-notifier.ts'
 export { type Answered, BatchedRequest, type RequestDependencies } from './peers/batched-request.ts'
+export { LEASE_HEARTBEATS } from './peers/peer-settings.ts'
 export {
   BRIEF_CONNECT_MS,
   type Caller,
@@ -63,7 +64,6 @@ export {
   type ProbeResult,
   ProcessGuard,
 } from './peers/process-guard.ts'
-export { LEASE_HEARTBEATS } from './peers/peer-settings.ts'
 export type { PromotionCounts } from './peers/promotion-count.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
 export type { PromotionReport, PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'

@@ -376,9 +376,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       return true
     }
     const replica = this.replicas.findOpen(uid)
-    if (replica?.leader !== from || replica.epoch !== epoch) return true
-    replica.laneAheadMs = aheadMs
-    this.#toReplica(replica, kind, buffer, body, end)
+    if (replica !== undefined) replica.laneAheadMs = aheadMs
+    if (replica?.leader === from && replica.epoch === epoch) this.#toReplica(replica, kind, buffer, body, end)
     return true
   }
 

@@ -1,5 +1,13 @@
 /** Encodes and decodes control messages, one per gRPC message. */
-import type { Alarm, ControlMessage, ControlResponse, HealthReport, Heartbeat, LogHistory, VhostAlarm } from '@warren/cluster'
+import type {
+  Alarm,
+  ControlMessage,
+  ControlResponse,
+  HealthReport,
+  Heartbeat,
+  LogHistory,
+  VhostAlarm,
+} from '@warren/cluster'
 import { assertNever, fail, type Lineage, type NodeId, type NodeName, ok } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
 import { raftFromWire, raftToWire, withDefaults } from './raft-wire.ts'

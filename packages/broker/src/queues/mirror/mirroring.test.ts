@@ -140,6 +140,30 @@ describe('a mirrored queue', () => {
     },
   )
 
+  test.each([
+    ['a', 7_200_000],
+    ['a', -7_200_000],
+    ['b', 7_200_000],
+    ['b', -7_200_000],
+  ])(
+    'CLOCK-2: a TTL is exact after a failover, although the clock of %s was %i ms ahead earlier',
+    async (node, aheadMs) => {
+      const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+      cluster.clocksAheadMs.set(node, aheadMs)
+      const ttl = plainToTable({ 'x-message-ttl': 10_000 })
+      await cluster.commit({ ...QUEUE, arguments: ttl, leader: 'a' as NodeId, mirrors: ['b' as NodeId] })
+      const client = await clientOf(cluster, 'c')
+      cluster.clocksAheadMs.clear()
+      client.publish(1, 'q', 'later', PERSISTENT)
+      expect(shown(await client.all())).toEqual(['ack 1'])
+      await kill(cluster, 'a', ['b', 'c']) // One second passes.
+      await cluster.pass(8500)
+      expect((await client.call(1, LOOK)).method).toMatchObject({ messageCount: 1 })
+      await cluster.pass(500)
+      expect((await client.call(1, LOOK)).method).toMatchObject({ messageCount: 0 })
+    },
+  )
+
   test('a dead letter goes by the keys of BCC after a failover', async () => {
     const cluster = await BrokerCluster.open(['a', 'b', 'c'])
     const deadLettering = plainToTable({ 'x-dead-letter-exchange': '' })

@@ -322,9 +322,9 @@ export class Replica implements TurnMember {
   }
 
   /** Replaces the notes by the leader's, except for `commitNotes`, which change with the settlements (REPLICA-8). */
-  #takeNotes(leaderNotes: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
-    const converted = leaderNotes.map((note) => inMirrorTime(note, this.#aheadMs))
-    const storable = this.#withheldIds.withhold(converted, missing) // REPLICA-5
+  #takeNotes(received: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
+    const leaderNotes = received.map((note) => inMirrorTime(note, this.#aheadMs))
+    const storable = this.#withheldIds.withhold(leaderNotes, missing) // REPLICA-5
     const skipped = new Set([NOTES.delivered, ...commitNotes.map(([key]) => key)])
     const taken = storable.filter(([key]) => !skipped.has(key))
     this.notes.takeAll([...taken, ...commitNotes], { skipsReturns: this.#requeues !== undefined })

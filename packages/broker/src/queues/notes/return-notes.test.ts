@@ -20,3 +20,11 @@ test.each([
 ])('for a mirror whose clock is 50 ms ahead, the note "%s" with "%s" has "%s"', (key, text, expected) => {
   expect(inMirrorTime([key, text], 50)).toEqual([key, expected])
 })
+
+test.each([
+  ['+~7 1000 order 1', '+~7 1050 order 1'],
+  ['7 0 order', '7 0 order'],
+  ['7 - order', '7 - order'],
+])("the deduplication id '%s' expires at the same moment by a mirror's clock", (text, expected) => {
+  expect(inMirrorTime(['id 0 ', text], 50)).toEqual(['id 0 ', expected])
+})
