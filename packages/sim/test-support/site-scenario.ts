@@ -1,4 +1,4 @@
-/** Whole nodes of two sites, with clients and the commands of an operator. */
+/** The scenario of all site tests: whole nodes of one or two sites, with clients, operator commands and power cuts. */
 import { plainToTable } from '@warren/codec'
 import { promoteSite } from '@warren/server/lifecycle'
 import { expect } from 'vitest'
@@ -13,24 +13,36 @@ export const TYPES = { classic: {}, quorum: { 'x-queue-type': 'quorum' }, stream
 export const QUEUES = Object.keys(TYPES)
 export const bodies = (prefix, count) => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
+export const FORCED = { isForced: true, isDryRun: false }
+const DURABLE_QUEUE = { durable: true, autoDelete: false, exclusive: false, serverNamed: false, mirrors: [] }
+const MAY_FORK = { ...DEFAULT_SETTINGS, hasOneHistory: false }
+
 export class Scenario {
   /** Each forces the next start of a node of the east. */
   forcedStarts = []
 
-  constructor(settings, seed = 1) {
+  constructor(settings = MAY_FORK, seed = 1) {
     this.world = new World(seed)
     this.cluster = new SimCluster(this.world, settings)
     this.mqtt = new MqttSites(this.world)
   }
 
-  /** Both sites have the three queues, each with the messages `shared`. */
-  static async withSites(primaries = 3, standbys = 1, seed = 1) {
-    const scenario = new Scenario({ ...DEFAULT_SETTINGS, hasOneHistory: false }, seed)
+  /** The primary site `east` and the standby site `west`, without queues. */
+  static async form(primaries, standbys, { seed = 1, settings = MAY_FORK, hooks = {}, siteDelayMs = 40 } = {}) {
+    const scenario = new Scenario(settings, seed)
     const { cluster } = scenario
     const prepare = async () => scenario.forcedStarts.shift()
-    await cluster.form({ ...scenario.mqtt.hooks, onRefused: () => {}, prepare }, primaries, 'east')
+    cluster.network.siteDelayMs = siteDelayMs
+    await cluster.form({ ...scenario.mqtt.hooks, prepare, ...hooks }, primaries, 'east')
     scenario.east = cluster.nodesOf('east')
-    scenario.west = await cluster.addStandby(standbys, 'west')
+    await scenario.addStandby(standbys)
+    return scenario
+  }
+
+  /** Both sites have the three queues, each with the messages `shared`. */
+  static async withSites(primaries = 3, standbys = 1, seed = 1) {
+    const scenario = await Scenario.form(primaries, standbys, { seed, hooks: { onRefused: () => {} }, siteDelayMs: 0 })
+    const { cluster } = scenario
     for (const queue of QUEUES) await scenario.declare(scenario.east[0], queue, TYPES[queue])
     await cluster.settle('the queues run')
     await scenario.publishToAll(scenario.east[0], bodies('shared', 20))
@@ -38,11 +50,116 @@ export class Scenario {
     return scenario
   }
 
+  /**
+   * Repeats `play` with a power cut after the first step of some work, after its second step, and so on, and last after
+   * its end. `play` builds a scenario, begins the work, awaits `cutPower(scenario, nodes, isDone)`, and checks the
+   * recovery. A step is an operation on the disk of one of the nodes, other than a read.
+   */
+  static async afterEachStep(play) {
+    let steps = 0
+    for (let hasEnded = false; !hasEnded; ) {
+      steps += 1
+      hasEnded = true
+      const cutPower = async (scenario, nodes, isDone) => {
+        hasEnded = await scenario.#runSteps(nodes, steps, isDone)
+        scenario.cutPower(nodes)
+      }
+      await play(cutPower).catch((cause) => {
+        throw new Error(`after a power cut at step ${steps}: ${cause.message}`, { cause })
+      })
+    }
+    expect(steps, 'the work has several steps').toBeGreaterThan(1)
+  }
+
+  /** Returns whether the work has ended. */
+  async #runSteps(nodes, steps, isDone) {
+    let left = steps
+    for (const { disk } of nodes) {
+      disk.fault = (operation) => {
+        if (operation !== 'read') left -= 1
+      }
+    }
+    await this.until('the step has ended', () => left <= 0 || isDone())
+    return isDone()
+  }
+
+  /** Unlike a node's `crash`, this always loses everything that is not synced. */
+  cutPower(nodes) {
+    for (const { disk } of nodes) disk.crash('allLost')
+    for (const node of nodes) node.crash()
+  }
+
+  async addStandby(size) {
+    this.west = await this.cluster.addStandby(size, 'west')
+  }
+
+  /** Checks the condition after each event. */
+  until(what, isDone) {
+    return this.cluster.until(what, WAIT_MS, isDone)
+  }
+
+  serving(nodes) {
+    return this.until('the nodes serve', () => nodes.every(({ isServing }) => isServing))
+  }
+
+  /** Waits until the nodes are standby members in the lineage of `primary`. */
+  following(nodes, primary) {
+    const follows = ({ isStandby, metadata }) => isStandby && metadata.lineage === primary.metadata?.lineage
+    return this.until('the nodes follow as standby members', () => nodes.every(follows))
+  }
+
+  get servingNode() {
+    return [...this.cluster.nodes.values()].find(({ isServing }) => isServing)
+  }
+
+  /** The newest record of the queue. */
+  queue(name) {
+    return this.cluster.newestMetadata.queue('/', name)
+  }
+
+  /** Starts the nodes, and leaves them time for restores and salvage. */
+  async start(nodes) {
+    for (const node of nodes) node.start()
+    await this.cluster.poll('the nodes run', WAIT_MS, () => nodes.every(({ isRunning }) => isRunning))
+    await this.cluster.pass(8_000)
+  }
+
+  /** The node fails for good, and an operator removes it. */
+  async forget(node) {
+    node.break()
+    await this.await(new Promise((resolve) => this.cluster.forget(node, resolve)))
+  }
+
+  /** Connects or cuts the links between two sets of nodes. */
+  link(nodes, others, isUp) {
+    for (const { id } of nodes) {
+      for (const other of others) {
+        this.cluster.network[isUp ? 'heal' : 'cut'](id, other.id)
+        this.cluster.network[isUp ? 'heal' : 'cut'](other.id, id)
+      }
+    }
+  }
+
+  /** Flips a bit in every stored copy of the text. */
+  corrupt(disk, text) {
+    let count = 0
+    for (const [name, size] of disk.fileSizes()) {
+      const bytes = disk.peek(name, 0, size)
+      for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) {
+        disk.rot(name, at)
+        count += 1
+      }
+    }
+    expect(count, `copies of ${text}`).toBeGreaterThan(0)
+  }
+
   async await(promise) {
-    const results = []
-    void promise.then((result) => results.push(result))
-    await this.cluster.until('the request is answered', WAIT_MS, () => results.length > 0)
-    return results[0]
+    let isAnswered = false
+    void Promise.allSettled([promise]).then(() => {
+      isAnswered = true
+    })
+    await this.until('the request is answered', () => isAnswered)
+    return promise
   }
 
   /** Opens a channel, and returns the methods that arrive until `isDone`. */
@@ -132,16 +249,45 @@ export class Scenario {
     })
   }
 
+  /** Proposes the command, and returns its outcome. */
+  submit(node, command) {
+    return this.await(new Promise((resolve) => node.service.propose(command, resolve)))
+  }
+
   async propose(node, command) {
-    const outcome = await this.await(new Promise((resolve) => node.service.propose(command, resolve)))
-    expect(outcome, command.kind).toMatchObject({ ok: true })
+    expect(await this.submit(node, command), command.kind).toMatchObject({ ok: true })
+  }
+
+  addVhost(node, name) {
+    return this.propose(node, { kind: 'addVhost', name, description: '', tags: [] })
+  }
+
+  /** Declares a queue that the node leads, without a client. Returns its uid. */
+  async addQueue(node, name, table = {}, vhost = '/') {
+    const queue = { ...DURABLE_QUEUE, vhost, name, leader: node.id, arguments: plainToTable(table) }
+    await this.propose(node, { kind: 'declareQueue', ...queue })
+    return node.metadata.queue(vhost, name).uid
+  }
+
+  /** The request proceeds while the caller runs the cluster. */
+  beginPromotion(node, request = FORCED) {
+    return promoteSite(node, request, { clock: node.process, timers: node.process })
+  }
+
+  /** Returns the answer, which may be a refusal. */
+  requestPromotion(node, request = FORCED) {
+    return this.await(this.beginPromotion(node, request))
   }
 
   async promote(nodes) {
-    const [node] = nodes
-    const time = { clock: node.process, timers: node.process }
-    await this.await(promoteSite(node, { isForced: true, isDryRun: false }, time))
-    await this.cluster.until('the nodes serve', WAIT_MS, () => nodes.every(({ isServing }) => isServing))
+    await this.requestPromotion(nodes[0])
+    await this.serving(nodes)
+  }
+
+  async switchOver(from = this.east, to = this.west) {
+    await this.propose(from[0], { kind: 'beginSwitchover' })
+    await this.cluster.poll('the other site serves', WAIT_MS, () => to.every(({ isServing }) => isServing))
+    await this.cluster.settle('all nodes run in their roles')
   }
 
   /** The east confirms the messages `lost`, which do not reach the west. The west is then promoted. */

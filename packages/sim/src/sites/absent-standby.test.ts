@@ -1,7 +1,7 @@
 /** A standby member that is away for a long time, while the definitions keep changing (LEARNER-4). */
 import { expect, test } from 'vitest'
-import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { World } from '../world/world.ts'
+import { Scenario } from '../../test-support/site-scenario.ts'
+import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
 const WAIT_MS = 60_000
 const SETTINGS = { ...DEFAULT_SETTINGS, cluster: { snapshotLogBytes: 3_000 } }
@@ -11,11 +11,8 @@ const CHANGES_PER_PERIOD = 600
 const BATCH = 50
 
 async function setUp() {
-  const cluster = new SimCluster(new World(1), SETTINGS)
-  cluster.network.siteDelayMs = 40
-  await cluster.form({ onServing: () => {} }, 3, 'east')
-  const east = cluster.nodesOf('east')
-  const [standby] = await cluster.addStandby(1, 'west')
+  const { cluster, east, west } = await Scenario.form(3, 1, { settings: SETTINGS })
+  const [standby] = west
   const [first] = east
 
   const proposeAll = async (commands) => {

@@ -5,19 +5,6 @@ import { bodies, QUEUES, Scenario, WAIT_MS } from '../../test-support/site-scena
 
 const SHARED = bodies('shared', 20)
 
-/** Flips a bit in every stored copy of the text. */
-function rot(disk, text) {
-  let count = 0
-  for (const [name, size] of disk.fileSizes()) {
-    const bytes = disk.peek(name, 0, size)
-    for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) {
-      disk.rot(name, at)
-      count += 1
-    }
-  }
-  expect(count, `copies of ${text}`).toBeGreaterThan(0)
-}
-
 function streamDisk(node) {
   return node.disk.find('streams').find(String(node.metadata.queue('/', 'stream').uid))
 }
@@ -28,20 +15,14 @@ async function publishEach(scenario, texts) {
   await scenario.cluster.pass(3_000)
 }
 
-async function switchOver(scenario, from, to) {
-  await scenario.propose(from[0], { kind: 'beginSwitchover' })
-  await scenario.cluster.poll('the other site serves', WAIT_MS, () => to.every(({ isServing }) => isServing))
-  await scenario.cluster.settle('all nodes run in their roles')
-}
-
 test('a switchover replaces the damaged messages of queues first (SWITCH-5, READBACK-1, READBACK-2)', async () => {
   const scenario = await Scenario.withSites()
   const { east, west } = scenario
   await scenario.publishMqtt(east[0], 'topic', 'retained-text', true)
   await publishEach(scenario, ['newest'])
-  for (const text of ['shared0', 'shared7', 'newest', 'retained-text']) rot(west[0].messageDisk, text)
+  for (const text of ['shared0', 'shared7', 'newest', 'retained-text']) scenario.corrupt(west[0].messageDisk, text)
 
-  await switchOver(scenario, east, west)
+  await scenario.switchOver(east, west)
   for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
   expect(await scenario.subscribe(west[0], 'reader', '#')).toEqual(['topic retained-text'])
 })
@@ -53,7 +34,7 @@ test('a switchover loses nothing if the first sector of the message log was zero
   await scenario.await(new Promise((resolve) => file.write([Buffer.alloc(512)], 0, resolve)))
   await scenario.await(file.close())
 
-  await switchOver(scenario, east, west)
+  await scenario.switchOver(east, west)
   for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual(SHARED)
 })
 
@@ -61,17 +42,17 @@ test("a switchover replaces a stream's damaged chunks first, from a mirror if th
   const scenario = await Scenario.withSites()
   const { east, west } = scenario
   await publishEach(scenario, ['newest'])
-  for (const text of ['shared0', 'newest']) rot(streamDisk(west[0]), text)
-  rot(streamDisk(east[0]), 'shared0')
+  for (const text of ['shared0', 'newest']) scenario.corrupt(streamDisk(west[0]), text)
+  scenario.corrupt(streamDisk(east[0]), 'shared0')
 
-  await switchOver(scenario, east, west)
+  await scenario.switchOver(east, west)
   expect(await scenario.consume(west[0], 'stream')).toEqual([...SHARED, 'newest'])
 })
 
 test('clients are served while damaged chunks wait for the only node that has them (COPYCHECK-4)', async () => {
   const scenario = await Scenario.withSites()
   const { east, west, cluster } = scenario
-  for (const node of [west[0], east[0], east[1]]) rot(streamDisk(node), 'shared0')
+  for (const node of [west[0], east[0], east[1]]) scenario.corrupt(streamDisk(node), 'shared0')
   for (const node of east) node.application.streams.store.dropCaches()
   east[2].crash()
   await cluster.pass(3_000)
@@ -89,14 +70,14 @@ test('a message that both sites have lost does not keep a switchover from finish
   const scenario = await Scenario.withSites(1)
   const { east, west, cluster } = scenario
   await publishEach(scenario, ['doomed', 'newest'])
-  for (const disk of [east[0].messageDisk, streamDisk(east[0])]) rot(disk, 'doomed')
-  for (const disk of [west[0].messageDisk, streamDisk(west[0])]) rot(disk, 'doomed')
+  for (const disk of [east[0].messageDisk, streamDisk(east[0])]) scenario.corrupt(disk, 'doomed')
+  for (const disk of [west[0].messageDisk, streamDisk(west[0])]) scenario.corrupt(disk, 'doomed')
   for (const node of [...east, ...west]) node.crash() // Their memory has intact copies.
   for (const node of [...east, ...west]) node.start()
   await cluster.settle('the node has restarted')
   await cluster.pass(3_000)
 
-  await switchOver(scenario, east, west)
+  await scenario.switchOver(east, west)
   await cluster.pass(5_000) // A repair that found the old site restarting is retried, and readers wait for it.
   for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
 })
@@ -105,7 +86,7 @@ test('the old site keeps the messages that the promoted site has lost to damage,
   const scenario = await Scenario.withSites()
   const { east, west } = scenario
   await publishEach(scenario, ['doomed', 'newest'])
-  await scenario.loseEast(async () => rot(west[0].messageDisk, 'doomed'))
+  await scenario.loseEast(async () => scenario.corrupt(west[0].messageDisk, 'doomed'))
   const queues = ['classic', 'quorum']
   for (const queue of queues) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
 
@@ -123,7 +104,7 @@ test("the old site repairs a stream's chunk that the promoted site has lost to d
   const scenario = await Scenario.withSites(1)
   const { east, west } = scenario
   await publishEach(scenario, ['doomed', 'newest'])
-  await scenario.loseEast(async () => rot(streamDisk(west[0]), 'doomed'))
+  await scenario.loseEast(async () => scenario.corrupt(streamDisk(west[0]), 'doomed'))
   await scenario.bringBack(east)
   await scenario.cluster.pass(60_000)
   expect(await scenario.consume(west[0], 'stream')).toEqual([...SHARED, 'doomed', 'newest'])
@@ -136,7 +117,7 @@ async function withDamagedPrimary(beforeTheRestart = () => {}) {
   for (const queue of QUEUES) await scenario.propose(node, bind('amq.fanout', toQueue(queue)))
   await scenario.publish(node, '', ['doomed'], 'amq.fanout')
   await publishEach(scenario, ['newest'])
-  for (const disk of [node.messageDisk, streamDisk(node)]) rot(disk, 'doomed')
+  for (const disk of [node.messageDisk, streamDisk(node)]) scenario.corrupt(disk, 'doomed')
   beforeTheRestart(scenario)
   await restart(scenario, node)
   return scenario
@@ -193,7 +174,7 @@ test('only the read-back saves a message whose damage hides its queue and index 
   await scenario.await(new Promise((resolve) => file.write([Buffer.alloc(128)], at - 128, resolve)))
   await scenario.await(file.close())
 
-  await switchOver(scenario, east, west)
+  await scenario.switchOver(east, west)
   await scenario.cluster.pass(5_000)
   expect(await scenario.consume(west[0], 'classic')).toEqual([...SHARED, 'doomed', 'newest'])
 })
@@ -212,7 +193,7 @@ test.each([
     await cluster.until('the roles have changed', WAIT_MS, () => cluster.newestMetadata.sites.primary === 'west')
     west[0].break()
     await cluster.pass(10_000)
-    for (const node of east.slice(0, count)) rot(streamDisk(node), 'doomed')
+    for (const node of east.slice(0, count)) scenario.corrupt(streamDisk(node), 'doomed')
 
     await scenario.await(new Promise((resolve) => cluster.forget(west[0], resolve)))
     await cluster.pass(5_000)

@@ -1,138 +1,105 @@
 /** The features that keep their state in queues and notes, across a change of the primary site. */
 import { plainToTable } from '@warren/codec'
 import { possibleSplitRecord, possibleSplits } from '@warren/model'
-import { promoteSite } from '@warren/server/lifecycle'
 import { describe, expect, test } from 'vitest'
+import { Scenario } from '../../test-support/site-scenario.ts'
 import { AmqpClient } from '../clients/amqp-client.ts'
-import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { Device } from '../mqtt/device.ts'
-import { MqttLink, MqttSites, PUBREC, PUBREL } from '../mqtt/mqtt-link.ts'
-import { World } from '../world/world.ts'
+import { MqttLink, PUBREC, PUBREL } from '../mqtt/mqtt-link.ts'
 
-const WAIT_MS = 90_000
 /** Long enough for the rounds to release everything. */
 const RELEASE_MS = 3_000
 const DURABLE = { vhost: '/', durable: true, autoDelete: false }
 
-class Sites {
-  static async form() {
-    const sites = new Sites()
-    sites.world = new World(1)
-    sites.mqtt = new MqttSites(sites.world)
-    sites.cluster = new SimCluster(sites.world, { ...DEFAULT_SETTINGS, hasOneHistory: false })
-    sites.cluster.network.siteDelayMs = 40
-    await sites.cluster.form(sites.mqtt.hooks, 2, 'east')
-    sites.east = sites.cluster.nodesOf('east')
-    sites.west = await sites.cluster.addStandby(2, 'west')
-    return sites
-  }
+const CHANGES = {
+  async promotion(sites) {
+    for (const lost of sites.east) lost.crash()
+    await sites.cluster.pass(10_000)
+    await sites.promote(sites.west)
+    await sites.cluster.pass(1_000)
+  },
+  async switchover(sites) {
+    await sites.switchOver()
+    await sites.cluster.pass(1_000) // A transactional exchange nacks until its new leader has loaded it.
+  },
+}
 
-  get serving() {
-    return [...this.east, ...this.west].find(({ isServing }) => isServing)
-  }
+/** Declares the exchange `x`, and binds the new queue `target` to it. */
+async function declareExchange(sites, type, settings) {
+  await sites.addQueue(sites.east[1], 'target')
+  const exchange = { name: 'x', type, internal: false, arguments: plainToTable(settings) }
+  await sites.propose(sites.servingNode, { kind: 'declareExchange', ...DURABLE, ...exchange })
+  const destination = { kind: 'queue', name: 'target' }
+  await sites.propose(sites.servingNode, {
+    kind: 'bind',
+    vhost: '/',
+    source: 'x',
+    routingKey: '',
+    arguments: [],
+    destination,
+  })
+}
 
-  until(what, isDone) {
-    return this.cluster.poll(what, WAIT_MS, isDone)
-  }
+async function connect(sites) {
+  const client = { isOpen: false, answered: 0, published: 0, bodies: [] }
+  const connection = new AmqpClient(sites.servingNode.application, {
+    opened: () => {
+      connection.send(1, { kind: 'channel.open' })
+      connection.send(1, { kind: 'confirm.select', noWait: false })
+    },
+    received: (_channel, method, content) => {
+      if (method.kind === 'confirm.select-ok') client.isOpen = true
+      if (['basic.ack', 'basic.nack'].includes(method.kind)) client.answered = method.deliveryTag
+      if (method.kind === 'basic.deliver') client.bodies.push(content.body.toString())
+    },
+    closed: () => {
+      client.isOpen = false
+    },
+  })
+  await sites.until('the channel is open', () => client.isOpen)
 
-  async propose(command) {
-    const outcomes = []
-    this.serving.service.propose(command, (outcome) => outcomes.push(outcome))
-    await this.until(`${command.kind} is answered`, () => outcomes.length > 0)
-    expect(outcomes[0], command.kind).toMatchObject({ ok: true })
+  client.send = (method, content) => connection.send(1, method, content)
+  client.publish = (body, headers) => {
+    const method = { kind: 'basic.publish', exchange: 'x', routingKey: '', mandatory: false, immediate: false }
+    client.send(method, { properties: { deliveryMode: 2, headers: plainToTable(headers) }, body: Buffer.from(body) })
+    client.published += 1
+    return sites.until('the publish is answered', () => client.answered === client.published)
   }
-
-  declareQueue(name, more = {}) {
-    const place = { name, leader: this.east[1].id, mirrors: [], exclusive: false, serverNamed: false }
-    return this.propose({ kind: 'declareQueue', ...DURABLE, ...place, arguments: plainToTable(more) })
+  client.consume = (queue) => {
+    const flags = { noLocal: false, noAck: true, exclusive: false, noWait: true }
+    client.send({ kind: 'basic.consume', queue, consumerTag: queue, ...flags, arguments: [] })
   }
+  return client
+}
 
-  /** Declares the exchange `x`, and binds the new queue `target` to it. */
-  async declareExchange(type, settings) {
-    await this.declareQueue('target')
-    const exchange = { name: 'x', type, internal: false, arguments: plainToTable(settings) }
-    await this.propose({ kind: 'declareExchange', ...DURABLE, ...exchange })
-    const destination = { kind: 'queue', name: 'target' }
-    await this.propose({ kind: 'bind', vhost: '/', source: 'x', routingKey: '', arguments: [], destination })
-  }
-
-  async connect() {
-    const client = { isOpen: false, answered: 0, published: 0, bodies: [] }
-    const connection = new AmqpClient(this.serving.application, {
-      opened: () => {
-        connection.send(1, { kind: 'channel.open' })
-        connection.send(1, { kind: 'confirm.select', noWait: false })
-      },
-      received: (_channel, method, content) => {
-        if (method.kind === 'confirm.select-ok') client.isOpen = true
-        if (['basic.ack', 'basic.nack'].includes(method.kind)) client.answered = method.deliveryTag
-        if (method.kind === 'basic.deliver') client.bodies.push(content.body.toString())
-      },
-      closed: () => {
-        client.isOpen = false
-      },
-    })
-    await this.until('the channel is open', () => client.isOpen)
-
-    client.send = (method, content) => connection.send(1, method, content)
-    client.publish = (body, headers) => {
-      const method = { kind: 'basic.publish', exchange: 'x', routingKey: '', mandatory: false, immediate: false }
-      client.send(method, { properties: { deliveryMode: 2, headers: plainToTable(headers) }, body: Buffer.from(body) })
-      client.published += 1
-      return this.until('the publish is answered', () => client.answered === client.published)
-    }
-    client.consume = (queue) => {
-      const flags = { noLocal: false, noAck: true, exclusive: false, noWait: true }
-      client.send({ kind: 'basic.consume', queue, consumerTag: queue, ...flags, arguments: [] })
-    }
-    return client
-  }
-
-  /** An MQTT client with a persistent session, which reconnects to whichever site serves. */
-  async device(clientId, filters = [], more = {}) {
-    const seen = { delivered: [], acknowledged: [] }
-    const device = new Device(this.world, {
-      clientId,
-      isClean: false,
-      filters,
-      site: () => (seen.isAway ? undefined : this.mqtt.pick()),
-      delivered: ({ payload }) => seen.delivered.push(payload),
-      acknowledged: ({ payload }) => seen.acknowledged.push(payload),
-      ...more,
-    })
-    await this.until(`${clientId} is connected`, () => device.isIdle)
-    return Object.assign(seen, { device })
-  }
-
-  async promotion() {
-    const [node] = this.west
-    for (const lost of this.east) lost.crash()
-    await this.cluster.pass(10_000)
-    void promoteSite(node, { isForced: true, isDryRun: false }, { clock: node.process, timers: node.process })
-    await this.until('the west serves', () => this.west.every(({ isServing }) => isServing))
-    await this.cluster.pass(1_000)
-  }
-
-  async switchover() {
-    await this.propose({ kind: 'beginSwitchover' })
-    await this.until('the west serves', () => this.west.every(({ isServing }) => isServing))
-    await this.cluster.settle('the sites have changed their roles')
-    await this.cluster.pass(1_000) // A transactional exchange nacks until its new leader has loaded it.
-  }
+/** An MQTT client with a persistent session, which reconnects to whichever site serves. */
+async function connectDevice(sites, clientId, filters = [], more = {}) {
+  const seen = { delivered: [], acknowledged: [] }
+  const device = new Device(sites.world, {
+    clientId,
+    isClean: false,
+    filters,
+    site: () => (seen.isAway ? undefined : sites.mqtt.pick()),
+    delivered: ({ payload }) => seen.delivered.push(payload),
+    acknowledged: ({ payload }) => seen.acknowledged.push(payload),
+    ...more,
+  })
+  await sites.until(`${clientId} is connected`, () => device.isIdle)
+  return Object.assign(seen, { device })
 }
 
 describe.each(['promotion', 'switchover'])('a %s', (change) => {
   test('keeps a delayed message until it is due', async () => {
-    const sites = await Sites.form()
-    await sites.declareExchange('x-delayed-message', { 'x-delayed-type': 'direct' })
-    const before = await sites.connect()
+    const sites = await Scenario.form(2, 2)
+    await declareExchange(sites, 'x-delayed-message', { 'x-delayed-type': 'direct' })
+    const before = await connect(sites)
     const dueMs = sites.world.nowMs + 40_000
     await before.publish('late', { 'x-delay': 40_000 })
     await before.publish('early', { 'x-delay': 100 })
     await sites.cluster.pass(RELEASE_MS)
 
-    await sites[change]()
-    const after = await sites.connect()
+    await CHANGES[change](sites)
+    const after = await connect(sites)
     after.consume('target')
     await sites.cluster.pass(dueMs - 2_000 - sites.world.nowMs)
     expect(after.bodies).toEqual(['early'])
@@ -141,13 +108,13 @@ describe.each(['promotion', 'switchover'])('a %s', (change) => {
   })
 
   test('keeps the prepared messages and the decisions of a transactional exchange', async () => {
-    const sites = await Sites.form()
-    await sites.declareQueue('checks')
-    await sites.declareExchange('x-transactional', { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' })
+    const sites = await Scenario.form(2, 2)
+    await sites.addQueue(sites.east[1], 'checks')
+    await declareExchange(sites, 'x-transactional', { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' })
     const prepare = (client, id) => client.publish(id, { 'x-transaction-id': id })
     const decide = (client, id, outcome) =>
       client.publish('', { 'x-transaction-id': id, 'x-transaction-outcome': outcome })
-    const before = await sites.connect()
+    const before = await connect(sites)
     for (const id of ['committed', 'rolled back', 'open', 'recent']) await prepare(before, id)
     await decide(before, 'committed', 'commit')
     await decide(before, 'rolled back', 'rollback')
@@ -155,8 +122,8 @@ describe.each(['promotion', 'switchover'])('a %s', (change) => {
     await decide(before, 'recent', 'commit')
     await sites.cluster.pass(150)
 
-    await sites[change]()
-    const after = await sites.connect()
+    await CHANGES[change](sites)
+    const after = await connect(sites)
     await prepare(after, 'new')
     for (const id of ['committed', 'rolled back', 'open', 'new']) await decide(after, id, 'commit')
     after.consume('target')
@@ -167,8 +134,11 @@ describe.each(['promotion', 'switchover'])('a %s', (change) => {
   })
 
   test('keeps MQTT sessions, their messages, and the retained messages', async () => {
-    const sites = await Sites.form()
-    const [subscriber, publisher] = [await sites.device('subscriber', ['t/#']), await sites.device('publisher')]
+    const sites = await Scenario.form(2, 2)
+    const [subscriber, publisher] = [
+      await connectDevice(sites, 'subscriber', ['t/#']),
+      await connectDevice(sites, 'publisher'),
+    ]
     const publish = (topic, payload, retain) => {
       publisher.device.publish({ topic, payload, qos: 1, retain })
       return sites.until('the publish is acknowledged', () => publisher.device.isIdle)
@@ -181,11 +151,11 @@ describe.each(['promotion', 'switchover'])('a %s', (change) => {
     for (const payload of ['deleted', '']) await publish('other', payload, true)
     await sites.cluster.pass(RELEASE_MS)
 
-    await sites[change]()
+    await CHANGES[change](sites)
     await sites.until('the publisher has reconnected', () => publisher.device.isIdle)
     await publish('t/b', 'later', false)
     subscriber.isAway = false
-    const newcomer = await sites.device('newcomer', ['#'])
+    const newcomer = await connectDevice(sites, 'newcomer', ['#'])
     await sites.cluster.pass(2_000)
     expect(subscriber.delivered).toEqual(['consumed', 'retained', 'later'])
     expect(newcomer.delivered).toEqual(['retained'])
@@ -193,8 +163,8 @@ describe.each(['promotion', 'switchover'])('a %s', (change) => {
 })
 
 test('a promotion does not take a new QoS 2 message for the repetition of an earlier one (SESSION-5)', async () => {
-  const sites = await Sites.form()
-  const subscriber = await sites.device('subscriber', ['t'])
+  const sites = await Scenario.form(2, 2)
+  const subscriber = await connectDevice(sites, 'subscriber', ['t'])
   const publishWithFirstId = async (payload) => {
     const types = []
     const listener = { received: (type) => types.push(type), connecting: () => {}, lost: () => {} }
@@ -211,26 +181,29 @@ test('a promotion does not take a new QoS 2 message for the repetition of an ear
   link.acknowledge(PUBREL, 1)
   await sites.cluster.pass(100)
 
-  await sites.promotion()
+  await CHANGES.promotion(sites)
   await publishWithFirstId('second')
   await sites.cluster.pass(3_000)
   expect(subscriber.delivered).toEqual(['first', 'second'])
 })
 
 test('a switchover is no possible split, also if a node of the old site was once unreachable (SESSION-5)', async () => {
-  const sites = await Sites.form()
+  const sites = await Scenario.form(2, 2)
   const [node, other] = sites.east
-  await sites.propose(possibleSplitRecord({ ...node.metadata.member(other.id), incarnation: 0 }))
+  await sites.propose(sites.servingNode, possibleSplitRecord({ ...node.metadata.member(other.id), incarnation: 0 }))
   const before = possibleSplits(node.metadata)
   expect(before.version).not.toBe('')
 
-  await sites.switchover()
+  await CHANGES.switchover(sites)
   expect(possibleSplits(sites.west[0].metadata)).toEqual(before)
 })
 
 test('a switchover under MQTT load delivers each QoS 2 message once, and loses none of QoS 1', async () => {
-  const sites = await Sites.form()
-  const [subscriber, publisher] = [await sites.device('subscriber', ['t']), await sites.device('publisher')]
+  const sites = await Scenario.form(2, 2)
+  const [subscriber, publisher] = [
+    await connectDevice(sites, 'subscriber', ['t']),
+    await connectDevice(sites, 'publisher'),
+  ]
   let [count, isPublishing] = [0, true]
   const publish = () => {
     if (isPublishing) sites.world.schedule(10, publish)
@@ -240,7 +213,7 @@ test('a switchover under MQTT load delivers each QoS 2 message once, and loses n
   }
   publish()
 
-  await sites.switchover()
+  await CHANGES.switchover(sites)
   await sites.cluster.pass(1_000)
   isPublishing = false
   await sites.cluster.pass(3_000)
@@ -250,16 +223,16 @@ test('a switchover under MQTT load delivers each QoS 2 message once, and loses n
 })
 
 test('ordinary changes of queues and clients keep the lag below two seconds', async () => {
-  const sites = await Sites.form()
+  const sites = await Scenario.form(2, 2)
   const { cluster, east } = sites
-  const [client, session] = [await sites.connect(), await sites.device('session', ['t'])]
+  const [client, session] = [await connect(sites), await connectDevice(sites, 'session', ['t'])]
   const commits = { count: 0 }
   const received = (_channel, { kind }) => {
     if (kind === 'tx.commit-ok') commits.count += 1
   }
   const committer = new AmqpClient(east[1].application, { opened: () => {}, received, closed: () => {} })
-  await sites.declareQueue('quorum', { 'x-queue-type': 'quorum' })
-  await sites.declareQueue('capped', { 'x-max-length': 2, 'x-message-ttl': 300 })
+  await sites.addQueue(sites.east[1], 'quorum', { 'x-queue-type': 'quorum' })
+  await sites.addQueue(sites.east[1], 'capped', { 'x-max-length': 2, 'x-message-ttl': 300 })
   for (const kind of ['channel.open', 'tx.select']) committer.send(1, { kind })
   const publishTo = (routingKey, send) => {
     const method = { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false }
@@ -284,7 +257,7 @@ test('ordinary changes of queues and clients keep the lag below two seconds', as
       publishTo(queue, (method, content) => committer.send(1, method, content))
     committer.send(1, { kind: 'tx.commit' })
     session.device.reconnect()
-    await sites.device(`device ${step}`, ['t'], { isClean: step % 2 === 0 })
+    await connectDevice(sites, `device ${step}`, ['t'], { isClean: step % 2 === 0 })
 
     await cluster.pass(100)
     ages.push(east[0].application.standby.status().lag.ageMs)

@@ -1,18 +1,10 @@
 /** Whole nodes whose queues get a leader that lacks messages which a standby replica has. */
 import { standbysOf } from '@warren/model'
 import { describe, expect, test } from 'vitest'
-import { bodies, QUEUES, Scenario, TYPES, WAIT_MS } from '../../test-support/site-scenario.ts'
+import { bodies, QUEUES, Scenario, TYPES } from '../../test-support/site-scenario.ts'
 
 const SHARED = bodies('shared', 20)
 const NEWER = bodies('newer', 5)
-
-const recordOf = ({ cluster }, name) => cluster.newestMetadata.queue('/', name)
-
-async function start({ cluster }, nodes) {
-  for (const node of nodes) node.start()
-  await cluster.poll('the nodes run', WAIT_MS, () => nodes.every(({ isRunning }) => isRunning))
-  await cluster.pass(8_000)
-}
 
 describe('a node that has lost log files (RESORT-9)', () => {
   test('waits for the standby node, also after a restart, and gets its messages and notes back', async () => {
@@ -22,12 +14,12 @@ describe('a node that has lost log files (RESORT-9)', () => {
     await cluster.pass(3_000)
     for (const node of [...east, ...west]) node.crash()
     east[0].disk.lose('messages')
-    await start(scenario, east)
+    await scenario.start(east)
     east[0].crash()
-    await start(scenario, east)
-    expect(recordOf(scenario, 'classic').state).toBe('down')
+    await scenario.start(east)
+    expect(scenario.queue('classic').state).toBe('down')
 
-    await start(scenario, west)
+    await scenario.start(west)
     for (const queue of QUEUES) expect(await scenario.consume(east[0], queue), queue).toEqual(SHARED)
     expect(await scenario.subscribe(east[0], 'reader', '#')).toEqual(['topic retained'])
   })
@@ -46,7 +38,7 @@ describe('a node that has lost log files (RESORT-9)', () => {
       east[0].messageDisk.remove('messages-000001.segment').then(() => east[0].messageDisk.syncDirectory()),
     )
     east[0].crash()
-    await start(scenario, [...east, ...west])
+    await scenario.start([...east, ...west])
 
     expect(await scenario.consume(east[0], 'classic')).toEqual([...SHARED, ...large, ...NEWER])
     expect((await scenario.subscribe(east[0], 'reader', '#')).sort()).toEqual(['changed new', 'same old'])
@@ -58,14 +50,14 @@ describe('a node that has lost log files (RESORT-9)', () => {
     for (const { id } of east) cluster.streams.damaged.add(id)
     await scenario.declare(east[0], 'second', TYPES.stream)
     async function endOf(name) {
-      const stream = east[0].application.directory.get(recordOf(scenario, name))
+      const stream = east[0].application.directory.get(scenario.queue(name))
       return (await scenario.await(new Promise((resolve) => stream.resolve({ kind: 'next' }, resolve)))).value
     }
 
     for (const floor of [5e11, 10e11]) {
       for (const node of [...east, ...west]) node.crash()
       for (const node of east) node.disk.lose('streams')
-      await start(scenario, [...east, ...west])
+      await scenario.start([...east, ...west])
       west[0].crash()
       await scenario.publish(east[0], 'stream', ['new'])
 
@@ -93,9 +85,9 @@ test.each(['knows', 'does not know'])(
     }
     for (const node of [...east, ...west]) node.crash()
     scenario.forcedStarts.push({ forget: [] })
-    await start(scenario, [forced])
+    await scenario.start([forced])
     if (knowledge === 'knows') expect(forced.metadata.queue('/', 'quorum').isRestoring, 'waits').toBe(true)
-    await start(scenario, west)
+    await scenario.start(west)
 
     // The queues need a majority of their replicas.
     for (const { id } of east.slice(0, 2))
@@ -118,11 +110,9 @@ describe('a promotion with several standby replicas (RESORT-10)', () => {
   async function withFirstBehind() {
     const scenario = await Scenario.withSites()
     const { east, west, cluster } = scenario
-    await scenario.propose(east[0], { kind: 'beginSwitchover' })
-    await cluster.poll('the other site serves', WAIT_MS, () => west[0].isServing)
-    await cluster.settle('all nodes run in their roles')
+    await scenario.switchOver()
     await cluster.pass(3_000)
-    for (const queue of QUEUES) expect(recordOf(scenario, queue).standby).toBe(east[0].id)
+    for (const queue of QUEUES) expect(scenario.queue(queue).standby).toBe(east[0].id)
 
     east[0].crash()
     await scenario.publishToAll(west[0], NEWER)
@@ -137,7 +127,7 @@ describe('a promotion with several standby replicas (RESORT-10)', () => {
       const scenario = await withFirstBehind()
       const { east, west } = scenario
       east[count]?.crash()
-      await start(scenario, [east[0]])
+      await scenario.start([east[0]])
       await scenario.promote(east.slice(0, count))
 
       for (const queue of ['quorum', 'stream'])
@@ -164,12 +154,12 @@ describe('a promotion with several standby replicas (RESORT-10)', () => {
     const added = await cluster.addStandby(2, 'west')
     west[0].crash()
     await scenario.propose(east[0], { kind: 'rebalanceStandby' })
-    const moved = QUEUES.filter((queue) => standbysOf(recordOf(scenario, queue)).length === 2)
+    const moved = QUEUES.filter((queue) => standbysOf(scenario.queue(queue)).length === 2)
     expect(moved.length).toBeGreaterThan(1)
     await scenario.publishToAll(east[0], NEWER)
     await cluster.pass(3_000)
     east[0].crash()
-    await start(scenario, west)
+    await scenario.start(west)
     await scenario.promote([...west, ...added])
 
     for (const queue of moved) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, ...NEWER])

@@ -11,13 +11,7 @@ import { consumeMethod } from '../transactional/service-client.ts'
 const SHARED = bodies('shared', 20)
 const SINGLE_STREAM = { ...TYPES.stream, 'x-initial-cluster-size': 1 }
 
-const recordOf = ({ cluster }, name) => cluster.newestMetadata.queue('/', name)
 const nodeOf = ({ cluster }, id) => cluster.nodes.get(id)
-
-async function forget(scenario, node) {
-  node.break()
-  await scenario.await(new Promise((resolve) => scenario.cluster.forget(node, resolve)))
-}
 
 function awaitQueues({ cluster }) {
   const areRunning = () => [...cluster.newestMetadata.queues()].every(({ state }) => state === 'running')
@@ -34,7 +28,7 @@ async function withSingleReplicas() {
   await scenario.declare(scenario.east[0], 'single', SINGLE_STREAM)
   await scenario.publish(scenario.east[0], 'single', SHARED)
   await scenario.cluster.pass(3_000)
-  expect(recordOf(scenario, 'single')).toMatchObject({ leader: scenario.east[0].id, mirrors: [] })
+  expect(scenario.queue('single')).toMatchObject({ leader: scenario.east[0].id, mirrors: [] })
   return scenario
 }
 
@@ -44,11 +38,11 @@ test('the queues of a forgotten node continue with the copies of the standby sit
   const large = bodies('x'.repeat(100_000), 25) // More than one answer.
   for (const text of large) for (const queue of ['classic', 'single']) await scenario.publish(east[0], queue, [text])
   await scenario.cluster.pass(3_000)
-  await forget(scenario, east[0])
+  await scenario.forget(east[0])
   await awaitQueues(scenario)
   for (const queue of ['classic', 'single']) await scenario.publish(east[1], queue, ['later'])
 
-  const { uid, leader } = recordOf(scenario, 'single')
+  const { uid, leader } = scenario.queue('single')
   const { log } = nodeOf(scenario, leader).application.directory.streams.leaderService(uid).leader
   expect(log.endOffset, 'OFFSETGAP-1').toBe(5 * 10 ** 11 + 1)
 
@@ -67,13 +61,13 @@ test('a restore waits for the standby node, and survives power losses of its own
     for (const node of east.slice(1)) node.start()
   }
   west[0].crash()
-  await forget(scenario, east[0])
+  await scenario.forget(east[0])
   restart()
   await cluster.pass(15_000)
-  expect(recordOf(scenario, 'classic').state).toBe('down')
+  expect(scenario.queue('classic').state).toBe('down')
 
   west[0].start()
-  await cluster.until('the queue runs', WAIT_MS, () => recordOf(scenario, 'classic').state === 'running')
+  await cluster.until('the queue runs', WAIT_MS, () => scenario.queue('classic').state === 'running')
   restart()
   await cluster.settle('the nodes are back')
   await expectInAll(scenario, east[1], SHARED, ['classic', 'single'])
@@ -86,7 +80,7 @@ test('messages whose settlements were deferred push no other out of a restored q
   const [absent] = await cluster.addStandby(1, 'west')
   absent.crash() // No round succeeds, so the standby replica applies no settlement.
   await scenario.publish(east[0], 'limited', SHARED)
-  await forget(scenario, east[0])
+  await scenario.forget(east[0])
   await awaitQueues(scenario)
 
   expect(await scenario.consume(east[1], 'limited')).toEqual(SHARED)
@@ -105,8 +99,8 @@ test('a restored queue remembers its deduplication ids (RESORT-3)', async () => 
   await cluster.addStandby(1, 'west')
   east[0].break()
   await scenario.propose(east[1], { kind: 'rebalanceStandby' })
-  expect(standbysOf(recordOf(scenario, 'unique'))).toHaveLength(2)
-  await forget(scenario, east[0])
+  expect(standbysOf(scenario.queue('unique'))).toHaveLength(2)
+  await scenario.forget(east[0])
   await awaitQueues(scenario)
   for (const node of east.slice(1)) node.crash()
   for (const node of east.slice(1)) node.start()
@@ -136,7 +130,7 @@ test.each(['mirror', 'standby'])(
       await scenario.publish(east[0], 'classic', [`after${at}`])
       await cluster.pass(3_000)
     }
-    await forget(scenario, east[0])
+    await scenario.forget(east[0])
     for (const node of copies) node.start()
     await awaitQueues(scenario)
 
@@ -160,7 +154,7 @@ test('a quorum queue and a stream survive the loss of their leaders in both site
   await cluster.poll('the new site serves', WAIT_MS, () => others.every(({ isServing }) => isServing))
   await cluster.pass(10_000)
 
-  for (const node of [east[0], west[0]]) await forget(scenario, node)
+  for (const node of [east[0], west[0]]) await scenario.forget(node)
   await awaitQueues(scenario)
   await expectInAll(scenario, others[0], SHARED, ['quorum', 'stream'])
 })
@@ -176,7 +170,7 @@ test('after a switchover to one node, every former replica follows the queue (SI
   await scenario.publishToAll(west[0], ['later'])
   await cluster.pass(3_000)
 
-  await forget(scenario, east[0])
+  await scenario.forget(east[0])
   await cluster.pass(200)
   west[0].crash()
   await scenario.promote(east.slice(1))
@@ -218,13 +212,13 @@ test.each(['during', 'after'])('a promotion %s a rebalance loses nothing (SITE-9
   const added = await cluster.addStandby(2, 'west')
   if (when === 'during') for (const node of added) node.crash()
   await scenario.propose(east[0], { kind: 'rebalanceStandby' })
-  const moved = QUEUES.filter((queue) => standbysOf(recordOf(scenario, queue)).length === 2)
+  const moved = QUEUES.filter((queue) => standbysOf(scenario.queue(queue)).length === 2)
   expect(moved, 'a queue and a stream move').toEqual(
     expect.arrayContaining(['stream', expect.stringMatching(/classic|quorum/)]),
   )
   await cluster.pass(5_000)
   for (const queue of moved)
-    expect(nodeOf(scenario, recordOf(scenario, queue).standby) === west[0], queue).toBe(when === 'during')
+    expect(nodeOf(scenario, scenario.queue(queue).standby) === west[0], queue).toBe(when === 'during')
 
   east[0].crash()
   if (when === 'during') for (const node of added) node.start()

@@ -1,152 +1,37 @@
 /** The forced promotion of a standby site and the return of the old site, as whole nodes. */
-import { promoteSite } from '@warren/server/lifecycle'
 import { describe, expect, test } from 'vitest'
-import { AmqpClient } from '../clients/amqp-client.ts'
-import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { World } from '../world/world.ts'
+import { Scenario } from '../../test-support/site-scenario.ts'
+import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
 const WAIT_MS = 60_000
-const FORCED = { isForced: true, isDryRun: false }
 const DRY_RUN = { isForced: false, isDryRun: true }
 const HOOKS = { onServing: () => {}, onRefused: () => {} }
 const MODES = ['auto', 'pauseMinority', 'autoheal', 'ignore']
 
-class Sites {
-  static async form(primaries, standbys, { seed = 1, mode = 'auto' } = {}) {
-    const sites = new Sites()
-    sites.world = new World(seed)
-    const settings = { ...DEFAULT_SETTINGS, partitionHandling: { kind: mode }, hasOneHistory: false }
-    sites.cluster = new SimCluster(sites.world, settings)
-    sites.cluster.network.siteDelayMs = 40
-    await sites.cluster.form(HOOKS, primaries, 'east')
-    sites.east = sites.cluster.nodesOf('east')
-    sites.west = await sites.cluster.addStandby(standbys, 'west')
-    return sites
-  }
+function form(primaries, standbys, { seed = 1, mode = 'auto' } = {}) {
+  const settings = { ...DEFAULT_SETTINGS, partitionHandling: { kind: mode }, hasOneHistory: false }
+  return Scenario.form(primaries, standbys, { seed, settings, hooks: HOOKS })
+}
 
-  async await(promise) {
-    const results = []
-    void promise.then((result) => results.push(result))
-    await this.cluster.until('the request is answered', WAIT_MS, () => results.length > 0)
-    return results[0]
-  }
+async function addRam(sites) {
+  const ram = sites.cluster.add('r', { hooks: HOOKS, role: 'ram', seed: () => sites.east[0].peer, site: 'west' })
+  ram.start()
+  await sites.cluster.settle('the ram node has joined')
+  return ram
+}
 
-  ask(node, request = FORCED) {
-    return promoteSite(node, request, { clock: node.process, timers: node.process })
-  }
+/** Cuts the sites apart, and promotes the west while the east keeps running. */
+async function splitAndPromote(sites) {
+  await sites.cluster.pass(500)
+  sites.cluster.cutSites()
+  expect(await sites.requestPromotion(sites.west[0])).toMatchObject({ value: { kind: 'promoted' } })
+  await sites.serving(sites.west)
+}
 
-  promote(node, request = FORCED) {
-    return this.await(this.ask(node, request))
-  }
-
-  async propose(node, command) {
-    const outcome = await this.await(new Promise((resolve) => node.service.propose(command, resolve)))
-    expect(outcome, command.kind).toMatchObject({ ok: true })
-  }
-
-  declare(node, name, vhost = '/', type = 'classic') {
-    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
-    return this.propose(node, {
-      kind: 'declareQueue',
-      vhost,
-      name,
-      ...flags,
-      arguments: [{ name: 'x-queue-type', value: { type: 'longstr', value: type } }],
-      leader: node.id,
-      mirrors: [],
-    })
-  }
-
-  /** Publishes the body to each queue, and waits for the confirms. */
-  async publish(node, queues, body) {
-    const unconfirmed = new Set(queues.map((_, i) => i + 1))
-    const content = { properties: { deliveryMode: 2 }, body: Buffer.from(body) }
-    const publish = { kind: 'basic.publish', exchange: '', mandatory: false, immediate: false }
-    const client = new AmqpClient(node.application, {
-      opened: () => {
-        client.send(1, { kind: 'channel.open' })
-        client.send(1, { kind: 'confirm.select', noWait: true })
-        for (const routingKey of queues) client.send(1, { ...publish, routingKey }, content)
-      },
-      received: (_channel, { kind, multiple, deliveryTag }) => {
-        if (kind === 'basic.nack') this.world.fail(`${body} was refused`)
-        if (kind !== 'basic.ack') return
-        for (const tag of unconfirmed)
-          if (tag === deliveryTag || (multiple && tag < deliveryTag)) unconfirmed.delete(tag)
-      },
-      closed: () => {},
-    })
-    await this.cluster.until('the messages are confirmed', WAIT_MS, () => unconfirmed.size === 0)
-  }
-
-  /** The bodies that a consumer of each queue receives. */
-  async consume(node, queues) {
-    const bodies = queues.map(() => [])
-    const consume = {
-      kind: 'basic.consume',
-      noLocal: false,
-      noAck: true,
-      exclusive: false,
-      noWait: true,
-      arguments: [],
-    }
-    const client = new AmqpClient(node.application, {
-      opened: () => {
-        client.send(1, { kind: 'channel.open' })
-        for (const queue of queues) client.send(1, { ...consume, queue, consumerTag: queue })
-      },
-      received: (_channel, { kind, consumerTag }, content) => {
-        if (kind === 'basic.deliver') bodies[queues.indexOf(consumerTag)].push(content.body.toString())
-      },
-      closed: () => {},
-    })
-    await this.cluster.pass(5_000)
-    return bodies
-  }
-
-  async addRam() {
-    const ram = this.cluster.add('r', { hooks: HOOKS, role: 'ram', seed: () => this.east[0].peer, site: 'west' })
-    ram.start()
-    await this.cluster.settle('the ram node has joined')
-    return ram
-  }
-
-  addVhost(node, name) {
-    return this.propose(node, { kind: 'addVhost', name, description: '', tags: [] })
-  }
-
-  /** Cuts the sites apart, and promotes the west while the east keeps running. */
-  async splitAndPromote() {
-    await this.cluster.pass(500)
-    this.cluster.cutSites()
-    expect(await this.promote(this.west[0])).toMatchObject({ value: { kind: 'promoted' } })
-    await this.serving(this.west)
-  }
-
-  serving(nodes) {
-    return this.cluster.until('the nodes serve', WAIT_MS, () => nodes.every(({ isServing }) => isServing))
-  }
-
-  /** Waits until the nodes are standby members in the lineage of `primary`. */
-  following(nodes, primary) {
-    const follows = ({ isStandby, metadata }) => isStandby && metadata.lineage === primary.metadata?.lineage
-    return this.cluster.until('the nodes follow as standby members', WAIT_MS, () => nodes.every(follows))
-  }
-
-  /** Fails the test if one of the nodes accepts clients from now on. */
-  forbidServing(nodes) {
-    this.cluster.check = () => {
-      for (const { id, isServing } of nodes) if (isServing) this.world.fail(`${id} serves in the old lineage`)
-    }
-  }
-
-  link(nodes, others, isUp) {
-    for (const { id } of nodes) {
-      for (const other of others) {
-        this.cluster.network[isUp ? 'heal' : 'cut'](id, other.id)
-        this.cluster.network[isUp ? 'heal' : 'cut'](other.id, id)
-      }
-    }
+/** Fails the test if one of the nodes accepts clients from now on. */
+function forbidServing(sites, nodes) {
+  sites.cluster.check = () => {
+    for (const { id, isServing } of nodes) if (isServing) sites.world.fail(`${id} serves in the old lineage`)
   }
 }
 
@@ -156,77 +41,77 @@ const promotionsOf = (nodes) => nodes.map(({ metadata }) => metadata.sites.promo
 
 describe('a promotion', () => {
   test('PROMOTE-3: is refused while a primary node answers any standby node', async () => {
-    const sites = await Sites.form(1, 2)
+    const sites = await form(1, 2)
     const { east, west } = sites
     sites.link(east, [west[0]], false)
     await sites.cluster.pass(3_000)
 
     const refusal = { kind: 'primaryAnswers', nodes: [east[0].identity.name] }
-    for (const node of west) expect(await sites.promote(node)).toEqual({ ok: false, error: refusal })
-    expect(await sites.promote(east[0])).toEqual({ ok: false, error: { kind: 'notStandby' } })
+    for (const node of west) expect(await sites.requestPromotion(node)).toEqual({ ok: false, error: refusal })
+    expect(await sites.requestPromotion(east[0])).toEqual({ ok: false, error: { kind: 'notStandby' } })
   })
 
   test('PROMOTE-3: is refused on a standby node that has only just started', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const [node] = sites.west
     node.crash()
     node.start()
     await sites.cluster.until('it has read its log', WAIT_MS, () => node.service !== undefined)
-    expect(await sites.promote(node)).toMatchObject({ error: { kind: 'primaryAnswers' } })
+    expect(await sites.requestPromotion(node)).toMatchObject({ error: { kind: 'primaryAnswers' } })
   })
 
   test('needs force, and its dry run reports what is missing', async () => {
-    const sites = await Sites.form(1, 2)
+    const sites = await form(1, 2)
     const { cluster, east, west } = sites
     await sites.addVhost(east[0], 'local')
     await sites.propose(east[0], { kind: 'setStandbyVhosts', vhosts: ['/'] })
-    await sites.declare(east[0], 'uncovered', 'local')
-    for (let i = 0; i < 8; i += 1) await sites.declare(east[0], `q${i}`)
+    await sites.addQueue(east[0], 'uncovered', {}, 'local')
+    for (let i = 0; i < 8; i += 1) await sites.addQueue(east[0], `q${i}`)
     await cluster.pass(5_000)
     const copiesOnLostNode = [...east[0].metadata.queues()].filter(({ standby }) => standby === west[1].id).length
     crash([...east, west[1]])
     await cluster.pass(2_000)
 
-    const { report } = (await sites.promote(west[0], DRY_RUN)).value
+    const { report } = (await sites.requestPromotion(west[0], DRY_RUN)).value
     expect(copiesOnLostNode).toBeGreaterThan(0)
     const downQueueCount = copiesOnLostNode + 1 // The uncovered queue is placed on that node too.
     expect(report).toMatchObject({ site: 'west', unreachableNodes: [west[1].identity.name], downQueueCount })
     expect(report.emptyQueues).toEqual([{ vhost: 'local', name: 'uncovered' }])
     expect(east[0].process.wallMs() - report.confirmedBeforeMs).toBeLessThan(6_000)
 
-    const unforced = await sites.promote(west[0], { isForced: false, isDryRun: false })
+    const unforced = await sites.requestPromotion(west[0], { isForced: false, isDryRun: false })
     expect(unforced).toEqual({ ok: false, error: { kind: 'notForced', report } })
     expect(west[0].isStandby).toBe(true)
 
-    await sites.promote(west[0])
+    await sites.requestPromotion(west[0])
     await cluster.poll('the site serves', WAIT_MS, () => west[0].isServing)
     expect([...west[0].metadata.queues()].filter(({ state }) => state === 'down')).toHaveLength(downQueueCount)
   })
 
   test('reports no lag if the first copy was incomplete', async () => {
-    const sites = await Sites.form(1, 2)
+    const sites = await form(1, 2)
     const { cluster, east, west } = sites
     await sites.propose(east[0], { kind: 'setStandbyVhosts', vhosts: [] })
-    await sites.declare(east[0], 'q')
+    await sites.addQueue(east[0], 'q')
     await cluster.pass(3_000)
     west[1].crash()
     await sites.propose(east[0], { kind: 'setStandbyVhosts', vhosts: undefined })
     await cluster.pass(3_000)
     crash(east)
 
-    expect((await sites.promote(west[0], DRY_RUN)).value.report.confirmedBeforeMs).toBeUndefined()
+    expect((await sites.requestPromotion(west[0], DRY_RUN)).value.report.confirmedBeforeMs).toBeUndefined()
   })
 
   test.each([1, 2, 3])(
     'serves on all nodes without waiting for the old site, and grows the votes (%i)',
     async (seed) => {
-      const sites = await Sites.form(3, 3, { seed })
+      const sites = await form(3, 3, { seed })
       const { cluster, world, west } = sites
-      await sites.declare(sites.east[0], 'q')
+      await sites.addQueue(sites.east[0], 'q')
       await cluster.pass(500)
       const askedAtMs = world.nowMs
       cluster.cutSites()
-      await sites.promote(west[2])
+      await sites.requestPromotion(west[2])
       await sites.serving(west)
 
       expect(world.nowMs - askedAtMs, 'virtual time').toBeLessThan(8_000)
@@ -236,19 +121,19 @@ describe('a promotion', () => {
   )
 
   test('PROMOTE-4: starts from the longest log, whichever node is asked', async () => {
-    const sites = await Sites.form(1, 2)
+    const sites = await form(1, 2)
     const { cluster, east, west } = sites
     sites.link(east, [west[0]], false)
     await sites.addVhost(east[0], 'late')
     await cluster.pass(500)
     crash(east)
 
-    expect((await sites.promote(west[0])).value.report.starter).toBe(west[1].identity.name)
+    expect((await sites.requestPromotion(west[0])).value.report.starter).toBe(west[1].identity.name)
     expect(west[0].metadata.vhost('late')).toBeDefined()
   })
 
   test('PROMOTE-4: keeps the entries whose commit the standby has not learned', async () => {
-    const sites = await Sites.form(3, 1)
+    const sites = await form(3, 1)
     const { cluster, east, west } = sites
     await cluster.pass(500)
     const { lastIndex } = west[0].service.status()
@@ -257,17 +142,17 @@ describe('a promotion', () => {
     cluster.cutSites()
     crash(east)
 
-    await sites.promote(west[0])
+    await sites.requestPromotion(west[0])
     expect(west[0].metadata.vhost('late')).toBeDefined()
   })
 
   test.each([0, 30, 1_100])('PROMOTE-5: requests that are %i ms apart give one promotion', async (gapMs) => {
-    const sites = await Sites.form(1, 3)
+    const sites = await form(1, 3)
     const { cluster, west } = sites
     cluster.cutSites()
     const requests = []
     for (const node of [...west, ...west]) {
-      requests.push(sites.ask(node))
+      requests.push(sites.beginPromotion(node))
       await cluster.pass(gapMs)
     }
 
@@ -277,28 +162,28 @@ describe('a promotion', () => {
   })
 
   test.each([0, 1, 2, 4, 8, 16, 40, 100, 300])('works again after a crash of the site at %i ms', async (afterMs) => {
-    const sites = await Sites.form(1, 2, { seed: afterMs + 1 })
+    const sites = await form(1, 2, { seed: afterMs + 1 })
     const { cluster, east, west } = sites
-    await sites.declare(east[0], 'q')
+    await sites.addQueue(east[0], 'q')
     await cluster.pass(500)
     crash(east)
     await cluster.pass(2_000)
-    void sites.ask(west[1])
+    void sites.beginPromotion(west[1])
     await cluster.pass(afterMs)
     crash(west)
     start(west)
     await cluster.pass(200)
 
-    expect((await sites.promote(west[1])).error).toBeUndefined()
+    expect((await sites.requestPromotion(west[1])).error).toBeUndefined()
     await sites.serving(west)
     expect(promotionsOf(west)).toEqual([1, 1])
     expect(west[0].metadata.queue('/', 'q').state).toBe('running')
   })
 
   test('is followed by a node that was down with a longer log, and by a ram node', async () => {
-    const sites = await Sites.form(1, 2)
+    const sites = await form(1, 2)
     const { cluster, east, west } = sites
-    const ram = await sites.addRam()
+    const ram = await addRam(sites)
     sites.link(east, [west[0]], false)
     await sites.addVhost(east[0], 'late')
     await cluster.pass(500)
@@ -306,14 +191,14 @@ describe('a promotion', () => {
     ram.start()
     await cluster.pass(2_000)
 
-    expect((await sites.promote(ram)).value.report.starter).toBe(west[0].identity.name)
+    expect((await sites.requestPromotion(ram)).value.report.starter).toBe(west[0].identity.name)
     west[1].start()
     await sites.serving([...west, ram])
     expect(promotionsOf([...west, ram])).toEqual([1, 1, 1])
   })
 
   test('takes the votes from a site that is lost just after a switchover', async () => {
-    const sites = await Sites.form(3, 2)
+    const sites = await form(3, 2)
     const { cluster, east, west } = sites
     await sites.propose(east[0], { kind: 'beginSwitchover' })
     const { begunAt } = east[0].metadata.sites.switchover
@@ -324,7 +209,10 @@ describe('a promotion', () => {
     await cluster.pass(5_000)
     expect(west.some(({ isServing }) => isServing)).toBe(false)
 
-    expect((await sites.promote(west[1])).value).toMatchObject({ kind: 'promoted', report: { isSwitchedOver: true } })
+    expect((await sites.requestPromotion(west[1])).value).toMatchObject({
+      kind: 'promoted',
+      report: { isSwitchedOver: true },
+    })
     await sites.serving(west)
     start(east)
     await sites.following(east, west[0])
@@ -335,10 +223,10 @@ describe.each(['classic', 'quorum'])('the replicas of %s queues', (type) => {
   const QUEUES = Array.from({ length: 9 }, (_, i) => `q${i}`)
 
   async function filled(primaries, options) {
-    const sites = await Sites.form(primaries, 2, options)
-    sites.west = [...sites.west, await sites.addRam()]
-    for (const name of QUEUES) await sites.declare(sites.east[0], name, '/', type)
-    await sites.publish(sites.east[0], QUEUES, 'first')
+    const sites = await form(primaries, 2, options)
+    sites.west = [...sites.west, await addRam(sites)]
+    for (const name of QUEUES) await sites.addQueue(sites.east[0], name, { 'x-queue-type': type })
+    for (const queue of QUEUES) await sites.publish(sites.east[0], queue, ['first'])
     await sites.cluster.pass(3_000)
     expect(new Set([...sites.east[0].metadata.queues()].map(({ standby }) => standby)).size).toBe(3)
     return sites
@@ -354,28 +242,28 @@ describe.each(['classic', 'quorum'])('the replicas of %s queues', (type) => {
       start(east)
       await sites.serving(east)
     }
-    await sites.publish(east[0], QUEUES, 'second')
+    for (const queue of QUEUES) await sites.publish(east[0], queue, ['second'])
     await cluster.pass(3_000)
     crash(east)
     if (state === 'restarted') crash(ahead)
     cluster.isolate([starter.id])
     await cluster.pass(2_000)
 
-    await sites.promote(starter)
+    await sites.requestPromotion(starter)
     cluster.network.healAll()
     start(ahead)
     await sites.serving(west)
     await cluster.pass(10_000)
-    await sites.publish(starter, QUEUES, 'third')
+    for (const queue of QUEUES) await sites.publish(starter, queue, ['third'])
     await cluster.pass(1_000)
     crash(ahead) // A recovery drops or reorders the messages whose indexes do not ascend.
     start(ahead)
     await cluster.pass(10_000)
 
-    const received = await sites.consume(starter, QUEUES)
-    expect(received.map((bodies) => bodies.filter((body) => body !== 'second'))).toEqual(
-      QUEUES.map(() => ['first', 'third']),
-    )
+    for (const queue of QUEUES) {
+      const received = await sites.consume(starter, queue)
+      expect(received.filter((body) => body !== 'second')).toEqual(['first', 'third'])
+    }
   })
 
   test.each(['running', 'restarted'])('stay on %s standby nodes that follow a fork', async (state) => {
@@ -389,10 +277,10 @@ describe.each(['classic', 'quorum'])('the replicas of %s queues', (type) => {
     await sites.following(west, east[0])
     crash(east)
 
-    await sites.promote(west[0])
+    await sites.requestPromotion(west[0])
     await sites.serving(west)
     await cluster.pass(10_000)
-    expect(await sites.consume(west[0], QUEUES)).toEqual(QUEUES.map(() => ['first']))
+    for (const queue of QUEUES) expect(await sites.consume(west[0], queue), queue).toEqual(['first'])
   })
 })
 
@@ -400,9 +288,9 @@ describe('the old site', () => {
   const cases = [1, 2, 3].flatMap((size) => MODES.map((mode) => [size, mode]))
 
   test.each(cases)('PROMOTE-6: of %i nodes in mode %s loses despite its clients and changes', async (size, mode) => {
-    const sites = await Sites.form(size, 1, { mode })
+    const sites = await form(size, 1, { mode })
     const { cluster, east, west } = sites
-    await sites.splitAndPromote()
+    await splitAndPromote(sites)
     for (const node of east) node.idleConnections = 100
     await sites.addVhost(east[0], 'old')
     await cluster.pass(30_000) // The old site forgets the change.
@@ -415,9 +303,9 @@ describe('the old site', () => {
   })
 
   test.each(MODES)('PROMOTE-1, PROMOTE-2: never serves again after one heartbeat, in mode %s', async (mode) => {
-    const sites = await Sites.form(3, 1, { mode })
+    const sites = await form(3, 1, { mode })
     const { cluster, east, west } = sites
-    await sites.splitAndPromote()
+    await splitAndPromote(sites)
     east[2].crash()
     await cluster.pass(3_000)
 
@@ -426,7 +314,7 @@ describe('the old site', () => {
     expect(east[0].isServing).toBe(false)
     cluster.cutSites()
     await cluster.pass(100)
-    sites.forbidServing(east)
+    forbidServing(sites, east)
 
     crash(east)
     start(east)
@@ -436,11 +324,11 @@ describe('the old site', () => {
   })
 
   test.each([1, 2, 3])('PROMOTE-7: of %i nodes serves nobody when it restarts, one node at a time', async (size) => {
-    const sites = await Sites.form(size, 2)
+    const sites = await form(size, 2)
     const { cluster, east, west } = sites
     crash(east)
-    await sites.promote(west[0])
-    sites.forbidServing(east)
+    await sites.requestPromotion(west[0])
+    forbidServing(sites, east)
 
     for (const node of east) {
       await cluster.pass(20_000)
@@ -450,7 +338,7 @@ describe('the old site', () => {
   })
 
   test('PROMOTE-7: starts without a standby site that does not answer', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const { cluster, east } = sites
     cluster.cutSites()
     crash(east)
@@ -459,15 +347,15 @@ describe('the old site', () => {
   })
 
   test('MERGE-3: adds its new definitions, but deletes and limits no queue', async () => {
-    const sites = await Sites.form(2, 2)
+    const sites = await form(2, 2)
     const { cluster, east, west } = sites
     await sites.addVhost(east[0], 'shop')
-    for (const name of ['deleted', 'limited']) await sites.declare(east[0], name)
+    for (const name of ['deleted', 'limited']) await sites.addQueue(east[0], name)
     await cluster.pass(500)
     west[1].crash() // The new site remembers its changes while one of its members is down.
     cluster.cutSites()
-    await sites.promote(west[0])
-    await sites.declare(east[0], 'new')
+    await sites.requestPromotion(west[0])
+    await sites.addQueue(east[0], 'new')
     await sites.propose(east[0], { kind: 'deleteVhost', name: 'shop' })
     await sites.propose(east[0], { kind: 'deleteQueue', vhost: '/', name: 'deleted', force: true })
     const definition = JSON.stringify({ 'max-length': 1 })
@@ -484,9 +372,9 @@ describe('the old site', () => {
   })
 
   test.each(['running', 'restarted'])('brings a %s node that joined it after the fork', async (state) => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const { cluster, east, west } = sites
-    await sites.splitAndPromote()
+    await splitAndPromote(sites)
     const late = cluster.add('z', { hooks: { ...HOOKS }, role: 'disc', seed: () => east[0].peer, site: 'east' })
     cluster.cutSites()
     late.start()
@@ -501,14 +389,14 @@ describe('the old site', () => {
   })
 
   test('stops a node that the new site has forgotten, for good', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const { cluster, east, west } = sites
-    await sites.splitAndPromote()
+    await splitAndPromote(sites)
     expect((await sites.await(new Promise((resolve) => west[0].service.forget(east[0].id, resolve)))).ok).toBe(true)
 
     cluster.network.healAll()
     await cluster.until('it has stopped', WAIT_MS, () => !east[0].isRunning)
-    sites.forbidServing(east)
+    forbidServing(sites, east)
     cluster.cutSites()
     crash(east)
     start(east)
@@ -518,9 +406,9 @@ describe('the old site', () => {
   })
 
   test('PROMOTE-6: cannot expel the new site, which it has forgotten', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const { cluster, east, west } = sites
-    await sites.splitAndPromote()
+    await splitAndPromote(sites)
     expect((await sites.await(new Promise((resolve) => east[0].service.forget(west[0].id, resolve)))).ok).toBe(true)
 
     crash(west)
@@ -531,16 +419,16 @@ describe('the old site', () => {
   })
 
   test('is promoted in its turn, while one of its nodes has missed both promotions', async () => {
-    const sites = await Sites.form(3, 2)
+    const sites = await form(3, 2)
     const { east, west } = sites
     crash(east)
-    await sites.promote(west[0])
+    await sites.requestPromotion(west[0])
     start(east.slice(0, 2))
     await sites.following(east.slice(0, 2), west[0])
     await sites.cluster.pass(1_000)
     crash(west)
 
-    await sites.promote(east[1])
+    await sites.requestPromotion(east[1])
     start([east[2], ...west])
     await sites.serving(east)
     await sites.following(west, east[0])
@@ -548,25 +436,25 @@ describe('the old site', () => {
   })
 
   test('can be promoted if the new site is lost before the old one has followed', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const { cluster, east, west } = sites
-    await sites.splitAndPromote()
+    await splitAndPromote(sites)
     cluster.network.healAll()
     await cluster.until('it has stopped serving', WAIT_MS, () => !east[0].isServing)
     crash(west)
 
-    expect(await sites.promote(east[0])).toMatchObject({ value: { kind: 'promoted' } })
+    expect(await sites.requestPromotion(east[0])).toMatchObject({ value: { kind: 'promoted' } })
     await sites.serving(east)
   })
 
   test('PROMOTE-8: wins with such a promotion when the sites meet again', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const { cluster, east, west } = sites
-    await sites.splitAndPromote()
+    await splitAndPromote(sites)
     cluster.network.healAll()
     await cluster.until('it has stopped serving', WAIT_MS, () => !east[0].isServing)
     cluster.cutSites()
-    await sites.promote(east[0])
+    await sites.requestPromotion(east[0])
     for (const node of [...east, ...west]) await sites.addVhost(node, `of-${node.id}`)
     west[0].idleConnections = 10
     await cluster.pass(20_000)
@@ -578,13 +466,13 @@ describe('the old site', () => {
   })
 
   test('follows a standby site that was split and promoted twice', async () => {
-    const sites = await Sites.form(2, 2)
+    const sites = await form(2, 2)
     const { cluster, east, west } = sites
     crash(east)
     cluster.isolate([west[0].id])
     await cluster.pass(3_000)
     for (const node of west) {
-      await sites.promote(node)
+      await sites.requestPromotion(node)
       await sites.addVhost(node, `of-${node.id}`)
     }
 

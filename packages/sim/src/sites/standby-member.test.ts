@@ -2,67 +2,47 @@
 import { joinCluster } from '@warren/cluster'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { describe, expect, test } from 'vitest'
-import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { World } from '../world/world.ts'
+import { Scenario } from '../../test-support/site-scenario.ts'
+import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
 const WAIT_MS = 60_000
 const AUTO = { ...DEFAULT_SETTINGS, partitionHandling: { kind: 'auto' }, hasOneHistory: false }
 
-class Sites {
-  static async form(primaries, standbys, { seed = 1, settings = DEFAULT_SETTINGS, hooks = {} } = {}) {
-    const sites = new Sites()
-    sites.world = new World(seed)
-    sites.cluster = new SimCluster(sites.world, settings)
-    sites.cluster.network.siteDelayMs = 40
-    await sites.cluster.form({ onServing: () => {}, ...hooks }, primaries, 'east')
-    sites.east = sites.cluster.nodesOf('east')
-    sites.west = await sites.cluster.addStandby(standbys, 'west')
-    return sites
-  }
+function form(primaries, standbys, options = {}) {
+  return Scenario.form(primaries, standbys, { settings: DEFAULT_SETTINGS, ...options })
+}
 
-  async propose(node, command) {
-    const outcomes = []
-    node.service.propose(command, (outcome) => outcomes.push(outcome))
-    await this.cluster.until(`${command.kind} is answered`, WAIT_MS, () => outcomes.length > 0)
-    return outcomes[0]
-  }
+/** Returns when the last command has been proposed. */
+async function proposeSwitchover(sites, node) {
+  await sites.propose(node, { kind: 'beginSwitchover' })
+  const { begunAt } = node.metadata.sites.switchover
+  await sites.propose(node, { kind: 'advanceSwitchover', begunAt, step: 'pause' })
+  sites.cluster.metadata.propose({ kind: 'advanceSwitchover', begunAt, step: 'finish' })
+}
 
-  addVhost(node, name) {
-    return this.propose(node, { kind: 'addVhost', name, description: '', tags: [] })
-  }
+/** Asks the first node to admit a node that does not exist, and returns the answer. */
+async function askToJoin(sites, facts) {
+  const [seed] = sites.cluster.nodes.values()
+  const self = { id: 'x', name: 'rabbit@x', role: 'disc', incarnation: 0, host: 'x', clusterPort: 1, ...facts }
+  const lanes = sites.cluster.control.open({ ...self, address: self, process: seed.process })
+  const answers = []
+  joinCluster({ lanes, self, formerId: 'w', seed: seed.peer }, (answer) => answers.push(answer))
+  await sites.cluster.until('the join is answered', WAIT_MS, () => answers.length > 0)
+  return answers[0]
+}
 
-  /** Returns when the last command has been proposed. */
-  async switchOver(node) {
-    await this.propose(node, { kind: 'beginSwitchover' })
-    const { begunAt } = node.metadata.sites.switchover
-    await this.propose(node, { kind: 'advanceSwitchover', begunAt, step: 'pause' })
-    this.cluster.metadata.propose({ kind: 'advanceSwitchover', begunAt, step: 'finish' })
-  }
-
-  /** Asks the first node to admit a node that does not exist, and returns the answer. */
-  async askToJoin(facts) {
-    const [seed] = this.cluster.nodes.values()
-    const self = { id: 'x', name: 'rabbit@x', role: 'disc', incarnation: 0, host: 'x', clusterPort: 1, ...facts }
-    const lanes = this.cluster.control.open({ ...self, address: self, process: seed.process })
-    const answers = []
-    joinCluster({ lanes, self, formerId: 'w', seed: seed.peer }, (answer) => answers.push(answer))
-    await this.cluster.until('the join is answered', WAIT_MS, () => answers.length > 0)
-    return answers[0]
-  }
-
-  /** The virtual time that `work` takes. */
-  async timeOf(work) {
-    const startMs = this.world.nowMs
-    await work()
-    return this.world.nowMs - startMs
-  }
+/** The virtual time that `work` takes. */
+async function timeOf(sites, work) {
+  const startMs = sites.world.nowMs
+  await work()
+  return sites.world.nowMs - startMs
 }
 
 const idsOf = (nodes) => nodes.map(({ id }) => id).sort()
 
 describe('a standby member', () => {
   test('LEARNER-1: is a learner that is never running, holds no lease and accepts no client', async () => {
-    const { cluster, east, west } = await Sites.form(2, 2)
+    const { cluster, east, west } = await form(2, 2)
     await cluster.pass(3_000)
 
     const status = east[0].service.status()
@@ -81,20 +61,22 @@ describe('a standby member', () => {
   })
 
   test('changes the metadata while the primary site answers, and fails at once while it does not', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const [standby] = sites.west
-    expect((await sites.addVhost(standby, 'through-standby')).ok).toBe(true)
+    await sites.addVhost(standby, 'through-standby')
     expect(sites.east[0].metadata.vhost('through-standby')).toBeDefined()
 
     sites.cluster.cutSites()
     await sites.cluster.pass(5_000)
     const askedAtMs = sites.world.nowMs
-    expect((await sites.addVhost(standby, 'refused')).error.kind).toBe('unavailable')
+    expect(
+      (await sites.submit(standby, { kind: 'addVhost', name: 'refused', description: '', tags: [] })).error.kind,
+    ).toBe('unavailable')
     expect(sites.world.nowMs - askedAtMs).toBeLessThan(10)
   })
 
   test('LEARNER-1: neither pauses, forks nor restarts while the primary site is away', async () => {
-    const { cluster, west } = await Sites.form(2, 2, { settings: AUTO })
+    const { cluster, west } = await form(2, 2, { settings: AUTO })
     const before = west.map(({ incarnation, service }) => [incarnation, service.status().lineage, false, true])
     cluster.cutSites()
     await cluster.pass(40_000)
@@ -109,7 +91,7 @@ describe('a standby member', () => {
   test.each([1, 2, 3])(
     'LEARNER-2, LEARNER-3, DRIVER-10: starts alone with every change that it had applied (%i)',
     async (seed) => {
-      const sites = await Sites.form(3, 1, { seed })
+      const sites = await form(3, 1, { seed })
       const { cluster } = sites
       const [standby] = sites.west
       await sites.addVhost(sites.east[0], 'last')
@@ -126,7 +108,7 @@ describe('a standby member', () => {
   )
 
   test('waits for the primary site while its log is blank', async () => {
-    const { cluster, east } = await Sites.form(1, 1)
+    const { cluster, east } = await form(1, 1)
     const node = cluster.join('west')
     await cluster.until('it has joined', WAIT_MS, () => node.identity.contacts.length > 0)
     east[0].crash()
@@ -138,7 +120,7 @@ describe('a standby member', () => {
   })
 
   test('stays in its site when the configured one changes', async () => {
-    const { cluster, east, west } = await Sites.form(1, 1)
+    const { cluster, east, west } = await form(1, 1)
     west[0].site = 'east'
     west[0].crash()
     west[0].start()
@@ -148,7 +130,7 @@ describe('a standby member', () => {
   })
 
   test.each([1, 2, 3])('LINEAGE-2: follows the fork of a pair without a restart (%i)', async (seed) => {
-    const sites = await Sites.form(2, 1, { seed, settings: AUTO })
+    const sites = await form(2, 1, { seed, settings: AUTO })
     const { cluster, east, west } = sites
     const { incarnation } = west[0]
     const [lost, survivor] = seed % 2 === 0 ? east : east.toReversed()
@@ -166,8 +148,8 @@ describe('a join', () => {
     ['west', true],
     ['east', false],
   ])('of the site %s reports whether the node is a standby', async (site, isStandby) => {
-    const sites = await Sites.form(1, 0)
-    expect((await sites.askToJoin({ site })).value).toMatchObject({ kind: 'joined', isStandby })
+    const sites = await form(1, 0)
+    expect((await askToJoin(sites, { site })).value).toMatchObject({ kind: 'joined', isStandby })
   })
 
   const WITHOUT_FLAG = { featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.4.0') }
@@ -178,10 +160,10 @@ describe('a join', () => {
     ['a ram node as the first standby', 0, {}, { site: 'west', role: 'ram' }, 'must be a disc node'],
     ['a disabled feature flag', 0, WITHOUT_FLAG, { site: 'west' }, "feature flag 'warren_0.4.0'"],
   ])('with %s is refused, and leaves no learner', async (_, standbys, hooks, facts, text) => {
-    const sites = await Sites.form(1, standbys, { hooks })
+    const sites = await form(1, standbys, { hooks })
     const { lastIndex } = sites.east[0].service.status()
 
-    expect((await sites.askToJoin(facts)).error.refusal).toEqual({
+    expect((await askToJoin(sites, facts)).error.refusal).toEqual({
       kind: 'siteRefused',
       text: expect.stringContaining(text),
     })
@@ -189,7 +171,7 @@ describe('a join', () => {
   })
 
   test('is refused by an older version, which would ignore the site', async () => {
-    const sites = await Sites.form(1, 0)
+    const sites = await form(1, 0)
     const { listener } = sites.cluster.control.at(sites.east[0].peer)
     const { onAsk } = listener
     listener.onAsk = (from, name, payload, answer) => {
@@ -197,31 +179,31 @@ describe('a join', () => {
       else answer({ ok: false, error: `${name} is accepted only from cluster members` }) // As 0.3.0 does.
     }
 
-    expect((await sites.askToJoin({ site: 'west' })).error.refusal.text).toContain('without standby sites')
+    expect((await askToJoin(sites, { site: 'west' })).error.refusal.text).toContain('without standby sites')
     expect(sites.east[0].metadata.member('x')).toBeUndefined()
   })
 })
 
 describe('LEARNER-4: the primary site', () => {
   test('declares and stops as quickly while the standby is frozen, and starts without it', async () => {
-    const sites = await Sites.form(1, 1)
+    const sites = await form(1, 1)
     const { cluster } = sites
     const [primary] = sites.east
     sites.west[0].process.stop()
 
-    expect(await sites.timeOf(() => sites.addVhost(primary, 'quick'))).toBeLessThan(40)
-    const stopMs = await sites.timeOf(async () => {
+    expect(await timeOf(sites, () => sites.addVhost(primary, 'quick'))).toBeLessThan(40)
+    const stopMs = await timeOf(sites, async () => {
       primary.stopApp(async () => {})
       await cluster.until('it has stopped', WAIT_MS, () => primary.service === undefined)
     })
     expect(stopMs).toBeLessThan(200)
     primary.startApp()
-    const startMs = await sites.timeOf(() => cluster.until('it serves', WAIT_MS, () => primary.isServing))
+    const startMs = await timeOf(sites, () => cluster.until('it serves', WAIT_MS, () => primary.isServing))
     expect(startMs, 'only the wait for a heartbeat (PROMOTE-7)').toBeLessThan(2_500)
   })
 
   test('pauses a minority that reaches the whole standby site', async () => {
-    const { cluster, east, west } = await Sites.form(3, 3)
+    const { cluster, east, west } = await form(3, 3)
     cluster.isolate(idsOf([east[0], ...west]))
     await cluster.until('the minority has paused', 5_000, () => east[0].service.status().isPaused)
     await cluster.pass(3_000)
@@ -229,7 +211,7 @@ describe('LEARNER-4: the primary site', () => {
   })
 
   test('reports no partition for a standby that has yet to follow its lineage', async () => {
-    const { cluster, east } = await Sites.form(2, 1, { settings: AUTO })
+    const { cluster, east } = await form(2, 1, { settings: AUTO })
     const partitioned = new Set()
     cluster.check = () => {
       for (const id of east[0].service.status().partitioned) partitioned.add(id)
@@ -241,7 +223,7 @@ describe('LEARNER-4: the primary site', () => {
   })
 
   test('forgets recent definitions once an absent standby is removed (MERGE-4)', async () => {
-    const sites = await Sites.form(3, 1)
+    const sites = await form(3, 1)
     sites.west[0].crash()
     await sites.addVhost(sites.east[0], 'recent')
     sites.cluster.forget(sites.west[0], () => {})
@@ -259,14 +241,14 @@ describe('after a switchover', () => {
   ]
 
   test.each(sizes)('LEARNER-5, VOTES-2: %i nodes hand their roles and votes to %i, and back', async (from, to) => {
-    const sites = await Sites.form(from, to, { settings: AUTO })
+    const sites = await form(from, to, { settings: AUTO })
     const { cluster, east, west } = sites
     for (const [old, next] of [
       [east, west],
       [west, east],
     ]) {
-      await sites.switchOver(old[0])
-      const tookMs = await sites.timeOf(() => cluster.settle('the roles have changed', () => next[0].isServing))
+      await proposeSwitchover(sites, old[0])
+      const tookMs = await timeOf(sites, () => cluster.settle('the roles have changed', () => next[0].isServing))
 
       expect(tookMs).toBeLessThan(8_000)
       expect(old.every(({ isStandby }) => isStandby)).toBe(true)
@@ -277,9 +259,9 @@ describe('after a switchover', () => {
   })
 
   test('VOTES-2: the new site reports the old voters, and does not fork while they are away', async () => {
-    const sites = await Sites.form(3, 2, { settings: AUTO })
+    const sites = await form(3, 2, { settings: AUTO })
     const { cluster, east, west } = sites
-    await sites.switchOver(east[0])
+    await proposeSwitchover(sites, east[0])
     await cluster.until('the new site is announced', WAIT_MS, () =>
       west.every(({ metadata, id }) => metadata?.member(id).running),
     )
@@ -295,10 +277,10 @@ describe('after a switchover', () => {
   })
 
   test('a pair continues when the survivor commits the switchover with its own lineage', async () => {
-    const sites = await Sites.form(2, 1, { settings: AUTO })
+    const sites = await form(2, 1, { settings: AUTO })
     const { cluster, east, west } = sites
     const [leader, survivor] = east[0].service.isLeader ? east : east.toReversed()
-    await sites.switchOver(leader)
+    await proposeSwitchover(sites, leader)
     await cluster.pass(0)
     const { lastIndex } = leader.service.status()
     leader.slowDisk(5_000)
@@ -311,9 +293,9 @@ describe('after a switchover', () => {
   })
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8])('VOTES-1: the votes move although nodes crash meanwhile (%i)', async (seed) => {
-    const sites = await Sites.form(1 + (seed % 3), 1 + (seed % 4), { seed })
+    const sites = await form(1 + (seed % 3), 1 + (seed % 4), { seed })
     const { cluster, world, east, west } = sites
-    await sites.switchOver(east[0])
+    await proposeSwitchover(sites, east[0])
     for (let crashes = 0; crashes < 4; crashes += 1) {
       await cluster.pass(world.between(0, 900))
       const node = cluster.nodes.get(cluster.pickNode())
@@ -326,6 +308,6 @@ describe('after a switchover', () => {
     await cluster.poll('all vote', WAIT_MS, () => west[0].service.status().voters.length === west.length)
     await cluster.pass(1_000)
     for (const node of east) node.crash()
-    expect((await sites.addVhost(west[0], 'without-old-site')).ok).toBe(true)
+    await sites.addVhost(west[0], 'without-old-site')
   })
 })

@@ -1,35 +1,26 @@
 /** The streams of whole nodes through a forced promotion, the return of the old site, and a switchover back. */
-import { promoteSite } from '@warren/server/lifecycle'
 import { expect, test } from 'vitest'
 import { readRange } from '../../../streams/src/replica/read-range.ts'
 import { simpleEntry, textsOf } from '../../../streams/test-support/stream-fakes.ts'
-import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { World } from '../world/world.ts'
+import { Scenario, TYPES } from '../../test-support/site-scenario.ts'
+import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
 const WAIT_MS = 60_000
 const SETTINGS = { ...DEFAULT_SETTINGS, partitionHandling: { kind: 'auto' }, hasOneHistory: false }
-const FLAGS = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
-const AS_STREAM = [{ name: 'x-queue-type', value: { type: 'longstr', value: 'stream' } }]
 
 const recordOf = (node, vhost = '/') => node.metadata.queue(vhost, 's')
 const streamOf = (node, vhost = '/') => node.application.directory.streams.get(recordOf(node, vhost))
 const logsOf = (node) => node.application.streams.store.names.length
 
 async function setUp() {
-  const cluster = new SimCluster(new World(1), SETTINGS)
-  cluster.network.siteDelayMs = 40
-  await cluster.form({ onServing: () => {}, onRefused: () => {} }, 3, 'east')
-  const east = cluster.nodesOf('east')
-  const west = await cluster.addStandby(3, 'west')
+  const scenario = await Scenario.form(3, 3, { settings: SETTINGS, hooks: { onRefused: () => {} } })
+  const { cluster, east, west } = scenario
 
   const answer = async (ask) => {
-    const answers = []
-    ask((result) => answers.push(result))
-    await cluster.until('the request is answered', WAIT_MS, () => answers.length > 0)
-    expect(answers[0]).toMatchObject({ ok: true })
-    return answers[0].value
+    const result = await scenario.await(new Promise(ask))
+    expect(result).toMatchObject({ ok: true })
+    return result.value
   }
-  const propose = (node, command) => answer((done) => node.service.propose(command, done))
   const publish = (node, text, vhost = '/') => {
     const [stream, entry] = [streamOf(node, vhost), simpleEntry(text)]
     stream.append('', entry, 0, entry.length, -1, -1, -1)
@@ -56,17 +47,14 @@ async function setUp() {
     return [...texts].sort().join(' ')
   }
 
-  await propose(east[0], { kind: 'addVhost', name: 'local', description: '', tags: [] })
-  await propose(east[0], { kind: 'setStandbyVhosts', vhosts: ['/'] })
-  for (const vhost of ['/', 'local']) {
-    const place = { vhost, name: 's', leader: east[0].id, mirrors: [] }
-    await propose(east[0], { kind: 'declareQueue', ...place, ...FLAGS, arguments: AS_STREAM })
-  }
-  return { cluster, east, west, answer, propose, publish, storedTexts, savedTexts }
+  await scenario.propose(east[0], { kind: 'addVhost', name: 'local', description: '', tags: [] })
+  await scenario.propose(east[0], { kind: 'setStandbyVhosts', vhosts: ['/'] })
+  for (const vhost of ['/', 'local']) await scenario.addQueue(east[0], 's', TYPES.stream, vhost)
+  return { cluster, east, west, scenario, answer, publish, storedTexts, savedTexts }
 }
 
 test('a stream keeps its offsets through a promotion and back, and the old site saves what only it had', async () => {
-  const { cluster, east, west, answer, propose, publish, storedTexts, savedTexts } = await setUp()
+  const { cluster, east, west, scenario, answer, publish, storedTexts, savedTexts } = await setUp()
   const storeOffset = (node, value) =>
     answer((done) => streamOf(node).track([{ kind: 'offset', name: 'c', value }], done))
   const storedOffset = (node) => answer((done) => streamOf(node).tracked('offset', 'c', done))
@@ -94,8 +82,7 @@ test('a stream keeps its offsets through a promotion and back, and the old site 
 
   away.start()
   await cluster.pass(6_000)
-  const ports = { clock: west[0].process, timers: west[0].process }
-  await answer((done) => promoteSite(west[0], { isForced: true, isDryRun: false }, ports).then(done))
+  expect(await scenario.requestPromotion(west[0])).toMatchObject({ ok: true })
   await serving(west)
   expect(await storedOffset(west[1]), 'PROMOTED-1').toBe(0n)
   await publish(west[1], 'three')
@@ -116,7 +103,7 @@ test('a stream keeps its offsets through a promotion and back, and the old site 
   expect(await storedTexts(east[0])).toBe('one two three')
   expect(await savedTexts(east)).toBe('on-all on-mirrors uncovered')
 
-  await propose(west[0], { kind: 'beginSwitchover' })
+  await scenario.propose(west[0], { kind: 'beginSwitchover' })
   await serving(east)
   await grown(east[0])
   expect(await storedOffset(east[1])).toBe(2n)
@@ -130,11 +117,11 @@ test('a stream keeps its offsets through a promotion and back, and the old site 
 })
 
 test('a lag that a standby member invalidates is unknown in both sites until it is measured again', async () => {
-  const { cluster, east, west, propose } = await setUp()
+  const { cluster, east, west, scenario } = await setUp()
   const ages = () => [east[0], west[0]].map(({ application }) => application.standby.status().lag.ageMs)
   await cluster.poll('the lag is known', WAIT_MS, () => !ages().includes(undefined))
 
-  await propose(west[0], { kind: 'invalidateStandbyLag' })
+  await scenario.propose(west[0], { kind: 'invalidateStandbyLag' })
   expect(ages(), 'STANDBY-STREAM-9').toEqual([undefined, undefined])
   await cluster.poll('the lag is known again', WAIT_MS, () => !ages().includes(undefined))
 })

@@ -1,12 +1,11 @@
 /** Rounds and planned switchovers on whole nodes, with 80 ms of round trip between the sites and AMQP clients. */
 import { expect, test } from 'vitest'
+import { Scenario } from '../../test-support/site-scenario.ts'
 import { AmqpClient } from '../clients/amqp-client.ts'
-import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
-import { World } from '../world/world.ts'
+import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
 const WAIT_MS = 90_000
 const PUBLISH_GAP_MS = 7
-const FLAGS = { vhost: '/', durable: true, autoDelete: false, exclusive: false, serverNamed: false, mirrors: [] }
 const QUEUES = { classic: 'classic', quorum: 'quorum', stream: 'stream', consumed: 'quorum' }
 
 /** A client on every serving node publishes to all queues, repeats what was not confirmed, and consumes one queue. */
@@ -84,74 +83,62 @@ function consume(queue) {
   return { kind: 'basic.consume', queue, consumerTag: queue, ...flags, arguments: offset }
 }
 
-class Sites {
-  load = new Load()
+const lagOf = (node) => node.application.standby.status().lag
 
-  static async form(seed, { hasTransient = true } = {}) {
-    const sites = new Sites()
-    sites.load.hasTransient = hasTransient
-    sites.world = new World(seed)
-    const cluster = new SimCluster(sites.world, DEFAULT_SETTINGS)
-    sites.cluster = cluster
-    cluster.network.siteDelayMs = 40
-    await cluster.form({ onServing: (host) => sites.isLoaded && sites.load.connect(host) }, 3, 'east')
-    sites.east = cluster.nodesOf('east')
+/** The standby site joins under load. */
+async function form(seed, { hasTransient = true } = {}) {
+  const load = Object.assign(new Load(), { hasTransient })
+  let isLoaded = false
+  const hooks = { onServing: (host) => isLoaded && load.connect(host) }
+  const sites = await Scenario.form(3, 0, { seed, settings: DEFAULT_SETTINGS, hooks })
+  const { cluster, east } = sites
+  for (const [position, [name, type]] of Object.entries(QUEUES).entries())
+    await sites.addQueue(east[position % 3], name, { 'x-queue-type': type })
+  await cluster.settle('the queues run')
+  isLoaded = true
+  for (const { application } of east) load.connect(application)
 
-    for (const [position, [name, type]] of Object.entries(QUEUES).entries()) {
-      const typed = [{ name: 'x-queue-type', value: { type: 'longstr', value: type } }]
-      cluster.metadata.propose({ kind: 'declareQueue', ...FLAGS, name, arguments: typed, leader: 'abc'[position % 3] })
-    }
-    await cluster.settle('the queues are declared', () => sites.east[0].metadata.queueCount >= 4)
-    sites.isLoaded = true
-    for (const { application } of sites.east) sites.load.connect(application)
+  await cluster.pass(500)
+  await sites.addStandby(2)
+  await cluster.poll('the first copy is complete', WAIT_MS, () => lagOf(sites.west[0]).ageMs !== undefined)
+  return Object.assign(sites, { load })
+}
 
-    await cluster.pass(500)
-    sites.west = await cluster.addStandby(2, 'west')
-    await cluster.poll('the first copy is complete', WAIT_MS, () => sites.lagOf(sites.west[0]).ageMs !== undefined)
-    return sites
-  }
+/** Returns a function that reads the outcome on the same node, which restarts. */
+async function begin(sites, node) {
+  const results = []
+  void node.application.standby.switchOver().then((result) => results.push(result))
+  await sites.cluster.poll('the switchover has begun', WAIT_MS, () => results.length > 0)
+  expect(results[0]).toMatchObject({ ok: true })
+  return () => node.application?.standby?.outcome(results[0].value) ?? { kind: 'inProgress' }
+}
 
-  lagOf(node) {
-    return node.application.standby.status().lag
-  }
+async function awaitEnd(sites, outcome) {
+  await sites.cluster.poll('the switchover has ended', WAIT_MS, () => outcome().kind !== 'inProgress')
+  const ended = outcome()
+  await sites.cluster.settle('all nodes run in their roles')
+  return ended
+}
 
-  /** Returns a function that reads the outcome on the same node, which restarts. */
-  async begin(node) {
-    const results = []
-    void node.application.standby.switchOver().then((result) => results.push(result))
-    await this.cluster.poll('the switchover has begun', WAIT_MS, () => results.length > 0)
-    expect(results[0]).toMatchObject({ ok: true })
-    return () => node.application?.standby?.outcome(results[0].value) ?? { kind: 'inProgress' }
-  }
+/** Stops publishing, and consumes all queues. Returns the messages that were delivered more than once. */
+async function drain(sites) {
+  const { load, cluster } = sites
+  load.isPublishing = false
+  await cluster.poll('all publishes are confirmed', WAIT_MS, () => load.confirmed.length === load.count)
+  load.connect(sites.servingNode.application, ['classic', 'quorum', 'stream'])
+  await cluster.pass(8_000)
 
-  async ended(outcome) {
-    await this.cluster.poll('the switchover has ended', WAIT_MS, () => outcome().kind !== 'inProgress')
-    const ended = outcome()
-    await this.cluster.settle('all nodes run in their roles')
-    return ended
-  }
-
-  /** Stops publishing, and consumes all queues. Returns the messages that were delivered more than once. */
-  async drain() {
-    const { load, cluster } = this
-    load.isPublishing = false
-    await cluster.poll('all publishes are confirmed', WAIT_MS, () => load.confirmed.length === load.count)
-    const serving = [...cluster.nodes.values()].find(({ isServing }) => isServing)
-    load.connect(serving.application, ['classic', 'quorum', 'stream'])
-    await cluster.pass(8_000)
-
-    const received = new Set()
-    const repeated = load.delivered.filter(([message]) => received.has(message) || !received.add(message))
-    expect(
-      load.confirmed.filter((message) => !received.has(message)),
-      'lost messages',
-    ).toEqual([])
-    return repeated
-  }
+  const received = new Set()
+  const repeated = load.delivered.filter(([message]) => received.has(message) || !received.add(message))
+  expect(
+    load.confirmed.filter((message) => !received.has(message)),
+    'lost messages',
+  ).toEqual([])
+  return repeated
 }
 
 test('a switchover there and back, under load, loses and duplicates nothing', async () => {
-  const sites = await Sites.form(1)
+  const sites = await form(1)
   const { east, west, cluster, load } = sites
 
   for (const [caller, serving, standby] of [
@@ -159,7 +146,7 @@ test('a switchover there and back, under load, loses and duplicates nothing', as
     [east[2], east, west],
   ]) {
     const confirmedBefore = load.confirmed.length
-    expect(await sites.ended(await sites.begin(caller))).toEqual({ kind: 'finished' })
+    expect(await awaitEnd(sites, await begin(sites, caller))).toEqual({ kind: 'finished' })
     await cluster.pass(500)
 
     expect(serving.every(({ isServing }) => isServing)).toBe(true)
@@ -168,39 +155,39 @@ test('a switchover there and back, under load, loses and duplicates nothing', as
   }
 
   // As after any close, a delivery is repeated if the node had not read its acknowledgement.
-  const repeated = await sites.drain()
+  const repeated = await drain(sites)
   expect(repeated.filter(([message, isRedelivered]) => !(isRedelivered && message.startsWith('consumed')))).toEqual([])
   expect(repeated.length, 'at most the prefetch of five connections').toBeLessThanOrEqual(250)
   expect([...load.closeReasons].join()).toContain('320 CONNECTION_FORCED - the cluster is switching over')
 })
 
 test('the lag is below two seconds on every node, and names its reason while the link is cut', async () => {
-  const sites = await Sites.form(3)
+  const sites = await form(3)
   const { cluster, east, west } = sites
   await cluster.pass(1_000)
 
   const ages = []
   for (let sample = 0; sample < 30; sample += 1) {
     await cluster.pass(70)
-    ages.push(...[...east, ...west].map((node) => sites.lagOf(node).ageMs))
+    ages.push(...[...east, ...west].map((node) => lagOf(node).ageMs))
   }
   expect(Math.max(...ages)).toBeLessThan(2_000)
 
   cluster.cutSites()
   await cluster.pass(6_000)
-  expect(sites.lagOf(east[1]).obstacle.kind).toBe('standbyUnreachable')
-  const { confirmedBeforeMs } = sites.lagOf(west[0])
+  expect(lagOf(east[1]).obstacle.kind).toBe('standbyUnreachable')
+  const { confirmedBeforeMs } = lagOf(west[0])
 
   west[0].crash()
   west[0].start()
   await cluster.poll('the standby member has restarted', WAIT_MS, () => west[0].isRunning)
-  expect(sites.lagOf(west[0])).toMatchObject({ confirmedBeforeMs, obstacle: { kind: 'noReport' } })
+  expect(lagOf(west[0])).toMatchObject({ confirmedBeforeMs, obstacle: { kind: 'noReport' } })
 })
 
 test('a switchover finishes although the Raft leader crashes in the pause', async () => {
-  const sites = await Sites.form(4, { hasTransient: false })
+  const sites = await form(4, { hasTransient: false })
   const { cluster, east, west } = sites
-  const outcome = await sites.begin(west[0])
+  const outcome = await begin(sites, west[0])
   await cluster.poll('the pause has begun', WAIT_MS, () => outcome().phase === 'paused')
   await cluster.pass(500)
 
@@ -209,14 +196,14 @@ test('a switchover finishes although the Raft leader crashes in the pause', asyn
   await cluster.pass(3_000)
   leader.start()
 
-  expect(await sites.ended(outcome)).toEqual({ kind: 'finished' })
-  await sites.drain()
+  expect(await awaitEnd(sites, outcome)).toEqual({ kind: 'finished' })
+  await drain(sites)
 })
 
 test('the primary site serves again if the link is cut in the pause', async () => {
-  const sites = await Sites.form(5)
+  const sites = await form(5)
   const { cluster, east, load } = sites
-  const outcome = await sites.begin(east[0])
+  const outcome = await begin(sites, east[0])
   await cluster.poll('the pause has begun', WAIT_MS, () => outcome().phase === 'paused')
   cluster.cutSites()
   await cluster.pass(29_000)
@@ -226,5 +213,5 @@ test('the primary site serves again if the link is cut in the pause', async () =
   await cluster.pass(2_000)
   expect(outcome()).toEqual({ kind: 'cancelled', reason: 'timeout' })
   expect(load.confirmed.length).toBeGreaterThan(confirmedInPause)
-  await sites.drain()
+  await drain(sites)
 })
