@@ -186,6 +186,7 @@ test.each([
   [1_000, 'a rate limit', 90],
   [1_000, 'an alarm', 90],
   [10_000, 'a rate limit', 1_010],
+  [20_000, 'an alarm', 1_010],
 ])('a client that keeps publishing %i bytes, delayed by %s, is replaced within %i ms', async (bytes, delay, waitMs) => {
   const { world, cluster, first } = await start()
   first.publish('other', Buffer.alloc(10_000))

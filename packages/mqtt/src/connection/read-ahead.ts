@@ -145,7 +145,8 @@ export class ReadAhead {
 
     const isIncomplete = this.#isCutOff()
     const isDelayedBurst = (pause === 'lasting' || this.#wasHeldBack) && this.#host.isInBurst()
-    if (!isIncomplete && !isDelayedBurst) this.#uncertainRounds += 1
+    // After a pause, the gaps between flights are probably round trips.
+    if (!isIncomplete && !(isDelayedBurst && this.#roundBytes === 0)) this.#uncertainRounds += 1
     if (this.#roundBytes > 0 && !this.#wasHeldBack) {
       const isWhole = !isIncomplete && this.#roundBytes < FLIGHT_BYTES_MIN
       this.#wholeRounds = Math.max(0, this.#wholeRounds + (isWhole ? 1 : -1 / CUT_ROUNDS_PER_WHOLE))
