@@ -4,6 +4,7 @@ import type { World } from '../world/world.ts'
 import { ClusterDegradation } from './degraded/cluster-degradation.ts'
 import type { LaneFabric } from './lane-fabric.ts'
 import type { SimNode } from './sim-node.ts'
+import { ClusterUpgrade } from './upgrade/cluster-upgrade.ts'
 
 /** `all-faults` adds partitions, false suspicions, frozen processes, broken lanes, lag, disk faults and clock jumps to `crashes`. */
 export type FaultMode = 'none' | 'crashes' | 'all-faults'
@@ -26,6 +27,7 @@ const DEMOTION_MS = 3_000
 
 export class ClusterFaults {
   readonly degraded: ClusterDegradation
+  readonly upgrade: ClusterUpgrade
   readonly #world: World
   readonly #network: SimNetwork
   readonly #fabric: LaneFabric
@@ -51,6 +53,7 @@ export class ClusterFaults {
     this.#network = network
     this.#fabric = fabric
     this.#nodes = nodes
+    this.upgrade = new ClusterUpgrade(world, nodes)
     this.degraded = new ClusterDegradation(world, network)
     this.#areClocksSteady = world.chance(0.7)
     this.#gapMsMax = world.between(GAP_MS_MAX / 6, GAP_MS_MAX)
@@ -61,6 +64,7 @@ export class ClusterFaults {
   }
 
   begin(mode: FaultMode): void {
+    this.upgrade.schedule()
     if (mode === 'none') return
     this.#isActive = true
     if (mode === 'all-faults') this.degraded.begin(this.#nodes())

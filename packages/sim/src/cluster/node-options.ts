@@ -19,6 +19,7 @@ import type { Seed } from './node-installation.ts'
 import type { MixableSettings, MixedSettings } from './settings/mixed-settings.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimNode } from './sim-node.ts'
+import type { ClusterUpgrade } from './upgrade/cluster-upgrade.ts'
 
 /** The configuration that all nodes of a cluster share. */
 export interface NodeSettings extends MixableSettings {
@@ -76,6 +77,7 @@ export interface SimNodeOptions {
   readonly settings: NodeSettings
   readonly mixedSettings: MixedSettings
   readonly age: ClusterAge
+  readonly upgrade: ClusterUpgrade
   /** The metadata that the checks read, if the cluster has one history. */
   readonly committed: Metadata | undefined
   readonly hooks: NodeHooks

@@ -145,6 +145,7 @@ export class SimCluster {
       settings,
       mixedSettings: this.mixedSettings,
       age: this.age,
+      upgrade: this.faults.upgrade,
       committed: settings.hasOneHistory ? this.metadata.committed : undefined,
       onMetadata: (service) =>
         settings.hasOneHistory ? this.metadata.observe(service) : this.streams.follow(node.id, service),

@@ -431,7 +431,7 @@ export class SimNode {
       crc32: checksum,
       drawSalt: () => random.below(2 ** 32),
       describeError: (error) => this.#describe(error),
-      found: (store) => this.#found(self, store),
+      found: (store) => this.#found(this.#options.upgrade.founder(self), store),
       heartbeatMs,
       cluster: {
         partitionHandling,

@@ -83,7 +83,7 @@ export class CommitRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
@@ -97,6 +97,7 @@ export class CommitRun {
     for (const host of cluster.hosts) this.#onServing(host)
     if (layout !== 'trio') this.#moveLeaders()
     await cluster.pass(LEAD_IN_MS)
+    this.#cluster.faults.upgrade.schedule()
     if (layout === 'pair') await this.#partitionPair()
     else if (layout === 'trio') await this.#trioFaults.run()
     else {

@@ -67,6 +67,7 @@ export class FormationRun {
     await this.#declareReplicatedQueues()
     if (!MAY_BE_ALONE.includes(this.mode)) this.#cluster.check = () => this.#checkOneCluster()
 
+    this.#cluster.faults.upgrade.schedule(60_000)
     for (const order of ORDERS) {
       await this.#stop(this.#inOrder())
       await this.#start(this.#inOrder(order))

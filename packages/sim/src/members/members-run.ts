@@ -70,7 +70,7 @@ export class MembersRun {
   }
 
   run(): Promise<{ readonly [name: string]: number }> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.1.0')
   }
 
   async #runWorkload(): Promise<{ readonly [name: string]: number }> {
@@ -80,6 +80,7 @@ export class MembersRun {
     if (world.chance(0.8)) this.#operators.setPolicy()
     await this.#declare(names)
     await this.#cluster.pass(1_500)
+    this.#cluster.faults.upgrade.schedule(15_000)
     if (world.chance(0.5)) this.#cuts.start()
     for (let commands = 5 + world.random.below(12); commands > 0; commands -= 1) {
       this.#operators.act()

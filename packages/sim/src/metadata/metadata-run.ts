@@ -95,7 +95,7 @@ export class MetadataRun {
 
   /** Throws a SimulationError on a violation. */
   run(): Promise<MetadataRunReport> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.1.0')
   }
 
   async #runWorkload(): Promise<MetadataRunReport> {
@@ -116,6 +116,7 @@ export class MetadataRun {
       hasTrueClocks: this.plan.hasTrueClocks,
     })
     this.#isFaulty = true
+    this.#cluster.faults.upgrade.schedule(FAULTS_MS)
     faults.start()
     this.#operators.start()
     await this.#cluster.pass(startMs + FAULTS_MS - this.#world.nowMs)

@@ -11,6 +11,7 @@ import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
 import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
+import type { Release } from '../cluster/upgrade/release-flags.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
 import { RateOperator } from '../operators/rate-operator.ts'
@@ -153,7 +154,13 @@ export class MirrorRun {
   }
 
   run(): Promise<MirrorRunReport> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), this.#oldestRelease())
+  }
+
+  #oldestRelease(): Release {
+    if (this.#rate !== undefined) return '0.4.0'
+    if (this.#isMaintained) return '0.3.0'
+    return this.#isZoned ? '0.2.0' : '0.1.0'
   }
 
   async #runWorkload(): Promise<MirrorRunReport> {

@@ -51,7 +51,7 @@ export class MqttMergeRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
@@ -79,6 +79,7 @@ export class MqttMergeRun {
     await cluster.pass(world.between(100, 500))
     if (world.chance(0.3)) await this.#restartNode()
     ledger.allowDuplicatesUpTo(Number.POSITIVE_INFINITY)
+    this.#cluster.faults.upgrade.schedule()
     do await this.#partition()
     while (world.chance(0.25))
     await this.#publishAfterMerge()

@@ -60,7 +60,7 @@ export class MqttRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

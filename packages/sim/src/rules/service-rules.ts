@@ -18,7 +18,10 @@
  */
 
 import type { AgeReport } from '../cluster/age/cluster-age.ts'
+import { isGrouped } from '../cluster/groups/node-groups.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { UpgradeReport } from '../cluster/upgrade/cluster-upgrade.ts'
+import type { Release } from '../cluster/upgrade/release-flags.ts'
 import type { World } from '../world/world.ts'
 import { checkAlarmEnds } from './alarm-probe.ts'
 import { checkOrderlyClose } from './batch-probe.ts'
@@ -30,16 +33,21 @@ import { MemoryAudit } from './memory-audit.ts'
 import { ProbeVhost } from './probe-vhost.ts'
 import { WorkerProbe } from './worker-probe.ts'
 
+/** Enough for an election and one commit for each flag. */
+const UPGRADE_MS_MAX = 60_000
+
 /**
  * Runs a workload from before its cluster forms, at the age that its seed draws, and then checks the rules. The workload
- * must heal its faults.
+ * must heal its faults. `oldestRelease` is the first one with the features that it uses and the guarantees that it checks.
  */
 export async function withServiceRules<Report extends object>(
   world: World,
   cluster: SimCluster,
   workload: () => Promise<Report>,
-): Promise<Report & AgeReport & DegradedReport> {
+  oldestRelease: Release = '0.5.0',
+): Promise<Report & AgeReport & UpgradeReport & DegradedReport> {
   cluster.age.draw()
+  cluster.faults.upgrade.draw(isGrouped(world) ? '0.5.0' : oldestRelease)
   cluster.faults.degraded.draw()
   cluster.clocks.draw()
   cluster.mixedSettings.draw()
@@ -48,12 +56,22 @@ export async function withServiceRules<Report extends object>(
   const age = cluster.age.report(cluster.newestMetadata.appliedIndex)
   cluster.endWorkload()
   await checkOpenConnections(cluster)
+  const upgrade = await finishUpgrade(cluster)
   await checkHeartbeats(world, cluster)
   const vhost = await ProbeVhost.create(world, cluster, 'probes')
   await runProbes(vhost)
   const degraded = await checkDegradedPart(vhost)
   await memory.check()
-  return { ...report, ...age, ...degraded, ...cluster.clocks.counts, ...cluster.mixedSettings.counts }
+  return { ...report, ...age, ...upgrade, ...degraded, ...cluster.clocks.counts, ...cluster.mixedSettings.counts }
+}
+
+/** The probes check today's guarantees. */
+async function finishUpgrade(cluster: SimCluster): Promise<UpgradeReport> {
+  const { upgrade } = cluster.faults
+  const report = upgrade.report(cluster.newestMetadata.featureFlags)
+  upgrade.begin()
+  await cluster.poll('all feature flags are enabled', UPGRADE_MS_MAX, () => upgrade.isFinished)
+  return report
 }
 
 async function runProbes(vhost: ProbeVhost): Promise<void> {

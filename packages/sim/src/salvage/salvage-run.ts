@@ -106,7 +106,7 @@ export class SalvageRun {
   }
 
   run(): Promise<SalvageRunReport> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
   }
 
   async #runWorkload(): Promise<SalvageRunReport> {
@@ -119,6 +119,7 @@ export class SalvageRun {
     this.#stream?.declare()
     await this.#declareMissing()
     this.#stream?.startPublishers(() => this.#isOver)
+    this.#cluster.faults.upgrade.schedule()
     const rounds = hasWork && world.chance(0.3) ? 2 : 1
     while (this.#round < rounds) await this.#partition(this.#round === rounds - 1 ? this.#probe : undefined)
     await cluster.poll('all nodes serve', SERVE_MS_MAX, () => cluster.areServing())

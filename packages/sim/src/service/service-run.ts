@@ -57,6 +57,7 @@ export class ServiceRun {
     const election = new ElectionProbe(vhost)
     workers.beginJobs()
     await cluster.pass(LEAD_IN_MS)
+    this.#cluster.faults.upgrade.schedule()
     if (this.mode === 'stall') await this.#stall(vhost, election)
     else {
       cluster.faults.begin('all-faults')

@@ -67,6 +67,7 @@ export class StallRun {
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const world = this.#world
     await this.#cluster.form({ onServing: () => {} }, this.#size)
+    this.#cluster.faults.upgrade.schedule(15_000)
     const extra = world.pick<Stall>(['brief', 'timed', 'absence']) ?? 'timed'
     const stalls: readonly Stall[] = ['absence', extra, 'long', 'timed']
     for (const [number, stall] of stalls.entries()) await this.#play(stall, await this.#prepare(number))

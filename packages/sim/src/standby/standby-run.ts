@@ -123,6 +123,7 @@ export class StandbyRun {
     const [world, cluster, { ledger, deliveries, answers, offsets }] = [this.#world, this.#cluster, this.#context]
     world.note('plan', this.plan)
     await this.#setUp()
+    this.#cluster.faults.upgrade.schedule()
     for (const episode of this.plan.episodes) await this.#play(episode)
 
     const healedMs = world.nowMs

@@ -45,7 +45,7 @@ export class TransactionalRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.2.0')
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
