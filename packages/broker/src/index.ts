@@ -102,6 +102,9 @@ export { type RestoreSink, SnapshotSource } from './queues/local/views/backup-vi
 export type { NotingQueue, QueueSafety, UnlistedQueue } from './queues/local/views/noting-queue.ts'
 export { type BrowsableQueue, guardAdmission } from './queues/local/views/noting-queue.ts'
 export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher.ts'
+export type { CatchUpWindow } from './queues/mirror/slow-peers/catch-up-window.ts'
+export type { PeerLatenessFacts, TimedLeader } from './queues/mirror/slow-peers/peer-lateness.ts'
+export { SlowPeers } from './queues/mirror/slow-peers/slow-peers.ts'
 export {
   ackTimeoutMs,
   keepsProgress,

@@ -2,7 +2,7 @@
 
 import { crc32 } from 'node:zlib'
 import type { ChunkListener, Stream } from '@warren/broker'
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory, SlowPeers } from '@warren/broker'
 import type { ProposeDone } from '@warren/cluster'
 import { ChunkBuilder, chunkBytes, chunkEndOffset, EntryCursor, type TrackingEntry } from '@warren/codec'
 import { SILENT_LOG } from '@warren/kernel'
@@ -126,6 +126,13 @@ class FakeNetwork implements Fake<StreamNetwork> {
   }
 }
 
+/** For a node whose peers are never late. */
+export function healthyPeers(time: ManualTime): SlowPeers {
+  return new SlowPeers(
+    fake({ clock: time, timers: time, turn: {}, metadata: { metadata: { member: () => undefined } } }),
+  )
+}
+
 /** The parts of the `StreamNode` of node a. `proposals` stay open until the test calls their `done`. */
 export function fakeNode() {
   const time = new ManualTime()
@@ -139,6 +146,7 @@ export function fakeNode() {
     clock: time,
     timers: time,
     network: new FakeNetwork(),
+    slowPeers: healthyPeers(time),
     limits: { ...DEFAULT_STREAM_LIMITS },
     account: new NodeMemory(time).open(),
     log: { ...SILENT_LOG, warn: vi.fn(), error: vi.fn() },

@@ -10,7 +10,7 @@ import { StreamGroups } from '../src/groups/stream-groups.ts'
 import { readRange } from '../src/replica/read-range.ts'
 import { StreamDirectory } from '../src/stream-directory.ts'
 import { openStreamStorage } from '../src/stream-storage.ts'
-import { simpleEntry, streamRecord, textsOf } from './stream-fakes.ts'
+import { healthyPeers, simpleEntry, streamRecord, textsOf } from './stream-fakes.ts'
 
 export const UID = 7
 const ALONE = { epoch: 1, mirrors: [], syncSet: ['a'], standby: 's' }
@@ -123,6 +123,7 @@ export class StreamSites {
       random: { below: () => 1 },
       dispatcher: {},
       lengthLimits: {},
+      slowPeers: healthyPeers(time),
       standbySyncRate: new StandbySyncRate(time, this.syncBytesPerSecond),
       hasStandbyDiskAlarm: () => this.hasDiskAlarm,
       openLane: (peer) => (this.nodes.has(peer) && this.nodes.has(name) ? this.#lane(name, peer) : undefined),

@@ -44,6 +44,7 @@ function lead(changes = {}, { isDraining = false, hasFlag = true, returnsCount =
   const registry = new MirrorRegistry({
     nodeId: A,
     metadata: { metadata: { member, featureFlags: { has: () => hasFlag } }, propose },
+    messageLog: {},
     turn: new Turn(time),
     clock: time,
     timers: time,

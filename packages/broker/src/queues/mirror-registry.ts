@@ -16,7 +16,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { awaitsRelease, hasAppliedMirrors, hasCapability, type QueueRecord } from '@warren/model'
+import { awaitsRelease, hasAppliedMirrors, hasCapability, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Account } from '../memory/account.ts'
@@ -34,6 +34,7 @@ import { SyncSetProposals } from './mirror/overload/sync-set-proposals.ts'
 import { PartedReplicas } from './mirror/parted-replicas.ts'
 import type { Replica, ReplicaHost } from './mirror/replica.ts'
 import { ReplicaTable } from './mirror/replica-table.ts'
+import { SlowPeers } from './mirror/slow-peers/slow-peers.ts'
 import { proposeWith } from './mirror/sync-set-changes.ts'
 import { requeueNotesPerSlice } from './notes/return-notes.ts'
 import type { MirrorRecords, PeerConnection } from './peers/peer-connection.ts'
@@ -104,6 +105,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly nodeId: NodeId
   readonly parted: PartedReplicas
   readonly replicas: ReplicaTable
+  readonly slowPeers: SlowPeers
   readonly #options: MirrorRegistryOptions
   /** The replicas that the metadata no longer lists, and when each will be dropped. */
   readonly #leaving = new Map<QueueUid, number>()
@@ -123,7 +125,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.turn = options.turn
     this.nodeId = options.nodeId
     this.replicas = new ReplicaTable(this, options.account)
+    this.slowPeers = new SlowPeers(options)
     this.#leaderHost = {
+      slowPeers: this.slowPeers,
       nodeId: options.nodeId,
       messageLog: options.messageLog,
       clock: options.clock,
@@ -150,6 +154,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** The application stops. */
   stop(): void {
     this.#leaders.stop()
+    this.slowPeers.lateness.stop()
     this.#sessionLog.flush()
   }
 
@@ -276,6 +281,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   durable(upTo: number): void {
+    this.slowPeers.lateness.check()
     const replicas = this.#awaitingSync
     if (replicas.length === 0) return
     this.#awaitingSync = []
@@ -299,6 +305,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** `stalledMs` is the total time of this node's own stalls, for which no mirror is removed from a sync set. */
   tick(stalledMs = 0): void {
     const nowMs = this.#options.clock.nowMs()
+    this.slowPeers.tick()
     this.#leaders.tick(stalledMs)
     this.#options.publisher.considerMirrors()
     this.parted.tick()
@@ -318,6 +325,12 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     if (lane === undefined) return
     writeMirrorNumbers(lane.writer, KIND_MIRROR_WAKE, record)
     lane.mark()
+  }
+
+  /** LATE-1. The queues that wait for a node do not wait for the next tick once the cluster has demoted it. */
+  onEvents(events: readonly MetadataEvent[]): void {
+    if (events.some((event) => event.kind === 'memberChanged' && event.member.demotion !== event.before.demotion))
+      this.#leaders.dropLateReplicas()
   }
 
   opened(node: NodeId): void {

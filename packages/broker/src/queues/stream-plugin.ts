@@ -9,6 +9,7 @@ import type { Turn } from '../turn.ts'
 import type { LengthLimiter } from './local/admission.ts'
 import type { MessageDispatcher } from './message-dispatcher.ts'
 import type { MirrorLane } from './mirror/mirrored-queue.ts'
+import type { SlowPeers } from './mirror/slow-peers/slow-peers.ts'
 import type { OwnLeadership } from './own-leadership.ts'
 import type { StreamRecords } from './peers/peer-connection.ts'
 
@@ -25,6 +26,7 @@ export interface StreamPluginHost {
   readonly timers: Timers
   readonly random: Random
   readonly log: Log
+  readonly slowPeers: SlowPeers
   readonly standbySyncRate: StandbySyncRate
   /** Whether this node itself has a disk alarm, and so must not take copies from the other site. */
   hasStandbyDiskAlarm(): boolean

@@ -148,17 +148,17 @@ describe('the progress of a mirror', () => {
     expect(progress.mayFill).toBe(true)
   })
 
-  test('after a slice it rests for a while, unless it is compared anew', () => {
+  test('a rate limit pauses the fill after a slice, until the next comparison', () => {
     const progress = new MirrorProgress()
     progress.opened(9)
     progress.compared(IndexRuns.of([2, 3]))
     progress.nextMissing()
-    progress.sliceSent(1000)
+    progress.sliceSent(1000, 20)
     expect(progress.confirmedFill(1005)).toBe(15)
     expect(progress.mayFill).toBe(false)
     progress.resumeFill()
     expect(progress.mayFill).toBe(true)
-    progress.sliceSent(1010)
+    progress.sliceSent(1010, 40)
     expect(progress.confirmedFill(1020)).toBe(30)
     progress.opened(9)
     progress.compared(IndexRuns.of([3]))
@@ -257,7 +257,7 @@ describe('the sessions of a mirror', () => {
 
   test('a cancelled fill neither pauses nor completes (PROGRESS-2)', () => {
     const progress = compare([2])
-    progress.sliceSent(0)
+    progress.sliceSent(0, 20)
 
     progress.setFilling(false)
 

@@ -8,7 +8,6 @@
  * until then.
  */
 import type { IndexRuns } from './index-runs.ts'
-import { SlicePace } from './slice-pace.ts'
 
 /**
  * - closed: no replication session.
@@ -32,7 +31,8 @@ export class MirrorProgress {
   #sentCount = 0
   /** True while a fill slice waits for the mirror's confirmation. */
   #owesSlice = false
-  readonly #pace = new SlicePace()
+  /** The earliest time at which a rate limit allows the next slice. */
+  #nextSliceAtMs = 0
   #isPaused = false
   #isWanted: boolean | undefined = undefined
   /** The time since which the mirror has been behind without making progress. */
@@ -71,11 +71,6 @@ export class MirrorProgress {
     return this.#phase === 'filling' && !this.#owesSlice && !this.#isPaused
   }
 
-  /** The size of the next fill slice. */
-  get sliceBytes(): number {
-    return this.#pace.bytes
-  }
-
   /** The number of missing messages sent so far, or undefined if no fill is running. */
   get syncedCount(): number | undefined {
     const isSyncing = (this.#phase === 'filling' || this.#phase === 'closing') && this.#missing?.firsts[0] !== undefined
@@ -85,6 +80,11 @@ export class MirrorProgress {
   /** The mirror has every message up to this index, as durably as required. */
   get acknowledged(): number {
     return this.#acknowledged
+  }
+
+  /** The latest index that the mirror has acknowledged, although it may lack earlier ones. No confirm relies on it. */
+  get answered(): number {
+    return this.#phase === 'streaming' ? this.#acknowledged : this.#streamed
   }
 
   /** True if the mirror may join the sync set. */
@@ -190,10 +190,12 @@ export class MirrorProgress {
     return index
   }
 
-  /** Pauses the fill until the mirror confirms this slice, and at least for `intervalMs`. */
+  /** Pauses the fill until the mirror confirms this slice, and until `intervalMs` after the slice was due. */
   sliceSent(nowMs: number, intervalMs = 0): void {
     this.#owesSlice = true
-    this.#pace.sent(nowMs, intervalMs)
+    // A timer that fires late must not lower the rate.
+    const isOnSchedule = nowMs - this.#nextSliceAtMs < intervalMs
+    this.#nextSliceAtMs = (isOnSchedule ? Math.min(nowMs, this.#nextSliceAtMs) : nowMs) + intervalMs
   }
 
   /** Records that all missing messages were sent. */
@@ -205,7 +207,7 @@ export class MirrorProgress {
    * Records that the mirror has synced the fill so far. Returns the delay after which `resumeFill` must be called, or 0.
    */
   confirmedFill(nowMs: number): number {
-    const delayMs = this.#owesSlice ? this.#pace.written(nowMs) : 0
+    const delayMs = this.#owesSlice ? this.#nextSliceAtMs - nowMs : 0
     this.#owesSlice = false
     this.#isPaused = this.#phase === 'filling' && delayMs > 0
     if (this.#phase !== 'closing') return this.#isPaused ? delayMs : 0

@@ -1,10 +1,11 @@
 /**
  * The leader's side of the replication to one replica. A feed reads the leader's log from where the replica ends, so new
- * chunks and catching up are one mechanism. It pauses while the lane is congested or its window is full.
+ * chunks and catching up are one mechanism. It pauses while the lane is congested or its window is full. The feeds
+ * that no confirm waits for also share the `CatchUpWindow` of their replicas' node.
  */
 
-import type { CommitPoint } from '@warren/broker'
-import { errorMessage, type NodeId } from '@warren/kernel'
+import type { CatchUpWindow, CommitPoint } from '@warren/broker'
+import { errorMessage, type NodeId, present } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { StreamLog, StreamReader } from '@warren/storage'
 import { type Have, type StreamAddress, shapeOf, type ToFollower } from '../protocol/stream-messages.ts'
@@ -14,6 +15,16 @@ import type { StreamNode } from '../replica/stream-node.ts'
 
 /** The bytes that a replica may have received without having synced them. It covers a slow sync at full speed. */
 const WINDOW_BYTES = 16_777_216
+
+/** While more feeds wait for a shared window, they do so without read buffers. */
+const BUFFERED_FEEDS_MAX = 4
+
+interface SentChunks {
+  readonly endIndex: number
+  readonly bytes: number
+  /** Undefined unless the chunks count in the shared window. */
+  readonly sentAtMs: number | undefined
+}
 
 export interface FeedSource extends StreamAddress {
   readonly record: QueueRecord
@@ -63,6 +74,9 @@ export class ReplicaFeed {
   readonly #source: FeedSource
   readonly #to: NodeId
   readonly #flow: FeedFlow
+  readonly #sharedWindow: (() => CatchUpWindow | undefined) | undefined
+  /** Defined once the shared window has applied to this feed. */
+  #usedWindow: CatchUpWindow | undefined = undefined
   /** Defined from the replica's `have` on. */
   #reader: StreamReader | undefined = undefined
   #sentIndex = 0
@@ -70,12 +84,20 @@ export class ReplicaFeed {
   #confirmableIndex = 0
   #wasPartial = false
   #wasOnlyCut = false
-  #unacknowledged: { readonly endIndex: number; readonly bytes: number }[] = []
+  #unacknowledged: SentChunks[] = []
   #unacknowledgedBytes = 0
   /** When a tick first saw the replica behind, since its last progress. */
   #behindSinceMs: number | undefined = undefined
 
-  constructor(node: StreamNode, source: FeedSource, to: NodeId, flow: FeedFlow) {
+  /** `sharedWindow` returns the window that applies at the moment, if any. */
+  constructor(
+    node: StreamNode,
+    source: FeedSource,
+    to: NodeId,
+    flow: FeedFlow,
+    sharedWindow?: () => CatchUpWindow | undefined,
+  ) {
+    this.#sharedWindow = sharedWindow
     this.#node = node
     this.#source = source
     this.#to = to
@@ -139,7 +161,9 @@ export class ReplicaFeed {
     this.acknowledged = syncedIndex
     const bytesBefore = this.#unacknowledgedBytes
     while ((this.#unacknowledged[0]?.endIndex ?? Number.POSITIVE_INFINITY) <= syncedIndex) {
-      this.#unacknowledgedBytes -= this.#unacknowledged.shift()?.bytes ?? 0
+      const { bytes, sentAtMs } = present(this.#unacknowledged.shift())
+      this.#unacknowledgedBytes -= bytes
+      if (sentAtMs !== undefined) this.#usedWindow?.synced(this, bytes, sentAtMs)
     }
     this.#flow.settled?.(bytesBefore - this.#unacknowledgedBytes)
     this.pump()
@@ -176,20 +200,30 @@ export class ReplicaFeed {
     const { log, replica, record } = this.#source
     const reader = this.#reader
     const limitIndex = this.#flow.limitIndex(log)
+    const window = this.#sharedWindow?.()
+    this.#usedWindow ??= window
     while (reader !== undefined && this.#sentIndex < limitIndex && this.#unacknowledgedBytes < WINDOW_BYTES) {
       if (this.#node.network.mustWait(this.#to, this.pump)) return
       if (this.#sentIndex < log.firstIndex) {
         this.#sendBase()
         return
       }
+      const bytesMax = window?.capacityFor(this)
+      if (window !== undefined && bytesMax === 0) {
+        window.wait(this)
+        if (window.waitingCount > BUFFERED_FEEDS_MAX) this.dropBuffers()
+        break
+      }
       const isCatchingUp = !this.isInSync && !record.syncSet.includes(this.#to)
       if (!this.#flow.take(this, isCatchingUp)) return
-      const batch = replica.read(reader, limitIndex, undefined, this.pump)
+      const batch = replica.read(reader, limitIndex, bytesMax, this.pump)
       if (batch === undefined && reader.isLoading) return
       if (batch === undefined) break
       this.#send({ kind: 'chunks', session: this.session, fromIndex: this.#sentIndex }, batch.bytes)
       this.#sentIndex = reader.nextIndex
-      this.#unacknowledged.push({ endIndex: this.#sentIndex, bytes: batch.bytes.length })
+      window?.sent(this, batch.bytes.length)
+      const sentAtMs = window && this.#node.clock.nowMs()
+      this.#unacknowledged.push({ endIndex: this.#sentIndex, bytes: batch.bytes.length, sentAtMs })
       this.#unacknowledgedBytes += batch.bytes.length
       this.#flow.sent?.(batch.bytes.length)
       batch.release()
@@ -218,6 +252,7 @@ export class ReplicaFeed {
     this.#reader = undefined
     this.#source.replica.forget(this.pump)
     this.#unacknowledged = []
+    this.#usedWindow?.release(this)
     this.#flow.settled?.(this.#unacknowledgedBytes)
     this.#unacknowledgedBytes = 0
     this.#flow.release(this)

@@ -27,7 +27,7 @@
  * resend their unconfirmed batches to it.
  */
 
-import type { CommitPoint } from '@warren/broker'
+import type { CatchUpWindow, CommitPoint, TimedLeader } from '@warren/broker'
 import { ackTimeoutMs, keepsProgress, proposeWith, SyncSetChanges } from '@warren/broker'
 import type { ChunkBuilder } from '@warren/codec'
 import { assert, type Epoch, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
@@ -61,7 +61,7 @@ export function epochIdOf({ uid, epochs }: QueueRecord): number {
   return epochs.at(-1)?.begunAt ?? uid
 }
 
-export class StreamLeader {
+export class StreamLeader implements TimedLeader {
   readonly uid: QueueUid
   readonly epoch: Epoch
   readonly replica: LocalReplica
@@ -96,14 +96,18 @@ export class StreamLeader {
     this.epoch = record.epoch
     this.#epochId = epochIdOf(record)
     this.#firstOffset = firstOffsetOf(node.metadata.metadata, record)
-    this.#changes = new SyncSetChanges(this, proposeWith(node.metadata), () => this.#advance())
+    const { lateness } = node.slowPeers
+    this.#changes = new SyncSetChanges(this, proposeWith(node.metadata), () => this.#advance(), lateness)
     this.#rescue = new DamageRescue(node, this, this.#feeds)
 
     // STREAM-5. An earlier leader may have confirmed the whole inherited log, so all of it waits to be committed.
     this.#markEnd()
     replica.becomeCurrent(log, 0)
 
-    replica.onSynced = () => this.#advance()
+    replica.onSynced = () => {
+      lateness.check(this)
+      this.#advance()
+    }
     replica.maySkip = (damage) => this.#rescue.maySkip(damage) // STREAM-7
     this.update(record)
   }
@@ -116,6 +120,23 @@ export class StreamLeader {
   /** For `SyncSetChanges`: the index up to which the node's replica is synced. The local log is awaited separately. */
   reachedBy(node: NodeId): number {
     return node === this.record.leader ? Number.POSITIVE_INFINITY : (this.#feeds.get(node)?.acknowledged ?? 0)
+  }
+
+  answeredBy(node: NodeId): number | undefined {
+    const feed = this.#feeds.get(node)
+    return feed?.isReading === true ? feed.acknowledged : undefined
+  }
+
+  hasSynced(index: number): boolean {
+    return this.log.syncedIndex >= index
+  }
+
+  dropLateReplicas(): void {
+    this.#changes.dropExcluded(this)
+  }
+
+  #windowFor(node: NodeId): CatchUpWindow | undefined {
+    return this.#changes.isAwaited(node) ? undefined : this.#node.slowPeers.windows.of(node)
   }
 
   /** The offset of the next message (OFFSETGAP-1, OFFSETGAP-4, OFFSETGAP-5). */
@@ -158,7 +179,7 @@ export class StreamLeader {
 
     for (const node of mirrors) {
       if (this.#feeds.has(node)) continue
-      this.#feeds.set(node, new ReplicaFeed(this.#node, this, node, this.#options.turns))
+      this.#feeds.set(node, new ReplicaFeed(this.#node, this, node, this.#options.turns, () => this.#windowFor(node)))
       this.#open(node)
     }
 
@@ -166,7 +187,14 @@ export class StreamLeader {
 
     // A member of the sync set has finished joining it.
     for (const node of syncSet) this.#changes.end(node)
+    if (isBelowMinimum(record)) this.#readmitLateReplicas()
     this.#advance()
+  }
+
+  /** LATE-5 */
+  #readmitLateReplicas(): void {
+    for (const [node, feed] of this.#feeds)
+      if (this.#node.slowPeers.lateness.wasLate(node)) this.#changes.grow(node, feed)
   }
 
   /** Seals the builder's content as the next chunk. Call `flush` after the last chunk of the turn. */
@@ -179,6 +207,7 @@ export class StreamLeader {
 
     this.log.append(builder, this.#epochId)
     this.#markEnd()
+    this.#node.slowPeers.lateness.sent(this, this.log.endIndex, this.log.endIndex, this.#changes)
   }
 
   /** As `append`, for a restore: the chunk starts at `offset` and has the time `timeMs`, unless the log is beyond them. */
@@ -227,6 +256,7 @@ export class StreamLeader {
 
     if (message.kind === 'have') feed.positionReported(message)
     else feed.acknowledge(message.syncedIndex)
+    if (message.kind === 'ack') this.#node.slowPeers.lateness.acknowledged(this, from)
     this.#advance()
 
     const mayHaveCaughtUp = message.kind === 'have' || this.#changes.isJoining(from)
@@ -247,6 +277,7 @@ export class StreamLeader {
     this.#rescue.tick()
     for (const standby of this.#standbys) standby.tick()
 
+    this.#changes.countSilent((node, ms) => this.#feeds.get(node)?.isOverdue(nowMs, ms, isAppendWaiting) === true)
     for (const [node, feed] of this.#feeds) {
       const hasSession = feed.session !== 0
       if (!hasSession) this.#open(node)
@@ -259,6 +290,7 @@ export class StreamLeader {
       const hasTimedOut = isOverdue && this.#node.metadata.metadata.member(node)?.running !== false
       this.#changes.review(node, feed, { mayStay: !hasTimedOut && !hasLostData, mayJoin: !isOverdue })
     }
+    this.dropLateReplicas()
   }
 
   close(): void {
@@ -266,6 +298,7 @@ export class StreamLeader {
     this.#changes.close()
     for (const feed of this.#feeds.values()) feed.close()
     for (const standby of this.#standbys) standby.close()
+    this.#node.slowPeers.lateness.check(this)
 
     this.replica.isCurrent = false
     this.replica.onSynced = () => {}

@@ -38,6 +38,7 @@ import type { DormantReplica } from '../mirror/dormant-replica.ts'
 import type { FormerMember } from '../mirror/former-members.ts'
 import type { Replica } from '../mirror/replica.ts'
 import type { ReplicaTable } from '../mirror/replica-table.ts'
+import type { PeerLatenessFacts } from '../mirror/slow-peers/peer-lateness.ts'
 import type { Note } from '../notes/note-kinds.ts'
 import { receivedAtSiteChange } from '../notes/standby-notes.ts'
 import type { PeerConnections } from '../peers/peer-connections.ts'
@@ -283,6 +284,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** This node's replica of a queue that another node leads. A dormant replica is not woken. */
   replica(uid: QueueUid): Replica | DormantReplica | undefined {
     return this.#parts.mirrors.replica(uid)
+  }
+
+  /** How far each peer lags in the quorum queues and streams that this node leads. */
+  peerLateness(): readonly PeerLatenessFacts[] {
+    return this.#parts.mirrors.slowPeers.lateness.facts()
   }
 
   get replicas(): Pick<ReplicaTable, 'counts' | 'dormantCount' | 'findDormant'> {

@@ -158,7 +158,7 @@ export class QueueParts {
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.mirrors, standby: this.standby, resendBuffers: this.resendBuffers }
     const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
-    this.streams = options.createStreams?.(streamHost) ?? NO_STREAMS
+    this.streams = options.createStreams?.({ ...streamHost, slowPeers: this.mirrors.slowPeers }) ?? NO_STREAMS
     const served = { served: directory, streams: this.streams }
     this.links = new PeerConnections({ ...replication, ...served, incarnation, buffers, lineage })
     this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
@@ -186,6 +186,7 @@ export class QueueParts {
       },
       suspend: (mirrors: MirrorLeader) => this.mirrors.suspend(mirrors),
       canReach: (node: NodeId) => this.links.openLane(node)?.isCongested === false,
+      lateness: () => this.mirrors.slowPeers.lateness,
       localQueues: () => this.local.all(),
       localHandle: (uid: QueueUid) => this.#directory.localHandle(uid),
       replica: (uid: QueueUid) => this.mirrors.replicas.awake(uid),
@@ -208,6 +209,7 @@ export class QueueParts {
     this.#messageLog.onDurable = (upTo) => {
       this.publisher.durable(upTo)
       this.mirrors.durable(upTo)
+      this.links.logBacklog.synced()
       this.standby.replicas.answerMarks()
       this.#turn.hurry()
     }
@@ -231,6 +233,7 @@ export class QueueParts {
           activity.onEvents(events, this.#nodeId, this.#metadata.metadata, this.#clock)
           this.standby.onEvents(events)
           this.roles.onEvents(events)
+          this.mirrors.onEvents(events)
           this.streams.onEvents(events)
           this.stored.onEvents(events)
           this.links.metadataAdvanced()

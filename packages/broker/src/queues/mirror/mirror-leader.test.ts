@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { RecordedLane, trackerOf, type WireRecord } from '../../../test-support/wire-records.ts'
 import * as wire from '../wire/mirror-codec.ts'
 import { MirrorLeader } from './mirror-leader.ts'
+import { SlowPeers } from './slow-peers/slow-peers.ts'
 
 const [a, b, c, d, e] = ['a', 'b', 'c', 'd', 'e'] as NodeId[]
 const AUTOMATIC = { settings: { type: 'classic', mirroring: { syncMode: 'automatic' } } }
@@ -44,6 +45,7 @@ function open(record: object = {}, count = 0) {
     messageLog: { isInMemory: () => true, locate() {}, located },
     clock: time,
     timers: time,
+    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { metadata: { member() {} } } }),
     lane: (node) => (lanes.get(node).isOpen ? lanes.get(node) : undefined),
     isRunning: (node) => !nodes.down.includes(node),
     requeueNotesMax: () => Number.POSITIVE_INFINITY,
@@ -319,16 +321,14 @@ describe('a replication session', () => {
 })
 
 describe('synchronisation', () => {
-  test('of a mirror that is not awaited pauses for three times as long as each slice took', () => {
+  test('of a mirror that is not awaited waits for the acknowledgement of each full window (COPYWINDOW-1)', () => {
     const { leader, time, sent } = open({}, 3)
     leader.compared(b, IndexRuns.of([]))
     expect(sent()).toEqual(['fill 1', 'fill 2', 'slice'])
     expect(leader.syncedCount).toBe(2)
     time.advance(10)
-    leader.sliceAcknowledged(b)
-    time.advance(29)
     expect(sent()).toEqual([])
-    time.advance(1)
+    leader.sliceAcknowledged(b)
     expect(sent()).toEqual(['fill 3', 'filled'])
     leader.sliceAcknowledged(b)
     expect(leader.syncedCount).toBeUndefined()

@@ -20,13 +20,22 @@
  * time after a quorum queue has opened or woken, or one of its mirrors has restarted, it accepts publishes if a majority
  * of its replicas is running and reachable. They wait by MIRROR-5, like those in transit when a majority is lost.
  * That time ends as soon as a majority is in sync, so the queue refuses publishes at once if it loses that majority.
+ * It begins again if the queue loses its majority while it has a demoted mirror to readmit (LATE-5).
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by MIRROR-1.
  */
 
 import { assert, type LogIndex, type NodeId } from '@warren/kernel'
-import { cannotForm, isBelowMinimum, isIdOfIndex, mayConfirm, needsMajority, replicasMin } from '@warren/model'
+import {
+  cannotForm,
+  isBelowMinimum,
+  isIdOfIndex,
+  mayConfirm,
+  needsMajority,
+  type QueueRecord,
+  replicasMin,
+} from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
@@ -34,8 +43,9 @@ import type { Note } from '../notes/note-kinds.ts'
 import { isRebuiltAfterSiteChange } from '../notes/standby-notes.ts'
 import { type FormerMember, FormerMembers } from './former-members.ts'
 import { isSyncedAutomatically } from './mirror-fill.ts'
-import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
+import { isBackedUp, type MirroredQueue, type MirrorLeaderHost } from './mirrored-queue.ts'
 import { ReplicationSessions } from './replication-sessions.ts'
+import type { TimedLeader } from './slow-peers/peer-lateness.ts'
 import { ackTimeoutMs, keepsProgress, SyncSetChanges } from './sync-set-changes.ts'
 
 /** MIRROR-8. As long as the longest visit (VISIT-8). Later publishes are refused until the queue has its majority. */
@@ -53,7 +63,7 @@ interface TimeoutExtensions {
   review(node: NodeId, phase: MirrorProgress['phase']): number
 }
 
-export class MirrorLeader {
+export class MirrorLeader implements TimedLeader {
   /** MIRROR-6 */
   awaitsFormerLeader = false
   /** MIRROR-7 */
@@ -71,16 +81,22 @@ export class MirrorLeader {
   #mirrorsChangedAt = 0
   /** MIRROR-8 */
   #rejoinUntilMs = 0
+  /** Only the first message after an acknowledgement is offered to `PeerLateness`. */
+  #offersSample = true
   #isClosed = false
 
   constructor(queue: MirroredQueue, host: MirrorLeaderHost, history?: MirrorHistory) {
     this.#queue = queue
     this.#host = host
-    this.#changes = new SyncSetChanges(queue, host.propose, () => this.#advance())
+    this.#changes = new SyncSetChanges(queue, host.propose, () => this.#advance(), host.slowPeers.lateness)
     this.#sessions = new ReplicationSessions(queue, host, this.#mirrors, this.#changes)
     this.#sessions.lastNumber = history?.lastSession ?? 0
     this.#formerMembers = history?.formerMembers ?? new FormerMembers()
     this.update()
+  }
+
+  get record(): QueueRecord {
+    return this.#queue.record
   }
 
   /** Every member of the sync set has everything up to this index. */
@@ -143,6 +159,7 @@ export class MirrorLeader {
     const { record, lastIndex } = this.#queue
     if (record.syncSet.includes(node)) return progress.isInSync && progress.acknowledged >= lastIndex
     if (!this.#host.isRunning(node)) return true
+    if (this.#changes.isExcluded(node)) return progress.isWanted === undefined // VISIT-9
 
     // The queue wakes again when the mirror can be reached (VISIT-3), but would have forgotten an operator's command.
     return this.#host.lane(node) === undefined && progress.isWanted === undefined
@@ -152,6 +169,19 @@ export class MirrorLeader {
   reachedBy(node: NodeId): number {
     if (node === this.#host.nodeId) return Number.POSITIVE_INFINITY // The local log is awaited separately.
     return this.#mirrors.get(node)?.acknowledged ?? 0
+  }
+
+  answeredBy(node: NodeId): number | undefined {
+    const progress = this.#mirrors.get(node)
+    return progress?.isStreaming === true && !this.#isClosed ? progress.answered : undefined
+  }
+
+  hasSynced(sequence: number): boolean {
+    return this.#host.messageLog.durableSequence >= sequence
+  }
+
+  dropLateReplicas(): void {
+    this.#changes.dropExcluded(this)
   }
 
   /** Hot. Whether the node's replica will have the message by the time it reads what is written to its lane now. */
@@ -182,10 +212,26 @@ export class MirrorLeader {
     // A committed member is awaited through the record, so its addition is over.
     for (const node of syncSet) this.#changes.end(node)
 
-    if (!isBelowMinimum(this.#queue.record)) this.#rejoinUntilMs = 0 // MIRROR-8 does not cover a later failure.
+    if (!isBelowMinimum(this.#queue.record))
+      this.#rejoinUntilMs = 0 // MIRROR-8 does not cover a later failure.
+    else this.#readmitLateMirrors()
     this.awaitsFormerLeader = this.#isAfterHandOver()
     this.#advance()
     this.#checkForming()
+  }
+
+  /** MIRROR-8 */
+  #expectRejoin(): void {
+    this.#rejoinUntilMs = this.#host.clock.nowMs() + REJOIN_MS_MAX
+  }
+
+  /** LATE-5, MIRROR-8 */
+  #readmitLateMirrors(): void {
+    for (const [node, progress] of this.#mirrors) {
+      if (!this.#host.slowPeers.lateness.wasLate(node)) continue
+      if (this.#rejoinUntilMs === 0) this.#expectRejoin()
+      this.#changes.grow(node, progress)
+    }
   }
 
   /** Discards the progress that no longer counts, and starts a session with each mirror that has none. */
@@ -198,6 +244,7 @@ export class MirrorLeader {
     const before = new Map(this.#mirrors)
     for (const node of before.keys()) {
       if (keepsProgress(record, changedAtBefore, node)) continue
+      this.#sessions.endFill(node)
       this.#mirrors.delete(node)
       this.#changes.end(node)
     }
@@ -205,7 +252,7 @@ export class MirrorLeader {
     for (const node of record.mirrors) {
       if (this.#mirrors.has(node)) continue
       const isNew = before.get(node)?.incarnation !== this.#host.incarnationOf(node)
-      if (isNew) this.#rejoinUntilMs = this.#host.clock.nowMs() + REJOIN_MS_MAX
+      if (isNew) this.#expectRejoin()
       this.#mirrors.set(node, new MirrorProgress(this.#host.incarnationOf(node), before.get(node)))
       this.opened(node)
     }
@@ -238,13 +285,15 @@ export class MirrorLeader {
   /** Starts a replication session if the mirror has none, and its lane is not congested. */
   ensureSession(node: NodeId): void {
     const hasNoSession = this.#mirrors.get(node)?.phase === 'closed' && !this.#sessions.isOpening(node)
-    const mayRestart = hasNoSession && this.#host.lane(node)?.isCongested === false
+    const lane = hasNoSession ? this.#host.lane(node) : undefined
+    const mayRestart = lane !== undefined && !(this.#changes.isAwaited(node) ? lane.isCongested : isBackedUp(lane))
     if (mayRestart) this.opened(node)
   }
 
   /** The lane to the node has closed. A member of the sync set stays awaited until its removal is committed. */
   closed(node: NodeId): void {
     this.#mirrors.get(node)?.closed()
+    this.#sessions.endFill(node)
     this.#sessions.cancelOpening(node)
     this.#changes.stopJoining(node)
   }
@@ -266,6 +315,10 @@ export class MirrorLeader {
     producer: Producer | undefined,
     sequence: number,
   ): NodeId | undefined {
+    if (this.#offersSample) {
+      this.#offersSample = false
+      this.#host.slowPeers.lateness.sent(this, index, this.#host.messageLog.appendedSequence, this.#changes)
+    }
     return this.#sessions.sendMessage(index, source, start, end, producer, sequence)
   }
 
@@ -321,6 +374,7 @@ export class MirrorLeader {
   acknowledged(node: NodeId, index: number): void {
     const progress = this.#mirrors.get(node)
     progress?.acknowledge(index)
+    this.#timeAnswer(node)
     this.#advance()
 
     // MIRROR-3: a joining mirror may have caught up with the publishes that were confirmed without it.
@@ -333,12 +387,19 @@ export class MirrorLeader {
     if (progress === undefined) return
 
     const delayMs = progress.confirmedFill(this.#host.clock.nowMs())
+    this.#sessions.sliceAcknowledged(node, progress)
+    this.#timeAnswer(node)
     if (delayMs > 0) this.#host.timers.after(delayMs, () => this.#resumeFill(progress))
     else if (progress.mayFill) this.#host.mark()
 
     // After the last slice the mirror is in sync, so its acknowledgements count and it may join (MIRROR-3).
     this.#advance()
     this.#changes.grow(node, progress)
+  }
+
+  #timeAnswer(node: NodeId): void {
+    this.#offersSample = true
+    this.#host.slowPeers.lateness.acknowledged(this, node)
   }
 
   #resumeFill(progress: MirrorProgress): void {
@@ -372,7 +433,10 @@ export class MirrorLeader {
   /** Called periodically. Proposes to remove unresponsive mirrors from the sync set, and to add those that are in sync. */
   tick(nowMs: number, backlogs?: TimeoutExtensions): void {
     this.#checkForming()
+    const { lastIndex } = this.#queue
+    this.#changes.countSilent((node, ms) => this.#mirrors.get(node)?.isOverdue(lastIndex, nowMs, ms) === true)
     for (const [node, progress] of this.#mirrors) this.#review(node, progress, nowMs, backlogs)
+    this.dropLateReplicas()
   }
 
   #review(node: NodeId, progress: MirrorProgress, nowMs: number, backlogs?: TimeoutExtensions): void {
@@ -406,6 +470,8 @@ export class MirrorLeader {
   close(isDeleted: boolean): void {
     this.#isClosed = true
     this.#changes.close()
+    for (const node of this.#mirrors.keys()) this.#sessions.endFill(node)
+    this.#host.slowPeers.lateness.check(this)
     this.#safe.close(isDeleted) // MIRROR-2
   }
 

@@ -6,15 +6,23 @@ import type { MessageLog } from '@warren/storage'
 import type { Note } from '../notes/note-kinds.ts'
 import type { QueueNotes } from '../notes/queue-notes.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
+import type { SlowPeers } from './slow-peers/slow-peers.ts'
 
 /** An open lane to a mirror's node. */
 export interface MirrorLane {
   readonly writer: BatchWriter
   readonly isCongested: boolean
+  /** LOGBACKLOG-1 */
+  readonly hasLogBacklog?: boolean
   /** Sends the written records at the end of the turn. */
   mark(): void
   /** Sends the written records with the next batch, or after a few milliseconds. */
   markLater(): void
+}
+
+/** Hot. Whether the link or the disk of the mirror's node takes no further messages for now. */
+export function isBackedUp(lane: MirrorLane): boolean {
+  return lane.isCongested || lane.hasLogBacklog === true
 }
 
 /** Sends the changes of a queue whose record has a `standby` to that member. Nothing waits for them. */
@@ -45,6 +53,7 @@ export interface MirrorLeaderHost {
   readonly messageLog: MessageLog
   readonly clock: Clock
   readonly timers: Timers
+  readonly slowPeers: SlowPeers
   /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
   readonly syncBytesPerSecond?: number | undefined
   /** Undefined while the lane is closed. */

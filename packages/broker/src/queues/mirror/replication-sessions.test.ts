@@ -7,6 +7,7 @@ import { RecordedLane, trackerOf } from '../../../test-support/wire-records.ts'
 import { NOTES } from '../notes/note-kinds.ts'
 import * as wire from '../wire/mirror-codec.ts'
 import { MirrorLeader } from './mirror-leader.ts'
+import { SlowPeers } from './slow-peers/slow-peers.ts'
 
 const { KIND_MIRROR_OPEN: OPEN, KIND_MIRROR_REQUEUES: REQUEUES, KIND_MIRROR_MESSAGE: MESSAGE } = wire
 
@@ -37,6 +38,7 @@ function lead({ syncSet = [A], returnsCount = 0, history = undefined, notes = ne
     nodeId: A,
     clock: time,
     timers: time,
+    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { metadata: { member() {} } } }),
     messageLog: {
       isInMemory: () => true,
       locate() {},

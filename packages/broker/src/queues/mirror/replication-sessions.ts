@@ -7,7 +7,6 @@
  */
 
 import { assert, type LogIndex, type NodeId, present } from '@warren/kernel'
-import { needsMajority } from '@warren/model'
 import { type MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import { sureNote } from '../deduplication/remembered-ids.ts'
 import { NOTES, type Note } from '../notes/note-kinds.ts'
@@ -25,7 +24,8 @@ import {
   writeNumberedMessage,
 } from '../wire/mirror-codec.ts'
 import { fillSlice } from './mirror-fill.ts'
-import type { MirroredQueue, MirrorLane, MirrorLeaderHost } from './mirrored-queue.ts'
+import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'
+import { PacedFill } from './slow-peers/paced-fill.ts'
 import type { SyncSetChanges } from './sync-set-changes.ts'
 
 export class ReplicationSessions {
@@ -39,7 +39,8 @@ export class ReplicationSessions {
   readonly #settled = new SettleRanges()
   /** The number of each mirror's latest session. */
   readonly #numbers = new Map<NodeId, number>()
-  /** Allocated on first use. */
+  /** Both are allocated on first use. */
+  #fills: Map<NodeId, PacedFill> | undefined = undefined
   #transfers: Map<NodeId, RequeueNoteTransfer> | undefined = undefined
 
   constructor(
@@ -64,6 +65,7 @@ export class ReplicationSessions {
     const lane = this.#host.lane(node)
     if (progress === undefined || lane === undefined) return
 
+    this.endFill(node)
     this.lastNumber += 1
     this.#numbers.set(node, this.lastNumber)
     this.#transfers?.delete(node)
@@ -86,6 +88,19 @@ export class ReplicationSessions {
   /** The lane to the node has closed. */
   cancelOpening(node: NodeId): void {
     this.#transfers?.delete(node)
+  }
+
+  /** The mirror has synced the missing messages that were sent so far. */
+  sliceAcknowledged(node: NodeId, progress: MirrorProgress): void {
+    this.#fills?.get(node)?.acknowledged()
+    if (progress.isInSync) this.endFill(node)
+  }
+
+  /** Returns the mirror's part of its node's window. */
+  endFill(node: NodeId): void {
+    this.#fills?.get(node)?.end()
+    this.#fills?.delete(node)
+    if (this.#fills?.size === 0) this.#fills = undefined
   }
 
   #writeOpen(node: NodeId, progress: MirrorProgress, lane: MirrorLane, skipsReturns: boolean): void {
@@ -146,15 +161,16 @@ export class ReplicationSessions {
       if (lane === undefined) continue
 
       // A mirror that no confirm waits for must not slow the queue down. A later tick starts a new session with it.
-      if (lane.isCongested && !this.#syncSet.isAwaited(node)) {
+      if (isBackedUp(lane) && !this.#syncSet.isAwaited(node)) {
         progress.closed()
+        this.endFill(node)
         continue
       }
 
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
       lane.mark()
-      if (lane.isCongested && this.#syncSet.isAwaited(node)) congested = node
+      if (isBackedUp(lane) && this.#syncSet.isAwaited(node)) congested = node
     }
     return congested
   }
@@ -204,12 +220,21 @@ export class ReplicationSessions {
 
     // The last slice lets the mirror join the sync set, where it must have no message that the queue has settled.
     assert(this.#settled.size === 0, 'MIRROR-3: the settlements precede each slice')
-    const { messageLog, clock, mark } = this.#host
-    const isAwaited = this.#syncSet.isAwaited(node)
-    const rate = needsMajority(this.#queue.record) ? undefined : this.#host.syncBytesPerSecond
-    const hasNextSlice = fillSlice(this.#queue, progress, lane, messageLog, isAwaited, clock.nowMs(), mark, rate)
-    if (hasNextSlice) mark()
+    const { messageLog, mark } = this.#host
+    if (this.#syncSet.isAwaited(node)) {
+      const { stop } = fillSlice(this.#queue, progress, lane, messageLog, mark)
+      if (stop === 'endOfTurn') mark()
+    } else {
+      this.#fillOf(node).send(progress, lane)
+    }
     lane.mark()
+  }
+
+  #fillOf(node: NodeId): PacedFill {
+    this.#fills ??= new Map()
+    const fill = this.#fills.get(node) ?? new PacedFill(this.#queue, this.#host, this.#host.slowPeers.windows.of(node))
+    this.#fills.set(node, fill)
+    return fill
   }
 
   #writeSettled(): void {

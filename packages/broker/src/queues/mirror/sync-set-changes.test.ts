@@ -23,6 +23,7 @@ function open(syncSet = [a]) {
     () => {
       notified = awaited()
     },
+    { excludes: () => false },
   )
   const answer = (outcome: string) => answers.shift()(outcome)
   return { queue, changes, answer, awaited, notified: () => notified, proposed: () => commands.splice(0) }

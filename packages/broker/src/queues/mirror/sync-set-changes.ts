@@ -8,6 +8,7 @@ import type { NodeId } from '@warren/kernel'
 import { needsMajority, type QueueRecord, replicasMin } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
+import type { PeerLateness } from './slow-peers/peer-lateness.ts'
 
 /**
  * A mirror that is being added. `joining`: it may still lack messages up to `index`, which were confirmed without it.
@@ -23,6 +24,9 @@ export class SyncSetChanges {
   readonly #queue: Pick<MirroredQueue, 'uid' | 'epoch' | 'record' | 'lastIndex'>
   readonly #propose: MirrorLeaderHost['propose']
   readonly #changed: () => void
+  readonly #lateness: Pick<PeerLateness, 'excludes' | 'isLate'>
+  /** LATE-5. The members of the sync set that are not demoted, but had stopped answering at the last tick. */
+  #silentCount = 0
   /** Both are allocated by the first change, which most queues never have. */
   #growing = NOT_GROWING
   /** The value is false once the removal is no longer needed. */
@@ -34,7 +38,9 @@ export class SyncSetChanges {
     queue: Pick<MirroredQueue, 'uid' | 'epoch' | 'record' | 'lastIndex'>,
     propose: MirrorLeaderHost['propose'],
     changed: () => void,
+    lateness: Pick<PeerLateness, 'excludes' | 'isLate'>,
   ) {
+    this.#lateness = lateness
     this.#queue = queue
     this.#propose = propose
     this.#changed = changed
@@ -63,6 +69,27 @@ export class SyncSetChanges {
     return this.#growing.get(node)?.kind === 'joining'
   }
 
+  /** LATE-1. Whether the replica stays outside the sync set, because its node is demoted. */
+  isExcluded(node: NodeId): boolean {
+    return this.#lateness.excludes(this.#queue.record, node, this.#silentCount)
+  }
+
+  /** LATE-1. Proposes to remove the excluded replicas. An idle queue keeps them, which saves two metadata changes. */
+  dropExcluded(replicas: { reachedBy(node: NodeId): number }): void {
+    const { record, lastIndex } = this.#queue
+    for (const node of record.mirrors) {
+      const isBehind = record.syncSet.includes(node) && replicas.reachedBy(node) < lastIndex
+      if (isBehind && this.isExcluded(node)) this.#shrink(node)
+    }
+  }
+
+  /** LATE-5. Called periodically, before `review`. */
+  countSilent(isOverdue: (node: NodeId, timeoutMs: number) => boolean): void {
+    this.#silentCount = 0
+    for (const node of this.#queue.record.syncSet)
+      if (isOverdue(node, QUORUM_TIMEOUT_MS) && !this.#lateness.isLate(node)) this.#silentCount += 1
+  }
+
   /**
    * Called periodically for each replica. `mayStay`: a member remains in the sync set. `mayJoin`: any other replica is added
    * once it has caught up. A replica whose addition has an unknown outcome is removed, which settles that outcome.
@@ -87,6 +114,11 @@ export class SyncSetChanges {
    */
   grow(node: NodeId, progress: ReplicaProgress): void {
     if (!progress.isInSync || this.#isClosed || this.#queue.record.syncSet.includes(node)) return
+    if (this.isExcluded(node)) {
+      this.stopJoining(node)
+      return
+    }
+
     const growing = this.#growing.get(node) ?? { kind: 'joining', index: this.#queue.lastIndex }
     if (growing.kind !== 'joining') return
     if (this.#growing === NOT_GROWING) this.#growing = new Map()
@@ -163,7 +195,7 @@ export function keepsProgress(record: QueueRecord, mirrorsChangedAt: number, nod
 export const LEADERLESS_MS_MAX = 15_000
 
 const TIMEOUT_MS = 3000
-/** A quorum queue needs only a majority, so a slow minority delays its confirms for no longer than this. */
+/** A quorum queue needs only a majority, so it soon stops waiting for a minority that makes no progress. */
 const QUORUM_TIMEOUT_MS = 1000
 
 /**

@@ -12,6 +12,7 @@ import { isMirrorKind } from '../wire/mirror-codec.ts'
 import {
   isForLeader,
   KIND_CLOCK,
+  KIND_LOG_BACKLOG,
   KIND_NUMBERED_PUBLISH,
   KIND_NUMBERING,
   KIND_RECEIVED,
@@ -24,6 +25,7 @@ import { isStandbyKind } from '../wire/standby-codec.ts'
 import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
 import { LaneClock } from './lane-clock.ts'
+import type { LogBacklog } from './log-backlog.ts'
 import { ReplayReceiver, ReplaySender } from './publish-replay.ts'
 import { PeerServer, type ServedQueues } from './server/peer-server.ts'
 import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
@@ -47,6 +49,7 @@ export interface PeerConnectionOptions {
   readonly log: Log
   /** Called when the session opens or closes, because the handles of the peer's queues may then be outdated. */
   readonly changed: () => void
+  readonly logBacklog: LogBacklog
   readonly mirrors: MirrorRecords
   readonly standby: StandbyRecords
   readonly resendBuffers: ResendRecords
@@ -92,6 +95,8 @@ export interface StandbyRecords extends Omit<MirrorRecords, keyof LocatesReplica
 
 export class PeerConnection implements PeerLaneListener, TurnMember {
   marked = false
+  /** Whether the peer has reported that its log is behind (LOGBACKLOG-1). */
+  hasLogBacklog = false
   readonly lane: PeerLane
   readonly client: PeerClient
   readonly #options: PeerConnectionOptions
@@ -173,6 +178,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#produced?.close()
     this.#produced = undefined
     this.#replayReceiver.closed()
+    this.hasLogBacklog = false
+    this.#options.logBacklog.closed(this)
     this.#replaySender.closed()
     this.#clock.closed()
     this.#options.log.info('peer session for queues closed', { peer: this.lane.peer })
@@ -204,6 +211,10 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     }
     if (kind === KIND_STREAM) return this.#takeStreamRecord(buffer, start, end, isOwned)
     if (kind === KIND_NUMBERED_PUBLISH) return this.#takeNumbered(buffer, start, end)
+    if (kind === KIND_LOG_BACKLOG) {
+      this.#logBacklogReported(buffer[start] === 1)
+      return true
+    }
     if (isForLeader(kind)) return this.#server === undefined || this.#server.record(kind, buffer, start, end)
     if (kind === KIND_NUMBERING) this.#replayReceiver.numbering(buffer, start)
     else if (kind === KIND_CLOCK) this.#clock.receive(buffer, start)
@@ -233,6 +244,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   /** Called every second. */
   tick(): void {
+    this.#options.logBacklog.synced()
     this.#replaySender.tick()
     this.#replayReceiver.report()
   }
@@ -253,6 +265,13 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   #has(capability: Capability): boolean {
     return hasCapability(this.#options.metadata.metadata.featureFlags, capability)
+  }
+
+  #logBacklogReported(hasBacklog: boolean): void {
+    this.hasLogBacklog = hasBacklog
+    if (hasBacklog || this.isCongested) return
+    this.#options.mirrors.writable(this.lane.peer)
+    this.#options.standby.writable(this.lane.peer)
   }
 
   #takeStreamRecord(buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {

@@ -1,11 +1,13 @@
 /** The connections to all peers, by node. Receives the events of the data lanes. */
 import type { DataLaneListener, DataLanes } from '@warren/cluster'
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
+import { LogBacklog, type LogBacklogOptions } from './log-backlog.ts'
 import { PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 
-type PeerConnectionsOptions = Omit<PeerConnectionOptions, 'peer'>
+type PeerConnectionsOptions = Omit<PeerConnectionOptions, 'peer' | 'logBacklog'> & LogBacklogOptions
 
 export class PeerConnections implements DataLaneListener {
+  readonly logBacklog: LogBacklog
   readonly #options: PeerConnectionsOptions
   readonly #lanes: DataLanes
   readonly #peers = new Map<NodeId, PeerConnection>()
@@ -14,6 +16,7 @@ export class PeerConnections implements DataLaneListener {
 
   constructor(options: PeerConnectionsOptions) {
     this.#options = options
+    this.logBacklog = new LogBacklog(options)
     this.#lanes = options.lanes
     this.#lineage = options.lineage()
   }
@@ -28,7 +31,7 @@ export class PeerConnections implements DataLaneListener {
   get(peer: NodeId): PeerConnection {
     let connection = this.#peers.get(peer)
     if (connection === undefined) {
-      connection = new PeerConnection({ ...this.#options, peer })
+      connection = new PeerConnection({ ...this.#options, peer, logBacklog: this.logBacklog })
       this.#peers.set(peer, connection)
     }
     return connection
@@ -49,7 +52,9 @@ export class PeerConnections implements DataLaneListener {
   }
 
   onBatch(peer: NodeId, batch: Buffer): void {
-    this.get(peer).lane.batch(batch)
+    const connection = this.get(peer)
+    connection.lane.batch(batch)
+    if (connection.lane.isOpen) this.logBacklog.received(connection)
     this.#options.turn.handled(batch.length)
   }
 

@@ -112,7 +112,7 @@ export class CatchUp {
 
   /** Sends one slice of the missing messages. `isBlocked`: the lane is congested, or `arrived` will be called. */
   fill(lane: MirrorLane, arrived: () => void): { readonly bytes: number; readonly isBlocked: boolean } {
-    const { messageLog, clock, scheduler } = this.#host
+    const { messageLog, scheduler } = this.#host
     let bytes = 0
     const positionOf = (index: LogIndex): Position | undefined => {
       const position = this.#positionToSend(index)
@@ -123,17 +123,9 @@ export class CatchUp {
     }
 
     const { uid, epoch } = this.record
-    const hasNext = fillSlice(
-      { uid, epoch, positionOf },
-      this.#progress,
-      lane,
-      messageLog,
-      true,
-      clock.nowMs(),
-      arrived,
-    )
+    const { stop } = fillSlice({ uid, epoch, positionOf }, this.#progress, lane, messageLog, arrived)
     this.pendingBytes = Math.max(1, this.pendingBytes - bytes)
-    return { bytes, isBlocked: !hasNext && this.phase === 'filling' }
+    return { bytes, isBlocked: stop === 'blocked' }
   }
 
   /** QUEUEFEED-2. Undefined if the message has left the queue, is damaged, or is transient and not copied. */

@@ -88,6 +88,8 @@ export const KIND_COMMIT = 27
 export const KIND_ANNOTATE = 28
 export const KIND_WITHDRAW = 29
 export const KIND_BROWSE = 30
+/** u8 1 while the sender's log has too many unsynced bytes, then 0 (LOGBACKLOG-1). Needs `reportsLogBacklog`. */
+export const KIND_LOG_BACKLOG = 52
 /** Every record about streams. See streams/protocol/stream-messages.ts. */
 export const KIND_STREAM = 64
 

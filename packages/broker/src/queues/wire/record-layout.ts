@@ -77,6 +77,7 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
 function fixedBytes(kind: number): number {
   switch (kind) {
     case peer.KIND_FLOW:
+    case peer.KIND_LOG_BACKLOG:
       return 1
     case peer.KIND_CANCELLED:
     case peer.KIND_REPLY:

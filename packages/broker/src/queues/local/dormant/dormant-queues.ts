@@ -24,6 +24,7 @@ import type { MemoryRefusal } from '../../../memory-uses.ts'
 import type { DormantReplica } from '../../mirror/dormant-replica.ts'
 import type { FormerMembers } from '../../mirror/former-members.ts'
 import type { MirrorLeader } from '../../mirror/mirror-leader.ts'
+import type { PeerLateness } from '../../mirror/slow-peers/peer-lateness.ts'
 import { DormantQueue } from '../dormant-queue.ts'
 import { LocalHandle, type WakePurpose } from '../local-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
@@ -51,6 +52,7 @@ const SWEEP_MS = 1_000
 const SWEEP_COST = 32
 
 interface DormancyOptions extends Pick<VisitOptions, 'canReach'> {
+  readonly lateness: () => PeerLateness
   readonly metadata: MetadataAccess
   /** An idle queue falls asleep within this time. With Infinity, no queue is ever dormant. */
   readonly dormantAfterMs: number
@@ -90,9 +92,12 @@ export class DormantQueues {
         if (member === undefined) return 'removed'
         return member.running ? 'running' : 'down'
       },
+      isLate: (node) => options.lateness().isLate(node),
       wakeFor: (uid, mirror) => {
         const handle = this.#handles.get(uid)
-        if (handle?.record.state === 'running' && handle.record.mirrors.includes(mirror)) handle.awake()
+        if (handle?.record.state !== 'running' || !handle.record.mirrors.includes(mirror)) return
+        if (options.lateness().excludes(handle.record, mirror)) this.visits.postpone(uid, mirror)
+        else handle.awake()
       },
     })
   }

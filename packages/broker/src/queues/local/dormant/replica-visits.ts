@@ -18,6 +18,7 @@
  * wait, such a queue answers another node only at the end of its visit, and counts in that node's window until then.
  * VISIT-8 A visit that times out lets another queue wake, which would add to an overload. So the timeout is longer while
  * other visits succeed slowly, and during a metadata command, behind which the changes of sync sets wait.
+ * VISIT-9 A queue neither wakes nor stays awake for a demoted mirror that it does not need. That visit follows the readmission.
  */
 
 import { assert, type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
@@ -52,6 +53,7 @@ export interface VisitOptions {
   readonly stateOf: (node: NodeId) => 'removed' | 'down' | 'running'
   /** Whether the lane to the node is open, and not congested. */
   readonly canReach: (node: NodeId) => boolean
+  readonly isLate: (node: NodeId) => boolean
   /** Whether the metadata has applied only some slices of a command. */
   readonly hasUnfinishedCommand: () => boolean
   /** Wakes the queue, if it is still dormant and has that mirror. */
@@ -77,6 +79,8 @@ export class ReplicaVisits {
   readonly #options: VisitOptions
   /** The dormant queues that have to wake, by the mirror that needs them (VISIT-3). */
   readonly #due = new Map<NodeId, DueQueues>()
+  /** VISIT-9 */
+  readonly #postponed = new Map<NodeId, Set<QueueUid>>()
   readonly #wokenByVhost = new Map<VhostName, WokenQueues>()
   #wokenCount = 0
   /** The queues that have stayed open after their visits, since `#keptSinceMs` (VISIT-5). */
@@ -123,6 +127,21 @@ export class ReplicaVisits {
     const uids = (known?.uids ?? new Set()).add(uid)
     if (known === undefined) this.#due.set(mirror, { uids, order: uids.values() })
     this.#continueSoon()
+  }
+
+  /** VISIT-9. A change of the queue's record, which may make it need the mirror, requests the visit again. */
+  postpone(uid: QueueUid, mirror: NodeId): void {
+    this.#postponed.set(mirror, (this.#postponed.get(mirror) ?? new Set<QueueUid>()).add(uid))
+  }
+
+  /** VISIT-9. A periodic retry also forgets the queues that have been deleted, and finds those that need the mirror. */
+  #resumePostponed(isRetry: boolean): void {
+    for (const [mirror, uids] of this.#postponed) {
+      if (!isRetry && this.#options.isLate(mirror)) continue
+      this.#postponed.delete(mirror)
+      for (const uid of this.#due.get(mirror)?.uids ?? []) uids.add(uid)
+      this.#due.set(mirror, { uids, order: uids.values() })
+    }
   }
 
   /** A replicated queue has been opened. */
@@ -185,7 +204,9 @@ export class ReplicaVisits {
   /** Called periodically, because a lane may have opened. */
   tick(): void {
     const { clock, dormantAfterMs, stateOf } = this.#options
-    if (clock.nowMs() - this.#keptSinceMs >= dormantAfterMs) {
+    const isNewPeriod = clock.nowMs() - this.#keptSinceMs >= dormantAfterMs
+    this.#resumePostponed(isNewPeriod)
+    if (isNewPeriod) {
       this.#keptSinceMs = clock.nowMs()
       this.#keptCount = 0
     }

@@ -50,6 +50,10 @@ export class LeaderRounds {
     this.#visitAll((mirrors, isLater) => (isLater ? mirrors.ensureSession(node) : mirrors.opened(node)))
   }
 
+  dropLateReplicas(): void {
+    this.#visitAll((mirrors) => mirrors.dropLateReplicas())
+  }
+
   /** The application stops. */
   stop(): void {
     this.#isStopped = true

@@ -1,0 +1,107 @@
+/**
+ * Judges the timed acknowledgements of one peer. `PeerLateness` takes the samples, and states the rules.
+ */
+
+/** LATE-2. Scheduling and the network cause differences below this between healthy nodes. */
+export const TOLERATED_MS = 20
+/** LATE-2. Equal disks differ by a sync or two, depending on when a message arrives. */
+const TOLERATED_FACTOR = 3
+/** LATE-3. The most that one sample adds. */
+const SAMPLE_MS_MAX = 400
+/** LATE-3. Two long delays, or about a second of short ones. */
+const DEMOTION_MS = 750
+/** A sample that is on time subtracts this part of the time since the previous one, up to a limit. */
+const RECOVERY_PART = 0.1
+const RECOVERY_MS_MAX = 100
+/** The weight of the latest sample in a mean. */
+const MEAN_WEIGHT = 1 / 8
+/** LATE-4 */
+const PROBATION_MS_MIN = 30_000
+const PROBATION_MS_MAX = 960_000
+/** A demotion this long after the last readmission is no relapse. */
+const RELAPSE_MS = 3_600_000
+
+export class LatenessScore {
+  isDemoted = false
+  demotions = 0
+  /** The recent mean of the time by which the peer has acknowledged after the majority. */
+  meanLatenessMs = 0
+  probationMs = PROBATION_MS_MIN
+  /** Set by every acknowledgement. The samples of one uninterrupted silence count as one (LATE-3). */
+  hasAnswered = true
+  #scoreMs = 0
+  /** The part of the score that the current sample has added. */
+  #addedMs = 0
+  #isSampleLate = false
+  #meanMajorityMs = 0
+  #sampledAtMs = 0
+  #lateAtMs = 0
+  #readmittedAtMs = Number.NEGATIVE_INFINITY
+
+  get isSuspected(): boolean {
+    return this.#scoreMs > 0 && !this.isDemoted
+  }
+
+  get isOnTime(): boolean {
+    return this.#scoreMs < DEMOTION_MS / 4
+  }
+
+  get deservesDemotion(): boolean {
+    return this.#scoreMs >= DEMOTION_MS && !this.isDemoted
+  }
+
+  beginSample(): void {
+    if (this.hasAnswered) this.#addedMs = 0
+    this.hasAnswered = false
+    this.#isSampleLate = false
+  }
+
+  /** The majority took `majorityMs`, and the peer has taken `latenessMs` more so far. */
+  observe(majorityMs: number, latenessMs: number, toleratedMs: number, nowMs: number): void {
+    if (latenessMs <= toleratedMs + TOLERATED_FACTOR * Math.max(majorityMs, this.#meanMajorityMs)) return
+    const addedMs = Math.max(this.#addedMs, Math.min(latenessMs, SAMPLE_MS_MAX))
+    this.#scoreMs = Math.min(DEMOTION_MS, this.#scoreMs + addedMs - this.#addedMs)
+    this.#addedMs = addedMs
+    this.#isSampleLate = true
+
+    // One delay does not restart a probation, just as it does not cause one.
+    if (!this.isDemoted || this.#scoreMs > SAMPLE_MS_MAX) this.#lateAtMs = nowMs
+  }
+
+  /** The peer has acknowledged the sample. */
+  endSample(majorityMs: number, latenessMs: number, nowMs: number): void {
+    this.#meanMajorityMs += MEAN_WEIGHT * (majorityMs - this.#meanMajorityMs)
+    this.meanLatenessMs += MEAN_WEIGHT * (latenessMs - this.meanLatenessMs)
+    if (!this.#isSampleLate && this.#scoreMs > 0)
+      this.excuse(Math.min(RECOVERY_MS_MAX, RECOVERY_PART * (nowMs - this.#sampledAtMs)))
+    this.#sampledAtMs = nowMs
+  }
+
+  excuse(ms = DEMOTION_MS): void {
+    this.#scoreMs = Math.max(0, this.#scoreMs - ms)
+  }
+
+  demote(nowMs: number): void {
+    const isRelapse = nowMs - this.#readmittedAtMs < RELAPSE_MS
+    this.probationMs = isRelapse ? Math.min(PROBATION_MS_MAX, 2 * this.probationMs) : PROBATION_MS_MIN
+    this.isDemoted = true
+    this.demotions += 1
+  }
+
+  readmit(nowMs: number): void {
+    this.isDemoted = false
+    this.#readmittedAtMs = nowMs
+    this.excuse()
+  }
+
+  hasPassedProbation(nowMs: number): boolean {
+    return this.isDemoted && nowMs - this.#lateAtMs >= this.probationMs
+  }
+
+  /** Forgets the measurements that are too old to say anything about the peer. */
+  age(nowMs: number): void {
+    if (this.isDemoted || nowMs - this.#lateAtMs < PROBATION_MS_MIN) return
+    this.excuse()
+    if (nowMs - this.#sampledAtMs >= PROBATION_MS_MIN) this.meanLatenessMs = 0
+  }
+}

@@ -1,0 +1,43 @@
+/** The measurements of its peers that the leaders of a node's queues and streams share. */
+import type { MetadataAccess } from '@warren/cluster'
+import type { Clock, Log, Timers } from '@warren/kernel'
+import type { Turn } from '../../../turn.ts'
+import { CatchUpWindows } from './catch-up-window.ts'
+import { OwnLoad } from './own-load.ts'
+import { PeerLateness } from './peer-lateness.ts'
+
+interface SlowPeersOptions {
+  readonly metadata: MetadataAccess
+  readonly turn: Pick<Turn, 'scheduler'>
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+}
+
+export class SlowPeers {
+  readonly lateness: PeerLateness
+  readonly windows: CatchUpWindows
+  readonly #metadata: MetadataAccess
+  readonly #load: OwnLoad
+
+  constructor({ metadata, turn, clock, timers, log }: SlowPeersOptions) {
+    this.#metadata = metadata
+    this.#load = new OwnLoad(turn.scheduler, clock)
+    this.windows = new CatchUpWindows({ clock, timers })
+    this.lateness = new PeerLateness({
+      clock,
+      timers,
+      log,
+      member: (node) => metadata.metadata.member(node),
+      isBusy: () => this.#load.isBusy,
+      isCopyingTo: (node) => this.windows.of(node).isInUse,
+      changed: (demoted) => metadata.reportLateNodes(demoted),
+    })
+  }
+
+  tick(): void {
+    this.#load.tick()
+    this.lateness.tick()
+    this.windows.tick((node) => this.#metadata.metadata.member(node) !== undefined)
+  }
+}
