@@ -126,12 +126,13 @@ function describePorts({ clientTls, https, metricsTls }: Config): readonly Recor
 
 function describeInterNodeTls({ interNodeTls }: Config): Record<string, Json> {
   if (interNodeTls === undefined) return {}
-  const { caCertFile, certFile, keyFile, checksHost } = interNodeTls
+  const { caCertFile, certFile, keyFile, checksHost, mode } = interNodeTls
   return {
     'cluster.ssl_options.cacertfile': caCertFile,
     'cluster.ssl_options.certfile': certFile,
     'cluster.ssl_options.keyfile': keyFile,
     'cluster.ssl_options.verify': 'verify_peer',
     'cluster.ssl_options.verify_hostname': checksHost,
+    ...(mode && { 'cluster.ssl_options.mode': mode }),
   }
 }

@@ -2,7 +2,7 @@
 import { fail, ok } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
-import { BOOLEAN, type SettingType, text } from '../values/setting-type.ts'
+import { BOOLEAN, oneOf, type SettingType, text } from '../values/setting-type.ts'
 
 const VERIFY: SettingType<'verify_peer'> = {
   right: 'verify_peer',
@@ -45,6 +45,12 @@ export const INTER_NODE_TLS_SETTINGS = {
     environment: ['WARREN_CLUSTER_TLS_PASSWORD'],
     isSecret: true,
   }),
+  tlsMode: single<NonNullable<TlsFiles['mode']>>({
+    key: 'cluster.ssl_options.mode',
+    type: oneOf(['require', 'prefer', 'allow'] as const, 'require'),
+    default: 'require',
+    text: 'For switching inter-node TLS on or off node by node. With `allow` and `prefer` the node also accepts unencrypted connections that know the cookie. With `allow` its own connections are unencrypted.',
+  }),
   tlsVerify: single({
     key: 'cluster.ssl_options.verify',
     type: VERIFY,
@@ -70,7 +76,14 @@ export function interNodeTlsOf(
   const { tlsCaCertFile, tlsCertFile, tlsKeyFile, tlsPassword: password, tlsVerifyHostname: checksHost } = values
   if (tlsCaCertFile !== undefined && tlsCertFile !== undefined && tlsKeyFile !== undefined) {
     const [caCertFile, certFile, keyFile] = [absolute(tlsCaCertFile), absolute(tlsCertFile), absolute(tlsKeyFile)]
-    return Object.freeze({ caCertFile, certFile, keyFile, password, checksHost })
+    return Object.freeze({
+      caCertFile,
+      certFile,
+      keyFile,
+      password,
+      checksHost,
+      ...(values.tlsMode !== 'require' && { mode: values.tlsMode }),
+    })
   }
   const files = { cacertfile: tlsCaCertFile, certfile: tlsCertFile, keyfile: tlsKeyFile }
   const missing = Object.entries(files).flatMap(([key, file]) => (file === undefined ? [key] : []))

@@ -112,7 +112,8 @@ export function dial(options: DialOptions): Dialing {
   }
 }
 
-function dialNow(options: DialOptions): Dialing {
+function dialNow(given: DialOptions): Dialing {
+  const options = given.tls?.mode === 'allow' ? { ...given, tls: undefined } : given
   const { purpose, cookie, self, expectedId, timeoutMs, lookups, listener } = options
   const nonce = randomBytes(32)
   const handshake = new DialerHandshake({ cookie, purpose, self, nonce, ...(expectedId && { expectedId }) })

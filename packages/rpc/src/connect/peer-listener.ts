@@ -95,11 +95,15 @@ export class PeerListener {
       onAbandoned: (address) => this.#abandoned(address),
     })
     const isTls = acceptor !== undefined
+    const mode = options.tls?.mode
+    const takers = { takeTls: acceptor?.accept, takePlain: mode === 'require' ? undefined : take }
+    if (isTls && mode !== 'require')
+      options.log.warn('the inter-node port also accepts unencrypted connections', { 'cluster.ssl_options.mode': mode })
     this.#net = createServer({ noDelay: true }, (socket: Socket) => {
       if (!this.#gate.admit(socket)) return
       const address = `${socket.remoteAddress}:${socket.remotePort}`
       const refuse = () => this.#refused(address, isTls ? NO_TLS_TEXT : UNWANTED_TLS_TEXT)
-      peekFirstBytes(socket, { isTls, refuse, take: isTls ? (taken) => acceptor.accept(taken) : take })
+      peekFirstBytes(socket, { ...takers, refuse })
     })
   }
 
@@ -280,24 +284,28 @@ const HTTP2_REFUSAL = Buffer.concat([
   Buffer.from([0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x0c]),
 ])
 
+type Take = (socket: Socket) => void
+
 /**
- * Tells TLS from plain connections by the first byte. Calls `take` with the socket as if nothing had been read, or
+ * Tells TLS from plain connections by the first byte. Passes the socket on as if nothing had been read, or calls
  * `refuse` if the connection is of the wrong kind, in which case the peer gets a refusal in its own protocol.
  */
 function peekFirstBytes(
   socket: Socket,
-  options: { readonly isTls: boolean; readonly take: (socket: Socket) => void; readonly refuse: () => void },
+  options: { readonly takeTls: Take | undefined; readonly takePlain: Take | undefined; readonly refuse: () => void },
 ): void {
   socket.once('data', (bytes: Buffer) => {
     socket.pause()
-    if ((bytes[0] === TLS_HANDSHAKE) === options.isTls) {
+    const isTls = bytes[0] === TLS_HANDSHAKE
+    const take = isTls ? options.takeTls : options.takePlain
+    if (take !== undefined) {
       socket.unshift(bytes)
-      options.take(socket)
+      take(socket)
       return
     }
     options.refuse()
     socket.on('data', () => undefined) // Unread bytes would make the system send a reset, and the refusal be lost.
     socket.resume()
-    socket.end(options.isTls ? HTTP2_REFUSAL : TLS_REFUSAL)
+    socket.end(isTls ? TLS_REFUSAL : HTTP2_REFUSAL)
   })
 }

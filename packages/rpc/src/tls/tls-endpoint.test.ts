@@ -54,6 +54,30 @@ test('two nodes with certificates of one authority have their lanes over TLS', a
   expect(a.log.lines.concat(b.log.lines).filter((line) => line.startsWith('error'))).toEqual([])
 })
 
+function inMode(mode) {
+  return mode === 'none' ? {} : { tls: readTlsFiles({ ...tlsFiles(), mode }, { nowMs: WHEN_ALL_ARE_VALID_MS }).value }
+}
+
+test.each([
+  ['none', 'allow'],
+  ['allow', 'prefer'],
+  ['prefer', 'require'],
+])('nodes in the modes %s and %s have their lanes', async (one, other) => {
+  const [a, b] = [await node('a', inMode(one)), await node('b', inMode(other))]
+  await connect(a, b)
+  expect(a.log.lines.concat(b.log.lines).filter((line) => line.startsWith('error'))).toEqual([])
+})
+
+test.each([
+  ['prefer', 'none'],
+  ['allow', 'require'],
+])('a node in the mode %s does not connect to one in the mode %s', async (one, other) => {
+  const [a, b] = [await node('a', inMode(one)), await node('b', inMode(other))]
+  a.endpoint.control.setPeers([b.peer])
+  await until(() => a.control.events.length >= 2, 'two attempts')
+  expect(a.control.events.filter((event) => event.startsWith('connected'))).toEqual([])
+})
+
 test('a session over TLS that breaks comes back', async () => {
   const a = await node('a', { tls: tlsIdentity() })
   const b = await node('b', { tls: tlsIdentity(), port: await freePort() })

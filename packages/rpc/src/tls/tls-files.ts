@@ -2,7 +2,7 @@
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { certificateProblems } from './certificate-check.ts'
 import { readCertificates, readPrivateKey } from './pem-files.ts'
-import { TlsIdentity } from './tls-identity.ts'
+import { TlsIdentity, type TlsMode } from './tls-identity.ts'
 import { nameLine } from './tls-texts.ts'
 
 export interface TlsFiles {
@@ -15,6 +15,8 @@ export interface TlsFiles {
   readonly password?: string | undefined
   /** Whether the certificate of a dialled node must match the host in its name. */
   readonly checksHost: boolean
+  /** Default: `require`. */
+  readonly mode?: TlsMode
 }
 
 interface TlsFilesUse {
@@ -55,6 +57,7 @@ function readIdentity(files: TlsFiles, use: TlsFilesUse): Result<TlsIdentity, re
       expiresAtMs,
       checksHost: files.checksHost,
       ownHost: use.ownHost,
+      mode: files.mode ?? 'require',
     }),
   )
 }

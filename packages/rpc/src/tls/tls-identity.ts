@@ -20,7 +20,14 @@ import { hostMismatchText, refusedDialerText } from './tls-texts.ts'
 export const HANDSHAKE_MS = 5000 // The same as the listener's handshake timeout.
 const LOOPBACK = /^(?:127\.|::1$)/
 
+/**
+ * The steps by which a cluster switches TLS on: none, `allow`, `prefer`, `require`. Neighbouring steps work together, and no
+ * failed handshake makes a node fall back to an unencrypted connection.
+ */
+export type TlsMode = 'allow' | 'prefer' | 'require'
+
 interface TlsIdentityParts {
+  readonly mode: TlsMode
   /** The certificates and the key are PEM text. */
   readonly authorities: readonly string[]
   readonly chain: string
@@ -59,6 +66,10 @@ export class TlsIdentity {
   constructor(parts: TlsIdentityParts) {
     this.#parts = parts
     this.#dialContext = createSecureContext(contextOptions(parts))
+  }
+
+  get mode(): TlsMode {
+    return this.#parts.mode
   }
 
   get subject(): string {
