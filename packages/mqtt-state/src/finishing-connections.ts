@@ -26,9 +26,9 @@ export class FinishingConnections<Client extends Connection> {
   readonly #waiters = new Map<Client, readonly { readonly successor: Client; readonly done: () => void }[]>()
   #lastTime = 0
 
-  /** The wall time orders the takeovers that this node has not observed, for example before its restart. */
-  nextTicket(node: NodeId, wallMs: number): Ticket {
-    this.#lastTime = Math.max(this.#lastTime + 1, wallMs)
+  /** The cluster time orders the takeovers that this node has not observed, for example before its restart. */
+  nextTicket(node: NodeId, clusterMs: number): Ticket {
+    this.#lastTime = Math.max(this.#lastTime + 1, clusterMs)
     return { time: this.#lastTime, node }
   }
 

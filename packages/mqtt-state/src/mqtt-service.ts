@@ -10,6 +10,7 @@ import { BatchedRequest } from '@warren/cluster'
 import type { ExchangeName, NodeId, Timer, UserName } from '@warren/kernel'
 import { hasCapability } from '@warren/model'
 import { type BrokerContext, type BrokerExtension, whenAll } from '@warren/session'
+import { ClusterTimeExchange } from './cluster/cluster-time-exchange.ts'
 import { NodePublisher } from './cluster/node-publisher.ts'
 import { SharedGroups } from './cluster/shared-groups.ts'
 import { WILL_FENCE_MS, WillFences } from './cluster/will-fences.ts'
@@ -95,6 +96,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   readonly #fences: BatchedRequest<{ readonly key: string; readonly connectedMs: number }, true>
   readonly #clients = new Map<string, MqttClient>()
   /** The connections for which takeovers wait. A later connection may have replaced them in `#clients`. */
+  readonly #timeExchange: ClusterTimeExchange
   readonly #finishing = new FinishingConnections<MqttClient>()
   readonly #vhosts = new Map<string, VhostParts>()
   readonly #hubs = new Map<TopicSpace, Hub>()
@@ -117,6 +119,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     this.#groups = new SharedGroups(broker)
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
     this.willFences = new WillFences(broker.account, broker.clock)
+    this.#timeExchange = new ClusterTimeExchange(broker, this.willFences)
     broker.directory.extensionHook.listener = this.willFences
     this.wills = new Wills(broker, this.publisher, this.willFences, (key) => this.#holdsClientId(key))
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
@@ -185,7 +188,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const startMs = clock.nowMs()
     const connectedMs = Math.max(this.willFences.clusterMs(startMs), this.willFences.latestMs(key) + 1)
     const [, second] = metadata.metadata.members()
-    const ticket = this.#finishing.nextTicket(nodeId, clock.wallMs())
+    const ticket = this.#finishing.nextTicket(nodeId, this.willFences.clusterMs(startMs))
     client.ticket = ticket
     client.connectedMs = connectedMs // For the will of an early CONNACK.
     const takeover: Takeover = { key, endsSession, ticket, ...(second && { connectedMs }) }
@@ -384,6 +387,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       this.retained.tick()
       this.wills.tick()
       this.willFences.tick()
+      this.#timeExchange.tick()
       this.#groups.tick()
       if (this.#ticks % SWEEP_TICKS === 0) this.#sweep()
       this.#tickLater()

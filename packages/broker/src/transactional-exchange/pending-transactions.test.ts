@@ -56,3 +56,15 @@ test('first checks take at most half of a batch, and repeated checks take turns'
   expect(dueAt(150)).toEqual(['a', 'b'])
   expect(dueAt(150)).toEqual(['c'])
 })
+
+test('transactions from a clock that was ahead do not block later checks', () => {
+  const pending = new PendingTransactions()
+  const dueAt = (wallMs: number) => pending.takeDue(wallMs, 10, SETTINGS).map(({ id }) => id)
+  pending.add('asked', 1, 1e9)
+  pending.add('unasked', 2, 1e9 + 100)
+  expect(dueAt(1e9 + 100)).toEqual(['asked'])
+
+  pending.add('later', 3, 0)
+  expect(dueAt(0)).toEqual([])
+  expect(dueAt(100)).toEqual(['unasked', 'later', 'asked'])
+})

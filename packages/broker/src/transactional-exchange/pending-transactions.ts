@@ -32,6 +32,8 @@ export class PendingTransactions {
   readonly #freeSlots = new NumberRing()
   /** The further messages of the transactions in `#unasked`. */
   readonly #more = new Map<string, LogIndex[]>()
+  /** No transaction has a later time. */
+  #latestMs = 0
 
   get size(): number {
     return this.#asked.size + this.#unasked.size
@@ -55,6 +57,7 @@ export class PendingTransactions {
 
   /** Adds a message, which begins its transaction if that is not pending. */
   add(id: string, index: LogIndex, atMs: number): void {
+    this.#latestMs = Math.max(this.#latestMs, atMs)
     const asked = this.#asked.get(id)
     if (asked !== undefined) {
       asked.more ??= []
@@ -78,6 +81,9 @@ export class PendingTransactions {
 
   /** Returns up to `max` transactions whose check is due, and schedules their next one. */
   takeDue(wallMs: number, max: number, settings: TransactionSettings): readonly PendingTransaction[] {
+    if (wallMs < this.#latestMs) this.#clockSetBack(wallMs)
+    this.#latestMs = wallMs
+
     const due: PendingTransaction[] = []
     for (const [id, slot] of this.#unasked) {
       if (due.length >= max / 2 || this.#numbers.at(slot + 1) + settings.checkAfterMs > wallMs) break
@@ -95,6 +101,12 @@ export class PendingTransactions {
       this.#schedule.add(transaction)
     }
     return due
+  }
+
+  /** Checks are made in order, so a time in the future would block those of all later transactions. */
+  #clockSetBack(wallMs: number): void {
+    for (const slot of this.#unasked.values()) this.#numbers.set(slot + 1, Math.min(this.#numbers.at(slot + 1), wallMs))
+    for (const transaction of this.#schedule) transaction.askedMs = Math.min(transaction.askedMs, wallMs)
   }
 
   #takeUnasked(id: string, slot: number): PendingTransaction {

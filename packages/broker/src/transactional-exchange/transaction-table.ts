@@ -16,6 +16,8 @@ import { type PendingTransaction, PendingTransactions } from './pending-transact
 const PENDING_MAX = 4_000_000
 /** The most decisions that one call of `forget` visits. */
 const FORGOTTEN_AT_ONCE = 32_768
+/** A replicated time can be ahead by the delay of its lane. */
+const CLOCK_TOLERANCE_MS = 60_000
 
 export interface Decision {
   readonly outcome: TransactionOutcome
@@ -79,9 +81,11 @@ export class TransactionTable {
     for (let left = Math.min(FORGOTTEN_AT_ONCE, this.decisions.size); left > 0; left -= 1) {
       const id = this.#order[this.#oldest] as string // From `#oldest` on, `#order` has each key of `decisions` once.
       const decision = this.decisions.get(id) as Decision // Likewise.
-      if (this.decisions.size <= decisionsMax && decision.atMs + decisionTtlMs > wallMs) break
+      const isKept = this.decisions.size <= decisionsMax && decision.atMs + decisionTtlMs > wallMs
+      // A decision from a clock that was ahead goes to the back, or it would keep all later ones.
+      if (isKept && decision.atMs <= wallMs + CLOCK_TOLERANCE_MS) break
       this.#oldest += 1
-      if (decision.open > 0) this.#order.push(id)
+      if (isKept || decision.open > 0) this.#order.push(id)
       else {
         this.decisions.delete(id)
         remove(decision.index) // TRANSACTION-3

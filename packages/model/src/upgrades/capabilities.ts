@@ -62,6 +62,7 @@ const CAPABILITIES = {
   dropsObsoleteOffsets: { flag: WARREN_0_6, without: 'A stream at its limit of stored offsets accepts no new names.' },
   storesPolicyOrigins: { flag: WARREN_0_6, without: 'An import rewrites the policies of RabbitMQ.' },
   appliesTargetGroupSize: { flag: WARREN_0_6, without: 'The policy key target-group-size has no effect.' },
+  exchangesMqttTime: { flag: WARREN_0_6, without: 'The node learns the time that orders wills only from takeovers.' },
   reversesChunkTimes: { flag: WARREN_0_6, without: "A stream's chunk never gets an earlier time than the one before." },
   appliesInitialOffsets: { flag: WARREN_0_6, without: 'Every stream begins at offset 0.' },
   appliesDeliveryTimes: { flag: WARREN_0_6, without: 'Quorum queues ignore the header x-opt-delivery-time.' },

@@ -6,7 +6,7 @@ import { RetainedIndex } from './retained-index.ts'
 
 function open() {
   const fake = fakeRetainedQueue()
-  const index = new RetainedIndex(fake.queue, fake.directory)
+  const index = new RetainedIndex(fake.queue, fake.directory, { wallMs: () => 1e6 })
   function catchUp() {
     const outcome = []
     index.catchUp((isCurrent) => outcome.push(isCurrent))
@@ -147,3 +147,16 @@ test.each([
 
   expect([...messages.keys()]).toEqual(kept)
 })
+
+test.each(['x', ''])(
+  'the body %j from a clock that was ahead does not outrank a later message (RETAINED-4)',
+  (body) => {
+    const { add, catchUp, messages } = open()
+    addHead(add('a', body), false, 1e9)
+    addHead(add('a'), true, 10_000)
+
+    catchUp()
+
+    expect([...messages.keys()]).toEqual([2])
+  },
+)

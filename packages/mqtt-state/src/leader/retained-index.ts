@@ -19,6 +19,7 @@ import {
   readRetainedStamp,
   tableLookup,
 } from '@warren/codec'
+import type { Clock } from '@warren/kernel'
 import {
   HEAD_DEAD_LETTER,
   headFlags,
@@ -90,9 +91,13 @@ export class RetainedIndex {
   /** The callers that wait for the next round. Undefined while no round runs. */
   #waiting: CaughtUp[] | undefined = undefined
 
-  constructor(queue: BrowsableQueue, directory: QueueSafety & { readonly turn: { readonly scheduler: Scheduler } }) {
+  constructor(
+    queue: BrowsableQueue,
+    directory: QueueSafety & { readonly turn: { readonly scheduler: Scheduler } },
+    clock: Clock,
+  ) {
     this.queue = queue
-    this.cleared = new ClearedTopics(queue)
+    this.cleared = new ClearedTopics(queue, clock)
     this.#directory = directory
     this.#scheduler = directory.turn.scheduler
   }
@@ -228,7 +233,10 @@ export class RetainedIndex {
 
     // RETAINED-4
     const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
-    if (isRepublished && Math.max(before?.arrivedMs ?? 0, this.cleared.timeOf(topic) ?? 0) > arrivedMs) {
+    if (
+      isRepublished &&
+      Math.max(this.cleared.credible(before?.arrivedMs ?? 0) ?? 0, this.cleared.timeOf(topic) ?? 0) > arrivedMs
+    ) {
       this.queue.remove(index)
       return
     }

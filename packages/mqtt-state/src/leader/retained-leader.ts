@@ -186,7 +186,7 @@ export class RetainedLeader {
     if (queue === undefined) return undefined
     const known = this.#indexes.get(queue)
     if (known !== undefined) return known
-    const index = new RetainedIndex(queue, this.#directory)
+    const index = new RetainedIndex(queue, this.#directory, this.#dependencies.clock)
     this.#indexes.set(queue, index)
     // RETAINED-5. The previous leader may have been of a version that records no cleared topics.
     const { metadata, clock } = this.#dependencies

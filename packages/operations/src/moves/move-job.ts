@@ -58,6 +58,8 @@ export class MoveJob implements Job {
   readonly #order: MoveOrder
   readonly #id: string
   readonly #startedMs = Date.now()
+  /** The rate is kept by monotonic time, because a clock that is set back would stop the move. */
+  readonly #pacedFromMs = performance.now()
   #endedMs: number | undefined = undefined
   #state: JobState = 'running'
   #reason: string | undefined = undefined
@@ -153,7 +155,7 @@ export class MoveJob implements Job {
   #canContinue(mover: MessageMover): boolean {
     const { rate, select } = this.#order
     const moved = this.#done + this.#inFlight
-    if (rate !== undefined && moved >= ((Date.now() - this.#startedMs) / 1000) * rate) return false
+    if (rate !== undefined && moved >= ((performance.now() - this.#pacedFromMs) / 1000) * rate) return false
     if (select.kind === 'first' && moved >= select.count) return this.#inFlight === 0 // Moves in flight may still fail.
     return mover.hasCapacity()
   }

@@ -112,7 +112,7 @@ export class CertificateWatch<Loaded extends Certificate> {
   #warnOfExpiry(): void {
     const nowMs = Date.now()
     const { expiresAtMs } = this.#current
-    if (expiresAtMs > nowMs + EXPIRES_SOON_MS || nowMs < this.#warnedAtMs + DAY_MS) return
+    if (expiresAtMs > nowMs + EXPIRES_SOON_MS || Math.abs(nowMs - this.#warnedAtMs) < DAY_MS) return
     this.#warnedAtMs = nowMs
     const { purpose, log } = this.#options
     const fields = { port: purpose, expires: new Date(expiresAtMs).toISOString() }

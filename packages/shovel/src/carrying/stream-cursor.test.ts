@@ -42,3 +42,11 @@ test.each([
   deliver(offset)
   expect(cursor.position?.sample?.offset).toBe(sampled)
 })
+
+test('a start in time follows a clock that is set back', () => {
+  const clock = { nowMs: () => 0, wallMs: () => 9_000_000 }
+  const cursor = new StreamCursor({ timeMs: 8_995_000 }, clock)
+  clock.wallMs = () => 1_000_000
+  expect(cursor.position).toEqual({ timeMs: 995_000 })
+  expect(cursor.position, 'only once').toEqual({ timeMs: 995_000 })
+})

@@ -9,6 +9,8 @@ import { bodyStart, fingerprint } from './tally.ts'
 
 /** A delivery is hashed this often, so that retention seldom removes the sample before the next run. */
 const SAMPLE_MS = 1_000
+/** A start has a margin for smaller errors. */
+const CLOCK_STEP_MS = 1_000
 
 /** JSON, because it is stored. */
 export interface StreamPosition {
@@ -34,6 +36,8 @@ export class StreamCursor {
   /** The offset after that of the last delivery. */
   #next: number | undefined
   #deliveredAtMs = 0
+  /** The wall time minus the monotonic time, by the clock of `#start`. */
+  #originMs: number
   #sample: StreamPosition['sample']
   #sampledAtMs = Number.NEGATIVE_INFINITY
   readonly #isRecognised: () => boolean
@@ -45,6 +49,7 @@ export class StreamCursor {
     this.#sample = start?.sample
     this.#isRecognised = isRecognised
     this.#clock = clock
+    this.#originMs = clock.wallMs() - clock.nowMs()
   }
 
   /** Whether the first delivery had no offset. */
@@ -53,6 +58,7 @@ export class StreamCursor {
   }
 
   get position(): StreamPosition | undefined {
+    this.#followClock()
     const offset = this.#offsets.size > 0 ? this.#offsets.at(0) : this.#next
     return offset === undefined ? this.#start : { offset, timeMs: this.#deliveredAtMs, sample: this.#sample }
   }
@@ -74,6 +80,16 @@ export class StreamCursor {
     if (!isDue || given === undefined || !this.#isRecognised()) return
     this.#sample = { offset, hash: bodyHash(source, header, end) }
     this.#sampledAtMs = this.#deliveredAtMs
+  }
+
+  /** A start from a clock that was ahead would make the next run skip all messages up to that time. */
+  #followClock(): void {
+    const wallMs = this.#clock.wallMs()
+    const stepMs = Math.floor(wallMs - this.#clock.nowMs() - this.#originMs)
+    const start = this.#start
+    if (stepMs > -CLOCK_STEP_MS || start === undefined || start.offset !== undefined || start.timeMs <= wallMs) return
+    this.#originMs += stepMs
+    this.#start = { timeMs: Math.max(0, start.timeMs + stepMs) }
   }
 
   settled(tag: number, multiple: boolean): void {

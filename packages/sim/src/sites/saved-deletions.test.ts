@@ -104,7 +104,7 @@ describe('a retained topic', () => {
     const { scenario, west } = await returned(async (sites, node) => {
       await sites.publishMqtt(node, 'cleared', '', true)
       const queue = node.application.directory.localQueue(node.metadata.queue('/', 'amq.mqtt.retained').uid)
-      const topics = new ClearedTopics(queue)
+      const topics = new ClearedTopics(queue, { wallMs: () => Number.POSITIVE_INFINITY })
       for (let at = 0; at < 2_000; at += 1) topics.add(`later ${at}`, node.process.wallMs())
       await sites.cluster.pass(2_000)
     })

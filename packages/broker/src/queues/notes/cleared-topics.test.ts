@@ -5,7 +5,10 @@ import { QueueNotes } from './queue-notes.ts'
 import { inMirrorTime } from './return-notes.ts'
 
 function open(notes = new QueueNotes(1, false, {}, new ProducerTable())) {
-  return { notes, topics: new ClearedTopics({ notes, note: (key, text) => notes.set(key, text) }) }
+  return {
+    notes,
+    topics: new ClearedTopics({ notes, note: (key, text) => notes.set(key, text) }, { wallMs: () => 1e6 }),
+  }
 }
 
 test('the notes are limited across leaders, and the horizon covers the older topics (RETAINED-5)', () => {

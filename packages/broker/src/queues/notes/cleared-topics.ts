@@ -4,6 +4,7 @@
  * RETAINED-5 A cleared topic has a note with its time, or that time is not after the queue's *horizon*. Saved messages
  * from before the horizon are kept for an operator (DECISION-5).
  */
+import type { Clock } from '@warren/kernel'
 import { hashText, NAME_BYTES_MAX } from '@warren/model'
 import { NOTES } from './note-kinds.ts'
 import type { QueueNotes } from './queue-notes.ts'
@@ -12,6 +13,8 @@ import type { QueueNotes } from './queue-notes.ts'
 const RELIABLE_TOPICS = 1_000
 /** Clients continue to clear topics while a file is republished. */
 const TOPICS_MAX = 2 * RELIABLE_TOPICS
+/** A replicated time can be ahead by the delay of its lane. A later one is from a clock that was wrong. */
+const CLOCK_TOLERANCE_MS = 60_000
 
 interface Queue {
   readonly notes: Pick<QueueNotes, 'get' | 'startingWith'>
@@ -20,10 +23,12 @@ interface Queue {
 
 export class ClearedTopics {
   readonly #queue: Queue
+  readonly #clock: Clock
   /** The keys of the notes, oldest first. */
   readonly #keys: Set<string>
 
-  constructor(queue: Queue) {
+  constructor(queue: Queue, clock: Clock) {
+    this.#clock = clock
     this.#queue = queue
     this.#keys = new Set(oldestFirst(queue.notes).map(({ key }) => key))
   }
@@ -31,7 +36,12 @@ export class ClearedTopics {
   /** The wall time up to which the topic's messages are obsolete, if it is known. */
   timeOf(topic: string): number | undefined {
     const text = this.#queue.notes.get(keyOf(topic))
-    return text === undefined ? undefined : Number(text)
+    return text === undefined ? undefined : this.credible(Number(text))
+  }
+
+  /** Undefined for a time in the future, which would make all later messages obsolete. */
+  credible(wallMs: number): number | undefined {
+    return wallMs > this.#clock.wallMs() + CLOCK_TOLERANCE_MS ? undefined : wallMs
   }
 
   add(topic: string, wallMs: number): void {
@@ -59,7 +69,10 @@ export class ClearedTopics {
 
   /** Records that any topic may have been cleared up to this time. */
   raiseHorizon(wallMs: number): void {
-    if (wallMs > storedHorizon(this.#queue.notes)) this.#queue.note(NOTES.clearedHorizon, String(Math.ceil(wallMs)))
+    const storedMs = storedHorizon(this.#queue.notes)
+    if (wallMs === 0) return // A node whose clock is briefly behind must not lower the horizon without need.
+    const horizonMs = this.credible(Math.max(wallMs, storedMs)) ?? this.#clock.wallMs()
+    if (horizonMs !== storedMs) this.#queue.note(NOTES.clearedHorizon, String(Math.ceil(horizonMs)))
   }
 }
 
