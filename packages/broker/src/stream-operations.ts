@@ -246,6 +246,13 @@ export interface Streams extends StandbyStore {
   sizes(): readonly (readonly [uid: QueueUid, bytes: number])[]
   /** The problems of this node's replicas that need an operator. */
   damage(): readonly StreamDamageFacts[]
+  /** The streams that this node leads, and that have a message whose time is in the future. */
+  futureStreams(): readonly FutureStream[]
+}
+
+export interface FutureStream {
+  readonly record: QueueRecord
+  readonly aheadMs: number
 }
 
 export interface StreamDamageFacts {

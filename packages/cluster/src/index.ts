@@ -65,6 +65,7 @@ export {
   ProcessGuard,
 } from './peers/process-guard.ts'
 export type { PromotionCounts } from './peers/promotion-count.ts'
+export { type SettingDifference, SettingsComparison } from './peers/settings-comparison.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
 export type { PromotionReport, PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'
 export { MISMATCH_TEXTS, promotionRefusalText } from './protocol/promotion-messages.ts'

@@ -6,6 +6,7 @@ import type { PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import type { StaticShovel } from '@warren/shovel'
+import { comparedSettingsOf } from './cluster/compared-settings.ts'
 import { zoneOf } from './cluster/failure-domain-settings.ts'
 import {
   type FORMATION_SETTINGS,
@@ -35,6 +36,7 @@ import {
   protocolsOf,
 } from './protocols/protocol-settings.ts'
 import { type SocketOptions, socketOptionsOf } from './protocols/socket-settings.ts'
+import { settingsTable } from './schema.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
 import { type LINK_TLS_SETTINGS, linkTlsOf } from './settings/link-settings.ts'
@@ -128,6 +130,8 @@ export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, Tl
   readonly targetClusterSize: number
   /** Undefined: no inter-node TLS. */
   readonly interNodeTls: TlsFiles | undefined
+  /** By key, the values that nodes compare. */
+  readonly comparedSettings: Readonly<Record<string, string>>
   readonly httpAnswers: HttpAnswers
   readonly partitionHandling: PartitionHandling
   /** The text of `motd_file`. */
@@ -233,6 +237,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     targetClusterSize: values.targetSizeHint ?? 1,
     formation: formationOf(values, nodeName, findings),
     formationRefusal: formationRefusalOf(values, nodeName) ?? dependencies.bitnamiRefusal,
+    comparedSettings: comparedSettingsOf(settingsTable(ownHost), values),
     interNodeTls: interNodeTlsOf(values, absolute, problems),
     ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),

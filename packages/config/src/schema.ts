@@ -304,13 +304,13 @@ const CLUSTER_SETTINGS = {
     key: 'net_ticktime',
     type: duration('s', 1, 120, 5),
     default: 5,
-    text: 'Time without heartbeats after which a node counts as down, and its replicated queues fail over. A node whose process has exited counts as down at once.',
+    text: 'Time without heartbeats after which a node counts as down, and its replicated queues fail over. A node whose process has exited counts as down at once. The lowest value of all nodes applies.',
   }),
   unreachableNodeTimeoutSeconds: single({
     key: 'unreachable_node_timeout',
     type: duration('s', 0, 3600, 60),
     default: 60,
-    text: 'Time after `net_ticktime` in which a stalled or unreachable node can return with its transient queues, transient messages and clients. Afterwards its transient queues are deleted, and it restarts its application when it returns. Set the same value on all nodes.',
+    text: 'Time after `net_ticktime` in which a stalled or unreachable node can return with its transient queues, transient messages and clients. Afterwards its transient queues are deleted, and it restarts its application when it returns. The value of the metadata leader applies, so set the same value on all nodes.',
   }),
   queueMasterLocator: single({
     key: 'queue_master_locator',

@@ -207,6 +207,10 @@ export class FakeApp implements AppControl {
   vhostAlarms(): readonly never[] {
     return []
   }
+  futureStreams(): readonly never[] {
+    return []
+  }
+
   streamDamage(): readonly never[] {
     return []
   }

@@ -331,6 +331,7 @@ export class OperatorCluster {
       partitions: none,
       vhostAlarms: none,
       streamDamage: none,
+      futureStreams: none,
     }
   }
 }

@@ -3,7 +3,14 @@
  * its part, and removes the logs that the node no longer needs.
  */
 
-import type { CacheHolder, Stream, StreamDamageFacts, StreamPlugin, StreamPluginHost } from '@warren/broker'
+import type {
+  CacheHolder,
+  FutureStream,
+  Stream,
+  StreamDamageFacts,
+  StreamPlugin,
+  StreamPluginHost,
+} from '@warren/broker'
 import { VhostLeases, writeConsumerFacts } from '@warren/broker'
 import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
@@ -134,6 +141,14 @@ export class StreamDirectory implements StreamPlugin {
     return [...this.#hosted.values()].flatMap(({ replica: { record, repair, failure } }) => {
       const ranges = repair?.unrepaired ?? []
       return record === undefined || (ranges.length === 0 && failure === undefined) ? [] : { record, ranges, failure }
+    })
+  }
+
+  futureStreams(): readonly FutureStream[] {
+    return [...this.#hosted.values()].flatMap(({ replica: { record, log } }) => {
+      if (record?.leader !== this.#node.nodeId) return []
+      const aheadMs = log?.futureMs ?? 0
+      return aheadMs > 0 ? { record, aheadMs } : []
     })
   }
 

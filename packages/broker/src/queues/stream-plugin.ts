@@ -68,6 +68,7 @@ export const NO_STREAMS: StreamPlugin = {
   onDeleted: () => () => {},
   sizes: () => [],
   damage: () => [],
+  futureStreams: () => [],
   laneChanged() {},
   writable() {},
   record: () => 'taken',

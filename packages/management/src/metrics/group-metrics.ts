@@ -12,7 +12,7 @@ import { type Gzipped, gzipChunks } from '../http/gzip-encoder.ts'
 
 /** These describe the machine or the cluster, so the first node's samples stand for the group. */
 const OF_FIRST_NODE =
-  /^(?:erlang_|(?:identity|build)_info$|cluster_|failure_domain_|raft_|standby_|disk_space_|certificate_|unreachable_|node_is_standby$|(?:user|vhost)_limit$)/
+  /^(?:erlang_|(?:identity|build)_info$|clock_|cluster_|failure_domain_|raft_|standby_|disk_space_|certificate_|unreachable_|node_is_standby$|(?:user|vhost)_limit$)/
 /** Flags, ratios, ages and lags, of which the worst counts. All other metrics are summed. */
 const HIGHEST = /^alarms_|_(?:alarm|info|state|ratio|(?:age|lag|delay)_seconds|lag|lag_messages|timestamp)$/
 const PREFIX = /^rabbitmq_(?:detailed_)?/

@@ -59,6 +59,10 @@ export const RESOURCE_LIMITS = metrics<NodeSubject>('gauge', {
     'Memory used, relative to the high watermark; in a node group, that of the fullest node',
     ({ snapshot: { memory, memoryLimitBytes } }) => (memoryLimitBytes > 0 ? memory.totalBytes / memoryLimitBytes : 0),
   ],
+  clock_offset_seconds: [
+    "Time by which this node's clock is ahead of the other nodes' clocks",
+    ({ snapshot }) => (snapshot.clockAheadMs ?? 0) / 1000,
+  ],
   event_loop_delay_seconds: [
     'Longest event loop stall in the last minute',
     ({ snapshot }) => Math.max(0, ...snapshot.loopDelayMsBySecond) / 1000,

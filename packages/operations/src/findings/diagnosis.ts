@@ -26,6 +26,7 @@ import {
   worstFirst,
 } from './finding.ts'
 import {
+  clockFindings,
   domainFindings,
   duplicateFindings,
   eachLedQueue,
@@ -33,6 +34,7 @@ import {
   memberFindings,
   queueContext,
   serviceFindings,
+  settingFindings,
   stallFindings,
 } from './local-findings.ts'
 import { mutedTest } from './mutes.ts'
@@ -346,6 +348,8 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     ...ofAlarms,
     ...snapshots.flatMap(stallFindings),
     ...duplicateFindings(snapshots),
+    ...snapshots.flatMap(clockFindings),
+    ...settingFindings(place.node.snapshot()),
     ...ofDomains,
     ...ofSites,
     ...guaranteeFindings(app.metadata),

@@ -10,12 +10,14 @@ import type { Members } from '../queues/queue-view.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
 import {
+  clockFindings,
   domainFindings,
   duplicateFindings,
   eachLedQueue,
   guaranteeFindings,
   memberFindings,
   serviceFindings,
+  settingFindings,
   stallFindings,
 } from './local-findings.ts'
 import { type MutedTest, mutedTest } from './mutes.ts'
@@ -73,6 +75,7 @@ export async function healthReport(place: Place): Promise<HealthReport> {
   tally.add(stallFindings(snapshot))
   tally.add(duplicateFindings([snapshot]))
   tally.add(snapshot.alarms.map(() => findingOf('alarm', { kind: 'node', name: node.name }, {})))
+  tally.add([...clockFindings(snapshot), ...settingFindings(snapshot)])
   let oldestWaitMs = 0
   await eachLedQueue(app, (queue, findings) => {
     tally.add(findings)

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { failureDomains } from '../cluster/failure-domains.ts'
+import { healthReport } from './health-report.ts'
 import { domainFindings, memberFindings, serviceFindings } from './local-findings.ts'
 
 test.each([
@@ -46,4 +47,32 @@ test('a zone that contains the whole cluster is not reported', async () => {
   cluster.label('a', 'east')
 
   expect(domainFindings(cluster.metadata, await failureDomains(cluster.metadata))).toEqual([])
+})
+
+async function namesOf(type, { snapshot, streams = [] }) {
+  const cluster = new OperatorCluster('a')
+  const usual = cluster.node.snapshot()
+  cluster.node.snapshot = () => ({ ...usual, ...snapshot })
+  cluster.app.futureStreams = () => streams
+  const { clusterFindings, nodeFindings } = await healthReport(cluster)
+  const counts = [...clusterFindings, ...nodeFindings].filter((count) => count.type === type)
+  return counts.flatMap(({ examples }) => examples.map(({ name }) => name))
+}
+
+test.each([
+  [5_000, []],
+  [5_001, ['rabbit@a']],
+  [-5_001, ['rabbit@a']],
+])('a clock that is %i ms ahead names the nodes %j', async (clockAheadMs, names) => {
+  expect(await namesOf('clock_skew', { snapshot: { clockAheadMs } })).toEqual(names)
+})
+
+test('only a stream that is far ahead is named', async () => {
+  const streams = [2_000, 60_000].map((aheadMs) => ({ record: { vhost: '/', name: `s${aheadMs}` }, aheadMs }))
+  expect(await namesOf('future_timestamps', { streams })).toEqual(['s60000'])
+})
+
+test('a setting that differs is named', async () => {
+  const differingSettings = [{ setting: 'net_ticktime', values: {} }]
+  expect(await namesOf('setting_differs', { snapshot: { differingSettings } })).toEqual(['net_ticktime'])
 })

@@ -14,6 +14,9 @@ import { type Finding, findingOf } from './finding.ts'
 import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
 import { deadLetterTargets } from './queue-purpose.ts'
 
+/** Far more than NTP leaves, and than the delay of a heartbeat that still counts. */
+const CLOCK_OFFSET_MS_MAX = 5_000
+
 /** Visits the queues in use that this node leads, over several turns. */
 export async function eachLedQueue(
   app: AppControl,
@@ -38,6 +41,7 @@ export function serviceFindings({ app, node }: Place): readonly Finding[] {
   return [
     ...vhostAlarmFindings({ app, node }),
     ...app.streamDamage().map((damage) => streamDamageFinding(damage, node.name)),
+    ...futureStreamFindings(app),
     ...shovels.map(({ vhost, name, isBlocked, reason, sinceMs }) => {
       const facts = { state: isBlocked ? 'blocked' : 'terminated', reason, node: node.name }
       return findingOf('shovel_down', { kind: 'shovel', vhost, name }, facts, isBlocked ? null : sinceMs)
@@ -131,4 +135,25 @@ export function domainFindings(metadata: Metadata, report: FailureDomains): read
     ...critical.map(({ name, examples: _, ...facts }) => findingOf('zone_critical', { kind: 'cluster', name }, facts)),
     ...report.nodes_without_zone.map((name) => findingOf('no_zone', { kind: 'node', name }, {})),
   ]
+}
+
+export function clockFindings({ name, clockAheadMs = 0 }: NodeSnapshot): readonly Finding[] {
+  if (Math.abs(clockAheadMs) <= CLOCK_OFFSET_MS_MAX) return []
+  return [findingOf('clock_skew', { kind: 'node', name }, { ahead_ms: clockAheadMs })]
+}
+
+function futureStreamFindings(app: AppControl): readonly Finding[] {
+  return app
+    .futureStreams()
+    .filter(({ aheadMs }) => aheadMs > CLOCK_OFFSET_MS_MAX)
+    .map(({ record: { vhost, name }, aheadMs }) =>
+      findingOf('future_timestamps', { kind: 'queue', vhost, name }, { ahead_ms: aheadMs }),
+    )
+}
+
+/** The object has the name of the setting, so that an intended difference can be muted alone. */
+export function settingFindings({ differingSettings = [] }: NodeSnapshot): readonly Finding[] {
+  return differingSettings.map(({ setting, values }) =>
+    findingOf('setting_differs', { kind: 'cluster', name: setting }, { setting, values }),
+  )
 }

@@ -44,9 +44,12 @@ const MUTABLE_TYPES = [
   'standby_incomplete',
   'switchover_stuck',
   'kept_messages',
+  'clock_skew',
+  'future_timestamps',
+  'setting_differs',
 ] as const
 
-type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'cluster' | 'shovel' | 'federation link'
+type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'cluster' | 'setting' | 'shovel' | 'federation link'
 
 /** The other mutable findings are about queues. */
 const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
@@ -58,6 +61,8 @@ const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
   partition: 'node',
   no_zone: 'node',
   kept_messages: 'node',
+  clock_skew: 'node',
+  setting_differs: 'setting',
   zone_critical: 'zone',
   too_few_disc_nodes: 'cluster',
   upgrade_unfinished: 'cluster',
@@ -70,7 +75,7 @@ const FINDING_ARGUMENTS = [
   { name: 'code', text: 'Type or code of the finding, as shown by list_findings' },
   {
     name: 'name',
-    text: 'Name of the queue, node, zone, site, cluster, shovel or federation link, as shown by list_findings',
+    text: 'Name of the queue, node, zone, site, cluster, setting, shovel or federation link, as shown by list_findings',
   },
 ] as const
 
@@ -94,7 +99,7 @@ export const muteFinding = defineAction({
     // Nodes of every version look a mute up by its code.
     const code = findingCode(type)
     const subject = MUTE_SUBJECTS[type] ?? 'queue'
-    const hasVhost = subject !== 'node' && subject !== 'zone' && subject !== 'site' && subject !== 'cluster'
+    const hasVhost = subject === 'queue' || subject === 'shovel' || subject === 'federation link'
     const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
     const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
     const object = await objectNamed(context, subject, { vhost, name })
@@ -150,6 +155,8 @@ async function objectNamed(
   if (subject === 'node') return [...metadata.allMembers()].find((member) => member.name === name)
   if (subject === 'site') return [...metadata.allMembers()].some(({ site }) => site === name) ? { name } : undefined
   if (subject === 'cluster') return metadata.clusterName === name ? { name } : undefined
+  if (subject === 'setting')
+    return place.node.snapshot().differingSettings?.some(({ setting }) => setting === name) ? { name } : undefined
   if (subject === 'zone')
     return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
   const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)

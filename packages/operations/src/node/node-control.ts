@@ -6,6 +6,7 @@
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import type { BackupService } from '@warren/backup'
 import type {
+  FutureStream,
   LeaderQueue,
   MessagePeek,
   NodeMemory,
@@ -250,6 +251,7 @@ export interface AppControl {
   queueActivity(): { readonly openCount: number; readonly dormantSessionBacklogs: number }
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
+  futureStreams(): readonly FutureStream[]
   /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
   checkResources(): Promise<void>
   readonly jobs: Jobs

@@ -14,7 +14,7 @@ import type {
   TransactionSummary,
   TransactionTotals,
 } from '@warren/broker'
-import type { Duplicate } from '@warren/cluster'
+import type { Duplicate, SettingDifference } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MqttCounts } from '@warren/mqtt-state'
@@ -167,6 +167,9 @@ export type NodeSnapshot = {
     readonly sockets: number
     readonly socketsLimit: number
   }
+  /** How far the node's clock is ahead of the other nodes'. An older version reports neither this nor the settings. */
+  readonly clockAheadMs?: number
+  readonly differingSettings?: readonly SettingDifference[]
   readonly netTicktimeSeconds: number
   /** The SASL mechanisms offered to clients. Absent from older nodes. */
   readonly authMechanisms?: readonly string[]

@@ -5,6 +5,7 @@
 
 import type { openBackends } from '@warren/auth-backends'
 import type { OwnVitals, ProposalFilter } from '@warren/cluster'
+import { SettingsComparison } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { present, type Result, type Scheduler } from '@warren/kernel'
 import { MqttService } from '@warren/mqtt-state'
@@ -89,6 +90,7 @@ export interface ApplicationOptions extends Pick<CoreOptions, NodeOption> {
 
 export interface Application extends ApplicationCore {
   readonly resources: ResourceMonitor
+  readonly settingsComparison: SettingsComparison
   readonly shovels: NodeShovels
   readonly spans: SpanOutlet
   readonly clientListeners: ClientListeners
@@ -121,13 +123,20 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
         onStop('shovels', () => shovels.stop())
         const exchangeLog = new ExchangeLog(options, { ...broker.services, metadata, directory: broker.directory })
         onStop('log exchange', () => exchangeLog.stop())
+        const settingsComparison = new SettingsComparison(
+          metadata,
+          self.id,
+          config.comparedSettings,
+          log.scope('cluster'),
+        )
+        onStop('settings comparison', settingsComparison.stop)
         const serve = async (): Promise<void> => {
           if (!metadata.isStandby) await exchangeLog.start()
           present(definitions).isStarting = false
           await clientListeners.open('starting')
           if (!metadata.isStandby) shovels.release()
         }
-        return { ...core, clientListeners, resources, shovels, spans, serve }
+        return { ...core, clientListeners, resources, settingsComparison, shovels, spans, serve }
       },
     },
   )

@@ -3,6 +3,7 @@
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import { BackupService } from '@warren/backup'
 import {
+  type FutureStream,
   IDLE_STATISTICS,
   type LeaderQueue,
   type MessagePeek,
@@ -351,6 +352,10 @@ export class RunningApp implements AppControl {
 
   streamDamage(): readonly StreamDamageFacts[] {
     return this.#application.broker.directory.streams.damage()
+  }
+
+  futureStreams(): readonly FutureStream[] {
+    return this.#application.broker.directory.streams.futureStreams()
   }
 
   observedQueue(uid: QueueUid): ObservedQueue | undefined {

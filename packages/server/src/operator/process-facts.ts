@@ -70,6 +70,8 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
       socketsLimit: clientSocketsMax() ?? 0,
     },
     duplicates: interNode.processes.guard.duplicates(),
+    clockAheadMs: application?.metadata.timing.clockAheadMs ?? 0,
+    differingSettings: application?.settingsComparison.differences() ?? [],
     netTicktimeSeconds: config.netTicktimeSeconds,
     authMechanisms: config.authMechanisms,
     protocolPlugins: settings.plugins.enabled,

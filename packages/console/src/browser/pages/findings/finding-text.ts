@@ -192,6 +192,18 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `runs at ${String(address)}, and a copy of it at ${String(copy)} was refused`,
     advice: 'Stop the copy. Then delete its data directory, or make it a separate cluster with ctl detach_copy.',
   }),
+  clock_skew: ({ ahead_ms: ms }) => ({
+    title: `its clock is ${durationText(Math.abs(number(ms)))} ${number(ms) > 0 ? 'ahead of' : 'behind'} the other nodes’ clocks`,
+    advice: 'Synchronise the clocks with NTP. Until then, streams can delete messages early or late.',
+  }),
+  future_timestamps: ({ ahead_ms: ms }) => ({
+    title: `has messages that are dated up to ${durationText(ms)} in the future`,
+    advice: 'Check the nodes’ clocks. Once they are right, max-age removes these messages together with the next one.',
+  }),
+  setting_differs: ({ setting, values }) => ({
+    title: `the nodes have different values for ${String(setting)}`,
+    advice: `${names(Object.entries(values ?? {}).map(([node, value]) => `${node} has ${String(value)}`))}. Finish the change node by node, or mute this finding.`,
+  }),
   too_few_disc_nodes: ({ disc_nodes: count, ram_nodes: nodes }) => ({
     title: `only ${counted(number(count), 'disc node')}, so the cluster lacks the guarantees of three nodes`,
     advice: `${count === 1 ? 'No queue fails over while the disc node is down.' : 'By default both sides of a partition keep serving, so messages can be repeated or lost.'} Ram nodes have no vote: ${names(nodes)}. Add disc nodes, or move the queues off a ram node and run “ctl change_cluster_node_type disc”.`,
