@@ -74,7 +74,7 @@ export class FakeNode {
 
   constructor(names = ['a']) {
     const { metadata, time } = this
-    this.members = names.map((id) => ({ id, running: true, incarnation: 1, returns: 0 }))
+    this.members = names.map((id) => ({ id, running: true, incarnation: 1, returns: 0, featureFlags: [] }))
     this.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags: FEATURE_FLAG_NAMES })
     Object.defineProperty(metadata, 'featureFlags', { value: this.flags })
     const members = () => this.members

@@ -34,8 +34,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     name: 'transactional/forgets-a-decision-with-open-messages',
     rules: ['TRANSACTION-3'],
     file: `${FOLDER}/transaction-table.ts`,
-    original: 'if (decision.open > 0) this.#order.push(id)',
-    faulty: 'if (decision.open < 0) this.#order.push(id)',
+    original: 'decision.open > 0) this.#order.push(id)',
+    faulty: 'decision.open < 0) this.#order.push(id)',
     test: SIMULATION,
   },
   {

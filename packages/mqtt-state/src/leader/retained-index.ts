@@ -233,10 +233,8 @@ export class RetainedIndex {
 
     // RETAINED-4
     const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
-    if (
-      isRepublished &&
-      Math.max(this.cleared.credible(before?.arrivedMs ?? 0) ?? 0, this.cleared.timeOf(topic) ?? 0) > arrivedMs
-    ) {
+    const setMs = this.cleared.credible(before?.arrivedMs ?? 0) ?? 0
+    if (isRepublished && Math.max(setMs, this.cleared.timeOf(topic) ?? 0) > arrivedMs) {
       this.queue.remove(index)
       return
     }

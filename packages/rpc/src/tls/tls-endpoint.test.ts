@@ -55,7 +55,7 @@ test('two nodes with certificates of one authority have their lanes over TLS', a
 })
 
 function inMode(mode) {
-  return mode === 'none' ? {} : { tls: readTlsFiles({ ...tlsFiles(), mode }, { nowMs: WHEN_ALL_ARE_VALID_MS }).value }
+  return mode === 'none' ? {} : { tls: readTlsFiles({ ...tlsFiles({}), mode }, { nowMs: WHEN_ALL_ARE_VALID_MS }).value }
 }
 
 test.each([
