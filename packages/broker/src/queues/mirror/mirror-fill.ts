@@ -4,16 +4,21 @@
  * A mirror that confirms wait for is synchronised as fast as its lane allows. `PacedFill` limits all others.
  */
 import type { LogIndex, Position } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { needsMajority, type QueueRecord } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import { MIRROR_FILL, type MirrorHeader, writeMirrorMessage, writeMirrorSliceEnd } from '../wire/mirror-codec.ts'
-import { isBackedUp, type MirrorLane } from './mirrored-queue.ts'
+import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'
+import type { CatchUpWindow, WindowUser } from './slow-peers/catch-up-window.ts'
 
 /** The most for one turn: about a millisecond of work on either node. */
 const SLICE_BYTES = 262_144
 /** The cost, in bytes of the slice, of finding that a missing message has been settled. */
 const GONE_BYTES = 32
+/** Half of a lane's window, because a congested lane ends the session. */
+const PACED_BYTES_MAX = 4_194_304
+/** Spreads a limited rate evenly. */
+const SLICES_PER_SECOND = 10
 
 interface SyncSource extends MirrorHeader {
   positionOf(index: LogIndex): Position | undefined
@@ -65,6 +70,61 @@ export function fillSlice(
     sentBytes += contentEnd - recordStart
   }
   return { sentBytes, stop: lane.isCongested ? 'blocked' : 'endOfTurn' }
+}
+
+/**
+ * Synchronises a mirror that no confirm waits for, within the window of its node. A mirror acknowledges only the latest
+ * slice, so one slice is under way at a time. It is written over several turns, until the window is full.
+ */
+export class PacedFill implements WindowUser {
+  readonly #queue: MirroredQueue
+  readonly #host: MirrorLeaderHost
+  readonly #window: CatchUpWindow
+  /** The bytes of the current slice, and when the last of them were written. */
+  #bytes = 0
+  #sentAtMs = 0
+
+  constructor(queue: MirroredQueue, host: MirrorLeaderHost, window: CatchUpWindow) {
+    this.#queue = queue
+    this.#host = host
+    this.#window = window
+  }
+
+  pumpLater(): void {
+    this.#host.mark()
+  }
+
+  /** Sends this turn's part of the slice. */
+  send(progress: MirrorProgress, lane: MirrorLane): void {
+    const { messageLog, clock, mark, syncBytesPerSecond } = this.#host
+    const rate = (needsMajority(this.#queue.record) ? undefined : syncBytesPerSecond) ?? Number.POSITIVE_INFINITY
+    const leftInSlice = Math.min(PACED_BYTES_MAX, rate / SLICES_PER_SECOND) - this.#bytes
+    const bytesMax = Math.min(leftInSlice, this.#window.capacityFor(this))
+    const { sentBytes, stop } = fillSlice(this.#queue, progress, lane, messageLog, mark, bytesMax)
+    this.#bytes += sentBytes
+    this.#sentAtMs = clock.nowMs()
+    this.#window.sent(this, sentBytes)
+
+    if (stop === 'endOfTurn') mark()
+    if (stop !== 'limit') return
+    if (this.#bytes === 0) {
+      this.#window.wait(this)
+      return
+    }
+
+    progress.sliceSent(this.#sentAtMs, (1000 * this.#bytes) / rate)
+    writeMirrorSliceEnd(lane.writer, this.#queue, false)
+  }
+
+  /** The mirror has synced the slice. */
+  acknowledged(): void {
+    this.#window.synced(this, this.#bytes, this.#sentAtMs)
+    this.#bytes = 0
+  }
+
+  end(): void {
+    this.#window.release(this)
+  }
 }
 
 /** Whether new mirrors are synchronised without an operator's command. A move would otherwise never end. */

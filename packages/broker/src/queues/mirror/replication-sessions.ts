@@ -23,9 +23,8 @@ import {
   writeMirrorRuns,
   writeNumberedMessage,
 } from '../wire/mirror-codec.ts'
-import { fillSlice } from './mirror-fill.ts'
+import { fillSlice, PacedFill } from './mirror-fill.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'
-import { PacedFill } from './slow-peers/paced-fill.ts'
 import type { SyncSetChanges } from './sync-set-changes.ts'
 
 export class ReplicationSessions {
