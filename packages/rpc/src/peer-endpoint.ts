@@ -81,17 +81,7 @@ export class PeerEndpoint {
     const queue = new DialQueue()
     const lookups = new HostLookups()
     const probe = processProbe(() => ({ cookie, tls, self: identity(), lookups }))
-    const guard: ProcessGuard = new ProcessGuard({
-      clock: { nowMs: () => performance.now(), wallMs: () => Date.now() },
-      log,
-      probe,
-      self: identity,
-      addressOf: (peer) => controlLanes.addressOf(peer),
-      isConnected: (peer) => controlLanes.isConnected(peer),
-      disconnect: (peer) => {
-        for (const lanes of [controlLanes, dataLanes]) lanes.disconnect(peer, 'the node has a new process')
-      },
-    })
+    const guard: ProcessGuard = guardOf({ log, probe, self: identity }, () => [controlLanes, dataLanes])
     const check = dialCheckOf(guard, onDuplicate)
     const dialOptions = (): NodeDialOptions => ({
       cookie,
@@ -174,6 +164,27 @@ export class PeerEndpoint {
     this.#dataLanes.listener = undefined
     await this.#listener.close()
   }
+}
+
+function guardOf(
+  { log, probe, self }: { readonly log: Log; readonly probe: ProbeProcess; readonly self: () => PeerIdentity },
+  lanes: () => readonly [GrpcControlLanes, GrpcDataLanes],
+): ProcessGuard {
+  return new ProcessGuard({
+    clock: { nowMs: () => performance.now(), wallMs: () => Date.now() },
+    log,
+    self,
+    probe: (target, ...rest) => {
+      // This node's own dials run beside the probe, so that the probe adds no time to a restart.
+      for (const each of lanes()) each.hurry(target.id)
+      probe(target, ...rest)
+    },
+    addressOf: (peer) => lanes()[0].addressOf(peer),
+    isConnected: (peer) => lanes()[0].isConnected(peer),
+    disconnect: (peer) => {
+      for (const each of lanes()) each.disconnect(peer, 'the node has a new process')
+    },
+  })
 }
 
 function routeStream(

@@ -139,7 +139,7 @@ export class GrpcControlLanes implements ControlLanes {
     before?.stream.abort(status.ABORTED, 'the node dialled again')
     const incoming: Incoming = { stream, incarnation: from.incarnation }
     this.#incoming.set(from.id, incoming)
-    this.#outgoing.get(from.id)?.redial.hurry()
+    this.hurry(from.id)
     stream.listener = {
       onMessage: (bytes) => {
         if (this.#incoming.get(from.id) !== incoming) return
@@ -185,6 +185,10 @@ export class GrpcControlLanes implements ControlLanes {
   /** Whether a stream is open in either direction. */
   isConnected(peer: NodeId): boolean {
     return this.#incoming.has(peer) || this.#outgoing.get(peer)?.stream !== undefined
+  }
+
+  hurry(peer: NodeId): void {
+    this.#outgoing.get(peer)?.redial.hurry()
   }
 
   disconnect(peer: NodeId, reason: string): void {

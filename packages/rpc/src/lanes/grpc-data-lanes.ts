@@ -71,10 +71,14 @@ export class GrpcDataLanes implements DataLanes {
   /** Accepts the stream on which a peer receives this node's batches. */
   accept(stream: ByteStream, from: PeerIdentity, id: string): void {
     this.#linkOf(from.id).openOutward(stream, id)
-    this.#dialers.get(from.id)?.redial.hurry() // A lane needs both directions.
+    this.hurry(from.id) // A lane needs both directions.
     for (const [peer, link] of this.#links) {
       if (link.isIdle && !this.#dialers.has(peer)) this.#links.delete(peer) // The node is no longer a peer.
     }
+  }
+
+  hurry(peer: NodeId): void {
+    this.#dialers.get(peer)?.redial.hurry()
   }
 
   disconnect(peer: NodeId, reason: string): void {
