@@ -2,6 +2,7 @@
 import type { Peer } from '@warren/cluster'
 import type { Disk, Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
+import type { StoredMembership } from '@warren/operations'
 
 export const IDENTITY_FILE = 'node.json'
 const FORMAT_VERSION = 1
@@ -35,7 +36,7 @@ export interface Identity {
   /** No configured peer responded at that time (FORMATION-7). It has no meaning without `formedAtMs`. */
   readonly awaitsPeer?: true | undefined
   /** SEPARATE-7. A node that joins by peer discovery copies this from a member. */
-  readonly founding?: { readonly atMs: number; readonly members: readonly NodeName[] } | undefined
+  readonly founding?: StoredMembership['founding']
   /** The hash of the definitions after a start at which all of them came from the configuration (SEPARATE-4). */
   readonly configuredHash?: string | undefined
   /** The node that the last `join_cluster` named (SEPARATE-6). */

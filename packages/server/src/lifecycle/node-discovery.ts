@@ -1,4 +1,11 @@
-/** Peer discovery in the life of a node: it forms or joins a cluster, and keeps the node from being a second one. */
+/**
+ * Peer discovery in the life of a node: it forms or joins a cluster, and keeps the node from being a second one.
+ *
+ * IMAGE-2 A standalone node with a new name may be one of several machines from one image. Without data of its own it
+ * becomes blank. Otherwise it keeps its data, and its cluster is provisional (SEPARATE-1).
+ * IMAGE-3 Such a node gives up its definitions only for a cluster that was founded with the same ones, and only if it has no
+ * messages.
+ */
 import type { Peer } from '@warren/cluster'
 import type { Config, FormationConfig } from '@warren/config'
 import {
@@ -49,7 +56,9 @@ export interface DiscoveryDependencies {
   readonly probePeer: (peer: NodeName) => Promise<PeerState>
   readonly discoverPeers: (config: FormationConfig, self: NodeName) => ReturnType<FormationHost['discover']>
   /** Whether the stopped application is known to have only what its first start created. */
-  readonly isEmpty: () => Promise<boolean>
+  readonly isEmpty: (sharedHashes?: readonly string[]) => Promise<boolean>
+  /** The hash of the stopped application's definitions. */
+  readonly storedHash: () => Promise<string | undefined>
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
@@ -138,6 +147,7 @@ export class NodeDiscovery {
     }
 
     const hasDiscovery = config.formation !== undefined
+    if (hasDiscovery) await this.#leaveImage()
     const [peer, ...others] = identity.now.contacts
     if (hasDiscovery && peer !== undefined && others.length === 0)
       await guard.awaitOnlyPeer(withPort(peer), onWait, signal)
@@ -174,11 +184,33 @@ export class NodeDiscovery {
     })
   }
 
+  /** IMAGE-2 */
+  async #leaveImage(): Promise<void> {
+    const { identity, membership, isEmpty, storedHash, clock } = this.#dependencies
+    const { name, renamedFrom, contacts, founding, formedAtMs = clock.wallMs() } = identity.now
+    if (renamedFrom === undefined || contacts.length > 0 || isBlank(identity.now)) return
+    if (await isEmpty()) {
+      await membership.reset() // A standalone node asks no peer, so this cannot be refused.
+      return
+    }
+    const imageHash = await storedHash()
+    const founded = { atMs: formedAtMs, members: [name], ...founding, ...(imageHash !== undefined && { imageHash }) }
+    await identity.keep({ ...identity.now, formedAtMs, founding: founded })
+  }
+
+  /** IMAGE-3. Another member could have messages in the image's queues, so only a standalone node asks. */
+  async #imageHashesOf(rivals: readonly NodeName[]): Promise<readonly string[]> {
+    const { identity, probePeer } = this.#dependencies
+    if (identity.now.contacts.length > 0 || identity.now.founding?.imageHash === undefined) return []
+    const peers = await Promise.all(rivals.map((rival) => probePeer(rival)))
+    return peers.flatMap((peer) => (peer.kind === 'member' ? (peer.membership?.founding?.imageHash ?? []) : []))
+  }
+
   async #resetIfEmpty(rivals: readonly NodeName[]): Promise<boolean> {
     const { isEmpty, membership, identity } = this.#dependencies
     this.#rivals = rivals
     for (const rival of rivals) this.callers.note(rival) // The configured list may not name them.
-    if (!(await isEmpty())) return false
+    if (!(await isEmpty(await this.#imageHashesOf(rivals)))) return false
     if (identity.now.contacts.length === 0) return (await membership.reset()).ok
     await membership.forceReset() // SEPARATE-7. The other members stop too, so none could remove this node.
     return true

@@ -6,6 +6,7 @@ import type { Peer } from '@warren/cluster'
 import { type Disk, type Log, type NodeName, nodeHost } from '@warren/kernel'
 import { type BootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
 import { type Identity, isBlank, readAnyIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
+import { newIdentity } from './identity.ts'
 
 type Renames = BootIntent['rename']
 
@@ -32,7 +33,9 @@ export async function renameWithMachine(disk: Disk, self: NodeName, log: Log, is
   const identity = await readAnyIdentity(disk)
   if (identity === undefined || identity.name === self || identity.contacts.length > 0) return
   if (isNamed && !isBlank(identity)) return
-  await writeIdentity(disk, { ...identity, name: self, ...(!isBlank(identity) && { formerName: identity.name }) })
+  // Other machines may have been made from the same image. A blank node has no data that needs its id.
+  const followed = { ...identity, name: self, formerName: identity.name, renamedFrom: identity.name }
+  await writeIdentity(disk, isBlank(identity) ? { ...identity, name: self, id: newIdentity(self).id } : followed)
   log.info('node was renamed', { from: identity.name, to: self })
 }
 

@@ -145,11 +145,12 @@ export class NodeRuntime implements NodeControl {
       hashOf: definitionsHash,
     })
     const parts = { identity: this.#identity, membership: this.#membership, runner: this.#runner }
-    const isEmpty = async (): Promise<boolean> => {
+    const isEmpty = async (sharedHashes?: readonly string[]): Promise<boolean> => {
       await options.additionalNodes?.stop() // A node that has given way serves no client (SEPARATE-2).
-      return this.#ownData.isEmpty()
+      return this.#ownData.isEmpty(sharedHashes)
     }
-    const ports = { clock: NODE_CLOCK, timers: NODE_TIMERS, discoverPeers, isEmpty }
+    const storedHash = () => this.#ownData.storedHash()
+    const ports = { clock: NODE_CLOCK, timers: NODE_TIMERS, discoverPeers, isEmpty, storedHash }
     this.#discovery = new NodeDiscovery({ ...options, ...parts, ...ports })
   }
 

@@ -365,8 +365,9 @@ export class SimNode {
       onStopped: () => {},
       onFailure: (error) => this.#failed(error, life),
     })
-    const isEmpty = (): Promise<boolean> => openOwnData(disk, process, identity, this.#log).isEmpty()
-    const parts = { identity, membership, runner, isEmpty, clock: process, timers: process, log: this.#log }
+    const own = openOwnData(disk, process, identity, this.#log)
+    const data = { isEmpty: own.isEmpty.bind(own), storedHash: () => own.storedHash() }
+    const parts = { identity, membership, runner, ...data, clock: process, timers: process, log: this.#log }
     const discovery: NodeDiscovery | undefined = hooks.discovery && new NodeDiscovery({ ...hooks.discovery, ...parts })
     this.#runtime = { runner, membership, discovery, life }
     onStarted()

@@ -60,7 +60,8 @@ function outdatedAdvice(peer: NodeName): string {
 }
 
 function hasJoined(peer: PeerState, own: OwnCluster): boolean {
-  return peer.kind === 'member' && peer.membership?.contacts.some(({ id }) => id === own.id) === true
+  const listed = peer.kind === 'member' ? peer.membership?.contacts.find(({ id }) => id === own.id) : undefined
+  return listed !== undefined && (own.contacts.length > 0 || listed.name === own.name) // IMAGE-1
 }
 
 function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {

@@ -40,11 +40,23 @@ export class OwnData {
     if (identity.now.configuredHash === IMPORTING) await this.#store(hashOf(metadata))
   }
 
-  /** Only while the application is stopped. False if the data cannot be read. */
-  async isEmpty(): Promise<boolean> {
-    const { identity, disk, log } = this.#dependencies
+  /** Only while the application is stopped. Undefined if the data cannot be read. */
+  async storedHash(): Promise<string | undefined> {
+    const { identity, disk, hashOf } = this.#dependencies
     const metadata = await readStoredMetadata(disk, identity.now.id, this.#dependencies)
-    if (metadata === undefined || !this.#isOnlyConfigured(metadata)) return false
+    return metadata && hashOf(metadata)
+  }
+
+  /**
+   * Only while the application is stopped. False if the data cannot be read. Definitions with one of the `sharedHashes`
+   * are not the node's own either (IMAGE-3).
+   */
+  async isEmpty(sharedHashes: readonly string[] = []): Promise<boolean> {
+    const { identity, disk, hashOf, log } = this.#dependencies
+    const metadata = await readStoredMetadata(disk, identity.now.id, this.#dependencies)
+    if (metadata === undefined) return false
+    const isShared = sharedHashes.length > 0 && sharedHashes.includes(hashOf(metadata))
+    if (!isShared && !this.#isOnlyConfigured(metadata)) return false
     try {
       if (metadata.queueCount === 0) return true
       for (const folder of await openGroupFolders(disk)) {
