@@ -9,9 +9,11 @@ import type {
   ControlLanes,
   ControlListener,
   ControlMessage,
+  DuplicateRefusal,
   Peer,
   PeerAddress,
   PeerIdentity,
+  Question,
 } from '@warren/cluster'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { SimProcess } from '../process/sim-process.ts'
@@ -32,6 +34,20 @@ interface LaneIdentity {
   readonly incarnation: number
   readonly address: PeerAddress
   readonly process: SimProcess
+  /** The process runs on a copy of a member's disk. The checks of that member do not see its messages. */
+  readonly isCopy?: boolean
+}
+
+/** Decides whether a connection that has reached a running application becomes a stream. */
+export interface Handshakes {
+  /** Calls `done` at most once, in the dialer's process. `asId` is set for a single request, and undefined for a lane. */
+  begin(
+    dialer: SimControlLanes,
+    target: SimControlLanes,
+    asId: NodeId | undefined,
+    done: (error?: DuplicateRefusal | { readonly kind: 'timeout' }) => void,
+  ): void
+  dialFailed(dialer: SimControlLanes, peer: Peer, isRefused: boolean): void
 }
 
 export class ControlFabric {
@@ -41,6 +57,8 @@ export class ControlFabric {
   onArrive: (from: NodeId, to: NodeId, message: ControlMessage) => void = () => {}
   /** By process: the longest additional delay of the messages to it. */
   readonly lagMsMax = new Map<string, number>()
+  /** Without it, every handshake succeeds at once. */
+  handshakes: Handshakes | undefined = undefined
   readonly world: World
   readonly network: SimNetwork
   readonly #endpoints = new Map<string, SimControlLanes>()
@@ -105,7 +123,7 @@ export class SimControlLanes implements ControlLanes {
   }
 
   send(peer: NodeId, message: ControlMessage): void {
-    this.#fabric.onSend(this.identity.id, peer, message)
+    if (this.identity.isCopy !== true) this.#fabric.onSend(this.identity.id, peer, message)
     const stream = this.#streams.get(peer)
     if (stream?.state !== 'open') return
     const { world, network } = this.#fabric
@@ -117,6 +135,19 @@ export class SimControlLanes implements ControlLanes {
     world.schedule(stream.arrivesAtMs - world.nowMs, () => this.#arrive(stream))
     // Packet loss causes a delay, and occasionally breaks the connection.
     if (world.chance(network.conditions.lossChance / 200)) this.#break(stream)
+  }
+
+  addressOf(peer: NodeId): PeerAddress | undefined {
+    return this.#streams.get(peer)?.peer
+  }
+
+  isConnected(peer: NodeId): boolean {
+    return this.#streams.get(peer)?.state === 'open'
+  }
+
+  disconnect(peer: NodeId): void {
+    const stream = this.#streams.get(peer)
+    if (stream !== undefined) this.#break(stream)
   }
 
   setPeers(peers: readonly Peer[]): void {
@@ -133,16 +164,7 @@ export class SimControlLanes implements ControlLanes {
     }
   }
 
-  ask(
-    address: PeerAddress,
-    question: {
-      readonly name: string
-      readonly payload: Uint8Array
-      readonly timeoutMs: number
-      readonly expectedId?: NodeId | undefined
-    },
-    done: (answer: Result<Answer, AskError>) => void,
-  ): void {
+  ask(address: PeerAddress, question: Question, done: (answer: Result<Answer, AskError>) => void): void {
     const { process } = this.identity
     let isOver = false
     const finish = (answer: Result<Answer, AskError>) => {
@@ -163,7 +185,7 @@ export class SimControlLanes implements ControlLanes {
         return
       }
       const { id, name, incarnation } = this.identity
-      target.identity.process.run(() => {
+      const deliver = (): void => {
         target.listener?.onAsk({ id, name, incarnation }, question.name, question.payload, (response) => {
           this.#travel(target.identity.process.name, process.name, () => {
             process.run(() => {
@@ -172,8 +194,18 @@ export class SimControlLanes implements ControlLanes {
             })
           })
         })
+      }
+      this.#shakeHands(target, question.asId ?? id, (error) => {
+        if (error !== undefined) finish(fail(error))
+        else if (target.isAlive) target.identity.process.run(deliver)
       })
     })
+  }
+
+  #shakeHands(target: SimControlLanes, asId: NodeId | undefined, done: Parameters<Handshakes['begin']>[3]): void {
+    const { handshakes } = this.#fabric
+    if (handshakes === undefined) done()
+    else handshakes.begin(this, target, asId, done)
   }
 
   /** Delivers once, unless the direction is cut. */
@@ -197,15 +229,22 @@ export class SimControlLanes implements ControlLanes {
       else if (network.isRefusing(process.name, target.identity.process.name))
         this.#dialFailed(stream, target.#streams.get(this.identity.id)?.target === this ? 'unreachable' : 'refused')
       else if (target.identity.id !== stream.peer.id) this.#dialFailed(stream, 'rejected')
-      else {
-        stream.state = 'open'
-        stream.target = target
-        this.listener?.onConnected(stream.peer.id)
-      }
+      else this.#open(stream, target)
+    })
+  }
+
+  #open(stream: Stream, target: SimControlLanes): void {
+    this.#shakeHands(target, undefined, (error) => {
+      if (stream.state !== 'dialling') return
+      if (error !== undefined) return this.#dialFailed(stream, 'unreachable')
+      stream.state = 'open'
+      stream.target = target
+      this.listener?.onConnected(stream.peer.id)
     })
   }
 
   #dialFailed(stream: Stream, reason: 'refused' | 'unreachable' | 'rejected'): void {
+    this.#fabric.handshakes?.dialFailed(this, stream.peer, reason === 'refused')
     this.listener?.onDisconnected(stream.peer.id, reason)
     this.#redial(stream, this.#fabric.world.between(REDIAL_MS_MIN, REDIAL_MS_MAX))
   }
