@@ -10,7 +10,7 @@ import { HAND_WRITTEN_ROUTES } from '../../packages/management/src/route-table.t
 import { ACTIONS } from '../../packages/operations/src/index.ts'
 
 const ENDPOINTS_MAX = 167
-const COMMANDS_MAX = 171
+const COMMANDS_MAX = 172
 
 /** An endpoint that has several paths is listed with the first. */
 const ENDPOINTS = {
@@ -134,6 +134,7 @@ const COMMANDS = {
     backup backup_written list_backup restore cancel_scheduled_messages move_messages move_messages_strict redrive
     restore_dropped restore_dropped_strict`,
   'authentication itself': 'rotate_cookie',
+  'changes a data directory without any node, so no action can run it': 'detach_copy',
   'declared by an action, but also runs while the application is starting': 'promote_standby',
   [ONLY_PRINTING]: 'change_queue cluster route',
   'a choice among the actions of @warren/migration, by its first argument': 'migrate',

@@ -2,6 +2,7 @@
  * One run of ctl: parses the command line, finds the node and the cookie, sends the request and prints the result.
  * Resolves to the exit code, and never rejects for a user's mistake.
  */
+
 import { assertNever } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
 import { listBackupFile, textOutput, withBackupFile } from './backup/backup-transfer.ts'
@@ -16,6 +17,7 @@ import { runPlugins } from './plugins/run-plugins.ts'
 import { type Ending, showFailure, showMisuse } from './run/command-failure.ts'
 import type { CtlRun } from './run/ctl-run.ts'
 import { withDefinitions } from './run/definitions-transfer.ts'
+import { runDetachCopy } from './run/detach-copy.ts'
 import { clientName, findContact, findUnreachable, limitSeconds, toRequest, withNode } from './run/node-request.ts'
 import { processIdIn, waitForEnd, waitForNode } from './run/node-wait.ts'
 import { askPassword } from './run/password-prompt.ts'
@@ -55,6 +57,7 @@ export async function runCtl(given: CtlRun): Promise<number> {
       return 0
     case 'command': {
       if (parsed.value.invocation.spec.name === 'list_backup') return runListBackup(parsed.value.invocation, run)
+      if (parsed.value.invocation.spec.name === 'detach_copy') return runDetachCopy(parsed.value.invocation, run)
       const invocation = await withNode(parsed.value.invocation, run)
       return typeof invocation === 'number' ? invocation : runCommand(invocation, run)
     }

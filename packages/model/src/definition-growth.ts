@@ -31,6 +31,7 @@ import type {
 } from './schema/command.ts'
 import { roleOf } from './schema/names.ts'
 import {
+  DETACHED_COPY,
   LIMITS_NAME,
   REPLACED_MEMBER,
   SHOVEL_PROGRESS,
@@ -203,7 +204,7 @@ function setPolicy(state: MetadataState, command: SetPolicy | SetOperatorPolicy)
 function setParameter(state: MetadataState, command: SetParameter): Growth {
   const { component, vhost, name } = command
   // Nodes record the first two themselves, and an operator needs the limits to restrain a tenant.
-  const isRecordedByNode = [SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER].includes(component)
+  const isRecordedByNode = [SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(component)
   const isLimit = component === USER_LIMITS || (component === VHOST_LIMITS && name === LIMITS_NAME)
   if (isRecordedByNode || isLimit) return undefined
 

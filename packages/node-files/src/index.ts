@@ -1,5 +1,14 @@
 /** The files through which nodes and ctl on one machine find and exclude each other. */
-export { addBootIntent, type BootIntent, NO_INTENT, readBootIntent, writeBootIntent } from './boot-intent.ts'
+export {
+  addBootIntent,
+  type BootIntent,
+  COPY_COOKIE_FILE,
+  copyIdOf,
+  NO_INTENT,
+  readBootIntent,
+  writeBootIntent,
+  writeForNode,
+} from './boot-intent.ts'
 export { type DataVolume, findDataVolume } from './data-volume.ts'
 export { type DirectoryLock, directoryLockErrorText, LOCK_FILE, lockDirectory } from './directory-lock.ts'
 export {

@@ -101,6 +101,31 @@ export const CLUSTER_SPECS = inSection('Cluster', [
       names.length < 2 ? { exitCode: EXIT_USAGE, text: 'not enough arguments.' } : undefined,
     whileDown: () => true,
   },
+  {
+    name: 'detach_copy',
+    summary: 'Makes a copied data directory part of a separate cluster, with new node ids and a new cookie',
+    usage: '--data-dir <directory> [--new-cookie-file <file>] [--alone] [<oldnode1> <newnode1>] ...',
+    arguments: [
+      {
+        name: 'nodes',
+        text: 'Pairs of old and new node names. A new name may end in its inter-node port',
+        isVariadic: true,
+        isOptional: true,
+      },
+    ],
+    options: [
+      {
+        flags: '--data-dir <directory>',
+        text: 'the copy; there is no default, so that the original is not detached by mistake',
+      },
+      { flags: '--new-cookie-file <file>', text: 'the cookie of the first detached copy (default: a new cookie)' },
+      { flags: '--alone', text: 'removes the other members from the copy, as forget_cluster_node --offline does' },
+    ],
+    check: ({ arguments: names, options }) => {
+      if (!options['data-dir']) return badArgument('--data-dir is required.')
+      return names.length % 2 === 0 ? undefined : badArgument('Each old node name needs a new one.')
+    },
+  },
   adapted('enable_feature_flag', {
     banner: ({ arguments: [name = ''] }) =>
       name === 'all' ? 'Enabling all feature flags ...' : `Enabling feature flag ${quoted(name)} ...`,

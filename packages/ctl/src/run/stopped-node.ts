@@ -144,7 +144,7 @@ function directoryRefusal(error: StoppedNodeError, name: string, directory: stri
   }
 }
 
-function inPairs(names: readonly string[]): Pairs {
+export function inPairs(names: readonly string[]): Pairs {
   const pairs: (readonly [string, string])[] = []
   for (let at = 0; at + 1 < names.length; at += 2) pairs.push([names[at] ?? '', names[at + 1] ?? ''])
   return pairs

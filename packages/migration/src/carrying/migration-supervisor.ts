@@ -5,8 +5,10 @@
  * supervisor therefore polls Warren continuously and acts on changes at once, using RabbitMQ's last known state. It
  * polls RabbitMQ concurrently: often while clients are moving, and less often otherwise.
  */
+
 import { isDeepStrictEqual } from 'node:util'
 import { errorMessage, type Log } from '@warren/kernel'
+import { SUSPENDED_LINKS } from '@warren/model'
 import { Activity, type NodeControl, type Place } from '@warren/operations'
 import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
@@ -86,7 +88,7 @@ export class MigrationSupervisor {
     const app = node.appState === 'running' ? node.app() : undefined
     const before = this.#supervision
     this.#supervision = undefined
-    if (app === undefined) return POLL_MS
+    if (app === undefined || app.metadata.parameter(SUSPENDED_LINKS) !== undefined) return POLL_MS // DETACH-3
     const record = migrationOf(app.metadata)
     if (record !== undefined && performance.now() >= this.#nextLossesMs) {
       this.#nextLossesMs = performance.now() + POLL_MS / 2

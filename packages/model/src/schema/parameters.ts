@@ -45,6 +45,14 @@ export const UNREACHABLE_MEMBER = 'unreachable-member'
  */
 export const REPLACED_MEMBER = 'replaced-member'
 
+/**
+ * Global, in a cluster that was made by `detach_copy`. Under a copy's id: that its links have been suspended once. Under
+ * `links`: that they still are. It is neither listed nor exported.
+ */
+export const DETACHED_COPY = 'detached-copy'
+/** While this parameter exists, no shovel, federation link or migration runs. */
+export const SUSPENDED_LINKS = { component: DETACHED_COPY, vhost: '', name: 'links' } as const
+
 /** Returns undefined if the limit is missing or unreadable, or negative as in RabbitMQ. */
 export function limitIn(value: string, name: string): number | undefined {
   const limits = parseJson(value)

@@ -406,9 +406,12 @@ export type StoredMembership = {
   /** The wall time at which peer discovery made the node form a cluster. Absent once another node has joined it. */
   readonly formedAtMs?: number
   /** If peer discovery has formed the cluster: the time, and the names of its present and former members. */
-  readonly founding?: { readonly atMs: number; readonly members: readonly NodeName[]
-/** The hash of the definitions that the founder had under its former name (IMAGE-3). */
-readonly imageHash?: string }
+  readonly founding?: {
+    readonly atMs: number
+    readonly members: readonly NodeName[]
+    /** The hash of the definitions that the founder had under its former name (IMAGE-3). */
+    readonly imageHash?: string
+  }
   /** The founding is so long ago that the cluster gives way only to a running one. */
   readonly isEstablished?: boolean
 }

@@ -1,6 +1,7 @@
 /** The shovels and federation links of the cluster. Each runs on one node. */
 
 import { ok } from '@warren/kernel'
+import { SUSPENDED_LINKS } from '@warren/model'
 import { type FederationLinkStatus, NO_VHOST, type ShovelStatus } from '@warren/shovel'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
@@ -126,6 +127,24 @@ export const restartShovel = defineAction({
       summary: 'Restarts a shovel',
       arguments: [{ name: 'name', text: 'Name of the shovel' }],
       banner: 'Restarting dynamic Shovel <name> in virtual host {vhost} on node {node}',
+    },
+  ],
+})
+
+export const resumeLinks = defineAction({
+  name: 'resumeLinks',
+  summary: 'Start the shovels and federation links of a detached copy',
+  permission: { tag: 'administrator' },
+  async run({ app }) {
+    if (app.metadata.parameter(SUSPENDED_LINKS) === undefined) return ok(null)
+    return app.propose({ kind: 'clearParameter', ...SUSPENDED_LINKS })
+  },
+  commands: [
+    {
+      name: 'resume_links',
+      section: 'Operations',
+      summary: 'Starts the shovels, federation links and migration that detach_copy has stopped',
+      banner: 'Resuming shovels and federation links ...',
     },
   ],
 })

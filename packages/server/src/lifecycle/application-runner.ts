@@ -53,7 +53,7 @@ type AppLife<App, Control> =
 
 export type StartOptions = Pick<
   CoreOptions,
-  'contacts' | 'lineage' | 'promotions' | 'forced' | 'startRecord' | 'onMetadata' | 'onFailure'
+  'contacts' | 'lineage' | 'promotions' | 'forced' | 'startRecord' | 'messageLogId' | 'onMetadata' | 'onFailure'
 >
 
 interface RunnerOptions<App, Control> extends Pick<CoreOptions, 'describeError'> {
@@ -187,6 +187,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
       lineage: identity.lineage,
       promotions: { promotions: identity.promotions, knownPromotions: identity.knownPromotions },
       forced: prepared.value,
+      messageLogId: identity.messageLogId,
       startRecord: options.identity.startRecord(),
       onFailure: (error) => this.#failed(error),
       onMetadata: (service) => this.#watch(service, state),

@@ -45,6 +45,10 @@ export interface Identity {
   readonly formerName?: NodeName
   /** The name before any rename, until the next start is counted. The directory may be a copy of that node's. */
   readonly renamedFrom?: NodeName | undefined
+  /** Set by `detach_copy`. `names`: the old and new names of the members, until the metadata has only the new ones. */
+  readonly detached?: { readonly copyId: string; readonly names: readonly (readonly [from: string, to: string])[] }
+  /** The id in the headers of the message log, if the node was detached. All checksums of the log depend on it. */
+  readonly messageLogId?: NodeId
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
   readonly lacksMetadata?: boolean
   /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */

@@ -86,6 +86,8 @@ export interface CoreOptions extends RaftSourceOptions {
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
   readonly forced: { readonly forget: readonly NodeId[] } | undefined
   readonly startRecord: StartRecord & HeartbeatRecord
+  /** See `Identity`. Default: the node's id. */
+  readonly messageLogId?: NodeId | undefined
   readonly control: ControlLanes
   readonly data: DataLanes
   readonly clock: Clock
@@ -386,7 +388,7 @@ async function openMessageLog(
     ...options.messageLog,
     disk: await disk.subdirectory('messages'),
     crc32,
-    nodeId: self.id,
+    nodeId: options.messageLogId ?? self.id,
     salt: options.drawSalt(),
     log,
     pause: () => nextTurn(timers),

@@ -13,7 +13,7 @@ import {
   type Result,
   type VhostName,
 } from '@warren/kernel'
-import type { Metadata, MetadataEvent, ParameterRecord } from '@warren/model'
+import { DETACHED_COPY, type Metadata, type MetadataEvent, type ParameterRecord, SUSPENDED_LINKS } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import type { Broker } from '@warren/session'
@@ -63,7 +63,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
   const staticNames = config.staticShovels.map(({ name }) => name)
   const staticProgress = openStaticProgress(config.dataDirectory, options.disk, staticNames, log.scope('shovel'))
   let isReleased = false
-  const mayRun = (): boolean => isReleased && !metadata.status().isPaused && broker.connectionRefusal === undefined
+  const mayRun = (): boolean => isReleased && allowsLinks(metadata, broker)
   const amqp10 = innerAmqp10()
   const open = (address: BrokerAddress, owner: StreamOwner, protocol?: 'amqp10'): ByteStream => {
     if (address.host !== undefined) return new SocketStream(address, owner, config.linkTls[protocol ?? 'amqp091'])
@@ -135,6 +135,11 @@ function deleteFinished(metadata: MetadataService, { component, vhost, name }: P
   })
 }
 
+function allowsLinks(service: MetadataService, broker: Broker): boolean {
+  const isSuspended = service.metadata.parameter(SUSPENDED_LINKS) !== undefined // DETACH-3
+  return !isSuspended && !service.status().isPaused && broker.connectionRefusal === undefined
+}
+
 /** Proposes the progress of dynamic shovels, and logs at most one failure a minute for all of them. */
 export function progressSaver(metadata: Pick<MetadataService, 'propose'>, log: Log, clock: Clock) {
   let warnedAtMs = Number.NEGATIVE_INFINITY
@@ -153,7 +158,7 @@ function isConcerned(event: MetadataEvent): boolean {
   switch (event.kind) {
     case 'parameterSet':
     case 'parameterCleared':
-      return COMPONENTS.includes(event.parameter.component)
+      return COMPONENTS.includes(event.parameter.component) || event.parameter.component === DETACHED_COPY
     case 'policySet':
     case 'policyCleared':
     case 'nodeUp':

@@ -2,10 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type NodeId, type NodeName, SILENT_LOG } from '@warren/kernel'
-import { addBootIntent, NO_INTENT, readBootIntent, readStoppedNode } from '@warren/node-files'
+import { addBootIntent, copyIdOf, NO_INTENT, readBootIntent, readStoppedNode } from '@warren/node-files'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { NodeDisk } from '../../../platform/src/disk/node-disk.ts'
 import { readAnyIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
+import { applyDetach } from './detach.ts'
 import { newIdentity } from './identity.ts'
 import { applyRename, renameWithMachine } from './rename.ts'
 
@@ -59,4 +60,24 @@ test('a node of its own takes the name of its machine, a member of a cluster kee
   await writeIdentity(disk, newIdentity(OLD))
   await renameWithMachine(disk, NEW, SILENT_LOG)
   expect(await readAnyIdentity(disk)).toMatchObject({ name: NEW, isOnlyDisc: true })
+})
+
+test('blank nodes from one image get different ids', async () => {
+  const template = newIdentity(OLD)
+  await writeIdentity(disk, template)
+  await renameWithMachine(disk, NEW, SILENT_LOG)
+  expect((await readAnyIdentity(disk)).id).not.toBe(template.id)
+})
+
+test('a detached copy starts only with its new cookie and name', async () => {
+  const names = [[OLD, NEW]]
+  const intent = await addBootIntent(directory, {
+    rename: names,
+    detach: { copyId: copyIdOf(Buffer.from('NEW')), names },
+  })
+  const start = (nodeName, cookie) =>
+    applyDetach({ dataDirectory: directory, nodeName }, disk, Buffer.from(cookie), SILENT_LOG)
+  expect((await start(NEW, 'OLD')).error).toContain('--cookie-file')
+  expect((await start(OLD, 'NEW')).error).toContain(`--name ${NEW}`)
+  expect(await readBootIntent(directory)).toEqual(intent)
 })

@@ -42,6 +42,7 @@ import {
 import type { Json } from '@warren/rpc/client'
 import { type Application, type ApplicationOptions, startApplication } from '../application/application.ts'
 import { ApplicationRunner, type Booting, type Running, type StartOptions } from '../lifecycle/application-runner.ts'
+import { completeDetach, relocatedLanes } from '../lifecycle/detach/detached-copy.ts'
 import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
 import { takeOwnName } from '../lifecycle/formation/own-name.ts'
 import { CopiedNode } from '../lifecycle/history/copied-node.ts'
@@ -360,7 +361,7 @@ export class NodeRuntime implements NodeControl {
       disk,
       log,
       self: localMember(identity, this.#options),
-      control: interNode.control,
+      control: relocatedLanes(interNode.control, identity),
       data: interNode.data,
       onMetadata: (service) => {
         options.onMetadata(service)
@@ -376,6 +377,7 @@ export class NodeRuntime implements NodeControl {
   /** The second half of a start: loads the definitions, and opens the application to clients. */
   async #serve(control: RunningApp, state: Booting): Promise<(running: RunningState) => void> {
     const { log, firstNode, additionalNodes } = this.#options
+    if (state.service !== undefined) await completeDetach(state.service, this.#identity, log)
     if (firstNode !== undefined) return this.#serveInGroup(control, firstNode, state)
     state.waitsFor = 'the additional nodes to start'
     await additionalNodes?.start(control, state.stopAsked.signal) // NODE-GROUP-2

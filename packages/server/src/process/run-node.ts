@@ -40,6 +40,7 @@ import { logScarceMemory, memoryLimitBytes } from '../application/resource-monit
 import { Supervisor } from '../group/supervisor.ts'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import { removals } from '../lifecycle/removal/data-removal.ts'
+import { applyDetach } from '../membership/detach.ts'
 import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError, startRefusalText } from '../node/start-error.ts'
@@ -99,8 +100,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   if (config.pidFile !== undefined)
     writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, keepsFile: config.keepsPidFile, log })
   const disk = await openDisk(config, log, reserve)
-  await applyRename(config.dataDirectory, disk, config.nodeName, log)
-  await renameWithMachine(disk, config.nodeName, log, config.isNodeNamed)
+  await updateIdentity(config, disk, cookie.value, log)
   logStart(config, log)
   const group = { config, disk, log, logControl, node: () => node, onSignal: () => void end(0) }
   const node: OpenNode = await openNode({
@@ -152,6 +152,13 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   await registration.close()
   await lock.release()
   throw new StartError(text, EXIT_UNAVAILABLE)
+}
+
+async function updateIdentity(config: Config, disk: NodeDisk, cookie: Uint8Array, log: Log): Promise<void> {
+  const detached = await applyDetach(config, disk, cookie, log)
+  if (!detached.ok) throw new StartError(detached.error, EXIT_CONFIG)
+  await applyRename(config.dataDirectory, disk, config.nodeName, log)
+  await renameWithMachine(disk, config.nodeName, log, config.isNodeNamed)
 }
 
 export function tuneRuntime(config: Config): void {

@@ -2,6 +2,7 @@
 import { type PlainTable, tableToPlain } from '@warren/codec'
 import {
   type BindingRecord,
+  DETACHED_COPY,
   type MetadataEvent,
   type ParameterRecord,
   type PolicyRecord,
@@ -63,7 +64,8 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
       return [['policy.cleared', { vhost: event.policy.vhost, name: event.policy.name }]]
     case 'parameterSet':
     case 'parameterCleared':
-      if ([SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER].includes(event.parameter.component)) return []
+      if ([SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(event.parameter.component))
+        return []
       return [parameterEvent(event.parameter, event.kind === 'parameterSet' ? 'set' : 'cleared')]
     default:
       return []

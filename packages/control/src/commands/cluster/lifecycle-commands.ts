@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
 import {
+  DETACHED_COPY,
   EVENT_EXCHANGE_PARAMETER,
   IMPORTED_DEFINITIONS,
   isReservedName,
@@ -80,6 +81,7 @@ const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
 
 /** The parameters that the broker writes for itself. Bindings to the event exchange do count as data. */
 const NOT_DATA: ReadonlySet<string> = new Set([
+  DETACHED_COPY,
   EVENT_EXCHANGE_PARAMETER,
   LOG_EXCHANGE_PARAMETER,
   IMPORTED_DEFINITIONS,

@@ -1,10 +1,10 @@
 /** Tells a node's own data from what its configuration creates, and would create again after a reset (SEPARATE-4). */
 
-import { type Disk, errorMessage, type NodeId } from '@warren/kernel'
+import { type Disk, errorMessage } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage } from '@warren/streams'
-import { readAnyIdentity } from '../identity-file.ts'
+import { type Identity, readAnyIdentity } from '../identity-file.ts'
 import type { IdentityStore } from '../identity-store.ts'
 import { openGroupFolders } from './group-disks.ts'
 import { type ReadPorts, readStoredMetadata } from './stored-metadata.ts'
@@ -61,9 +61,9 @@ export class OwnData {
       if (metadata.queueCount === 0) return true
       for (const folder of await openGroupFolders(disk)) {
         const additional = await readAnyIdentity(folder)
-        if (additional !== undefined && (await this.#hasMessages(folder, additional.id))) return false
+        if (additional !== undefined && (await this.#hasMessages(folder, additional))) return false
       }
-      return !(await this.#hasMessages(disk, identity.now.id))
+      return !(await this.#hasMessages(disk, identity.now))
     } catch (error) {
       log.warn('cannot read the stored messages: this node is not reset automatically', { reason: errorMessage(error) })
       return false
@@ -83,7 +83,7 @@ export class OwnData {
     if (identity.now.configuredHash !== configuredHash) await identity.keep({ ...identity.now, configuredHash })
   }
 
-  async #hasMessages(disk: Disk, nodeId: NodeId): Promise<boolean> {
+  async #hasMessages(disk: Disk, { id, messageLogId: nodeId = id }: Identity): Promise<boolean> {
     const { crc32, clock, drawSalt, pause, log } = this.#dependencies
     const failure = Promise.withResolvers<never>()
     const ports = { crc32, log, onFailure: failure.reject }
