@@ -1,0 +1,92 @@
+// Machines from one image, and the copy of a whole cluster.
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { detachData, readAnyIdentity, writeIdentity } from '@warren/server/lifecycle'
+import { expect, test } from 'vitest'
+import { bodies, QUEUES, Scenario, TYPES, WAIT_MS } from '../../../test-support/site-scenario.ts'
+import { Deployment, FIRST_HOSTS } from '../../formation/deployment.ts'
+import { checksum } from '../checksum.ts'
+import { DEFAULT_SETTINGS } from '../sim-cluster.ts'
+
+const SETTINGS = { ...DEFAULT_SETTINGS, hasOneHistory: false }
+const hooks = { featureFlags: FEATURE_FLAG_NAMES, onServing() {} }
+
+async function startNode({ cluster }, host, seed) {
+  const node = cluster.add(host, { hooks, role: 'disc', seed: seed && (() => seed.peer) })
+  node.mount() // Its id becomes `${host}-2`.
+  node.start()
+  await cluster.poll('the node serves', WAIT_MS, () => node.isRunning)
+  return node
+}
+
+/** Three machines with peer discovery. `change` may use the template before each of them is made from it. */
+async function fromImage(change) {
+  const scenario = new Scenario(SETTINGS)
+  const template = await startNode(scenario, 'template')
+  const deployment = new Deployment(scenario.world, scenario.cluster, 'full-list')
+  for (const host of FIRST_HOSTS) {
+    await change(scenario, template, host)
+    const disk = template.disk.copy(template.process)
+    const identity = await scenario.await(readAnyIdentity(disk))
+    await scenario.await(writeIdentity(disk, { ...identity, name: `rabbit@${host}`, renamedFrom: identity.name }))
+    const node = deployment.add(host, () => {})
+    node.mount(disk.copy(node.process))
+    node.process.synchroniseClock()
+  }
+  template.break()
+  for (const node of deployment.nodes) {
+    node.start()
+    await scenario.cluster.pass(5)
+  }
+  await scenario.cluster.pass(20_000)
+  const sizes = deployment.nodes.map((node) => (node.isServing ? node.identity.contacts.length + 1 : 0))
+  return { scenario, template, nodes: deployment.nodes, sizes }
+}
+
+test('IMAGE-2: machines from an empty image form a cluster with new ids', async () => {
+  const { sizes, nodes, template } = await fromImage(() => {})
+  expect(sizes).toEqual([3, 3, 3])
+  expect(nodes.map(({ id }) => id)).not.toContain(template.id)
+})
+
+test("IMAGE-3: machines from an image with definitions form a cluster that has them", async () => {
+  const { sizes, nodes } = await fromImage((scenario, template) => scenario.declare(template, 'orders'))
+  expect(sizes).toEqual([3, 3, 3])
+  expect(nodes[2].metadata.queue('/', 'orders')).toBeDefined()
+})
+
+test.each([
+  ['other definitions', (scenario, template, host) => scenario.declare(template, host)],
+  ['messages', (scenario, template) => scenario.declare(template, 'q').then(() => scenario.publish(template, 'q', ['m']))],
+])('IMAGE-3: a renamed node with %s keeps its data, and only one such node serves', async (_, change) => {
+  const { sizes, nodes, template } = await fromImage(change)
+  expect(sizes.toSorted()).toEqual([0, 0, 1])
+  for (const { id } of nodes) expect(id).toBe(template.id)
+})
+
+test.each([1, 2])('DETACH-1, DETACH-2: a cluster keeps its messages, however often the change of ids is interrupted (%i)', async (seed) => {
+  const scenario = new Scenario(SETTINGS, seed)
+  const { cluster } = scenario
+  const first = await startNode(scenario, 'alpha')
+  const nodes = [first, await startNode(scenario, 'beta', first), await startNode(scenario, 'gamma', first)]
+  for (const [at, queue] of QUEUES.entries()) await scenario.declare(nodes[at], queue, TYPES[queue])
+  await cluster.pass(1_000)
+  await scenario.publishToAll(first, bodies('m', 5))
+  for (const node of nodes) node.crash()
+
+  for (const node of nodes) {
+    for (let ms = 1, completions = 0; completions < 2; ms += 1) {
+      node.startForCommand(async () => {
+        await detachData(node.disk, { copyId: '9', names: [] }, checksum)
+        completions += 1
+      })
+      await cluster.pass(ms)
+      node.crash()
+    }
+  }
+
+  for (const node of nodes) node.start()
+  await cluster.poll('the nodes serve', WAIT_MS, () => nodes.every(({ isRunning }) => isRunning))
+  await cluster.pass(2_000)
+  expect([...first.metadata.members()].map(({ id }) => id)).toEqual(['alpha-9', 'beta-9', 'gamma-9'])
+  for (const queue of QUEUES) expect(await scenario.consume(first, queue), queue).toEqual(bodies('m', 5))
+})
