@@ -12,7 +12,9 @@ const TYPES = ['classic', 'quorum', 'stream']
 
 const idOf = (node) => JSON.parse(readFileSync(join(node.options.folder, 'node.json'), 'utf8')).id
 const countsOn = async (node) =>
-  Object.fromEntries((await node.list('list_queues', ['name', 'messages'])).rows.map(({ name, messages }) => [name, messages]))
+  Object.fromEntries(
+    (await node.list('list_queues', ['name', 'messages'])).rows.map(({ name, messages }) => [name, messages]),
+  )
 
 async function copyOf({ options }, name) {
   const folder = join(options.folder, '..', name)
@@ -33,7 +35,9 @@ async function publish(node, queue, type = 'classic') {
   await connection.close()
 }
 
-test('DETACH-1, DETACH-3: copies are refused until they are detached, and then form a separate cluster', { timeout: 300_000 }, async () => {
+test('DETACH-1, DETACH-3: copies are refused until they are detached, and then form a separate cluster', {
+  timeout: 300_000,
+}, async () => {
   const production = await startCluster(3, { joined: true })
   onTestFinished(() => production.close())
   const [first, , third] = production.nodes
@@ -45,7 +49,10 @@ test('DETACH-1, DETACH-3: copies are refused until they are detached, and then f
   for (const node of production.nodes) node.signal('SIGSTOP')
   for (const [at, node] of production.nodes.entries()) staging.push(await copyOf(node, `stage${at + 1}@localhost`))
   for (const node of production.nodes) node.signal('SIGCONT')
-  await until('the shovel is deleted', async () => (await first.control('clear_parameter', ['shovel', 'import'])) !== undefined)
+  await until(
+    'the shovel is deleted',
+    async () => (await first.control('clear_parameter', ['shovel', 'import'])) !== undefined,
+  )
 
   const early = staging[2]
   await early.mustCtl('rename_cluster_node', third.name, early.name, '--data-dir', early.options.folder)
@@ -65,7 +72,10 @@ test('DETACH-1, DETACH-3: copies are refused until they are detached, and then f
       .replaceAll('/var/lib/warren', node.options.folder)
       .replaceAll('/root/staging.cookie', staging[0].options.cookieFile)
       .replace(/rabbit@prod-(\d)/g, (_, number) => production.node(number).name)
-      .replace(/rabbit@stage-(\d)/g, (_, number) => `stage${number}@localhost:${staging[number - 1].options.clusterPort}`)
+      .replace(
+        /rabbit@stage-(\d)/g,
+        (_, number) => `stage${number}@localhost:${staging[number - 1].options.clusterPort}`,
+      )
     for (const line of text.split('\n')) await node.mustCtl(...line.trim().split(/ +/).slice(1))
   }
   const [detachFirst, detachOther, check, resume] = STEPS

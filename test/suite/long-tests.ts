@@ -202,6 +202,7 @@ export const LONG: readonly string[] = [
   'packages/session/src/scenarios.test.ts',
   'packages/shovel/src/federation/federation-links.test.ts',
   'packages/shovel/src/shovels/stream-workload.test.ts',
+  'packages/sim/src/cluster/copies/copied-disks.test.ts',
   'packages/sim/src/commits/staged-merge.test.ts',
   'packages/sim/src/disk/failed-write.test.ts',
   'packages/sim/src/disk/unstored-queue.test.ts',

@@ -18,6 +18,7 @@
  */
 
 import type { AgeReport } from '../cluster/age/cluster-age.ts'
+import { drawCopies } from '../cluster/copies/disk-copies.ts'
 import { isGrouped } from '../cluster/groups/node-groups.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { UpgradeReport } from '../cluster/upgrade/cluster-upgrade.ts'
@@ -51,6 +52,7 @@ export async function withServiceRules<Report extends object>(
   cluster.faults.degraded.draw()
   cluster.clocks.draw()
   cluster.mixedSettings.draw()
+  const copies = drawCopies(world, cluster)
   const memory = new MemoryAudit(world, cluster)
   const report = await workload()
   const age = cluster.age.report(cluster.newestMetadata.appliedIndex)
@@ -62,7 +64,15 @@ export async function withServiceRules<Report extends object>(
   await runProbes(vhost)
   const degraded = await checkDegradedPart(vhost)
   await memory.check()
-  return { ...report, ...age, ...upgrade, ...degraded, ...cluster.clocks.counts, ...cluster.mixedSettings.counts }
+  return {
+    ...report,
+    ...age,
+    ...upgrade,
+    ...degraded,
+    ...copies,
+    ...cluster.clocks.counts,
+    ...cluster.mixedSettings.counts,
+  }
 }
 
 /** The probes check today's guarantees. */

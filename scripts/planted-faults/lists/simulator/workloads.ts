@@ -40,6 +40,25 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'if (eraOf(index) > 0) throw new RangeError()\n  return',
     ],
   }),
+  ...onlyIn('copies', 'packages/cluster/src/peers/process-guard.ts', {
+    'accepts-every-process': ['address === undefined || this.#isAccepted(peer)', 'true', 'DUPLICATE-1'],
+  }),
+  ...faultsIn(
+    'images',
+    'packages/server/src/lifecycle/removal/own-data.ts',
+    'packages/sim/src/cluster/copies/copied-disks.test.ts',
+    {
+      'gives-up-other-definitions': [' && sharedHashes.includes(hashOf(metadata))', '', 'IMAGE-3'],
+    },
+  ),
+  ...faultsIn(
+    'detach',
+    'packages/server/src/lifecycle/detach/detached-copy.ts',
+    'packages/sim/src/cluster/copies/copied-disks.test.ts',
+    {
+      'forgets-the-id-of-the-message-log': ['identity.messageLogId ?? identity.id', 'identity.id', 'DETACH-2'],
+    },
+  ),
   alsoIn('metadata', 'cluster/sends-raft-messages-before-the-sync'),
   alsoIn('mirror', 'mirror/confirms-without-the-sync-set'),
   alsoIn('quorum', 'mirror/acknowledges-before-the-sync'),

@@ -1,7 +1,8 @@
 // Machines from one image, and the copy of a whole cluster.
 import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { detachData, readAnyIdentity, writeIdentity } from '@warren/server/lifecycle'
+import { readAnyIdentity, writeIdentity } from '@warren/server/lifecycle'
 import { expect, test } from 'vitest'
+import { detachData } from '../../../../server/src/lifecycle/detach/detached-copy.ts'
 import { bodies, QUEUES, Scenario, TYPES, WAIT_MS } from '../../../test-support/site-scenario.ts'
 import { Deployment, FIRST_HOSTS } from '../../formation/deployment.ts'
 import { checksum } from '../checksum.ts'
@@ -48,7 +49,7 @@ test('IMAGE-2: machines from an empty image form a cluster with new ids', async 
   expect(nodes.map(({ id }) => id)).not.toContain(template.id)
 })
 
-test("IMAGE-3: machines from an image with definitions form a cluster that has them", async () => {
+test('IMAGE-3: machines from an image with definitions form a cluster that has them', async () => {
   const { sizes, nodes } = await fromImage((scenario, template) => scenario.declare(template, 'orders'))
   expect(sizes).toEqual([3, 3, 3])
   expect(nodes[2].metadata.queue('/', 'orders')).toBeDefined()
@@ -56,15 +57,18 @@ test("IMAGE-3: machines from an image with definitions form a cluster that has t
 
 test.each([
   ['other definitions', (scenario, template, host) => scenario.declare(template, host)],
-  ['messages', (scenario, template) => scenario.declare(template, 'q').then(() => scenario.publish(template, 'q', ['m']))],
+  [
+    'messages',
+    (scenario, template) => scenario.declare(template, 'q').then(() => scenario.publish(template, 'q', ['m'])),
+  ],
 ])('IMAGE-3: a renamed node with %s keeps its data, and only one such node serves', async (_, change) => {
   const { sizes, nodes, template } = await fromImage(change)
   expect(sizes.toSorted()).toEqual([0, 0, 1])
   for (const { id } of nodes) expect(id).toBe(template.id)
 })
 
-test.each([1, 2])('DETACH-1, DETACH-2: a cluster keeps its messages, however often the change of ids is interrupted (%i)', async (seed) => {
-  const scenario = new Scenario(SETTINGS, seed)
+test('DETACH-1, DETACH-2: a cluster keeps its messages, however often the change of ids is interrupted', async () => {
+  const scenario = new Scenario(SETTINGS)
   const { cluster } = scenario
   const first = await startNode(scenario, 'alpha')
   const nodes = [first, await startNode(scenario, 'beta', first), await startNode(scenario, 'gamma', first)]
@@ -84,9 +88,15 @@ test.each([1, 2])('DETACH-1, DETACH-2: a cluster keeps its messages, however oft
     }
   }
 
-  for (const node of nodes) node.start()
-  await cluster.poll('the nodes serve', WAIT_MS, () => nodes.every(({ isRunning }) => isRunning))
-  await cluster.pass(2_000)
-  expect([...first.metadata.members()].map(({ id }) => id)).toEqual(['alpha-9', 'beta-9', 'gamma-9'])
-  for (const queue of QUEUES) expect(await scenario.consume(first, queue), queue).toEqual(bodies('m', 5))
+  const staging = new Scenario(SETTINGS)
+  const copies = nodes.map(({ process, disk }) => {
+    const copy = staging.cluster.add(process.name, { hooks, role: 'disc' })
+    copy.mount(disk.copy(copy.process))
+    copy.start()
+    return copy
+  })
+  await staging.cluster.poll('the copies serve', WAIT_MS, () => copies.every(({ isRunning }) => isRunning))
+  await staging.cluster.pass(2_000)
+  expect([...copies[0].metadata.members()].map(({ id }) => id)).toEqual(['alpha-9', 'beta-9', 'gamma-9'])
+  for (const queue of QUEUES) expect(await staging.consume(copies[0], queue), queue).toEqual(bodies('m', 5))
 })

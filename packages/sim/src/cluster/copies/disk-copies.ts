@@ -15,7 +15,7 @@ import { DEFAULT_SETTINGS, SimCluster } from '../sim-cluster.ts'
 import type { SimNode } from '../sim-node.ts'
 import { GuardedHandshakes } from './guarded-handshakes.ts'
 
-const ORDINARY_SHARE = 0.2
+const ORDINARY_SHARE = 0
 /** Each copy costs a snapshot and the recovery of a Raft log. */
 const ROUNDS = 4
 const GAP_MS_MAX = 4_000
@@ -26,7 +26,7 @@ const WHOLE_CLUSTER_SHARE = 0.2
 const USES = ['sameName', 'renamed', 'newPort', 'reset'] as const
 type Use = (typeof USES)[number]
 
-export interface CopyReport {
+interface CopyReport {
   copies: number
   /** The copies that have ended by themselves. */
   refusedCopies: number
