@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest'
 import { degrade } from '../cluster/degraded/degraded-part.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { UNSYNCED_BYTES_MAX } from '../cluster/storage-sizes.ts'
 import { World } from '../world/world.ts'
 import { ProbeVhost } from './probe-vhost.ts'
 import { TimedFlow } from './timed-flow.ts'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
+const STREAM = { 'x-queue-type': 'stream' }
 
 /** A cluster with the default `net_ticktime`. Its first node leads Raft. */
 async function start(size = 3) {
@@ -34,7 +36,12 @@ async function start(size = 3) {
 test('a node whose disk hangs hands over Raft and its queues, and keeps serving its clients (HEALTH-3, DEMOTION-1)', async () => {
   const { world, cluster, vhost, nodes, degrade, flow } = await start()
   const [a, b] = nodes
-  const replicated = [await flow('quorum', a, b, QUORUM)]
+  const replicated = [
+    await flow('quorum', a, b, QUORUM),
+    await flow('stream', a, b, STREAM),
+    await flow('own-quorum', a, a, QUORUM),
+    await flow('own-stream', a, a, STREAM),
+  ]
   const unrelated = await flow('unrelated', b, b)
   await cluster.commit([{ ...vhost.declaration('transient'), durable: false, leader: a.id }])
   const transient = new TimedFlow(vhost, a, 'transient')
@@ -53,6 +60,50 @@ test('a node whose disk hangs hands over Raft and its queues, and keeps serving 
   await cluster.pass(3_000)
   expect([...replicated, transient].filter((each) => !each.isComplete).map(({ queue }) => queue)).toEqual([])
   expect(transient.client.connections).toBe(1)
+})
+
+test('publishers that the full log of a hung leader has stopped continue with the next leader', async () => {
+  const { world, cluster, nodes, degrade, flow } = await start()
+  const [a, b] = nodes
+  const flows = [await flow('local', b, b, QUORUM), await flow('remote', b, a, QUORUM)]
+  const startMs = world.nowMs
+  degrade(b, 'hungDisk')
+  for (const each of flows) each.bodyBytes = UNSYNCED_BYTES_MAX
+  await cluster.pass(5_000)
+  for (const each of flows) expect(each.waitsMs(startMs).at(-1), each.queue).toBeLessThan(3_000)
+})
+
+test.each([
+  ['hungDisk', false],
+  ['slowSyncs', true],
+])('with %s on a node, mirrored queues wait for it: %s', async (kind, waits) => {
+  const { world, cluster, vhost, nodes, degrade, flow } = await start()
+  const [a, b] = nodes
+  const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+  await cluster.commit([
+    { kind: 'setPolicy', vhost: 'v', name: 'ha', pattern: '', applyTo: 'queues', priority: 0, definition },
+  ])
+  const flows = [await flow('led', b, a), await flow('mirrored', a, a)]
+  const startMs = world.nowMs
+  degrade(b, kind)
+  await cluster.pass(12_000)
+
+  for (const each of flows) {
+    expect(each.waitsMs(startMs).at(-1), each.queue).toBeLessThan(3_000)
+    expect(vhost.queue(each.queue).leader).not.toBe(b.id)
+    expect(vhost.queue(each.queue).syncSet.includes(b.id)).toBe(waits)
+  }
+})
+
+test('a leader whose reads are slow hands over its backlog', async () => {
+  const { cluster, vhost, nodes, degrade, flow } = await start()
+  const [a, b] = nodes
+  const publisher = await flow('stream', b, a, STREAM)
+  publisher.bodyBytes = 4_000
+  await cluster.pass(10_000)
+  degrade(b, 'slowReads')
+  new TimedFlow(vhost, b, 'stream') // It reads from the first offset.
+  await cluster.until('the stream has moved', 10_000, () => vhost.queue('stream').leader !== b.id)
 })
 
 test('a demoted node gets no new durable queue and no transferred one (DEMOTION-3)', async () => {

@@ -18,6 +18,7 @@ export class TimedFlow {
   readonly queue: string
   readonly client: RecoveringClient
   isPublishing = true
+  bodyBytes = BODY_BYTES
   readonly #vhost: ProbeVhost
   readonly #publishes: Publish[] = []
   /** By delivery tag, on the current connection. */
@@ -76,7 +77,7 @@ export class TimedFlow {
     if (!this.client.isOpen) return
 
     const publish = { sentMs: world.nowMs, confirmedMs: undefined, isDelivered: false }
-    this.client.publish(this.queue, String(this.#publishes.length).padEnd(BODY_BYTES))
+    this.client.publish(this.queue, String(this.#publishes.length).padEnd(this.bodyBytes))
     this.#publishes.push(publish)
     this.#lastTag += 1
     this.#unanswered.set(this.#lastTag, publish)

@@ -15,12 +15,12 @@ import {
   type Scheduler,
   WORK,
 } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { RepeatedPublish, SinglePublish } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
-import { PendingParts } from '../../pending-parts.ts'
 import type { Turn } from '../../turn.ts'
 import { TurnTime } from '../../turn.ts'
 import { hasMessageId } from '../deduplication/message-id.ts'
@@ -29,8 +29,11 @@ import type { DormantQueue } from './dormant-queue.ts'
 import { markNextRedelivered } from './inheritance.ts'
 import type { LocalHandle } from './local-handle.ts'
 import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
+import { alsoLoggedFor, LogWaits, NO_QUEUE, UNREPLICATED } from './takeover/log-waits.ts'
 
 const NO_DORMANT: readonly DormantQueue[] = []
+/** Longer than a default lease, within which the other nodes learn of a new leader. */
+const GATE_RELEASE_TICKS = 4
 
 /** Collects the answers of the local queues that are asked to admit one message. Reused, because this is the hot path. */
 export class AdmittedTargets {
@@ -126,14 +129,15 @@ export interface LocalParts {
 class ReusedParts implements LocalParts {
   /** The log sequence that the publish waits for, or 0. */
   logSequence = 0
+  loggedFor = NO_QUEUE
   /** The first `mirroredCount` are the queues whose mirrors the publish waits for. */
   readonly mirrored: LocalQueue[] = []
   mirroredCount = 0
   /** The queues from this position in `mirrored` on already had the message. */
   joinedFrom = Number.POSITIVE_INFINITY
-  readonly #pending: PendingParts
+  readonly #pending: LogWaits
 
-  constructor(pending: PendingParts) {
+  constructor(pending: LogWaits) {
     this.#pending = pending
   }
 
@@ -142,7 +146,7 @@ class ReusedParts implements LocalParts {
   }
 
   reportTo(tracker: ConfirmParts, seqNo: number): void {
-    if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo)
+    if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo, this.loggedFor)
     for (let i = 0; i < this.mirroredCount; i += 1) {
       const queue = this.mirrored[i] as LocalQueue // i < mirroredCount.
       queue.mirrors?.await(queue.lastIndex, i < this.joinedFrom ? tracker : new RepeatedPublish(tracker), seqNo)
@@ -162,9 +166,10 @@ export class LocalPublisher {
   readonly scheduler: Scheduler
   /** For the publishes of all other nodes, which arrive one at a time. */
   readonly peerTargets = new AdmittedTargets()
-  readonly #pending = new PendingParts()
+  readonly #pending = new LogWaits()
   readonly #parts = new ReusedParts(this.#pending)
   #fullMirror: FlowGate | undefined = undefined
+  #gateReleasesLeft = 0
   readonly #onlyAdmitted: AdmittedMessage[] = []
   readonly #only: LocalQueue[] = []
 
@@ -200,6 +205,7 @@ export class LocalPublisher {
   ): LocalParts {
     const parts = this.#parts
     parts.logSequence = 0
+    parts.loggedFor = NO_QUEUE
     parts.mirroredCount = 0
     const references = count + dormant.length
     if (references === 0) return parts
@@ -267,6 +273,7 @@ export class LocalPublisher {
       const { queue } = admitted[i] as AdmittedMessage // i < count.
       if (!queue.isDurable) continue
       this.#messageLog.setTarget(target, queue.uid, queue.epoch, queue.nextIndex as LogIndex)
+      this.#parts.loggedFor = alsoLoggedFor(this.#parts.loggedFor, queue)
       target += 1
     }
   }
@@ -307,6 +314,7 @@ export class LocalPublisher {
   }
 
   #setDormantTargets(queues: readonly DormantQueue[], firstTarget: number): void {
+    this.#parts.loggedFor = UNREPLICATED
     let target = firstTarget
     for (const queue of queues) {
       if (!queue.isDurable) continue
@@ -345,6 +353,7 @@ export class LocalPublisher {
   /** A publish of a message that the queue already has. It is safe when everything in the queue is. */
   repeat(queue: LocalQueue, persistent: boolean): LocalParts {
     this.#parts.logSequence = 0
+    this.#parts.loggedFor = NO_QUEUE
     this.#parts.mirroredCount = 0
     this.#only[0] = queue
     return this.#join(this.#only, 1, persistent)
@@ -369,6 +378,7 @@ export class LocalPublisher {
     for (let i = 0; i < count; i += 1) {
       const queue = queues[i] as LocalQueue // i < count.
       if (persistent && queue.isDurable && appendedSequence > durableSequence) last = appendedSequence
+      if (queue.isDurable) parts.loggedFor = alsoLoggedFor(parts.loggedFor, queue)
       if (queue.mirrors !== undefined) parts.mirrored[parts.mirroredCount++] = queue
     }
     if (last > parts.logSequence) this.#turn.logDirty()
@@ -403,6 +413,21 @@ export class LocalPublisher {
     if (this.#logGate.isShut && this.#messageLog.unsyncedBytes <= this.#unsyncedBytesMax / 2) this.#logGate.open()
   }
 
+  /**
+   * Another node has taken over a queue while this node's disk hangs. Its publishers, also those on other nodes, no longer
+   * wait for the log. The next logged publish shuts the gate again.
+   */
+  movedFromHungDisk(before: QueueRecord, after: QueueRecord): void {
+    const isScheduled = this.#pending.hasMoved
+    this.#pending.moved(before, after)
+    this.#gateReleasesLeft = GATE_RELEASE_TICKS
+    if (isScheduled) return
+    this.#turn.continueWith(() => {
+      this.#pending.releaseMoved()
+      this.#logGate.open()
+    })
+  }
+
   /** The gate at which the publisher of the last message must wait, if any. */
   get shutGate(): FlowGate | undefined {
     if (this.#logGate.isShut) return this.#logGate
@@ -431,6 +456,9 @@ export class LocalPublisher {
   /** Opens all gates, because a mirror may have left the sync set. The next publish to a congested lane shuts its gate again. */
   considerMirrors(): void {
     for (const gate of this.#mirrorGates.values()) gate.open()
+    if (this.#gateReleasesLeft === 0) return
+    this.#gateReleasesLeft -= 1
+    this.#logGate.open() // A node that did not know of the move yet may have been stopped again.
   }
 
   #shut(mirror: NodeId): void {
