@@ -5,6 +5,8 @@
  * HEALTH-3 A Raft leader that must be demoted first transfers its leadership to a witness.
  * HEALTH-4 A demotion ends only after a time without the fault, which doubles with each relapse.
  * HEALTH-5 The demotion of a member that has recovered ends at once when the majority needs that member.
+ * HEALTH-6 If a member becomes slow while another has just recovered through its demotion, the delay has followed the load.
+ * That member is not demoted as slow, or the leaders of an overloaded cluster would move in a circle.
  */
 import type { NodeId } from '@warren/kernel'
 import type { Demotion, MemberRecord } from '@warren/model'
@@ -29,10 +31,17 @@ interface History {
   readonly deservedAtMs: Record<Demotion, number>
 }
 
+/** HEALTH-4 */
+function isHeld({ count, deservedAtMs }: History, demotion: Demotion, nowMs: number): boolean {
+  return nowMs - deservedAtMs[demotion] < HOLD_MS[demotion] * 2 ** Math.min(count - 1, DOUBLINGS_MAX)
+}
+
 export class Demotions {
   readonly #host: ClusterHost
   readonly #health: HealthWatch
   readonly #histories = new Map<NodeId, History>()
+  /** HEALTH-6: when each member was last slow from the load that it had taken over. */
+  readonly #overloadedAtMs = new Map<NodeId, number>()
   readonly #proposed = new Set<NodeId>()
   #transferredAtMs = Number.NEGATIVE_INFINITY
 
@@ -47,9 +56,11 @@ export class Demotions {
       const isOver = demotion === undefined && nowMs - deservedAtMs.slow > HISTORY_MS
       if (isOver || metadata.member(id)?.incarnation !== incarnation) this.#histories.delete(id)
     }
+    for (const [id, atMs] of this.#overloadedAtMs) if (nowMs - atMs > HISTORY_MS) this.#overloadedAtMs.delete(id)
 
     for (const member of metadata.members()) {
       if (!member.running) continue
+      if (this.#isOverloaded(member, nowMs)) this.#overloadedAtMs.set(member.id, nowMs)
       const deserved = this.#deservedBy(member)
       const history = this.#record(member, deserved, nowMs)
       if (node.role !== 'leader') continue
@@ -62,10 +73,19 @@ export class Demotions {
     }
   }
 
+  /** HEALTH-6 */
+  #isOverloaded({ id, demotion }: MemberRecord, nowMs: number): boolean {
+    if (this.#histories.size === 0 || demotion !== undefined) return false
+    const stateOf = (node: NodeId): string => faultOf(this.#health.reportOf(node)).state
+    const hasJustRecovered = ([other, history]: [NodeId, History]): boolean =>
+      stateOf(other) === 'healthy' && isHeld(history, 'slow', nowMs)
+    return stateOf(id) === 'slow' && [...this.#histories].some(hasJustRecovered)
+  }
+
   #deservedBy({ id, demotion }: MemberRecord): Demotion | undefined {
     if (this.#health.witnessesAgainst(id).length === 0) return undefined
     const report = this.#health.reportOf(id)
-    if (faultOf(report).state === 'slow') return 'slow'
+    if (faultOf(report).state === 'slow') return this.#overloadedAtMs.has(id) ? undefined : 'slow'
     // A hang that is over prolongs a demotion, but begins none.
     return isHanging(report) ? 'hung' : demotion
   }
@@ -89,15 +109,14 @@ export class Demotions {
   }
 
   #next({ id }: MemberRecord, deserved: Demotion | undefined, history: History, nowMs: number): Demotion | undefined {
-    const { demotion, count, deservedAtMs } = history
+    const { demotion } = history
     if (demotion === undefined || deserved === 'hung') return deserved
 
     const report = this.#health.reportOf(id)
     if (report === undefined || isHanging(report)) return demotion
     if (faultOf(report) === NO_FAULT && this.#health.isNeeded(id)) return undefined // HEALTH-5
 
-    const holdMs = HOLD_MS[demotion] * 2 ** Math.min(count - 1, DOUBLINGS_MAX)
-    if (nowMs - deservedAtMs[demotion] < holdMs) return demotion // HEALTH-4
+    if (isHeld(history, demotion, nowMs)) return demotion
     return demotion === 'hung' ? 'slow' : undefined
   }
 

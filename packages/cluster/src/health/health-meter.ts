@@ -80,10 +80,11 @@ export class HealthMeter {
     if (period.elapsedMs >= PERIOD_MS) this.#endPeriod()
   }
 
-  /** Writes to the disk, if it has nothing to measure and no write has begun within `intervalMs`. */
+  /** Writes to the disk, unless a write has begun within `intervalMs`, or the disk is both slow and busy. */
   probeIfIdle(nowMs: number, intervalMs: number): void {
     const { pendingMs, writtenAtMs } = this.#sample
-    if ((pendingMs ?? 0) >= intervalMs || nowMs - Math.max(writtenAtMs, this.#probedAtMs) < intervalMs) return
+    const isLoaded = pendingMs !== undefined && Math.max(pendingMs, this.#recent.peakMs) >= intervalMs
+    if (isLoaded || nowMs - Math.max(writtenAtMs, this.#probedAtMs) < intervalMs) return
     this.#probedAtMs = nowMs
     this.#options.disk.probe()
   }

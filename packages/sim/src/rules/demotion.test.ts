@@ -119,6 +119,26 @@ test('a demoted node gets no new durable queue and no transferred one (DEMOTION-
   expect(cluster.newestMetadata.evaluate(transfer)).toMatchObject({ error: { kind: 'nodeDemoted' } })
 })
 
+test('a queue stays on a hung disk until a mirror is in sync (DEMOTION-1)', async () => {
+  const { cluster, vhost, nodes, degrade, demotions } = await start()
+  const [a, b] = nodes
+  await cluster.commit([{ ...vhost.declaration('backlog'), leader: b.id }])
+  vhost.connect(a, { setUp: (client) => client.publish('backlog', 'only on the leader') })
+  await cluster.pass(1_000)
+  const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'manual' })
+  await cluster.commit([
+    { kind: 'setPolicy', vhost: 'v', name: 'ha', pattern: '', applyTo: 'queues', priority: 0, definition },
+  ])
+
+  const repair = degrade(b, 'hungDisk')
+  await vhost.expect('a demotion', () => demotions.length > 0)
+  expect(vhost.queue('backlog').leader).toBe(b.id)
+
+  repair()
+  vhost.connect(a, { setUp: (client) => client.consume('backlog', { noAck: true }) })
+  await cluster.until('the queue has moved', 10_000, () => vhost.queue('backlog').leader !== b.id)
+})
+
 test('a queue whose majority needs its slow leader stays there (DEMOTION-2)', async () => {
   const { vhost, nodes, degrade, flow, demotions } = await start()
   await flow('two', nodes[1], nodes[0], { ...QUORUM, 'x-quorum-initial-group-size': 2 })
@@ -154,6 +174,17 @@ test.each(['hungDisk', 'slowSyncs', 'throttledCpu'])(
     expect(demotions).toEqual([])
   },
 )
+
+test('a delay that follows the load moves the leaders only once (HEALTH-6)', async () => {
+  const { cluster, vhost, nodes, degrade, flow, demotions } = await start()
+  await flow('busy', nodes[1], nodes[0], QUORUM)
+  for (let seconds = 0; seconds < 45; seconds += 1) {
+    const repair = degrade(cluster.nodes.get(vhost.queue('busy').leader), 'throttledCpu')
+    await cluster.pass(1_050)
+    repair()
+  }
+  expect(demotions).toEqual(['slow', undefined])
+})
 
 test('a demotion outlasts its fault, and twice as long after a relapse (HEALTH-4)', async () => {
   const { world, cluster, nodes, degrade, flow, demotions } = await start()
