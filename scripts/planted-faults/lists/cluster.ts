@@ -1,7 +1,35 @@
 /** Faults in membership, failure detection and the recovery from a partition. */
 import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
+const DEMOTION_TEST = 'packages/sim/src/rules/demotion.test.ts'
+
 export const CLUSTER_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('demotion', 'packages/cluster/src/health/health-rules.ts', DEMOTION_TEST, {
+    'needs-no-majority': ['witnessCount >= WITNESSES_MIN && witnessCount * 2 > voterCount', 'true', 'HEALTH-1'],
+    'trusts-an-idle-witness': [
+      'if (faultOf(other) !== NO_FAULT ||',
+      'if (!isHanging(other)) return true\n  if (',
+      'HEALTH-2',
+    ],
+  }),
+  ...faultsIn('demotion', 'packages/cluster/src/health/demotions.ts', DEMOTION_TEST, {
+    'keeps-leading-raft': ['node.transferLeadership(successor)', '', 'HEALTH-3'],
+  }),
+  ...faultsIn('demotion', 'packages/model/src/apply/members/demotion.ts', DEMOTION_TEST, {
+    'promotes-a-lagging-replica': [
+      'queue.syncSet.filter(isHealthier)',
+      'queue.mirrors.filter(isHealthier)',
+      'DEMOTION-1',
+    ],
+  }),
+  ...faultsIn(
+    'demotion',
+    'packages/broker/src/queues/local/takeover/log-waits.ts',
+    'packages/broker/src/queues/local/takeover/log-waits.test.ts',
+    {
+      'confirms-on-a-minority': ['isInherited && mayConfirm(after)', 'isInherited', 'LOGWAIT-1'],
+    },
+  ),
   ...faultsIn(
     'replacement',
     'packages/cluster/src/replicas/member-replacement.ts',

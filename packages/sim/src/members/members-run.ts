@@ -82,10 +82,12 @@ export class MembersRun {
     await this.#cluster.pass(1_500)
     this.#cluster.faults.upgrade.schedule(15_000)
     if (world.chance(0.5)) this.#cuts.start()
+    this.#cluster.faults.degraded.begin([...this.#cluster.nodes.values()])
     for (let commands = 5 + world.random.below(12); commands > 0; commands -= 1) {
       this.#operators.act()
       await this.#cluster.pass(world.chance(0.3) ? world.between(0, 100) : world.between(300, 4_000))
     }
+    this.#cluster.faults.degraded.end()
     const recoveryMs = await this.#recover()
     await this.#drain()
     const { published, confirmed, failed, given, again } = this.#ledger

@@ -117,10 +117,12 @@ export class MetadataRun {
     })
     this.#isFaulty = true
     this.#cluster.faults.upgrade.schedule(FAULTS_MS)
+    this.#cluster.faults.degraded.begin([...this.#cluster.nodes.values()])
     faults.start()
     this.#operators.start()
     await this.#cluster.pass(startMs + FAULTS_MS - this.#world.nowMs)
     this.#isFaulty = false
+    this.#cluster.faults.degraded.end()
     faults.heal()
     this.#world.note('healed')
     const recoveryMs = await new FinalCheck({

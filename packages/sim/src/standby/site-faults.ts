@@ -17,6 +17,8 @@ const SHORT_MS_MAX = 300
 const LATENCY_MS_MAX = 700
 /** A node may yet be declared unreachable for a fault that has ended, and delayed messages may yet arrive. */
 const AFTERMATH_MS = 600
+/** Longer than most phases. A switchover waits for every disk, so a hang must end by itself. */
+const DEGRADED_MS_MAX = 8_000
 
 interface Fault {
   /** The nodes that it disturbs. A fault of the link has none. */
@@ -57,6 +59,11 @@ export class SiteFaults {
   begin(scope: FaultScope): void {
     this.#world.note('faults', scope)
     this.#scope = scope
+    const { degraded } = this.#cluster.faults
+    const node = degraded.isDrawn && !degraded.isActive ? this.#pickNode() : undefined
+    if (node === undefined) return
+    degraded.begin([node])
+    this.#add(`degraded ${node.id}`, [node], DEGRADED_MS_MAX, () => degraded.end())
   }
 
   heal(): void {

@@ -1,0 +1,36 @@
+import { DiskFullError, SILENT_LOG } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
+import { DiskWatch } from './disk-watch.ts'
+
+function watched(disk = {}) {
+  const time = { ms: 0 }
+  return { time, watch: new DiskWatch(disk, { nowMs: () => time.ms }, SILENT_LOG) }
+}
+
+test('neither the size of a write nor a stall of the event loop counts against the disk', () => {
+  const { time, watch } = watched()
+  const done = vi.fn()
+  const finish = watch.begin('write', 100_000_000, done)
+  time.ms = 5_000
+  expect(watch.sample(2_500).pendingMs).toBe(500)
+
+  const error = new Error('EIO')
+  finish(error)
+  expect(done).toHaveBeenCalledExactlyOnceWith(error)
+  expect(watch.sample(0)).toMatchObject({ pendingMs: undefined, finishedMs: 500, syncMs: 5_000 })
+})
+
+test('a probe on a full disk is no hang, and does not fail the stop', async () => {
+  const { watch } = watched({ open: () => Promise.reject(new DiskFullError('full')) })
+  watch.probe()
+  await watch.close()
+  expect(watch.sample(0).pendingMs).toBeUndefined()
+})
+
+test('a hung disk gets only one probe', () => {
+  const open = vi.fn(() => new Promise(() => {}))
+  const { watch } = watched({ open })
+  watch.probe()
+  watch.probe()
+  expect(open).toHaveBeenCalledOnce()
+})
