@@ -34,6 +34,21 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByText('No problems found.').waitFor({ state: 'detached' })
   })
 
+  test('a ram node among three is a warning on the cluster page', async () => {
+    const { page, console } = tour
+    const changeType = async (type) => {
+      for (const words of [['stop_app'], ['change_cluster_node_type', type], ['start_app']])
+        await console.cluster.node(2).mustCtl(...words)
+    }
+    await changeType('ram')
+    await tour.open(['cluster'])
+    await page.getByText('Only 2 disc nodes').waitFor()
+    await tour.inspect('cluster with too few disc nodes')
+
+    await changeType('disc')
+    await page.getByText('Only 2 disc nodes').waitFor({ state: 'detached' })
+  })
+
   test('a node that dies is one incident, and the list marks the queues that lost a replica', async () => {
     const { page, console } = tour
     for (const name of ['work', 'parked']) await console.api('DELETE', `queues/%2F/${name}`)
