@@ -58,7 +58,7 @@ export class CombinedRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.1.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.4.0')
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

@@ -237,7 +237,7 @@ export class MirrorRun {
     // Only messages that are paged out become corrupt, so a message can lose all its copies only if all nodes page.
     const doAllPage = this.#rot !== undefined && this.#world.chance(0.8)
     return {
-      featureFlags: this.#flags,
+      featureFlags: this.#cluster.faults.upgrade.isDrawn ? FEATURE_FLAG_NAMES : this.#flags,
       configure: (core) => (doAllPage ? { ...core, messageLog: { ...core.messageLog, memoryBytes: 0 } } : core),
       onStopping: (which) => {
         this.#workload.ended(which)

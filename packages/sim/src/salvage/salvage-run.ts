@@ -106,7 +106,9 @@ export class SalvageRun {
   }
 
   run(): Promise<SalvageRunReport> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
+    // The loss probe checks guarantees of 0.5.0.
+    const oldestRelease = this.#probe === undefined ? '0.1.0' : '0.5.0'
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), oldestRelease)
   }
 
   async #runWorkload(): Promise<SalvageRunReport> {
@@ -114,7 +116,7 @@ export class SalvageRun {
     const { isOldVersion, hasWork, salvage, removesNode } = this.plan
     world.note('plan', this.plan)
     const size = world.pick(removesNode ? [3, 4, 5] : [2, 2, 3, 3, 4, 5])
-    const featureFlags = isOldVersion ? OLD_FLAGS : FEATURE_FLAG_NAMES
+    const featureFlags = isOldVersion && !cluster.faults.upgrade.isDrawn ? OLD_FLAGS : FEATURE_FLAG_NAMES
     await cluster.form({ featureFlags, onServing: (host) => this.#serve(host) }, size)
     this.#stream?.declare()
     await this.#declareMissing()

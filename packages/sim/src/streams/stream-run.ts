@@ -61,7 +61,7 @@ export class StreamRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.4.0')
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

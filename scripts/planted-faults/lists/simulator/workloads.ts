@@ -31,6 +31,12 @@ function onlyIn(workload: string, file: string, patches: Parameters<typeof fault
 export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...SERVICE_RULE_FAULTS,
   ...LOSS_RULE_FAULTS,
+  ...onlyIn('upgrade', 'packages/model/src/upgrades/capabilities.ts', {
+    'a-flag-takes-effect-only-after-a-restart': [
+      'return enabled.has(flagFor(capability))',
+      'return enabled.size > 0 && (enabled[capability] ??= enabled.has(flagFor(capability)))',
+    ],
+  }),
   ...onlyIn('aged', 'packages/storage/src/messages/segments/addresses/page-numbers.ts', {
     'reuses-the-number-of-a-paged-out-page': [' || this.#pagedOut.has(number)', '', 'PAGENUMBER-2'],
   }),

@@ -41,6 +41,10 @@ export class ClusterUpgrade {
     this.#nodes = nodes
   }
 
+  get isDrawn(): boolean {
+    return this.#plan !== undefined
+  }
+
   get isFinished(): boolean {
     return this.#nodes().every((node) => this.#nextFlag(node) === undefined)
   }
