@@ -44,6 +44,8 @@ const PROTOCOL_IMPORT = {
 }
 /** Product code asks for a capability, and not for the feature flag behind it. */
 const FLAG_QUESTION = /\bfeatureFlags\.(?:has|includes)\((?:'|[A-Z])/
+/** The field means something only together with others, which `memberState` combines. */
+const MEMBER_FIELD = { use: /\.mayReturn\b(?!\()/, allowedIn: /^packages\/model\/src\/(?:recovery|encoding)\// }
 /** The source of the product, in which a class name has one meaning. */
 const PRODUCT_SOURCE = /^packages\/(?!sim\/|testkit\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
 const EXPORTED_CLASS = /^export (?:abstract )?class (\w+)/gm
@@ -118,6 +120,8 @@ function checkSource(file: string): void {
     problems.push(`${file}: imports the protocol-specific ${protocolImport}; add a trait to queue-traits.ts in model`)
   if (PRODUCT_SOURCE.test(file) && FLAG_QUESTION.test(text))
     problems.push(`${file}: asks for a feature flag; use hasCapability, and add a row to capabilities.ts in model`)
+  if (PRODUCT_SOURCE.test(file) && !MEMBER_FIELD.allowedIn.test(file) && MEMBER_FIELD.use.test(text))
+    problems.push(`${file}: reads a member's mayReturn; use member-state.ts in model`)
   if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)
   const isCharged = PRODUCT_SOURCE.test(file) && CHARGED_PACKAGES.includes(file.split('/')[1] ?? '')
   if (isCharged) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)
