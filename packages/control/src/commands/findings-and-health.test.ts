@@ -120,6 +120,12 @@ test('every node counts the queues of a node that is down', async () => {
   expect((await healthReport(place)).queues).toEqual({ states, atRisk: 1, replicasInSync: 1, replicasWanted: 2 })
 })
 
+test('the metrics count weaker guarantees', async () => {
+  const member = { id: 'r', name: 'rabbit@r', role: 'ram', host: 'r', clusterPort: 25672 }
+  node.running.do({ kind: 'addMember', ...member, featureFlags: [...node.running.metadata.featureFlags, 'newer'] })
+  expect(await counts()).toMatchObject({ 'too_few_disc_nodes warning': 1, 'upgrade_unfinished warning': 1 })
+})
+
 test('stopped shovels and federation links are findings, and can be muted', async () => {
   const common = { vhost: '/', reason: 'refused', sinceMs: 5, isBlocked: false }
   node.running.shovelStatuses = [
