@@ -229,6 +229,13 @@ groups:
           summary: 'The last complete backup was {{ $value | humanizeDuration }} ago'
           runbook: packages/docs/alerts.md#brokerbackupoverdue
       # The term of a node that joins jumps, so only an increase on every node counts.
+      - alert: BrokerNodeDegraded
+        expr: max without(instance, pod) (rabbitmq_cluster_member_degraded) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The {{ $labels.part }} of node {{ $labels.member }} is slow or hangs'
+          runbook: packages/docs/alerts.md#brokernodedegraded
       - alert: BrokerElections
         expr: min without(instance, pod) (increase(rabbitmq_raft_term_total[15m])) > 5
         labels: { severity: warning }

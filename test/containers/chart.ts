@@ -80,6 +80,7 @@ const REFUSED: readonly (readonly [values: object, error: RegExp])[] = [
   [{ service: { type: 'NodePort', nodePorts: { mqtt: 31883 } } }, /no port named mqtt/],
   [{ podServices: { enabled: true, byOrdinal: [{}] } }, /each of the 3 pods/],
   [{ backup: { enabled: true } }, /needs backup.existingClaim/],
+  [{ livenessProbe: { httpGet: { path: '/', port: 15672 } } }, /only for readinessProbe/],
   [{ readinessProbe: { enabled: false } }, /cannot be disabled/],
   [{ site: { name: 'west', joinSite: 'east' } }, /must be set together/],
   [{ site: { ...JOINING_SITE, name: 'east' } }, /another site/],
@@ -144,6 +145,8 @@ export async function checkChart(folder: string): Promise<void> {
   await checkStandbySite(folder)
   await checkNodeGroups(folder)
   await checkFinishUpgrade(folder)
+  const overHttp = await render(folder, { readinessProbe: { httpGet: { path: '/ready', port: 15672 } } })
+  assert.match(overHttp, /readinessProbe:\s+httpGet:\s+path: \/ready/)
   for (const [values, error] of REFUSED) await assert.rejects(render(folder, values), error, JSON.stringify(values))
   passed(`${REFUSED.length} misspelt, unsafe or injecting values are refused`)
 }

@@ -123,6 +123,7 @@ updateStrategy:
   rollingUpdate: { partition: 0 }
 
 # The timing of the probes. Readiness is an open AMQP port or a running standby, and the other two probes run `ctl ping`.
+# readinessProbe.httpGet replaces the check of the port, so that a slow or hung node gets no new clients.
 readinessProbe: { periodSeconds: 5 }
 livenessProbe: { enabled: true, initialDelaySeconds: 60, periodSeconds: 60, timeoutSeconds: 20, failureThreshold: 3 }
 startupProbe: { enabled: false, periodSeconds: 10, timeoutSeconds: 20, failureThreshold: 60 }

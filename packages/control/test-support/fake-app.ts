@@ -98,6 +98,14 @@ export class FakeApp implements AppControl {
   async barrier(): Promise<Result<void, Unavailable>> {
     return this.unavailable === undefined ? ok(undefined) : fail(this.unavailable)
   }
+  health(): ReturnType<AppControl['health']> {
+    return { state: 'healthy', part: undefined, isDemoted: false, syncMs: 0, oldestWriteMs: 0 }
+  }
+
+  peerLateness(): ReturnType<AppControl['peerLateness']> {
+    return []
+  }
+
   partitions(): ReturnType<AppControl['partitions']> {
     return this.partitionList
   }

@@ -5,6 +5,7 @@ export { definitionParts, definitionsTarget } from './backup/backup-definitions.
 export { type BackupFilters, catalogOf, selectionOf } from './backup/backup-selection.ts'
 export { type PlannedRestore, planRestore } from './backup/restore-plan.ts'
 export { filterProblem } from './backup/restore-selection.ts'
+export * from './cluster/degraded-nodes.ts'
 export * from './cluster/failure-domains.ts'
 export { groupLogins, groupSnapshot } from './cluster/group-snapshots.ts'
 export { commandsFor } from './definitions/commands-for.ts'

@@ -329,6 +329,8 @@ export class OperatorCluster {
       federationLinks: { list: none },
       ledQueues: none,
       partitions: none,
+      health: () => ({ state: 'healthy', part: undefined, isDemoted: false, syncMs: 0, oldestWriteMs: 0 }),
+      peerLateness: none,
       vhostAlarms: none,
       streamDamage: none,
       futureStreams: none,

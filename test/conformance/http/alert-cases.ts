@@ -28,6 +28,7 @@ const FAILED_LOGINS = 'rabbitmq_auth_attempts_failed_total'
 const EXPIRY = 'rabbitmq_certificate_expiry_timestamp_seconds'
 const FULL_BACKUP = 'rabbitmq_cluster_last_backup_timestamp_seconds{scope="full"}'
 const SELECTED_BACKUP = 'rabbitmq_cluster_last_backup_timestamp_seconds{scope="selection"}'
+const DEGRADED = 'rabbitmq_cluster_member_degraded{member="rabbit@fox",part="disk"'
 const DAY = 86_400
 /** Present in three of four scrapes. */
 const INTERRUPTED = '1 1 1 0 '.repeat(12).trim()
@@ -358,6 +359,14 @@ export const ALERT_CASES: readonly AlertCase[] = [
       { [FULL_BACKUP]: `60x1440 ${DAY}x260`, [SELECTED_BACKUP]: '60x1700' },
       { [FULL_BACKUP]: '0x1700', [SELECTED_BACKUP]: `60x1440 ${DAY}x260` },
     ],
+  },
+  {
+    alert: 'BrokerNodeDegraded',
+    fires: { [`${DEGRADED}}`]: '1 2x9', [`${DEGRADED},${FOX}}`]: '1 2x9' },
+    afterMinutes: 7,
+    labels: { ...WARNING, member: 'rabbit@fox', part: 'disk' },
+    summary: 'The disk of node rabbit@fox is slow or hangs',
+    silent: [{ [`${DEGRADED}}`]: '0 2 2 0x10' }],
   },
   {
     alert: 'BrokerElections',

@@ -40,6 +40,9 @@
 {{- fail "backup.enabled needs backup.existingClaim, the PersistentVolumeClaim for the files" }}
 {{- end }}
 
+{{- if or (.Values.livenessProbe).httpGet (.Values.startupProbe).httpGet (and .Values.site.name .Values.readinessProbe.httpGet) }}
+{{- fail "httpGet is only for readinessProbe, and not with site.name: the HTTP checks fail on a waiting node and on a standby node" }}
+{{- end }}
 {{- if not (dig "enabled" true .Values.readinessProbe) }}
 {{- fail "readinessProbe cannot be disabled: a rollout would stop the next node before the previous one serves" }}
 {{- end }}

@@ -113,7 +113,7 @@ spec:
                 - |
                   ctl --silent check_port_listener {{ (first $ports).port }} ||
                     ctl standby_status --formatter json | grep -q '"is_standby":true'
-            {{- else }}
+            {{- else if not $timing.httpGet }}
             tcpSocket: { port: {{ (first $ports).name }} }
             {{- end }}
             {{- with $timing }}

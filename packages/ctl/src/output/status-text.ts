@@ -128,6 +128,7 @@ export function clusterStatusText(facts: Facts, style: TextStyle): string {
         'Network Partitions',
         orNone(partitions(facts).map(([node, others]) => `Node ${node} cannot communicate with ${others.join(', ')}`)),
       ],
+      ...degradationSection(facts),
       ...salvageSection(facts),
       ...failureDomainSection(facts),
       ['Listeners', listenerLines(facts)],
@@ -237,6 +238,15 @@ function versionText(version: unknown): string {
     (key) => factText(version, key),
   )
   return `${name} ${own} (as RabbitMQ ${rabbitmq}) on Node.js ${runtime}`
+}
+
+function degradationSection(facts: Facts): (readonly [string, readonly string[]])[] {
+  const nodes = factsBelow(facts, 'degraded_nodes')
+  const lines = Object.keys(nodes).map((node) => {
+    const [part, state, demoted] = ['part', 'state', 'demoted'].map((key) => factText(factsBelow(nodes, node), key))
+    return `Node: ${node}, ${part}: ${state}, demoted: ${demoted}`
+  })
+  return lines.length === 0 ? [] : [['Degraded Nodes', lines]]
 }
 
 function maintenance(facts: Facts): string[] {

@@ -1,6 +1,7 @@
 /**
  * Metrics of findings, queue states, replicas, shovels, federation links, certificates and backups. `healthLines` has a
- * fixed number of series. Every node reports the `cluster_` metrics for the whole cluster, because a node that is down
+ * number of series that depends only on the members.
+ * Every node reports the `cluster_` metrics for the whole cluster, because a node that is down
  * cannot report its own queues.
  */
 import { nodeGroupCount, type QueueRecord, replicasWanted } from '@warren/model'
@@ -25,6 +26,8 @@ import { failureDomainLines } from './failure-domain-metrics.ts'
 
 const SHOVEL_STATES = ['starting', 'running', 'blocked', 'terminated'] as const
 const LINK_STATES = ['starting', 'running', 'error'] as const
+const PARTS = ['disk', 'cpu', 'link'] as const
+const LEVELS = { healthy: 0, slow: 1, hung: 2 }
 
 type Gauge = readonly [name: string, help: string, samples: Iterable<Sample>]
 
@@ -66,7 +69,47 @@ export function* healthLines(
     ['shovel_static', 'Static shovels on this node', shovelCounts(true)],
     ['federation_links', 'Federation links on this node', statusCounts(LINK_STATES, links)],
   ])
+  yield* degradationLines(prefix, app)
   yield* failureDomainLines(prefix, domains)
+}
+
+/** Every node reports all members, so the metrics are complete while a degraded node cannot be scraped. */
+function* degradationLines(prefix: string, app: AppControl): Iterable<string> {
+  const members = [...app.metadata.allMembers()].map(({ id, name }) => ({ id, name, ...app.health(id) }))
+  const lateness = new Map(app.peerLateness().map(({ node, latenessMs }) => [node, latenessMs]))
+  const gauge = (name: string, help: string, samples: readonly Sample[]): Iterable<string> =>
+    familyLines(prefix, { name, type: 'gauge', help }, samples)
+  const each = (measure: (member: (typeof members)[number]) => number): readonly Sample[] =>
+    members.map((member) => ({ labels: labelText({ member: member.name }), value: measure(member) }))
+
+  const levels = members.flatMap(({ name, state, part: degraded }) =>
+    PARTS.map((part) => ({ labels: labelText({ member: name, part }), value: part === degraded ? LEVELS[state] : 0 })),
+  )
+  yield* gauge(
+    'cluster_member_degraded',
+    "is 1 if a member's disk, CPU or link is slow, and 2 if its disk hangs",
+    levels,
+  )
+  yield* gauge(
+    'cluster_member_demoted',
+    'is 1 if other nodes lead in place of a degraded member',
+    each(({ isDemoted }) => Number(isDemoted)),
+  )
+  yield* gauge(
+    'cluster_member_disk_sync_seconds',
+    "Longest recent sync of a member's disk",
+    each(({ syncMs }) => syncMs / 1000),
+  )
+  yield* gauge(
+    'cluster_member_oldest_write_seconds',
+    "Age of a member's oldest unfinished write",
+    each(({ oldestWriteMs }) => oldestWriteMs / 1000),
+  )
+  yield* gauge(
+    'replication_lag_seconds',
+    "Mean delay of a member's acknowledgements to this node, after the majority's",
+    each(({ id }) => (lateness.get(id) ?? 0) / 1000),
+  )
 }
 
 /** The aggregate of the metric that each queue has. */

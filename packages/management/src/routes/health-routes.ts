@@ -8,6 +8,7 @@ import {
   type CriticalQueues,
   checkZones,
   criticalReasons,
+  degradationRefusal,
   expiringListeners,
   isPeriodUnit,
   listAlarms,
@@ -230,13 +231,13 @@ function probe(summary: string, failureOf: Check): Resource {
   }
 }
 
-/** Stopped, starting, waiting for its definitions, paused by a partition or a switchover, in maintenance mode, or a standby. */
+/** Stopped, starting, waiting for its definitions, paused by a partition or a switchover, in maintenance mode, degraded, or a standby. */
 function notInService(node: NodeControl): JsonObject | undefined {
   if (node.appState === 'running' && node.awaited !== undefined) return { reason: `this node is ${node.awaited}` }
   if (node.groupProblem !== undefined) return { reason: node.groupProblem }
 
   const app = node.app()
-  const refusal = app === undefined ? undefined : siteRefusal(app)
+  const refusal = app === undefined ? undefined : (siteRefusal(app) ?? degradationRefusal(app, node.id))
   if (refusal !== undefined) return { reason: refusal }
 
   const isServing = node.appState === 'running' && app?.metadata.member(node.id)?.isDraining !== true

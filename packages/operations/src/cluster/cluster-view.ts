@@ -10,6 +10,7 @@ import { defineAction, seesVhost } from '../registry/action.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { type StandbyFacts, standbyFacts } from '../standby/standby-status.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
+import { type Degradation, degradationOf } from './degraded-nodes.ts'
 import { type FailureDomains, failureDomains } from './failure-domains.ts'
 
 export type ClusterMember = {
@@ -17,6 +18,8 @@ export type ClusterMember = {
   readonly type: 'disc' | 'ram'
   readonly running: boolean
   readonly maintenance: boolean
+  /** Null unless the node's disk, CPU or link is slow or hung. */
+  readonly degraded: Degradation | null
   readonly queues_led: number
   readonly mirrors: number
   readonly mirrors_in_sync: number
@@ -99,6 +102,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
         type: member.role,
         running: member.running,
         maintenance: member.isDraining,
+        degraded: degradationOf(place.app, member.id) ?? null,
         queues_led: led,
         mirrors,
         mirrors_in_sync: inSync,

@@ -22,10 +22,11 @@ export type Finding = { readonly type: FindingType } & FindingDetails
 /** A finding as nodes send it to each other. Older nodes know only the code. */
 export type CodedFinding = { readonly code: FindingCode } & FindingDetails
 
-/** The findings that every node derives from the metadata, with their severity. */
+/** The findings that every node derives from the metadata and the heartbeats, with their severity. */
 export const CLUSTER_FINDINGS = {
   no_quorum: 'error',
   node_down: 'warning',
+  node_degraded: 'warning',
   zone_critical: 'warning',
   no_zone: 'warning',
   setting_differs: 'warning',

@@ -5,6 +5,7 @@
 
 import { ITEM_US } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
+import { degradedNodes } from '../cluster/degraded-nodes.ts'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
 import { discNodeShortage, unfinishedUpgrade } from '../cluster/weaker-guarantees.ts'
 import { inSlices } from '../node/activity.ts'
@@ -88,6 +89,13 @@ export function duplicateFindings(snapshots: readonly NodeSnapshot[]): readonly 
   )
 }
 
+function degradationFindings(app: AppControl): readonly Finding[] {
+  return degradedNodes(app).map(([name, facts]) => ({
+    ...findingOf('node_degraded', { kind: 'node', name }, facts),
+    ...(facts.state === 'hung' && { severity: 'error' as const }),
+  }))
+}
+
 /** The members as this node sees them. */
 export function memberFindings(app: AppControl): readonly Finding[] {
   const { quorumAdvice, metadata } = app
@@ -114,6 +122,7 @@ export function memberFindings(app: AppControl): readonly Finding[] {
     if (down.some((member) => member.name === firstNode)) continue // The finding of a first node covers its group.
     found.push(findingOf('node_down', { kind: 'node', name }, { maintenance }, firstMissed([name])))
   }
+  found.push(...degradationFindings(app))
   return found
 }
 

@@ -11,11 +11,19 @@ import type {
   MessagePeek,
   NodeMemory,
   ObservedQueue,
+  PeerLatenessFacts,
   QueueConsumerFacts,
   QueueError,
   StreamDamageFacts,
 } from '@warren/broker'
-import type { ForgetError, PartitionHandling, PromotionRequest, PromotionResult, Unavailable } from '@warren/cluster'
+import type {
+  ForgetError,
+  MemberHealth,
+  PartitionHandling,
+  PromotionRequest,
+  PromotionResult,
+  Unavailable,
+} from '@warren/cluster'
 import type { Incarnation, NodeId, NodeName, QueueUid, Result, Scheduler, Timers } from '@warren/kernel'
 import type {
   Command,
@@ -188,6 +196,8 @@ export interface AppControl {
   view(): NodeView
   /** Advice for the operator while there is no metadata quorum. */
   readonly quorumAdvice: string | undefined
+  health(member: NodeId): MemberHealth
+  peerLateness(): readonly PeerLatenessFacts[]
   /** The transport of `run-action.ts`: the other node responds with `answerPeer`. Fails after `timeoutMs`. */
   askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>>
   /** Removes a member whose application is stopped; durable queues that only it holds are deleted. */

@@ -207,6 +207,14 @@ export class RunningApp implements AppControl {
     }
   }
 
+  health(member: NodeId): ReturnType<AppControl['health']> {
+    return this.#application.metadata.health(member)
+  }
+
+  peerLateness(): ReturnType<AppControl['peerLateness']> {
+    return this.#application.broker.directory.peerLateness()
+  }
+
   get quorumAdvice(): string | undefined {
     return this.#application.metadata.status().quorumAdvice
   }

@@ -138,6 +138,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   disabled: 'quiet',
   down: 'bad',
   crashed: 'bad',
+  'hung disk': 'bad',
   stopped: 'bad',
   minority: 'bad',
 }

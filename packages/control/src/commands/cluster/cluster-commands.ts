@@ -5,6 +5,7 @@ import {
   type ActionInput,
   actionErrorText,
   type CookieStep,
+  degradedNodes,
   enableFeatureFlag,
   exportDefinitions,
   failureDomains,
@@ -78,6 +79,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
     ...groupFacts(context),
     alarms: snapshots.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),
     cluster_name: app.metadata.clusterName,
+    ...degradationFacts(context),
     disk_nodes: namesOf(members.filter((member) => member.role === 'disc')),
     ...(report.domains.length === 0 ? {} : { failure_domains: report }), // RabbitMQ does not have this field.
     feature_flags: await resultOf(context, listFeatureFlags, {}),
@@ -118,6 +120,12 @@ function groupFacts({ app }: AppContext): Record<string, Json> {
     )
     .sort((one, other) => (one.name < other.name ? -1 : 1))
   return additional.length === 0 ? {} : { additional_nodes: additional }
+}
+
+/** RabbitMQ does not have this field. It is present only if a node is slow or hung. */
+function degradationFacts({ app }: AppContext): Record<string, Json> {
+  const degraded = degradedNodes(app)
+  return degraded.length === 0 ? {} : { degraded_nodes: Object.fromEntries(degraded) }
 }
 
 function maintenanceText({ isDraining }: MemberRecord): string {

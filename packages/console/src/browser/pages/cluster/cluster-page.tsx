@@ -181,11 +181,12 @@ function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
   )
 }
 
-function stateWord({ running, maintenance, view }: ClusterMember): string {
+function stateWord({ running, maintenance, degraded, view }: ClusterMember): string {
   if (!running) return 'down'
   if (view === null) return 'unreachable'
   if (view.partition === 'paused') return 'paused'
   if (view.partition === 'alone') return 'partitioned'
+  if (degraded) return `${degraded.state} ${degraded.part}`
   return maintenance ? 'in maintenance' : 'running'
 }
 

@@ -212,6 +212,13 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `the upgrade is unfinished, with ${counted(list(flags).length, 'feature flag')} disabled`,
     advice: `The cluster has only the guarantees of the older version. ${list(nodes).length === 0 ? 'Run' : `Upgrade ${names(nodes)}, and then run`} “ctl enable_feature_flag all”. That cannot be undone.`,
   }),
+  node_degraded: ({ state, part, demoted }) => ({
+    title: `has a ${String(state)} ${part === 'cpu' ? 'CPU' : String(part)}`,
+    advice:
+      demoted === true
+        ? 'Other nodes lead its replicated queues. Repair or replace the node: another failure would delay or stop them.'
+        : 'Confirms that need this node are delayed. Check the limits and the load of its volume, CPU and network.',
+  }),
   no_zone: () => ({
     title: 'has no zone, although other nodes have one',
     advice: 'Set node.zone and restart the node. Until then, replicas are placed as if it were in a zone of its own.',
