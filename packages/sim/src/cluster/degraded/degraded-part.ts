@@ -28,7 +28,8 @@ const VERY_SLOW_MS = 3_000
 const ALTERNATION_MS = 2_500
 /** Less than the probe's publishers offer. */
 const LIMITED_DISK_BYTES_PER_MS = 4
-const SLOW_LINK = { delayMs: 30, bytesPerMs: Number.POSITIVE_INFINITY }
+/** Leaders tolerate a round trip of 100 ms. */
+const SLOW_LINK = { delayMs: 75, bytesPerMs: Number.POSITIVE_INFINITY }
 export const LIMITED_LINK = { delayMs: 1, bytesPerMs: 250 }
 /** Shorter than a lease, so that failure detection does not notice the throttling. */
 const CPU_STOPPED_MS = 300

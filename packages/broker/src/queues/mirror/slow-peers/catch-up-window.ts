@@ -1,7 +1,7 @@
 /**
  * Limits the bytes that all queues and streams together have under way to the replicas on one peer that no confirm waits
  * for (decision 0093). The window follows the time that the peer takes to sync them, so a copy uses the throughput of the
- * link and the disk whatever their latency, and other traffic waits behind it for about 100 ms at most.
+ * link and the disk whatever their latency, and other traffic waits only briefly behind it.
  *
  * COPYWINDOW-1 A copy exceeds the window by at most one message or chunk.
  * COPYWINDOW-2 Copies take turns. One that gets no answer holds its part of the window for a limited time.

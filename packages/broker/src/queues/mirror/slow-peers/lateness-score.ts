@@ -1,9 +1,7 @@
-/**
- * Judges the timed acknowledgements of one peer. `PeerLateness` takes the samples, and states the rules.
- */
+/** Judges the timed acknowledgements of one peer. `PeerLateness` takes the samples, and states the rules. */
 
-/** LATE-2. Scheduling and the network cause differences below this between healthy nodes. */
-export const TOLERATED_MS = 20
+/** LATE-2. A healthy node in another region is later than the others, and must stay in sync. */
+export const TOLERATED_MS = 100
 /** LATE-2. Equal disks differ by a sync or two, depending on when a message arrives. */
 const TOLERATED_FACTOR = 3
 /** LATE-3. The most that one sample adds. */
@@ -58,7 +56,7 @@ export class LatenessScore {
 
   /** The majority took `majorityMs`, and the peer has taken `latenessMs` more so far. */
   observe(majorityMs: number, latenessMs: number, toleratedMs: number, nowMs: number): void {
-    if (latenessMs <= toleratedMs + TOLERATED_FACTOR * Math.max(majorityMs, this.#meanMajorityMs)) return
+    if (latenessMs <= Math.max(toleratedMs, TOLERATED_FACTOR * Math.max(majorityMs, this.#meanMajorityMs))) return
     const addedMs = Math.max(this.#addedMs, Math.min(latenessMs, SAMPLE_MS_MAX))
     this.#scoreMs = Math.min(DEMOTION_MS, this.#scoreMs + addedMs - this.#addedMs)
     this.#addedMs = addedMs

@@ -51,7 +51,7 @@ function setUp(record = QUORUM) {
 
 test.each([
   [500, 2],
-  [60, 13],
+  [150, 6],
 ])('a follower that takes %i ms is demoted after %i messages (LATE-1)', (delayMs, count) => {
   const { lateness, state, log, publish } = setUp()
   publish(count - 1, { c: delayMs })
@@ -63,7 +63,7 @@ test.each([
 })
 
 test.each([
-  ['a small difference', { c: 20 }, {}],
+  ['the distance to another region', { c: 100 }, {}],
   ['disks that are all slow', { a: 500, b: 500, c: 1000 }, {}],
   ['two slow followers', { b: 500, c: 1000 }, {}],
   ['a slow follower of a slow leader', { a: 500, c: 1000 }, {}],

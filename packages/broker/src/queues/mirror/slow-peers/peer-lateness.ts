@@ -17,7 +17,7 @@ import { type MemberRecord, needsMajority, type QueueRecord, replicasMin } from 
 import { LatenessScore, TOLERATED_MS } from './lateness-score.ts'
 
 /** Acknowledgements wait behind the window of a copy. */
-const TOLERATED_DURING_COPY_MS = 250
+const TOLERATED_DURING_COPY_MS = 300
 /** One stuck replica must not end the measurements of its node. */
 const SAMPLE_MS_MAX = 10_000
 /** At most 100 samples per second and peer keep the cost independent of the load. */
@@ -233,7 +233,7 @@ export class PeerLateness {
   /** LATE-2. Acknowledgements may have waited unread during a pause, and probably did so in the first late sample too. */
   #excuseOwnPause(nowMs: number): void {
     const watch = this.#watch
-    if (watch === undefined || nowMs - watch.dueMs <= TOLERATED_MS) return
+    if (watch === undefined || nowMs - watch.dueMs <= WATCH_MS) return
     for (const { score } of this.#peers.values()) if (score.isSuspected) score.excuse(2 * (nowMs - watch.dueMs))
     watch.dueMs = nowMs
   }
