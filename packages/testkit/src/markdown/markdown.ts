@@ -22,11 +22,14 @@ export function readMarkdown(text: string): Markdown {
   const blocks: CodeBlock[] = []
   const prose: string[] = []
   let open: (CodeBlock & { lines: string[] }) | undefined
+  /** The indentation of the open fence, as in a list item. It is not part of the block's lines. */
+  let indent = ''
   for (const [index, line] of text.split('\n').entries()) {
     const fence = FENCE.exec(line)
     prose.push(fence === null && open === undefined ? line : '')
-    if (fence === null) open?.lines.push(line)
+    if (fence === null) open?.lines.push(line.startsWith(indent) ? line.slice(indent.length) : line)
     else if (open === undefined) {
+      indent = line.slice(0, line.indexOf('`'))
       open = { language: fence[1] ?? '', remark: (fence[2] ?? '').trim(), line: index + 2, lines: [] }
     } else {
       blocks.push(open)
