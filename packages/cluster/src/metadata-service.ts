@@ -166,14 +166,10 @@ export class MetadataService implements MetadataAccess {
   }
 
   #createWatch(log: Log): PeerWatch {
-    const { self, contacts, lanes, clock, timers } = this.#options
+    const { self } = this.#options
     return new PeerWatch({
-      self,
-      contacts,
+      ...this.#options,
       metadata: () => this.#replica.metadata,
-      lanes,
-      clock,
-      timers,
       log,
       heartbeatMs: this.#settings.heartbeatMs,
       formerHeartbeatMs: this.#options.formerHeartbeatMs,

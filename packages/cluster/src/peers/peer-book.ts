@@ -28,6 +28,7 @@ export class PeerBook {
   readonly #self: NodeId
   /** The first node of this node's group has given it its present address. Both move at once, so no heartbeat could. */
   readonly #firstNode: Peer | undefined
+  readonly #relocate: (peer: Peer) => Peer
   readonly #contacts = new Map<NodeId, Contact>()
   readonly #connected = new Set<NodeId>()
   #peers = new Map<NodeId, Peer>()
@@ -36,7 +37,8 @@ export class PeerBook {
   #addresses: ReadonlyMap<NodeId, PeerAddress> = new Map()
   #isSettled = false
 
-  constructor(self: NodeId, contacts: readonly Peer[], firstNode?: NodeName) {
+  constructor(self: NodeId, contacts: readonly Peer[], firstNode?: NodeName, relocate = (peer: Peer) => peer) {
+    this.#relocate = relocate
     this.#self = self
     this.#firstNode = contacts.find(({ name }) => name === firstNode)
     this.learned(contacts, 0)
@@ -120,6 +122,7 @@ export class PeerBook {
     }
     if (this.#firstNode !== undefined && !this.#isSettled) wanted.set(this.#firstNode.id, this.#firstNode)
     wanted.delete(this.#self)
+    for (const [id, peer] of wanted) wanted.set(id, this.#relocate(peer))
     return wanted
   }
 }

@@ -41,6 +41,7 @@ import { PeerSettings } from './peer-settings.ts'
 interface PeerWatchOptions {
   readonly self: LocalMember
   readonly contacts: readonly Peer[]
+  readonly relocate?: ((peer: Peer) => Peer) | undefined
   readonly metadata: () => Metadata
   readonly lanes: ControlLanes
   readonly clock: Clock
@@ -85,7 +86,7 @@ export class PeerWatch {
   constructor(options: PeerWatchOptions) {
     const { self, contacts, lanes, clock, timers, tickMs } = options
     this.#options = options
-    this.#book = new PeerBook(self.id, contacts, self.firstNode)
+    this.#book = new PeerBook(self.id, contacts, self.firstNode, options.relocate)
     this.settings = new PeerSettings(options)
     this.#clocks = new PeerClocks(clock)
     this.detector = new FailureDetector({ timeoutMs: (node) => this.settings.timeoutMs(node), tickMs })

@@ -64,6 +64,8 @@ const RAFT_SPARE_BYTES = 3 * 1024 * 1024
 type NodeOption =
   | 'self'
   | 'contacts'
+  | 'relocate'
+  | 'messageLogId'
   | 'lineage'
   | 'forced'
   | 'startRecord'

@@ -88,6 +88,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly startRecord: StartRecord & HeartbeatRecord
   /** See `Identity`. Default: the node's id. */
   readonly messageLogId?: NodeId | undefined
+  readonly relocate?: ServiceOptions['relocate']
   readonly control: ControlLanes
   readonly data: DataLanes
   readonly clock: Clock
@@ -293,6 +294,7 @@ async function startMetadata(
     store: source.store,
     recovery: source.recovery,
     lanes: control,
+    relocate: options.relocate,
     log,
     onFailure,
     clock,

@@ -7,7 +7,7 @@
  * DETACH-3 No node serves before the metadata records that the links are suspended. That also holds for nodes that join
  * later, and a node that starts late does not undo `resume_links`.
  */
-import type { ControlLanes, MetadataService, Peer, PeerAddress, ProposeOutcome } from '@warren/cluster'
+import type { MetadataService, Peer, ProposeOutcome } from '@warren/cluster'
 import { type Disk, GROUP_FOLDER, type Log, type NodeId, type NodeName, nodeHost, withoutPort } from '@warren/kernel'
 import { SUSPENDED_LINKS } from '@warren/model'
 import { beginRaftRewrite, type Crc32 } from '@warren/storage'
@@ -47,22 +47,6 @@ export async function detachData(disk: Disk, detached: Detached, crc32: Crc32): 
   await writeIdentity(disk, { ...next, contacts, messageLogId, detached })
 }
 
-/** The metadata has the original's addresses until each member has started, so the lanes dial the new ones instead. */
-export function relocatedLanes(lanes: ControlLanes, { detached }: Identity): ControlLanes {
-  if (detached === undefined || detached.names.length === 0) return lanes
-  return {
-    get listener() {
-      return lanes.listener
-    },
-    set listener(listener) {
-      lanes.listener = listener
-    },
-    send: (peer, message) => lanes.send(peer, message),
-    setPeers: (peers) => lanes.setPeers(peers.map((peer) => relocated(peer, detached))),
-    ask: (address, question, done) => lanes.ask(relocated(address, detached), question, done),
-  }
-}
-
 /** DETACH-3. Must be called in each start, before the node serves. Rejects if the cluster is unavailable. */
 export async function completeDetach(service: MetadataService, identity: IdentityStore, log: Log): Promise<void> {
   const { detached } = identity.now
@@ -89,8 +73,9 @@ export async function completeDetach(service: MetadataService, identity: Identit
   await identity.keep({ ...identity.now, detached: { ...detached, names: [] } })
 }
 
-function relocated<Address extends PeerAddress & Partial<Peer>>(peer: Address, { names }: Detached): Address {
-  const to = names.find(([from]) => from === peer.name)?.[1]
+/** The metadata has the original's names and addresses until each member has started. */
+export function relocated(peer: Peer, detached: Detached | undefined): Peer {
+  const to = detached?.names.find(([from]) => from === peer.name)?.[1]
   if (to === undefined) return peer
   const name = withoutPort(to) as NodeName // ctl has parsed it.
   const clusterPort = name === to ? peer.clusterPort : Number(to.slice(name.length + 1))
