@@ -10,6 +10,7 @@
  * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it
  * is dropped, unless the queue `keepsUnroutable`. It then waits, counts towards the length limits, and may be overtaken.
  * A message under EXPIRY-5 always waits, and one under EXPIRY-8 becomes ready again.
+ * The deletion of the queue ends these waits.
  * DEADLETTER-4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
  * DEADLETTER-5 A target that is full or does not respond holds up only its own messages (`BlockedTargets`). They are
  * routed again at each retry, so that a new binding takes effect, but skip the targets that they have been given to.
@@ -418,7 +419,7 @@ export class DeadLetterWriter {
 
     if (dead.wasBlocked) this.#wereBlockedCount -= 1
     if (dead.wasBlocked && !dead.isTaken) this.#refused.add(dead.index)
-    if (dead.isTaken) this.#leave(dead)
+    if (dead.isTaken || this.#source.isDeleted) this.#leave(dead)
     else if (this.#isExpiryRevoked(dead)) this.#leave(dead, 'readyAgain')
     else if (this.#needsTarget(dead)) this.#postpone(dead)
     else if (this.#keepDropped.settings !== undefined) this.#retain(dead)

@@ -24,6 +24,7 @@ export type Content = Omit<LocatedMessage, 'recordStart'>
 /** A queue that dead-letters. */
 export interface DeadLetterSource {
   readonly record: QueueRecord
+  readonly isDeleted: boolean
   /** Schedules the queue's pump, because a message has left or more can be published. */
   mark(): void
   /** The content with the annotations that consumers have added. */

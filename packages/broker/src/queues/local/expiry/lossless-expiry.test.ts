@@ -494,3 +494,15 @@ test.each([
   expect(exists()).toBe(staysInQueue)
   expect(await drain(staysInQueue ? 'q' : 'parked')).toEqual(['one', 'two'])
 })
+
+test('DEADLETTER-3: a backlog without a target is deleted with its queue', async () => {
+  const { handle, publish, pass } = await open(TO_DEAD, { hasTarget: false })
+  await publish('one')
+  await pass(1500)
+  const { endings } = handle().awake().machine
+
+  handle().delete({ ifUnused: false, ifEmpty: false }, () => {})
+  await pass(1500)
+
+  expect(endings.table.size).toBe(0)
+})

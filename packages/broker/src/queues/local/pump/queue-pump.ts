@@ -328,6 +328,10 @@ export class QueuePump implements TurnMember {
     return this.#queue.record
   }
 
+  get isDeleted(): boolean {
+    return this.#host.end === 'deleted'
+  }
+
   annotated(index: LogIndex, stored: Content): Content {
     return this.#host.annotated(index, stored)
   }
