@@ -83,7 +83,7 @@ export class FormationRun {
   }
 
   #add(name: string): SimNode {
-    const options = { world: this.#world, ledger: this.#ledger, takeChance: 0, publishMsMax: PUBLISH_MS_MAX }
+    const options = { world: this.#world, ledger: this.#ledger, takeChance: 0.05, publishMsMax: PUBLISH_MS_MAX }
     return this.#deployment.add(name, (host) => {
       new SalvageClients(`${host.id}s${host.incarnation}`, {
         ...options,
