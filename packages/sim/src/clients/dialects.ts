@@ -12,7 +12,7 @@ import { STREAM_DIALECT } from './stream-dialect.ts'
 const WINDOW = 100_000
 const NULL: Value = { type: 'null' }
 const SETTLED: Value = { type: 'ubyte', value: 1 }
-const MQTT_PACKET = { connect: 0x10, publish: 0x30, disconnect: 0xe0 }
+const MQTT_PACKET = { connect: 0x10, publish: 0x30, retain: 0x31, subscribe: 0x82, disconnect: 0xe0 }
 /** Version 3.1.1; a user name, a password and a clean session; no keep-alive. */
 const MQTT_CONNECT_OPTIONS = Buffer.of(4, 0xc2, 0, 0)
 
@@ -121,6 +121,16 @@ const amqp10: Dialect = {
 }
 
 export const DIALECTS = { amqp, stomp, mqtt, amqp10, stream: STREAM_DIALECT } as const
+
+/** At QoS 0. */
+export function mqttRetain(topic: string, body: string): Buffer {
+  return mqttPacket('retain', [mqttText(topic), text(body)])
+}
+
+/** At QoS 0, with the packet id 1. */
+export function mqttSubscribe(filter: string): Buffer {
+  return mqttPacket('subscribe', [Buffer.of(0, 1), mqttText(filter), Buffer.of(0)])
+}
 
 function mqttText(value: string): Buffer {
   return Buffer.concat([Buffer.of(0, value.length), text(value)])

@@ -19,6 +19,7 @@ export interface Application {
   /** Called for each new connection. */
   readonly setUp?: (client: RecoveringClient) => void
   readonly delivered?: (body: string, acknowledge: () => void) => void
+  readonly returned?: (body: string) => void
   /** Called with each confirm, after `confirm.select`. */
   readonly confirmed?: (confirm: Extract<Method, { readonly kind: 'basic.ack' | 'basic.nack' }>) => void
 }
@@ -71,10 +72,23 @@ export class RecoveringClient {
   }
 
   /** Publishes a persistent message, if the client is connected. */
-  publish(routingKey: string, body: string): void {
+  publish(routingKey: string, body: string, mandatory = false): void {
     if (!this.isOpen) return
-    const method = { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false } as const
+    const method = { kind: 'basic.publish', exchange: '', routingKey, mandatory, immediate: false } as const
     this.#connection?.client.send(CHANNEL, method, { properties: { deliveryMode: 2 }, body: Buffer.from(body) })
+  }
+
+  /** Begins an orderly close. `stop` then drops the socket. */
+  close(): void {
+    this.#isStopped = true
+    if (this.isOpen)
+      this.#connection?.client.send(0, {
+        kind: 'connection.close',
+        replyCode: 200,
+        replyText: '',
+        classId: 0,
+        methodId: 0,
+      })
   }
 
   stop(): void {
@@ -117,6 +131,7 @@ export class RecoveringClient {
       const ack = { kind: 'basic.ack', deliveryTag: method.deliveryTag, multiple: false } as const
       this.#application.delivered?.(String(content?.body), () => client.send(CHANNEL, ack))
     } else if (method.kind === 'basic.ack' || method.kind === 'basic.nack') this.#application.confirmed?.(method)
+    else if (method.kind === 'basic.return') this.#application.returned?.(String(content?.body))
     else if (method.kind.endsWith('-ok')) this.#requests.shift()?.()
   }
 }

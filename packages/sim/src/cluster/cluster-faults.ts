@@ -1,8 +1,10 @@
 /** Injects random faults into a SimCluster from `begin` until `heal`. */
+
 import { HEALTHY_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import { ClusterDegradation } from './degraded/cluster-degradation.ts'
 import type { LaneFabric } from './lane-fabric.ts'
+import { SecondEvents } from './second-event/second-events.ts'
 import type { SimNode } from './sim-node.ts'
 import { ClusterUpgrade } from './upgrade/cluster-upgrade.ts'
 
@@ -28,6 +30,7 @@ const DEMOTION_MS = 3_000
 export class ClusterFaults {
   readonly degraded: ClusterDegradation
   readonly upgrade: ClusterUpgrade
+  readonly secondEvents: SecondEvents<SimNode>
   readonly #world: World
   readonly #network: SimNetwork
   readonly #fabric: LaneFabric
@@ -53,6 +56,11 @@ export class ClusterFaults {
     this.#network = network
     this.#fabric = fabric
     this.#nodes = nodes
+    this.secondEvents = new SecondEvents(world, {
+      nodes,
+      crash: (node) => this.#crash(node),
+      later: (delayMs, act) => this.#later(delayMs, act),
+    })
     this.upgrade = new ClusterUpgrade(world, nodes)
     this.degraded = new ClusterDegradation(world, network)
     this.#areClocksSteady = world.chance(0.7)
@@ -236,6 +244,7 @@ export class ClusterFaults {
         this.#world.note('resume', node.id)
         node.process.resume()
       },
+      node,
     )
   }
 
@@ -266,6 +275,7 @@ export class ClusterFaults {
       () => {
         for (const [a, b] of pairs) this.#network.heal(a.id, b.id)
       },
+      pairs[0]?.[0],
     )
   }
 
@@ -290,11 +300,14 @@ export class ClusterFaults {
     )
   }
 
-  #forAWhile(begin: () => void, end: () => void): void {
+  /** The fault makes other nodes wait for `awaited`. */
+  #forAWhile(begin: () => void, end: () => void, awaited?: SimNode): void {
     begin()
     this.lastingCount += 1
     const short = this.#world.chance(0.5)
-    this.#later(this.#world.between(1, short ? 400 : LENGTH_MS_MAX), () => {
+    const lengthMs = this.#world.between(1, short ? 400 : LENGTH_MS_MAX)
+    this.secondEvents.follow(awaited, lengthMs)
+    this.#later(lengthMs, () => {
       this.lastingCount -= 1
       end()
     })

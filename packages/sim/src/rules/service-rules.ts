@@ -32,6 +32,7 @@ import { ElectionProbe } from './election-probe.ts'
 import { checkHeartbeats } from './heartbeat-probe.ts'
 import { MemoryAudit } from './memory-audit.ts'
 import { ProbeVhost } from './probe-vhost.ts'
+import { checkWaits, type SecondEventReport } from './waits/wait-rules.ts'
 import { WorkerProbe } from './worker-probe.ts'
 
 /** Enough for an election and one commit for each flag. */
@@ -46,8 +47,9 @@ export async function withServiceRules<Report extends object>(
   cluster: SimCluster,
   workload: () => Promise<Report>,
   oldestRelease: Release = '0.5.0',
-): Promise<Report & AgeReport & UpgradeReport & DegradedReport> {
+): Promise<Report & AgeReport & SecondEventReport & UpgradeReport & DegradedReport> {
   cluster.age.draw()
+  cluster.faults.secondEvents.draw()
   cluster.faults.upgrade.draw(isGrouped(world) ? '0.5.0' : oldestRelease)
   cluster.faults.degraded.draw()
   cluster.clocks.draw()
@@ -61,6 +63,7 @@ export async function withServiceRules<Report extends object>(
   const upgrade = await finishUpgrade(cluster)
   await checkHeartbeats(world, cluster)
   const vhost = await ProbeVhost.create(world, cluster, 'probes')
+  const waits = await checkWaits(vhost, (name) => ProbeVhost.create(world, cluster, name))
   await runProbes(vhost)
   const degraded = await checkDegradedPart(vhost)
   await memory.check()
@@ -70,6 +73,7 @@ export async function withServiceRules<Report extends object>(
     ...upgrade,
     ...degraded,
     ...copies,
+    ...waits,
     ...cluster.clocks.counts,
     ...cluster.mixedSettings.counts,
   }

@@ -2,6 +2,7 @@
  * Faults that prove that a simulator workload can fail. Each workload has one that most of its seeds catch, because any
  * change to the product changes what a given seed does.
  */
+
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 import { CLUSTER_FAULTS } from '../cluster.ts'
 import { MIRROR_FAULTS } from '../mirror.ts'
@@ -11,6 +12,7 @@ import { STANDBY_STREAM_FAULTS } from '../standby/streams.ts'
 import { STREAM_FAULTS } from '../streams.ts'
 import { LOSS_RULE_FAULTS } from './loss-rules.ts'
 import { SERVICE_RULE_FAULTS } from './service-rules.ts'
+import { WAIT_RULE_FAULTS } from './wait-rules.ts'
 
 const STANDBY_FAULTS = [...STANDBY_REPLICA_FAULTS, ...STANDBY_STREAM_FAULTS, ...SWITCHOVER_FAULTS]
 const OTHER_FAULTS = [...CLUSTER_FAULTS, ...MIRROR_FAULTS, ...STREAM_FAULTS, ...STANDBY_FAULTS]
@@ -37,6 +39,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'return enabled.size > 0 && (enabled[capability] ??= enabled.has(flagFor(capability)))',
     ],
   }),
+  ...WAIT_RULE_FAULTS,
   ...onlyIn('aged', 'packages/storage/src/messages/segments/addresses/page-numbers.ts', {
     'reuses-the-number-of-a-paged-out-page': [' || this.#pagedOut.has(number)', '', 'PAGENUMBER-2'],
   }),
