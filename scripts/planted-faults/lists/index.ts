@@ -7,6 +7,7 @@ import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
 import { MQTT_FAULTS } from './mqtt.ts'
 import { BACKUP_FAULTS } from './operations/backup.ts'
+import { DATA_REMOVAL_FAULTS } from './operations/data-removal.ts'
 import { LINK_FAULTS } from './operations/links.ts'
 import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
 import { MERGE_FAULTS } from './operations/merge.ts'
@@ -56,6 +57,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...HISTORY_FAULTS,
   ...STANDBY_DAMAGE_FAULTS,
   ...LAST_COPY_FAULTS,
+  ...DATA_REMOVAL_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...AMQP10_FAULTS,
