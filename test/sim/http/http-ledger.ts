@@ -8,14 +8,19 @@
  * SIM-HTTP-3 A token is unknown once its time has passed or its node has started anew, and to another user.
  * SIM-HTTP-4 What comes again is marked so.
  * SIM-HTTP-5 In a run without faults, each timely settlement is applied. A message is delivered again only if it was
- * requeued, its token has expired, or a failure or a leader change has followed its first delivery.
+ * requeued, its token has expired, or its queue's leader has changed since its first delivery, or that leader, a node that
+ * has held it or the connection between them has failed.
  */
+import type { NodeId } from '@warren/kernel'
 import type { FailureHistory, World } from '@warren/sim'
 import { Ledger } from '@warren/testkit/ledger'
 
 /** One time that a program got a message. */
 export interface Delivery {
   readonly id: string
+  readonly queue: string
+  /** The node that holds it for the program. */
+  readonly node: NodeId
   readonly isRedelivered: boolean
   /** When it was asked for; and the epoch of its queue that the node knew by then. No earlier leader has handed it out. */
   readonly asked: { readonly atMs: number; readonly epoch: number }
@@ -71,9 +76,12 @@ export class HttpLedger {
     if (!isRedelivered && deliveries.some((earlier) => isBefore(earlier, delivery)))
       this.#world.fail(`${id} comes again, and is not marked`) // SIM-HTTP-4
     const firstAskedMs = Math.min(...[delivery, ...deliveries].map(({ asked }) => asked.atMs))
-    const isUndisturbed = this.#isFaultless || !this.#failures.mayRepeat(firstAskedMs)
+    // The responses can overtake each other, so this delivery may be the earlier one.
+    const path = { queues: [delivery.queue], nodes: [delivery, ...deliveries].map(({ node }) => node) }
+    const isUndisturbed = this.#isFaultless || !this.#failures.mayRepeat(firstAskedMs, path)
     if (isUndisturbed && isGone) this.#world.fail(`${id} comes again, and was answered for`) // SIM-HTTP-5
-    if (isUndisturbed && deliveries.some(({ heldUntilMs }) => came.atMs < heldUntilMs))
+    const mayExpireEarly = this.#failures.had('clockJump', firstAskedMs)
+    if (isUndisturbed && !mayExpireEarly && deliveries.some(({ heldUntilMs }) => came.atMs < heldUntilMs))
       this.#world.fail(`${id} comes again, and somebody has it`) // SIM-HTTP-5
     deliveries.push(delivery)
   }

@@ -93,7 +93,15 @@ export class HttpPrograms {
     const came = { atMs: world.nowMs, epoch: cluster.metadata.committed.queue(VHOST, queue)?.epoch ?? 0 }
     const knownUntilMs = came.atMs - WAY_MS_MAX + returnMs
     const tagged = messages.map(({ tag, payload, redelivered: isRedelivered }) => {
-      const delivery = { id: payload.trim(), isRedelivered, asked, came, heldUntilMs: knownUntilMs }
+      const delivery = {
+        id: payload.trim(),
+        queue,
+        node: way.node.id,
+        isRedelivered,
+        asked,
+        came,
+        heldUntilMs: knownUntilMs,
+      }
       world.note('came', delivery.id, isRedelivered, way.node.id, asked, came)
       ledger.came(delivery)
       return [tag, delivery] as const

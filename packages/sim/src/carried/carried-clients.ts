@@ -81,7 +81,7 @@ export class CarriedClients implements ConfirmParts {
     this.#sequence += 1
     const id = this.#idOf(this.#sequence)
     world.note('publish', id, delayMs)
-    ledger.published(id, delayMs)
+    ledger.published(id, delayMs, [record.name, DUE])
     const headers = plainToTable(delayMs === undefined ? {} : { 'x-delay': world.chance(0.5) ? delayMs : `${delayMs}` })
     const body = Buffer.from(bodyOf(id, 30 + world.random.below(600)), 'latin1')
     const writer = new ByteWriter()
@@ -108,7 +108,7 @@ export class CarriedClients implements ConfirmParts {
       deliver: (index, isRedelivered, source, start, end) => {
         const id = idOf(copyBody(source, start, end))
         this.#dependencies.world.note('deliver', name, id, isRedelivered)
-        this.#dependencies.ledger.arrived(id, isRedelivered)
+        this.#dependencies.ledger.arrived(id, isRedelivered, this.#application.id)
         this.#after(10, () => queue.settle(index, 'ack'))
       },
     }

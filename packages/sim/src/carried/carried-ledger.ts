@@ -6,9 +6,10 @@
  * SIM-SHOVEL-2 Every confirmed message arrives unless an operator deleted it, and only published messages arrive.
  * SIM-SHOVEL-3 Without faults a message arrives once, on time and without the `redelivered` flag, however often it was
  * inspected. A deleted message does not arrive. With faults, a message arrives again, or after its deletion, only if a
- * failure or a leader change has followed the first attempt to forward or delete it.
+ * failure or a leader change on its path has followed the first attempt to forward or delete it.
  */
 
+import type { NodeId } from '@warren/kernel'
 import { Ledger } from '@warren/testkit/ledger'
 import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { World } from '../world/world.ts'
@@ -26,7 +27,10 @@ interface Facts {
   /** When an operator first tried to move or delete the message, or Infinity. */
   handledAtMs: number
   readonly publishedAtMs: number
-  hasArrived: boolean
+  /** The queue in which it waits, and the one in which it arrives. */
+  readonly queues: readonly string[]
+  /** The nodes at which it has arrived. */
+  readonly nodes: NodeId[]
 }
 
 export class CarriedLedger {
@@ -45,7 +49,7 @@ export class CarriedLedger {
     this.#isFaultless = options.isFaultless
   }
 
-  published(id: string, delayMs: number | undefined): void {
+  published(id: string, delayMs: number | undefined, queues: readonly string[]): void {
     this.counts.published += 1
     const dueMs = delayMs === undefined ? undefined : this.#world.nowMs + delayMs
     this.#messages.add(id, {
@@ -53,7 +57,8 @@ export class CarriedLedger {
       dueMs,
       movers: 0,
       handledAtMs: Number.POSITIVE_INFINITY,
-      hasArrived: false,
+      queues,
+      nodes: [],
     })
   }
 
@@ -83,16 +88,16 @@ export class CarriedLedger {
     this.#messages.get(id).isSettled = true
   }
 
-  arrived(id: string, isRedelivered: boolean): void {
+  arrived(id: string, isRedelivered: boolean, node: NodeId): void {
     const entry = this.#messages.get(id)
-    const { dueMs = Number.POSITIVE_INFINITY, handledAtMs, movers, isSettled, hasArrived } = entry
+    const { dueMs = Number.POSITIVE_INFINITY, handledAtMs, movers, isSettled, nodes } = entry
     const lateMs = this.#world.nowMs - dueMs
     const earlyMsMax = this.#world.clockSteps.since(entry.publishedAtMs) + HANDOVER_MS * this.leaders
-    entry.hasArrived = true
+    nodes.push(node) // A delivery can be overtaken by its own repetition, so this node counts too.
     entry.isSettled = true
-    this.counts[hasArrived ? 'repeated' : 'arrived'] += 1
+    this.counts[nodes.length > 1 ? 'repeated' : 'arrived'] += 1
     if (movers === 0 && lateMs < -earlyMsMax) this.#world.fail(`SIM-SHOVEL-1: ${id} arrived ${-lateMs} ms early`)
-    if (isSettled && !this.#failures.mayRepeat(Math.min(handledAtMs, dueMs - earlyMsMax)))
+    if (isSettled && !this.#failures.mayRepeat(Math.min(handledAtMs, dueMs - earlyMsMax), entry))
       this.#world.fail(`SIM-SHOVEL-3: ${id} arrived again or after its deletion, and no failure explains that`)
     if (!this.#isFaultless || this.#world.hasWorkloadEnded) return // The probes break lanes in every mode.
     if (isSettled || isRedelivered)

@@ -8,9 +8,27 @@ import type { NodeId } from '@warren/kernel'
  * - `down <node>`: the node does not serve, or the cluster does not count it as running.
  * - `failure`: a node is down, frozen or cut off, a lane has broken, a disk is full, or a clock has jumped.
  * - `delay`: a disk or a link is slow.
- * - `leaderChange`: a queue has a new epoch that a running node has not applied yet.
+ * - `failed <node>`: the node is down or frozen, or its disk is full.
+ * - `cut <node> <peer>`: the link in that direction is cut, or the lane has broken at the node's end.
+ * - `leaderChange <queue>`: the queue has a new epoch that a running node has not applied yet.
+ * - `minority <queue>`: too few of the queue's replicas are in sync, so it may refuse a message that it has stored.
  */
-export type Condition = `down ${NodeId}` | 'failure' | 'fullDisk' | 'delay' | 'leaderChange'
+export type Condition =
+  | `${'down' | 'failed'} ${NodeId}`
+  | `cut ${NodeId} ${NodeId}`
+  | `${'leaderChange' | 'minority'} ${string}`
+  | 'failure'
+  | 'fullDisk'
+  | 'delay'
+  | 'clockJump'
+
+/** The parts of the cluster that have handled a message. */
+export interface MessagePath {
+  /** Its queue, preceded by the one that has forwarded it, if any. */
+  readonly queues: readonly string[]
+  /** The nodes of the consumers that have received it from the last queue. */
+  readonly nodes: readonly NodeId[]
+}
 
 /** Delayed messages and writes can still be under way for this long after a fault has ended. */
 const AFTERMATH_MS = 2_000
@@ -24,13 +42,19 @@ interface Period {
 export class FailureHistory {
   readonly #clock: { readonly nowMs: number }
   readonly #sample: () => readonly Condition[]
+  readonly #leaderOf: (queue: string) => NodeId | undefined
   readonly #periods = new Map<Condition, Period[]>()
   readonly #open = new Map<Condition, Period>()
 
   /** `sample` returns the conditions that hold now. */
-  constructor(clock: { readonly nowMs: number }, sample: () => readonly Condition[]) {
+  constructor(
+    clock: { readonly nowMs: number },
+    sample: () => readonly Condition[],
+    leaderOf: (queue: string) => NodeId | undefined,
+  ) {
     this.#clock = clock
     this.#sample = sample
+    this.#leaderOf = leaderOf
   }
 
   /** Call it after each event. */
@@ -64,8 +88,24 @@ export class FailureHistory {
   }
 
   /** Whether a message that has been delivered or forwarded since `sinceMs` may be repeated. */
-  mayRepeat(sinceMs: number): boolean {
-    return this.had('failure', sinceMs) || this.had('leaderChange', sinceMs)
+  mayRepeat(sinceMs: number, { queues, nodes }: MessagePath): boolean {
+    if (queues.some((queue) => this.had(`leaderChange ${queue}`, sinceMs))) return true
+    if (queues.slice(1).some((target) => this.had(`minority ${target}`, sinceMs))) return true
+
+    // No leader has changed, so the present leaders are those of the whole interval.
+    const leaders = queues.flatMap((queue) => this.#leaderOf(queue) ?? [])
+    const last = leaders.at(-1)
+    const wasCut = (node: NodeId): boolean =>
+      last !== undefined && (this.had(`cut ${node} ${last}`, sinceMs) || this.had(`cut ${last} ${node}`, sinceMs))
+    return [...leaders, ...nodes].some((node) => this.had(`failed ${node}`, sinceMs) || wasCut(node))
+  }
+
+  /** Whether a subscription may have reached a former leader of the queue, whose deliveries can still arrive now. */
+  mayHaveFormerLeader(queue: string, subscribedAtMs: number): boolean {
+    this.observe()
+    const lastsUntilMs = Math.max(subscribedAtMs, this.#clock.nowMs - AFTERMATH_MS)
+    const changes = this.#periods.get(`leaderChange ${queue}`) ?? []
+    return changes.some(({ fromMs, toMs }) => fromMs <= subscribedAtMs && toMs >= lastsUntilMs)
   }
 
   /** Whether a slow or unreachable node may have delayed the replication or the writes of the interval. */

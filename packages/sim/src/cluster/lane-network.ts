@@ -15,8 +15,8 @@ export class LaneNetwork {
   onSend: (end: LaneEnd, bytes: number) => void = () => {}
   /** Called when a lane breaks at that node's end. */
   onBroken: (node: NodeId, peer: NodeId) => void = () => {}
-  /** How often `onBroken` was called. */
-  brokenCount = 0
+  /** Like `onBroken`, for the history of failures. */
+  recordBreak: (node: NodeId, peer: NodeId) => void = () => {}
   readonly #ports = new Map<NodeId, LanePort>()
 
   get ports(): Iterable<LanePort> {
@@ -193,7 +193,7 @@ export class LaneEnd {
     if (!this.isUp) return
     this.isUp = false
     this.discard()
-    port.network.brokenCount += 1
+    port.network.recordBreak(port.node, this.peer)
     port.network.onBroken(port.node, this.peer)
     if (this.#life === port.process.life) port.process.run(() => port.listener?.onDown(this.peer))
   }

@@ -83,7 +83,7 @@ test('after a successful commit, only an earlier subscription or a former leader
   const { ledger, happen, deliver, acknowledge } = setUp()
   const message = deliver()
   ledger.ended(acknowledge(message), 'committed')
-  happen('leaderChange', 5)
+  happen('leaderChange q', 5)
 
   expect(() => ledger.checkDelivery(message, 0)).not.toThrow()
   expect(() => ledger.checkDelivery(message, 5)).not.toThrow()

@@ -10,7 +10,8 @@
  * ATOMIC-5 A transaction that publishes takes effect only if it acknowledges no two deliveries of the same message.
  * Otherwise a batching worker has published that message's result twice.
  * ATOMIC-6 A message that a successful commit has settled is not delivered to a worker that subscribes afterwards. A
- * subscription during a leader change is exempt, because it may reach the former leader.
+ * subscription during a leader change of the message's queue may reach the former leader, and is exempt until that
+ * change has ended.
  *
  * If both nodes of a pair have continued alone, a message that existed during the partition may exist twice, unless only
  * the winner has its queue. A commit of such a message may be partial if the outcome is unknown. A successful commit must
@@ -122,7 +123,7 @@ export class CommitLedger {
     const isBinding = (commit: SimCommit): boolean =>
       commit.outcome === 'committed' && commit.endedAtMs < subscribedAtMs && !this.#mayBeUnstored(commit)
     const commit = consumers.find(isBinding)
-    if (commit === undefined || this.#failures.had('leaderChange', subscribedAtMs, subscribedAtMs)) return
+    if (commit === undefined || this.#failures.mayHaveFormerLeader(message.queue, subscribedAtMs)) return
 
     const problem = `ATOMIC-6: message ${id} is delivered again after commit ${commit.id}`
     if (this.#world.nowMs >= this.cutAtMs && this.#isExposedToPartition(message)) this.#repeats.set(message, problem)
