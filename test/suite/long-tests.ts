@@ -214,6 +214,7 @@ export const LONG: readonly string[] = [
   'packages/sim/src/sites/absent-standby.test.ts',
   'packages/sim/src/sites/damaged-standby.test.ts',
   'packages/sim/src/sites/features.test.ts',
+  'packages/sim/src/sites/forced-start.test.ts',
   'packages/sim/src/sites/incomplete-leader.test.ts',
   'packages/sim/src/sites/lagging-metadata.test.ts',
   'packages/sim/src/sites/last-copy.test.ts',

@@ -5,6 +5,8 @@
  * RESORT-6 A restore waits for the queue's first standby replica until an operator removes that member. Its other standby
  * replicas are used if they are reachable. After a log loss it also waits for every replica that was once in sync,
  * because the standby site may be far behind.
+ * RESORT-12 A restore that a forced start has begun waits only a limited time for an unreachable standby member. That
+ * member loses nothing: when it follows the new lineage, it saves the messages that the leader may lack (PLAN-1).
  */
 import type { StandbyStore } from '@warren/broker'
 import { assert, errorMessage, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
@@ -20,6 +22,8 @@ import type { Dependencies } from './interfaces/dependencies.ts'
 /** Each has at most 2 MiB in transit. A small queue needs two round trips, so 300 a second are restored at 50 ms. */
 const ACTIVE_MAX = 32
 const RETRY_MS = 1_000
+/** RESORT-12. As for a repair. A running standby member needs a few seconds to restart in the new lineage. */
+const FORCED_PATIENCE_MS = 30_000
 
 interface QueueRestorerOptions extends Dependencies {
   readonly stores: readonly StandbyStore[]
@@ -34,6 +38,8 @@ export class QueueRestorer {
   readonly #unfinished = new Set<QueueUid>()
   /** The causes of failures that were logged. Thousands of queues usually wait for the same reason. */
   readonly #logged = new Set<string>()
+  /** RESORT-12. When a restore first found each standby member unreachable, since it was last reachable. */
+  readonly #unreachableSinceMs = new Map<NodeId, number>()
   #timer: Timer | undefined = undefined
   #isStopped = false
 
@@ -87,8 +93,7 @@ export class QueueRestorer {
     const { cluster, stores, log } = this.#options
     const { uid, epoch, vhost, name: queue } = record
     const isPromotion = record.restoreCause?.kind === 'promotion'
-    const isUsable = (node: NodeId): boolean => node === record.standby || cluster.reachable(node) // RESORT-6
-    const standbys = standbySourcesOf(cluster.metadata, record).filter(isUsable)
+    const standbys = standbySourcesOf(cluster.metadata, record).filter((node) => this.#isAwaited(record, node))
     const parted = partedSourcesOf(record)
     const sources = isPromotion ? promotedReplicasOf(record) : [...standbys, ...parted]
     for (const store of stores) await store.restore(record, sources)
@@ -98,7 +103,24 @@ export class QueueRestorer {
     if (isPromotion || cluster.metadata.queueByUid(uid)?.state !== 'running') return
     if (parted.length > 0) log.warn('queue restored from its other replicas', { vhost, queue })
     else if (sources.length > 0) log.warn('queue restored from the standby site', { vhost, queue })
+    else if (record.restoreCause?.kind === 'forcedStart' && record.standby !== undefined)
+      log.warn('standby node unreachable: the queue continues, and gets its messages when it returns', { vhost, queue })
     else log.warn('no standby replica is available: the queue continues without the lost messages', { vhost, queue })
+  }
+
+  /** RESORT-6, RESORT-12 */
+  #isAwaited({ standby, restoreCause }: QueueRecord, node: NodeId): boolean {
+    const { cluster, clock } = this.#options
+    if (cluster.reachable(node)) {
+      this.#unreachableSinceMs.delete(node)
+      return true
+    }
+    if (node !== standby) return false
+    if (restoreCause?.kind !== 'forcedStart') return true
+
+    const sinceMs = this.#unreachableSinceMs.get(node) ?? clock.nowMs()
+    this.#unreachableSinceMs.set(node, sinceMs)
+    return clock.nowMs() - sinceMs < FORCED_PATIENCE_MS
   }
 
   #failed({ uid, vhost, name: queue }: QueueRecord, error: unknown): void {

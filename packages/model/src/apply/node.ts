@@ -45,7 +45,7 @@ import { targetInGroup, withSiblings } from '../state/groups/node-groups.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
 import {
   needsRestore,
-  needsRestoreAfterTakeOver,
+  restoreAfterTakeOver,
   restoring,
   wouldEmptyFormerReplicas,
 } from '../state/sites/standby-restore.ts'
@@ -160,9 +160,9 @@ export function takeOver(target: Change, forced: NodeId): void {
     const node = [...queue.syncSet, ...queue.parted.toReversed()].find((replica) => group.includes(replica))
     if (group.includes(queue.leader) || queue.state !== 'down' || node === undefined) continue
     const promoted = promote(state, queue, { successor: node, index })
-    const isRestoring = needsRestoreAfterTakeOver(state, queue, node) || queue.isRestoring
+    const restore = restoreAfterTakeOver(state, queue, node)
     // The queue runs after the node's `nodeUp`, or after its restore.
-    target.replaceQueue({ ...promoted, syncSet: [node], state: 'down', isRestoring })
+    target.replaceQueue({ ...promoted, syncSet: [node], state: 'down', ...restore })
   }
 }
 

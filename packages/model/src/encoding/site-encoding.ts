@@ -72,12 +72,15 @@ export function readStandbyVhosts({ isSelection, names }: Read<'StandbyVhosts'>)
 }
 
 export function writeRestoreCause(cause: RestoreCause): Written<'RestoreCause'> {
-  return cause.kind === 'logLoss'
-    ? { logLossNode: cause.node, replicas: [] }
-    : { logLossNode: null, replicas: [...cause.replicas] }
+  return {
+    logLossNode: cause.kind === 'logLoss' ? cause.node : null,
+    replicas: cause.kind === 'promotion' ? [...cause.replicas] : [],
+    isForcedStart: cause.kind === 'forcedStart' ? true : null,
+  }
 }
 
-export function readRestoreCause({ logLossNode, replicas }: Read<'RestoreCause'>): RestoreCause {
+export function readRestoreCause({ logLossNode, replicas, isForcedStart }: Read<'RestoreCause'>): RestoreCause {
+  if (isForcedStart === true) return { kind: 'forcedStart' }
   if (logLossNode != null) return { kind: 'logLoss', node: logLossNode as NodeId }
   return { kind: 'promotion', replicas: replicas as NodeId[] }
 }

@@ -260,6 +260,7 @@ export interface QueueRecord {
 
 /** See RESORT-9 and RESORT-10. `replicas` are the other former standby replicas, which are now in the primary site. */
 export type RestoreCause =
+  | { readonly kind: 'forcedStart' }
   | { readonly kind: 'logLoss'; readonly node: NodeId }
   | { readonly kind: 'promotion'; readonly replicas: readonly NodeId[] }
 

@@ -64,6 +64,10 @@ const CAPABILITIES = {
   appliesTargetGroupSize: { flag: WARREN_0_6, without: 'The policy key target-group-size has no effect.' },
   exchangesMqttTime: { flag: WARREN_0_6, without: 'The node learns the time that orders wills only from takeovers.' },
   reversesChunkTimes: { flag: WARREN_0_6, without: "A stream's chunk never gets an earlier time than the one before." },
+  limitsForcedRestores: {
+    flag: WARREN_0_6,
+    without: 'After force_boot, an outdated queue waits for the standby site.',
+  },
   appliesInitialOffsets: { flag: WARREN_0_6, without: 'Every stream begins at offset 0.' },
   appliesDeliveryTimes: { flag: WARREN_0_6, without: 'Quorum queues ignore the header x-opt-delivery-time.' },
   appliesNamePrefixes: { flag: WARREN_0_6, without: 'Server-named queues ignore x-name-prefix.' },

@@ -20,6 +20,9 @@ export const DATA_REMOVAL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('data', `${QUEUES}/standby/fetching/message-repair.ts`, POWER_CUTS, {
     'a-repair-revives-a-message': ['holder?.positionOf(target.index) === position', 'holder !== undefined', 'REPAIR-7'],
   }),
+  ...faultsIn('data', 'packages/standby/src/queue-restorer.ts', 'packages/sim/src/sites/forced-start.test.ts', {
+    'any-restore-gives-up-the-standby': ["restoreCause?.kind !== 'forcedStart'", 'false', 'RESORT-6', 'RESORT-12'],
+  }),
   ...faultsIn('data', `${EXPIRY}/lossless-expiry.ts`, `${EXPIRY}/expiry-takeover.test.ts`, {
     'a-queue-expires-during-a-takeover': ['hasPendingChanges || ', '', 'EXPIRY-1'],
   }),

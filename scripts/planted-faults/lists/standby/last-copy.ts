@@ -37,7 +37,7 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('standby/src/queue-restorer.ts', SHORT_LOG_TEST, {
     'restore-skips-stopped-mirrors': [
       'partedSourcesOf(record)',
-      'partedSourcesOf(record).filter(isUsable)',
+      'partedSourcesOf(record).filter((node) => cluster.reachable(node))',
       'RESORT-6',
     ],
   }),
@@ -64,7 +64,7 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
     'stream-restore-ends-after-one-batch': ['while (log.endIndex < longest', 'if (log.endIndex < longest', 'RESORT-5'],
   }),
   ...faultsOf('standby/src/queue-restorer.ts', NODES_TEST, {
-    'restore-awaits-no-standby': ['node === record.standby || ', '', 'RESORT-6'],
+    'restore-awaits-no-standby': ['node !== standby', 'true', 'RESORT-6'],
   }),
   ...faultsOf('standby/src/standby.ts', NODES_TEST, {
     'rebalance-awaits-no-copy': [' || complete === undefined', '', 'SITE-9'],

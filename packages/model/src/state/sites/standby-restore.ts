@@ -30,9 +30,17 @@ export function needsRestore(state: MetadataState, left: QueueRecord): boolean {
   return hasStandbyCopy(state, left) && completeReplicas(left).length === 0 && state.memberIds('primary').length > 1
 }
 
-/** RESORT-8 */
-export function needsRestoreAfterTakeOver(state: MetadataState, queue: QueueRecord, node: NodeId): boolean {
-  return hasStandbyCopy(state, queue) && !completeReplicas(queue).includes(node)
+/** RESORT-8, RESORT-12. A restore that has already begun keeps its cause. */
+export function restoreAfterTakeOver(
+  state: MetadataState,
+  queue: QueueRecord,
+  node: NodeId,
+): Pick<QueueRecord, 'isRestoring' | 'restoreCause'> {
+  const { isRestoring, restoreCause } = queue
+  const isNeeded = hasStandbyCopy(state, queue) && !completeReplicas(queue).includes(node)
+  if (isRestoring === true || !isNeeded) return { isRestoring, restoreCause }
+  const isLimited = hasCapability(state.featureFlags, 'limitsForcedRestores')
+  return { isRestoring: true, restoreCause: isLimited ? { kind: 'forcedStart' } : restoreCause }
 }
 
 function hasStandbyCopy(state: MetadataState, queue: QueueRecord): boolean {
