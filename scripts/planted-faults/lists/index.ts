@@ -13,6 +13,7 @@ import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
 import { MERGE_FAULTS } from './operations/merge.ts'
 import { STANDBY_MEMBER_FAULTS } from './operations/standby-members.ts'
 import { SWITCHOVER_FAULTS } from './operations/switchover.ts'
+import { UNLIKE_NODE_FAULTS } from './operations/unlike-nodes.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { DORMANT_FAULTS } from './queues/dormant.ts'
@@ -47,6 +48,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...SAVED_MESSAGE_FAULTS,
   ...MIRROR_FAULTS,
   ...INDEX_FAULTS,
+  ...UNLIKE_NODE_FAULTS,
   ...DORMANT_REPLICA_FAULTS,
   ...STANDBY_REPLICA_FAULTS,
   ...STORAGE_FAULTS,

@@ -19,7 +19,12 @@ const SOURCE = EXCHANGE as ExchangeName
 
 export function declareTopology(cluster: SimCluster, world: World): void {
   const { metadata } = cluster
-  const settings = { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks', 'x-check-after': 3_600_000 }
+  const settings = {
+    'x-transactional-type': 'fanout',
+    'x-check-queue': 'checks',
+    'x-check-after': 86_400_000,
+    'x-decision-ttl': 86_400_000,
+  }
   const exchange = { name: SOURCE, type: 'x-transactional', internal: false, arguments: plainToTable(settings) }
   metadata.propose({ kind: 'declareExchange', ...COMMON, ...exchange })
   const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })

@@ -58,6 +58,7 @@ export class CombinedRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
+    this.#cluster.clocks.isLimitedToHours = true
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.4.0')
   }
 

@@ -15,7 +15,7 @@ export const GROUP_HEADER = 'group'
 /** Byte limits are above this size, because a dead-lettered message that can never fit its target is dropped. */
 export const BODY_BYTES_MAX = 3_000
 /** Longer than any run. */
-const FOREVER_MS = 3_600_000
+const FOREVER_MS = 7 * 86_400_000
 
 /** `spread` starts with a single active consumer; the operator switches it to message groups and back. */
 export type Ordering = 'none' | 'singleActive' | 'groups' | 'spread'

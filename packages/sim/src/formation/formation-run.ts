@@ -56,6 +56,7 @@ export class FormationRun {
   }
 
   run(): Promise<{ readonly [name: string]: number }> {
+    this.#cluster.clocks.spared.add('a') // Only the founders' clocks show which of two clusters is older (SEPARATE-7).
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 

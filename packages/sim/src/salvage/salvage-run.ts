@@ -106,6 +106,7 @@ export class SalvageRun {
   }
 
   run(): Promise<SalvageRunReport> {
+    this.#cluster.clocks.isLimitedToHours = true
     // The loss probe checks guarantees of 0.5.0.
     const oldestRelease = this.#probe === undefined ? '0.1.0' : '0.5.0'
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), oldestRelease)

@@ -1,7 +1,9 @@
 /** Takes loss probes through the episodes of a standby run, and holds each command to its dry run (SIM-LOSS-2). */
+
 import type { PromotionReport } from '@warren/cluster'
 import { present } from '@warren/kernel'
 import type { SavedList } from '@warren/salvage'
+import { CORRECTION_MS_MAX } from '../cluster/clocks/wrong-clocks.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { ProbeMessage } from '../losses/loss-ledger.ts'
 import { LossProbe } from '../losses/loss-probe.ts'
@@ -55,7 +57,7 @@ export class SiteLosses {
   promoted(dryRun: PromotionReport | undefined): void {
     const lost = this.lostReplicas
     const isComplete = dryRun === undefined || dryRun.isSwitchedOver
-    const copiedUntilMs = isComplete ? this.#world.nowMs : this.#sites.earliestTimeOf(dryRun.confirmedBeforeMs)
+    const copiedUntilMs = isComplete ? this.#world.nowMs : this.#trueTimeOf(dryRun.confirmedBeforeMs)
     const empty = (dryRun?.emptyQueues ?? []).filter(({ vhost }) => vhost === LOSS_VHOST).map(({ name }) => name)
     this.#mayBeMissing = ({ side, queue, confirmedMs }) =>
       side !== NEW_SITE && (confirmedMs >= copiedUntilMs || [...empty, ...lost.new].includes(queue.name))
@@ -85,5 +87,12 @@ export class SiteLosses {
   async finish(cause: string): Promise<void> {
     await this.#probe?.finish(this.#sites.primary, { cause })
     this.#probe = undefined
+  }
+
+  /** A dry run shows a time by a primary node's clock, which may have been wrong then. */
+  #trueTimeOf(wallMs: number | undefined): number {
+    const { nowMs, clockSteps } = this.#world
+    const atMs = this.#sites.earliestTimeOf(wallMs)
+    return atMs - clockSteps.since(atMs > nowMs ? 0 : atMs - CORRECTION_MS_MAX)
   }
 }

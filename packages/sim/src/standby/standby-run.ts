@@ -116,6 +116,7 @@ export class StandbyRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
+    this.#cluster.clocks.isLimitedToHours = true
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 

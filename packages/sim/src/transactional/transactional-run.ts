@@ -45,6 +45,7 @@ export class TransactionalRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
+    this.#cluster.clocks.isLimitedToHours = true
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.2.0')
   }
 
@@ -97,7 +98,7 @@ export class TransactionalRun {
       'x-check-after': 100,
       'x-check-interval': 500,
       'x-check-limit': 2,
-      ...(this.#ledger.isForgetful ? { 'x-decision-ttl': 1 + this.#world.random.below(DECISION_TTL_MS_MAX) } : {}),
+      'x-decision-ttl': this.#ledger.isForgetful ? 1 + this.#world.random.below(DECISION_TTL_MS_MAX) : 86_400_000,
       'x-dead-letter-exchange': '',
       'x-dead-letter-routing-key': DEAD_QUEUE,
     }

@@ -2,10 +2,6 @@
 export class ClockSteps {
   readonly #steps: { readonly atMs: number; readonly sizeMs: number }[] = []
 
-  get count(): number {
-    return this.#steps.length
-  }
-
   record(atMs: number, stepMs: number): void {
     this.#steps.push({ atMs, sizeMs: Math.abs(stepMs) })
   }

@@ -4,18 +4,25 @@ import type { SimProcess } from '../../process/sim-process.ts'
 import { drawCondition } from '../../world/conditions.ts'
 import type { World } from '../../world/world.ts'
 
-const ORDINARY_SHARE = 0
+const ORDINARY_SHARE = 0.2
 const HOUR_MS = 3_600_000
 const YEAR_MS = 365 * 24 * HOUR_MS
-const ERRORS_MS = [-30 * YEAR_MS, -YEAR_MS, -2 * HOUR_MS, 2 * HOUR_MS, 9 * HOUR_MS, YEAR_MS]
+const HOUR_ERRORS_MS = [-2 * HOUR_MS, 2 * HOUR_MS]
+const ERRORS_MS = [...HOUR_ERRORS_MS, Number.NEGATIVE_INFINITY, -YEAR_MS, YEAR_MS]
+/** A machine without a hardware clock starts in 1970, and has been up for this long. */
+const EARLIEST_WALL_MS = 60_000
 /** Each step excuses the messages that exist at the time, so a run has few. */
 const WRONG_BOOTS_MAX = 4
 const WRONG_BOOT_CHANCE = 0.5
 /** Long enough for the node to begin its replication sessions, and to store messages. */
-const CORRECTION_MS_MAX = 4_000
+export const CORRECTION_MS_MAX = 4_000
 
 export class WrongClocks {
   readonly counts = { correctedClocks: 0 }
+  /** For a workload whose checks rely on lifetimes of days, which a step of a year may end early. */
+  isLimitedToHours = false
+  /** The machines whose clocks are always right. */
+  readonly spared = new Set<string>()
   readonly #world: World
   readonly #wrong = new Set<SimProcess>()
   #random: Random | undefined = undefined
@@ -34,9 +41,10 @@ export class WrongClocks {
   booted(process: SimProcess): void {
     const [world, random] = [this.#world, this.#random]
     if (random === undefined || this.#wrong.has(process) || this.#wrongBoots === WRONG_BOOTS_MAX) return
-    if (random.next() >= WRONG_BOOT_CHANCE) return
+    if (random.next() >= WRONG_BOOT_CHANCE || this.spared.has(process.name)) return
 
-    const errorMs = present(ERRORS_MS[random.below(ERRORS_MS.length)])
+    const errors = this.isLimitedToHours ? HOUR_ERRORS_MS : ERRORS_MS
+    const errorMs = Math.max(present(errors[random.below(errors.length)]), EARLIEST_WALL_MS - process.wallMs())
     this.#wrongBoots += 1
     this.#wrong.add(process)
     world.note('clock is wrong', process.name, errorMs)

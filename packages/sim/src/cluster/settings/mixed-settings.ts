@@ -15,7 +15,7 @@ export interface MixableSettings {
   readonly heartbeatMs: number
 }
 
-const ORDINARY_SHARE = 0
+const ORDINARY_SHARE = 0.2
 /** 12 is the ratio of RabbitMQ's default `net_ticktime` to Warren's. */
 const TICKTIME_FACTORS = [1, 2, 5, 12]
 const PAUSING_CHANCE = 0.3
