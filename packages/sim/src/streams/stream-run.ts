@@ -3,7 +3,9 @@
  * a consumer group, operator actions and faults. Afterwards every node reads everything, and the group catches up. The
  * rules are listed in `stream-ledger.ts`, `group-checker.ts` and `passing-consumers.ts`.
  */
+
 import type { NodeId } from '@warren/kernel'
+import { hasCapability } from '@warren/model'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
@@ -84,11 +86,11 @@ export class StreamRun {
     if (this.faultMode === 'crashes' && world.chance(0.2)) await this.#cutOneLink()
     this.#context.isDraining = true
     const recoveryMs = await cluster.heal()
-    const healedAtMs = world.nowMs
+    const findUnexpired = this.#watchRetention()
     this.#named.create(1) // The healed cluster must confirm it.
     for (const clients of this.#clients.values()) clients.readEverything()
     await this.#drain()
-    await cluster.eventually(RETENTION_MS_MAX, () => ledger.unexpired(healedAtMs))
+    await cluster.eventually(RETENTION_MS_MAX, findUnexpired)
     for (const clients of this.#clients.values()) clients.releaseStreams()
     this.#named.leave()
     const { crashes, stops, cuts } = this.#cluster.faults
@@ -104,6 +106,16 @@ export class StreamRun {
       cuts,
     }
     return { seed: world.seed, events: world.ran, ...world.dormancy, ...counts, ...this.#mover?.counts, recoveryMs }
+  }
+
+  /** SIM-STREAM-5, for the messages from now on. A later leader applies `max-age` by another clock. */
+  #watchRetention(): () => readonly string[] {
+    const { hosts, metadata } = this.#cluster
+    if (!hosts.every((host) => hasCapability(host.metadata().featureFlags, 'reversesChunkTimes'))) return () => []
+    const sinceMs = this.#world.nowMs
+    const leaderships = (): string => Array.from(metadata.committed.queues(), ({ epoch }) => epoch).join()
+    const before = leaderships()
+    return () => (leaderships() === before ? this.#context.ledger.unexpired(sinceMs) : [])
   }
 
   #form(): Promise<void> {

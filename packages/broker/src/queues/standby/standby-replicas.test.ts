@@ -219,3 +219,22 @@ describe('a replica', () => {
     expect(cluster.copied(uid)).toBe(2)
   })
 })
+
+test.each([7_200_000, -7_200_000])(
+  'CLOCK-2: a clock that was %i ms ahead does not date later messages',
+  async (aheadMs) => {
+    const { cluster, uid, queue } = await withMessages(0)
+    const { directory, messageLog } = cluster.node(STANDBY)
+    const arrivalOfNext = async () => {
+      await cluster.send(uid, 1)
+      messageLog.readHead(directory.replica(uid).positionOf(queue().lastIndex))
+      return messageLog.head.arrivalMs - cluster.time.wallMs()
+    }
+    cluster.clocksAheadMs.set(STANDBY, aheadMs)
+    await cluster.mark()
+    expect(await arrivalOfNext()).toBeCloseTo(aheadMs, -3)
+
+    cluster.clocksAheadMs.clear()
+    expect(await arrivalOfNext()).toBeCloseTo(0, -3)
+  },
+)
