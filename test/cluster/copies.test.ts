@@ -98,3 +98,36 @@ test('DETACH-1, DETACH-3: copies are refused until they are detached, and then f
   await type(staging[0], resume)
   await expect.poll(() => countsOn(staging[0]), patience).toMatchObject({ classic: 2, quorum: 0 })
 })
+
+test('DUPLICATE-2: the copy of a frozen node group waits, and can then run alone', { timeout: 300_000 }, async () => {
+  const production = await startCluster(1, { joined: true })
+  onTestFinished(() => production.close())
+  const { options } = production.node(1)
+  const ports = { amqpPort: await freePort(), clusterPort: await freePortRange(2), nodesPerMachine: 2 }
+  const group = new LocalNode({ ...options, ...ports, name: 'group@localhost', folder: `${options.folder}.group` })
+  onTestFinished(() => group.kill())
+  group.start()
+  await group.ready()
+  await group.join(production.node(1))
+  for (const queue of 'abcd') await publish(group, queue)
+  await publish(group, 'quorum', 'quorum')
+
+  group.signal('SIGSTOP')
+  const copy = await copyOf(group, 'drill@localhost')
+  try {
+    await copy.mustCtl('rename_cluster_node', group.name, copy.name, '--data-dir', copy.options.folder)
+    copy.start()
+    await until('the copy waits', async () => copy.logTail(100).includes('may still be running'), 60_000)
+  } finally {
+    group.signal('SIGCONT')
+  }
+  expect(await copy.exited()).toBe(69)
+
+  await copy.mustCtl('detach_copy', '--data-dir', copy.options.folder, '--alone', group.name, copy.name)
+  copy.start()
+  await copy.ready()
+  for (const node of [copy, group])
+    await expect
+      .poll(() => countsOn(node), { timeout: 60_000, interval: 250 })
+      .toEqual({ a: 1, b: 1, c: 1, d: 1, quorum: 1 })
+})
