@@ -57,7 +57,6 @@ export { type Answered, BatchedRequest, type RequestDependencies } from './peers
 export { LEASE_HEARTBEATS } from './peers/peer-settings.ts'
 export {
   BRIEF_CONNECT_MS,
-  type Caller,
   type Duplicate,
   duplicateText,
   type ProbeProcess,

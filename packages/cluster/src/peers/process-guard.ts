@@ -28,7 +28,7 @@ export type ProbeProcess = (
 ) => void
 
 /** A process that has dialled this node, and has proven that it knows the cookie. */
-export interface Caller {
+interface Caller {
   readonly peer: PeerIdentity
   /** The IP address from which it has connected. */
   readonly source: string
@@ -65,6 +65,7 @@ interface Member {
 }
 
 type Refused = { readonly duplicate: Duplicate; readonly firstMs: number; lastMs: number; isReported: boolean }
+type Claim = Pick<Caller, 'peer' | 'source'>
 type Verdict = 'accept' | 'wait' | 'copy'
 
 const CONNECT_MS = 1000
@@ -95,10 +96,9 @@ export class ProcessGuard {
   /** Decides about an incoming stream. `done` may be called inside the call, and is not called if the caller has left. */
   admit(caller: Caller, done: (refusal: DuplicateRefusal | undefined) => void): void {
     const { peer } = caller
-    const self = this.#ports.self()
     const address = this.#ports.addressOf(peer.id)
-    if (peer.id === self.id && !this.#isOwnGroup(peer)) {
-      done(this.#refuse(caller, 'copy', self.name, { host: nodeHost(self.name), clusterPort: self.clusterPort ?? 0 }))
+    if (this.#isOwnCopy(peer)) {
+      done(this.#refuseOwnCopy(caller))
       return
     }
     if (address === undefined || this.#isAccepted(peer) || this.#isOwnGroup(peer)) {
@@ -124,6 +124,11 @@ export class ProcessGuard {
     this.#member(peer.id).dials = 'unknown'
     this.wasAccepted ||= !this.#isOwnGroup(peer)
     return 'accept'
+  }
+
+  /** A renamed copy exits when it finds this process (DUPLICATE-6), so no other node could report it. */
+  probedBy(caller: Claim): void {
+    if (this.#isOwnCopy(caller.peer)) this.#refuseOwnCopy(caller)
   }
 
   /** Records a failed dial of a member's address. `stopped`: its process has answered, but its application is stopped. */
@@ -173,7 +178,16 @@ export class ProcessGuard {
     if (previous !== undefined) this.#ports.disconnect(peer.id) // DUPLICATE-3
   }
 
-  #refuse({ peer, source }: Caller, verdict: 'wait' | 'copy', member: NodeName, at: PeerAddress): DuplicateRefusal {
+  #isOwnCopy(peer: PeerIdentity): boolean {
+    return peer.id === this.#ports.self().id && !this.#isOwnGroup(peer)
+  }
+
+  #refuseOwnCopy(caller: Claim): DuplicateRefusal {
+    const { name, clusterPort = 0 } = this.#ports.self()
+    return this.#refuse(caller, 'copy', name, { host: nodeHost(name), clusterPort })
+  }
+
+  #refuse({ peer, source }: Claim, verdict: 'wait' | 'copy', member: NodeName, at: PeerAddress): DuplicateRefusal {
     const { clock, log } = this.#ports
     const nowMs = clock.nowMs()
     const address = `${at.host}:${at.clusterPort}`

@@ -45,7 +45,7 @@ interface PeerListenerOptions {
   /** Why an authenticated stream is refused (the application is stopped), or undefined to accept it. */
   readonly refusal: (purpose: Purpose) => string | undefined
   /** Decides about each authenticated stream, except those of ctl. */
-  readonly guard: Pick<ProcessGuard, 'admit'>
+  readonly guard: Pick<ProcessGuard, 'admit' | 'probedBy'>
   /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number | undefined
   /** Sets `stream.listener` before it returns. */
@@ -186,6 +186,8 @@ export class PeerListener {
     stream.takeUpTo(MESSAGE_BYTES_MAX)
     stream.keepAlive(purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, this.#options.keepaliveMs))
     this.#rejected.delete(peer.name)
+    const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
+    if (purpose === 'ctl') this.#options.guard.probedBy({ peer, source })
     if (purpose === 'ctl' || this.#options.refusal(purpose) !== undefined) {
       this.#respond(stream, opened, undefined)
       return
@@ -198,7 +200,6 @@ export class PeerListener {
         isWaiting = false
       },
     }
-    const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
     const caller = { peer, source, isWaiting: () => isWaiting }
     this.#options.guard.admit(caller, (duplicate) => this.#respond(stream, opened, duplicate))
   }

@@ -34,3 +34,9 @@ test('a process whose application is stopped keeps its place until it exits', as
   await b.endpoint.close()
   expect((await ask(copy, a)).ok).toBe(true)
 })
+
+test('the original reports a copy that has only probed it', async () => {
+  const [a, b, copy] = await withCopy()
+  for (const { endpoint } of [a, b, copy]) await new Promise((done) => endpoint.processes.probe(b.peer, 30_000, done))
+  expect(b.endpoint.processes.guard.duplicates()).toMatchObject([{ member: 'rabbit@b', copyName: 'rabbit@copy' }])
+})
