@@ -28,13 +28,13 @@ export class LastingClient {
   }
 
   /** After a rejection, the next call connects again. */
-  async publish(): Promise<void> {
+  async publish(count = MESSAGES): Promise<void> {
     const done = new AbortController()
     const late = sleep(CONFIRM_MS_MAX, undefined, { signal: done.signal }).then(() => {
       throw new Error(`the lasting client has no confirms within ${CONFIRM_MS_MAX} ms`)
     })
     try {
-      await Promise.race([this.#publish(), late])
+      await Promise.race([this.#publish(count), late])
     } catch (error) {
       this.close()
       throw error
@@ -49,10 +49,10 @@ export class LastingClient {
     this.#channels = undefined
   }
 
-  async #publish(): Promise<void> {
+  async #publish(count: number): Promise<void> {
     this.#channels ??= await Promise.all(this.#nodes.map((node) => this.#open(node)))
     const channels = this.#channels
-    for (let left = MESSAGES; left > 0; left -= 1) {
+    for (let left = count; left > 0; left -= 1) {
       this.#published += 1
       const channel = channels[this.#published % channels.length]
       channel?.publish('amq.topic', `lasting.${this.#published}`, BODY, { persistent: true })

@@ -25,8 +25,13 @@ const HOUR_MS = 60 * MINUTE_MS
 const FILL = { rounds: 450, atOnce: 4, msMax: 18 * MINUTE_MS }
 /** One generation of each node's history of MQTT disconnects. These also fill the buffer of recent log lines. */
 const FILL_DEVICES = 1_000
-/** The caches that follow the rate of the load shrink in this time, which would otherwise hide growth. */
-const SETTLE_MS = 5 * MINUTE_MS
+/** More routing keys than the route caches of three nodes hold. */
+const FILL_ROUTES = { batches: 30, keys: 500 }
+/**
+ * The caches that follow the rate of the load shrink in this time, which would otherwise hide growth. V8 compiles most
+ * of the code that runs on timers.
+ */
+const SETTLE_MS = 15 * MINUTE_MS
 const ROUND_MS = 20_000
 /** A sample takes two full collections on each node, which cost more than a round. */
 const ROUNDS_PER_SAMPLE = 6
@@ -70,6 +75,7 @@ export async function levelling({ minutes, seed, log }: LevellingOptions) {
     const fillEndMs = performance.now() + FILL.msMax
     await cluster.connectDevices(FILL_DEVICES)
     while (cluster.rounds < FILL.rounds && performance.now() < fillEndMs) await runRounds(FILL.atOnce)
+    for (let batch = 0; batch < FILL_ROUTES.batches; batch += 1) await lasting.publish(FILL_ROUTES.keys).catch(failed)
     await churnLightly('settling', SETTLE_MS)
 
     const cpuMsBefore = processorMs(processIds)
