@@ -1,5 +1,5 @@
 /** Serves the console's static files, which `build-console.js` builds from `browser/`. */
-import { readdir, readFile, stat } from 'node:fs/promises'
+import { accessSync, constants, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 
@@ -44,42 +44,48 @@ interface Site {
   readonly script: string
   readonly files: ReadonlyMap<string, SiteFile>
   /** The folder's modification time, used to detect a rebuild. */
-  readonly changedAtMs: number
+  readonly changedAtMs: number | undefined
 }
 
-let site: Promise<Site> | undefined
+let site: Site | undefined
 
 /** Looks up a file by name, such as `index.html`. */
-export async function siteFile(name: string): Promise<SiteFile | undefined> {
-  if (name === PAGE && site !== undefined && (await site).changedAtMs !== (await changedAtMs())) site = undefined
+export function siteFile(name: string): SiteFile | undefined {
+  if (name === PAGE && site !== undefined && site.changedAtMs !== changedAtMs()) site = undefined
   site ??= readSite()
-  const found = (await site).files.get(name)
+  const found = site.files.get(name)
   if (found !== undefined || !SCRIPT.test(name)) return found
   return { type: TYPES['js'] ?? '', bytes: gzipSync(MISSING_SCRIPT), isPage: true }
 }
 
 /** Identifies this build. An open page compares it with its own to detect an upgrade. */
-export async function siteVersion(): Promise<string> {
+export function siteVersion(): string {
   site ??= readSite()
-  return (await site).script
+  return site.script
 }
 
-/** The files are small enough to stay in memory. */
-async function readSite(): Promise<Site> {
-  const readAtMs = await changedAtMs()
-  const names = (await readdir(FOLDER).catch(() => [])).filter((name) => name.endsWith(PACKED))
-  const files = await Promise.all(
-    names.map(async (packed) => {
-      const name = packed.slice(0, -PACKED.length)
-      const type = TYPES[name.slice(name.lastIndexOf('.') + 1)] ?? 'application/octet-stream'
-      return [name, { type, bytes: await readFile(join(FOLDER, packed)), isPage: name === PAGE }] as const
-    }),
-  )
+/**
+ * The files are small enough to stay in memory. They are read synchronously, because every HTTP request looks here first,
+ * and a hung data disk can occupy the whole thread pool.
+ */
+function readSite(): Site {
+  const readAtMs = changedAtMs()
+  const names = (readAtMs === undefined ? [] : readdirSync(FOLDER)).filter((name) => name.endsWith(PACKED))
+  const files = names.map((packed) => {
+    const name = packed.slice(0, -PACKED.length)
+    const type = TYPES[name.slice(name.lastIndexOf('.') + 1)] ?? 'application/octet-stream'
+    return [name, { type, bytes: readFileSync(join(FOLDER, packed)), isPage: name === PAGE }] as const
+  })
   const script = files.find(([name]) => SCRIPT.test(name))?.[0] ?? ''
   return { script, files: new Map(files), changedAtMs: readAtMs }
 }
 
-/** Returns 0 if the console has not been built. */
-async function changedAtMs(): Promise<number> {
-  return (await stat(FOLDER).catch(() => undefined))?.mtimeMs ?? 0
+/** Undefined if the console has not been built or cannot be read, which must not stop the HTTP API. */
+function changedAtMs(): number | undefined {
+  try {
+    accessSync(FOLDER, constants.R_OK)
+    return statSync(FOLDER).mtimeMs
+  } catch {
+    return undefined
+  }
 }

@@ -105,7 +105,7 @@ export class Api {
   }
 
   async #send(reply: Reply, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (request.headers[CONSOLE_HEADER] !== undefined) response.setHeader(CONSOLE_HEADER, await siteVersion())
+    if (request.headers[CONSOLE_HEADER] !== undefined) response.setHeader(CONSOLE_HEADER, siteVersion())
     const allow = reply.kind === 'empty' ? reply.headers?.['allow'] : undefined
     for (const [name, value] of Object.entries(corsHeaders(request, this.#options.cors, allow)))
       response.setHeader(name, value)
@@ -145,7 +145,7 @@ export class Api {
       if (!this.#options.restrictions.apiReferenceRequiresLogin) return run()
       return this.#run({ needs: 'management', run }, request, url, {})
     }
-    const page = (await consoleFile(whole)) ?? (await staticPageAt(whole, pathPrefix))
+    const page = consoleFile(whole) ?? (await staticPageAt(whole, pathPrefix))
     if (page !== undefined) return page
     if (whole === '/') throw missing("The console has not been built. Run 'npm install' in Warren's directory.")
     if (!whole.startsWith(`${PREFIX}/`)) throw notFound()

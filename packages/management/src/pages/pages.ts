@@ -31,8 +31,8 @@ const POLICY = [
 ].join('; ')
 
 /** Returns undefined if the console has no such file. */
-export async function consoleFile(path: string): Promise<Reply | undefined> {
-  const file = await siteFile(path === '/' ? 'index.html' : path.slice(1))
+export function consoleFile(path: string): Reply | undefined {
+  const file = siteFile(path === '/' ? 'index.html' : path.slice(1))
   if (file === undefined) return undefined
   const { type, bytes, isPage } = file
   const headers = {
