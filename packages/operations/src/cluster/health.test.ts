@@ -35,6 +35,19 @@ test('critical queues beyond 10,000 are only counted', async () => {
   expect((await criticalQueues({ app: { metadata }, node: { id: 'a' } }, 'quorum')).omittedCount).toBe(2)
 })
 
+test.each([
+  ['slow', []],
+  ['hung', ['q']],
+  ['healthy', ['q']],
+])('with a %s node out of sync, the critical queues of another node are %j', async (state, names) => {
+  const cluster = new OperatorCluster()
+  const { uid, epoch } = cluster.declare('q', QUORUM)
+  cluster.apply({ kind: 'shrinkSyncSet', uid, epoch, node: 'c' })
+  cluster.app.health = (node) => ({ state: node === 'c' ? state : 'healthy' })
+
+  expect(namesOf((await criticalQueues(cluster, 'quorum')).queues)).toEqual(names)
+})
+
 test('a mirrored queue that is down is not critical', async () => {
   const cluster = new OperatorCluster('a')
   cluster.mirror('q', 2)

@@ -81,7 +81,10 @@ export interface CriticalQueues {
 /** A node stops together with its node group. */
 function criticalTest({ app, node }: Place, type: CriticalType): (queue: QueueRecord) => boolean {
   const nodes = groupNodes(app.metadata, node.id)
-  return (queue) => nodes.some((id) => IS_CRITICAL[type](queue, id))
+  const slowNodes = Array.from(app.metadata.allMembers())
+    .filter(({ id, running }) => running && app.health(id).state === 'slow')
+    .map(({ id }) => id)
+  return (queue) => nodes.some((id) => IS_CRITICAL[type](queue, id, slowNodes))
 }
 
 /** The queues that would lose their quorum, or their only in-sync replica, if this node stopped. */

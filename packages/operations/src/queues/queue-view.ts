@@ -145,10 +145,12 @@ export function quorumMembers(queue: QueueRecord): readonly NodeId[] | undefined
   return needsMajority(queue) ? [queue.leader, ...queue.mirrors] : undefined
 }
 
-/** True for a quorum queue or stream that could not confirm without `node`. */
-export function isQuorumCritical(queue: QueueRecord, node: NodeId): boolean {
+/** True for a quorum queue or stream that could not confirm without `node`. It would readmit `slowNodes` (LATE-5). */
+export function isQuorumCritical(queue: QueueRecord, node: NodeId, slowNodes: readonly NodeId[] = []): boolean {
   if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false
-  return queue.syncSet.filter((member) => member !== node).length < replicasMin(queue)
+  const demoted = slowNodes.filter((each) => queue.mirrors.includes(each) && queue.parted.includes(each))
+  const available = isBelowMinimum(queue) ? queue.syncSet : [...new Set([...queue.syncSet, ...demoted])]
+  return available.filter((member) => member !== node).length < replicasMin(queue)
 }
 
 /** Per request: about 10 KiB of query and 400 KiB of response. */
