@@ -1,5 +1,5 @@
 /** A node's own measurements do not show a slow link, so these runs depend on the leaders alone. */
-import { test } from 'vitest'
+import { expect, test } from 'vitest'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import { DegradedProbe } from './degraded-probe.ts'
@@ -15,6 +15,7 @@ test.each(['slowLink', 'limitedLink'])(
     const follower = vhost.nodes.find(({ service }) => !service.isLeader)
 
     await new DegradedProbe(vhost, kind, follower).run()
+    expect(world.nowMs, 'the virtual time, in which no probation has ended').toBeLessThan(30_000)
   },
   60_000,
 )

@@ -4,6 +4,9 @@
 export const TOLERATED_MS = 100
 /** LATE-2. Equal disks differ by a sync or two, depending on when a message arrives. */
 const TOLERATED_FACTOR = 3
+/** LATE-2. A healthy follower works through a full lane in less time. */
+const FAR_BEHIND_MS = 1_000
+const FAR_BEHIND_FACTOR = 10
 /** LATE-3. The most that one sample adds. */
 const SAMPLE_MS_MAX = 400
 /** LATE-3. Two long delays, or about a second of short ones. */
@@ -24,6 +27,8 @@ export class LatenessScore {
   demotions = 0
   /** The recent mean of the time by which the peer has acknowledged after the majority. */
   meanLatenessMs = 0
+  /** Whether the last complete sample was later than load can explain. */
+  isFarBehind = false
   probationMs = PROBATION_MS_MIN
   /** Set by every acknowledgement. The samples of one uninterrupted silence count as one (LATE-3). */
   hasAnswered = true
@@ -72,6 +77,7 @@ export class LatenessScore {
     this.meanLatenessMs += MEAN_WEIGHT * (latenessMs - this.meanLatenessMs)
     if (!this.#isSampleLate && this.#scoreMs > 0)
       this.excuse(Math.min(RECOVERY_MS_MAX, RECOVERY_PART * (nowMs - this.#sampledAtMs)))
+    this.isFarBehind = latenessMs >= FAR_BEHIND_MS && latenessMs >= FAR_BEHIND_FACTOR * majorityMs
     this.#sampledAtMs = nowMs
   }
 

@@ -77,6 +77,13 @@ test.each([
   expect(log.warn).not.toHaveBeenCalled()
 })
 
+test('a busy leader demotes a follower that is far behind (LATE-2)', () => {
+  const { state, publish } = setUp()
+  state.isBusy = true
+  publish(2, { c: 1500 })
+  expect(state.demoted).toEqual(['c'])
+})
+
 test('followers that are late in turn are not demoted (LATE-2)', () => {
   const { log, publish } = setUp()
   for (let i = 0; i < 50; i += 1) publish(1, i % 2 === 0 ? { b: 300 } : { c: 300 })

@@ -5,7 +5,8 @@
  * LATE-1 A demoted peer leaves the sync sets that wait for it, unless they need it for their majority. It still receives
  * their messages. Mirrored queues wait for a slow mirror, but not for one whose disk hangs.
  * LATE-2 A peer is late only in comparison with a majority that includes this node's disk, and is itself on time. Nobody is
- * demoted for this node's own pauses, or while this node is busy: under full load, some follower is always the last.
+ * demoted for this node's own pauses. A busy node demotes only a peer that is far behind, because under full load some
+ * follower is always the last.
  * LATE-3 One delay demotes nobody, however long it is.
  * LATE-4 A peer is readmitted after a probation without lateness, which doubles with each relapse.
  * LATE-5 A queue or stream readmits it at once if another member of its sync set fails, stops answering or is drained.
@@ -20,8 +21,8 @@ import { LatenessScore, TOLERATED_MS } from './lateness-score.ts'
 const TOLERATED_DURING_COPY_MS = 300
 /** One stuck replica must not end the measurements of its node. */
 const SAMPLE_MS_MAX = 10_000
-/** At most 100 samples per second and peer keep the cost independent of the load. */
-const SAMPLE_GAP_MS = 10
+/** At most 20 samples per second and peer keep the cost independent of the load. */
+const SAMPLE_GAP_MS = 50
 /** While a peer is suspected, a timer with this interval reveals this node's own pauses. */
 const WATCH_MS = 25
 /** A readmitted peer may need this long to catch up. */
@@ -243,7 +244,7 @@ export class PeerLateness {
     const { node, score } = peer
     const onTime = leader.record.mirrors.map((each) => this.#peerOf(each)).filter((each) => each.score.isOnTime)
     const neededCount = replicasMin(leader.record) - 1
-    if (onTime.length < neededCount || isBusy()) {
+    if (onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
       score.excuse(RECONSIDER_MS) // LATE-2
       return
     }
