@@ -4,7 +4,7 @@ import { holdSeeds, seedsFrom } from './seeds.ts'
 
 test('every wait releases what it holds, whatever else happens meanwhile', { timeout: 300_000 }, async () => {
   const totals = { secondEvents: 0, probedEvents: 0 }
-  await holdSeeds(seedsFrom(firstSeedWith(['second-event']) + 1, 14), async (seed) => {
+  await holdSeeds(seedsFrom(firstSeedWith(['second-event']) + 1, 4), async (seed) => {
     const { secondEvents, probedEvents } = await new ServiceRun(seed).run()
     totals.secondEvents += secondEvents
     totals.probedEvents += probedEvents

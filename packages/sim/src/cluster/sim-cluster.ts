@@ -296,7 +296,7 @@ export class SimCluster {
         : application.takesRequests && member.running
       if (!isReady) return false
       if (application.metadata().lineage !== newest.lineage) return false
-      for (const other of this.nodes.keys()) if (!application.service.reachable(other)) return false
+      for (const other of this.nodes.values()) if (!application.service.reachable(other.id)) return false
     }
     return true
   }

@@ -24,6 +24,9 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'enqueues-a-copy-after-a-restart': ['hasRestarted ? firstUnsent : this.#next', 'this.#next', 'REPLAY-2'],
     'replays-to-a-queue-that-is-down': ['mayMemberReturn(metadata.metadata.member(nodeId))', 'false', 'REPLAY-3'],
   }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', 'packages/stomp/src/stalls.test.ts', {
+    'confirms-a-refused-repetition': ['this.#next >= this.#firstAccepted', 'true', 'REPLAY-4'],
+  }),
   ...faultsIn('stalls', 'packages/broker/src/queues/resend/waiting-publishes.ts', PUBLISHING, {
     'overtakes-a-waiting-publish': ['this.#backlogs.has(uid) && uid !== this.#sendingUid', 'false', 'WAITING-1'],
     'waits-without-a-limit': ['message.recordBytes + MESSAGE_BYTES <= freeBytes', 'true', 'WAITING-2'],

@@ -1,8 +1,12 @@
 /** Faults that prove that the rules of the condition `second-event` can fail. Each lets a wait keep what it holds. */
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
-function inFile(file: string, patches: Parameters<typeof faultsIn>[3]): readonly PlantedFault[] {
-  return faultsIn('workloads/second-event', `packages/${file}`, 'test/sim/second-event.test.ts', patches)
+function inFile(
+  file: string,
+  patches: Parameters<typeof faultsIn>[3],
+  test = 'packages/sim/src/rules/waits.test.ts',
+): readonly PlantedFault[] {
+  return faultsIn('workloads/second-event', `packages/${file}`, test, patches)
 }
 
 export const WAIT_RULE_FAULTS: readonly PlantedFault[] = [
@@ -21,7 +25,11 @@ export const WAIT_RULE_FAULTS: readonly PlantedFault[] = [
   ...inFile('broker/src/dead-letters/return-route.ts', {
     'expires-into-a-retry-queue': ['return visited.has(source.uid)', 'return false', 'EXPIRY-10'],
   }),
-  ...inFile('mqtt-state/src/delivery/retained-snapshots.ts', {
-    'repeats-a-retained-value': ['serial >= stamp.serial', 'false', 'RETAINED-7'],
-  }),
+  ...inFile(
+    'mqtt-state/src/delivery/retained-snapshots.ts',
+    {
+      'repeats-a-retained-value': ['serial >= stamp.serial', 'false', 'RETAINED-7'],
+    },
+    'test/sim/second-event.test.ts',
+  ),
 ]

@@ -8,7 +8,7 @@ import type { Broker } from '@warren/session'
 import { drawCondition } from '../../world/conditions.ts'
 import type { World } from '../../world/world.ts'
 
-const ORDINARY_SHARE = 0
+const ORDINARY_SHARE = 0.2
 const ALARM_MS_MAX = 1_000
 const EVENTS = ['clientsLeave', 'nodeRestarts', 'limitReached'] as const
 
