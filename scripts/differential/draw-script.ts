@@ -15,6 +15,7 @@ import {
   type Script,
   SHARED_KEY,
   type Step,
+  type Wait,
   type Worker,
 } from './script.ts'
 
@@ -88,7 +89,20 @@ class ScriptDraw {
       if (phase === revocation) steps.push({ kind: 'revoke', phase })
       for (const action of this.#actions(phase)) steps.push({ ...action, phase })
     }
-    return { nodes: this.#nodes, queues: this.#queues, fault, limit, seconds, steps }
+    const waits = this.#waits(limit, phases.filter(isDisturbed))
+    const endsInCrash = (fault?.kind === 'stall' || fault?.kind === 'partition') && this.#chance(0.25)
+    const ending = endsInCrash ? { ...fault, endsInCrash } : fault
+    return { nodes: this.#nodes, queues: this.#queues, fault: ending, limit, seconds, steps, waits }
+  }
+
+  /** Each wait that the disturbance can cause. The queue is on the failing node, and its clients are on another one. */
+  #waits(limit: Limit | undefined, phases: readonly Phase[]): Wait[] {
+    const kinds: Wait['kind'][] = []
+    if (this.#fault === undefined && limit === ALARM) kinds.push('connectionLimit')
+    if (this.#fault !== undefined && this.#nodes > 1 && limit === undefined)
+      kinds.push('consumerLeaves', 'publisherLeaves', 'mandatoryPublish')
+    const queueNode = this.#fault?.node ?? 1
+    return kinds.map((kind) => ({ kind, node: 1 + (queueNode % this.#nodes), queueNode, phase: this.#pick(phases) }))
   }
 
   #addQueue(): void {

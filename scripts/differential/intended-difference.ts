@@ -50,9 +50,9 @@ export function isUnreachable(placed: Placed, { fault, seconds, nodes }: Script)
   return isSilent && nodes > 1 && seconds > 5 && fault.node === placed?.node
 }
 
-/** Whether that node is unreachable, and returns before it counts as gone. */
+/** Whether that node is unreachable, and returns before it counts as gone, without a restart. */
 export function returns(placed: Placed, script: Script): boolean {
-  return isUnreachable(placed, script) && script.seconds < 60
+  return isUnreachable(placed, script) && script.seconds < 60 && script.fault?.endsInCrash !== true
 }
 
 /** A node that is cut off pauses and closes its connections, so only a stalled one can keep its clients. */

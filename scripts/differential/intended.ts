@@ -1,11 +1,13 @@
 // The intended differences of each version, and their tie to the version notes.
 import { INTENDED_IN_0_4_0 } from './intended/version-0-4.ts'
 import { INTENDED_IN_0_5_0 } from './intended/version-0-5.ts'
+import { INTENDED_IN_0_6_0 } from './intended/version-0-6.ts'
 import type { IntendedDifference } from './intended-difference.ts'
 
 const INTENDED: Readonly<Record<string, readonly IntendedDifference[]>> = {
   '0.4.0': INTENDED_IN_0_4_0,
   '0.5.0': INTENDED_IN_0_5_0,
+  '0.6.0': INTENDED_IN_0_6_0,
 }
 
 export const VERSION_NOTES = new URL('../../packages/docs/upgrading.md', import.meta.url)

@@ -104,6 +104,7 @@ async function traceSeed(seed: number, timing: number): Promise<void> {
   const script = drawScript(seed, groupSize === undefined ? undefined : 1)
   console.log(`seed ${seed}: ${headline(script)}`)
   for (const queue of script.queues) console.log(`queue: ${JSON.stringify(queue)}`)
+  for (const wait of script.waits) console.log(`wait: ${JSON.stringify(wait)}`)
   for (const [index, step] of script.steps.entries())
     console.log(`step ${index}: ${JSON.stringify(step, (key, value) => (key === 'queue' ? value?.name : value))}`)
 

@@ -1,5 +1,5 @@
 // The outcome of one run of a script: the facts that its clients could see. No fact contains a time.
-import type { Client, Contender, Phase, Publisher, Queue, Request, Worker } from './script.ts'
+import type { Client, Contender, Phase, Publisher, Queue, Request, Wait, Worker } from './script.ts'
 
 /** The messages of one step. */
 export interface Batch {
@@ -30,6 +30,8 @@ export type Subject =
   | { readonly kind: 'job'; readonly batch: Batch }
   /** For the messages that were confirmed or needed no confirm: `missing` if any is, or else `arrived`. */
   | { readonly kind: 'arrival'; readonly batch: Batch; readonly destination: Destination }
+  /** For the messages that were confirmed during the disturbance, at its end: `consumed` or `waiting`. */
+  | { readonly kind: 'progress'; readonly batch: Batch; readonly destination: Destination }
   /** The number of those messages that are missing, if any is. */
   | { readonly kind: 'loss' }
   /** The number of a batch's messages that were dead-lettered, if none is missing. */
@@ -48,6 +50,10 @@ export type Subject =
     }
   /** At the end: `exists` or `missing`. */
   | { readonly kind: 'queue'; readonly queue: Queue }
+  /** How the wait has ended for its clients. */
+  | { readonly kind: 'wait'; readonly wait: Wait }
+  /** A declaration has replaced the queue. The fact has only one value, and is evidence for the intended differences. */
+  | { readonly kind: 'replaced'; readonly name: string }
 
 export type Fact = Subject & { readonly value: string }
 

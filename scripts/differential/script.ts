@@ -29,6 +29,8 @@ export interface Client {
   /** The operator can revoke the permissions of `contractor`. */
   readonly user: 'guest' | 'contractor'
   readonly mqttVersion?: 4 | 5
+  /** Only for AMQP 0-9-1. The heartbeat is in seconds. */
+  readonly options?: { readonly vhost: string; readonly heartbeat?: number }
 }
 
 export interface Worker extends Client {
@@ -87,6 +89,18 @@ export type Step = Action & { readonly phase: Phase }
 export interface Fault {
   readonly kind: 'stall' | 'partition' | 'restart' | 'crash'
   readonly node: number
+  /** A second event for everything that waits for a stalled or cut off node: the node restarts instead of returning. */
+  readonly endsInCrash?: boolean
+}
+
+/** Clients with a queue of their own, to which a second event happens while they wait. `play/waits.ts` has the stories. */
+export interface Wait {
+  readonly kind: 'consumerLeaves' | 'publisherLeaves' | 'mandatoryPublish' | 'connectionLimit'
+  /** The node of the clients. */
+  readonly node: number
+  readonly queueNode: number
+  /** The phase in which the clients act. */
+  readonly phase: Phase
 }
 
 export type Limit =
@@ -106,6 +120,7 @@ export interface Script {
   /** The duration of the fault and the limit. */
   readonly seconds: number
   readonly steps: readonly Step[]
+  readonly waits: readonly Wait[]
 }
 
 export function hasRequest({ steps }: Script, request: Request, queue: Queue | undefined): boolean {

@@ -1,5 +1,6 @@
 // AMQP 0-9-1 with amqplib.
 import { type Channel, type ConfirmChannel, connect, type Message } from 'amqplib'
+import { sleep } from '../machine/virtual-time.ts'
 import type { Publisher, Queue, Worker } from '../script.ts'
 import { type Connect, type Connection, type Delivery, PASSWORD, type Send, without } from './connection.ts'
 
@@ -10,13 +11,16 @@ const PROPERTIES = { contentType: 'text/plain', correlationId: 'order', headers:
 
 export interface AmqpConnection extends Connection {
   readonly channel: Channel
+  /** Sends the close, and exits without an answer after this time. */
+  exitAfter(patienceMs: number): Promise<void>
 }
 
 export const connectAmqp: Connect<AmqpConnection> = async (client, port, events) => {
   const failed = (error: (Error & { code?: unknown }) | undefined): void => {
     if (typeof error?.code === 'number') events.failed(String(error.code))
   }
-  const model = await connect({ hostname: client.name, port, username: client.user, password: PASSWORD })
+  const { name: hostname, user: username, options } = client
+  const model = await connect({ hostname, port, username, password: PASSWORD, ...options })
   model.on('error', failed).on('close', (error) => {
     failed(error)
     events.closed()
@@ -30,6 +34,10 @@ export const connectAmqp: Connect<AmqpConnection> = async (client, port, events)
 
   return {
     channel,
+    async exitAfter(patienceMs) {
+      await Promise.race([model.close(), sleep(patienceMs)])
+      Reflect.get(model.connection, 'stream').destroy()
+    },
     async openPublisher(publisher) {
       if (publisher.mode === 'transaction') await call(channel, TX_SELECT)
       const send = sender(channel, publisher)

@@ -1,5 +1,6 @@
 // What 0.5.0 changes on purpose.
 import {
+  type Change,
   changes,
   type IntendedDifference,
   intended,
@@ -62,8 +63,8 @@ export const INTENDED_IN_0_5_0: readonly IntendedDifference[] = [
     'another client has replaced its exclusive or transient queue during a stall',
     changes('owners', ['2', '1'], ({ contenders }, script) => contenders.some((client) => losesQueue(client, script))),
     changes('connection', ['kept', 'closed'], ({ client }, script) => 'lock' in client && losesQueue(client, script)),
-    changes('connection', [CANCELLED, 'closed'], ({ client }, script) => awaitsTransientQueue(client, script)),
-    changes('service', ['cancelled', 'served'], ({ client }, script) => awaitsTransientQueue(client, script)),
+    changes('connection', [CANCELLED, 'closed'], ({ client }, _, change) => awaitsTransientQueue(client, change)),
+    changes('service', ['cancelled', 'served'], ({ client }, _, change) => awaitsTransientQueue(client, change)),
   ),
   intended(
     'delivers nothing to a user whose permissions were revoked meanwhile',
@@ -73,6 +74,12 @@ export const INTENDED_IN_0_5_0: readonly IntendedDifference[] = [
     'publishes without confirms wait instead of being dropped',
     changes('arrival', ['missing', 'arrived'], ({ batch, destination }, script) =>
       waitsForNode(batch, destination, script),
+    ),
+    changes(
+      'wait',
+      ['missing', 'complete'],
+      ({ wait: { kind, queueNode } }, script) =>
+        (kind === 'publisherLeaves' || kind === 'mandatoryPublish') && returns({ node: queueNode }, script),
     ),
   ),
 ]
@@ -107,10 +114,11 @@ function mayBeReplaced(client: Worker | Publisher | Contender, script: Script): 
   return returnsFromStall(client, script) && (isSingleActive || acknowledges !== 'auto')
 }
 
-/** A declaration replaces such a queue, whether or not its node returns later. */
-function awaitsTransientQueue(client: Worker | Publisher | Contender, script: Script): boolean {
+/** Whether a declaration has replaced the client's queue while the queue's node was unreachable. */
+function awaitsTransientQueue(client: Worker | Publisher | Contender, { script, after }: Change): boolean {
   const queue = 'queue' in client ? client.queue : undefined
-  return queue?.type === 'transient' && queue.node !== client.node && isUnreachable(queue, script)
+  if (queue?.type !== 'transient' || queue.node === client.node || !isUnreachable(queue, script)) return false
+  return [...after.values()].some((fact) => fact.kind === 'replaced' && fact.name === queue.name)
 }
 
 function waitsForWorker(queue: Queue | undefined, script: Script): boolean {

@@ -22,6 +22,8 @@ const LANE_WINDOW_BYTES = 2 ** 20
 const LANE_RECONNECT_MS = 100
 /** As in the supervisor of a node group. */
 const LAST_RECORDS_MS = 250
+/** The other nodes notice meanwhile that the process has ended. */
+const REBOOT_MS = 3_000
 const POLL_MS = 100
 /** The additional nodes of node 1 have the numbers 11, 21 and so on. */
 const GROUP_STRIDE = 10
@@ -91,7 +93,30 @@ export class VirtualCluster {
   }
 
   /** Returns the function that ends the fault. */
-  inject({ kind, node: number }: Fault): () => void {
+  inject(fault: Fault): () => void {
+    const end = this.#begin(fault)
+    if (fault.endsInCrash !== true) return end
+    return () => {
+      const start = this.#begin({ ...fault, kind: 'crash' })
+      end()
+      void sleep(REBOOT_MS).then(start)
+    }
+  }
+
+  /** Reports each queue that a declaration replaces, as opposed to one that is deleted and later declared again. */
+  onReplaced(listener: (name: string) => void): void {
+    const { metadata } = this.#cluster
+    const readUids = () => new Map(Array.from(metadata.committed.queues(), ({ name, uid }) => [name, uid]))
+    let uids = readUids()
+    metadata.onCommitted(({ kind }) => {
+      const before = uids
+      uids = readUids()
+      if (kind !== 'declareQueue') return
+      for (const [name, uid] of uids) if (uid !== (before.get(name) ?? uid)) listener(name)
+    })
+  }
+
+  #begin({ kind, node: number }: Fault): () => void {
     const nodes = present(this.#machines[number - 1])
     const onAll = (act: (node: SimNode) => void): void => {
       for (const node of nodes) act(node)

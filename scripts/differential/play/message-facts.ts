@@ -1,9 +1,13 @@
 // Turns the ledger into facts. A fact is omitted where the guarantees leave the outcome to a race.
+import { present } from '@warren/kernel'
 import type { Batch, Destination } from '../outcome.ts'
 import { hasRequest, isDisturbed, type Script } from '../script.ts'
 import type { SentMessage } from './ledger.ts'
 import type { RunningWorker } from './running-worker.ts'
 import type { ScriptClients } from './script-clients.ts'
+
+/** A shorter disturbance ends before the nodes react to it. */
+const PROGRESS_SECONDS_MIN = 12
 
 /** `readers` are the consumers that have drained the queues. */
 export function recordMessages(script: Script, clients: ScriptClients, readers: readonly RunningWorker[]): void {
@@ -37,6 +41,24 @@ export function recordMessages(script: Script, clients: ScriptClients, readers: 
       const lostCount = fates.filter((fate) => fate === 'missing').length
       if (lostCount > 0 && !destination.queue?.isBounded)
         facts.set(`missing messages of ${batch.name} in ${name}`, { kind: 'loss', value: String(lostCount) })
+    }
+  }
+}
+
+/** At the end of the disturbance: whether the workers have the confirmed messages that were sent during it. */
+export function recordProgress({ seconds }: Script, { facts, ledger, workers }: ScriptClients): void {
+  if (seconds < PROGRESS_SECONDS_MIN) return
+  for (const [name, own] of Map.groupBy(workers, ({ destination }) => destination.name)) {
+    // A worker that withholds its acknowledgements, or may lose its permissions, can hold any message.
+    if (own.some(({ worker }) => worker.acknowledges === 'late' || worker.user === 'contractor')) continue
+    const { destination } = present(own[0])
+    if (destination.queue?.deadLetterQueue !== undefined) continue
+
+    for (const [batch, messages] of ledger.batches) {
+      const confirmed = messages.filter(({ answer }) => answer === 'confirmed')
+      if (!isDisturbed(batch.phase) || !isRouted(batch, destination) || confirmed.length === 0) continue
+      const value = confirmed.every(({ arrivals }) => arrivals.has(name)) ? 'consumed' : 'waiting'
+      facts.set(`progress of ${batch.name} in ${name}`, { kind: 'progress', batch, destination, value })
     }
   }
 }

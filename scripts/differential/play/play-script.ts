@@ -3,11 +3,13 @@ import { declareQueue } from '../clients/amqp.ts'
 import type { VirtualCluster } from '../machine/virtual-cluster.ts'
 import { sleep } from '../machine/virtual-time.ts'
 import type { Outcome } from '../outcome.ts'
-import { type Limit, LOCK_QUEUE, type Phase, type Script } from '../script.ts'
+import { type Limit, LOCK_QUEUE, type Phase, type Script, type Wait } from '../script.ts'
 import { audit, recordConnections, waitUntilQuiet } from './audit.ts'
+import { recordProgress } from './message-facts.ts'
 import { RETRY_MS_MAX } from './recovering-client.ts'
 import { ScriptClients } from './script-clients.ts'
 import { type Note, withChannel } from './session.ts'
+import { beginWait, type Story } from './waits.ts'
 
 /** The times at which the phases begin, from the start of the fault. */
 const PHASE_STARTS_MS = [
@@ -30,7 +32,11 @@ export async function playScript(script: Script, cluster: VirtualCluster, note: 
   await cluster.form(script.nodes, script.nodesPerMachine)
   await define(script, cluster, note)
   const clients = new ScriptClients(cluster, note)
+  cluster.onReplaced((name) => clients.facts.set(`replacement of ${name}`, { kind: 'replaced', name, value: 'yes' }))
+  const stories = new Map<Wait, Story>()
+  for (const wait of script.waits) stories.set(wait, await beginWait(wait, cluster, note))
   const play = async (phase: Phase): Promise<void> => {
+    for (const [wait, story] of stories) if (wait.phase === phase) void story.during()
     for (const [index, step] of steps.entries()) {
       if (step.phase !== phase) continue
       note(`step ${index}:`, step.kind, 'client' in step ? step.client.name : '')
@@ -59,12 +65,17 @@ export async function playScript(script: Script, cluster: VirtualCluster, note: 
   }
   await sleep(startMs + script.seconds * 1000 + Math.random() * EXTENSION_MS_MAX - Date.now())
   note('the disturbance ends')
+  recordProgress(script, clients)
   endFault?.()
   await cluster.serving()
+  const endings = Array.from(stories, async ([wait, story]) =>
+    clients.facts.set(`end of the wait ${wait.kind}`, { kind: 'wait', wait, value: await story.after() }),
+  )
   if (fault !== undefined) await sleep(RECOVERY_MS)
   if (limit !== undefined) await setLimit(cluster, limit, false)
   await waitUntilQuiet(clients.workers, RETRY_MS_MAX)
   recordConnections(script, clients, sessions)
+  await Promise.all(endings)
 
   await play('after')
   note('the audit begins')

@@ -1,0 +1,31 @@
+// What 0.6.0 changes on purpose.
+import { changes, type IntendedDifference, intended, isUnreachable, returns } from '../intended-difference.ts'
+import type { Script, Wait } from '../script.ts'
+
+export const INTENDED_IN_0_6_0: readonly IntendedDifference[] = [
+  intended(
+    'A closed connection whose input still waits counts towards no connection limit',
+    changes('wait', ['refused', 'complete'], ({ wait }) => wait.kind === 'connectionLimit'),
+  ),
+  intended(
+    'A `mandatory` publish that waits for an unreachable node is returned if the wait fails',
+    changes(
+      'wait',
+      ['missing', 'complete'],
+      ({ wait }, script) => wait.kind === 'mandatoryPublish' && losesNode(wait, script),
+    ),
+  ),
+  intended(
+    'An exclusive consumer that has left during a stall does not lock out its successor',
+    changes(
+      'wait',
+      ['refused', 'complete'],
+      ({ wait }, script) => wait.kind === 'consumerLeaves' && returns({ node: wait.queueNode }, script),
+    ),
+  ),
+]
+
+/** Whether the queue's node is first unreachable, and then restarts or counts as gone. */
+function losesNode({ queueNode: node }: Wait, script: Script): boolean {
+  return isUnreachable({ node }, script) && !returns({ node }, script)
+}
