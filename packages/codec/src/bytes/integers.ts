@@ -38,6 +38,7 @@ export function writeU32(buffer: Buffer, at: number, value: number): void {
 
 /** `value` is a safe integer. */
 export function writeU64(buffer: Buffer, at: number, value: number): void {
-  writeU32(buffer, at, Math.floor(value / TWO_POW_32))
+  // Unoptimised code allocates the quotient, and most values have no high part.
+  writeU32(buffer, at, value >= 0 && value < TWO_POW_32 ? 0 : Math.floor(value / TWO_POW_32))
   writeU32(buffer, at + 4, value >>> 0)
 }

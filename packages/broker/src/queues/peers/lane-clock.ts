@@ -11,6 +11,8 @@ import { CLOCK_BYTES, KIND_CLOCK } from '../wire/peer-codec.ts'
 
 /** A smaller change of the offset is ignored, because it may be network latency. */
 const CHANGE_MS_MIN = 20
+/** Readings that only confirm the offset are sampled at this interval, in which the clocks drift by less than that. */
+const SAMPLE_MS = 100
 
 export class LaneClock {
   /** How far this node's clock is ahead of the peer's. Undefined if the peer is an older version. */
@@ -20,6 +22,7 @@ export class LaneClock {
   readonly #time: TurnTime
   readonly #offset = new ClockOffset()
   #sentRound = -1
+  #sampledAtMs = 0
 
   /** `time` must be the source of the messages' arrival times. */
   constructor(clock: Clock, turn: Turn, time: TurnTime) {
@@ -40,9 +43,14 @@ export class LaneClock {
 
   receive(buffer: Buffer, start: number): void {
     const peerWallMs = buffer.readDoubleBE(start)
+    const wallMs = this.#clock.wallMs()
+    const isConfirmed = this.aheadMs !== undefined && Math.abs(wallMs - peerWallMs - this.aheadMs) < CHANGE_MS_MIN
+    if (isConfirmed && Math.abs(wallMs - this.#sampledAtMs) < SAMPLE_MS) return
+
+    this.#sampledAtMs = wallMs
     const peerNowMs = buffer.readDoubleBE(start + 8)
     if (!Number.isFinite(peerWallMs) || !Number.isFinite(peerNowMs)) return
-    this.#offset.sample(peerWallMs, peerNowMs, this.#clock.wallMs(), this.#clock.nowMs())
+    this.#offset.sample(peerWallMs, peerNowMs, wallMs, this.#clock.nowMs())
 
     const { aheadMs } = this.#offset
     if (Math.abs(aheadMs) < CHANGE_MS_MIN) this.aheadMs = 0
