@@ -15,7 +15,7 @@ import { DEFAULT_SETTINGS, SimCluster } from '../sim-cluster.ts'
 import type { SimNode } from '../sim-node.ts'
 import { GuardedHandshakes } from './guarded-handshakes.ts'
 
-const ORDINARY_SHARE = 0
+const ORDINARY_SHARE = 0.2
 /** Each copy costs a snapshot and the recovery of a Raft log. */
 const ROUNDS = 4
 const GAP_MS_MAX = 4_000
@@ -85,6 +85,7 @@ class DiskCopies {
         featureFlags: original.featureFlags,
         prepare: (identity) => this.#prepare(copy, identity, use),
         configure: (options) => this.#connect(copy, options, use),
+        onRefused: () => {},
         onServing: () => {},
       },
     })
