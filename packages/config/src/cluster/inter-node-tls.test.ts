@@ -2,6 +2,7 @@ import { fail, ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { describeConfig } from '../describe-config.ts'
 import { loadConfig } from '../load-config.ts'
+import { INTER_NODE_TLS_SETTINGS } from './inter-node-tls.ts'
 
 const FILES = `cluster.ssl_options.cacertfile = tls/ca.pem
 cluster.ssl_options.certfile = /etc/node.pem
@@ -61,4 +62,8 @@ test('some of the files, and verify_none, are refused with what would be right',
     'warren.conf line 4: cluster.ssl_options.verify = "verify_none": nodes always verify each other. Expected verify_peer, for example verify_peer',
   ])
   expect(load(`${FILES}cluster.ssl_options.verify = verify_peer`).config?.interNodeTls).toBeDefined()
+})
+
+test.each(['allow', 'prefer', 'require'])('the TLS mode %s is read by its name', (mode) => {
+  expect(INTER_NODE_TLS_SETTINGS.tlsMode.type.parse(mode).value).toBe(mode)
 })

@@ -47,7 +47,7 @@ export const INTER_NODE_TLS_SETTINGS = {
   }),
   tlsMode: single<NonNullable<TlsFiles['mode']>>({
     key: 'cluster.ssl_options.mode',
-    type: oneOf(['require', 'prefer', 'allow'] as const, 'require'),
+    type: oneOf({ require: 'require', prefer: 'prefer', allow: 'allow' }, 'require'),
     default: 'require',
     text: 'For switching inter-node TLS on or off node by node. With `allow` and `prefer` the node also accepts unencrypted connections that know the cookie. With `allow` its own connections are unencrypted.',
   }),
