@@ -22,6 +22,7 @@ import {
   decideSetMemberRole,
 } from './apply/member.ts'
 import { decideSetDemotion } from './apply/members/demotion.ts'
+import { decideYieldReplica } from './apply/members/yield-replica.ts'
 import {
   decideAddReplica,
   decideGrowReplicas,
@@ -110,6 +111,7 @@ const DECIDERS: Deciders = {
   renameMember: decideRenameMember,
   growSyncSet: decideGrowSyncSet,
   reserveIndexes: decideReserveIndexes,
+  yieldReplica: decideYieldReplica,
   shrinkSyncSet: decideShrinkSyncSet,
   transferLeader: decideTransferLeader,
   addReplica: decideAddReplica,

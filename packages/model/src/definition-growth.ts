@@ -127,6 +127,7 @@ const ESTIMATES: Estimates = {
   startLineage: null,
   growSyncSet: null,
   reserveIndexes: null,
+  yieldReplica: null,
   shrinkSyncSet: null,
   transferLeader: null,
   addReplica: null,

@@ -42,7 +42,7 @@ import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { targetInGroup, withSiblings } from '../state/groups/node-groups.ts'
-import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
+import { nextEpoch, place, promote, respread, revived, without } from '../state/placement.ts'
 import {
   needsRestore,
   restoreAfterTakeOver,
@@ -387,11 +387,6 @@ export function resume(state: MetadataState, queue: QueueRecord, index: number):
   const epochs = nextEpoch(state, queue, { successor: queue.leader, index })
   const syncSet = queue.syncSet.filter((member) => state.isRunning(member))
   return revived(state, { ...queue, ...epochs, mirrorsChangedAt: index, state: 'running', syncSet }, index)
-}
-
-/** Applies the current policy to the replicas, which were left unchanged while the queue was down. */
-function revived(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
-  return queue.settings.mirroring === undefined ? withoutMirrors(state, queue, index) : place(state, queue, index)
 }
 
 function removeLostTransientExchanges(target: Change): void {

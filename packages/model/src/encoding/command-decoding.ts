@@ -170,6 +170,10 @@ const READERS: Readers = {
     const message = embedded<'ShrinkSyncSet'>(command.shrinkSyncSet)
     return { kind: 'shrinkSyncSet', ...readQueueEpoch(message), node: message.node as NodeId }
   },
+  yieldReplica(command) {
+    const message = embedded<'YieldReplica'>(command.yieldReplica)
+    return { kind: 'yieldReplica', ...readQueueEpoch(message), node: message.node as NodeId, to: message.to as NodeId }
+  },
   reserveIndexes(command) {
     const message = embedded<'ReserveIndexes'>(command.reserveIndexes)
     return { kind: 'reserveIndexes', ...readQueueEpoch(message), lastRange: message.lastRange }

@@ -47,6 +47,7 @@ const WRITERS: Writers = {
     startLineage: { ...command, forgotten: [...forgotten], apart: [...apart], unreachable: [...unreachable] },
   }),
   renameMember: (command) => ({ renameMember: command }),
+  yieldReplica: (command) => ({ yieldReplica: command }),
   reserveIndexes: (command) => ({ reserveIndexes: command }),
   growSyncSet: (command) => ({ growSyncSet: command }),
   shrinkSyncSet: (command) => ({ shrinkSyncSet: command }),

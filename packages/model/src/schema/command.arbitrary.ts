@@ -215,6 +215,7 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     incarnation: incarnations,
     demotion: fc.constantFrom('slow', 'hung', undefined),
   }),
+  fc.record({ kind: fc.constant('yieldReplica' as const), uid: uids, epoch: epochs, node: nodes, to: nodes }),
   fc.record({ kind: fc.constant('reserveIndexes' as const), uid: uids, epoch: epochs, lastRange: fc.nat(6) }),
   fc.record({ kind: fc.constant('shrinkSyncSet' as const), uid: uids, epoch: epochs, node: nodes }),
   fc.record(

@@ -419,6 +419,7 @@ export type Command =
   | RenameMember
   | GrowSyncSet
   | ReserveIndexes
+  | YieldReplica
   | ShrinkSyncSet
   | TransferLeader
   | AddReplica
@@ -541,6 +542,15 @@ export interface ReserveIndexes {
   readonly uid: QueueUid
   readonly epoch: Epoch
   readonly lastRange: number
+}
+
+/** Proposed by `node` after a restart, before it leads the queue: the log of `to` is ahead of its own (YIELD-1). */
+export interface YieldReplica {
+  readonly kind: 'yieldReplica'
+  readonly uid: QueueUid
+  readonly epoch: Epoch
+  readonly node: NodeId
+  readonly to: NodeId
 }
 
 /** Moves leadership to a member of the sync set. The old leader becomes a mirror that is not in sync. */

@@ -304,7 +304,7 @@ export const WARREN_0_5 = stableFlag(
 export const WARREN_0_6 = stableFlag(
   'warren_0.6.0',
   'The changes of Warren 0.6.0 that every node must support; upgrading.md lists them',
-  ['reserveIndexes', 'setDemotion'],
+  ['reserveIndexes', 'yieldReplica', 'setDemotion'],
 )
 
 /** The queue argument that selects 2 or 32 priorities. It needs `WARREN_0_4`. */

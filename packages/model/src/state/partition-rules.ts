@@ -83,6 +83,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   connectionClosed: 'transient',
   growSyncSet: 'transient',
   reserveIndexes: 'transient',
+  yieldReplica: 'transient',
   shrinkSyncSet: 'transient',
   transferLeader: 'transient',
   settleDefinitions: 'transient',

@@ -76,6 +76,11 @@ export function placesOf(state: MetadataState, { settings: { mirroring } }: Queu
   return { mode: 'exactly', count: Math.max(1, mirroring.nodes.length) }
 }
 
+/** Applies the current policy to the replicas, which were left unchanged while the queue was down. */
+export function revived(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
+  return queue.settings.mirroring === undefined ? withoutMirrors(state, queue, index) : place(state, queue, index)
+}
+
 /** `place`, followed by PLACE-11. */
 export function respread(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const placed = place(state, queue, index)

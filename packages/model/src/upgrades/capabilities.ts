@@ -55,6 +55,10 @@ const CAPABILITIES = {
   demotesNodes: { flag: WARREN_0_6, without: 'A slow node, or one whose disk hangs, keeps its leaders.' },
   stampsRetained: { flag: WARREN_0_6, without: 'A retained MQTT message that crosses a SUBSCRIBE can arrive twice.' },
   confirmsReplays: { flag: WARREN_0_6, without: "A broken lane fails the receipt of STOMP's DISCONNECT." },
+  comparesLogs: {
+    flag: WARREN_0_6,
+    without: 'A disk that was restored from a snapshot can replace newer replicas, or keep a node from starting.',
+  },
   reservesIndexes: {
     flag: WARREN_0_6,
     without: 'A queue that exhausts the indexes of its epoch continues in those of the next.',

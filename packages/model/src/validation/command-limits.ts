@@ -97,6 +97,7 @@ const LIMITS: Limits = {
   startLineage: null,
   growSyncSet: null,
   reserveIndexes: null,
+  yieldReplica: null,
   shrinkSyncSet: null,
   transferLeader: null,
   addReplica: null,

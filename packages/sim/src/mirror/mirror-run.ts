@@ -267,7 +267,8 @@ export class MirrorRun {
 
   #committed(command: Command, events: readonly MetadataEvent[]): void {
     const joined = command.kind === 'growSyncSet' ? command.node : undefined
-    const by = { isForced: command.kind === 'removeMember', joined }
+    const ahead = command.kind === 'yieldReplica' ? command.to : undefined
+    const by = { isForced: command.kind === 'removeMember', joined, ahead }
     const changed: QueueUid[] = []
     for (const event of events) {
       for (const queue of changedQueues(event, this.#metadata.committed)) {

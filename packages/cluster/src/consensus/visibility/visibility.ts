@@ -78,6 +78,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'growSyncSet',
   'shrinkSyncSet',
   'reserveIndexes',
+  'yieldReplica',
   'startLineage',
 ])
 

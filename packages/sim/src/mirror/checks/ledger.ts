@@ -22,6 +22,8 @@ interface CommittedBy {
   /** A member was removed, so the sync set may have no member left. */
   readonly isForced: boolean
   readonly joined: NodeId | undefined
+  /** The replica whose log was found to be ahead of a complete one's. It must have every confirmed message (YIELD-1). */
+  readonly ahead?: NodeId | undefined
 }
 
 export class Ledger {
@@ -52,7 +54,7 @@ export class Ledger {
   }
 
   /** Records a committed change of a queue. Each epoch has one leader, which was in sync or has just `joined`. */
-  committed(record: QueueRecord, { isForced, joined }: CommittedBy): void {
+  committed(record: QueueRecord, { isForced, joined, ahead }: CommittedBy): void {
     const key = `${record.uid} ${record.epoch}`
     const leader = this.#leaders.get(key)
     if (leader !== undefined && leader !== record.leader) {
@@ -62,7 +64,11 @@ export class Ledger {
     const known = this.queues.get(record.uid)
     const queue = known ?? new QueueLedger(record, this.#world.nowMs)
     const before = known === undefined ? [] : queue.record.syncSet
-    if (before.length > 0 && !completeReplicas(queue.record).includes(record.leader) && record.leader !== joined) {
+    if (
+      before.length > 0 &&
+      !completeReplicas(queue.record).includes(record.leader) &&
+      record.leader !== (joined ?? ahead)
+    ) {
       if (!isForced) this.#world.fail(`${record.leader} leads queue ${record.name}, and was not in sync`)
       this.#forfeit(queue)
     }
