@@ -6,7 +6,7 @@
  * the server a follower again.
  *
  * A follower that is not a voter is a learner. It campaigns only if the entry that removed its vote is not known to be
- * committed, and then does not count its own vote.
+ * committed, or if its host asks for that, and then does not count its own vote.
  */
 import { assert, assertNever, fail, type Result } from '@warren/kernel'
 import { Follower } from './follower/follower.ts'
@@ -143,7 +143,9 @@ export class Member {
   }
 
   get #mayLead(): boolean {
-    return !this.#abstains && this.#state.log.mayLead(this.#state.id)
+    const { candidacy, log, id } = this.#state
+    if (candidacy === 'never') return false
+    return !this.#abstains && (candidacy === 'always' || log.mayLead(id))
   }
 
   get #abstains(): boolean {

@@ -48,7 +48,7 @@ import type {
 } from './protocol/ready.ts'
 import { EntryLog } from './state/entry-log.ts'
 import { DEFAULT_RAFT_LIMITS, type RaftLimits } from './state/raft-limits.ts'
-import { RaftState } from './state/raft-state.ts'
+import { type Candidacy, RaftState } from './state/raft-state.ts'
 
 type RaftOptions = {
   readonly id: PeerId
@@ -242,6 +242,14 @@ export class RaftNode {
    */
   setPassive(isPassive: boolean): void {
     this.#state.isPassive = isPassive
+  }
+
+  /**
+   * Says when this server campaigns, on which safety does not depend. With `always`, a learner does too. It needs a
+   * majority of the voters, and steps down once they have its log.
+   */
+  setCandidacy(candidacy: Candidacy): void {
+    this.#state.candidacy = candidacy
   }
 
   /**

@@ -139,7 +139,7 @@ export class Leadership {
   /** Whether a configuration in which this server is not a voter has been committed (dissertation §4.2.2). */
   get isRetired(): boolean {
     const { log, id } = this.#state
-    return !isVoter(log.configuration, id) && log.configurationIndex <= log.commitIndex
+    return !isVoter(log.configuration, id) && Math.max(log.configurationIndex, this.#firstOfTerm) <= log.commitIndex
   }
 
   /** Sends the messages that became due in this turn. */

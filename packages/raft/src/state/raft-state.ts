@@ -18,6 +18,8 @@ export class RaftState {
   pendingSnapshot: Snapshot | undefined = undefined
   /** See `RaftNode.setPassive`. */
   isPassive = false
+  /** See `RaftNode.setCandidacy`. */
+  candidacy: Candidacy = 'asVoter'
   /** See `RaftNode.setWriteBehind`. */
   isWriteBehind = false
   /** See `RaftNode.setDiskFirst`. */
@@ -127,3 +129,5 @@ function promises(message: Message): boolean {
       return false
   }
 }
+
+export type Candidacy = 'asVoter' | 'never' | 'always'
