@@ -102,6 +102,13 @@ export { type RestoreSink, SnapshotSource } from './queues/local/views/backup-vi
 export type { NotingQueue, QueueSafety, UnlistedQueue } from './queues/local/views/noting-queue.ts'
 export { type BrowsableQueue, guardAdmission } from './queues/local/views/noting-queue.ts'
 export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher.ts'
+export {
+  asPartial,
+  isAhead,
+  type LogPosition,
+  restartIndexOf,
+  withRestart,
+} from './queues/mirror/replica-parts/log-position.ts'
 export type { CatchUpWindow } from './queues/mirror/slow-peers/catch-up-window.ts'
 export type { PeerLatenessFacts, TimedLeader } from './queues/mirror/slow-peers/peer-lateness.ts'
 export { SlowPeers } from './queues/mirror/slow-peers/slow-peers.ts'

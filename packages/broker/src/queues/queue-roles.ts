@@ -512,5 +512,10 @@ function isOutOfSyncFailover(
 ): boolean {
   if (queue.state !== 'running' || before.syncSet.includes(queue.leader) || before.quorum.includes(queue.leader))
     return false
+
+  // Only a policy or the leader's removal promotes such a mirror. Otherwise its log was found to be ahead (YIELD-1).
+  const { promoteOnFailure, promoteOnShutdown } = before.settings.mirroring ?? {}
+  const mayLose = promoteOnFailure === 'always' || promoteOnShutdown === 'always'
+  if (!mayLose && before.parted.includes(queue.leader) && queue.mirrors.includes(before.leader)) return false
   return before.move?.to !== queue.leader || metadata.member(before.leader)?.running !== true
 }

@@ -372,6 +372,11 @@ export class MessageLog {
     return this.#notes.of(LOG_UID)
   }
 
+  /** The epoch and the last index of the queue's latest message or settlement, including those of earlier runs. */
+  lastEntryOf(uid: QueueUid): { readonly epoch: Epoch; readonly index: LogIndex } {
+    return { epoch: this.#queues.lastEpoch(uid), index: this.#queues.lastIndex(uid) }
+  }
+
   /** The current notes of a queue, including those of earlier runs. O(notes). */
   notesOf(uid: QueueUid): Notes {
     return this.#notes.of(uid)

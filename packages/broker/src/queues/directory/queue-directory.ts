@@ -37,6 +37,7 @@ import type { MessageDispatcher, QueueHandle } from '../message-dispatcher.ts'
 import type { DormantReplica } from '../mirror/dormant-replica.ts'
 import type { FormerMember } from '../mirror/former-members.ts'
 import type { Replica } from '../mirror/replica.ts'
+import { type LogPosition, logPositionOf } from '../mirror/replica-parts/log-position.ts'
 import type { ReplicaTable } from '../mirror/replica-table.ts'
 import type { PeerLatenessFacts } from '../mirror/slow-peers/peer-lateness.ts'
 import type { Note } from '../notes/note-kinds.ts'
@@ -309,6 +310,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const handle = this.localHandle(uid)
     const notes = handle?.queue?.notes ?? handle?.dormant?.notes()
     return notes && receivedAtSiteChange(notes, this.#metadata.metadata.sites.lastChange?.begunAt ?? 0)
+  }
+
+  /** The position of this node's log of the queue. It never counts as whole while this node leads the queue. */
+  logPosition(uid: QueueUid): LogPosition {
+    const stored = this.#parts.mirrors.replica(uid)?.storedRuns() ?? this.#parts.unclaimed.find(uid)?.indexes
+    return logPositionOf(this.messageLog, uid, stored)
   }
 
   /** EXPIRY-3. Whether late publishes to this deleted queue fail. */

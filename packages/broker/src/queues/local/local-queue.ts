@@ -575,6 +575,7 @@ export class LocalQueue {
   /** An index is never reused, because each epoch has its own ranges (RANGE-1). */
   #beginEpoch(): void {
     this.machine.skipTo(baseIndexOf(this.#record) as LogIndex)
+    this.notes.enterEpoch(this.epoch, true)
     this.pump.notes.writeForNewEpoch()
     // A delayed publish is overtaken only if the leadership leaves and returns, which takes two epochs after the first.
     this.takesUnfenced = this.#record.epochs.length <= 1

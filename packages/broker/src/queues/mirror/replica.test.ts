@@ -84,7 +84,11 @@ class ListedLog {
   appendSettle(_uid: number, _epoch: number, _last: number, firsts: Float64Array, counts: Float64Array, size: number) {
     return this.#append(`settle ${listed(new IndexRuns(firsts.slice(0, size), counts.slice(0, size)))}`)
   }
-  appendNote = (_uid, _epoch, _index, key: string, text: string) => this.#append(`${key}=${text}`)
+  /** Each change of the note `partial`, with the number of entries before it. */
+  readonly partial: [string, number][] = []
+  appendNote = (_uid, _epoch, _index, key: string, text: string) =>
+    key === 'partial' ? this.partial.push([text, this.entries.length]) : this.#append(`${key}=${text}`)
+  lastEntryOf = () => ({ epoch: 3, index: 1 })
   countFor(): void {}
   releaseFrom = (_uid: number, position: number) => expect(this.records.delete(position)).toBe(true)
   beginGroup = () => this.entries.push('begin group')
@@ -693,4 +697,15 @@ describe('a replica with messages beyond the range of their epoch', () => {
 
     expect(setTarget.mock.calls.map(([, , epoch]) => epoch)).toEqual([1, 2])
   })
+})
+
+test('a log is marked before a new message leaves a hole in it, until the hole is filled (POSITION-2)', () => {
+  const { replica, log, open, receive } = scripted()
+  open([1])
+  receive(2)
+  expect(log.partial).toEqual([['0', 0]])
+
+  receive(1, { isFill: true })
+  replica.sliceEnded(true)
+  expect(log.partial.at(-1)).toEqual(['', 2])
 })

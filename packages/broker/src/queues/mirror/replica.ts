@@ -311,7 +311,9 @@ export class Replica implements TurnMember {
 
     const stored = this.#messages.runs()
     const commitNotes = notesOfWrittenParts(this.notes)
-    this.#takeNotes(notes, alive.without(stored), commitNotes)
+    const missing = alive.without(stored)
+    this.notes.enterEpoch(this.#loggedEpoch, missing.size === 0)
+    this.#takeNotes(notes, missing, commitNotes)
     this.#producers.sessionStarted(epoch, opened)
     this.#acknowledgements.sessionStarted(this.#host.messageLog.appendedSequence)
 
@@ -325,8 +327,10 @@ export class Replica implements TurnMember {
   #takeNotes(received: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
     const leaderNotes = received.map((note) => inMirrorTime(note, this.#aheadMs))
     const storable = this.#withheldIds.withhold(leaderNotes, missing) // REPLICA-5
-    const skipped = new Set([NOTES.delivered, ...commitNotes.map(([key]) => key)])
+    const skipped = new Set([NOTES.delivered, NOTES.partial, ...commitNotes.map(([key]) => key)])
     const taken = storable.filter(([key]) => !skipped.has(key))
+    const partial = this.notes.get(NOTES.partial)
+    if (partial !== undefined) taken.push([NOTES.partial, partial])
     this.notes.takeAll([...taken, ...commitNotes], { skipsReturns: this.#requeues !== undefined })
 
     // REPLICA-4: the watermark stays out of the notes, and so out of the log.
@@ -458,6 +462,7 @@ export class Replica implements TurnMember {
       // Every message that the replica still lacks has been settled (REPLICA-3, REPLICA-5).
       this.#reused = undefined
       this.#sourceEpoch = this.#epoch
+      this.notes.enterEpoch(this.#epoch, true)
       this.#producers.synchronised()
       this.#withheldIds.releaseAll(this.notes)
     }

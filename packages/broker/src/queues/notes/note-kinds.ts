@@ -71,6 +71,10 @@ const UNSYNCED_NOTES = {
   siteChange: 'site-change',
   /** The index up to which messages are exempt from the length limits, after a promotion (standby-notes.ts). */
   exempt: 'exempt',
+  /** Each replica's own: its log may have holes until it is synchronised in a later epoch than this (POSITION-2). */
+  partial: 'partial',
+  /** The epochs and last indexes with which the queue has restarted while a disc node was absent (POSITION-4). */
+  restarts: 'restarts',
   /** Followed by a retained MQTT topic: the wall time at which it was cleared (cleared-topics.ts). */
   clearedTopic: 'cleared ',
   /** The wall time up to which topics may have been cleared without such a note (cleared-topics.ts). */
@@ -80,6 +84,10 @@ const UNSYNCED_NOTES = {
 export const NOTES = { ...SYNCED_NOTES, ...UNSYNCED_NOTES } as const
 
 export function isSyncedNote(note: Note): boolean {
-  for (const prefix of SYNCED_PREFIXES) if (note[0].startsWith(prefix)) return true
+  return isSyncedKey(note[0])
+}
+
+export function isSyncedKey(key: string): boolean {
+  for (const prefix of SYNCED_PREFIXES) if (key.startsWith(prefix)) return true
   return false
 }

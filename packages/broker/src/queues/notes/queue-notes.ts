@@ -5,13 +5,21 @@
  */
 
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
-import { type ProducerNote, type ProducerTable, producerKey, producerText, readProducerNote } from '@warren/queue'
+import {
+  IndexRuns,
+  type ProducerNote,
+  type ProducerTable,
+  producerKey,
+  producerText,
+  readProducerNote,
+} from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
-import { NOTES, type Note } from './note-kinds.ts'
+import { isSyncedKey, NOTES, type Note } from './note-kinds.ts'
 
 /** The heap memory of an id besides its text, in the notes, the queue's index and the message log. */
 const ID_BYTES = 360
+const NO_RUNS = IndexRuns.of([])
 
 interface NoteDependencies {
   readonly messageLog: MessageLog
@@ -31,6 +39,8 @@ export class QueueNotes implements TurnMember {
   readonly #texts = new Map<string, string>()
   /** Every message may have such a note, so the searches for other kinds must not visit them. Allocated on first use. */
   #returns: Map<string, string> | undefined = undefined
+  /** The epoch in which this node leads the queue or has a replication session, or 0. */
+  #epoch = 0 as Epoch
   #isClosed = false
 
   /** `isLogged`: the queue survives a restart. */
@@ -93,6 +103,13 @@ export class QueueNotes implements TurnMember {
     if ((this.get(key) ?? '') === text) return
     this.#store(key, text)
     this.#log(key, text)
+  }
+
+  /** This node leads the queue in `epoch`, or follows its leader. `isWhole`: it has all messages of the leader. */
+  enterEpoch(epoch: Epoch, isWhole: boolean): void {
+    this.#epoch = epoch
+    const partial = this.get(NOTES.partial) ?? '0' // POSITION-2
+    if (this.#isLogged) this.set(NOTES.partial, isWhole && epoch > Number(partial) ? '' : partial)
   }
 
   #store(key: string, text: string): void {
@@ -168,8 +185,18 @@ export class QueueNotes implements TurnMember {
   #log(key: string, text: string): void {
     if (!this.#isLogged || this.#isClosed) return
     const { messageLog, turn } = this.#dependencies
+    if (this.#epoch > 1 && isSyncedKey(key)) this.#logEpoch()
     messageLog.appendNote(this.#uid, 0 as Epoch, 0 as LogIndex, key, text)
     turn.logLater()
+  }
+
+  /** POSITION-3 */
+  #logEpoch(): void {
+    const { messageLog } = this.#dependencies
+    const { epoch, index } = messageLog.lastEntryOf(this.#uid)
+    if (this.#epoch <= epoch) return
+    const lastIndex = Math.max(1, index) as LogIndex // The log ignores an index of 0.
+    messageLog.appendSettle(this.#uid, this.#epoch, lastIndex, NO_RUNS.firsts, NO_RUNS.counts, 0)
   }
 }
 

@@ -3,15 +3,18 @@
  *
  * RESORT-3 The queue gets every message that this node or a standby replica has, under its old index, and so in its old
  * order. It gets the notes of the replica that has followed it furthest, but never of one that a rebalance still fills.
+ * RESORT-12 It gets no message that a former mirror without holes has settled, even if this node still has the message.
  * RESORT-4 Every message counts as delivered. Only a promoted queue claims a promoted index: the highest of its replicas.
  */
+
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
-import { baseIndexOf, partedSourcesOf, type QueueRecord } from '@warren/model'
-import { readProducerNote } from '@warren/queue'
+import { baseIndexOf, hasCapability, partedSourcesOf, type QueueRecord } from '@warren/model'
+import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { Replica } from '../../mirror/replica.ts'
+import { isWholeLog } from '../../mirror/replica-parts/log-position.ts'
 import { NOTES, type Note } from '../../notes/note-kinds.ts'
 import { inMirrorTime, requeueNotesPerSlice } from '../../notes/return-notes.ts'
 import { hasLengthLimit, readReceived, receivedAtSiteChange, siteChangeText } from '../../notes/standby-notes.ts'
@@ -61,7 +64,11 @@ export class ReplicaRestore {
         .filter((copy) => !this.#isParted(copy))
         .map(({ notes, index }) => readReceived(new Map(notes), index).index),
     )
-    const copies = listed.filter((copy) => !this.#isParted(copy) || copy.index > standbyIndex)
+    const copies = listed
+      .filter((copy) => !this.#isParted(copy) || copy.index > standbyIndex)
+      .map((copy) => ({ ...copy, runs: this.#unsettled(copy.runs, listed) }))
+    const stored = this.#replica().storedRuns()
+    this.#replica().settle(stored.without(this.#unsettled(stored, listed)))
 
     if (this.#record.restoreCause?.kind === 'promotion') await this.#mergePromoted(copies)
     else await this.#restore(copies)
@@ -70,6 +77,15 @@ export class ReplicaRestore {
     const { notes, lastIndex } = this.#replica()
     if (hasLengthLimit(this.#record.settings)) notes.set(NOTES.exempt, String(lastIndex)) // RECEIVED-3
     await this.#sync()
+  }
+
+  /** RESORT-12. Older versions do not note their holes. */
+  #unsettled(runs: IndexRuns, listed: readonly ListedCopy[]): IndexRuns {
+    if (!hasCapability(this.#dependencies.metadata.metadata.featureFlags, 'comparesLogs')) return runs
+    return listed
+      .filter((copy) => this.#isParted(copy) && copy.index > 0 && isWholeLog(new Map(copy.notes)))
+      .map((copy) => new IndexRuns(Float64Array.of(1), Float64Array.of(copy.index)).without(copy.runs))
+      .reduce((left, settled) => left.without(settled), runs)
   }
 
   #isParted({ source }: ListedCopy): boolean {
@@ -205,5 +221,5 @@ export class ReplicaRestore {
 
 /** The notes of producers describe the publishes that one replica has had. */
 function isRestoredNote(note: Note): boolean {
-  return note[0] !== NOTES.delivered && readProducerNote(...note) === undefined
+  return note[0] !== NOTES.delivered && note[0] !== NOTES.partial && readProducerNote(...note) === undefined
 }

@@ -1,0 +1,100 @@
+/**
+ * Compares two replicas of a queue by their logs alone (decision 0088). A replica logs its leader's operations in order,
+ * so of two logs without holes, one is an earlier state of the other.
+ *
+ * POSITION-1 A log is ahead if it has passed every message of the other, and has a later message or has settled more.
+ * POSITION-2 A log that may have holes is never ahead. It has the note `partial` from before a synchronisation, a salvage
+ * or a loss of entries, until it has all messages of its leader again.
+ * POSITION-3 A log records its epoch before a synced note, so that no log of an earlier epoch is ahead of that note.
+ * POSITION-4 A queue that restarts while a disc node is absent notes its last index. If that node returns with a diverged
+ * history, its messages after that index are the ones that the queue has never had.
+ */
+import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
+import type { IndexRuns } from '@warren/queue'
+import type { MessageLog, RecoveredQueue } from '@warren/storage'
+import { NOTES } from '../../notes/note-kinds.ts'
+
+/** A node that misses more restarts of all other nodes republishes messages that may have been consumed. */
+const RESTARTS_MAX = 8
+
+export interface LogPosition {
+  readonly epoch: number
+  readonly lastIndex: number
+  /** The highest index of an unsettled message, or 0. */
+  readonly newestIndex: number
+  readonly count: number
+  readonly isWhole: boolean
+  /** The text of `NOTES.restarts`. */
+  readonly restarts: string
+}
+
+export function logPositionOf(
+  messageLog: MessageLog,
+  uid: QueueUid,
+  stored: IndexRuns | Float64Array | undefined,
+): LogPosition {
+  const { epoch, index: lastIndex } = messageLog.lastEntryOf(uid)
+  const notes = messageLog.notesOf(uid)
+  const facts = { epoch, isWhole: isWholeLog(notes), restarts: notes.get(NOTES.restarts) ?? '' }
+  if (stored === undefined) return { ...facts, lastIndex, newestIndex: 0, count: 0, isWhole: false }
+  if (stored instanceof Float64Array) {
+    const newestIndex = stored.at(-1) ?? 0
+    return { ...facts, lastIndex: Math.max(lastIndex, newestIndex), newestIndex, count: stored.length }
+  }
+
+  // A running replica also has transient messages, which say nothing about its log.
+  const newest = (stored.firsts.at(-1) ?? 1) + (stored.counts.at(-1) ?? 0) - 1
+  return { ...facts, lastIndex, newestIndex: Math.min(newest, lastIndex), count: stored.total }
+}
+
+/** POSITION-2. A standby replica defers settlements, and can skip messages. */
+export function isWholeLog(notes: Pick<ReadonlyMap<string, string>, 'has'>): boolean {
+  return !notes.has(NOTES.partial) && !notes.has(NOTES.standbyReceived)
+}
+
+/** POSITION-1 */
+export function isAhead(one: LogPosition, other: LogPosition): boolean {
+  if (!one.isWhole || one.epoch < other.epoch) return false
+
+  // The leader of a later epoch had every confirmed message of the earlier ones.
+  const hasPassedAll = one.lastIndex >= other.newestIndex || one.epoch > other.epoch
+  return hasPassedAll && (one.newestIndex > other.lastIndex || one.count < other.count)
+}
+
+type NoteLog = Pick<MessageLog, 'appendNote'>
+
+/** POSITION-2. `lostEpoch` is the last epoch that the log has from another history. */
+export function asPartial(messageLog: NoteLog, uid: QueueUid, queue: RecoveredQueue, lostEpoch = 0): RecoveredQueue {
+  const epoch = Math.max(lostEpoch, Number(queue.notes.get(NOTES.partial) ?? 0))
+  return withNote(messageLog, uid, queue, NOTES.partial, String(epoch))
+}
+
+/** POSITION-4. `epoch` is the queue's epoch in the metadata. */
+export function withRestart(messageLog: NoteLog, uid: QueueUid, queue: RecoveredQueue, epoch: Epoch): RecoveredQueue {
+  const restarts = [...restartsIn(queue.notes.get(NOTES.restarts) ?? ''), [epoch, queue.lastIndex]]
+
+  // The two oldest entries become one that covers both, because a lower index can only cause duplicates.
+  const [oldest, second] = restarts
+  if (restarts.length > RESTARTS_MAX) restarts.splice(0, 2, [second?.[0] ?? epoch, oldest?.[1] ?? 0])
+  return withNote(messageLog, uid, queue, NOTES.restarts, restarts.map((each) => each.join(':')).join(' '))
+}
+
+/** POSITION-4. The last index that the queue had at its first restart in `epoch` or later, if it has noted one. */
+export function restartIndexOf({ restarts }: LogPosition, epoch: number): number | undefined {
+  return restartsIn(restarts).find(([restartEpoch = 0]) => restartEpoch >= epoch)?.[1]
+}
+
+function restartsIn(text: string): readonly (readonly number[])[] {
+  return text === '' ? [] : text.split(' ').map((each) => each.split(':').map(Number))
+}
+
+function withNote(
+  messageLog: NoteLog,
+  uid: QueueUid,
+  queue: RecoveredQueue,
+  key: string,
+  text: string,
+): RecoveredQueue {
+  messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, key, text)
+  return { ...queue, notes: new Map(queue.notes).set(key, text) }
+}
