@@ -20,15 +20,16 @@
  */
 
 import { fail, type Lineage, type Log, type NodeId, type QueueUid, type Result } from '@warren/kernel'
-import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import type { Message } from '@warren/raft'
 import { clusterStatus } from './cluster-status.ts'
 import { logHistoryOf } from './consensus/log-history.ts'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
-import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
+import { newContactsOf } from './consensus/recovered-node.ts'
 import { Demotions } from './health/demotions.ts'
 import { HealthWatch } from './health/health-watch.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
+import { forceStart } from './host/forced-start.ts'
 import { acknowledgesUnstored, fullDisk, isWithheld } from './host/full-disk.ts'
 import { LocalVitals } from './host/local-vitals.ts'
 import type { Heartbeat, Peer, PeerMismatch, PeerVitals } from './interfaces/control.ts'
@@ -49,6 +50,7 @@ import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
 import { Absences } from './membership/absences.ts'
 import { isAboutToFollow } from './membership/follow-lineage.ts'
 import { stopAsStandby, stopGracefully } from './membership/graceful-stop.ts'
+import { IntactMajority } from './membership/intact-majority.ts'
 import { LeaderDuties } from './membership/leader-duties.ts'
 import { MembershipCheck } from './membership/membership-check.ts'
 import { type ForgetError, forgetMember } from './membership/membership-client.ts'
@@ -94,6 +96,7 @@ export class MetadataService implements MetadataAccess {
   readonly #partition: PartitionMonitor
   readonly #isolation: IsolationDetector
   readonly #ticker: Ticker
+  readonly majority: IntactMajority
   readonly #leaderListeners = new Set<(leader: NodeId | undefined) => void>()
   readonly #partitionNotifier: PartitionNotifier
   #startUp: StartUp | undefined = undefined
@@ -145,6 +148,7 @@ export class MetadataService implements MetadataAccess {
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
     this.#health = new HealthWatch(this.#host, { ...options, tickMs, sendHeartbeats: () => this.#watch.beat() })
     this.#demotions = new Demotions(this.#host, this.#health)
+    this.majority = new IntactMajority(this.#host, (by) => this.#partitionNotifier.superseded(by))
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
@@ -259,11 +263,12 @@ export class MetadataService implements MetadataAccess {
    * start, or with the reason why it cannot. A standby member needs only its own log. After a refusal, the caller must call `stop`.
    */
   start(timeoutMs: number, done: (started: Result<undefined, StartRefusal>) => void): void {
-    const { random, forced, contacts, recovery } = this.#options
+    const { forced, contacts, recovery } = this.#options
     this.#state = 'started'
     this.#watch.start()
+    this.majority.start(contacts.length)
     this.#replica.start()
-    if (forced !== undefined) this.#force(drawLineage(random, this.metadata.lineages), forced.forget)
+    if (forced !== undefined) forceStart(this.#host, recovery, forced.forget, this.#startOwnLineage.bind(this))
     this.#ticker.start()
     const needsLeader = forced !== undefined || this.#options.hasLostHistory === true
     this.#standby.isMerging = this.#options.hasLostHistory === true
@@ -506,6 +511,7 @@ export class MetadataService implements MetadataAccess {
     // The node's site is known only when its log has been replayed. The next heartbeat repeats the call.
     if (isReplaying() || isStandby(self.id) || isInOtherCluster(leader)) return
     if (this.#standing.isAnnounced && hasLeader()) return
+    if (this.majority.resolves(leader)) return
     if (this.#promotions.leadOf(heartbeat) < 0) return // That leader is outranked, and serves no client (PROMOTE-1).
 
     this.#standing.leaves()
@@ -522,20 +528,6 @@ export class MetadataService implements MetadataAccess {
       unreachable,
       ...(isOutranked && { knownPromotions: known }),
     })
-  }
-
-  #force(lineage: Lineage, forgotten: readonly NodeId[]): void {
-    const log = this.#options.log.scope('cluster')
-    const { self, recovery } = this.#options
-    const obstacle = whyNotForced(self.id, this.#replica.node.lastIndex > 0 && this.#replica.isWhole, recovery)
-    if (obstacle === undefined) {
-      log.warn('forced start: continuing without the other nodes', {
-        from: this.#replica.lineage,
-        to: lineage,
-        forgotten,
-      })
-      this.#startOwnLineage(lineage, { forgotten, takesOver: true })
-    } else log.error('the start cannot be forced', { reason: obstacle })
   }
 
   #startOwnLineage(lineage: Lineage, how: LineageStart): void {
@@ -562,6 +554,7 @@ export class MetadataService implements MetadataAccess {
     // A leader that was suspended or blocked replays the missed ticks, so that it steps down before it acts on stale
     // authority. A follower does not, because it could not receive heartbeats during that time.
     const ticks = this.isLeader ? Math.max(1, Math.min(owed, TICKS_OWED_MAX)) : 1
+    if (this.#state === 'started') this.majority.tick(this.#startUp !== undefined)
     this.#replica.tick(nowMs, ticks)
     this.#health.tick(nowMs)
     this.#watch.tick(nowMs)

@@ -1,5 +1,5 @@
 /** Removes saved messages from the log, for save-for-salvage.ts. */
-import { withoutReceivedFrom } from '@warren/broker'
+import { asPartial, withoutReceivedFrom } from '@warren/broker'
 import type { Epoch, LogIndex, Position, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { readProducerNote, SettleRanges } from '@warren/queue'
@@ -24,8 +24,10 @@ export async function dropFromLog(options: DropOptions, dropped: NonNullable<Los
 
     // The notes of another queue with this uid would mislead the winning side's queue.
     const notes = isOtherQueue === true ? forgetNotes(messageLog, uid, queue.notes, () => true) : queue.notes
-    const remaining = drop(messageLog, uid, withoutReceivedFrom(uid, { ...queue, notes }, from, messageLog), from)
-    if (metadata.queueByUid(uid) !== undefined) recovered.set(uid, remaining)
+    const isKept = metadata.queueByUid(uid) !== undefined
+    const marked = isKept ? asPartial(messageLog, uid, { ...queue, notes }, queue.lastEpoch) : { ...queue, notes } // POSITION-2
+    const remaining = drop(messageLog, uid, withoutReceivedFrom(uid, marked, from, messageLog), from)
+    if (isKept) recovered.set(uid, remaining)
     else {
       messageLog.releaseQueue(uid)
       recovered.delete(uid)

@@ -100,7 +100,7 @@ test.each([{ vhost: 'other' }, { name: 'other' }])(
   'messages and notes leave the log if a forced start has given their uid to the queue %j',
   async (other) => {
     const files = [{ vhost: '/', queue: 'made', isUnchanged: true, messages: 1, compared: [] }]
-    expect(await saveOneMessage(other)).toMatchObject({ remaining: 0, notes: [], files })
+    expect(await saveOneMessage(other)).toMatchObject({ remaining: 0, notes: ['partial'], files })
   },
 )
 
@@ -238,7 +238,7 @@ function contentsOf(queue: RecoveredQueue | undefined) {
 }
 
 const INDEXES = [SHARED, SHARED + 1, LATER, LATER + 1]
-const REMAINING = { indexes: [SHARED, SHARED + 1], notes: ['watermark'] }
+const REMAINING = { indexes: [SHARED, SHARED + 1], notes: ['partial', 'watermark'] }
 const BOTH_NOTES = ['producer 1 other', 'watermark']
 
 test('the messages that the winning side may lack are saved, and those of later epochs leave the log (PLAN-1, PLAN-3)', async () => {
@@ -255,13 +255,13 @@ test('the messages that the winning side may lack are saved, and those of later 
 })
 
 test.each([
-  ['stays on this node', {}, INDEXES],
-  ['has all messages on the winning side', PROMOTED, [SHARED]],
-])('a queue that %s keeps its messages and producers, and gets no file', async (_, found, indexes) => {
+  ['stays on this node', {}, INDEXES, BOTH_NOTES],
+  ['has all messages on the winning side', PROMOTED, [SHARED], ['partial', ...BOTH_NOTES]],
+])('a queue that %s keeps its messages and producers, and gets no file', async (_, found, indexes, notes) => {
   const node = Object.assign(await LosingNode.with(indexes), { found })
-  expect(await node.start()).toMatchObject({ indexes, notes: BOTH_NOTES, lastIndex: indexes.at(-1) })
+  expect(await node.start()).toMatchObject({ indexes, notes, lastIndex: indexes.at(-1) })
   expect(await node.saved()).toEqual([])
-  expect(await node.logged()).toEqual({ indexes, notes: BOTH_NOTES })
+  expect(await node.logged()).toEqual({ indexes, notes })
 })
 
 test('nothing changes without a lost history', async () => {

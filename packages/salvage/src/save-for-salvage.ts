@@ -13,7 +13,7 @@
  * SAVE-5 The old site's saved messages leave its log at once, unless the promoted queue has them. Otherwise a second
  * promotion would find them both in the queue and in a file.
  */
-import { NOTES } from '@warren/broker'
+import { type LogPosition, NOTES } from '@warren/broker'
 import { assert, type Disk, DiskFullError, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
 import { type Metadata, type QueueRecord, wasInSync } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
@@ -43,7 +43,7 @@ import {
 } from './history/lost-history.ts'
 import { isDeclaredAfterFork, lostNamesOf } from './history/lost-names.ts'
 import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
-import { planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
+import { planAfterDivergence, planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
 import { endAtPromotion, lostQueuesOf } from './history/standby-history.ts'
 import { moveMessages, type QueueToMove } from './move-messages.ts'
 import { askPromotedIndexes, askStored, type PromotedQueue, type SalvagePeers } from './salvage-question.ts'
@@ -58,6 +58,8 @@ interface SaveForSalvageOptions {
   readonly recovered: RecoveredQueues
   readonly isThere: Sides['isThere']
   readonly peers: SalvagePeers
+  /** The positions of the node's logs, as far as it answers. */
+  askPositions(node: NodeId, uids: readonly QueueUid[]): Promise<ReadonlyMap<QueueUid, LogPosition>>
   readonly log: Log
 }
 
@@ -155,6 +157,7 @@ async function planQueues(
   const known = new Map(lostQueuesOf(history, metadata, self).map((queue) => [queue.uid, queue]))
   const role = promotionRole(history, metadata, self)
   const promotedQueues = role === undefined ? undefined : await promotedQueuesOf(options, history)
+  const positions = history.divergedAt === undefined ? undefined : await leaderPositionsOf(options)
 
   // DECIDE-3. The leader of a commit's coordinator has the decision until every part is applied.
   const isUndecided = (id: string, coordinator: QueueUid): boolean =>
@@ -167,7 +170,9 @@ async function planQueues(
     // The two sides can have given one uid to different queues.
     const lost = known.get(uid)
     const sameUid = metadata.queueByUid(uid)
-    const isOtherQueue = lost !== undefined && sameUid !== undefined && !isSameQueue(lost, sameUid)
+    if (lost?.isOutdated === true && role === undefined) continue // WIPED-5
+    const isOtherQueue =
+      lost?.sharedEpoch === 0 || (lost !== undefined && sameUid !== undefined && !isSameQueue(lost, sameUid))
     const found = isOtherQueue ? undefined : sameUid
 
     // Messages of a queue that neither side has are the remains of a deletion, unless an incomplete history omits it.
@@ -181,7 +186,10 @@ async function planQueues(
 
     const end = endOf(history, lost) ?? (role && found && endAtPromotion(history, metadata, found, self))
     const promoted = promotedQueues?.get(uid)
-    const plan = planOf(options, history, { uid, lost, end, found, queue }, promoted?.index)
+    const plan =
+      positions !== undefined && lost !== undefined && found !== undefined
+        ? planAfterDivergence(history, lost, found, self, positions.get(uid))
+        : planOf(options, history, { uid, lost, end, found, queue }, promoted?.index)
     const isReported = promoted !== undefined && found !== undefined && !isSavedWhole(found)
     const isCountedOn = found !== undefined && wasInSync(found, self)
     const hasAny = offsetOf(plan.keepFrom, queue.indexes) < queue.indexes.length || role !== undefined
@@ -224,18 +232,32 @@ async function firstAbsentFrom(
 
 /** PLAN-4. Asks the new site's leaders before anything is copied. A leader that does not answer is asked again later. */
 async function promotedQueuesOf(
-  { metadata, recovered, peers, self }: SaveForSalvageOptions,
+  options: SaveForSalvageOptions,
   { promotions = 0 }: LostHistory,
 ): Promise<ReadonlyMap<QueueUid, PromotedQueue>> {
-  const queues = [...recovered].flatMap(([uid, { indexes }]) => (indexes.length > 0 && metadata.queueByUid(uid)) || [])
-  const byLeader = grouped(queues, ({ leader }) => leader)
-  byLeader.delete(self)
-
-  const answers = Array.from(byLeader, ([leader, led]) => {
-    const uids = led.map(({ uid }) => uid)
+  const { metadata, peers } = options
+  const answers = otherLeadersOf(options).map(([leader, uids]) => {
     return askPromotedIndexes(peers, leader, { lineage: metadata.lineage, promotions, uids })
   })
   return new Map((await Promise.all(answers)).flatMap((indexes) => [...indexes]))
+}
+
+/** PLAN-8 */
+async function leaderPositionsOf(options: SaveForSalvageOptions): Promise<ReadonlyMap<QueueUid, LogPosition>> {
+  const answers = await Promise.all(otherLeadersOf(options).map(([leader, uids]) => options.askPositions(leader, uids)))
+  return new Map(answers.flatMap((positions) => [...positions]))
+}
+
+/** The other nodes that lead queues of which this node has messages, each with those queues. */
+function otherLeadersOf({
+  metadata,
+  recovered,
+  self,
+}: SaveForSalvageOptions): readonly [NodeId, readonly QueueUid[]][] {
+  const queues = [...recovered].flatMap(([uid, { indexes }]) => (indexes.length > 0 && metadata.queueByUid(uid)) || [])
+  const byLeader = grouped(queues, ({ leader }) => leader)
+  byLeader.delete(self)
+  return Array.from(byLeader, ([leader, led]) => [leader, led.map(({ uid }) => uid)])
 }
 
 /** A queue that has messages or notes in the log, as the two histories know it. */
@@ -283,7 +305,7 @@ function factsOf(
     isUnchanged: lost?.isUnchanged,
     lineage: history.lineage,
     uid,
-    leader: lost?.leader ?? self,
+    leader: history.divergedAt === undefined ? (lost?.leader ?? self) : self, // That leader may have forgotten them.
     comparedIn: metadata.lineage,
     limits: protectingLimits(history, lost, metadata),
     lost: end,

@@ -7,8 +7,8 @@ import type { LogHistory } from '../interfaces/control.ts'
 const TERM_IDS = 2 ** 32
 
 /** The data of an elected leader's first entry. */
-export function electedTermData(node: RaftNode, random: Random): Uint8Array {
-  return skippedEntryData(node, { term: node.term, index: node.lastIndex + 1, id: random.below(TERM_IDS) })
+export function electedTermData(node: RaftNode, random: Random, term = node.term): Uint8Array {
+  return skippedEntryData(node, { term, index: node.lastIndex + 1, id: random.below(TERM_IDS) })
 }
 
 /** Every version skips this entry's command, because sequences start at 1. */
@@ -37,5 +37,6 @@ export function logHistoryOf(node: RaftNode, { metadata, appliedIndex, isWhole }
     const proposal = data.length === 0 ? undefined : decodeProposal(data)
     if (proposal?.ok === true) starts = termStartsAfter(starts, proposal.value)
   }
-  return { starts, commitIndex: node.commitIndex, term: node.term, isLeader: node.role === 'leader', isWhole }
+  const { commitIndex, lastIndex, term } = node
+  return { starts, commitIndex, lastIndex, term, isLeader: node.role === 'leader', isWhole }
 }

@@ -2,6 +2,7 @@
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
 import { DEFAULT_SITE, type MemberRecord, type NodeIncarnation } from '@warren/model'
+import { logHistoryOf } from '../consensus/log-history.ts'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { ControlLanes, PeerVitals } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
@@ -74,6 +75,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     /** Whether the node runs a release that cannot be in one cluster with this one. */
     isOfOtherVersion: watch.isOfOtherVersion.bind(watch),
     mismatch: watch.mismatch.bind(watch),
+    historyOf: (node: NodeId) => (node === self.id ? logHistoryOf(replica.node, replica) : watch.historyOf(node)),
     /** Whether the node may still be serving clients, even if it is unreachable. */
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
     /** On the leader: the last index that the node has reported as applied, or 0. */

@@ -118,6 +118,8 @@ export interface LogHistory {
   readonly isLeader: boolean
   /** Whether the log reaches the entry that started the node's lineage. */
   readonly isWhole: boolean
+  /** Older versions omit it. */
+  readonly lastIndex?: number
 }
 
 /** A member's report to the leader of how far it has applied the log (see consensus/visibility). */

@@ -6,7 +6,7 @@
  * The saved form is a list of proposals, each after its length. The first has the `MergeOrigin` as JSON in place of a
  * proposer, which older versions leave empty and do not read.
  */
-import { type Log, ok, type Result, type Timers } from '@warren/kernel'
+import { type Lineage, type Log, ok, type Result, type Timers } from '@warren/kernel'
 import {
   type Command,
   decodeProposal,
@@ -28,17 +28,23 @@ const LOGGED_MAX = 100
 /** Each further attempt to revoke a user's access needs another change to that user within one round trip. */
 const RECHECKS_MAX = 10
 
-/** Returns no bytes if there are no recent changes. */
-export function encodeLostDefinitions(metadata: Metadata): Uint8Array {
+/** Returns no bytes if there are no recent changes. `divergedAt` is as in `Superseded`. */
+export function encodeLostDefinitions(metadata: Metadata, divergedAt?: number): Uint8Array {
   const parts: Uint8Array[] = []
   for (const command of metadata.recentDefinitions()) {
-    const proposer = parts.length === 0 ? JSON.stringify(metadata.mergeOrigin()) : ''
+    const proposer = parts.length === 0 ? JSON.stringify(originOf(metadata, divergedAt)) : ''
     const bytes = encodeProposal({ proposer, sequence: 0, floor: 0, command })
     const length = Buffer.alloc(LENGTH_BYTES)
     length.writeUInt32BE(bytes.length)
     parts.push(length, bytes)
   }
   return Buffer.concat(parts)
+}
+
+/** For the merge, a diverged history is a lineage that no node has drawn. */
+function originOf(metadata: Metadata, since: number | undefined): MergeOrigin {
+  const origin = metadata.mergeOrigin()
+  return since === undefined ? origin : { ...origin, lineages: [...origin.lineages, { lineage: -1 as Lineage, since }] }
 }
 
 interface LostDefinitions {

@@ -7,22 +7,17 @@
  * DIVERGENCE-2 Logs of different lineages are compared only up to their fork.
  * DIVERGENCE-3 A diverged peer counts as unreachable, and only heartbeats pass between the two nodes. Neither changes the
  * other's metadata or messages, because the same uid may name different queues.
- * DIVERGENCE-4 A primary node that has diverged from a leader stops, unless it already serves under another leader. A
- * standby member keeps running, because its site may have to be promoted. A leader with fewer promotions stops no node.
+ * DIVERGENCE-4 Where no majority can decide (MAJORITY-3), a primary node that has diverged from a leader stops, unless it
+ * already serves under another leader. A standby member keeps running, because its site may have to be promoted. A leader
+ * with fewer promotions stops no node.
  */
 import type { TermStart } from '@warren/model'
 import type { LogHistory } from '../interfaces/control.ts'
 
 /** False if the known terms do not prove a divergence. */
 export function haveDiverged(own: LogHistory, theirs: LogHistory, isSameLineage: boolean): boolean {
-  const [ownFirst, theirFirst] = [own.starts[0], theirs.starts[0]]
-  if (ownFirst === undefined || theirFirst === undefined) return false
-
-  // Logs that share the start of a term are equal up to it. A list says nothing about the terms before its first.
-  const shared = own.starts.findLast((start) => theirs.starts.findLast((other) => isSame(start, other)))
-  const from = shared === undefined ? Math.max(ownFirst.index, theirFirst.index) : shared.index + 1
-  const unshared = [...own.starts, ...theirs.starts].filter(({ index }) => index >= from)
-  const differAt = Math.min(...unshared.map(({ index }) => index))
+  if (own.starts.length === 0 || theirs.starts.length === 0) return false
+  const { shared, unshared, differAt } = compareTerms(own, theirs)
 
   if (!isSameLineage) {
     // DIVERGENCE-2. The fork is known only if both lists reach from before it to after it.
@@ -34,6 +29,15 @@ export function haveDiverged(own: LogHistory, theirs: LogHistory, isSameLineage:
   // A term has one leader (RAFT-1), and Raft would not replace the uncommitted entries of a second one.
   const hasRepeatedTerm = new Set(unshared.map(({ term }) => term)).size < unshared.length
   return hasRepeatedTerm || differAt <= Math.max(committedInBoth(own, theirs), committedInBoth(theirs, own))
+}
+
+/** Logs that share the start of a term are equal up to it. A list says nothing about the terms before its first. */
+export function compareTerms(own: LogHistory, theirs: LogHistory) {
+  const shared = own.starts.findLast((start) => theirs.starts.findLast((other) => isSame(start, other)))
+  const from =
+    shared === undefined ? Math.max(own.starts[0]?.index ?? 0, theirs.starts[0]?.index ?? 0) : shared.index + 1
+  const unshared = [...own.starts, ...theirs.starts].filter(({ index }) => index >= from)
+  return { shared, unshared, differAt: Math.min(...unshared.map(({ index }) => index)) }
 }
 
 function isSame(one: TermStart, other: TermStart): boolean {

@@ -80,6 +80,7 @@ export class PeerWatch {
   readonly #rejections = new Map<NodeId, Exclude<PeerMismatch, 'diverged'>>()
   /** The peers whose last heartbeat has shown a diverged log. */
   readonly #diverged = new Set<NodeId>()
+  readonly #histories = new Map<NodeId, Pick<Heartbeat, 'lineage' | 'history'>>()
   #heartbeatAtMs = Number.NEGATIVE_INFINITY
   #heartbeatSequence = 0
 
@@ -157,6 +158,12 @@ export class PeerWatch {
     return this.#clocks.aheadMs(machines.map(({ id }) => id))
   }
 
+  /** The Raft log that a peer of this lineage has last described, whether or not the peer is up. */
+  historyOf(node: NodeId): LogHistory | undefined {
+    const known = this.#histories.get(node)
+    return known?.lineage === this.#options.lineage() ? known.history : undefined
+  }
+
   /** Sends heartbeats now, so that changed vitals arrive before the next message. */
   beat(): void {
     for (const node of this.#book.peers.keys()) this.beatTo(node)
@@ -222,6 +229,7 @@ export class PeerWatch {
       this.#clocks.forget(node)
       this.#rejections.delete(node)
       this.#diverged.delete(node)
+      this.#histories.delete(node)
     }
     lanes.setPeers(this.peers())
   }
@@ -259,11 +267,12 @@ export class PeerWatch {
       name,
       host,
       clusterPort,
-      history: _history,
+      history,
       settings: _settings,
       clock: _clock,
       ...vitals
     } = heartbeat
+    this.#histories.set(id, { lineage: vitals.lineage, history })
     if (this.#hasDiverged(id, heartbeat)) {
       this.#handleDiverged(id, heartbeat)
       return
@@ -316,7 +325,7 @@ export class PeerWatch {
       this.#diverged.add(id)
       log.error('metadata has diverged from that of another node: nothing is replicated between the two', {
         node: name,
-        help: 'one of them was restored from an older copy: forget and reset the nodes whose data you give up',
+        help: 'one of them was restored from an older copy: start all nodes; if this remains, forget and reset the nodes whose data you give up',
       })
       this.#detect({ kind: 'diverged', node: id })
       this.beatTo(id)

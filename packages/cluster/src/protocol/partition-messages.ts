@@ -146,6 +146,8 @@ export interface Superseded {
   readonly lineage: Lineage
   /** The forced promotions of that lineage. With more than the node's own, the node's primary site was lost. */
   readonly promotions?: number | undefined
+  /** Set if the lineage is the node's own, whose majority has other entries from this Raft index on (MAJORITY-3). */
+  readonly divergedAt?: number | undefined
   /** The members to dial in the new lineage. */
   readonly members: readonly Peer[]
 }

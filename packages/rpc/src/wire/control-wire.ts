@@ -192,7 +192,8 @@ function historyFromWire(history: warren.peer.LogHistory.$Properties): LogHistor
   const starts = (history.starts ?? []).map(({ term, index, id, forkedAfter }) => {
     return { term: term ?? 0, index: index ?? 0, id: id ?? 0, forkedAfter: forkedAfter ?? undefined }
   })
-  return { starts, ...withDefaults(history, { commitIndex: 0, term: 0, isLeader: false, isWhole: false }) }
+  const end = history.lastIndex != null && { lastIndex: history.lastIndex }
+  return { starts, ...end, ...withDefaults(history, { commitIndex: 0, term: 0, isLeader: false, isWhole: false }) }
 }
 
 function isAlarm(text: string): text is Alarm {

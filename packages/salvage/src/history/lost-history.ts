@@ -3,11 +3,20 @@
  * led, mirrored, copied as a standby member or once had in sync. The file is written before the Raft state is discarded, and removed once
  * `saveForSalvage` has saved the messages.
  */
+
 import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
-import { hasCapability, keepsCopy, type Metadata, type QueueRecord } from '@warren/model'
+import {
+  completeReplicas,
+  hasCapability,
+  historyPointOf,
+  keepsCopy,
+  type Metadata,
+  type QueueRecord,
+} from '@warren/model'
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
 import { type Declaration, declarationOf } from './lost-declaration.ts'
 import { parseObject } from './parse-object.ts'
+import { promotesAnyMirror } from './salvage-plan.ts'
 
 const FILE = 'lost-history.json'
 const FORMAT_VERSION = 1
@@ -25,6 +34,8 @@ export interface LostHistory extends LostSites {
   readonly incarnation: number
   /** The last Raft index that the node applied in that history. Older versions omit it. */
   readonly appliedIndex?: number
+  /** The first Raft index at which the winning history differs, although it has the same lineage (MAJORITY-3). */
+  readonly divergedAt?: number | undefined
   /** False if the history may have had changes that `queues` does not show. */
   readonly isComplete: boolean
   /** The members that were running on the losing side at its end. */
@@ -63,6 +74,10 @@ export interface LostQueue extends QueueIdentity, Pick<QueueRecord, 'leader' | '
   readonly mayHaveMore?: readonly NodeId[]
   /** Older versions omit them. */
   readonly limits?: DropLimits
+  /** The node was replaced while another one had a complete replica, so the queue has not forked (WIPED-5). */
+  readonly isOutdated?: true | undefined
+  /** With `divergedAt`: the queue's last epoch that began before it, or 0 if the queue was declared later. */
+  readonly sharedEpoch?: number | undefined
   /** Only for a durable queue. Older versions omit it. */
   readonly declaration?: Declaration | undefined
 }
@@ -84,6 +99,9 @@ interface HistoryToLeave {
   readonly partedOf: (uid: QueueUid) => readonly PartedMirror[]
   /** As the node last knew them, for a node that has no metadata left. */
   readonly sites?: LostSites
+  readonly divergedAt?: number | undefined
+  /** The history has not forked: an empty node has replaced this one. */
+  readonly wasReplaced?: boolean
 }
 
 export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Promise<void> {
@@ -106,7 +124,10 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
     const declaration = metadata && record.durable ? declarationOf(metadata, record) : undefined
-    queues.push({ ...identity, leader, epoch, epochs, extraRanges, syncSet, parted, mayHaveMore, limits, declaration })
+    const isOutdated = (leaving.wasReplaced && staysComplete(record, self)) || undefined
+    const fork = { isOutdated, sharedEpoch: sharedEpochOf(record, leaving) }
+    const replicas = { leader, epoch, epochs, extraRanges, syncSet, parted, mayHaveMore }
+    queues.push({ ...identity, ...replicas, ...fork, limits, declaration })
   }
   // A ram node that was not running has no metadata left.
   const isComplete = metadata?.member(self) !== undefined
@@ -118,6 +139,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     lineage,
     incarnation,
     appliedIndex,
+    divergedAt: leaving.divergedAt,
     isComplete,
     running,
     queues,
@@ -125,6 +147,25 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     part: 0,
     ...sites,
   })
+}
+
+/** WIPED-5. Whether the other replicas keep every message, although an empty node takes this node's place. */
+function staysComplete(record: QueueRecord, self: NodeId): boolean {
+  const others = completeReplicas(record).filter((node) => node !== self).length
+  if (!promotesAnyMirror(record)) return others > 0
+
+  // The policy may promote the empty mirror, unless that takes two failures during its synchronisation.
+  return others > 1 && record.settings.mirroring?.syncMode === 'automatic'
+}
+
+function sharedEpochOf({ uid, epochs }: QueueRecord, { metadata, divergedAt }: HistoryToLeave): number | undefined {
+  if (metadata === undefined || divergedAt === undefined) return undefined
+  const isForked = (id: number): boolean => historyPointOf(metadata, id).index >= divergedAt
+  if (isForked(uid)) return 0
+
+  // The record lists only the latest epochs.
+  const lastShared = epochs.findLast(({ begunAt }) => !isForked(begunAt))
+  return lastShared?.epoch ?? 1
 }
 
 /**

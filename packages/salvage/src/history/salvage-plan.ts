@@ -12,9 +12,19 @@
  * unsynced messages, and any other member of its sync set, or of a quorum queue's last majority, may be promoted first.
  * PLAN-3 Messages of later epochs exist only on the losing side, and their indexes may name other messages on the
  * winning side. They must leave the log.
+ * PLAN-8 After a divergence, a member of the sync set may have forgotten messages, so PLAN-1 does not hold. The leader's
+ * log says which messages the queue has never had (POSITION-4).
  */
+import { type LogPosition, restartIndexOf } from '@warren/broker'
 import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
-import { commonEpoch, commonIndexEnd, completeReplicas, type QueueRecord } from '@warren/model'
+import {
+  commonEpoch,
+  commonIndexEnd,
+  completeReplicas,
+  endOfEpoch,
+  hasOtherCopy,
+  type QueueRecord,
+} from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 
 export interface SalvagePlan {
@@ -75,8 +85,33 @@ export function planSalvage(
   return { keepFrom: staysHere ? sharedEnd : firstLacked, dropFrom: sharedEnd, comparedBelow: sharedEnd }
 }
 
+/** PLAN-8. `position` is that of the winning side's leader, if it has answered. */
+export function planAfterDivergence(
+  { running }: Pick<LostHistory, 'running'>,
+  lost: LostQueue,
+  found: QueueRecord,
+  self: NodeId,
+  position: LogPosition | undefined,
+): SalvagePlan {
+  const { sharedEpoch = 1 } = lost
+  const staysHere = isOnlyHere(found, self)
+  if (staysHere && lost.leader === self && !hasOtherCopy(found)) return NO_SALVAGE
+
+  const sharedEnd = Math.min(endOfEpoch(lost, sharedEpoch).min, endOfEpoch(found, sharedEpoch).max)
+  const plan = (hadUpTo: number): SalvagePlan => {
+    return { keepFrom: Math.min(sharedEnd, hadUpTo + 1), dropFrom: sharedEnd, comparedBelow: sharedEnd }
+  }
+  if (position === undefined) return plan(staysHere ? NOTHING : 0)
+  const restartIndex = restartIndexOf(position, sharedEpoch)
+  if (restartIndex !== undefined) return plan(restartIndex)
+
+  // The queue has not restarted without this node. If this node has worked alone, it was the one with the older disk.
+  const isIndexReliable = position.lastIndex < sharedEnd || running.every((node) => node === self)
+  return plan(isIndexReliable ? position.lastIndex : 0)
+}
+
 /** The policy also promotes a mirror that is not in sync. */
-function promotesAnyMirror({ settings }: QueueRecord): boolean {
+export function promotesAnyMirror({ settings }: QueueRecord): boolean {
   const { promoteOnFailure, promoteOnShutdown } = settings.mirroring ?? {}
   return promoteOnFailure === 'always' || promoteOnShutdown === 'always'
 }

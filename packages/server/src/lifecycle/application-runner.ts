@@ -226,7 +226,12 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     log.error('data directory restored from an older copy: queues without another replica lack their newer messages', {
       node: identity.now.name,
     })
-    await identity.keep({ ...identity.now, incarnation: restored.unusedIncarnation, unannounced: undefined })
+    await identity.keep({
+      ...identity.now,
+      incarnation: restored.unusedIncarnation,
+      unannounced: undefined,
+      isOutdated: true,
+    })
     return stopAsked.aborted ? this.#notStarted({ kind: 'stopped' }, stopAsked) : this.#start()
   }
 

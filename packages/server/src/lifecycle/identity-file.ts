@@ -15,6 +15,8 @@ export interface Identity {
   readonly incarnation: Incarnation
   /** The latest starts, which have not been announced (RESTORED-1). Void if an older version has started after `last`. */
   readonly unannounced?: { readonly first: Incarnation; readonly last: Incarnation } | undefined
+  /** The logs may lack messages for which the cluster counts on them, and the node has yet to report that (RESTORED-2). */
+  readonly isOutdated?: true | undefined
   /** The other members as last known. They are dialled before the metadata is available. */
   readonly contacts: readonly Peer[]
   /** The longest configured heartbeat interval under which the node may have confirmed a current lease (MIXED-3). */

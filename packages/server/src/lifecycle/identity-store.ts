@@ -24,6 +24,8 @@ export interface IdentityFiles {
 export interface LeftHistory {
   readonly metadata: Metadata
   readonly partedOf: (uid: QueueUid) => readonly PartedMirror[]
+  readonly divergedAt?: number | undefined
+  readonly wasReplaced?: boolean
 }
 
 export class IdentityStore {
@@ -84,16 +86,19 @@ export class IdentityStore {
       storedHeartbeatMs: this.#now.heartbeatMs,
       storeHeartbeat: (heartbeatMs) => this.keep({ ...this.#now, heartbeatMs }),
       storeAnnouncement: () => this.keep({ ...this.#now, unannounced: undefined }),
+      isOutdated: this.#now.isOutdated === true,
+      storeLossReport: () => this.keep({ ...this.#now, isOutdated: undefined }),
     }
   }
 
   /** Leaves the current lineage, with its Raft state, for the one that won. */
-  async follow({ lineage, promotions, members }: Superseded, left: LeftHistory): Promise<void> {
-    await this.rememberHistory(left)
-    await rememberDefinitions(this.#files.disk, left.metadata)
+  async follow({ lineage, promotions, members, divergedAt }: Superseded, left: LeftHistory): Promise<void> {
+    await this.rememberHistory({ ...left, divergedAt })
+    await rememberDefinitions(this.#files.disk, left.metadata, divergedAt)
     const contacts = members.filter(({ id }) => id !== this.#now.id)
     const blank = { isOnlyDisc: false, lacksMetadata: true, mustForgetRaft: true }
-    await this.keep({ ...this.#now, contacts, lineage, promotions, ...blank })
+    const isOutdated = divergedAt === undefined ? this.#now.isOutdated : true
+    await this.keep({ ...this.#now, contacts, lineage, promotions, isOutdated, ...blank })
     await this.#forgetRaft()
   }
 

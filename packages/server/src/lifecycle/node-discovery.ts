@@ -25,6 +25,7 @@ import { type FormationHost, formCluster } from './formation/form-cluster.ts'
 import { FormationCallers } from './formation/formation-callers.ts'
 import type { PeerState } from './formation/formation-rules.ts'
 import { SeparateClusterGuard } from './formation/separate-cluster.ts'
+import { watchForEmptyVoter } from './history/empty-voter.ts'
 import { isBlank } from './identity-file.ts'
 import type { IdentityStore } from './identity-store.ts'
 import type { OwnMembership } from './own-membership.ts'
@@ -145,6 +146,8 @@ export class NodeDiscovery {
     const onWait = (waitsFor: string): void => {
       state.waitsFor = waitsFor
     }
+
+    if (identity.now.contacts.length > 1) void watchForEmptyVoter(this.#dependencies, state)
 
     const hasDiscovery = config.formation !== undefined
     if (hasDiscovery) await this.#leaveImage()

@@ -51,6 +51,8 @@ import { DiskWatch } from './disk/disk-watch.ts'
 import { WatchedDisk } from './disk/watched-disk.ts'
 import type { Fence } from './fence.ts'
 import { type HeartbeatRecord, recordHeartbeat } from './former-heartbeat.ts'
+import { isThere, LogComparison } from './history/log-comparison.ts'
+import { markLogWhileDegraded } from './history/log-markers.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
 import { PeerLogs } from './history/peer-logs.ts'
 import type { ReplacedNode } from './history/replaced-node.ts'
@@ -242,7 +244,8 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
     log: log.scope('queue'),
   })
   const streams = { ...storage, salvage: savedStreams }
-  const { messageLog, recovered } = await openMessageLog(brokerOptions, metadata, storage.store, onStop)
+  const comparison = new LogComparison(metadata, { ...options, log: log.scope('queue') })
+  const { messageLog, recovered } = await openMessageLog(brokerOptions, metadata, storage.store, comparison, onStop)
   queueWrites = () => messageLog.durableSequence
   const stored = { metadata, messageLog, streams }
   const opened = host.openServices(
@@ -252,10 +255,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const { broker } = opened
   vitals = () => ({ ...opened.vitals(), syncedBlock: messageLog.syncedBlock })
   await nextTurn(timers)
-  if (!metadata.isStandby) {
-    await announce(metadata)
-    await settled(metadata, broker, options)
-  }
+  await enterCluster(options, { ...stored, broker, comparison }, onStop)
   const fence = openFence(metadata, broker.turn.scheduler, options, () => isLinked(metadata, broker))
   onStop('fence', () => fence.stop())
   const clientListeners = host.createListeners(opened, fence, onStop)
@@ -382,10 +382,12 @@ async function openMessageLog(
   options: CoreOptions,
   service: MetadataService,
   streams: StreamOptions['store'],
+  comparison: LogComparison,
   onStop: OnStop,
 ): Promise<Pick<BrokerOptions, 'recovered'> & { readonly messageLog: MessageLog }> {
   const { self, disk, crc32, clock, timers, onFailure } = options
   const log = options.log.scope('storage')
+  const lossWatcher = watchLogLoss(service, streams, { ...options, log })
   const opened = await MessageLog.open({
     ...options.messageLog,
     disk: await disk.subdirectory('messages'),
@@ -396,13 +398,14 @@ async function openMessageLog(
     pause: () => nextTurn(timers),
     takeContent,
     nowMs: clock.wallMs(),
-    lossWatcher: watchLogLoss(service, streams, self, log),
+    lossWatcher,
     onFailure,
   })
   onStop('message log', async () => {
     await opened.log.close()
     service.sendVitals() // PEERLOG-1
   })
+  await lossWatcher.recovered(opened.log, opened.recovered)
   const recovered = await saveForSalvage({
     disk,
     crc32,
@@ -412,15 +415,11 @@ async function openMessageLog(
     recovered: opened.recovered,
     log,
     peers: salvagePeers(service),
+    askPositions: (node, uids) => comparison.positionsOn(node, uids),
     isThere: (node) => isThere(service, node),
   })
+  await comparison.noteRestarts(opened.log, recovered)
   return { messageLog: opened.log, recovered }
-}
-
-/** Whether the node is reachable in the incarnation that the metadata lists as running. */
-function isThere(service: MetadataService, node: NodeId): boolean {
-  const member = service.metadata.member(node)
-  return member?.running === true && service.reachable(node, member.incarnation)
 }
 
 function openBroker(
@@ -452,6 +451,22 @@ async function startSalvage(
     clock,
     timers,
   })
+}
+
+/** Compares the logs with those of the other nodes, and then announces the start. */
+async function enterCluster(
+  options: CoreOptions,
+  parts: Pick<StoredParts, 'metadata' | 'messageLog' | 'streams'> & { broker: Broker; comparison: LogComparison },
+  onStop: OnStop,
+): Promise<void> {
+  const { metadata, messageLog, streams, broker, comparison } = parts
+  if (metadata.isStandby) return
+  const writes = (): number => messageLog.syncedBlock + streams.store.diskBytes
+  onStop('log markers', markLogWhileDegraded(metadata, options.timers, writes))
+  onStop('log comparison', comparison.serve(broker.directory))
+  await comparison.yieldToNewerLogs(broker.directory)
+  await announce(metadata)
+  await settled(metadata, broker, options)
 }
 
 /** Marks this node as running before it accepts clients. From then on, other nodes forward requests to it. */

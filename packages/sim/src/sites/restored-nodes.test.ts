@@ -130,22 +130,38 @@ describe('a restored primary site', () => {
   })
 })
 
-test('a node with newer data than a restored majority stops, and does not start again (DIVERGENCE-4)', async () => {
-  const scenario = await Scenario.withSites(3)
+test('a running node with newer data than a restored majority rejoins it with that data (MAJORITY-3)', async () => {
+  const scenario = await Scenario.withSites(3, 0)
   const { cluster, east } = scenario
   const [newest, ...older] = east
   const restores = older.map((node) => snapshot(scenario, node))
+  cluster.streams.damaged.add(newest.id)
   await addNewerData(scenario)
 
   cluster.isolate([newest.id])
   for (const restore of restores) restore()
   await restart(scenario, older)
   cluster.network.healAll()
-  await cluster.poll('the node stops', WAIT_MS, () => !newest.isRunning)
+  await cluster.pass(10_000)
+
+  for (const queue of QUEUES) expect(await scenario.consume(newest, queue), queue).toEqual(ALL_MESSAGES)
+})
+
+test('one of two nodes has no majority, so it refuses to start beside a restored leader (DIVERGENCE-4)', async () => {
+  const scenario = await Scenario.withSites(2, 0)
+  const [newest, older] = scenario.east
+  newest.stopApp(async () => {})
+  await scenario.cluster.pass(3_000)
+  const restore = snapshot(scenario, older)
+  await restart(scenario, [newest])
+  await addNewerData(scenario)
+
+  newest.crash()
+  restore()
+  await restart(scenario, [older])
   await restart(scenario, [newest])
 
   expect(newest.refusal.text).toMatch(/newer data.*forget_cluster_node/)
-  await scenario.declare(older[0], 'served')
 })
 
 describe('a single restored node', () => {
@@ -164,7 +180,7 @@ describe('a single restored node', () => {
     await restoreAfterRestarts(scenario, leader)
     for (const _ of [1, 2]) await restart(scenario, [leader])
 
-    expect(leader.refusal?.text).toEqual(expect.stringMatching(/restored from an older copy.*'classic'/))
+    for (const queue of QUEUES) expect(await scenario.consume(leader, queue), queue).toEqual(ALL_MESSAGES)
   })
 
   test('is detected after interrupted starts (RESTORED-1)', async () => {
@@ -185,7 +201,8 @@ describe('a single restored node', () => {
     cluster.network.healAll()
     await restart(scenario, [leader])
 
-    expect(leader.refusal?.text).toEqual(expect.stringMatching(/restored from an older copy.*'classic'/))
+    expect(leader.incarnation, 'the node has skipped the incarnations that it may have used').toBeGreaterThan(1_000)
+    for (const queue of QUEUES) expect(await scenario.consume(leader, queue), queue).toEqual(ALL_MESSAGES)
   })
 
   test('does not use its last incarnation again as a standby member (LEARNER-7)', async () => {
@@ -247,10 +264,8 @@ test.each(SEEDS)(
     }
     await cluster.pass(15_000)
 
-    const refused = east.filter(({ refusal }) => refusal?.kind === 'diverged')
     const serving = east.filter(({ isServing }) => isServing)
-    if (refused.length * 2 > east.length) return // No majority is left, and the operator has been told why.
-    expect(serving.length + refused.length, 'each primary node serves or is refused').toBe(east.length)
+    expect(serving.length, 'each primary node serves').toBe(east.length)
 
     for (const name of bodies('restored', 12)) await scenario.declare(serving[0], name)
     await cluster.pass(2_000)

@@ -12,14 +12,30 @@
  * has a good copy of the damaged chunks, because LEAD-2 would then hand the stream back.
  * LEAD-4 A log that was lost or is being copied again may lack any number of confirmed chunks, so a log that extends it
  * is better even with damage. A log without files counts as lost, except at the first leader of a stream.
+ * LEAD-5 Any log may be an older copy until it has been compared once since its node started. It waits for the reachable
+ * replicas that were once in sync, and yields to an undamaged log that extends it or has chunks of a later epoch.
  */
 import type { NodeId } from '@warren/kernel'
-import { completeReplicas, hasCapability, type QueueRecord, standbySourcesOf } from '@warren/model'
+import {
+  type Command,
+  completeReplicas,
+  type HistoryPoint,
+  hasCapability,
+  historyPointOf,
+  type QueueRecord,
+  standbySourcesOf,
+  wasInSync,
+} from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import type { LogSummary } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
+
+/** LEAD-5. A reachable node answers once it has recovered its message log, which can take this long. */
+const STARTING_MS_MAX = 60_000
+/** A replica refuses while it has not applied the epoch, but also if it cannot open its log. */
+const REFUSALS_MAX = 3
 
 interface Candidate {
   readonly log: StreamLog
@@ -43,6 +59,8 @@ export class LeadCheck {
   readonly #answers = new Map<NodeId, Answer>()
   readonly #asked = new Set<NodeId>()
   readonly #earlierRestores: number
+  readonly #refusals = new Map<NodeId, number>()
+  readonly #startedMs: number
   #isProposing = false
   #isClosed = false
 
@@ -51,6 +69,7 @@ export class LeadCheck {
     this.#replica = replica
     this.#candidate = candidate
     this.#lead = lead
+    this.#startedMs = node.clock.nowMs()
     this.#earlierRestores = node.metadata.metadata.sites.streamRestores ?? 0
   }
 
@@ -70,6 +89,7 @@ export class LeadCheck {
     const answered: Reply<LogSummary> = (result) => {
       const { record } = this.#replica
       this.#asked.delete(node)
+      if (!result.ok) this.#refusals.set(node, (this.#refusals.get(node) ?? 0) + 1)
       if (!result.ok || this.#isClosed || record === undefined) return
       const { epochs, endIndex } = result.value
       this.#answers.set(node, { ...result.value, node, commonIndex: this.#candidate.log.commonIndex(epochs, endIndex) })
@@ -82,7 +102,8 @@ export class LeadCheck {
   /** Returns whether this node leads now. */
   #decide(record: QueueRecord): boolean {
     const { nodeId, metadata, log } = this.#node
-    const to = this.#bestLeader(record)
+    const best = this.#bestLeader(record)
+    const to = best === nodeId ? this.#furthestReplica(record) : best
     if (to === nodeId && this.#needsRestore(record)) {
       this.#proposeRestore(record)
       return false
@@ -94,7 +115,11 @@ export class LeadCheck {
     } else if (to !== undefined && !this.#isProposing && metadata.metadata.member(to)?.running === true) {
       log.warn('stream replica may lack confirmed messages: handing the stream to another', this.#replica.logFields)
       this.#isProposing = true
-      metadata.propose({ kind: 'transferLeader', uid: record.uid, to, isRescue: true }, () => {
+      const { uid, epoch } = record
+      const command: Command = completeReplicas(record).includes(to)
+        ? { kind: 'transferLeader', uid, to, isRescue: true }
+        : { kind: 'yieldReplica', uid, epoch, node: nodeId, to }
+      metadata.propose(command, () => {
         this.#isProposing = false
       })
     }
@@ -121,6 +146,37 @@ export class LeadCheck {
     metadata.propose({ kind: 'restoreStream', uid, epoch, earlierRestores: this.#earlierRestores }, () => {
       this.#isProposing = false
     })
+  }
+
+  /** LEAD-5. Undefined while answers are missing. */
+  #furthestReplica(record: QueueRecord): NodeId | undefined {
+    const { nodeId, metadata, clock } = this.#node
+    const isExempt = this.#replica.isCompared || record.epoch === 1 || this.#candidate.isPromoted
+    if (isExempt || !hasCapability(metadata.metadata.featureFlags, 'comparesLogs')) return nodeId
+
+    const reachable = record.mirrors.filter((node) => wasInSync(record, node) && metadata.reachable(node))
+    const isAwaited = (node: NodeId): boolean =>
+      !this.#answers.has(node) && (this.#refusals.get(node) ?? 0) < REFUSALS_MAX
+    if (reachable.some(isAwaited) && clock.nowMs() - this.#startedMs < STARTING_MS_MAX) return undefined
+
+    const ahead = reachable.flatMap((node) => this.#answers.get(node) ?? []).filter((other) => this.#isAhead(other))
+    ahead.sort((a, b) => this.#lastEpochOf(b).index - this.#lastEpochOf(a).index || b.endIndex - a.endIndex)
+    return ahead[0]?.node ?? nodeId
+  }
+
+  #isAhead(other: Answer): boolean {
+    const { own } = this.#candidate
+    const hasDamage = isDamaged(own) || isDamaged(other) || (other.gapEndIndex ?? 0) > 0
+    if (hasDamage || (isLost(other) && !isLost(own)) || other.commonIndex >= other.endIndex) return false
+
+    // The chunks of another history are republished instead (STREAM-6).
+    const lastEpoch = this.#lastEpochOf(other)
+    if (!this.#node.metadata.metadata.includes(lastEpoch)) return false
+    return other.commonIndex >= own.endIndex || lastEpoch.index > this.#lastEpochOf(own).index
+  }
+
+  #lastEpochOf({ epochs }: LogSummary): HistoryPoint {
+    return historyPointOf(this.#node.metadata.metadata, epochs.at(-1)?.epoch ?? 0)
   }
 
   /** Undefined while answers are missing. */

@@ -36,6 +36,8 @@ export class LocalReplica {
   committed = NOTHING_COMMITTED
   /** Whether the log is a prefix of the current leader's. The leader or the follower sets it. */
   isCurrent = false
+  /** Whether the log has been compared with another replica's, or has led, since this node started (LEAD-5). */
+  isCompared = false
   /** Why the log cannot be opened or cannot lead, if that is so. */
   failure: string | undefined = undefined
   /** Increases when the log's readers become invalid. */
@@ -101,11 +103,22 @@ export class LocalReplica {
   async open(): Promise<StreamLog> {
     const log = this.#log ?? (await this.#openLog())
     const former = this.#node.diverged.nameOf(this.uid)
-    if (former === undefined || this.record === undefined || isSameQueue(former, this.record)) return log
+    if (former === undefined || this.record === undefined) return log
+    await this.#node.diverged.cutOnce(this.uid, (divergedAt) => this.#cutDiverged(log, former, divergedAt))
+    if (this.record === undefined || isSameQueue(former, this.record)) return log
     this.#isReplacing = true // DIVERGED-4. The log stays hidden if saving it fails.
     await this.#discard(log, await this.#saveFrom(log, former, 0, () => true), true)
     await this.#node.diverged.unmark(this.uid)
     return log
+  }
+
+  /** DIVERGED-6 */
+  async #cutDiverged(log: StreamLog, name: StreamName, divergedAt: number): Promise<void> {
+    const { metadata } = this.#node.metadata
+    const first = log.epochs.find(({ epoch }) => historyPointOf(metadata, epoch).index >= divergedAt)
+    if (first === undefined) return
+    const saved = await this.#saveFrom(log, name, first.firstIndex, () => true)
+    await this.#discard(log, saved, first.firstIndex < Math.max(log.firstIndex, log.commitIndex))
   }
 
   async #openLog(): Promise<StreamLog> {
@@ -263,6 +276,7 @@ export class LocalReplica {
   /** The log is a prefix of the current leader's from now on, and has all confirmed chunks at `completeAtIndex`. */
   becomeCurrent(log: StreamLog, completeAtIndex: number): void {
     this.isCurrent = true
+    this.isCompared = true
     this.#completeAtIndex = completeAtIndex
     if (this.#isVerificationDue(log)) this.#verify(log)
     log.flush() // The previous epoch may have ended between an append and its flush.

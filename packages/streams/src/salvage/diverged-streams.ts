@@ -8,6 +8,8 @@
  * DIVERGED-3 A file is removed only once its messages are committed again, at new offsets.
  * DIVERGED-4 A forced start can give one uid, and so one first epoch, to two streams (decision 0010). A log that is
  * marked as the other stream is saved, emptied and unmarked before any use.
+ * DIVERGED-6 Diverged histories of one lineage can give one id to two epochs. So the chunks of the epochs that began after
+ * the divergence are saved and removed before any use of the log.
  */
 
 import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, chunkFirstIndex } from '@warren/codec'
@@ -31,6 +33,8 @@ export type StreamName = QueueIdentity & Pick<SavedStream, 'hadTarget'>
 type Mark = Pick<StreamName, 'uid'> &
   Partial<Omit<SavedStream, 'fork' | 'summary'>> & {
     isMoving?: boolean
+    /** As in `LostHistory`, until DIVERGED-6 has been carried out. */
+    divergedAt?: number | undefined
     /** The lost history is incomplete, so the absence of a name does not prove that the stream was deleted. */
     mayBeOmitted?: boolean
   }
@@ -62,14 +66,20 @@ export class DivergedStreams {
         { uid, vhost, name, isUnchanged, lost: { end, limits }, declaration },
       ]),
     )
-    const { promotions, wasStandby } = history
+    const { promotions, wasStandby, divergedAt } = history
+    const outdated = new Set(history.queues.flatMap(({ uid, isOutdated }) => (isOutdated === true ? uid : [])))
     for (const uid of uids) {
+      if (outdated.has(uid)) continue // WIPED-5
       // A log that is still marked has the chunks of the earlier history, which may need an operator (DIVERGED-5).
       const earlier = diverged.#marks.get(uid)
       if (earlier?.isMoving === true) continue // The rest of the log belongs to the files of that history.
       const sites = earlier?.sites ?? { promotions, wasStandby }
       const unnamed = history.isComplete ? { uid } : { uid, mayBeOmitted: true }
-      diverged.#marks.set(uid, { ...(lost.get(uid) ?? earlier ?? unnamed), sites })
+      diverged.#marks.set(uid, {
+        ...(lost.get(uid) ?? earlier ?? unnamed),
+        sites,
+        divergedAt: divergedAt ?? earlier?.divergedAt,
+      })
     }
     await diverged.#writeMarks() // DIVERGED-1
     return diverged
@@ -77,6 +87,18 @@ export class DivergedStreams {
 
   isMarked(uid: QueueUid): boolean {
     return this.#marks.has(uid)
+  }
+
+  /** DIVERGED-6. `cut` gets the Raft index of the divergence, unless the log has been cut already. */
+  async cutOnce(uid: QueueUid, cut: (divergedAt: number) => Promise<void>): Promise<void> {
+    const mark = this.#marks.get(uid)
+    if (mark?.divergedAt === undefined) return
+    await cut(mark.divergedAt)
+    this.#marks.set(uid, { ...mark, divergedAt: undefined })
+    await this.#writeMarks().catch((error: unknown) => {
+      this.#marks.set(uid, mark)
+      throw error
+    })
   }
 
   /** The name that a marked stream had in the lost history. */

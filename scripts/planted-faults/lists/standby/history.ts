@@ -2,6 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const RESTORED = 'packages/sim/src/sites/restored-nodes.test.ts'
+const MAJORITY = 'packages/sim/src/formation/intact-majority.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
 const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
 
@@ -34,7 +35,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'messages-leave-no-marker': ['cluster.markLog()', 'true', 'DIVERGENCE-5'],
   }),
   ...faultsIn('history', 'packages/server/src/lifecycle/identity-store.ts', RESTORED, {
-    'restarts-end-the-refusal': ['unannounced?.last === previous', 'false', 'RESTORED-2'],
+    'restarts-hide-the-restore': ['unannounced?.last === previous', 'false', 'RESTORED-2'],
   }),
   ...faultsIn('history', 'packages/cluster/src/sites/standby-member.ts', RESTORED, {
     'restored-standby-continues': ['this.#options.onRestored()', 'return', 'LEARNER-7'],
@@ -45,5 +46,26 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('history', 'packages/streams/src/protocol/offset-gaps.ts', PROMOTED, {
     'offsets-are-used-again': ['String(step * OFFSET_STEP)', "'0'", 'OFFSETGAP-1'],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', MAJORITY, {
+    'an-older-queue-leads': ['isAhead(position, furthest)', 'false', 'COMPARE-1'],
+  }),
+  ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', MAJORITY, {
+    'an-older-stream-leads': ['ahead[0]?.node ?? nodeId', 'nodeId', 'LEAD-5'],
+  }),
+  ...faultsIn('majority', 'packages/cluster/src/membership/intact-majority.ts', MAJORITY, {
+    'a-learner-keeps-its-log': ["? 'always' :", "? 'asVoter' :", 'MAJORITY-2'],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MAJORITY, {
+    'a-fork-leaves-no-marker': ['service.markLog()', 'true', 'MAJORITY-4'],
+  }),
+  ...faultsIn('majority', 'packages/salvage/src/history/salvage-plan.ts', MAJORITY, {
+    'consumed-messages-are-republished': ['plan(restartIndex)', 'plan(0)', 'PLAN-8'],
+  }),
+  ...faultsIn('majority', 'packages/broker/src/queues/standby/fetching/replica-restore.ts', MAJORITY, {
+    'settled-messages-are-restored': ['left.without(settled)', 'left', 'RESORT-12'],
+  }),
+  ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', MAJORITY, {
+    'two-epochs-share-an-id': ['.index >= divergedAt', '.index < 0', 'DIVERGED-6'],
   }),
 ]

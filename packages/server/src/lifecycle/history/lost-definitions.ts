@@ -10,9 +10,9 @@ const FILE = 'lost-definitions'
 const ATTEMPTS = 6
 
 /** An existing file is not replaced: its definitions are not merged yet, so the node has not served clients since. */
-export async function rememberDefinitions(disk: Disk, metadata: Metadata): Promise<void> {
+export async function rememberDefinitions(disk: Disk, metadata: Metadata, divergedAt?: number): Promise<void> {
   if ((await disk.readFile(FILE)) !== undefined) return
-  const bytes = encodeLostDefinitions(metadata)
+  const bytes = encodeLostDefinitions(metadata, divergedAt)
   if (bytes.length > 0) await disk.replaceFile(FILE, bytes)
 }
 

@@ -2,8 +2,9 @@
  * The return of a data directory whose member an empty node has replaced (decision 0076).
  *
  * WIPED-5 The node joins again under its old id, and so replaces its successor on the same conditions. It first records its
- * metadata as a lost history. Salvage then republishes the messages that the cluster may lack, also after a crash. The
- * Raft log stays: the node catches up like any member that has been down.
+ * metadata as a lost history. Salvage then republishes the queues of which it had the only complete replica, also after a
+ * crash. For every other queue it is an outdated replica. The Raft log stays:
+ * the node catches up like any member that has been down.
  */
 import type { Peer } from '@warren/cluster'
 import type { NodeName, Result } from '@warren/kernel'
@@ -25,7 +26,7 @@ export interface ReplacedNode {
 interface ReturnDependencies extends Pick<FormationHost, 'log' | 'clock' | 'timers' | 'onWait'> {
   readonly identity: {
     readonly now: { readonly name: NodeName }
-    rememberHistory(left: { metadata: Metadata; partedOf: () => [] }): Promise<void>
+    rememberHistory(left: { metadata: Metadata; partedOf: () => []; wasReplaced: true }): Promise<void>
   }
   readonly membership: { rejoin(through: readonly Peer[], signal: AbortSignal): Promise<Result<void, string>> }
 }
@@ -38,8 +39,10 @@ export async function returnToCluster(
 ): Promise<void> {
   const { identity, membership, timers, log } = dependencies
   const { name } = identity.now
-  log.warn('this node was replaced while it was down: rejoining, and republishing its messages', { node: name })
-  await identity.rememberHistory({ metadata, partedOf: () => [] })
+  log.warn('this node was replaced while it was down: rejoining, and republishing the messages that only it has', {
+    node: name,
+  })
+  await identity.rememberHistory({ metadata, partedOf: () => [], wasReplaced: true })
 
   const waiting = new WaitingLog(dependencies)
   const others = members.filter((member) => member.name !== name)

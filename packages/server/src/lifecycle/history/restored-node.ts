@@ -3,12 +3,12 @@
  *
  * RESTORED-1 Before a node announces a start, it records that in its data directory. So if the metadata has a later
  * incarnation, the directory is older than the node's last start. Interrupted and refused starts do not change that.
- * RESTORED-2 Such a node does not start while it would lead a queue that has another replica, because that replica would
- * discard its newer messages. Its other replicas are compared with their leaders, as after any restart.
+ * RESTORED-2 Such a node reports that its logs have lost data, so its queues wait for their other replicas (RESORT-9).
+ * Until the cluster has `comparesLogs`, it does not start while it would lead a queue that has another replica.
  */
 import type { LocalMember } from '@warren/cluster'
 import { DiskFullError, type Incarnation, type NodeName } from '@warren/kernel'
-import { completeReplicas, type Metadata } from '@warren/model'
+import { completeReplicas, hasCapability, type Metadata } from '@warren/model'
 
 /** Peers ignore an incarnation below one that they have seen, and the metadata omits the starts that have failed. */
 const FAILED_STARTS_MAX = 1000
@@ -27,6 +27,9 @@ export interface StartRecord {
   readonly firstUnannounced: Incarnation
   /** Must have resolved before the node announces the current start. */
   storeAnnouncement(): Promise<void>
+  /** As in `Identity`. */
+  readonly isOutdated: boolean
+  storeLossReport(): Promise<void>
 }
 
 /** Must be called before the node announces its start. */
@@ -38,6 +41,10 @@ export function findRestoredNode(
   const recorded = metadata.member(id)?.incarnation ?? 0
   if (recorded < firstUnannounced) return undefined // RESTORED-1
 
+  const unusedIncarnation = (Math.max(recorded, incarnation) + FAILED_STARTS_MAX) as Incarnation
+  if (hasCapability(metadata.featureFlags, 'comparesLogs'))
+    return { kind: 'restored', unusedIncarnation, refusalText: undefined }
+
   const endangered = [...metadata.queues()].filter((queue) => {
     const wouldLead = queue.leader === id || (queue.state === 'down' && completeReplicas(queue).includes(id))
     return queue.durable && wouldLead && (queue.mirrors.length > 0 || queue.standby !== undefined)
@@ -46,7 +53,6 @@ export function findRestoredNode(
   const refusalText =
     first &&
     `this node's data directory was restored from an older copy. Starting it would replace the newer replicas that other nodes have of ${endangered.length} of its queues, such as '${first.name}' in vhost '${first.vhost}'. Start all other nodes first. If this error remains: ${rejoinAdvice(name)}`
-  const unusedIncarnation = (Math.max(recorded, incarnation) + FAILED_STARTS_MAX) as Incarnation
   return { kind: 'restored', unusedIncarnation, refusalText }
 }
 

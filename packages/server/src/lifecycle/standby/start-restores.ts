@@ -1,9 +1,12 @@
 /** The steps of a node's start that concern the restores of its queues (decision 0074). */
+
+import { asPartial } from '@warren/broker'
 import type { LocalMember, MetadataService, ProposeOutcome } from '@warren/cluster'
 import { type Clock, DiskFullError, type Log, type Timers } from '@warren/kernel'
 import { completeReplicas, hasCapability, hasOtherCopy, isStream, type QueueRecord, wasInSync } from '@warren/model'
-import type { LossWatcher, StreamStore } from '@warren/storage'
+import type { LossWatcher, MessageLog, RecoveredQueues, StreamStore } from '@warren/storage'
 import { askSyncedBlock } from '../history/peer-logs.ts'
+import type { StartRecord } from '../history/restored-node.ts'
 
 /** As many as for the announcement of the start. */
 const REPORT_ATTEMPTS = 6
@@ -11,13 +14,24 @@ const REPORT_ATTEMPTS = 6
 const PROMOTED_WAIT_MS = 3_000
 const POLL_MS = 50
 
+interface LogLossWatcher extends LossWatcher {
+  /** Must be called once the log is open. */
+  recovered(messageLog: MessageLog, queues: RecoveredQueues): Promise<void>
+}
+
+interface StartingNode {
+  readonly self: LocalMember
+  readonly startRecord: StartRecord
+  readonly log: Log
+}
+
 /** RESORT-9. The start fails unless the cluster has recorded the loss. */
 export function watchLogLoss(
   service: MetadataService,
   streams: StreamStore,
-  { id: node, incarnation }: LocalMember,
-  log: Log,
-): LossWatcher {
+  { self: { id: node, incarnation }, startRecord, log }: StartingNode,
+): LogLossWatcher {
+  let hasHoles = false
   const isActive = (): boolean =>
     hasCapability(service.metadata.featureFlags, 'reportsLogLoss') && [...service.metadata.allMembers()].length > 1
   const isAffected = (queue: QueueRecord): boolean => hasOtherCopy(queue) && wasInSync(queue, node)
@@ -28,6 +42,7 @@ export function watchLogLoss(
     isNeeded() || ownStreams().length > 0 ? askSyncedBlock(service, node, log) : 0
 
   const report: LossWatcher['report'] = async (lost) => {
+    hasHoles ||= lost !== 'end'
     // A damaged entry is often obsolete. Without a standby site, it is not worth the availability of all replicated queues.
     const isMinor = lost === 'entries' && [...service.metadata.standbyMembers()].length === 0
     const doubtful = lost === 'end' ? ownStreams() : []
@@ -46,7 +61,17 @@ export function watchLogLoss(
     }
     throw new Error(`cannot report the message log's data loss to the cluster: ${text}`)
   }
-  return { isActive, syncedBlock, report }
+
+  const recovered: LogLossWatcher['recovered'] = async (messageLog, queues) => {
+    for (const [uid, queue] of hasHoles ? queues : []) {
+      const record = service.metadata.queueByUid(uid)
+      if (record !== undefined && hasOtherCopy(record)) queues.set(uid, asPartial(messageLog, uid, queue)) // POSITION-2
+    }
+    if (!startRecord.isOutdated) return
+    if (isActive()) await report('end') // RESTORED-2
+    await startRecord.storeLossReport()
+  }
+  return { isActive, syncedBlock, report, recovered }
 }
 
 /**

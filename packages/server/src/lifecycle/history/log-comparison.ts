@@ -1,0 +1,205 @@
+/**
+ * Compares a starting node's logs of replicated queues with those of the other nodes (decision 0088). The metadata promotes
+ * by the sync set, and cannot know that a disk is an older copy. Streams compare their logs themselves (LEAD-5).
+ *
+ * COMPARE-1 Before a node announces its start, it yields each queue that it may have to lead to the reachable replica whose
+ * log is furthest ahead. A queue with a running replica in sync needs no comparison, and none is opened for one.
+ * COMPARE-2 An answer describes only entries that are synced.
+ */
+import { isAhead, type LogPosition, withRestart } from '@warren/broker'
+import { answerPeers, askPeer, jsonPayload, type MetadataService, type RequestType } from '@warren/cluster'
+import { type Clock, type Log, type NodeId, ok, type QueueUid, type Result, type Timers } from '@warren/kernel'
+import { type Command, completeReplicas, hasCapability, isStream, type QueueRecord, wasInSync } from '@warren/model'
+import type { MessageLog, RecoveredQueues } from '@warren/storage'
+
+/** The queues of one question, whose answer takes a few milliseconds and about 100 kB. */
+const QUEUES_MAX = 1_000
+/** A reachable node answers once it has recovered its message log, which can take this long. */
+const WAIT_MS_MAX = 60_000
+const RETRY_MS = 50
+/** Questions fail in this way while a connection is being opened, and for good once this node stops. */
+const UNAVAILABLE_MAX = 20
+
+const isPosition = (value: Partial<LogPosition> | null): boolean =>
+  [value?.epoch, value?.lastIndex, value?.newestIndex, value?.count].every(Number.isSafeInteger) &&
+  typeof value?.restarts === 'string'
+
+const LOG_POSITIONS: RequestType<readonly QueueUid[], readonly LogPosition[]> = {
+  name: 'log-positions',
+  question: jsonPayload((uids) => Array.isArray(uids) && uids.length <= QUEUES_MAX && uids.every(Number.isSafeInteger)),
+  answer: jsonPayload((positions) => Array.isArray(positions) && positions.every(isPosition)),
+  timeoutMs: 2_000,
+}
+
+interface Dependencies {
+  readonly self: { readonly id: NodeId }
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+}
+
+interface OwnLogs {
+  readonly messageLog: MessageLog
+  logPosition(uid: QueueUid): LogPosition
+}
+
+export class LogComparison {
+  readonly #service: MetadataService
+  readonly #dependencies: Dependencies
+  /** The nodes that this start no longer waits for. */
+  readonly #unresponsive = new Set<NodeId>()
+
+  constructor(service: MetadataService, dependencies: Dependencies) {
+    this.#service = service
+    this.#dependencies = dependencies
+  }
+
+  /** POSITION-4. Call it before the broker takes `recovered`. */
+  async noteRestarts(messageLog: MessageLog, recovered: RecoveredQueues): Promise<void> {
+    const service = this.#service
+    if (![...service.metadata.members()].some(({ id, role }) => role === 'disc' && !service.reachable(id))) return
+
+    for (const [at, { uid, epoch }] of this.#leaderlessQueues().entries()) {
+      const queue = recovered.get(uid)
+      if (queue !== undefined) recovered.set(uid, withRestart(messageLog, uid, queue, epoch))
+      if ((at + 1) % QUEUES_MAX === 0) await this.#pause(0)
+    }
+  }
+
+  /** Returns the function that ends the answers. */
+  serve(own: OwnLogs): () => void {
+    const { messageLog } = own
+    const { clock, timers } = this.#dependencies
+    let isStopped = false
+    answerPeers(this.#service, LOG_POSITIONS, (uids, answer) => {
+      if (isStopped) return
+      const positions = uids.map((uid) => own.logPosition(uid))
+      const { appendedSequence } = messageLog
+      const deadlineMs = clock.nowMs() + LOG_POSITIONS.timeoutMs / 2
+      const answerWhenSynced = (): void => {
+        if (messageLog.durableSequence >= appendedSequence)
+          answer(ok(positions)) // COMPARE-2
+        else if (messageLog.isDiskFull) answer(ok([]))
+        else if (clock.nowMs() < deadlineMs) timers.after(RETRY_MS, answerWhenSynced)
+      }
+      messageLog.flush()
+      answerWhenSynced()
+    })
+    return () => {
+      isStopped = true
+    }
+  }
+
+  /** COMPARE-1. Rejects if the cluster does not record the result. */
+  async yieldToNewerLogs(own: OwnLogs): Promise<void> {
+    const { clock, log } = this.#dependencies
+    const all = this.#leaderlessQueues().map(({ uid }) => uid)
+    let queues = 0
+    for (let at = 0; at < all.length; at += QUEUES_MAX) {
+      let yields = await this.#compare(own, all.slice(at, at + QUEUES_MAX))
+      queues += yields.length
+
+      // YIELD-2. A command has no effect while the failure of the other nodes is still changing the queue.
+      for (const deadlineMs = clock.nowMs() + WAIT_MS_MAX; yields.length > 0; ) {
+        const areApplied = await Promise.all(yields.map((command) => this.#propose(command)))
+        if (areApplied.includes(false) || clock.nowMs() > deadlineMs)
+          throw new Error('cannot announce this node to the cluster: other nodes have newer replicas of its queues')
+        yields = await this.#compare(
+          own,
+          yields.map(({ uid }) => uid),
+        )
+        if (yields.length > 0) await this.#pause(4 * RETRY_MS)
+      }
+    }
+    if (queues > 0) log.warn('other nodes have newer replicas: this node will synchronise with them', { queues })
+  }
+
+  /** The positions of the node's logs, as far as it answers. */
+  async positionsOn(node: NodeId, uids: readonly QueueUid[]): Promise<ReadonlyMap<QueueUid, LogPosition>> {
+    const positions = new Map<QueueUid, LogPosition>()
+    for (let at = 0; at < uids.length; at += QUEUES_MAX) {
+      const asked = uids.slice(at, at + QUEUES_MAX)
+      const answer = await this.#ask(node, asked)
+      for (const [ordinal, uid] of asked.entries()) {
+        const position = answer[ordinal]
+        if (position !== undefined) positions.set(uid, position)
+      }
+    }
+    return positions
+  }
+
+  #leaderlessQueues(): readonly QueueRecord[] {
+    const { metadata, isStandby } = this.#service
+    if (isStandby || !hasCapability(metadata.featureFlags, 'comparesLogs')) return []
+    return metadata.queuesNotAlone().filter((queue) => this.#isLeaderless(queue))
+  }
+
+  #isLeaderless(queue: QueueRecord): boolean {
+    const { id } = this.#dependencies.self
+    const { durable, syncSet, parted } = queue
+    if (!durable || syncSet.length + parted.length < 2 || isStream(queue) || !wasInSync(queue, id)) return false
+    return queue.state === 'down' || !syncSet.some((node) => node !== id && isThere(this.#service, node))
+  }
+
+  async #compare(
+    own: OwnLogs,
+    uids: readonly QueueUid[],
+  ): Promise<readonly Extract<Command, { kind: 'yieldReplica' }>[]> {
+    const { metadata } = this.#service
+    const { id: node } = this.#dependencies.self
+    const queues = uids
+      .flatMap((uid) => metadata.queueByUid(uid) ?? [])
+      .filter((queue) => this.#isLeaderless(queue) && !queue.isRestoring && completeReplicas(queue).includes(node))
+    const peers = [...metadata.members()].filter(({ id }) => id !== node)
+    const answers = await Promise.all(
+      peers.map(async ({ id }) => {
+        const held = queues.flatMap((queue) => (wasInSync(queue, id) ? queue.uid : []))
+        return { id, positions: await this.positionsOn(id, held) }
+      }),
+    )
+
+    return queues.flatMap(({ uid, epoch }) => {
+      let [to, furthest] = [node, own.logPosition(uid)]
+      for (const { id, positions } of answers) {
+        const position = positions.get(uid)
+        if (position !== undefined && isAhead(position, furthest)) [to, furthest] = [id, position]
+      }
+      return to === node ? [] : ({ kind: 'yieldReplica', uid, epoch, node, to } as const)
+    })
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => this.#dependencies.timers.after(delayMs, resolve))
+  }
+
+  #propose(command: Command): Promise<boolean> {
+    return new Promise((resolve) => this.#service.propose(command, (outcome) => resolve(outcome.ok)))
+  }
+
+  async #ask(node: NodeId, uids: readonly QueueUid[]): Promise<readonly LogPosition[]> {
+    const { clock, log } = this.#dependencies
+    const deadlineMs = clock.nowMs() + WAIT_MS_MAX
+    let unavailable = 0
+    while (this.#service.reachable(node) && !this.#unresponsive.has(node)) {
+      const answer = await new Promise<Result<readonly LogPosition[], { readonly kind: string }>>((resolve) =>
+        askPeer(this.#service, node, LOG_POSITIONS, uids, resolve),
+      )
+      if (answer.ok) return answer.value
+
+      if (answer.error.kind === 'unavailable') unavailable += 1
+      if (unavailable < UNAVAILABLE_MAX && clock.nowMs() < deadlineMs) await this.#pause(RETRY_MS)
+      else {
+        this.#unresponsive.add(node)
+        const name = this.#service.metadata.member(node)?.name
+        log.warn('node did not respond: starting without a comparison with its replicas', { node: name })
+      }
+    }
+    return []
+  }
+}
+
+/** Whether the node is reachable in the incarnation that the metadata lists as running. */
+export function isThere(service: MetadataService, node: NodeId): boolean {
+  const member = service.metadata.member(node)
+  return member?.running === true && service.reachable(node, member.incarnation)
+}

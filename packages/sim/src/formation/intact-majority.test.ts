@@ -1,0 +1,191 @@
+/** Three nodes, of which one is restored from a snapshot. `disk-run.ts` draws such histories at random. */
+import { expect, test } from 'vitest'
+import { bodies, Scenario, TYPES } from '../../test-support/site-scenario.ts'
+
+const QUEUES = ['mirrored', 'quorum', 'stream']
+const [OLD, NEWER, LATER] = [bodies('old', 3), bodies('newer', 3), bodies('later', 3)]
+
+/** Each queue has the messages `OLD`. The first node leads them. */
+async function threeNodes() {
+  const scenario = await Scenario.form(3, 0)
+  const { cluster, east } = scenario
+  const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+  const policy = { name: 'ha', vhost: '/', pattern: 'mirrored', applyTo: 'queues', priority: 0, definition }
+  await cluster.commit([{ kind: 'setPolicy', ...policy }])
+  for (const queue of QUEUES) await scenario.declare(east[0], queue, TYPES[queue])
+  await publish(scenario, east[0], OLD)
+  for (const { id } of east) cluster.streams.damaged.add(id)
+  return scenario
+}
+
+async function publish(scenario, node, texts, queues = QUEUES) {
+  for (const queue of queues) await scenario.publish(node, queue, texts)
+}
+
+/** Consumes the messages of the two queues, and publishes `texts` to all three. */
+async function replace(scenario, node, texts) {
+  for (const queue of ['mirrored', 'quorum']) await scenario.consume(node, queue)
+  await publish(scenario, node, texts)
+}
+
+async function stop(scenario, nodes) {
+  for (const node of nodes) {
+    node.stopApp(async () => {})
+    await scenario.until('the node has stopped', () => node.service === undefined)
+    node.crash()
+  }
+}
+
+async function contents(scenario) {
+  const found = {}
+  for (const queue of QUEUES) found[queue] = await scenario.consume(scenario.servingNode, queue)
+  return found
+}
+
+const REPLACED = { mirrored: NEWER, quorum: NEWER, stream: [...OLD, ...NEWER] }
+
+test.each([0, 1, 2])(
+  'only the logs show that node %i is restored after a power loss (COMPARE-1, LEAD-5)',
+  async (at) => {
+    const scenario = await threeNodes()
+    const { east } = scenario
+    const restore = east[at].snapshotDisk()
+    await replace(scenario, east[0], NEWER)
+    scenario.cutPower(east)
+    restore()
+    await scenario.start(east)
+
+    expect(await contents(scenario)).toEqual(REPLACED)
+  },
+)
+
+test('the node that stopped last gets the log of a learner (MAJORITY-1, MAJORITY-2, RESORT-12)', async () => {
+  const scenario = await threeNodes()
+  const [first, second, last] = scenario.east
+  const restore = last.snapshotDisk()
+  await stop(scenario, [first])
+  await replace(scenario, second, NEWER)
+  await stop(scenario, [second, last])
+  restore()
+  await scenario.start(scenario.east)
+
+  expect(await contents(scenario)).toEqual(REPLACED)
+})
+
+test('a late node republishes exactly what the majority never had (MAJORITY-3, MAJORITY-4, PLAN-8)', async () => {
+  const scenario = await threeNodes()
+  const [early, late, restored] = scenario.east
+  await stop(scenario, [early])
+  await scenario.cluster.pass(3_000)
+  const restore = restored.snapshotDisk()
+  await publish(scenario, late, NEWER)
+  await scenario.cluster.pass(2_000)
+  scenario.cutPower([late, restored])
+  restore()
+
+  await scenario.start([early, restored])
+  expect(await scenario.consume(early, 'quorum')).toEqual(OLD)
+  await publish(scenario, early, LATER, ['quorum', 'stream'])
+  await scenario.start([late])
+
+  expect(await contents(scenario)).toEqual({
+    mirrored: [...OLD, ...NEWER],
+    quorum: [...LATER, ...NEWER],
+    stream: [...OLD, ...LATER, ...NEWER],
+  })
+})
+
+test('a restored node that has served alone adopts the history of the other two (MAJORITY-3)', async () => {
+  const scenario = await threeNodes()
+  const [first, second, last] = scenario.east
+  await stop(scenario, scenario.east)
+  const restore = last.snapshotDisk()
+  await scenario.start(scenario.east)
+  await replace(scenario, first, NEWER)
+  await stop(scenario, scenario.east)
+  restore()
+
+  await scenario.start([last])
+  await scenario.declare(last, 'alone')
+  await publish(scenario, last, LATER, ['mirrored', 'alone'])
+  await scenario.start([first, second])
+
+  expect(await contents(scenario)).toEqual({ ...REPLACED, mirrored: [...NEWER, ...LATER] })
+  await scenario.declare(first, 'alone') // The majority no longer remembers enough changes to merge the declaration.
+  await scenario.cluster.pass(3_000)
+  expect(await scenario.consume(first, 'alone')).toEqual(LATER)
+})
+
+test('the longest log continues without a sole voter, whose disk may still return (MAJORITY-5)', async () => {
+  const scenario = await threeNodes()
+  const [first, second, last] = scenario.east
+  await stop(scenario, [first, second])
+  await publish(scenario, last, NEWER, ['mirrored'])
+  await stop(scenario, [last])
+
+  second.start()
+  await scenario.cluster.pass(3_000)
+  expect(second.service.majority.awaitedVoter(), 'another disc node is absent').toBeUndefined()
+  first.start()
+  await scenario.cluster.pass(3_000)
+  expect(first.service.majority.awaitedVoter(), 'the shorter log').toBeUndefined()
+  second.service.majority.continueWithout(second.service.majority.awaitedVoter())
+  await scenario.start([first, second])
+  expect(await scenario.consume(first, 'quorum')).toEqual(OLD)
+  await scenario.start([last])
+
+  expect(await contents(scenario)).toEqual({ mirrored: [...OLD, ...NEWER], quorum: [], stream: OLD })
+})
+
+test('a node describes its log only once the log is synced (COMPARE-2)', async () => {
+  const scenario = await threeNodes()
+  const [asking, slow] = scenario.east
+  const { messageLog } = slow.application
+  slow.slowDisk(100)
+  messageLog.appendNodeNote('test', 'unsynced')
+  const { appendedSequence } = messageLog
+
+  const answer = await scenario.await(
+    new Promise((resolve) => asking.service.request(slow.id, 'log-positions', Buffer.from('[1]'), resolve)),
+  )
+  expect(answer.ok).toBe(true)
+  expect(messageLog.durableSequence).toBeGreaterThanOrEqual(appendedSequence)
+})
+
+test("a synced note moves the logs into the leader's epoch (POSITION-3)", async () => {
+  const scenario = await threeNodes()
+  const [former, ...others] = scenario.east
+  await stop(scenario, [former])
+  await scenario.cluster.pass(1_000)
+  const { uid, epoch, leader } = scenario.queue('mirrored')
+  scenario.cluster.nodes.get(leader).application.directory.localQueue(uid).note('restore test', '1')
+  await scenario.cluster.pass(1_000)
+
+  expect(others.map(({ application }) => application.directory.logPosition(uid).epoch)).toEqual([epoch, epoch])
+})
+
+test('two histories give one uid to a stream of the same name, which keeps the messages of both (DIVERGED-6)', async () => {
+  const scenario = await threeNodes()
+  const [early, late, restored] = scenario.east
+  await stop(scenario, [early])
+  const restore = restored.snapshotDisk()
+  const index = late.metadata.appliedIndex + 60
+  async function declareAtIndex(node, texts) {
+    await scenario.cluster.pass(2_000)
+    const { service } = scenario.east.find((each) => each.service?.isLeader)
+    for (let next = service.status().appliedIndex + 1; next < index; next += 1) service.markLog()
+    await scenario.declare(node, 'twin', TYPES.stream)
+    await scenario.publish(node, 'twin', texts)
+    await scenario.cluster.pass(2_000)
+    return node.metadata.queue('/', 'twin').uid
+  }
+
+  const uid = await declareAtIndex(late, NEWER)
+  scenario.cutPower([late, restored])
+  restore()
+  await scenario.start([early, restored])
+  expect(await declareAtIndex(early, LATER)).toBe(uid)
+  await scenario.start([late])
+
+  expect(await scenario.consume(late, 'twin')).toEqual([...LATER, ...NEWER])
+})
