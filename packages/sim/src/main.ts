@@ -35,6 +35,7 @@ KIND is one of these, or all (the default):
   service    clients stay connected through a stall, random faults or a rate limit
   stalls     nodes stall for less and for more than the two timeouts
   standby    a standby site: outages, switchovers, promotions and the old site's return
+  disks      one of three disks is empty, restored from a snapshot, or returns
   formation  peer discovery and join scripts: restarts, empty disks and an added node
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata) or those

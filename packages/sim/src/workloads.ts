@@ -6,6 +6,7 @@ import { FIRST_GROUPED_SEED } from './cluster/groups/node-groups.ts'
 import { CombinedRun } from './combined/combined-run.ts'
 import { CommitRun } from './commits/commit-run.ts'
 import { ExpiryRun } from './expiry/expiry-run.ts'
+import { DiskRun } from './formation/disk-run.ts'
 import { FormationRun } from './formation/formation-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
@@ -110,6 +111,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     return { mode: run.mode, run: () => run.run() }
   },
   formation: (seed, traceEvents) => new FormationRun(seed, traceEvents),
+  disks: (seed, traceEvents) => new DiskRun(seed, traceEvents),
   service: (seed, traceEvents) => new ServiceRun(seed, traceEvents),
   stalls: (seed, traceEvents) => ({ mode: 'stalls', run: () => new StallRun(seed, traceEvents).run() }),
   standby: (seed, traceEvents) => ({ mode: 'standby', run: () => new StandbyRun(seed, traceEvents).run() }),

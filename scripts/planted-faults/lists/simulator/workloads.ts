@@ -82,7 +82,14 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...onlyIn('formation', 'packages/server/src/lifecycle/history/replaced-node.ts', {
-    'discards-the-last-copy': ['await identity.rememberHistory({ metadata, partedOf: () => [] })', '', 'WIPED-5'],
+    'discards-the-last-copy': [
+      'await identity.rememberHistory({ metadata, partedOf: () => [], wasReplaced: true })',
+      '',
+      'WIPED-5',
+    ],
+  }),
+  ...onlyIn('disks', 'packages/server/src/lifecycle/history/replaced-node.ts', {
+    'republishes-outdated-replicas': ['[], wasReplaced: true })', '[] })', 'WIPED-5'],
   }),
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
     'does-not-restore-the-replicas': ['metadata.parameter(record) === undefined', 'false', 'WIPED-4'],

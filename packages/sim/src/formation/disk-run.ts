@@ -1,0 +1,345 @@
+/**
+ * One seed in which a disk of a deployment with three nodes is empty, is restored from a snapshot, or returns after its
+ * node was replaced, or in which all three are restored. Nodes stop and start in any order, and clients publish and
+ * consume in between. Each node begins as the leader of a mirrored queue, a quorum queue, a stream and a single queue.
+ *
+ * SIM-DISK-1 No confirmed message is lost that an intact disk holds, or that two of three snapshots hold. A queue without
+ * replicas keeps the messages of its node's disk.
+ * SIM-DISK-2 An acknowledgement that a majority has stored is final, and a stream has each message once. The exception is a
+ * majority of nodes that serves while the only disk that still has the acknowledgement is stopped.
+ * SIM-DISK-3 No node refuses to start, and in the end all serve, with all replicas in sync. An operator acts only if the
+ * empty disk may have had the only copy of something, and then follows the waiting node's advice.
+ */
+import { plainToTable } from '@warren/codec'
+import { type NodeId, type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import { withServiceRules } from '../rules/service-rules.ts'
+import { World } from '../world/world.ts'
+import { Deployment, FIRST_HOSTS } from './deployment.ts'
+import { DiskClients } from './disk-clients.ts'
+
+const VHOST = '/' as VhostName
+const MODES = ['restored', 'returning', 'restored', 'snapshots', 'restored', 'empty'] as const
+const TYPES = { mirrored: 'classic', quorum: 'quorum', stream: 'stream', single: 'classic' }
+const STEP_MS_MAX = 60_000
+/** A client's burst is confirmed within this time, and an acknowledgement is stored within it. */
+const BURST_MS = 300
+/** Enough for a node to start and to serve, if it can. */
+const LATE_MS = 6_000
+/** The guarantees exempt a snapshot from the last seconds before the only two running nodes both crash. */
+const MARKED_MS = 2_000
+
+export class DiskRun {
+  readonly mode: (typeof MODES)[number]
+  readonly #world: World
+  readonly #cluster: SimCluster
+  readonly #deployment: Deployment
+  readonly #clients: DiskClients
+  readonly #queues: string[] = []
+  /** For each machine whose disk has lost data: the time up to which the disk has everything. */
+  readonly #keptUntilMs = new Map<string, number>()
+  readonly #counts = { lateStarts: 0, remounted: 0, forgotten: 0 }
+
+  constructor(seed: number, traceEvents?: number) {
+    this.mode = present(MODES[seed % MODES.length])
+    this.#world = new World(seed, traceEvents)
+    this.#cluster = new SimCluster(this.#world, { ...DEFAULT_SETTINGS, hasOneHistory: false })
+    this.#deployment = new Deployment(this.#world, this.#cluster, 'full-list')
+    this.#clients = new DiskClients(this.#world)
+  }
+
+  run(): Promise<{ readonly [name: string]: number }> {
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+  }
+
+  async #runWorkload(): Promise<{ readonly [name: string]: number }> {
+    for (const host of FIRST_HOSTS) this.#deployment.add(host, () => {}).start()
+    await this.#settle()
+    await this.#declareQueues()
+    await this.#work()
+    const { upgrade } = this.#cluster.faults
+    upgrade.begin() // The rules need the capability `comparesLogs`.
+    await this.#cluster.poll('the upgrade has finished', STEP_MS_MAX, () => upgrade.isFinished)
+    await this.#settle()
+
+    const node = present(this.#world.pick(this.#deployment.nodes))
+    this.#world.note('disk of', node.id, this.mode)
+    if (this.mode === 'restored') await this.#restoreOne(node)
+    else if (this.mode === 'snapshots') await this.#restoreAll()
+    else await this.#unmount(node)
+
+    await this.#settle()
+    await this.#checkMessages()
+    return { seed: this.#world.seed, events: this.#world.ran, ...this.#clients.counts, ...this.#counts }
+  }
+
+  /** The snapshot is of the running node, or is taken during an earlier outage. */
+  async #restoreOne(node: SimNode): Promise<void> {
+    if (this.#world.chance(0.4)) await this.#stopInAnyOrder(this.#someNodes())
+    const restore = this.#snapshot(node)
+    await this.#startInAnyOrder()
+    await this.#settle()
+    await this.#work()
+
+    const aloneSinceMs = await this.#stopInAnyOrder(this.#someNodes(node), node)
+    restore()
+    this.#giveUp((queue, atMs) => atMs > aloneSinceMs || this.#isLostSingle(queue, atMs))
+    await this.#startInAnyOrder()
+  }
+
+  async #restoreAll(): Promise<void> {
+    const restores: (() => void)[] = []
+    for (const node of this.#shuffled()) {
+      if (this.#world.chance(0.7)) await this.#declare(`single-${node.process.name}-new`, 'classic', node)
+      await this.#work()
+      await this.#cluster.pass(this.#world.between(0, 2_000))
+      restores.push(this.#snapshot(node))
+    }
+    for (const restore of restores) restore()
+
+    const [, secondMs = 0] = this.#keptUntilMs.values()
+    this.#giveUp((queue, atMs) => (queue.startsWith('single') ? this.#isLostSingle(queue, atMs) : atMs > secondMs))
+    for (const message of this.#clients.messages.values())
+      if ((message.final?.atMs ?? 0) > secondMs) message.final = undefined
+    await this.#startInAnyOrder()
+  }
+
+  /** The node starts with an empty disk. In the mode `returning`, it gets its disk back after it has led queues. */
+  async #unmount(node: SimNode): Promise<void> {
+    const aloneSinceMs = await this.#stopInAnyOrder(this.#world.chance(0.5) ? [node] : this.#someNodes(node), node)
+    const { disk, id } = node
+    const unmountedMs = this.#world.nowMs
+    node.mount()
+    this.#allowDivergence()
+    await this.#startInAnyOrder()
+    await this.#cluster.poll('SIM-DISK-3: the intact nodes serve', STEP_MS_MAX, () => this.#serving().length > 1)
+    const deadlineMs = this.#world.nowMs + LATE_MS
+    const hasJoined = (): boolean => this.#serving().includes(node)
+    await this.#cluster.poll('the start has ended', STEP_MS_MAX, () => hasJoined() || this.#world.nowMs > deadlineMs)
+    if (this.mode === 'empty' && !hasJoined()) await this.#forget(id, hasJoined)
+
+    if (this.mode === 'empty' || hasJoined()) {
+      await this.#settle()
+      await this.#takeLeaders(node)
+      await this.#work()
+      if (this.mode === 'empty') {
+        const single = `single-${node.process.name}`
+        this.#giveUp((queue, atMs) => atMs <= unmountedMs && (atMs > aloneSinceMs || queue === single))
+        return
+      }
+    } else {
+      this.#counts.remounted += 1
+      await this.#work()
+    }
+
+    await this.#stop(node, this.#world.chance(0.5))
+    await this.#cluster.pass(MARKED_MS)
+    if (this.#world.chance(0.3)) await this.#stopInAnyOrder(this.#shuffled())
+    node.mount(disk)
+    await this.#startInAnyOrder()
+  }
+
+  /** The manual's steps for an empty node that waits. */
+  async #forget(id: NodeId, hasJoined: () => boolean): Promise<void> {
+    const cluster = this.#cluster
+    this.#counts.forgotten += 1
+    cluster.metadata.request((service, answered) =>
+      service.forget(id, () => answered(cluster.newestMetadata.member(id) === undefined)),
+    )
+    await cluster.poll('SIM-DISK-3: the empty node joins', STEP_MS_MAX, hasJoined)
+    await cluster.pass(MARKED_MS)
+    const size = FIRST_HOSTS.length
+    await cluster.commit(
+      Array.from(cluster.newestMetadata.queues(), ({ uid }) => ({ kind: 'growReplicas', uid, size })),
+    )
+  }
+
+  async #takeLeaders({ id }: SimNode): Promise<void> {
+    const queues = [...this.#cluster.newestMetadata.queues()].filter(({ syncSet }) => syncSet.includes(id))
+    const moved = queues.filter(() => this.#world.chance(0.5))
+    await this.#cluster.commit(moved.map(({ uid }) => ({ kind: 'transferLeader', uid, to: id })))
+    await this.#settle()
+  }
+
+  #snapshot(node: SimNode): () => void {
+    const restore = node.snapshotDisk()
+    const takenMs = this.#world.nowMs
+    this.#world.note('snapshot', node.id)
+    return () => {
+      this.#allowDivergence()
+      this.#keptUntilMs.set(node.process.name, takenMs)
+      restore()
+    }
+  }
+
+  /** Diverged histories share their lineage, by which the check of the streams' sync sets tells histories apart. */
+  #allowDivergence(): void {
+    this.#world.hasRestoredNodes = true
+    for (const { id } of this.#deployment.nodes) this.#cluster.streams.damaged.add(id)
+  }
+
+  #isLostSingle(queue: string, confirmedAtMs: number): boolean {
+    const [kind, host = ''] = queue.split('-')
+    return kind === 'single' && !this.#hasKept(host, confirmedAtMs)
+  }
+
+  #hasKept(host: string, atMs: number): boolean {
+    return atMs <= (this.#keptUntilMs.get(host) ?? atMs)
+  }
+
+  /** SIM-DISK-1. These messages were only on the disks that have lost them. */
+  #giveUp(isLost: (queue: string, confirmedAtMs: number) => boolean): void {
+    for (const message of this.#clients.messages.values())
+      if (isLost(message.queue, message.confirmedAtMs)) message.isConfirmed = false
+  }
+
+  /** Resolves with the time from which `watched` has worked alone, or with Infinity. */
+  async #stopInAnyOrder(nodes: readonly SimNode[], watched?: SimNode): Promise<number> {
+    const world = this.#world
+    let aloneSinceMs = Number.POSITIVE_INFINITY
+    const plannedChance = present(world.pick([0, 0.5, 1, 1]))
+    const isAtOnce = plannedChance === 0 && world.chance(0.7)
+    if (isAtOnce) {
+      this.#beginWork()
+      await this.#cluster.pass(world.between(0, 60))
+    }
+
+    for (const node of nodes) {
+      await this.#stop(node, world.chance(plannedChance))
+      if (isAtOnce || world.chance(0.4)) continue
+      await this.#cluster.pass(MARKED_MS)
+      if (this.#deployment.nodes.every((each) => each.process.isAlive === (each === watched)))
+        aloneSinceMs = world.nowMs
+      await this.#work()
+      await this.#cluster.pass(MARKED_MS)
+    }
+    this.#clients.disconnect()
+    return aloneSinceMs
+  }
+
+  async #stop(node: SimNode, isPlanned: boolean): Promise<void> {
+    if (isPlanned && node.stopApp(async () => {}))
+      await this.#cluster.poll('the node has stopped', STEP_MS_MAX, () => node.service === undefined)
+    node.crash()
+  }
+
+  async #startInAnyOrder(): Promise<void> {
+    const stopped = this.#shuffled().filter(({ process }) => !process.isAlive)
+    for (const node of stopped) {
+      node.start()
+      if (node === stopped.at(-1) || this.#world.chance(0.6)) continue
+
+      this.#counts.lateStarts += 1
+      await this.#cluster.pass(LATE_MS)
+      this.#excuseForgottenAcknowledgements()
+      await this.#work()
+    }
+  }
+
+  /** SIM-DISK-2 */
+  #excuseForgottenAcknowledgements(): void {
+    const serving = this.#serving().map(({ process }) => process.name)
+    if (serving.length < 2) return
+    for (const message of this.#clients.messages.values()) {
+      const { hosts = [], atMs = 0 } = message.final ?? {}
+      if (!hosts.some((host) => serving.includes(host) && this.#hasKept(host, atMs))) message.final = undefined
+    }
+  }
+
+  #beginWork(): void {
+    const world = this.#world
+    const serving = this.#serving()
+    for (const queue of this.#queues) {
+      const host = world.pick(serving)?.application
+      if (host?.metadata().queue(VHOST, queue as QueueName) === undefined) continue
+      if (world.chance(0.8)) this.#clients.publish(host, queue, world.between(1, 8))
+      const mayConsume = serving.length > 1 && !queue.startsWith('stream')
+      if (mayConsume && world.chance(0.7)) this.#clients.consume(host, queue, world.between(1, 4))
+    }
+  }
+
+  async #work(): Promise<void> {
+    this.#beginWork()
+    await this.#cluster.pass(BURST_MS)
+    const acknowledged = this.#clients.takeAcknowledged()
+    await this.#cluster.pass(BURST_MS)
+    for (const message of acknowledged) {
+      const { syncSet = [] } = this.#cluster.newestMetadata.queue(VHOST, message.queue as QueueName) ?? {}
+      const hosts = this.#serving().flatMap(({ id, process }) => (syncSet.includes(id) ? process.name : []))
+      if (hosts.length > 1) message.final = { hosts, atMs: this.#world.nowMs }
+    }
+    this.#clients.disconnect()
+  }
+
+  #serving(): readonly SimNode[] {
+    return this.#deployment.nodes.filter(({ isServing, identity }) => isServing && identity.contacts.length > 0)
+  }
+
+  /** In random order: usually all nodes, and otherwise `required` and any others. */
+  #someNodes(required?: SimNode): readonly SimNode[] {
+    const areAll = this.#world.chance(0.75)
+    return this.#shuffled().filter((node) => areAll || node === required || this.#world.chance(0.5))
+  }
+
+  #shuffled(): readonly SimNode[] {
+    const left = [...this.#deployment.nodes]
+    return FIRST_HOSTS.flatMap(() => left.splice(this.#world.random.below(left.length), 1))
+  }
+
+  async #declareQueues(): Promise<void> {
+    const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+    const policy = { name: 'ha' as PolicyName, vhost: VHOST, pattern: '^mirrored', priority: 0, definition }
+    await this.#cluster.commit([{ kind: 'setPolicy', ...policy, applyTo: 'queues' }])
+    for (const node of this.#deployment.nodes)
+      for (const [kind, type] of Object.entries(TYPES)) await this.#declare(`${kind}-${node.process.name}`, type, node)
+  }
+
+  #declare(name: string, type: string, { id: leader }: SimNode): Promise<void> {
+    const table = plainToTable({ 'x-queue-type': type })
+    this.#cluster.metadata.declareQueue({
+      vhost: VHOST,
+      name: name as QueueName,
+      arguments: table,
+      durable: true,
+      leader,
+    })
+    this.#queues.push(name)
+    return this.#settle()
+  }
+
+  #settle(): Promise<void> {
+    const cluster = this.#cluster
+    const { nodes } = this.#deployment
+    const isReady = ({ service, application }: SimNode): boolean =>
+      service?.status().voters.length === nodes.length &&
+      application?.salvager?.facts().length === 0 &&
+      application.streams.diverged.files().length === 0
+    return cluster.poll('SIM-DISK-3: all nodes serve, with all replicas', STEP_MS_MAX, () => {
+      // A node gets a new id with each empty disk.
+      cluster.nodes.clear()
+      for (const node of nodes) cluster.nodes.set(node.id, node)
+      for (const { id, refusal } of nodes)
+        if (refusal?.kind === 'diverged') this.#world.fail(`SIM-DISK-3: ${id} refuses to start: ${refusal.text}`)
+
+      const replicated = [...cluster.newestMetadata.queues()].filter(({ name }) => !name.startsWith('single'))
+      return (
+        replicated.every(({ syncSet }) => syncSet.length === nodes.length) &&
+        cluster.isSettled() &&
+        nodes.every(isReady)
+      )
+    })
+  }
+
+  async #checkMessages(): Promise<void> {
+    const host = present(this.#world.pick(this.#cluster.hosts))
+    for (const queue of this.#queues) this.#clients.consume(host, queue)
+    await this.#cluster.pass(MARKED_MS)
+    await this.#cluster.eventually(LATE_MS, () =>
+      Array.from(this.#clients.messages.owed().values(), ({ body, confirmedAtMs }) => {
+        return `SIM-DISK-1: ${body} is lost, which was confirmed at ${Math.round(confirmedAtMs)}`
+      }).slice(0, 3),
+    )
+    this.#clients.disconnect()
+  }
+}

@@ -1,0 +1,7 @@
+import { DiskRun } from '@warren/sim'
+import { test } from 'vitest'
+import { holdSeeds, seedsFrom } from './seeds.ts'
+
+test('an intact majority wins against an empty, restored or returning disk', async () => {
+  await holdSeeds(seedsFrom(0, 8), (seed) => new DiskRun(seed).run())
+})
