@@ -22,8 +22,8 @@ export interface WatchedNode {
   /** Undefined for one that keeps its log in memory. */
   readonly durable: (DurableLog & { readonly written: DurableLog }) | undefined
   /**
-   * Its disk is full, or it has not stored everything since the disk was. Only such a node may apply and acknowledge
-   * committed entries that it has not stored (DRIVER-7).
+   * Its disk is full, or it has not stored everything since the disk was, or `isBehindSlowDisk` holds. Only such a node
+   * may apply and acknowledge committed entries that it has not stored (DRIVER-7).
    */
   readonly mayWriteBehind: boolean
   /** The reason that allows this node to start its own history, or undefined if it may not. */
@@ -35,7 +35,7 @@ export class ClusterSafety {
   readonly unreachableAtPromotion = new Map<Lineage, readonly string[]>()
   readonly tree: LineageTree
   readonly metadata: MetadataSafety
-  /** How often a node with a full disk has applied an entry that it had not stored. */
+  /** How often a node with a full or slow disk has applied an entry that it had not stored. */
   appliedUnstored = 0
   readonly #world: World
   readonly #rafts = new Map<Lineage, RaftSafety>()

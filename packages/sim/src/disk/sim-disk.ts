@@ -46,6 +46,8 @@ export class SimDisk implements Disk {
   extraDelayMs = 0
   /** Covers the subdirectories too, and outlasts a crash. */
   throttle: DiskThrottle | undefined = undefined
+  /** On the root: whether a fault has delayed an operation of this process. */
+  wasDelayed = false
   readonly sectorBytes: number
   readonly random: Random
   readonly #timers: Timers
@@ -239,7 +241,9 @@ export class SimDisk implements Disk {
 
   /** Calls back after a delay, unless the process ends first. */
   later(operation: SimDiskOperation, file: string, done: DiskDone, bytes = 0): void {
-    const { throttle } = this.#root()
+    const root = this.#root()
+    const { throttle } = root
+    root.wasDelayed ||= throttle !== undefined || root.extraDelayMs > 0
     if (throttle === undefined) this.#complete(operation, file, done)
     else throttle(operation, bytes, () => this.#complete(operation, file, done))
   }

@@ -16,6 +16,7 @@ import {
 import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterSafety, WatchedNode } from '../checkers/cluster-safety.ts'
 import { DurableRaftLog } from '../checkers/durable-raft-log.ts'
+import { isBehindSlowDisk } from '../cluster/degraded/write-behind.ts'
 import type { Seed } from '../cluster/node-installation.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -58,7 +59,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   membership: Membership = 'blank'
   /** It has asked to leave, and may have been removed without learning of it. */
   hasUnansweredLeave = false
-  mayWriteBehind = false
+  #wasDiskFull = false
   readonly #options: MetadataNodeOptions
   readonly #world: World
   /** What the operator has asked of the application. A command includes the stop that precedes it. */
@@ -138,6 +139,10 @@ export class MetadataNode implements FaultTarget, WatchedNode {
 
   get commitIndex(): number {
     return this.service?.status().commitIndex ?? 0
+  }
+
+  get mayWriteBehind(): boolean {
+    return this.#wasDiskFull || isBehindSlowDisk(this.node)
   }
 
   get term(): number {
@@ -288,7 +293,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
 
   fillDisk(): void {
     this.node.fillDisk()
-    this.mayWriteBehind = true
+    this.#wasDiskFull = true
   }
 
   repairDisk(): void {
@@ -349,7 +354,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     const [term, before] = [source.recovery.hardState.term, this.#durable.hardState.term]
     if (term < before) this.#world.fail(`${this.name} restarts in term ${term}, after ${before}`)
     const stored = (): void => {
-      this.mayWriteBehind = this.node.isDiskFull
+      this.#wasDiskFull = this.node.isDiskFull
     }
     stored()
     const { safety } = this.#options

@@ -5,6 +5,7 @@ import { FOUNDING_LINEAGE } from '@warren/model'
 import { changedQueues } from '../../checkers/changed-queues.ts'
 import type { ClusterSafety, WatchedNode } from '../../checkers/cluster-safety.ts'
 import { DurableRaftLog } from '../../checkers/durable-raft-log.ts'
+import { isBehindSlowDisk } from '../../cluster/degraded/write-behind.ts'
 import type { NodeHooks } from '../../cluster/node-options.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 
@@ -39,7 +40,7 @@ export class RaftWatch implements WatchedNode {
 
   /** DRIVER-7. The disk can also fill up while a write is under way. */
   get mayWriteBehind(): boolean {
-    return this.#node().wasDiskFull
+    return this.#node().wasDiskFull || isBehindSlowDisk(this.#node())
   }
 
   get lineage(): Lineage {
