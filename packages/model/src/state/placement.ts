@@ -276,7 +276,7 @@ function handOver(
 ): QueueRecord {
   const mayLead = (node: NodeId): boolean => state.takesReplicas(node) && isWanted(state, node, places)
   if (mayLead(queue.leader)) return queue
-  const successor = state.healthiest(queue.syncSet.filter(mayLead))
+  const successor = state.healthiest(queue.syncSet.filter((node) => mayLead(node) && !state.isHung(node)))
   if (successor !== undefined) return promote(state, queue, { successor, index })
   if (queue.move !== undefined || isWanted(state, queue.leader, places)) return queue
 
@@ -351,7 +351,7 @@ export function fillWithAnyMember(
 /** PLACE-7 */
 function openLeader(state: MetadataState, queue: QueueRecord): NodeId {
   if (state.members.get(queue.leader)?.isDraining !== true) return queue.leader
-  return state.healthiest(freeNodes(state, queue)) ?? queue.leader
+  return state.healthiest(freeNodes(state, queue).filter((node) => !state.isHung(node))) ?? queue.leader
 }
 
 /**

@@ -280,10 +280,13 @@ export class MetadataState {
     return this.members.get(node)?.demotion !== undefined
   }
 
+  isHung(node: NodeId): boolean {
+    return this.members.get(node)?.demotion === 'hung'
+  }
+
   /** The first of the nodes that are least demoted (DEMOTION-3). */
   healthiest(nodes: readonly NodeId[]): NodeId | undefined {
-    const isSlow = (node: NodeId): boolean => this.members.get(node)?.demotion === 'slow'
-    return nodes.find((node) => !this.isDemoted(node)) ?? nodes.find(isSlow) ?? nodes[0]
+    return nodes.find((node) => !this.isDemoted(node)) ?? nodes.find((node) => !this.isHung(node)) ?? nodes[0]
   }
 
   /**

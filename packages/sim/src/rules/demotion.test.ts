@@ -139,6 +139,19 @@ test('a queue stays on a hung disk until a mirror is in sync (DEMOTION-1)', asyn
   await cluster.until('the queue has moved', 10_000, () => vhost.queue('backlog').leader !== b.id)
 })
 
+test('a drained node hands a queue to a hung one only after its recovery', async () => {
+  const { cluster, vhost, nodes, degrade, demotions } = await start()
+  const { id, incarnation } = nodes[0]
+  await cluster.commit([{ ...vhost.declaration('two', { ...QUORUM, 'x-quorum-initial-group-size': 2 }), leader: id }])
+  const repair = degrade(cluster.nodes.get(vhost.queue('two').mirrors[0]), 'hungDisk')
+  await vhost.expect('a demotion', () => demotions.length > 0)
+  await cluster.commit([{ kind: 'setDraining', node: id, incarnation, isDraining: true }])
+  expect(vhost.queue('two').leader).toBe(id)
+
+  repair()
+  await vhost.expect('the queue has moved', () => vhost.queue('two').leader !== id)
+})
+
 test('a queue whose majority needs its slow leader stays there (DEMOTION-2)', async () => {
   const { vhost, nodes, degrade, flow, demotions } = await start()
   await flow('two', nodes[1], nodes[0], { ...QUORUM, 'x-quorum-initial-group-size': 2 })

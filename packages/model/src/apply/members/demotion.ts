@@ -22,11 +22,12 @@ export function decideSetDemotion(state: MetadataState, { node, incarnation, dem
   if (!member.running || member.incarnation !== incarnation || member.demotion === demotion) return keep()
   return changeInSteps(function* (target) {
     target.replaceMember('memberChanged', { ...member, demotion })
-    // A member that has recovered can take over from another one that is still demoted.
+    // A member that has recovered can take over from one that is still demoted, or that was drained meanwhile.
     const alike = new AlikeQueues(target)
     yield* state.visitNotAlone((queue) => {
-      if (!state.isDemoted(queue.leader) || alike.repeat(queue)) return
-      const moved = withoutDemotedLeader(state, queue, target.index)
+      const isLeaderDemoted = state.isDemoted(queue.leader)
+      if (!(isLeaderDemoted || member.demotion === 'hung') || alike.repeat(queue)) return
+      const moved = (isLeaderDemoted ? withoutDemotedLeader : place)(state, queue, target.index)
       if (moved === queue) return
       target.replaceQueue(moved)
       alike.remember(queue)
@@ -39,8 +40,7 @@ export function withoutDemotedLeader(state: MetadataState, queue: QueueRecord, i
   const demotion = state.members.get(queue.leader)?.demotion
   if (demotion === undefined || !queue.durable || queue.state === 'down') return queue
 
-  const isHealthier = (node: NodeId): boolean =>
-    !state.isDemoted(node) || (demotion === 'hung' && state.members.get(node)?.demotion === 'slow')
+  const isHealthier = (node: NodeId): boolean => !state.isDemoted(node) || (demotion === 'hung' && !state.isHung(node))
   const inSync = queue.syncSet.filter(isHealthier)
   // DEMOTION-2. A hung leader confirms nothing anyway, so the replicas that must first catch up count too.
   const remaining =

@@ -20,11 +20,12 @@ test('neither the size of a write nor a stall of the event loop counts against t
   expect(watch.sample(0)).toMatchObject({ pendingMs: undefined, finishedMs: 500, syncMs: 5_000 })
 })
 
-test('a probe on a full disk is no hang, and does not fail the stop', async () => {
-  const { watch } = watched({ open: () => Promise.reject(new DiskFullError('full')) })
+test('a probe on a full disk is neither a hang nor a finished write, and does not fail the stop', async () => {
+  const { time, watch } = watched({ open: () => Promise.reject(new DiskFullError('full')) })
+  time.ms = 100
   watch.probe()
   await watch.close()
-  expect(watch.sample(0).pendingMs).toBeUndefined()
+  expect(watch.sample(0)).toMatchObject({ pendingMs: undefined, writtenAtMs: 0 })
 })
 
 test('a hung disk gets only one probe', () => {

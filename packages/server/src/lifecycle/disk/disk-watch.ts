@@ -20,11 +20,11 @@ class Operation {
   done: DiskDone | undefined = undefined
   readonly finish: DiskDone
 
-  constructor(onFinished: (operation: Operation) => void) {
+  constructor(onFinished: (operation: Operation, hasFailed: boolean) => void) {
     this.finish = (error) => {
       const { done } = this
       this.done = undefined
-      onFinished(this)
+      onFinished(this, error !== undefined)
       done?.(error)
     }
   }
@@ -69,8 +69,7 @@ export class DiskWatch implements DiskActivity {
   /** Like `begin`, for an operation that has returned a promise. */
   time<Value>(kind: OperationKind, bytes: number, result: Promise<Value>): Promise<Value> {
     const finish = this.begin(kind, bytes, () => {})
-    const settled = (): void => finish(undefined)
-    result.then(settled, settled)
+    result.then(() => finish(undefined), finish)
     return result
   }
 
@@ -128,18 +127,18 @@ export class DiskWatch implements DiskActivity {
   }
 
   #newOperation(): Operation {
-    const operation = new Operation((finished) => this.#finished(finished))
+    const operation = new Operation((finished, hasFailed) => this.#finished(finished, hasFailed))
     this.#operations.push(operation)
     return operation
   }
 
-  #finished(operation: Operation): void {
+  #finished(operation: Operation, hasFailed: boolean): void {
     const { kind, startedMs } = operation
     const nowMs = this.#clock.nowMs()
     this.#finishedCount += 1
     this.#finishedMs = Math.max(this.#finishedMs, operation.delayMs(nowMs))
     if (kind !== 'read') this.#syncMs = Math.max(this.#syncMs, nowMs - startedMs)
-    if (kind === 'write') this.#writtenAtMs = Math.max(this.#writtenAtMs, startedMs)
+    if (kind === 'write' && !hasFailed) this.#writtenAtMs = Math.max(this.#writtenAtMs, startedMs)
     this.#unused.push(operation)
   }
 }
