@@ -2,7 +2,8 @@
  * Acts on the health of the members. The Raft leader proposes their demotions, and every node keeps their history, so that
  * a new leader continues the waits. A demotion changes no lease, and is safe whenever it happens (DEMOTION-1).
  *
- * HEALTH-3 A Raft leader that must be demoted first transfers its leadership to a witness.
+ * HEALTH-3 A Raft leader that must be demoted first transfers its leadership to a witness. One behind a slow link only
+ * transfers it, because all leases and declarations cross that link.
  * HEALTH-4 A demotion ends only after a time without the fault, which doubles with each relapse.
  * HEALTH-5 The demotion of a member that has recovered ends at once when the majority needs that member.
  * HEALTH-6 If a member becomes slow while another has just recovered through its demotion, the delay has followed the load.
@@ -66,7 +67,7 @@ export class Demotions {
       if (node.role !== 'leader') continue
 
       const next = history === undefined ? deserved : this.#next(member, deserved, history, nowMs)
-      const successor = member.id === self.id && deserved !== undefined ? this.#successor() : undefined
+      const successor = member.id === self.id ? this.#successor(deserved) : undefined
       if (successor !== undefined)
         this.#transfer(successor, nowMs) // HEALTH-3
       else if (next !== member.demotion) this.#propose(member, next)
@@ -121,14 +122,17 @@ export class Demotions {
   }
 
   /** A witness that reaches fewer members would return the leadership (`LeaderDuties`). */
-  #successor(): NodeId | undefined {
+  #successor(deserved: Demotion | undefined): NodeId | undefined {
     const { self, node, metadata, canReach, reachableFrom, isStoreBehind } = this.#host
+    const candidates =
+      deserved === undefined ? this.#health.votersWithBetterLinks() : this.#health.witnessesAgainst(self.id)
+    if (candidates.length === 0) return undefined
+
     const reachable = [...metadata.members()].filter(({ id }) => canReach(id))
     const reachesAll = (voter: NodeId): boolean =>
       reachable.every(({ id }) => id === voter || reachableFrom(voter).includes(id))
     const matchOf = (voter: NodeId): number => node.progress(voter)?.matchIndex ?? 0
-    return this.#health
-      .witnessesAgainst(self.id)
+    return candidates
       .filter((voter) => !isStoreBehind(voter) && reachesAll(voter))
       .sort((a, b) => matchOf(b) - matchOf(a))[0]
   }

@@ -79,6 +79,16 @@ export class HealthWatch {
     return areEnough(witnesses.length, this.#voters.length) ? witnesses : []
   }
 
+  /** If this node's link is slow: the voters that are healthy and late for no node, if they are enough (HEALTH-1). */
+  votersWithBetterLinks(): readonly NodeId[] {
+    const { self, metadata } = this.#host
+    if (this.healthOf(self.id).part !== 'link' || !hasCapability(metadata.featureFlags, 'demotesNodes')) return []
+    const better = this.#votersBeside(self.id).filter(
+      (voter) => this.reportOf(voter) !== undefined && this.healthOf(voter).state === 'healthy',
+    )
+    return areEnough(better.length, this.#voters.length) ? better : []
+  }
+
   /** Whether the reachable voters without a fault are too few without this node. */
   isNeeded(node: NodeId): boolean {
     const healthy = this.#votersBeside(node).filter((voter) => {

@@ -64,7 +64,7 @@ export class DegradedProbe {
   }
 
   async run(): Promise<void> {
-    const { world, cluster } = this.#vhost
+    const { world, cluster, nodes } = this.#vhost
     await this.#startFlows()
     const startMs = world.nowMs
     const repair = degrade(world, cluster.network, this.#victim.group, this.#kind)
@@ -79,13 +79,17 @@ export class DegradedProbe {
     for (const flow of this.#flows) flow.isPublishing = false
     await this.#expectAll('delivers every confirmed message', (flow) => flow.isComplete)
     for (const { client } of this.#flows) client.stop()
-    await cluster.poll('all nodes serve again', SERVICE_MS_MAX, () => cluster.areServing())
+
+    // Some workloads leave nodes behind that are no longer members.
+    const serves = ({ id, isServing, application }: SimNode): boolean =>
+      isServing && application?.takesRequests === true && cluster.newestMetadata.member(id)?.running === true
+    await cluster.poll('the nodes serve again', SERVICE_MS_MAX, () => nodes.every(serves))
   }
 
   async #startFlows(): Promise<void> {
     const queues = [await this.#declare(UNRELATED, this.#home)]
     const size = this.#vhost.nodes.length
-    // A slow link does not move leaders, because the clients of that node are behind the same link.
+    // A slow link moves no queue, because the clients of that node are behind the same link.
     for (const leader of new Set(this.#isLink ? [this.#home] : [this.#home, this.#victim])) {
       const quorum = { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': size }
       const stream = { 'x-queue-type': 'stream', 'x-initial-cluster-size': size }

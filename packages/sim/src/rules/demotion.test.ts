@@ -152,6 +152,16 @@ test('a drained node hands a queue to a hung one only after its recovery', async
   await vhost.expect('the queue has moved', () => vhost.queue('two').leader !== id)
 })
 
+test('a Raft leader behind a slow link hands over without a demotion (HEALTH-3)', async () => {
+  const { cluster, nodes, degrade, flow, demotions } = await start()
+  await flow('quorum', nodes[1], nodes[1], QUORUM)
+  const { term } = nodes[0].service.status()
+  degrade(nodes[0], 'slowLink')
+  await cluster.pass(12_000)
+  expect(nodes[0].service.status()).toMatchObject({ raftRole: 'follower', term: term + 1 })
+  expect(demotions).toEqual([])
+})
+
 test('a queue whose majority needs its slow leader stays there (DEMOTION-2)', async () => {
   const { vhost, nodes, degrade, flow, demotions } = await start()
   await flow('two', nodes[1], nodes[0], { ...QUORUM, 'x-quorum-initial-group-size': 2 })
