@@ -8,7 +8,7 @@ import { drawCondition } from '../../world/conditions.ts'
 import type { World } from '../../world/world.ts'
 import { DEGRADATIONS, type Degradation, degrade, type Machine, type Repair } from './degraded-part.ts'
 
-const ORDINARY_SHARE = 0
+const ORDINARY_SHARE = 0.2
 /** A hung disk has the most consequences. */
 const KINDS: readonly Degradation[] = ['hungDisk', 'hungDisk', ...DEGRADATIONS]
 
