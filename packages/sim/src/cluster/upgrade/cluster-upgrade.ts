@@ -9,7 +9,7 @@ import { drawCondition } from '../../world/conditions.ts'
 import type { World } from '../../world/world.ts'
 import { FLAG_RELEASES, flagsOfRelease, type Release } from './release-flags.ts'
 
-const SHARE = 0
+const SHARE = 0.2
 /** These runs keep the old flags until their workload has ended, so that its recovery also takes the old paths. */
 const LATE_SHARE = 0.25
 /** The random faults of most workloads last at least this long. */
