@@ -210,6 +210,8 @@ export const LONG: readonly string[] = [
   'packages/sim/src/formation/intact-majority.test.ts',
   'packages/sim/src/members/node-groups.test.ts',
   'packages/sim/src/rules/demotion.test.ts',
+  'packages/sim/src/rules/slow-link.test.ts',
+  'packages/broker/src/queues/mirror/slow-peers/slow-peers.test.ts',
   'packages/sim/src/rules/waits.test.ts',
   'packages/mqtt/src/retained-races.test.ts',
   'packages/stomp/src/stalls.test.ts',
