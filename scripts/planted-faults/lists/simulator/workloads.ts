@@ -33,11 +33,8 @@ function onlyIn(workload: string, file: string, patches: Parameters<typeof fault
 export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...SERVICE_RULE_FAULTS,
   ...LOSS_RULE_FAULTS,
-  ...onlyIn('upgrade', 'packages/model/src/upgrades/capabilities.ts', {
-    'a-flag-takes-effect-only-after-a-restart': [
-      'return enabled.has(flagFor(capability))',
-      'return enabled.size > 0 && (enabled[capability] ??= enabled.has(flagFor(capability)))',
-    ],
+  ...onlyIn('upgrade', 'packages/model/src/apply/node.ts', {
+    'an-upgraded-member-keeps-its-old-flags': ['featureFlags: command.featureFlags ?? [],', ''],
   }),
   ...WAIT_RULE_FAULTS,
   ...onlyIn('aged', 'packages/storage/src/messages/segments/addresses/page-numbers.ts', {
