@@ -22,12 +22,16 @@ const DOUBLINGS_MAX = 4
 const HISTORY_MS = 1_800_000
 /** A transfer blocks proposals for up to a second, so a failed one is not repeated at once. */
 const TRANSFER_MS = 3_000
+/** HEALTH-5 can end a demotion just before a follower learns that the next member is slow (HEALTH-6). */
+const JUST_DEMOTED_MS = 2_000
 
 interface History {
   readonly incarnation: number
   demotion: Demotion | undefined
   /** How often the demotion has begun, or has become `hung`. */
   count: number
+  /** The last tick at which the member was demoted. */
+  demotedAtMs: number
   /** When the member last deserved each demotion. */
   readonly deservedAtMs: Record<Demotion, number>
 }
@@ -79,7 +83,7 @@ export class Demotions {
     if (this.#histories.size === 0 || demotion !== undefined) return false
     const stateOf = (node: NodeId): string => faultOf(this.#health.reportOf(node)).state
     const hasJustRecovered = ([other, history]: [NodeId, History]): boolean =>
-      stateOf(other) === 'healthy' && isHeld(history, 'slow', nowMs)
+      stateOf(other) === 'healthy' && nowMs - history.demotedAtMs < JUST_DEMOTED_MS
     return stateOf(id) === 'slow' && [...this.#histories].some(hasJustRecovered)
   }
 
@@ -95,7 +99,13 @@ export class Demotions {
   #record(member: MemberRecord, deserved: Demotion | undefined, nowMs: number): History | undefined {
     const { id, incarnation, demotion } = member
     if (demotion !== undefined && !this.#histories.has(id))
-      this.#histories.set(id, { incarnation, demotion: undefined, count: 0, deservedAtMs: { slow: 0, hung: 0 } })
+      this.#histories.set(id, {
+        incarnation,
+        demotion: undefined,
+        count: 0,
+        demotedAtMs: nowMs,
+        deservedAtMs: { slow: 0, hung: 0 },
+      })
     const history = this.#histories.get(id)
     if (history === undefined) return undefined
 
@@ -105,6 +115,7 @@ export class Demotions {
     if (hasWorsened) history.count += 1
     if (hasWorsened || deserved !== undefined) history.deservedAtMs.slow = nowMs
     if (hasWorsened || deserved === 'hung') history.deservedAtMs.hung = nowMs
+    if (demotion !== undefined) history.demotedAtMs = nowMs
     history.demotion = demotion
     return history
   }

@@ -31,6 +31,8 @@ const COPY_BODY_BYTES = 10_000
 /** Like the buffers of a real lane, this holds many seconds of a limited link. */
 const COPY_WINDOW_BYTES = 4_000_000
 const OUTAGE_MS = 2_000
+/** Longer than a demotion lasts after any number of relapses. */
+const DEMOTION_MS_MAX = 600_000
 const UNRELATED = 'unrelated'
 
 export class DegradedProbe {
@@ -205,6 +207,12 @@ export interface DegradedReport {
 export async function checkDegradedPart(vhost: ProbeVhost): Promise<DegradedReport> {
   const { degraded } = vhost.cluster.faults
   if (!degraded.isDrawn || !vhost.hasAllFeatures) return { degradedParts: degraded.count, degradedBounds: 0 }
+
+  // A demotion from the workload's faults would place the probe's queues on other nodes (DEMOTION-3).
+  const { cluster } = vhost
+  await cluster.poll('HEALTH-4: no member is demoted', DEMOTION_MS_MAX, () =>
+    [...cluster.newestMetadata.members()].every(({ demotion }) => demotion === undefined),
+  )
 
   const probe = new DegradedProbe(vhost, degraded.drawKind())
   await probe.run()
