@@ -77,6 +77,9 @@ const BEHIND_BYTES_MAX = 64 * 1024 ** 2
 /** The memory of an entry besides its data. */
 const ENTRY_BYTES = 200
 
+/** A commit index is stored with the next entries, or by itself once the log has been idle for this long. */
+const UNSAVED_COMMIT_MS = 300
+
 export class RaftDriver {
   readonly #node: RaftNode
   readonly #store: RaftStore
@@ -89,6 +92,7 @@ export class RaftDriver {
   readonly #turnChangesMax: number
   /** The newest hard state, if its commit index has not been persisted yet. */
   #unsavedHardState: HardState | undefined = undefined
+  #persistedAtMs = 0
   #averageEntries = 1
   #isScheduled = false
   /** Whether `turnChangesMax` changes were applied in this event loop iteration. */
@@ -213,10 +217,17 @@ export class RaftDriver {
       ready.committed.length > 0 && ready.snapshot === undefined && this.#unsavedHardState !== undefined
     const isDeferred = hasNewCommit && this.#host.storesCommitFirst()
     this.#deferred = isDeferred ? ready : undefined
-    this.#isWritten = isDeferred || isToBeWritten(ready)
+    this.#isWritten = isDeferred || isToBeWritten(ready) || this.#isCommitOverdue()
     this.#partsUnderWay = this.#isWritten ? 2 : 1
     if (this.#isWritten) this.#persist(ready)
     return isDeferred ? undefined : ready
+  }
+
+  /** MAJORITY-1, MAJORITY-3. A majority of older disks would otherwise replace the last entry as an uncommitted one. */
+  #isCommitOverdue(): boolean {
+    if (this.#unsavedHardState === undefined || this.#node.configuration.voters.length < 3) return false
+    const isStoreFree = this.#behindBytes === 0 && this.#store.isBlocked !== true
+    return isStoreFree && this.#clock.nowMs() - this.#persistedAtMs >= UNSAVED_COMMIT_MS
   }
 
   #send(messages: readonly Message[]): void {
@@ -285,6 +296,7 @@ export class RaftDriver {
   #persist(ready: Ready): void {
     const { entries, snapshot } = ready
     const hardState = this.#unsavedHardState
+    this.#persistedAtMs = this.#clock.nowMs()
     this.#unsavedHardState = undefined
     this.#pace.began(this.#clock.nowMs())
     this.#writing = ready

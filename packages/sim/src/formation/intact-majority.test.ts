@@ -137,6 +137,20 @@ test('the longest log continues without a sole voter, whose disk may still retur
   expect(await contents(scenario)).toEqual({ mirrored: [...OLD, ...NEWER], quorum: [], stream: OLD })
 })
 
+test('the newest of three snapshots keeps a queue whose declaration is its last Raft entry (MAJORITY-3)', async () => {
+  const scenario = await threeNodes()
+  const [newest, ...older] = scenario.east
+  const restores = older.map((node) => node.snapshotDisk())
+  await scenario.declare(newest, 'single')
+  await scenario.publish(newest, 'single', NEWER)
+  await scenario.cluster.pass(500)
+  for (const restore of [newest.snapshotDisk(), ...restores]) restore()
+  await scenario.start(older)
+  await scenario.start([newest])
+
+  expect(await scenario.consume(newest, 'single')).toEqual(NEWER)
+})
+
 test('a node describes its log only once the log is synced (COMPARE-2)', async () => {
   const scenario = await threeNodes()
   const [asking, slow] = scenario.east

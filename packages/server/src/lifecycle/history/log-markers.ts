@@ -8,21 +8,16 @@ import type { Timers } from '@warren/kernel'
 import { hasCapability, isMemberAbsent } from '@warren/model'
 
 const INTERVAL_MS = 500
-/** A node stores the commit index of one marker only with the next. */
-const MARKERS = 2
 
 /** `writes` changes whenever this node has stored messages. Returns the function that ends the markers. */
 export function markLogWhileDegraded(service: MetadataService, timers: Timers, writes: () => number): () => void {
   let markedWrites = writes()
-  let due = 0
   const tick = (): void => {
     timer = timers.after(INTERVAL_MS, tick)
     if (!service.isLeader || !isDegraded(service)) return
 
-    const before = markedWrites
-    markedWrites = writes()
-    if (markedWrites !== before) due = MARKERS
-    if (due > 0 && service.markLog()) due -= 1
+    const current = writes()
+    if (current !== markedWrites && service.markLog()) markedWrites = current
   }
   let timer = timers.after(INTERVAL_MS, tick)
   return () => timer.cancel()
