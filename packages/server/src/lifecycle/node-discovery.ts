@@ -192,13 +192,16 @@ export class NodeDiscovery {
     const { identity, membership, isEmpty, storedHash, clock } = this.#dependencies
     const { name, renamedFrom, contacts, founding, formedAtMs = clock.wallMs() } = identity.now
     if (renamedFrom === undefined || contacts.length > 0 || isBlank(identity.now)) return
-    if (await isEmpty()) {
+    // DETACH-3. After a reset, a detached copy would start the shovels of its configuration.
+    if (identity.now.detached === undefined && (await isEmpty())) {
       await membership.reset() // A standalone node asks no peer, so this cannot be refused.
       return
     }
     const imageHash = await storedHash()
     const founded = { atMs: formedAtMs, members: [name], ...founding, ...(imageHash !== undefined && { imageHash }) }
-    await identity.keep({ ...identity.now, formedAtMs, founding: founded })
+    // FORMATION-7. The flag stays stored after a peer has joined, and a new `formedAtMs` would make it apply again.
+    const awaitsPeer = identity.now.formedAtMs === undefined ? undefined : identity.now.awaitsPeer
+    await identity.keep({ ...identity.now, formedAtMs, awaitsPeer, founding: founded })
   }
 
   /** IMAGE-3. Another member could have messages in the image's queues, so only a standalone node asks. */

@@ -67,6 +67,34 @@ test.each([
   for (const { id } of nodes) expect(id).toBe(template.id)
 })
 
+/** Starts a standalone node under a new name, with peer discovery and with further fields in its identity. */
+async function startRenamed(fields, queues) {
+  const scenario = new Scenario(SETTINGS)
+  const original = await startNode(scenario, 'original')
+  for (const queue of queues) await scenario.declare(original, queue)
+  const [host] = FIRST_HOSTS
+  const disk = original.disk.copy(original.process)
+  const renamed = { name: `rabbit@${host}`, renamedFrom: original.identity.name }
+  await scenario.await(writeIdentity(disk, { ...original.identity, ...renamed, ...fields }))
+  const node = new Deployment(scenario.world, scenario.cluster, 'full-list').add(host, () => {})
+  node.mount(disk.copy(node.process))
+  original.break()
+  node.start()
+  await scenario.cluster.pass(20_000)
+  return node
+}
+
+test('DETACH-3: a renamed copy without data of its own stays detached', async () => {
+  const detached = { copyId: '9', names: [] }
+  const node = await startRenamed({ detached }, [])
+  expect(node.identity.detached).toEqual(detached)
+})
+
+test('IMAGE-2: a founder whose peers have joined and left does not wait for them after a rename', async () => {
+  const node = await startRenamed({ awaitsPeer: true }, ['orders'])
+  expect(node.application.broker.connectionRefusal).toBeUndefined()
+})
+
 test('DETACH-1, DETACH-2: a cluster keeps its messages, however often the change of ids is interrupted', async () => {
   const scenario = new Scenario(SETTINGS)
   const { cluster } = scenario
