@@ -101,6 +101,7 @@ function findings({ node, host, port, reason, text }: Unreachable, { localNodes 
         ...connected,
         text ?? 'a different node is listening on that port',
         `node '${node.split('@')[0]}' not running at all, or on another port`,
+        "suggestion: use the node's exact name; to reach it through another host name, add the port: name@host:port",
       ]
     case 'cookieMismatch':
       return [
