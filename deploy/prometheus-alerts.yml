@@ -228,7 +228,6 @@ groups:
         annotations:
           summary: 'The last complete backup was {{ $value | humanizeDuration }} ago'
           runbook: packages/docs/alerts.md#brokerbackupoverdue
-      # The term of a node that joins jumps, so only an increase on every node counts.
       - alert: BrokerNodeDegraded
         expr: max without(instance, pod) (rabbitmq_cluster_member_degraded) > 0
         for: 5m
@@ -236,6 +235,7 @@ groups:
         annotations:
           summary: 'The {{ $labels.part }} of node {{ $labels.member }} is slow or hangs'
           runbook: packages/docs/alerts.md#brokernodedegraded
+      # The term of a node that joins jumps, so only an increase on every node counts.
       - alert: BrokerElections
         expr: min without(instance, pod) (increase(rabbitmq_raft_term_total[15m])) > 5
         labels: { severity: warning }
