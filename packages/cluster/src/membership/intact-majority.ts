@@ -16,7 +16,7 @@ import { hasCapability, type MemberRecord } from '@warren/model'
 import type { Candidacy } from '@warren/raft'
 import { electedTermData } from '../consensus/log-history.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
-import { compareTerms } from '../peers/divergence.ts'
+import { compareTerms, haveDiverged } from '../peers/divergence.ts'
 import type { Superseded } from '../protocol/partition-messages.ts'
 
 const DISC_NODES_MIN = 3
@@ -119,7 +119,12 @@ export class IntactMajority {
     const { self, lineage, promotions, log, mismatch, historyOf, peers } = this.#host
     const discNodes = this.#discNodes()
     const others = discNodes.flatMap(({ id }) => (mismatch(id) === 'diverged' && historyOf(id)) || [])
-    const own = others.length * 2 > discNodes.length ? historyOf(self.id) : undefined
+
+    // Among three histories without a majority, every node would otherwise discard its metadata.
+    const hasMajority = others.some(
+      (one) => others.filter((other) => !haveDiverged(one, other, true)).length * 2 > discNodes.length,
+    )
+    const own = hasMajority ? historyOf(self.id) : undefined
     if (own === undefined) return
 
     this.#hasYielded = true
