@@ -21,7 +21,7 @@ function open(notes: readonly Note[], { indexes = [4, 5], wasLagging = false, is
   const messageLog = {
     appendedSequence: 7,
     lag: { wasSet: wasLagging, mark: (sequence: number) => logged.push(`lag until ${sequence}`) },
-    appendNote: (_uid: number, _epoch: number, _index: number, key: string) => logged.push(`delete ${key}`),
+    appendNote: (_uid, _epoch, _index, key, text) => logged.push(`${text === '' ? 'delete' : 'set'} ${key}`),
     appendSettle: (...values: unknown[]) => logged.push(`settle ${values[4]} from ${values[3]}`),
     releaseQueue: () => logged.push('release queue'),
     releaseFrom: (_uid: number, position: number) => logged.push(`release ${position}`),
@@ -68,7 +68,7 @@ test('a queue is claimed once, without the producers of removed nodes and of ear
 test.each([
   [
     [4, 5],
-    ['delete ttl', 'settle 2 from 4', 'release queue', 'release 4', 'release 5', 'flush'],
+    ['set partial', 'delete ttl', 'settle 2 from 4', 'release queue', 'release 4', 'release 5', 'flush'],
   ],
   [[], ['delete ttl', 'release queue', 'flush']],
 ])('the stray messages %j are settled in the log with their notes, once', (indexes, expected) => {

@@ -14,6 +14,7 @@ import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import type { Turn } from '../turn.ts'
 import { recoveredFeed, releaseInSlices } from './mirror/recover-messages.ts'
+import { asPartial } from './mirror/replica-parts/log-position.ts'
 import { NOTES } from './notes/note-kinds.ts'
 
 /** A node that has restarted may keep a million queues unclaimed until their leaders have synchronised them. */
@@ -86,7 +87,10 @@ export class UnclaimedMessages {
     const recovered = this.#queues.get(uid)
     if (recovered === undefined || keepsCopy(record, nodeId)) return
     if (!this.#isConnected(leader)) return
-    for (const key of recovered.notes.keys()) this.#forget(uid, key) // The notes refer to the released messages.
+
+    // POSITION-2. The other notes refer to the released messages.
+    if (recovered.indexes.length > 0) asPartial(this.#messageLog, uid, recovered)
+    for (const key of recovered.notes.keys()) if (key !== NOTES.partial) this.#forget(uid, key)
     const { firsts, counts, size } = IndexRuns.of(recovered.indexes)
     if (size > 0) this.#messageLog.appendSettle(uid, recovered.lastEpoch, recovered.lastIndex, firsts, counts, size)
     this.release(uid)

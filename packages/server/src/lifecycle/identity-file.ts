@@ -17,6 +17,8 @@ export interface Identity {
   readonly unannounced?: { readonly first: Incarnation; readonly last: Incarnation } | undefined
   /** The logs may lack messages for which the cluster counts on them, and the node has yet to report that (RESTORED-2). */
   readonly isOutdated?: true | undefined
+  /** The message log has lost entries, and its queues may not have the note `partial` yet (POSITION-2). */
+  readonly hasHoles?: true | undefined
   /** The other members as last known. They are dialled before the metadata is available. */
   readonly contacts: readonly Peer[]
   /** The longest configured heartbeat interval under which the node may have confirmed a current lease (MIXED-3). */

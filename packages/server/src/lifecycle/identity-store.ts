@@ -87,6 +87,8 @@ export class IdentityStore {
       storeHeartbeat: (heartbeatMs) => this.keep({ ...this.#now, heartbeatMs }),
       storeAnnouncement: () => this.keep({ ...this.#now, unannounced: undefined }),
       isOutdated: this.#now.isOutdated === true,
+      hasHoles: this.#now.hasHoles === true,
+      storeHoles: (hasHoles) => this.keep({ ...this.#now, hasHoles: hasHoles || undefined }),
       storeLossReport: () => this.keep({ ...this.#now, isOutdated: undefined }),
     }
   }

@@ -63,7 +63,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'consumed-messages-are-republished': ['plan(restartIndex)', 'plan(0)', 'PLAN-8'],
   }),
   ...faultsIn('majority', 'packages/broker/src/queues/standby/fetching/replica-restore.ts', MAJORITY, {
-    'settled-messages-are-restored': ['left.without(settled)', 'left', 'RESORT-12'],
+    'settled-messages-are-restored': ['left.without(settled)', 'left', 'RESORT-13'],
   }),
   ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', MAJORITY, {
     'two-epochs-share-an-id': ['.index >= divergedAt', '.index < 0', 'DIVERGED-6'],

@@ -709,3 +709,18 @@ test('a log is marked before a new message leaves a hole in it, until the hole i
   replica.sliceEnded(true)
   expect(log.partial.at(-1)).toEqual(['', 2])
 })
+
+test('a released replica does not look like one whose messages were consumed (POSITION-2)', () => {
+  const { replica, log } = holding()
+  replica.discard(false)
+  expect(log.partial.at(-1)).toEqual(['0', 0])
+})
+
+test("the former leader's last settlements do not move the log into the next epoch (POSITION-1)", () => {
+  const { replica, log, answered } = holding()
+  const appendSettle = vi.spyOn(log, 'appendSettle')
+  replica.settleRun(1, 1)
+  replica.follow({ epoch: 3, syncSet: [], settings: { type: 'classic' } })
+  answered()
+  expect(appendSettle.mock.calls.map(([, epoch]) => epoch)).toEqual([2])
+})

@@ -195,6 +195,7 @@ export class Replica implements TurnMember {
     if (epoch <= this.#epoch) return
 
     // REPLICA-2: the records of the former leader are refused from now on.
+    this.#logSettled() // POSITION-1: a log enters an epoch only in a session with that epoch's leader.
     this.#epoch = epoch
     this.sessionEnded()
   }
@@ -277,6 +278,7 @@ export class Replica implements TurnMember {
   /** Stores a slice of the requeue notes that precede a replication session. */
   receiveRequeues(epoch: Epoch, { session, wallMs: leaderWallMs, notes }: MirrorRequeues, wallMs: number): void {
     if (this.#requeues?.precedes(epoch, session) !== true) {
+      this.#logSettled() // POSITION-1
       if (epoch > this.#epoch) this.sessionEnded() // REPLICA-2
       this.#epoch = epoch
       this.#sessionAheadMs = clockLeadMs(wallMs, leaderWallMs)
@@ -510,6 +512,7 @@ export class Replica implements TurnMember {
    * afterwards.
    */
   discard(isDeleted: boolean): void {
+    if (!isDeleted && this.size > 0) this.notes.markPartial()
     this.notes.close(isDeleted)
     this.#recordSettled(this.#messages.runs())
     this.#close()

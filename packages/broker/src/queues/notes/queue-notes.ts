@@ -108,8 +108,13 @@ export class QueueNotes implements TurnMember {
   /** This node leads the queue in `epoch`, or follows its leader. `isWhole`: it has all messages of the leader. */
   enterEpoch(epoch: Epoch, isWhole: boolean): void {
     this.#epoch = epoch
-    const partial = this.get(NOTES.partial) ?? '0' // POSITION-2
-    if (this.#isLogged) this.set(NOTES.partial, isWhole && epoch > Number(partial) ? '' : partial)
+    if (isWhole && epoch > Number(this.get(NOTES.partial) ?? 0)) this.set(NOTES.partial, '')
+    else this.markPartial()
+  }
+
+  /** POSITION-2 */
+  markPartial(): void {
+    if (this.#isLogged) this.set(NOTES.partial, this.get(NOTES.partial) ?? '0')
   }
 
   #store(key: string, text: string): void {
@@ -176,7 +181,7 @@ export class QueueNotes implements TurnMember {
    */
   close(isDeleted: boolean): void {
     if (!isDeleted && !this.#isClosed) {
-      for (const key of this.#keys()) this.set(key, '')
+      for (const key of this.#keys()) if (key !== NOTES.partial) this.set(key, '')
       this.forgetProducers(() => true)
     }
     this.#isClosed = true

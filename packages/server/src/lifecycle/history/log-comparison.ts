@@ -162,7 +162,8 @@ export class LogComparison {
       let [to, furthest] = [node, own.logPosition(uid)]
       for (const { id, positions } of answers) {
         const position = positions.get(uid)
-        if (position !== undefined && isAhead(position, furthest)) [to, furthest] = [id, position]
+        if (position === undefined || position.epoch > epoch) continue // A later epoch is from a lost history.
+        if (isAhead(position, furthest)) [to, furthest] = [id, position]
       }
       return to === node ? [] : ({ kind: 'yieldReplica', uid, epoch, node, to } as const)
     })

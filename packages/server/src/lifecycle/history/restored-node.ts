@@ -30,6 +30,9 @@ export interface StartRecord {
   /** As in `Identity`. */
   readonly isOutdated: boolean
   storeLossReport(): Promise<void>
+  /** As in `Identity`. */
+  readonly hasHoles: boolean
+  storeHoles(hasHoles: boolean): Promise<void>
 }
 
 /** Must be called before the node announces its start. */

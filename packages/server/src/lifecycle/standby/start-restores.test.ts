@@ -7,8 +7,23 @@ test('a snapshot whose streams cannot be marked on a full disk fails the start w
   const replica = clusterAfter([queueWith('stream', { 'x-queue-type': 'stream' })])
   const service = { metadata: replica.metadata, propose: vi.fn() }
   const streams = { markUnverified: () => Promise.reject(new DiskFullError('full')) }
-  const watcher = watchLogLoss(service, streams, { id: replica.queue('stream').leader, incarnation: 2 }, { error() {} })
+  const self = { id: replica.queue('stream').leader, incarnation: 2 }
+  const watcher = watchLogLoss(service, streams, { self, startRecord: {}, log: { error() {} } })
 
   await expect(watcher.report('end')).rejects.toThrow('Add space, and start the node again')
   expect(service.propose).not.toHaveBeenCalled()
+})
+
+test('POSITION-2: holes are noted even if the start that found them was interrupted', async () => {
+  const queue = { durable: true, leader: 'a', mirrors: ['b'], syncSet: ['a', 'b'], parted: [] }
+  const metadata = { queuesNotAlone: () => [queue], queueByUid: () => queue }
+  const service = { metadata, propose: (_command, done) => done({ ok: true }) }
+  const startRecord = { hasHoles: false, storeHoles: async (hasHoles) => Object.assign(startRecord, { hasHoles }) }
+  const start = () => watchLogLoss(service, {}, { self: { id: 'a' }, startRecord, log: { error: () => {} } })
+  await start().report('files')
+
+  const queues = new Map([[7, { notes: new Map() }]])
+  await start().recovered({ appendNote: () => {}, flush: () => {}, appendedSequence: 1, durableSequence: 1 }, queues)
+  expect(queues.get(7).notes.has('partial')).toBe(true)
+  expect(startRecord.hasHoles).toBe(false)
 })

@@ -22,6 +22,7 @@ interface LogLossWatcher extends LossWatcher {
 interface StartingNode {
   readonly self: LocalMember
   readonly startRecord: StartRecord
+  readonly timers: Timers
   readonly log: Log
 }
 
@@ -29,9 +30,9 @@ interface StartingNode {
 export function watchLogLoss(
   service: MetadataService,
   streams: StreamStore,
-  { self: { id: node, incarnation }, startRecord, log }: StartingNode,
+  { self: { id: node, incarnation }, startRecord, timers, log }: StartingNode,
 ): LogLossWatcher {
-  let hasHoles = false
+  let { hasHoles } = startRecord
   const isActive = (): boolean =>
     hasCapability(service.metadata.featureFlags, 'reportsLogLoss') && [...service.metadata.allMembers()].length > 1
   const isAffected = (queue: QueueRecord): boolean => hasOtherCopy(queue) && wasInSync(queue, node)
@@ -43,6 +44,8 @@ export function watchLogLoss(
 
   const report: LossWatcher['report'] = async (lost) => {
     hasHoles ||= lost !== 'end'
+    if (hasHoles && isNeeded()) await startRecord.storeHoles(true) // Recovery removes the evidence before it ends.
+
     // A damaged entry is often obsolete. Without a standby site, it is not worth the availability of all replicated queues.
     const isMinor = lost === 'entries' && [...service.metadata.standbyMembers()].length === 0
     const doubtful = lost === 'end' ? ownStreams() : []
@@ -67,11 +70,21 @@ export function watchLogLoss(
       const record = service.metadata.queueByUid(uid)
       if (record !== undefined && hasOtherCopy(record)) queues.set(uid, asPartial(messageLog, uid, queue)) // POSITION-2
     }
+    if (hasHoles && (await trySync(messageLog, timers))) await startRecord.storeHoles(false)
     if (!startRecord.isOutdated) return
     if (isActive()) await report('end') // RESTORED-2
     await startRecord.storeLossReport()
   }
   return { isActive, syncedBlock, report, recovered }
+}
+
+/** Resolves with false if the disk is full. Any other disk failure stops the process. */
+async function trySync(messageLog: MessageLog, timers: Timers): Promise<boolean> {
+  const { appendedSequence } = messageLog
+  messageLog.flush()
+  while (messageLog.durableSequence < appendedSequence && !messageLog.isDiskFull)
+    await new Promise<void>((resolve) => timers.after(POLL_MS, resolve))
+  return messageLog.durableSequence >= appendedSequence
 }
 
 /**

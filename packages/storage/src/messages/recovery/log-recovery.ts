@@ -176,8 +176,10 @@ class LogRecovery {
       oldest === undefined || newest === undefined ? !range.isEmpty : range.exceeds(oldest.id, newest.id)
     const isTruncated = segments.some(({ id, file }) => range.isTruncated(id, file?.bytes ?? 0))
     if (lacksFiles || isTruncated) await lossWatcher.report('files')
-    else if (this.#scan.blockSequence < (await lossWatcher.syncedBlock())) await lossWatcher.report('end')
-    else if (hasNewDamage) await lossWatcher.report('entries')
+    else {
+      if (this.#scan.blockSequence < (await lossWatcher.syncedBlock())) await lossWatcher.report('end')
+      if (hasNewDamage) await lossWatcher.report('entries')
+    }
     return hasNewDamage ? [[REPORTED_DAMAGE, damage.join(' ')]] : []
   }
 

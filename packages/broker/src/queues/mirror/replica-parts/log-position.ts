@@ -3,8 +3,8 @@
  * so of two logs without holes, one is an earlier state of the other.
  *
  * POSITION-1 A log is ahead if it has passed every message of the other, and has a later message or has settled more.
- * POSITION-2 A log that may have holes is never ahead. It has the note `partial` from before a synchronisation, a salvage
- * or a loss of entries, until it has all messages of its leader again.
+ * POSITION-2 A log that may have holes is never ahead. It has the note `partial` from before a synchronisation, a salvage,
+ * a release or a loss of entries, until it has all messages of its leader again.
  * POSITION-3 A log records its epoch before a synced note, so that no log of an earlier epoch is ahead of that note.
  * POSITION-4 A queue that restarts while a disc node is absent notes its last index. If that node returns with a diverged
  * history, its messages after that index are the ones that the queue has never had.

@@ -3,7 +3,7 @@
  *
  * RESORT-3 The queue gets every message that this node or a standby replica has, under its old index, and so in its old
  * order. It gets the notes of the replica that has followed it furthest, but never of one that a rebalance still fills.
- * RESORT-12 It gets no message that a former mirror without holes has settled, even if this node still has the message.
+ * RESORT-13 It gets no message that a former mirror without holes has settled, even if this node still has the message.
  * RESORT-4 Every message counts as delivered. Only a promoted queue claims a promoted index: the highest of its replicas.
  */
 
@@ -79,11 +79,12 @@ export class ReplicaRestore {
     await this.#sync()
   }
 
-  /** RESORT-12. Older versions do not note their holes. */
+  /** RESORT-13. Older versions do not note their holes. */
   #unsettled(runs: IndexRuns, listed: readonly ListedCopy[]): IndexRuns {
     if (!hasCapability(this.#dependencies.metadata.metadata.featureFlags, 'comparesLogs')) return runs
     return listed
       .filter((copy) => this.#isParted(copy) && copy.index > 0 && isWholeLog(new Map(copy.notes)))
+      .filter((copy) => copy.index <= baseIndexOf(this.#record)) // A higher index is from a lost history.
       .map((copy) => new IndexRuns(Float64Array.of(1), Float64Array.of(copy.index)).without(copy.runs))
       .reduce((left, settled) => left.without(settled), runs)
   }
