@@ -119,7 +119,7 @@ export interface StreamLog {
   readonly syncedOffset: number
   /** The highest value passed to `commit` since the log was opened. */
   readonly commitIndex: number
-  /** The time of the last chunk, or 0. Chunk times never decrease. */
+  /** The time of the last chunk, or 0. An earlier chunk can have a later time (CHUNKTIME-1). */
   readonly lastTimeMs: number
   /** How far the latest time of any stored chunk is ahead of the clock, or 0. O(segments). */
   readonly futureMs: number
