@@ -14,7 +14,7 @@ import {
   formationOf,
   formationRefusalOf,
 } from './cluster/formation-settings.ts'
-import { type INTER_NODE_TLS_SETTINGS, interNodeTlsOf } from './cluster/inter-node-tls.ts'
+import { type INTER_NODE_TLS_SETTINGS, interNodeTlsOf, tlsModeOf } from './cluster/inter-node-tls.ts'
 import { type PARTITION_SETTINGS, partitionHandlingOf } from './cluster/partition-settings.ts'
 import { type LogConfig, logConfigOf } from './logging/log-outputs.ts'
 import type { LOG_SETTINGS } from './logging/log-settings.ts'
@@ -237,7 +237,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     targetClusterSize: values.targetSizeHint ?? 1,
     formation: formationOf(values, nodeName, findings),
     formationRefusal: formationRefusalOf(values, nodeName) ?? dependencies.bitnamiRefusal,
-    comparedSettings: comparedSettingsOf(settingsTable(ownHost), values),
+    comparedSettings: comparedSettingsOf(settingsTable(ownHost), { ...values, tlsMode: tlsModeOf(values) }),
     interNodeTls: interNodeTlsOf(values, absolute, problems),
     ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),

@@ -2,7 +2,6 @@ import { fail, ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { describeConfig } from '../describe-config.ts'
 import { loadConfig } from '../load-config.ts'
-import { INTER_NODE_TLS_SETTINGS } from './inter-node-tls.ts'
 
 const FILES = `cluster.ssl_options.cacertfile = tls/ca.pem
 cluster.ssl_options.certfile = /etc/node.pem
@@ -64,6 +63,18 @@ test('some of the files, and verify_none, are refused with what would be right',
   expect(load(`${FILES}cluster.ssl_options.verify = verify_peer`).config?.interNodeTls).toBeDefined()
 })
 
-test.each(['allow', 'prefer', 'require'])('the TLS mode %s is read by its name', (mode) => {
-  expect(INTER_NODE_TLS_SETTINGS.tlsMode.type.parse(mode).value).toBe(mode)
+test.each(['allow', 'prefer', 'require'])('the TLS mode %s is read by its name, and needs the files', (mode) => {
+  const line = `cluster.ssl_options.mode = ${mode}`
+  expect(load(FILES + line).config?.interNodeTls?.mode).toBe(mode)
+  expect(load(line)).toEqual({ exitCode: 78, problems: [expect.stringContaining('keyfile missing')] })
+})
+
+test('an unknown TLS mode is refused', () => {
+  expect(load(`${FILES}cluster.ssl_options.mode = required`).exitCode).toBe(78)
+})
+
+test('nodes compare the TLS mode that applies', () => {
+  const files = ['', FILES, `${FILES}cluster.ssl_options.mode = require`]
+  const modes = files.map((file) => load(file).config?.comparedSettings['cluster.ssl_options.mode'])
+  expect(modes).toEqual(['none', 'require', 'require'])
 })

@@ -45,10 +45,10 @@ export const INTER_NODE_TLS_SETTINGS = {
     environment: ['WARREN_CLUSTER_TLS_PASSWORD'],
     isSecret: true,
   }),
-  tlsMode: single<NonNullable<TlsFiles['mode']>>({
+  tlsMode: optional<NonNullable<TlsFiles['mode']>>({
     key: 'cluster.ssl_options.mode',
     type: oneOf({ require: 'require', prefer: 'prefer', allow: 'allow' }, 'require'),
-    default: 'require',
+    defaultText: '`require` if the files are set',
     text: 'For switching inter-node TLS on or off node by node. With `allow` and `prefer` the node also accepts unencrypted connections that know the cookie. With `allow` its own connections are unencrypted.',
   }),
   tlsVerify: single({
@@ -67,6 +67,11 @@ export const INTER_NODE_TLS_SETTINGS = {
 
 type TlsValues = ValuesOf<typeof INTER_NODE_TLS_SETTINGS>
 
+/** The mode that applies, or undefined if TLS is off. */
+export function tlsModeOf({ tlsCertFile, tlsMode = 'require' }: TlsValues): TlsFiles['mode'] {
+  return tlsCertFile === undefined ? undefined : tlsMode
+}
+
 /** Returns undefined if TLS is off. `absolute` resolves a relative path. */
 export function interNodeTlsOf(
   values: TlsValues,
@@ -82,12 +87,12 @@ export function interNodeTlsOf(
       keyFile,
       password,
       checksHost,
-      ...(values.tlsMode !== 'require' && { mode: values.tlsMode }),
+      ...(values.tlsMode !== undefined && { mode: values.tlsMode }),
     })
   }
   const files = { cacertfile: tlsCaCertFile, certfile: tlsCertFile, keyfile: tlsKeyFile }
   const missing = Object.entries(files).flatMap(([key, file]) => (file === undefined ? [key] : []))
-  if (missing.length === 3 && password === undefined) return undefined
+  if (missing.length === 3 && password === undefined && values.tlsMode === undefined) return undefined
   const names = missing.map((key) => `cluster.ssl_options.${key}`).join(' and ')
   problems.push(
     `TLS between nodes: ${names} missing. Set cacertfile, certfile and keyfile, or none of cluster.ssl_options`,
