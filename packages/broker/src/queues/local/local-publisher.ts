@@ -364,6 +364,7 @@ export class LocalPublisher {
     const { appendedSequence, durableSequence } = this.#messageLog
     const parts = this.#parts
     parts.mirroredCount = 0
+    parts.loggedFor = UNREPLICATED // LOGWAIT-2
     parts.logSequence = appendedSequence > durableSequence ? appendedSequence : 0
     if (parts.logSequence > 0) this.#turn.logDirty()
     return parts
