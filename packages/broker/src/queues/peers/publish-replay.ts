@@ -11,7 +11,7 @@
  * REPLAY-4 If a client may ask for the outcome later (`deferPart`), the copy stays until it is answered. The receiver
  * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
  *
- * The lane's limits bound the copies. They are dropped as in WAITING-3.
+ * The lane's limits and `HELD_BYTES_MAX` bound the copies. They are dropped as in WAITING-3.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
@@ -31,6 +31,8 @@ import { writePublish } from '../wire/write-publish.ts'
 import type { RemotePublishes } from './client/remote-publishes.ts'
 import { type SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
+/** REPLAY-4. An unanswered copy also holds all later ones, for as long as the peer's disk hangs. */
+const HELD_BYTES_MAX = 33_554_432
 /** A report costs a write, so it waits for this much or for the next tick. */
 const REPORT_BYTES = 262_144
 const REPORT_COUNT = 512
@@ -62,6 +64,9 @@ export class ReplaySender implements ConfirmParts {
   #isNumbering = false
   /** The highest number that the peer has reported in this session. */
   #reported = 0
+  #copiedBytes = 0
+  /** The unanswered publishes that have lost their copies to `HELD_BYTES_MAX`. They fail if the session ends. */
+  readonly #withoutCopy = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
   /** It holds the copies from the end of a session until the next one. */
   #wait: Wait<UnconfirmedPublishes, NodeWaitEnd> | undefined = undefined
   readonly #endings: WaitEndings<UnconfirmedPublishes, NodeWaitEnd> = {
@@ -102,7 +107,7 @@ export class ReplaySender implements ConfirmParts {
     if (!this.#isNumbering) this.#writeNumbering()
     writePublish(lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, message)
 
-    this.#copies.add(message, 0, isDeferrable ? tracker : undefined, seqNo, this.#time.nowMs)
+    this.#copiedBytes += this.#copies.add(message, 0, isDeferrable ? tracker : undefined, seqNo, this.#time.nowMs)
     this.#targets.push(count)
     for (let i = 0; i < count; i += 1) this.#targets.push(targets[i] as QueueUid) // i < count.
   }
@@ -110,13 +115,19 @@ export class ReplaySender implements ConfirmParts {
   expect(): void {}
 
   partDone(number: number): void {
-    this.#copies.takeTracker(number)?.partDone(this.#copies.takenSeqNo)
+    const released = this.#withoutCopy.get(number)
+    this.#withoutCopy.delete(number)
+    if (released !== undefined) released.tracker.partDone(released.seqNo)
+    else this.#copies.takeTracker(number)?.partDone(this.#copies.takenSeqNo)
     this.received(this.#reported)
   }
 
   partFailed(number: number, limit?: string): void {
     if (!this.#isNumbering) return // The session has ended, and the copy waits for the next one.
-    this.#copies.takeTracker(number)?.partFailed(this.#copies.takenSeqNo, limit)
+    const released = this.#withoutCopy.get(number)
+    this.#withoutCopy.delete(number)
+    if (released !== undefined) released.tracker.partFailed(released.seqNo, limit)
+    else this.#copies.takeTracker(number)?.partFailed(this.#copies.takenSeqNo, limit)
     this.received(this.#reported)
   }
 
@@ -125,6 +136,8 @@ export class ReplaySender implements ConfirmParts {
     const copies = this.#copies
     this.#isNumbering = false
     this.#reported = 0
+    for (const { tracker, seqNo } of this.#withoutCopy.values()) tracker.partFailed(seqNo)
+    this.#withoutCopy.clear()
     for (let number = copies.oldest; number < copies.next; number += 1) copies.deferTracker(number)
     this.#wait = copies.isEmpty ? undefined : new Wait(copies, this.#endings)
   }
@@ -151,8 +164,14 @@ export class ReplaySender implements ConfirmParts {
   received(number: number): void {
     const copies = this.#copies
     this.#reported = number
-    while (!copies.isEmpty && copies.oldest <= number && !copies.hasTracker(copies.oldest)) {
-      copies.take(copies.oldest)
+    while (!copies.isEmpty && copies.oldest <= number) {
+      const { oldest } = copies
+      if (copies.hasTracker(oldest) && this.#copiedBytes <= HELD_BYTES_MAX) return
+
+      copies.take(oldest)
+      const { takenTracker: tracker, takenSeqNo: seqNo, takenBytes } = copies
+      if (tracker !== undefined) this.#withoutCopy.set(oldest, { tracker, seqNo })
+      this.#copiedBytes -= takenBytes
       for (let left = this.#targets.shift(); left > 0; left -= 1) this.#targets.shift()
     }
   }
