@@ -1,4 +1,5 @@
 // AMQP 0-9-1 with amqplib.
+import type { Duplex } from 'node:stream'
 import { type Channel, type ConfirmChannel, connect, type Message } from 'amqplib'
 import { sleep } from '../machine/virtual-time.ts'
 import type { Publisher, Queue, Worker } from '../script.ts'
@@ -11,6 +12,8 @@ const PROPERTIES = { contentType: 'text/plain', correlationId: 'order', headers:
 
 export interface AmqpConnection extends Connection {
   readonly channel: Channel
+  /** Holds the output back until `exitAfter`, so that the node receives it in one read with the close. */
+  cork(): void
   /** Sends the close, and exits without an answer after this time. */
   exitAfter(patienceMs: number): Promise<void>
 }
@@ -32,11 +35,14 @@ export const connectAmqp: Connect<AmqpConnection> = async (client, port, events)
     isOpen = false
   })
 
+  const socket: Duplex = Reflect.get(model.connection, 'stream')
   return {
     channel,
+    cork: () => socket.cork(),
     async exitAfter(patienceMs) {
+      void sleep(patienceMs / 2).then(() => socket.uncork())
       await Promise.race([model.close(), sleep(patienceMs)])
-      Reflect.get(model.connection, 'stream').destroy()
+      socket.destroy()
     },
     async openPublisher(publisher) {
       if (publisher.mode === 'transaction') await call(channel, TX_SELECT)

@@ -79,7 +79,12 @@ const STORIES: Readonly<Record<Wait['kind'], (stage: Stage) => Promise<Story>>> 
     let outcome = 'waiting'
     return {
       async during() {
-        for (let job = 0; job < CONNECTIONS_MAX; job += 1) await runJob(stage.connect(), stage)
+        for (let job = 0; job < CONNECTIONS_MAX; job += 1) {
+          const session = stage.connect()
+          // A close that follows a blocked publish later is never read, and the input of a lost connection does not wait.
+          await session.attempt(async (connection) => connection.cork())
+          await runJob(session, stage)
+        }
         await sleep(5 * CATCH_UP_MS)
         outcome = await consumeAll(stage)
       },
