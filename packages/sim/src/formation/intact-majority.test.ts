@@ -59,7 +59,7 @@ test.each([0, 1, 2])(
   },
 )
 
-test('the node that stopped last gets the log of a learner (MAJORITY-1, MAJORITY-2, RESORT-12)', async () => {
+test('the node that stopped last gets the log of a learner (MAJORITY-1, MAJORITY-2, RESORT-13)', async () => {
   const scenario = await threeNodes()
   const [first, second, last] = scenario.east
   const restore = last.snapshotDisk()
