@@ -65,6 +65,7 @@ test('a registered node is found by name until it is taken out', async () => {
       host: '127.0.0.1',
       port: 41_234,
       tlsHost: 'hare',
+      expectedName: 'rabbit@hare',
       source: 'registry',
       cookieFile: '/etc/warren/cookie',
     },
@@ -192,7 +193,14 @@ test('the cookie and the TLS files of a node of this machine are found with it, 
   const elsewhere = await findNode('rabbit@hare:5000', directory)
   expect(elsewhere).toEqual({
     ok: true,
-    value: { name: 'rabbit@hare', host: 'hare', port: 5000, tlsHost: 'hare', source: 'explicit' },
+    value: {
+      name: 'rabbit@hare',
+      host: 'hare',
+      port: 5000,
+      tlsHost: 'hare',
+      expectedName: 'rabbit@',
+      source: 'explicit',
+    },
   })
 })
 
@@ -207,7 +215,10 @@ test.each([
   ['rabbit@10.0.0.7:5000', { name: 'rabbit@10.0.0.7', host: '10.0.0.7', port: 5000, source: 'explicit' }],
   ['rabbit@[::1]:5000', { name: 'rabbit@[::1]', host: '::1', port: 5000, source: 'explicit' }],
 ])('%s says itself where it is', async (name, location) => {
-  expect(await findNode(name, directory)).toEqual({ ok: true, value: { ...location, tlsHost: location.host } })
+  expect(await findNode(name, directory)).toEqual({
+    ok: true,
+    value: { ...location, tlsHost: location.host, expectedName: 'rabbit@' },
+  })
 })
 
 test.each(['', 'rabbit', '@hare', 'rabbit@', 'rabbit@hare:0', 'rabbit@hare:99999'])(

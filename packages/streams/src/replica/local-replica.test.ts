@@ -44,6 +44,7 @@ function setUp(facts = {}) {
     compared: () => {},
     whileSaving: (_uid, save) => save(),
     nameOf: () => undefined,
+    cutOnce: async () => {},
     unmark: recorded('unmark'),
     save: async (_stream, fork, chunks) => saved.push(`${fork.offset}:${textsOf(chunks)}`),
   }
