@@ -69,7 +69,7 @@ export function isResent(record: QueueRecord): boolean {
 }
 
 export class ResendBuffer implements GateWaiter {
-  static readonly #RETURN_ENDINGS: WaitEndings<ResendBuffer, NodeWaitEnd> = {
+  static readonly #returnEndings: WaitEndings<ResendBuffer, NodeWaitEnd> = {
     fulfilled: (buffer) => buffer.pump(),
     nodeGone: (buffer) => buffer.#giveUpPublishes(),
     timedOut: (buffer) => buffer.#giveUpPublishes(),
@@ -367,7 +367,7 @@ export class ResendBuffer implements GateWaiter {
     const wait =
       this.#returnWait?.hasEnded === false
         ? this.#returnWait
-        : new Wait<ResendBuffer, NodeWaitEnd>(this, ResendBuffer.#RETURN_ENDINGS)
+        : new Wait<ResendBuffer, NodeWaitEnd>(this, ResendBuffer.#returnEndings)
     this.#returnWait = wait
     wait.count(outageOfQueue(this.#resendBuffers.metadata.metadata, this.#record), RETURN_CHECK_MS)
     if (wait.hasEnded) return
