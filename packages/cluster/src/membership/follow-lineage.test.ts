@@ -29,7 +29,7 @@ test.each([
   ['that queue is on other nodes', true, withQueue({ mirrors: ['b'] })],
 ])('if %s, a primary node may keep its log: %s (LINEAGE-2)', (_, expected, change) => {
   const { metadata } = new ScriptedNode(
-    { members: { c: { mayReturn: true } }, metadata: { lineages: [LATER] } },
+    { members: { c: { running: false, mayReturn: true } }, metadata: { lineages: [LATER] } },
     change,
   )
 

@@ -1,13 +1,14 @@
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { ClockSteps } from '../world/clock-steps.ts'
 import { Disturbances } from './disturbances.ts'
 import { MessageLedger } from './message-ledger.ts'
 
 /** A delayed message is published twice at 1,000 ms, and queue q delivers both copies. Returns the violations. */
 function violationsAfterLeaderChange(queue, changedAtMs) {
   const violations = []
-  const world = { nowMs: 1_000, fail: (text) => violations.push(text.split(':')[0]) }
-  const disturbances = new Disturbances({ nowMs: changedAtMs }, 'all-faults', undefined, () => 0)
+  const world = { nowMs: 1_000, clockSteps: new ClockSteps(), fail: (text) => violations.push(text.split(':')[0]) }
+  const disturbances = new Disturbances({ ...world, nowMs: changedAtMs }, 'all-faults')
   const ledger = new MessageLedger(world, disturbances)
   const message = { id: 'm', queue: { name: 'q', deduplication: 'cached' }, isDelayed: true, inheritedHeaders: [] }
   const publishes = [1, 2].map((sequence) => ledger.published('p', sequence, message))
@@ -27,8 +28,8 @@ test('SIM-MESSAGE-3 exempts a delayed duplicate only if its own queue has change
 /** Queue q dead-letters every copy of a message for that reason. Returns the violations. */
 function violationsOfDeadLetters({ reason, overflow, copies = 1, isMoved = false, inheritedHeaders = [] }) {
   const violations = []
-  const world = { nowMs: 0, fail: (text) => violations.push(text.split(':')[0]) }
-  const ledger = new MessageLedger(world, new Disturbances(world, 'none', undefined, () => 0))
+  const world = { nowMs: 0, clockSteps: new ClockSteps(), fail: (text) => violations.push(text.split(':')[0]) }
+  const ledger = new MessageLedger(world, new Disturbances(world, 'none'))
   const deadLetter = { target: { name: 'dead' } }
   const queue = { name: 'q', deduplication: 'cached', limits: { 'x-overflow': overflow }, deadLetter }
 

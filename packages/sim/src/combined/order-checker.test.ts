@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { ClockSteps } from '../world/clock-steps.ts'
 import { Disturbances } from './disturbances.ts'
 import { OrderChecker, Subscription } from './order-checker.ts'
 
@@ -8,8 +9,8 @@ import { OrderChecker, Subscription } from './order-checker.ts'
  */
 function violationsOf({ settings, faults = 'crashes', hasAllReplicas = true, isSlow = true, event }) {
   const violations = []
-  const world = { nowMs: 0, fail: (text) => violations.push(text.split(':')[0]) }
-  const disturbances = new Disturbances(world, faults, undefined, () => 0, { mayDelay: () => isSlow })
+  const world = { nowMs: 0, clockSteps: new ClockSteps(), fail: (text) => violations.push(text.split(':')[0]) }
+  const disturbances = new Disturbances(world, faults, undefined, { mayDelay: () => isSlow })
   const checker = new OrderChecker(world, disturbances, () => hasAllReplicas)
   const plan = { name: 'q', type: 'classic', ordering: 'none', ...settings }
   const consumerOn = (node) => new Subscription({ tag: node, node, queue: 'q', plan, prefetch: 0, sinceMs: 0 })
@@ -71,8 +72,8 @@ test('a requeue that a mirror could not store counts only under the same leader'
 /** Two messages are published at 1,000 ms, and the dead-letter target delivers them in reverse order. */
 function deadLetterViolationsOf([eventMs, method, ...values]) {
   const violations = []
-  const world = { nowMs: eventMs, fail: (text) => violations.push(text.split(':')[0]) }
-  const disturbances = new Disturbances(world, 'all-faults', undefined, () => 0)
+  const world = { nowMs: eventMs, clockSteps: new ClockSteps(), fail: (text) => violations.push(text.split(':')[0]) }
+  const disturbances = new Disturbances(world, 'all-faults')
   disturbances.converted.add('target') // A conversion alone must exempt nothing.
   disturbances[method](...values)
 

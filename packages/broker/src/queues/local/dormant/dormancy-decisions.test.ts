@@ -11,6 +11,7 @@ import { DormantQueues } from './dormant-queues.ts'
 
 const MIRRORED = { mirrors: [B], syncSet: [A, B], epoch: 3, epochs: [2, 3].map((epoch) => ({ epoch, leader: A })) }
 const ID_TEXT = '1 - a'
+const NO_LATE_PEERS = { isLate: () => false, excludes: () => false }
 
 function open({ flags = [WARREN_0_4.name], dormantAfterMs = 1_000, isClaimed = false } = {}) {
   const services = dormantServices()
@@ -31,7 +32,7 @@ function open({ flags = [WARREN_0_4.name], dormantAfterMs = 1_000, isClaimed = f
   const metadata = { metadata: { featureFlags: new Set(flags), member: (node) => members.get(node) } }
   const queues = new DormantQueues(
     local,
-    { metadata, dormantAfterMs, canReach: () => true, mayBeClaimed: () => isClaimed },
+    { metadata, dormantAfterMs, canReach: () => true, lateness: () => NO_LATE_PEERS, mayBeClaimed: () => isClaimed },
     { flush() {} },
   )
   return {
