@@ -106,6 +106,7 @@ export {
   asPartial,
   isAhead,
   type LogPosition,
+  provesSettlements,
   restartIndexOf,
   withRestart,
 } from './queues/mirror/replica-parts/log-position.ts'

@@ -63,11 +63,12 @@ import {
   type RestoredNode,
   type StartRecord,
 } from './history/restored-node.ts'
+import { markUnreliableLogs } from './history/unreliable-logs.ts'
 import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
 import { startStandby } from './standby/node-standby.ts'
 import { isRepublishingBlocked } from './standby/republish-alarms.ts'
-import { watchLogLoss } from './standby/start-restores.ts'
+import { trySync, watchLogLoss } from './standby/start-restores.ts'
 import { nextTurn, sleep } from './waits.ts'
 
 /** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
@@ -245,7 +246,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   })
   const streams = { ...storage, salvage: savedStreams }
   const comparison = new LogComparison(metadata, { ...options, log: log.scope('queue') })
-  const { messageLog, recovered } = await openMessageLog(brokerOptions, metadata, storage.store, comparison, onStop)
+  const { messageLog, recovered } = await openMessageLog(options, metadata, storage.store, comparison, onStop)
   queueWrites = () => messageLog.durableSequence
   const stored = { metadata, messageLog, streams }
   const opened = host.openServices(
@@ -385,7 +386,8 @@ async function openMessageLog(
   comparison: LogComparison,
   onStop: OnStop,
 ): Promise<Pick<BrokerOptions, 'recovered'> & { readonly messageLog: MessageLog }> {
-  const { self, disk, crc32, clock, timers, onFailure } = options
+  const { self, disk, crc32, onFailure } = options
+  const { clock, timers } = options.brokerTime ?? options
   const log = options.log.scope('storage')
   const lossWatcher = watchLogLoss(service, streams, { ...options, log })
   const opened = await MessageLog.open({
@@ -405,6 +407,13 @@ async function openMessageLog(
     await opened.log.close()
     service.sendVitals() // PEERLOG-1
   })
+  const isOfOtherRun = options.startRecord.isOutdated || (await readLostHistory(disk)) !== undefined
+  const hasMarked = markUnreliableLogs(
+    { metadata: service.metadata, self: self.id, isOfOtherRun },
+    opened.log,
+    opened.recovered,
+  )
+  if (hasMarked) await trySync(opened.log, options.timers)
   await lossWatcher.recovered(opened.log, opened.recovered)
   const recovered = await saveForSalvage({
     disk,

@@ -48,7 +48,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'offsets-are-used-again': ['String(step * OFFSET_STEP)', "'0'", 'OFFSETGAP-1'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', MAJORITY, {
-    'an-older-queue-leads': ['isAhead(position, furthest)', 'false', 'COMPARE-1'],
+    'an-older-queue-leads': ['isAhead(position, furthest, provesSettlements(queue, id))', 'false', 'COMPARE-1'],
   }),
   ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', MAJORITY, {
     'an-older-stream-leads': ['ahead[0]?.node ?? nodeId', 'nodeId', 'LEAD-5'],

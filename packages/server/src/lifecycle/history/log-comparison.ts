@@ -6,7 +6,7 @@
  * log is furthest ahead. A queue with a running replica in sync needs no comparison, and none is opened for one.
  * COMPARE-2 An answer describes only entries that are synced.
  */
-import { isAhead, type LogPosition, withRestart } from '@warren/broker'
+import { isAhead, type LogPosition, provesSettlements, withRestart } from '@warren/broker'
 import { answerPeers, askPeer, jsonPayload, type MetadataService, type RequestType } from '@warren/cluster'
 import { type Clock, type Log, type NodeId, ok, type QueueUid, type Result, type Timers } from '@warren/kernel'
 import { type Command, completeReplicas, hasCapability, isStream, type QueueRecord, wasInSync } from '@warren/model'
@@ -158,12 +158,13 @@ export class LogComparison {
       }),
     )
 
-    return queues.flatMap(({ uid, epoch }) => {
+    return queues.flatMap((queue) => {
+      const { uid, epoch } = queue
       let [to, furthest] = [node, own.logPosition(uid)]
       for (const { id, positions } of answers) {
         const position = positions.get(uid)
         if (position === undefined || position.epoch > epoch) continue // A later epoch is from a lost history.
-        if (isAhead(position, furthest)) [to, furthest] = [id, position]
+        if (isAhead(position, furthest, provesSettlements(queue, id))) [to, furthest] = [id, position]
       }
       return to === node ? [] : ({ kind: 'yieldReplica', uid, epoch, node, to } as const)
     })

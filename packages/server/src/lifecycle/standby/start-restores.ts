@@ -79,7 +79,7 @@ export function watchLogLoss(
 }
 
 /** Resolves with false if the disk is full. Any other disk failure stops the process. */
-async function trySync(messageLog: MessageLog, timers: Timers): Promise<boolean> {
+export async function trySync(messageLog: MessageLog, timers: Timers): Promise<boolean> {
   const { appendedSequence } = messageLog
   messageLog.flush()
   while (messageLog.durableSequence < appendedSequence && !messageLog.isDiskFull)

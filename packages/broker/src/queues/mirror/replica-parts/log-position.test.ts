@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isAhead, restartIndexOf, withRestart } from './log-position.ts'
+import { isAhead, provesSettlements, restartIndexOf, withRestart } from './log-position.ts'
 
 const OWN = { epoch: 2, lastIndex: 20, newestIndex: 18, count: 5, isWhole: true, restarts: '' }
 
@@ -27,4 +27,14 @@ test('POSITION-4: a forgotten restart never raises the index from which messages
   const position = { ...OWN, restarts: queue.notes.get('restarts') }
 
   expect([1, 3, 4, 10, 11].map((epoch) => restartIndexOf(position, epoch))).toEqual([100, 100, 400, 1000, undefined])
+})
+
+test('POSITION-5: a former mirror of a converted queue is ahead only with a later message', () => {
+  const converted = { former: {}, settings: { type: 'quorum' }, syncSet: ['a'], quorum: ['a', 'b'] }
+  const shorter = { ...OWN, count: 4 }
+
+  expect(isAhead(shorter, OWN, provesSettlements(converted, 'c'))).toBe(false)
+  expect(isAhead({ ...shorter, lastIndex: 21, newestIndex: 21 }, OWN, false), 'a later message').toBe(true)
+  expect(provesSettlements(converted, 'b'), 'a complete replica').toBe(true)
+  expect(provesSettlements({ ...converted, former: undefined }, 'c'), 'an unchanged queue').toBe(true)
 })

@@ -8,8 +8,12 @@
  * POSITION-3 A log records its epoch before a synced note, so that no log of an earlier epoch is ahead of that note.
  * POSITION-4 A queue that restarts while a disc node is absent notes its last index. If that node returns with a diverged
  * history, its messages after that index are the ones that the queue has never had.
+ * POSITION-5 A conversion to a quorum queue logs the transient messages. A former mirror may have missed it, so the absence
+ * of a message from its log proves no settlement.
  */
-import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
+
+import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import { completeReplicas, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import { NOTES } from '../../notes/note-kinds.ts'
@@ -52,13 +56,19 @@ export function isWholeLog(notes: Pick<ReadonlyMap<string, string>, 'has'>): boo
   return !notes.has(NOTES.partial) && !notes.has(NOTES.standbyReceived)
 }
 
-/** POSITION-1 */
-export function isAhead(one: LogPosition, other: LogPosition): boolean {
+/** POSITION-5. Whether the messages that the node's whole log has passed, and lacks, are settled. */
+export function provesSettlements(queue: QueueRecord, node: NodeId): boolean {
+  const mayBeConverted = queue.former !== undefined && QUEUE_TYPES[queue.settings.type].isAlwaysDurable
+  return !mayBeConverted || completeReplicas(queue).includes(node)
+}
+
+/** POSITION-1. `countsSettled` is `provesSettlements` for the node of `one`. */
+export function isAhead(one: LogPosition, other: LogPosition, countsSettled = true): boolean {
   if (!one.isWhole || one.epoch < other.epoch) return false
 
   // The leader of a later epoch had every confirmed message of the earlier ones.
   const hasPassedAll = one.lastIndex >= other.newestIndex || one.epoch > other.epoch
-  return hasPassedAll && (one.newestIndex > other.lastIndex || one.count < other.count)
+  return hasPassedAll && (one.newestIndex > other.lastIndex || (countsSettled && one.count < other.count))
 }
 
 type NoteLog = Pick<MessageLog, 'appendNote'>

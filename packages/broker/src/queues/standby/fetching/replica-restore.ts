@@ -14,7 +14,7 @@ import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { Replica } from '../../mirror/replica.ts'
-import { isWholeLog } from '../../mirror/replica-parts/log-position.ts'
+import { isWholeLog, provesSettlements } from '../../mirror/replica-parts/log-position.ts'
 import { NOTES, type Note } from '../../notes/note-kinds.ts'
 import { inMirrorTime, requeueNotesPerSlice } from '../../notes/return-notes.ts'
 import { hasLengthLimit, readReceived, receivedAtSiteChange, siteChangeText } from '../../notes/standby-notes.ts'
@@ -84,6 +84,7 @@ export class ReplicaRestore {
     if (!hasCapability(this.#dependencies.metadata.metadata.featureFlags, 'comparesLogs')) return runs
     return listed
       .filter((copy) => this.#isParted(copy) && copy.index > 0 && isWholeLog(new Map(copy.notes)))
+      .filter(({ source }) => provesSettlements(this.#record, source))
       .filter((copy) => copy.index <= baseIndexOf(this.#record)) // A higher index is from a lost history.
       .map((copy) => new IndexRuns(Float64Array.of(1), Float64Array.of(copy.index)).without(copy.runs))
       .reduce((left, settled) => left.without(settled), runs)
