@@ -89,7 +89,8 @@ function delayDisk(world: World, machine: Machine, delayMsOf: (operation: string
 
   for (const { disk } of machine) disk.throttle = throttle
   return () => {
-    isRepaired = true
+    isRepaired = true // A disk that is not mounted now keeps the throttle.
+    for (const { disk } of machine) disk.throttle = undefined
     for (const proceed of delayed) release(proceed)
   }
 }
