@@ -84,6 +84,7 @@ export class SteppedCluster {
   readonly #cluster: SimCluster
   readonly #options: SteppedOptions
   readonly #nodes = new Map<string, SteppedNode>()
+  readonly #halted = new Set<NodeId>()
   readonly #machines = new Map<string, Pick<SteppedNode, 'dataDisk' | 'logLines'>>()
 
   constructor(options: SteppedOptions = {}) {
@@ -158,9 +159,13 @@ export class SteppedCluster {
     await this.quiet()
   }
 
-  /** Stops the node's queues without a word to its peers. Its Raft goes on, but applies nothing. */
+  /**
+   * Stops the node's queues without a word to its peers. Its Raft goes on, but applies nothing. Once it is declared down,
+   * its peers see it as unreachable, like a crashed node.
+   */
   halt(name: string): void {
     const { id, metadata, directory } = this.node(name)
+    this.#halted.add(id)
     metadata.isLagging = true
     for (const peer of this.#peersOf(name)) this.network.break(id, peer)
     directory.close()
@@ -299,6 +304,11 @@ export class SteppedCluster {
       messageLog: { ...MESSAGE_LOG_SIZES, ...this.#options.messageLog },
       streams: {},
       onMetadata: (service) => {
+        this.#halted.delete(node.id)
+        const reachable = service.reachable.bind(service)
+        const isDown = (id: NodeId) => this.#halted.has(id) && service.metadata.member(id)?.running !== true
+        service.reachable = (id, incarnation) => !isDown(id) && reachable(id, incarnation)
+
         this.shared.add(node.id, service, gate)
         core.onMetadata(service)
       },

@@ -331,7 +331,12 @@ test('a leader that cannot open its log hands the stream to a replica, and copie
 
 test('a replica that has not finished copying its unreadable log again does not lead (STREAM-8)', async () => {
   const { cluster } = await corrupted('ab')
-  cluster.hold('a', 'b')
+  const { store } = cluster.queues.node('a').streams
+  const setAside = store.setAside.bind(store)
+  store.setAside = (...names) => {
+    cluster.hold('a', 'b') // Only now, because b compares the logs before it leads (LEAD-5).
+    return setAside(...names)
+  }
   await cluster.seconds(12)
   expect(await (await cluster.streamsDisk('a')).listDirectories()).toContainEqual(expect.stringContaining('unreadable'))
   expect([...(await cluster.logDisk('a')).files.keys()]).toEqual(['unverified'])
