@@ -181,6 +181,8 @@ export class MirrorChecker {
     if (taken.has(copy) && before === index) return undefined
     taken.set(copy, index)
     entry.holders += 1
+    // An earlier leader enqueued the message in the event in which it stopped, so no scan has counted that leader.
+    if (isNew && index < baseIndexOf(queue.record)) entry.holders += 1
     if (isNew) this.#take(queue, entry)
     return copy
   }
