@@ -1,4 +1,4 @@
-/** Returns one channel's mandatory messages that have waited for an unreachable node in vain (WAITING-4). */
+/** Returns one channel's mandatory messages whose wait for an unreachable node has failed (WAITING-4). */
 import { isNoneUp, type QueueHandle } from '@warren/broker'
 import type { MessageRef } from '@warren/kernel'
 import type { ChannelScope } from './channel-scope.ts'
