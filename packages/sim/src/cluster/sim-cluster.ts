@@ -286,9 +286,9 @@ export class SimCluster {
    * Whether all nodes run as their recorded incarnations in one history and reach each other, the primary nodes take
    * requests, and no standby member votes.
    */
-  areServing(): boolean {
+  areServing(nodes: readonly SimNode[] = [...this.nodes.values()]): boolean {
     const newest = this.newestMetadata
-    for (const { id, application, incarnation, isStandby } of this.nodes.values()) {
+    for (const { id, application, incarnation, isStandby } of nodes) {
       const member = newest.member(id)
       if (application === undefined || member?.incarnation !== incarnation) return false
       const isReady = member.isStandby
@@ -296,7 +296,7 @@ export class SimCluster {
         : application.takesRequests && member.running
       if (!isReady) return false
       if (application.metadata().lineage !== newest.lineage) return false
-      for (const other of this.nodes.values()) if (!application.service.reachable(other.id)) return false
+      for (const other of nodes) if (!application.service.reachable(other.id)) return false
     }
     return true
   }

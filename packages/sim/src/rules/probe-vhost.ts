@@ -14,11 +14,14 @@ export class ProbeVhost {
   readonly world: World
   readonly cluster: SimCluster
   readonly name: VhostName
+  /** The members when the vhost was created. Some workloads leave removed nodes behind, which never serve again. */
+  readonly members: readonly SimNode[]
 
   private constructor(world: World, cluster: SimCluster, name: string) {
     this.world = world
     this.cluster = cluster
     this.name = name as VhostName
+    this.members = [...cluster.nodes.values()].filter(({ id }) => cluster.newestMetadata.member(id) !== undefined)
   }
 
   static async create(world: World, cluster: SimCluster, name: string): Promise<ProbeVhost> {

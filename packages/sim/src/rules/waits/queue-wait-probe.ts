@@ -137,7 +137,7 @@ class QueueWaitProbe {
     return vhost.cluster.poll(
       'the queue is available',
       RECOVERY_MS_MAX,
-      () => vhost.cluster.areServing() && isAvailable(),
+      () => vhost.cluster.areServing(vhost.members) && isAvailable(),
     )
   }
 
