@@ -15,6 +15,7 @@ export interface WaitVhost {
   readonly cluster: SimCluster
   readonly name: VhostName
   readonly nodes: readonly SimNode[]
+  readonly members: readonly SimNode[]
   readonly hasAllFeatures: boolean
   pickNode(): SimNode
   queue(name: string): QueueRecord | undefined
