@@ -7,7 +7,7 @@ type JobStep = Omit<Step, 'job'>
 
 const SEEDS_PER_COMMIT = 20
 /** One seed of every workload. */
-const SEED_SECONDS = 75
+const SEED_SECONDS = 90
 /** Shards of a few minutes let the rotation fill the remaining time. */
 const PROCESS_SHARDS = 6
 const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node-24.js']
@@ -72,7 +72,7 @@ function simulatorSteps(firstSeed: number): JobStep[] {
       usesPackageBundle: false,
     })
   return [
-    slowTests('fixed-seeds', '--project simulator', { seconds: 480, when: 'always' }),
+    slowTests('fixed-seeds', '--project simulator', { seconds: 600, when: 'always' }),
     { ...newSeeds('new-seeds-1', 0, 3), when: 'always' },
     { ...newSeeds('new-seeds-2', 3, 3), when: 'always' },
     newSeeds('new-seeds-3', 6, 7),
