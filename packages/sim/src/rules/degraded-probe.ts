@@ -16,6 +16,7 @@ import { type Degradation, degrade, LIMITED_LINK } from '../cluster/degraded/deg
 import type { SimNode } from '../cluster/sim-node.ts'
 import { type ProbeVhost, SERVICE_MS_MAX } from './probe-vhost.ts'
 import { TimedFlow } from './timed-flow.ts'
+import { freePlacement } from './waits/free-placement.ts'
 
 const REPLICATED_GAP_MS_MAX = 3_000
 const UNRELATED_GAP_MS_MAX = 2_000
@@ -31,8 +32,6 @@ const COPY_BODY_BYTES = 10_000
 /** Like the buffers of a real lane, this holds many seconds of a limited link. */
 const COPY_WINDOW_BYTES = 4_000_000
 const OUTAGE_MS = 2_000
-/** Longer than a demotion lasts after any number of relapses. */
-const DEMOTION_MS_MAX = 600_000
 const UNRELATED = 'unrelated'
 
 export class DegradedProbe {
@@ -208,17 +207,7 @@ export async function checkDegradedPart(vhost: ProbeVhost): Promise<DegradedRepo
   const { degraded } = vhost.cluster.faults
   if (!degraded.isDrawn || !vhost.hasAllFeatures) return { degradedParts: degraded.count, degradedBounds: 0 }
 
-  // A demotion from the workload's faults would place the probe's queues on other nodes (DEMOTION-3).
-  const { cluster } = vhost
-  await cluster.poll('HEALTH-4: no member is demoted', DEMOTION_MS_MAX, () =>
-    [...cluster.newestMetadata.members()].every(({ demotion }) => demotion === undefined),
-  )
-
-  // A drained node gets no new replica, so a majority of the probe's queues could need the degraded one.
-  const drained = [...cluster.newestMetadata.members()].filter(({ isDraining }) => isDraining)
-  for (const { id, incarnation } of drained)
-    await cluster.commit([{ kind: 'setDraining', node: id, incarnation, isDraining: false }])
-
+  await freePlacement(vhost.cluster)
   const probe = new DegradedProbe(vhost, degraded.drawKind())
   await probe.run()
   return { degradedParts: degraded.count, degradedBounds: Number(probe.hasHealthyMajority) }

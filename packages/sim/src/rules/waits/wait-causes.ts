@@ -37,7 +37,9 @@ export const WAIT_CAUSES: Readonly<Record<string, WaitCause>> = {
   stall: {
     isOutage: true,
     holdsPublishes: true,
-    async begin({ vhost, home, leader }) {
+    async begin({ vhost, home, leader: { group } }) {
+      // A node group chooses which of its nodes leads a new queue.
+      const leader = present(group.find(({ id }) => id === vhost.queue(QUEUE)?.leader))
       leader.process.stop()
       vhost.cluster.fabric.break(home.id, leader.id)
       await vhost.expect('the queue is down', () => home.metadata?.queue(vhost.name, QUEUE)?.state === 'down')

@@ -7,6 +7,7 @@
  * SIM-WAIT-3 It gets each message once, and none after a later one of the same publisher.
  */
 
+import { freePlacement } from './free-placement.ts'
 import { checkQueueWait } from './queue-wait-probe.ts'
 import { checkRetainedWait } from './retained-wait-probe.ts'
 import { WAIT_CAUSES } from './wait-causes.ts'
@@ -27,6 +28,7 @@ export async function checkWaits(
   const { isDrawn, count: secondEvents } = cluster.faults.secondEvents
   if (!isDrawn || !hasAllFeatures) return { secondEvents, probedEvents: 0 }
 
+  await freePlacement(cluster)
   let probedEvents = await checkRetainedWait(await createVhost('retained'))
   for (const [name, cause] of Object.entries(WAIT_CAUSES))
     probedEvents += await checkQueueWait(await createVhost(name), cause)
