@@ -12,6 +12,7 @@ function driven({ role = 'follower', isBlocked = false, storesCommitFirst = fals
   const time = new ManualTime({ soonIsTimer: true })
   const [readys, writes, sent] = [[], [], []]
   const node = {
+    configuration: { voters: ['a', 'b', 'c'] },
     role,
     term: 2,
     commitIndex: 5,
@@ -62,6 +63,13 @@ test('a commit index alone is stored with the next write, and only once', () => 
   writes[0].done()
   handle({ entries: [ENTRY] })
   expect(writes.map(({ hardState }) => hardState)).toEqual([HARD_STATE, undefined])
+})
+
+test('a commit index is stored by itself once the log is idle', () => {
+  const { handle, writes, time } = driven()
+  time.advance(1_000)
+  handle({ hardState: HARD_STATE, committed: [ENTRY] })
+  expect(writes.map(({ hardState }) => hardState)).toEqual([HARD_STATE])
 })
 
 test('on request, entries are applied only after their commit index is durable (DRIVER-10)', () => {
