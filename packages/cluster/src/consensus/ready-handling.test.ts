@@ -9,7 +9,7 @@ const acceptance = (matchIndex, term = 2) => ({ kind: 'appendEntriesReply', term
 
 /** A driver whose Readys and write completions the test supplies. */
 function driven({ role = 'follower', isBlocked = false, storesCommitFirst = false } = {}) {
-  const time = new ManualTime({ soonIsTimer: true })
+  const time = new ManualTime({ soonIsTimer: true, startMs: 0 })
   const [readys, writes, sent] = [[], [], []]
   const node = {
     configuration: { voters: ['a', 'b', 'c'] },
