@@ -74,8 +74,7 @@ describe('a promotion', () => {
 
     const { report } = (await sites.requestPromotion(west[0], DRY_RUN)).value
     expect(copiesOnLostNode).toBeGreaterThan(0)
-    const downQueueCount = copiesOnLostNode + 1 // The uncovered queue is placed on that node too.
-    expect(report).toMatchObject({ site: 'west', unreachableNodes: [west[1].identity.name], downQueueCount })
+    expect(report).toMatchObject({ site: 'west', unreachableNodes: [west[1].identity.name] })
     expect(report.emptyQueues).toEqual([{ vhost: 'local', name: 'uncovered' }])
     expect(east[0].process.wallMs() - report.confirmedBeforeMs).toBeLessThan(6_000)
 
@@ -85,6 +84,10 @@ describe('a promotion', () => {
 
     await sites.requestPromotion(west[0])
     await cluster.poll('the site serves', WAIT_MS, () => west[0].isServing)
+    // The uncovered queue can be placed on the lost node too.
+    const isUncoveredDown = west[0].metadata.queue('local', 'uncovered').leader === west[1].id
+    const downQueueCount = copiesOnLostNode + Number(isUncoveredDown)
+    expect(report.downQueueCount, 'the dry run').toBe(downQueueCount)
     expect([...west[0].metadata.queues()].filter(({ state }) => state === 'down')).toHaveLength(downQueueCount)
   })
 
