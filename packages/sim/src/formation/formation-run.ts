@@ -56,13 +56,17 @@ export class FormationRun {
   }
 
   run(): Promise<{ readonly [name: string]: number }> {
-    this.#cluster.clocks.spared.add('a') // Only the founders' clocks show which of two clusters is older (SEPARATE-7).
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<{ readonly [name: string]: number }> {
     const world = this.#world
     for (const host of FIRST_HOSTS) this.#add(host)
+    // Only the founders' clocks show which of two clusters is older (SEPARATE-7). With DNS, two nodes may found one.
+    for (const { process } of this.#deployment.nodes.slice(0, this.mode === 'dns' ? 2 : 1)) {
+      process.synchroniseClock()
+      this.#cluster.clocks.spared.add(process.name)
+    }
     this.#cluster.check = () => this.#checkFounder()
     await this.#start(this.#inOrder())
     await this.#declareReplicatedQueues()
