@@ -1,14 +1,16 @@
 // One broker process on this machine, for the demonstration cluster, the benchmarks and the tests that need real processes.
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { availableParallelism, loadavg } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { executeControl, type Json, readTlsFiles, type TlsFiles } from '@warren/rpc/client'
 import { freePort, freePortRange } from './free-ports.ts'
-import { childProcessIds } from './process-usage.ts'
+import { childProcessIds, runnableMs } from './process-usage.ts'
 import { programFile } from './programs.ts'
 import { watchStalls } from './stall-report.ts'
+import { type StartActivity, StartDeadline } from './start-deadline.ts'
 
 /** This module ends a node when the script that started it is killed. */
 const END_WITH_STARTER = resolve(import.meta.dirname, '../../../../scripts/end-with-starter.js')
@@ -25,6 +27,12 @@ const running = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
+
+const ACTIVITY: StartActivity = {
+  nowMs: () => performance.now(),
+  runnableMs: () => runnableMs([...running].flatMap(({ pid }) => pid ?? [])),
+  isMachineOverloaded: () => (loadavg()[0] ?? 0) > availableParallelism(),
+}
 
 /** The protocols that have a port of their own. */
 export const PROTOCOLS = ['mqtt', 'stomp', 'stream', 'web-amqp', 'web-mqtt', 'web-stomp'] as const
@@ -143,16 +151,21 @@ export class LocalNode {
     watchStalls(name, this.logFile, this.#exit)
   }
 
-  /** Resolves once the application runs; rejects with the end of the log when the process ends before that. */
+  /**
+   * Resolves once the application runs; rejects with the end of the log when the process ends before that. The timeout
+   * is extended while any node is busy, because this one may be waiting for it.
+   */
   async ready(timeoutMs = READY_MS): Promise<void> {
-    const deadlineMs = performance.now() + timeoutMs
-    while (performance.now() < deadlineMs) {
+    const deadline = new StartDeadline(timeoutMs, ACTIVITY)
+    while (!deadline.hasPassed) {
       if (this.#child === undefined) throw new Error(`${this.name} ended while starting:\n${this.logTail()}`)
-      const answer = await this.control('await_startup', [], 1_000)
+      // On a very busy machine, the handshake alone can take more than a second.
+      const answer = await this.control('await_startup', [], Math.round(1_000 + deadline.elapsedMs / 10))
       if (answer !== undefined) return
-      await new Promise((wake) => setTimeout(wake, 50))
+      await sleep(50)
+      deadline.sample()
     }
-    throw new Error(`${this.name} did not start within ${timeoutMs} ms:\n${this.logTail()}`)
+    throw new Error(`${this.name} did not start within ${Math.round(deadline.elapsedMs)} ms:\n${this.logTail()}`)
   }
 
   /** Sends a ctl command without starting ctl. Returns undefined if it fails. */

@@ -16,6 +16,19 @@ export function mainThreadMs(processId: number | undefined): number {
   return Number.parseInt(readFileSync(`/proc/${processId}/task/${processId}/schedstat`, 'latin1'), 10) / 1_000_000
 }
 
+/**
+ * The time in which the main threads of these processes have run or waited for a CPU, which are the first two fields
+ * of `schedstat`. It is undefined if one of them cannot be read.
+ */
+export function runnableMs(processIds: readonly number[]): number | undefined {
+  try {
+    const fields = processIds.flatMap((id) => readFileSync(`/proc/${id}/schedstat`, 'latin1').split(' ', 2))
+    return fields.reduce((sum, field) => sum + Number(field), 0) / 1_000_000
+  } catch {
+    return undefined // The process has exited, or the system has no /proc.
+  }
+}
+
 /** The CPU time of the child processes of this one that have exited. */
 export function childrenProcessorMs(): number {
   return ticks(process.pid, CHILDREN_TIMES) * MS_PER_TICK
