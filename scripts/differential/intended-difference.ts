@@ -14,7 +14,7 @@ export interface Change<Kind extends Fact['kind'] = Fact['kind']> {
 }
 
 export interface IntendedDifference {
-  /** A quotation from the version's notes in upgrading.md, without the markup of its links. */
+  /** A quotation from the version's notes in changelog.md, without the markup of its links. */
   readonly note: string
   covers(change: Change): boolean
 }

@@ -11,7 +11,7 @@ test('the version notes have every intended difference', () => {
 })
 
 test("a line in another version's notes does not count", () => {
-  const moved = page.replace('### From 0.3.0 to 0.4.0', '### From 0.3.0 to 0.3.1')
+  const moved = page.replace('## 0.4.0', '## 0.3.1')
   expect(missingNotes(moved)).toHaveLength(INTENDED_IN_0_4_0.length)
 })
 

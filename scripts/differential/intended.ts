@@ -10,7 +10,7 @@ const INTENDED: Readonly<Record<string, readonly IntendedDifference[]>> = {
   '0.6.0': INTENDED_IN_0_6_0,
 }
 
-export const VERSION_NOTES = new URL('../../packages/docs/upgrading.md', import.meta.url)
+export const VERSION_NOTES = new URL('../../packages/docs/changelog.md', import.meta.url)
 
 /** The differences of the versions after `release`, up to `candidate` or else up to this checkout. */
 export function intendedBetween(release: string, candidate: string | undefined): IntendedDifference[] {
@@ -25,9 +25,9 @@ export function isNewer(version: string, other: string): boolean {
 
 /** Returns a line for each intended difference whose quotation is not in its own version's section of `page`. */
 export function missingNotes(page: string): string[] {
-  const sections = page.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1').split(/^#+ /m)
+  const sections = page.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1').split(/^## /m)
   return Object.entries(INTENDED).flatMap(([version, differences]) => {
-    const section = sections.find((text) => /^From \S+ to (\S+)/.exec(text)?.[1] === version) ?? ''
+    const section = sections.find((text) => text.startsWith(`${version}\n`)) ?? ''
     return differences
       .filter(({ note }) => !section.includes(note))
       .map(({ note }) => `the notes of ${version} lack: ${note}`)

@@ -280,7 +280,7 @@ export const FULL_DISK_TOLERANCE = stableFlag(
  */
 export const WARREN_0_4 = stableFlag(
   'warren_0.4.0',
-  'The changes of Warren 0.4.0 that every node must support; upgrading.md lists them',
+  'The changes of Warren 0.4.0 that every node must support; changelog.md lists them',
   [
     'nodeUnreachable',
     'nodeReturned',
@@ -296,14 +296,14 @@ export const WARREN_0_4 = stableFlag(
 /** One flag for all changes of 0.5.0 that an older member would misread. */
 export const WARREN_0_5 = stableFlag(
   'warren_0.5.0',
-  'The changes of Warren 0.5.0 that every node must support; upgrading.md lists them',
+  'The changes of Warren 0.5.0 that every node must support; changelog.md lists them',
   ['finishRestore', 'finishRebalance', 'reportLogLoss', 'restoreStream', 'moveReplica'],
 )
 
 /** One flag for all changes of 0.6.0 that an older member would misread. */
 export const WARREN_0_6 = stableFlag(
   'warren_0.6.0',
-  'The changes of Warren 0.6.0 that every node must support; upgrading.md lists them',
+  'The changes of Warren 0.6.0 that every node must support; changelog.md lists them',
   ['reserveIndexes', 'yieldReplica', 'setDemotion'],
 )
 

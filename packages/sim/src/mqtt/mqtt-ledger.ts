@@ -10,7 +10,7 @@
  * evade SIM-MQTT-2.
  * SIM-MQTT-6 A clean session receives every acknowledged message that was published while it was subscribed, unless it
  * ends. The exception is a node behind a rejecting firewall that does not have the subscription's bindings yet
- * (guarantees.md, "Unreachable nodes").
+ * (guarantee-limits.md, "Unreachable nodes").
  * SIM-MQTT-7 A message is routed, and delivered, exactly if a filter matches it.
  * SIM-MQTT-8 The will of a connection does not arrive after a message of the same client's next connection. A leader
  * may deliver that message before it is safe, and then fail. The message must then be delivered again, after the will.

@@ -58,7 +58,7 @@ export class ElectionProbe {
     const owner = this.#vhost.queue(QUEUE)?.leader ?? node.id
     const isReplaced = this.#terms.at(-1) !== term && owner !== node.id
     term.client.setPrefetch(1, () => {
-      // guarantees.md, "Unreachable nodes": a node behind a rejecting firewall serves until its lease ends.
+      // guarantee-limits.md, "Unreachable nodes": a node behind a rejecting firewall serves until its lease ends.
       if (isReplaced && world.nowMs > (node.application?.falselyDownUntilMs ?? 0))
         world.fail(
           `SIM-FENCED-1: ${node.id} serves the former owner of an exclusive queue that a client of ${owner} owns`,

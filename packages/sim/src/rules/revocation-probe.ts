@@ -5,7 +5,7 @@ import type { ProbeVhost } from './probe-vhost.ts'
 
 const USER = 'contractor' as UserName
 const QUEUE = 'salaries'
-/** guarantees.md, "Access". */
+/** guarantees.md, "Revoked access ends". */
 const REVOCATION_MS = 5_000
 
 export interface RevocationProbe {
