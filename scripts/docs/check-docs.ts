@@ -1,11 +1,11 @@
-// Checks that every link in a Markdown file resolves, and that the keys, commands, options, arguments and paths in the
-// manual exist.
+// Checks that every link in a Markdown file resolves, that no link sends an operator out of the manual, and that the
+// keys, commands, options, arguments and paths in the manual exist.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { type CodeBlock, type Markdown, readMarkdown, reasonNotRun } from '@warren/testkit/markdown'
-import { brokenLinks } from './links.ts'
+import { brokenLinks, linksOutOfManual } from './links.ts'
 import {
   configProblems,
   ctlProblem,
@@ -41,7 +41,8 @@ const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
 
 for (const file of files) {
   const page = readMarkdown(readFileSync(join(root, file), 'utf8'))
-  for (const [index, line] of page.prose.entries()) report(file, index + 1, brokenLinks(join(root, file), line))
+  for (const [index, line] of page.prose.entries())
+    report(file, index + 1, [...brokenLinks(join(root, file), line), ...linksOutOfManual(join(root, file), line)])
   if (MANUAL.test(file)) checkPage(file, page)
 }
 for (const problem of problems) console.error(problem)

@@ -1,18 +1,46 @@
 /** Checks the relative links of Markdown files. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
+import { dirname, relative, resolve } from 'node:path'
 import { readMarkdown } from '@warren/testkit/markdown'
 
 const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g
 const ELSEWHERE = /^[a-z]+:/
+const ROOT = resolve(import.meta.dirname, '../..')
+const OPERATORS_PAGE =
+  /^(?:README\.md|packages\/config\/CONFIG\.md|packages\/docs\/(?!(?:contributing|formats|ranges|recovery-model)\.md).*)$/
+/** Besides their own pages, operators may be sent to these. The README's table names the contributors' pages. */
+const ALSO_FOR_OPERATORS =
+  /^(?:packages\/docs\/.*|ARCHITECTURE\.md|\.github\/SECURITY\.md|scripts\/bench\/README\.md#commands)$/
 
 /** Describes the broken links in one line of `file`, which is an absolute path. */
 export function brokenLinks(file: string, line: string): string[] {
-  const withoutCode = line.replace(/`[^`]*`/g, (code) => ' '.repeat(code.length))
-  return [...withoutCode.matchAll(LINK)].flatMap(([, target = '']) => {
-    const problem = ELSEWHERE.test(target) ? undefined : problemOf(file, target)
+  return targetsOf(line).flatMap((target) => {
+    const problem = problemOf(file, target)
     return problem === undefined ? [] : [`${target}: ${problem}`]
   })
+}
+
+/** Describes the links that lead from an operator's page to a README, a decision or another page outside the manual. */
+export function linksOutOfManual(file: string, line: string): string[] {
+  if (!OPERATORS_PAGE.test(relative(ROOT, file))) return []
+  return targetsOf(line)
+    .filter((target) => leavesManual(file, target))
+    .map((target) => `${target}: operators read only the manual; state the fact in it`)
+}
+
+function leavesManual(file: string, target: string): boolean {
+  const [path = '', anchor] = target.split('#')
+  if (path === '') return false
+  const page = relative(ROOT, resolve(dirname(file), path))
+  if (OPERATORS_PAGE.test(page)) return false
+  if (ALSO_FOR_OPERATORS.test(page) || ALSO_FOR_OPERATORS.test(`${page}#${anchor}`)) return false
+  // A link to a folder shows its README.
+  return page.endsWith('.md') || page === 'packages/decisions' || existsSync(resolve(ROOT, page, 'README.md'))
+}
+
+function targetsOf(line: string): string[] {
+  const withoutCode = line.replace(/`[^`]*`/g, (code) => ' '.repeat(code.length))
+  return [...withoutCode.matchAll(LINK)].map(([, target = '']) => target).filter((target) => !ELSEWHERE.test(target))
 }
 
 function problemOf(file: string, target: string): string | undefined {

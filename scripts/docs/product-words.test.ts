@@ -1,5 +1,6 @@
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { brokenLinks } from './links.ts'
+import { brokenLinks, linksOutOfManual } from './links.ts'
 import {
   configProblems,
   ctlProblem,
@@ -35,4 +36,19 @@ test('a link leads to a file, and to a heading in it', () => {
   expect(brokenLinks(import.meta.filename, '[a](../../README.md), [b](https://example.org/x)')).toEqual([])
   expect(brokenLinks(import.meta.filename, '[a](../../READ.md)')).toEqual(['../../READ.md: there is no such file'])
   expect(brokenLinks(import.meta.filename, '[a](../../README.md#nowhere)')).toHaveLength(1)
+})
+
+test.each([
+  ['packages/docs/limits.md', '../server/README.md#second-clusters-and-rejoining', 1],
+  ['packages/docs/limits.md', '../decisions/0056-one-scheduler.md', 1],
+  ['packages/docs/limits.md', '../../deploy/', 1],
+  ['packages/docs/limits.md', '../../scripts/bench/README.md', 1],
+  ['packages/config/CONFIG.md', 'README.md', 1],
+  ['README.md', 'packages/decisions/', 1],
+  ['packages/docs/limits.md', '../config/CONFIG.md#unsupported-settings', 0],
+  ['packages/docs/limits.md', '../../README.md#performance', 0],
+  ['packages/docs/limits.md', '../../deploy/haproxy.cfg', 0],
+  ['packages/docs/contributing.md', '../sim/README.md', 0],
+])('a link from %s to %s sends an operator out of the manual %i times', (page, target, count) => {
+  expect(linksOutOfManual(join(import.meta.dirname, '../..', page), `[a](${target})`)).toHaveLength(count)
 })

@@ -21,15 +21,15 @@ describe.each([
     test(`${title} [${statements}]`, async () => run(await MqttWorld.open(version, config)))
   }
 
-  test('each normative statement is tested, binds only the client, or is an exception in the README', () => {
+  test('each normative statement is tested, binds only the client, or is an exception in the manual', () => {
     const withSockets = expand(WITH_SOCKETS.statements[version])
     const exceptions = Object.values(EXCEPTIONS).flatMap((statements) => expand(statements[version]))
     const tested = new Set(CASES.flatMap(([, statements]) => expand(statements[version])))
     const all = expand(ALL[version])
     expect(all).toHaveLength(count)
     expect([...tested, ...withSockets, ...exceptions, ...expand(CLIENT_ONLY[version])].sort()).toEqual(all.sort())
-    const [tests, readme] = [read(WITH_SOCKETS.file), read('packages/mqtt/README.md')]
+    const [tests, manual] = [read(WITH_SOCKETS.file), read('packages/docs/mqtt.md')]
     expect(withSockets.filter((id) => !tests.includes(`[MQTT-${id}]`))).toEqual([])
-    expect(exceptions.filter((id) => !readme.includes(id))).toEqual([])
+    expect(exceptions.filter((id) => !manual.includes(id))).toEqual([])
   })
 })

@@ -25,7 +25,7 @@ test('every listed deviation occurs', () => {
 })
 
 test('the manual lists every deviation', () => {
-  const pages = ['docs/compatibility.md', 'management/README.md']
+  const pages = ['docs/compatibility.md', 'docs/compatibility-details.md']
     .map((page) => readFileSync(resolve(import.meta.dirname, '../../../packages', page), 'utf8'))
     .join('\n')
   expect(AS_IN_3_10.filter(({ why }) => !pages.includes(why))).toEqual([])

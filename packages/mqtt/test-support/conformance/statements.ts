@@ -38,7 +38,7 @@ export const WITH_SOCKETS = {
   statements: { 4: '6.0.0-1..4 7.0.0-2 7.1.1-1', 5: '4.2-1 6.0.0-1..4' } satisfies Statements,
 }
 
-/** The package's README lists each of these. */
+/** The manual's mqtt.md lists each of these. */
 export const EXCEPTIONS: Readonly<Record<string, Statements>> = {
   'Warren has no enhanced authentication, and never sends AUTH': { 5: '3.15.2-1..3 4.12.0-2 4.12.0-4..5 4.12.1-1..2' },
   'the statement is for servers without QoS 2, retained messages or wildcards': {
