@@ -22,6 +22,8 @@ const EVIDENCE_MS_MAX = 1_000
 /** The smallest delays that explain a late replica. */
 const LATE_DISK_MS = 20
 const LATE_CPU_MS = 200
+/** A message can wait for two syncs. Unlike the mean delay, the last sync is also known if writes are rare. */
+const LATE_SYNC_MS = 50
 const WITNESS_FACTOR = 3
 const WITNESSES_MIN = 2
 
@@ -40,7 +42,7 @@ export function faultOf(report: HealthReport | undefined): Fault {
 /** A replica can be late by less than the delays at which its node is demoted. The link is blamed if nothing else is slow. */
 export function causeOfLateness(report: HealthReport): Fault {
   if (report.cpuDelayMs >= LATE_CPU_MS) return { state: 'slow', part: 'cpu' }
-  const isDisk = report.diskDelayMs >= LATE_DISK_MS || report.peakMs >= SLOW_DISK_MS
+  const isDisk = report.diskDelayMs >= LATE_DISK_MS || report.syncMs >= LATE_SYNC_MS || report.peakMs >= SLOW_DISK_MS
   return { state: 'slow', part: isDisk ? 'disk' : 'link' }
 }
 

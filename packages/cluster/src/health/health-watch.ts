@@ -1,6 +1,9 @@
 /**
  * Measures this node, and knows the health of all members from their heartbeats. While any of them is suspicious, the
  * voters probe their disks and report several times per second.
+ *
+ * HEALTH-7 A link is named as slow only if a node's replicas are late, and neither its disk nor its CPU explains that. A
+ * demoted node that has recovered is late while it catches up.
  */
 import type { NodeId } from '@warren/kernel'
 import { groupNodes, hasCapability } from '@warren/model'
@@ -56,8 +59,9 @@ export class HealthWatch {
     const report = this.reportOf(node)
     const isDemoted = this.#host.metadata.member(node)?.demotion !== undefined
     const fault = faultOf(report)
+    const isOnlyLate = fault === NO_FAULT && !isDemoted && report !== undefined && this.#isLate(node) // HEALTH-7
     return {
-      ...(fault === NO_FAULT && report !== undefined && this.#isLate(node) ? causeOfLateness(report) : fault),
+      ...(isOnlyLate ? causeOfLateness(report) : fault),
       isDemoted,
       syncMs: report?.syncMs ?? 0,
       oldestWriteMs: report?.oldestWriteMs ?? 0,

@@ -39,7 +39,7 @@ export interface HealthReport {
   readonly cpuDelayMs: number
   /** The highest delay of either kind that two of the recent seconds have reached. */
   readonly highDelayMs: number
-  /** The peers whose replicas acknowledge so late that the sender's queues do not wait for them. */
+  /** The peers whose replicas still acknowledge so late that the sender's queues do not wait for them. */
   readonly lateNodes: readonly NodeId[]
 }
 

@@ -135,7 +135,7 @@ export interface MetadataAccess {
   reachable(node: NodeId, incarnation?: number): boolean
   /** The health of any member, as this node knows it. */
   health(node: NodeId): MemberHealth
-  /** Sets the peers for whose late replicas this node's queues no longer wait. The other nodes learn of them. */
+  /** Sets the peers that are still so late that this node's queues do not wait for them. The other nodes learn of them. */
   reportLateNodes(nodes: readonly NodeId[]): void
   /** Whether the member's port refuses connections, so that its running incarnation has probably exited. */
   hasExited(node: NodeId): boolean

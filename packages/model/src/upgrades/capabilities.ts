@@ -51,7 +51,10 @@ interface CapabilityRow {
 
 const CAPABILITIES = {
   // 0.6.0
-  reportsLogBacklog: { flag: WARREN_0_6, without: 'Only its memory alarm limits the unsynced messages of a mirror.' },
+  reportsLogBacklog: {
+    flag: WARREN_0_6,
+    without: 'Confirms wait for a slow replica, and nothing else bounds its backlog.',
+  },
   demotesNodes: { flag: WARREN_0_6, without: 'A slow node, or one whose disk hangs, keeps its leaders.' },
   stampsRetained: { flag: WARREN_0_6, without: 'A retained MQTT message that crosses a SUBSCRIBE can arrive twice.' },
   confirmsReplays: { flag: WARREN_0_6, without: "A broken lane fails the receipt of STOMP's DISCONNECT." },

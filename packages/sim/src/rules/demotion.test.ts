@@ -1,3 +1,4 @@
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test } from 'vitest'
 import { degrade } from '../cluster/degraded/degraded-part.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
@@ -10,10 +11,10 @@ const QUORUM = { 'x-queue-type': 'quorum' }
 const STREAM = { 'x-queue-type': 'stream' }
 
 /** A cluster with the default `net_ticktime`. Its first node leads Raft. */
-async function start(size = 3) {
+async function start(size = 3, featureFlags = FEATURE_FLAG_NAMES) {
   const world = new World(1)
   const cluster = new SimCluster(world, { ...DEFAULT_SETTINGS, heartbeatMs: 1_250 })
-  await cluster.form({ onServing() {} }, size)
+  await cluster.form({ onServing() {}, featureFlags }, size)
   const vhost = await ProbeVhost.create(world, cluster, 'v')
   const demotions = []
   cluster.metadata.onCommitted(({ kind, demotion }) => kind === 'setDemotion' && demotions.push(demotion))
@@ -239,4 +240,68 @@ test('a node that has recovered takes over when the next disk hangs (HEALTH-5)',
   await cluster.pass(6_000)
   expect(a.service.health(b.id).isDemoted).toBe(false)
   expect(publisher.hasConfirmSince(startMs)).toBe(true)
+})
+
+test.each([
+  ['slowSyncs', 'disk'],
+  ['throttledCpu', 'cpu'],
+  ['slowLink', 'link'],
+])(
+  'a follower with %s is reported for its %s, and for nothing once it has recovered (HEALTH-7)',
+  async (kind, part) => {
+    const { cluster, nodes, degrade, flow } = await start()
+    const [a, b] = nodes
+    await flow('quorum', a, a, QUORUM)
+    const repair = degrade(b, kind)
+    await cluster.pass(8_000)
+    const parts = new Set([a.service.health(b.id).part])
+
+    repair()
+    for (let seconds = 0; seconds < 8; seconds += 1) {
+      await cluster.pass(1_000)
+      parts.add(a.service.health(b.id).part)
+    }
+    expect([...parts]).toEqual([part, undefined])
+  },
+)
+
+test('without the feature flag, a slow follower stays in sync, because nothing else bounds its backlog (LATE-6)', async () => {
+  const { cluster, vhost, nodes, degrade, flow } = await start(
+    3,
+    FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.6.0'),
+  )
+  await flow('quorum', nodes[0], nodes[0], QUORUM)
+  degrade(nodes[1], 'slowLink')
+  await cluster.pass(5_000)
+  expect(vhost.queue('quorum').syncSet).toContain(nodes[1].id)
+})
+
+test('a node group whose disk hangs only reports it (HEALTH-1)', async () => {
+  const { cluster, nodes, degrade, flow, demotions } = await start(1)
+  const [first] = nodes
+  cluster.growGroup(first, 3)
+  await cluster.settle('the group has formed')
+  const busy = first.group[1]
+  await flow('classic', busy, first)
+  degrade(busy, 'hungDisk')
+  await cluster.pass(4_000)
+  expect(first.service.health(busy.id).state).toBe('hung')
+  expect(demotions).toEqual([])
+})
+
+test('a distant standby is healthy, and its hung disk is only reported', async () => {
+  const { world, cluster, nodes, degrade, flow, demotions } = await start()
+  const [a] = nodes
+  cluster.network.siteDelayMs = 150
+  const [standby] = await cluster.addStandby(1)
+  const publisher = await flow('quorum', a, a, QUORUM)
+  const startMs = world.nowMs
+  await cluster.pass(6_000)
+  expect(a.service.health(standby.id).state).toBe('healthy')
+
+  degrade(standby, 'hungDisk')
+  await cluster.until('the hang is reported', 13_000, () => a.service.health(standby.id).state === 'hung')
+  await cluster.pass(2_000)
+  expect(demotions).toEqual([])
+  expect(publisher.waitsMs(startMs).at(-1)).toBeLessThan(100)
 })

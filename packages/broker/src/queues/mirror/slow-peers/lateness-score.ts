@@ -19,6 +19,8 @@ const MEAN_WEIGHT = 1 / 8
 /** LATE-4 */
 const PROBATION_MS_MIN = 30_000
 const PROBATION_MS_MAX = 960_000
+/** LATE-7. Longer than a sample, and than the pause in which a full lane empties. */
+const STILL_LATE_MS = 20_000
 /** A demotion this long after the last readmission is no relapse. */
 const RELAPSE_MS = 3_600_000
 
@@ -51,6 +53,11 @@ export class LatenessScore {
 
   get deservesDemotion(): boolean {
     return this.#scoreMs >= DEMOTION_MS && !this.isDemoted
+  }
+
+  /** LATE-7. A few seconds of timely acknowledgements end this, long before the probation ends. */
+  isStillLate(nowMs: number): boolean {
+    return this.isDemoted && this.#scoreMs > SAMPLE_MS_MAX && nowMs - this.#lateAtMs < STILL_LATE_MS
   }
 
   beginSample(): void {

@@ -10,7 +10,15 @@ const MIRRORED = { ...QUORUM, settings: { type: 'classic', mirroring: {} } }
 function setUp(record = QUORUM) {
   const time = new ManualTime()
   const members = { a: {}, b: {}, c: { name: 'rabbit@c', incarnation: 1 }, d: {}, e: {} }
-  const state = { isBusy: false, isCopying: false, demoted: [], pausedMs: 0 }
+  const state = {
+    isBusy: false,
+    isCopying: false,
+    reported: [],
+    pausedMs: 0,
+    get demoted() {
+      return lateness.facts().flatMap(({ node, isDemoted }) => (isDemoted ? [node] : []))
+    },
+  }
   const log = { ...SILENT_LOG, warn: vi.fn() }
   const lateness = new PeerLateness({
     clock: { nowMs: () => time.nowMs() + state.pausedMs },
@@ -19,7 +27,8 @@ function setUp(record = QUORUM) {
     member: (node) => members[node],
     isBusy: () => state.isBusy,
     isCopyingTo: () => state.isCopying,
-    changed: (demoted) => Object.assign(state, { demoted }),
+    mayDemote: () => true,
+    changed: (reported) => Object.assign(state, { reported }),
   })
   const reached = { a: 0, b: 0, c: 0, d: 0, e: 0 }
   const leader = {
@@ -114,6 +123,20 @@ test('the probation starts when the lateness ends, and doubles with each relapse
     publish(20)
     expect(state.demoted).toEqual([])
   }
+})
+
+test.each([
+  ['acknowledges in time', ({ publish }) => publish(40)],
+  ['has had no message for a while', ({ state }) => Object.assign(state, { pausedMs: 20_000 })],
+])('a demoted follower that %s is no longer reported (LATE-7)', (_, recover) => {
+  const leader = setUp()
+  leader.publish(2, { c: 500 })
+  expect(leader.state.reported).toEqual(['c'])
+
+  recover(leader)
+  leader.lateness.tick()
+  expect(leader.state.reported).toEqual([])
+  expect(leader.state.demoted, 'the probation continues').toEqual(['c'])
 })
 
 test('a restart ends the probation', () => {

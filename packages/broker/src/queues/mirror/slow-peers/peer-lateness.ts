@@ -10,6 +10,9 @@
  * LATE-3 One delay demotes nobody, however long it is.
  * LATE-4 A peer is readmitted after a probation without lateness, which doubles with each relapse.
  * LATE-5 A queue or stream readmits it at once if another member of its sync set fails, stops answering or is drained.
+ * LATE-6 No peer is demoted until all nodes report their log backlog (LOGBACKLOG-1). Until then, only the confirms that wait
+ * for a slow replica bound its unsynced bytes.
+ * LATE-7 A demoted peer is reported as slow only while its lateness lasts, and not for the rest of its probation.
  *
  * Demotion decides only when a sync set changes. MIRROR-1, MIRROR-3 and STREAM-2 make every such change safe.
  */
@@ -58,8 +61,10 @@ interface PeerLatenessOptions {
   readonly member: (node: NodeId) => MemberRecord | undefined
   readonly isBusy: () => boolean
   readonly isCopyingTo: (node: NodeId) => boolean
-  /** Receives all demoted peers after each change. */
-  readonly changed: (demoted: readonly NodeId[]) => void
+  /** LATE-6 */
+  readonly mayDemote: () => boolean
+  /** LATE-7. Receives all demoted peers that are still late, after each change. */
+  readonly changed: (late: readonly NodeId[]) => void
 }
 
 class Peer {
@@ -85,6 +90,7 @@ export class PeerLateness {
   readonly #peers = new Map<NodeId, Peer>()
   /** The peers with a sample under way. */
   readonly #timed: Peer[] = []
+  #reported: readonly NodeId[] = []
   #watch: { readonly timer: Timer; dueMs: number } | undefined = undefined
 
   constructor(options: PeerLatenessOptions) {
@@ -179,6 +185,7 @@ export class PeerLateness {
       score.age(nowMs)
       if (member === undefined) this.#peers.delete(node)
     }
+    this.#report()
   }
 
   /** The application stops. */
@@ -240,12 +247,12 @@ export class PeerLateness {
   }
 
   #considerDemotion(peer: Peer, leader: TimedLeader, latenessMs: number): void {
-    const { clock, log, member, isBusy } = this.#options
+    const { clock, log, member, isBusy, mayDemote } = this.#options
     const { node, score } = peer
     const onTime = leader.record.mirrors.map((each) => this.#peerOf(each)).filter((each) => each.score.isOnTime)
     const neededCount = replicasMin(leader.record) - 1
-    if (onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
-      score.excuse(RECONSIDER_MS) // LATE-2
+    if (!mayDemote() || onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
+      score.excuse(RECONSIDER_MS) // LATE-2, LATE-6
       return
     }
 
@@ -268,11 +275,14 @@ export class PeerLateness {
     const { clock, log, member } = this.#options
     score.readmit(clock.nowMs())
     log.info('slow node readmitted: confirms wait for it again', { node: member(node)?.name ?? node, reason })
-    this.#report()
   }
 
   #report(): void {
-    this.#options.changed(this.facts().flatMap(({ node, isDemoted }) => (isDemoted ? [node] : [])))
+    const nowMs = this.#options.clock.nowMs()
+    const late = [...this.#peers.values()].filter(({ score }) => score.isStillLate(nowMs)).map(({ node }) => node)
+    if (late.length === this.#reported.length && late.every((node) => this.#reported.includes(node))) return
+    this.#reported = late
+    this.#options.changed(late)
   }
 }
 

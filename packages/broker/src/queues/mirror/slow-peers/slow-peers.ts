@@ -1,6 +1,7 @@
 /** The measurements of its peers that the leaders of a node's queues and streams share. */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, Timers } from '@warren/kernel'
+import { hasCapability } from '@warren/model'
 import type { Turn } from '../../../turn.ts'
 import { CatchUpWindows } from './catch-up-window.ts'
 import { OwnLoad } from './own-load.ts'
@@ -31,7 +32,8 @@ export class SlowPeers {
       member: (node) => metadata.metadata.member(node),
       isBusy: () => this.#load.isBusy,
       isCopyingTo: (node) => this.windows.of(node).isInUse,
-      changed: (demoted) => metadata.reportLateNodes(demoted),
+      mayDemote: () => hasCapability(metadata.metadata.featureFlags, 'reportsLogBacklog'),
+      changed: (late) => metadata.reportLateNodes(late),
     })
   }
 
