@@ -2,6 +2,7 @@
 import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
 const DEMOTION_TEST = 'packages/sim/src/rules/demotion.test.ts'
+const PROBE_TEST = 'packages/sim/src/rules/degraded-probe.test.ts'
 
 export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('demotion', 'packages/cluster/src/health/health-rules.ts', DEMOTION_TEST, {
@@ -12,8 +13,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
       'HEALTH-2',
     ],
   }),
-  ...faultsIn('demotion', 'packages/cluster/src/health/demotions.ts', DEMOTION_TEST, {
+  ...faultsIn('demotion', 'packages/cluster/src/health/demotions.ts', PROBE_TEST, {
     'keeps-leading-raft': ['node.transferLeadership(successor)', '', 'HEALTH-3'],
+  }),
+  ...faultsIn('demotion', 'packages/model/src/apply/members/demotion.ts', PROBE_TEST, {
+    'keeps-leading-queues': ['return successor === undefined ? queue', 'return true ? queue', 'DEMOTION-1'],
+  }),
+  ...faultsIn('demotion', 'packages/broker/src/queues/mirror/slow-peers/peer-lateness.ts', PROBE_TEST, {
+    'keeps-its-sync-sets': ['if (!this.isLate(node)) return false', 'return false', 'LATE-1'],
   }),
   ...faultsIn('demotion', 'packages/model/src/apply/members/demotion.ts', DEMOTION_TEST, {
     'promotes-a-lagging-replica': [

@@ -2,7 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const QUEUES = 'packages/broker/src/queues'
-const SIMULATED = 'packages/sim/src/rules/slow-link.test.ts'
+const SIMULATED = 'packages/sim/src/rules/degraded-probe.test.ts'
 const SCRIPTED = `${QUEUES}/mirror/slow-peers/slow-peers.test.ts`
 
 export const SLOW_PEER_FAULTS: readonly PlantedFault[] = [
