@@ -48,6 +48,12 @@ const COMMANDS = [
   ({ id, incarnation }) => ({ kind: 'nodeUnreachable', node: id, incarnation }),
   ({ id, incarnation }) => ({ kind: 'nodeReturned', node: id, incarnation }),
   ({ id, incarnation }) => ({ kind: 'reportLogLoss', node: id, incarnation: incarnation + 1, lacksFiles: true }),
+  ({ id, incarnation, demotion }) => ({
+    kind: 'setDemotion',
+    node: id,
+    incarnation,
+    demotion: demotion === undefined ? 'hung' : undefined,
+  }),
   ({ id }) => ({ kind: 'removeMember', id }),
   ({ id }) => ({ kind: 'removeMember', id, isReplaced: true }),
   ({ id, incarnation }) => ({ kind: 'startLineage', lineage: 100 + incarnation, node: id, forgotten: [] }),
