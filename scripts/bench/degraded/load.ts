@@ -13,6 +13,7 @@ export interface Rate {
 export interface Confirms {
   /** A message without a confirm counts with its age. */
   readonly medianMs: number
+  readonly p90Ms: number
   /** The longest time without a confirm. */
   readonly gapMs: number
   readonly nacks: number
@@ -79,8 +80,12 @@ export class SteadyPublisher implements Disposable {
     const sent = this.#publishes.filter(({ sentMs }) => sentMs >= startMs)
     const times = this.#publishes.map(({ confirmedMs = 0 }) => confirmedMs).filter((timeMs) => timeMs > startMs)
     times.sort((one, other) => one - other)
+    const waitsMs = sent
+      .map(({ sentMs, confirmedMs = endMs }) => confirmedMs - sentMs)
+      .sort((one, other) => one - other)
     return {
-      medianMs: median(sent.map(({ sentMs, confirmedMs = endMs }) => confirmedMs - sentMs)),
+      medianMs: median(waitsMs),
+      p90Ms: waitsMs[Math.floor(0.9 * waitsMs.length)] ?? 0,
       gapMs: Math.max(...[...times, endMs].map((timeMs, index) => timeMs - (times[index - 1] ?? startMs))),
       nacks: sent.filter(({ isNacked }) => isNacked).length,
     }

@@ -9,8 +9,10 @@ import { declare, fill, type Rate, SteadyPublisher } from './load.ts'
 const LIGHT: Rate = { perSecond: 20, bytes: 1_000 }
 const SIXTEEN_MEGABITS: Rate = { perSecond: 100, bytes: 20_000 }
 const BACKLOG = { count: 20_000, bytes: 1_000 }
+/** Each takes ten seconds on the narrow link. */
+const LARGE_MESSAGES = { count: 2, bytes: 12_000_000 }
 const HEALTHY_MS = 4_000
-const HANG_MS = 20_000
+const HANG_MS = 60_000
 const SLOW_MS = 10_000
 
 type Row = (cluster: DegradableCluster) => Promise<string>
@@ -43,6 +45,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
     settleMs: 10_000,
   }),
   'copy-over-narrow-link': newReplica({ megabitsPerSecond: 10 }),
+  'large-copy-over-narrow-link': newReplica({ megabitsPerSecond: 10 }, LARGE_MESSAGES),
   'copy-to-slow-disk': newReplica({ syncMs: 50 }),
   'copy-to-healthy-disk': newReplica({}),
   'slow-lookups': async (cluster) => {
@@ -72,8 +75,8 @@ function confirms({ fault, leads, types = ['quorum', 'stream'], rate = LIGHT, se
     if (leads.includes('metadata')) declare(cluster.uri(healthy), randomUUID(), {}).catch(() => undefined)
     await sleep(settleMs ?? 0)
     const results = await measure(settleMs === undefined ? HANG_MS : SLOW_MS)
-    const texts = results.map(({ gapMs, medianMs, nacks }, index) => {
-      const median = `median ${medianMs.toFixed(0)} ms (healthy ${before[index]?.medianMs.toFixed(0)})`
+    const texts = results.map(({ gapMs, medianMs, p90Ms, nacks }, index) => {
+      const median = `median ${medianMs.toFixed(0)} ms (healthy ${before[index]?.medianMs.toFixed(0)}), p90 ${p90Ms.toFixed(0)} ms`
       return `${types[index]}: ${settleMs === undefined ? `gap ${gapMs.toFixed(0)} ms` : median}, ${nacks} nacks`
     })
     return texts.join('; ')
@@ -81,18 +84,18 @@ function confirms({ fault, leads, types = ['quorum', 'stream'], rate = LIGHT, se
 }
 
 /** Meanwhile other messages cross the same link, to a classic queue on the new replica's node. */
-function newReplica(fault: Fault): Row {
+function newReplica(fault: Fault, backlog = BACKLOG): Row {
   return async (cluster) => {
     const { degraded, healthy } = await chooseNodes(cluster, false)
     const [queue, other] = [randomUUID(), randomUUID()]
     await declare(cluster.uri(healthy), queue, { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1 })
     await declare(cluster.uri(degraded), other, {})
-    await fill(cluster.uri(healthy), queue, BACKLOG)
+    await fill(cluster.uri(healthy), queue, backlog)
     using publisher = await SteadyPublisher.start(cluster.uri(healthy), other, LIGHT)
     using _fault = inject(cluster, degraded, fault)
     const copyMs = cluster.addReplica(queue, healthy, degraded)
     const { nacks, medianMs } = await publisher.measure(copyMs)
-    const megabytesPerSecond = (BACKLOG.count * BACKLOG.bytes) / 1000 / (await copyMs)
+    const megabytesPerSecond = (backlog.count * backlog.bytes) / 1000 / (await copyMs)
     return `${megabytesPerSecond.toFixed(1)} MB/s; other publishes: median ${medianMs.toFixed(0)} ms, ${nacks} nacks`
   }
 }
