@@ -121,7 +121,7 @@ function processSteps(): JobStep[] {
     env: { WARREN_TEST_GROUP: '4' },
   })
   // The manual's examples import `dist/`, so they must not run while `installed` rebuilds it.
-  return [...shards, onGroup, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 240 })]
+  return [...shards, onGroup, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 300 })]
 }
 
 function packageSteps(): JobStep[] {

@@ -9,7 +9,8 @@ import { expect, onTestFinished, test } from 'vitest'
 const PAGE_MS = 600_000
 const ROOT = resolve(import.meta.dirname, '../..')
 const MANUAL = 'packages/docs'
-const pages = readdirSync(join(ROOT, MANUAL)).filter((name) => name.endsWith('.md'))
+/** recovery-page.test.ts runs the examples of recovery.md, because each needs a failure first. */
+const pages = readdirSync(join(ROOT, MANUAL)).filter((name) => name.endsWith('.md') && name !== 'recovery.md')
 
 test.each(['README.md', ...pages.map((name) => join(MANUAL, name))])(
   '%s: every example does what it says',

@@ -115,31 +115,36 @@ async function upgradeAll(machines: Three, release: string): Promise<void> {
   passed('upgrading.md upgrades the code, the console and the unit, node by node')
 }
 
+/** The manual names the nodes as `npm start` does. */
+function lostMachineStep(index: number): string {
+  return example('recovery.md', 'A machine is lost', index).replaceAll('rabbit3@localhost', 'rabbit@node-3')
+}
+
 /** Node 3 and its zone have been lost. */
 async function replace(member: Machine, installed: Promise<Machine>): Promise<Machine> {
   await awaitRunning(member, 2)
   await publish(member.address, REPLICATED, 'node-3 lost')
-  await member.run(example('operations.md', 'Replacing a node'))
+  await member.run(`${lostMachineStep(0)}\n${lostMachineStep(1)}`)
   await member.run('test -s /root/definitions.json')
 
   const machine = await installed
   await join(machine, member)
-  await member.run(example('operations.md', 'Replacing a node', 1))
+  await member.run(lostMachineStep(3))
 
   assert.match(await member.run('ctl list_bindings'), /^amq.direct\texchange\tunreplicated\t/m)
   await expectBalanced(member)
   await member.run('ctl check_if_any_zone_is_critical')
-  passed('operations.md replaces a lost machine, whose successor leads its share of each queue type')
+  passed('recovery.md replaces a lost machine, whose successor leads its share of each queue type')
   return machine
 }
 
 /** Node 3 loses its disk, and returns with a list of peers. */
 async function replaceByDiscovery([member, , machine]: Three): Promise<void> {
   await machine.run('systemctl stop warren && rm -r /var/lib/warren/*')
-  await member.run(example('operations.md', 'Replacing a node'))
+  await member.run(`${lostMachineStep(0)}\n${lostMachineStep(1)}`)
   await machine.run(`cat >>${CONFIGURATION}`, {}, `${example('clustering.md', 'Peer discovery')}\n`)
   await machine.run('systemctl start warren')
-  await member.run(example('operations.md', 'Replacing a node', 1))
+  await member.run(lostMachineStep(3))
   await expectBalanced(member)
   passed('a node that finds its peers by itself is replaced without join_cluster')
 }

@@ -37,7 +37,7 @@ const PROTOCOL_PORTS = [
 /** For nodes that a page starts itself. */
 const FREE_PORTS = 6
 /** A stand-in for `systemctl`. */
-const SYSTEMCTL = '#!/bin/sh\ncurl -sf "$SERVICE_URL/$1"\n'
+const SYSTEMCTL = '#!/bin/sh\ncurl -sf "$SERVICE_URL/$1/$2"\n'
 
 interface Machine {
   readonly node: LocalNode
@@ -78,8 +78,8 @@ export class ManualShell {
     const cluster = await startCluster(3, { joined: true, flags, protocols })
     const machines = await Promise.all(cluster.nodes.map(machineOf))
     const services = createServer((request, response) => {
-      const [, number = '', action = ''] = (request.url ?? '').split('/')
-      service(cluster.node(Number(number)), action).then(
+      const [, number = '', action = '', option = ''] = (request.url ?? '').split('/')
+      service(cluster.node(Number(number)), action, option).then(
         () => {
           shell.#haveMoved = true
           response.end()
@@ -95,6 +95,10 @@ export class ManualShell {
     return shell
   }
 
+  get cluster(): ProcessCluster {
+    return this.#cluster
+  }
+
   async close(): Promise<void> {
     for (const { child } of this.#staying) end(child)
     this.#services.close()
@@ -107,12 +111,17 @@ export class ManualShell {
       this.#machines = await Promise.all(this.#cluster.nodes.map(machineOf))
       this.#haveMoved = false
     }
-    const machines = block.remark.includes('on each machine') ? this.#machines : this.#machines.slice(0, 1)
-    for (const machine of machines) {
+    for (const machine of this.#machinesOf(block)) {
       if (block.language === 'console') await this.#session(block, machine)
       else await this.#type(block.lines.join('\n'), machine, { line: block.line, shown: undefined })
     }
     if (!block.remark.includes(GOES_ON)) await this.#awaitOutput()
+  }
+
+  #machinesOf({ remark }: CodeBlock): readonly Machine[] {
+    if (remark.includes('on each machine')) return this.#machines
+    const number = Number(/\bon rabbit(\d)\b/.exec(remark)?.[1] ?? 1)
+    return this.#machines.slice(number - 1, number)
   }
 
   /** Waits until the running commands have printed the output that the manual shows. A later example may cause it. */
@@ -251,9 +260,12 @@ async function machineOf(node: LocalNode): Promise<Machine> {
   return { node, httpPort: portOf('http'), metricsPort: portOf('http/prometheus') }
 }
 
-async function service(node: LocalNode, action: string): Promise<void> {
+/** As with the real unit, a start returns when the node accepts clients. */
+async function service(node: LocalNode, action: string, option: string): Promise<void> {
   if (action === 'stop' || action === 'restart') await node.stop()
-  if (action === 'start' || action === 'restart') node.start()
+  if (action !== 'start' && action !== 'restart') return
+  node.start()
+  if (option !== '--no-block') await node.ready()
 }
 
 /** Ends the process and its children. */
