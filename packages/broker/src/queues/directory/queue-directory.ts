@@ -201,7 +201,10 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** The handles of the open and the dormant queues. Returns a copy. */
   localHandles(): readonly LocalHandle[] {
-    return [...Array.from(this.#parts.local.all(), ({ handle }) => handle), ...this.#parts.dormant.handles()]
+    const handles: LocalHandle[] = []
+    for (const { handle } of this.#parts.local.all()) handles.push(handle)
+    for (const handle of this.#parts.dormant.handles()) handles.push(handle)
+    return handles
   }
 
   /** Opens a transient queue that is not in the metadata, until `closeUnlisted` or until a snapshot is restored. */
