@@ -25,6 +25,8 @@ export class LaneFabric {
   readonly #world: World
   readonly #network: SimNetwork
   readonly #isManual: boolean
+  /** The current port of each process. */
+  readonly #ports = new Map<SimProcess, LanePort>()
   readonly #sessions = new Map<string, Session>()
   /** The ends whose next delivery is scheduled. */
   readonly #pumping = new Set<LaneEnd>()
@@ -41,9 +43,12 @@ export class LaneFabric {
     this.lanes.onSend = (end, bytes) => this.#sent(end, bytes)
   }
 
+  /** A process that gets another id gives up its former port, whose lanes must have `ended`. */
   port(node: NodeId, process: SimProcess): LanePort {
-    const others = this.#isManual ? [] : [...this.lanes.ports]
+    this.#ports.delete(process)
+    const others = this.#isManual ? [] : [...this.#ports.values()]
     const port = this.lanes.add(node, process)
+    this.#ports.set(process, port)
     for (const other of others) this.#watch(other, port)
     return port
   }
@@ -124,6 +129,7 @@ export class LaneFabric {
   #watch(a: LanePort, b: LanePort): void {
     const name = nameOf(a.node, b.node)
     const poll = (): void => {
+      if (this.#ports.get(a.process) !== a || this.#ports.get(b.process) !== b) return
       this.#poll(name, a, b)
       this.#world.schedule(this.#world.between(this.reconnectMs / 3, this.reconnectMs), poll)
     }

@@ -19,10 +19,6 @@ export class LaneNetwork {
   recordBreak: (node: NodeId, peer: NodeId) => void = () => {}
   readonly #ports = new Map<NodeId, LanePort>()
 
-  get ports(): Iterable<LanePort> {
-    return this.#ports.values()
-  }
-
   add(node: NodeId, process: SimProcess): LanePort {
     const port = new LanePort(node, process, this)
     this.#ports.set(node, port)

@@ -8,7 +8,7 @@ import type { RunPlan } from './run-plan.ts'
 
 /** A small limit lets many events happen between the turns of one batch. */
 const TURN_CHANGES_MAX = 2
-/** Each identity has its own data lanes, and polling all of them more often would dominate a run. */
+/** The workload hardly uses the data lanes, and polling them more often would take much of a run. */
 const RECONNECT_MS = 300
 
 /** `safety` sees the Raft messages of `nodes`, which the caller adds to. */

@@ -81,11 +81,11 @@ export class SimNetwork {
   }
 
   isRefusing(from: string, to: string): boolean {
-    return this.#refusing.has(`${from}>${to}`)
+    return this.#refusing.size > 0 && this.#refusing.has(`${from}>${to}`)
   }
 
   isCut(from: string, to: string): boolean {
-    return this.#cut.has(`${from}>${to}`)
+    return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`)
   }
 
   /** A datagram: may be lost, repeated or overtaken. */
