@@ -110,7 +110,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     'two-replicas-on-a-machine': ['if (!hasNodeGroups(state)) return candidates', 'return candidates', 'SIBLING-1'],
   }),
   ...onlyIn('once', 'packages/broker/src/queues/deduplication/deduplication.ts', {
-    'stores-a-known-id-again': ['!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))', 'false'],
+    'stores-a-known-id-again': ['!isExempt && this.#takers.some((taker) => this.#isRemembered(taker, id))', 'false'],
   }),
   ...onlyIn('damaged', 'packages/broker/src/queues/damage-handler.ts', {
     'loss-is-not-reported': [

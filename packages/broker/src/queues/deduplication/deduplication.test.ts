@@ -104,6 +104,39 @@ test('an id is remembered for as long as the queue, or its message, says', async
   expect(await drain()).toBe('d')
 })
 
+test('DEDUP-5: an id from a clock that was ahead discards no message after its lifetime', async () => {
+  const { cluster, publish, drain } = await open({ ...ON, 'x-cache-ttl': '1000' })
+  cluster.clocksAheadMs.set('a', 7_200_000)
+  await cluster.quiet()
+  publish('first', 'x')
+  expect(await drain()).toBe('first')
+
+  cluster.clocksAheadMs.clear()
+  cluster.time.advance(999)
+  await cluster.quiet()
+  publish('repeated', 'x')
+  expect(await drain(), 'within the lifetime').toBe('')
+
+  cluster.time.advance(1)
+  await cluster.quiet()
+  publish('later', 'x')
+  expect(await drain(), 'after the lifetime').toBe('later')
+  publish('repeated', 'x')
+  expect(await drain(), 'an id from after the correction').toBe('')
+})
+
+test('DEDUP-5: an id keeps its lifetime while the clock is behind for a moment', async () => {
+  const { cluster, publish, drain } = await open({ ...ON, 'x-cache-ttl': '1000' })
+  publish('first', 'x')
+  expect(await drain()).toBe('first')
+  for (const aheadMs of [-7_200_000, 0]) {
+    cluster.clocksAheadMs.set('a', aheadMs)
+    await cluster.quiet()
+    publish('repeated', 'x')
+    expect(await drain(), `${aheadMs} ms ahead`).toBe('')
+  }
+})
+
 test('of so many ids the oldest go', async () => {
   const { publish, drain } = await open({ ...ON, 'x-cache-size': 3 })
   for (const id of ['a', 'b', 'c', 'd']) publish(id, id)

@@ -2,6 +2,9 @@
  * Detects duplicate messages in one queue by their ids. It checks all messages if the queue's arguments or policy say
  * so, and also those routed through an `x-message-deduplication` exchange. Each queue remembers the exchange's ids for
  * itself, so that an id is stored atomically with its message.
+ *
+ * DEDUP-5 An id that would outlast a new one dates from before the clock was set back. It expires as if that step had not
+ * happened, so that a clock that was ahead discards no later message. A restart of the node forgets the step.
  */
 
 import { contentExchange, longstr, readContentHeaders, readPublishId } from '@warren/codec'
@@ -24,6 +27,8 @@ import {
 
 /** A queue may always remember this many ids, about 64 KiB, whatever other queues have taken. */
 const IDS_ALLOWANCE = 128
+/** A replicated expiry time can be late by the delay of its lane. */
+const CLOCK_TOLERANCE_MS = 60_000
 
 export interface DeduplicatingQueue extends RememberingQueue {
   readonly record: QueueRecord
@@ -59,6 +64,8 @@ export class Deduplication {
   /** The id of the last admitted message, until that message is written or refused. */
   #id: string | undefined = undefined
   #ttlMs: number | undefined = undefined
+  /** The longest lifetime that a message has asked for since the queue was opened. */
+  #longestTtlMs = 0
   #isTransient = false
   readonly #takers: NewId[] = []
   #floors: PublisherFloors | undefined = undefined
@@ -108,15 +115,16 @@ export class Deduplication {
     }
     if (exchange?.deduplication !== undefined)
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })
-    const { wallMs } = this.#dependencies.time
+    const ttlMs = publishId?.ttlMs ?? idTtlMs(headers.value)
+    this.#longestTtlMs = Math.max(this.#longestTtlMs, ttlMs ?? 0)
     // An exempt message still records its id, so that later duplicates are detected.
     const isExempt = message.isReplacement || isDeadLetteredOrMoved(headers.value)
-    if (!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))) {
+    if (!isExempt && this.#takers.some((taker) => this.#isRemembered(taker, id))) {
       this.#takers.length = 0
       return true
     }
     this.#id = id
-    this.#ttlMs = publishId?.ttlMs ?? idTtlMs(headers.value)
+    this.#ttlMs = ttlMs
     this.#isTransient = !message.isPersistent
     return false
   }
@@ -181,6 +189,14 @@ export class Deduplication {
       ids.clear()
       this.#scopes.delete(scope)
     }
+  }
+
+  #isRemembered({ ids, settings }: NewId, id: string): boolean {
+    const { time } = this.#dependencies
+    if (!ids.has(id, time.wallMs)) return false
+    const latestEndMs = time.wallMs + Math.max(this.#longestTtlMs, settings.ttlMs ?? 0) + CLOCK_TOLERANCE_MS
+    const outlastsNewId = ids.has(id, latestEndMs)
+    return !outlastsNewId || ids.has(id, time.unreversedWallMs) // DEDUP-5
   }
 
   #exchangeOf(message: MessageRef): ReturnType<ExchangesOnTheWay['get']> {
