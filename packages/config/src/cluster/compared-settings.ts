@@ -28,8 +28,20 @@ export const COMPARED_KEYS: readonly string[] = [
   'queue_types.classic.enabled',
   'queue_types.quorum.enabled',
   'queue_types.stream.enabled',
+  'exchange_types.local_random.enabled',
+  'deprecated_features.permit.transient_nonexcl_queues',
+  'deprecated_features.permit.classic_queue_mirroring',
+  'deprecated_features.permit.queue_master_locator',
+  'deprecated_features.permit.global_qos',
+  'deprecated_features.permit.amqp_address_v1',
+  'quorum_queue.property_equivalence.relaxed_checks_on_redeclaration',
   'max_message_size',
   'consumer_timeout',
+  'consumer_timeout_response',
+  'message_interceptors.incoming.set_header_timestamp.overwrite',
+  'message_interceptors.incoming.set_header_routing_node.overwrite',
+  'event_exchange.protocol',
+  'event_exchange.vhost',
   'mqtt.vhost',
   'mqtt.exchange',
   'mqtt.sparkplug',
@@ -42,7 +54,11 @@ export const COMPARED_KEYS: readonly string[] = [
   'shovel.topology.predeclared',
   // Access
   'auth_backends',
+  'loopback_users',
+  'password_hashing_module',
   'credential_validator.validation_backend',
+  'credential_validator.min_length',
+  'credential_validator.regexp',
 ]
 
 /** The value of each compared setting as text, by key. `table` and `values` have the same fields. */
