@@ -26,6 +26,7 @@ import type { Release } from '../cluster/upgrade/release-flags.ts'
 import type { World } from '../world/world.ts'
 import { checkAlarmEnds } from './alarm-probe.ts'
 import { checkOrderlyClose } from './batch-probe.ts'
+import { type ClockReport, checkCorrectedClock } from './clocks/clock-probe.ts'
 import { checkOpenConnections } from './connection-audit.ts'
 import { checkDegradedPart, type DegradedReport } from './degraded-probe.ts'
 import { ElectionProbe } from './election-probe.ts'
@@ -47,7 +48,7 @@ export async function withServiceRules<Report extends object>(
   cluster: SimCluster,
   workload: () => Promise<Report>,
   oldestRelease: Release = '0.5.0',
-): Promise<Report & AgeReport & SecondEventReport & UpgradeReport & DegradedReport> {
+): Promise<Report & AgeReport & SecondEventReport & UpgradeReport & DegradedReport & ClockReport> {
   cluster.age.draw()
   cluster.faults.secondEvents.draw()
   cluster.faults.upgrade.draw(isGrouped(world) ? '0.5.0' : oldestRelease)
@@ -66,6 +67,7 @@ export async function withServiceRules<Report extends object>(
   const waits = await checkWaits(vhost, (name) => ProbeVhost.create(world, cluster, name))
   await runProbes(vhost)
   const degraded = await checkDegradedPart(vhost)
+  const clocks = await checkCorrectedClock(vhost)
   await memory.check()
   return {
     ...report,
@@ -74,6 +76,7 @@ export async function withServiceRules<Report extends object>(
     ...degraded,
     ...copies,
     ...waits,
+    ...clocks,
     ...cluster.clocks.counts,
     ...cluster.mixedSettings.counts,
   }

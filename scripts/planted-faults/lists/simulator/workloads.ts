@@ -49,6 +49,15 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('copies', 'packages/cluster/src/peers/process-guard.ts', {
     'accepts-every-process': ['address === undefined || this.#isAccepted(peer)', 'true', 'DUPLICATE-1'],
   }),
+  ...onlyIn('unlike-nodes', 'packages/broker/src/queues/mirror/replica.ts', {
+    'keeps-the-offset-of-the-session': ['this.laneAheadMs ?? this.#sessionAheadMs', 'this.#sessionAheadMs', 'CLOCK-2'],
+  }),
+  ...onlyIn('unlike-nodes', 'packages/storage/src/streams/segmented-log.ts', {
+    'never-reverses-a-chunk-time': ['lastTimeMs - timeMs > CLOCK_TOLERANCE_MS', 'false', 'CHUNKTIME-2'],
+  }),
+  ...onlyIn('unlike-nodes', 'packages/cluster/src/peers/peer-settings.ts', {
+    'applies-its-own-ticktime': ['this.#reports.set(node, report)', 'this.#reports.set(node, undefined)', 'MIXED-1'],
+  }),
   ...faultsIn(
     'images',
     'packages/server/src/lifecycle/removal/own-data.ts',

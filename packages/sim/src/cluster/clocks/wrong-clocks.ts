@@ -32,6 +32,14 @@ export class WrongClocks {
     this.#world = world
   }
 
+  get isDrawn(): boolean {
+    return this.#random !== undefined
+  }
+
+  get areCorrected(): boolean {
+    return this.#wrong.size === 0
+  }
+
   /** Call before the cluster forms. */
   draw(): void {
     this.#random = drawCondition(this.#world.seed, 'clocks', ORDINARY_SHARE)
