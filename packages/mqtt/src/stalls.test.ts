@@ -61,3 +61,19 @@ test('a session does not resume for a user whose permission was revoked (RESUME-
 
   expect(device.isClosed).toBe(true)
 })
+
+test('after DISCONNECT, the socket closes when the messages with QoS 0 have reached their queue (MQTTCONN-8)', async () => {
+  const { cluster, consumer } = await openStalling()
+  await (await consumer('b')).call(1, bindOf('q', 'amq.topic', 't'))
+  const device = await new MqttWorld(cluster, 5).connect()
+
+  cluster.node('a').lanes.hold('c')
+  device.publish('t', 'reading')
+  await device.disconnect()
+  expect(device.isClosed).toBe(false)
+  expect(device.transport.isPaused, "the client's own end is not read").toBe(true)
+
+  cluster.node('a').lanes.release('c')
+  await cluster.quiet()
+  expect(device.isClosed).toBe(true)
+})

@@ -311,11 +311,14 @@ export class OpenConnection implements SessionHost {
     return this.session?.isBlocked === true
   }
 
-  /** Ends the session, if any. At `done` its messages are requeued and its exclusive queues deleted. Idempotent. */
-  close(done: () => void = () => {}): void {
+  /**
+   * Ends the session, if any. An orderly close is answered in `done`: the session's publishes, settlements and requeues
+   * have then reached their queues (CLOSE-1), and its exclusive queues are deleted. Idempotent.
+   */
+  close(done?: () => void): void {
     this.#isClosed = true
     this.#slot?.leave()
-    if (this.session === undefined) done()
+    if (this.session === undefined) done?.()
     else this.session.close(done)
   }
 

@@ -343,13 +343,19 @@ export class OpenChannel {
     })
   }
 
-  /** Consumers still receive what was published before. At `done` the messages are requeued and the channel released. */
+  /**
+   * Consumers still receive what was published before. At `done` the publishes, settlements and requeues have reached
+   * their queues (CLOSE-1), and the channel is released.
+   */
   close(done: () => void): void {
+    const { usedLanes, broker } = this.#scope
     this.#stop()
-    this.#consumers.close(() => {
-      this.release()
-      done()
-    })
+    this.#consumers.close(() =>
+      usedLanes.whenDelivered(broker.directory, () => {
+        this.release()
+        done()
+      }),
+    )
   }
 
   /** Ends all activity at once and requeues unacknowledged messages. The channel stays listed until `release`. */
@@ -367,6 +373,7 @@ export class OpenChannel {
     const { counters, events } = this.#scope.broker
     this.countRoute()
     this.addTo(this.#scope.host.counters.closedChannels)
+    this.#scope.usedLanes.moveTo(this.#scope.host.usedLanes)
     counters.channelsClosed += 1
     events.channel('closed', this.#scope)
     released()

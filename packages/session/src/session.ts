@@ -27,6 +27,7 @@ import { type ChannelHost, ChannelScope, type ChannelSink } from './requests/cha
 import { Grants } from './requests/grants.ts'
 import { Holdings } from './requests/holdings.ts'
 import { RateThrottle } from './requests/rate-throttle.ts'
+import { UsedLanes } from './requests/used-lanes.ts'
 import { OpenChannel, type SessionChannel } from './session-channel.ts'
 import { INPUT_ALLOWANCE_BYTES } from './transport/memory-guard.ts'
 import type { Backpressure } from './transport/outbox.ts'
@@ -92,6 +93,7 @@ export class OpenSession implements ChannelHost {
   principal: Principal
   readonly grants: Grants
   readonly holdings = new Holdings()
+  readonly usedLanes = new UsedLanes()
   readonly vhost: VhostName
   routes: RouteCache
   readonly output: Backpressure
@@ -362,18 +364,24 @@ export class OpenSession implements ChannelHost {
     if (!this.isClosed) this.#host.sink.forceClose(reason)
   }
 
-  /** Aborts all channels. `done` is called when their queues have responded and the exclusive queues are deleted. */
-  close(done: () => void): void {
+  /**
+   * Aborts all channels. `done` is called when their queues have responded, their records are delivered (CLOSE-1), and
+   * the exclusive queues are deleted.
+   */
+  close(done?: () => void): void {
     this.isClosed = true
     this.#blockedAtMs = undefined
     this.#isInputBlocked = false
     this.#blockedPublishes = []
     this.#throttle?.close()
     this.routes.connectionClosed()
-    const abortChannels = (ended: () => void): void => OpenChannel.abortAll([...this.channels], ended)
+    const abortChannels = (ended: () => void): void =>
+      OpenChannel.abortAll([...this.channels], () => {
+        if (done !== undefined) this.usedLanes.whenDelivered(this.#broker.directory, ended)
+      })
     const deleteQueues = (ended: () => void): void => this.#broker.releaseOwner(this.ownerId, ended)
     const steps = this.#ownsQueues ? [abortChannels, deleteQueues] : [abortChannels]
     this.#ownsQueues = false
-    whenAll(steps, (step, ended) => step(ended), done)
+    whenAll(steps, (step, ended) => step(ended), done ?? (() => {}))
   }
 }

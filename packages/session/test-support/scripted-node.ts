@@ -198,6 +198,7 @@ export class ScriptedNode {
         // One class stands for all three kinds of handle.
         get: (record): Omit<ScriptedQueue, 'kind'> => this.#handleOf(record),
         lengthLimits: { isOn: false },
+        awaitLanes: (_nodes, done) => done(),
         claims: { holders: new Set() },
         streams: { onDeleted: (listener) => subscribe(this.streamListeners, listener) },
         messageLog: { buffers: new BufferPool() },

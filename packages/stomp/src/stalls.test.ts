@@ -90,3 +90,18 @@ describe('the receipt of DISCONNECT reports the outcome of the messages that hav
     expect(await client.send('DISCONNECT', { receipt: 'bye' }).summary()).toEqual(REJECTED)
   })
 })
+
+test('the receipt of DISCONNECT waits until an acknowledgement has reached its queue (CLOSE-1)', async () => {
+  const { cluster, publish } = await openStalling()
+  const client = await StompClient.open(cluster)
+  await publish('task')
+  const [message] = await client.send('SUBSCRIBE', { id: 0, destination: '/amq/queue/q', ack: 'client' }).frames()
+  await client.send('UNSUBSCRIBE', { id: 0 }).frames()
+
+  cluster.node('a').lanes.hold('c')
+  client.send('ACK', { id: message.headers.ack }).send('DISCONNECT', { receipt: 'bye' })
+  expect(await client.summary()).toEqual([])
+
+  cluster.node('a').lanes.release('c')
+  expect(await client.summary()).toEqual(['RECEIPT bye'])
+})

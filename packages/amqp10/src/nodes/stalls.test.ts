@@ -20,3 +20,23 @@ test("a receiver, and settled messages, wait for their queue's stalled node", as
 
   expect(await client.events()).toEqual([expect.stringContaining('in transit'), expect.stringContaining('absent')])
 })
+
+test.each(['end', 'close'])(
+  '%s is answered when the settled messages have reached their queue (CLOSE-1)',
+  async (name) => {
+    const { cluster } = await openStalling()
+    const client = await connect(cluster)
+    const sender = client.sender('/queues/q')
+    await client.events()
+
+    cluster.node('a').lanes.hold('c')
+    client.send(sender, { value: 'row' }, SETTLED)
+    client.frame(name, [])
+    await client.read()
+    expect(client.frames.at(-1).name).not.toBe(name)
+
+    cluster.node('a').lanes.release('c')
+    await client.read()
+    expect(client.frames.at(-1).name).toBe(name)
+  },
+)

@@ -11,6 +11,7 @@
  * read-ahead.
  * MQTTCONN-7 If that wait is long, the client gets CONNACK and PINGRESP before its session opens, so that it does not
  * time out. Its will applies from CONNACK on. Its other packets take effect only after those of its earlier connections.
+ * MQTTCONN-8 The answer to DISCONNECT is the close of the socket, so that waits as in CLOSE-1.
  */
 import { EMPTY_TABLE } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'
@@ -215,7 +216,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const code = reasonCode === Reason.success ? '' : ` with reason code 0x${reasonCode.toString(16).padStart(2, '0')}`
     this.#client?.session.disconnected(`the client sent DISCONNECT${code}`)
     this.#broker.services.log.info('connection closed', this.#names())
-    this.#end()
+    if (this.#driver.isTransportClosed) this.#end()
+    else this.#endAfterDelivery()
   }
 
   failed(thrown: unknown): void {
@@ -428,17 +430,35 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     else this.#driver.end(LINGER_MS)
   }
 
-  /** Ends all input, output and session activity (MQTTCONN-2, MQTTCONN-4). */
+  /** MQTTCONN-8. Reading pauses meanwhile, because the socket would close as soon as the client's end is read. */
+  #endAfterDelivery(): void {
+    let isDelivered = false
+    this.output.flush()
+    this.#driver.setDeadline(this.#broker.services.config.closeTimeoutMs)
+    this.#endActivity(() => {
+      isDelivered = true
+      if (this.#driver.isTransportClosed) return
+      this.#driver.beginClose(LINGER_MS)
+      this.#driver.end(LINGER_MS)
+    })
+    if (!isDelivered) this.#connection.reading.hold()
+  }
+
   #stop(): void {
+    this.#endActivity()
+    this.#driver.beginClose(LINGER_MS)
+  }
+
+  /** Ends all input, output and session activity (MQTTCONN-2, MQTTCONN-4). `done` is as in `ClientConnection.close`. */
+  #endActivity(done?: () => void): void {
     this.#state = 'closing'
     this.#endDelay()
     this.#takeover?.readAhead.cancel()
     this.#intake.stop()
     this.output.close()
     this.#client?.close()
-    this.#connection.close()
+    this.#connection.close(done)
     this.#connection.announce(false)
-    this.#driver.beginClose(LINGER_MS)
   }
 
   /** Removes the connection from the node, once the transport has closed. */

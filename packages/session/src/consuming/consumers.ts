@@ -181,6 +181,7 @@ export class Consumers implements Holding {
     if (singleActiveConsumer && type === 'quorum') throw new Refusal({ kind: 'singleActiveGet', queue: queue.record })
     if (!noAck) this.deliveries.checkGet()
     scope.host.holdings.take(this)
+    scope.usedLanes.add(queue)
     scope.begin()
     // Always taken with acknowledgement, so that it can be requeued if the channel closes before it arrives.
     queue.get(false, (result) => {
@@ -323,6 +324,7 @@ export class Consumers implements Holding {
     done: Parameters<QueueHandle['consume']>[1],
   ): void {
     consumer.leader = this.#scope.broker.metadata.metadata.member(queue.record.leader)
+    this.#scope.usedLanes.add(queue)
     queue.consume(this.#subscription(consumer), done)
   }
 

@@ -340,6 +340,7 @@ export class ChannelPublisher implements Publisher {
       return
     }
 
+    this.#scope.usedLanes.addAll(targets)
     this.#routedCorrection += targets.length - route.targets.length
     // A topic may have subscribers by the time that the message is due.
     const mayBeRoutedLater = route.exchange !== '' && ((source[bits] as number) & PUBLISH_MANDATORY) === 0
@@ -487,6 +488,7 @@ export class ChannelPublisher implements Publisher {
     source.copy(this.#lastAddress, 0, start, bits)
     this.#lastAddressBytes = bytes
     this.#lastRoute = route
+    this.#scope.usedLanes.addAll(route.targets)
     return route
   }
 

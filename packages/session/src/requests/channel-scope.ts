@@ -34,6 +34,7 @@ import type { Backpressure } from '../transport/outbox.ts'
 import type { GrantedCommand, Grants } from './grants.ts'
 import type { Holdings } from './holdings.ts'
 import type { RateThrottle } from './rate-throttle.ts'
+import { UsedLanes } from './used-lanes.ts'
 
 /** A little longer than failure detection takes; after that the queue is marked down and the error is certain. */
 const LEADER_WAIT_MS = 3_000
@@ -78,6 +79,8 @@ export interface ChannelHost {
   readonly principal: Principal
   readonly grants: Grants
   readonly holdings: Holdings
+  /** Those of the channels that have ended without waiting for them. */
+  readonly usedLanes: UsedLanes
   readonly vhost: VhostName
   readonly routes: RouteCache
   readonly output: Backpressure
@@ -107,6 +110,7 @@ export class ChannelScope {
   readonly host: ChannelHost
   readonly sink: ChannelSink
   readonly tap: ChannelTap
+  readonly usedLanes = new UsedLanes()
   /** Unique among the connections and channels of this node's incarnation. */
   readonly serial: number
   readonly number: number

@@ -148,6 +148,7 @@ export class OpenPublisher implements ConfirmParts {
     this.#batchStart = this.#published
     this.#totals.published += entries
     this.#scope.scheduler.charge(entries * WORK.target)
+    this.#scope.usedLanes.add(this.stream)
     this.stream.confirm(this, this.#published, true)
     const gate = this.stream.shutGate
     if (gate !== undefined) this.#scope.host.waitAtGate(gate)

@@ -203,6 +203,7 @@ export class OpenStreams {
         const reason = result.error.kind === 'unavailable' ? result.error.text : result.error.kind
         broker.channelLog.warn('stream offset not stored', { stream: streamName, name, user: host.user, reason })
       }
+      this.scope.usedLanes.add(stream)
       stream.track([{ kind: 'offset', name, value: offset }], stored, host.user)
       if (stream.shutGate !== undefined) host.waitAtGate(stream.shutGate)
     })

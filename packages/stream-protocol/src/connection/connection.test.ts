@@ -1,8 +1,8 @@
 import { CachedPermissions } from '@warren/auth'
-import { publishFrame, sized, streamFrame, u8, u16, u32 } from '@warren/testkit/streams'
+import { publishFrame, sized, streamFrame, u8, u16, u32, u64 } from '@warren/testkit/streams'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
-import { entries, MemoryClient, open } from '../../test-support/stream-cluster.ts'
+import { entries, MemoryClient, open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
 
 test.each([
@@ -139,4 +139,22 @@ test('a closed connection is not listed while the client keeps its socket open',
   client.transport.end = () => {}
   await client.request('close', u16(1), 'bye')
   expect([client.isClosed, cluster.node().broker.listConnections()]).toEqual([false, []])
+})
+
+test.each([
+  ['messages', publishFrame(0, entries(1))],
+  ['offsets', streamFrame('storeOffset', ['reader', 's', u64(1)])],
+])("Close is answered when the %s have reached the stream's leader (CLOSE-1)", async (_, frame) => {
+  const { cluster } = await withStream({ nodes: ['a', 'b'] })
+  const client = await open(cluster, 'b')
+  await client.request('declarePublisher', u8(0), '', 's')
+
+  cluster.node('b').lanes.hold('a')
+  client.write(frame)
+  client.send('close', u32(99), u16(1), 'bye')
+  expect(await client.drain()).toEqual([])
+
+  cluster.node('b').lanes.release('a')
+  expect(await client.drain()).toMatchObject([['close', { code: Code.ok }]])
+  expect(client.isClosed).toBe(true)
 })

@@ -245,15 +245,21 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
 
   #command(key: number, fields: FieldReader): void {
     if (key === Key.heartbeat || key === (Key.close | RESPONSE_BIT)) return
-    if (key === Key.close) {
-      this.responder.begin(key, fields.u32())
-      this.responder.code(Code.ok)
-      this.#end()
-    } else if (this.#commands === undefined) this.#handshake.receive(key, fields)
+    if (key === Key.close) this.#closeForClient(fields.u32())
+    else if (this.#commands === undefined) this.#handshake.receive(key, fields)
     else if (key === Key.saslAuthenticate) {
       this.responder.begin(key, fields.u32())
       this.#handshake.renewSecret(fields.string(), fields.bytes())
     } else this.#commands.receive(key, fields)
+  }
+
+  #closeForClient(correlationId: number): void {
+    this.#stop(this.broker.services.config.closeTimeoutMs, () => {
+      if (this.#driver.isTransportClosed) return
+      this.responder.begin(Key.close, correlationId)
+      this.responder.code(Code.ok)
+      this.#end()
+    })
   }
 
   #waitsForOutput(): boolean {
@@ -290,14 +296,14 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     if (!this.#driver.isTransportClosed) this.#driver.end(silentCloseDelayMs)
   }
 
-  /** Ends the session and ignores further input. The socket is destroyed after `waitMs`. */
-  #stop(waitMs: number): void {
+  /** Ends the session and ignores further input. The socket is destroyed after `waitMs`. `done` is as in `client.close`. */
+  #stop(waitMs: number, done?: () => void): void {
     this.#isClosed = true
     this.#splitter.stop()
     this.#commands?.close()
-    this.client.close()
+    if (!this.#driver.isTransportClosed) this.#driver.beginClose(waitMs)
+    this.client.close(done)
     if (this.#driver.isTransportClosed) this.client.release()
-    else this.#driver.beginClose(waitMs)
   }
 
   #log(level: 'debug' | 'info' | 'warn' | 'error', text: string, fields: LogFields = {}): void {

@@ -42,6 +42,7 @@ import type { ReplicaTable } from '../mirror/replica-table.ts'
 import type { PeerLatenessFacts } from '../mirror/slow-peers/peer-lateness.ts'
 import type { Note } from '../notes/note-kinds.ts'
 import { receivedAtSiteChange } from '../notes/standby-notes.ts'
+import { awaitLanes } from '../peers/lane-barrier.ts'
 import type { PeerConnections } from '../peers/peer-connections.ts'
 import type { CommitService, ServedQueues } from '../peers/server/peer-server.ts'
 import type { LedQueues } from '../peers/server/produced-queues.ts'
@@ -227,6 +228,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   awaitLog(tracker: ConfirmParts, seqNo: number): void {
     this.turn.logDirty()
     this.#parts.publisher.awaitDurable(this.messageLog.appendedSequence, tracker, seqNo)
+  }
+
+  /** Calls `done` when the nodes have handled this node's earlier records, or have failed to in time (BARRIER-2). */
+  awaitLanes(nodes: readonly NodeId[], done: () => void): void {
+    const { links, resendBuffers } = this.#parts
+    awaitLanes({ turn: this.turn, timers: this.timers, links, resendBuffers }, nodes, done)
   }
 
   /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */

@@ -150,6 +150,18 @@ export class ResendBuffers {
     else resendBuffer.afterPublishes(action)
   }
 
+  /** As `afterPublishes`, for all queues that the node leads. */
+  afterPublishesTo(node: NodeId, action: () => void): void {
+    const unsent = [...this.#unsent].filter(({ leader }) => leader === node)
+    let awaitedCount = unsent.length + 1
+    const sent = (): void => {
+      awaitedCount -= 1
+      if (awaitedCount === 0) action()
+    }
+    for (const resendBuffer of unsent) resendBuffer.afterPublishes(sent)
+    sent()
+  }
+
   /** A session with the node has opened or closed. */
   laneChanged(node: NodeId): void {
     for (const resendBuffer of this.#active) if (resendBuffer.leader === node) resendBuffer.retarget()

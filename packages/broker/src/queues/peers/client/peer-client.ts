@@ -82,6 +82,9 @@ import { RemotePublishes } from './remote-publishes.ts'
 const WAITING_BYTES_MAX = 134_217_728
 /** A small disposition can annotate thousands of deliveries. A queue stores less than this. */
 const ANNOTATION_BYTES_MAX = 33_554_432
+/** No consumer has this id, and no queue this uid. */
+const NO_CONSUMER = 0
+const NO_QUEUE = 0 as QueueUid
 const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
 
 interface PeerClientOptions {
@@ -361,6 +364,19 @@ export class PeerClient implements ConsumerPeer {
     this.#afterPublishes(consumer.settles.uid, () => {
       if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
     })
+  }
+
+  /**
+   * Calls `done` when the peer has handled all earlier records, or when the request has failed. It is the cancel of an
+   * unknown consumer, which every version answers at once.
+   */
+  barrier(done: () => void): void {
+    if (!this.#lane.isOpen) {
+      done()
+      return
+    }
+    this.#begin(new AnsweredRequest(done, done), NO_QUEUE, REQUEST_TIMEOUT_MS).u32(NO_CONSUMER)
+    this.#send(KIND_CANCEL)
   }
 
   /** Asks the peer which messages its clients hold of a queue that this node leads in `epoch`. The lane must be open. */
