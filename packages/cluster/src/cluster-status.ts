@@ -8,7 +8,9 @@ import type { PartitionMonitor } from './partition/partition-monitor.ts'
 
 export function clusterStatus(host: ClusterHost, replica: MetadataReplica, partition: PartitionMonitor): ClusterStatus {
   const { self, node, metadata } = host
-  const statusOf = (record: MemberRecord) => ({ record, reachable: record.id === self.id || host.canReach(record.id) })
+  // Health checks report a stalled process, and commands do not wait for it.
+  const responds = (id: NodeId): boolean => host.canReach(id) && !host.detector.isStalled(id)
+  const statusOf = (record: MemberRecord) => ({ record, reachable: record.id === self.id || responds(record.id) })
   const standbyVoters = host.standbyVoters()
 
   return {

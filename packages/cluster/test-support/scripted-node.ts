@@ -171,6 +171,7 @@ export class ScriptedNode {
     },
     settings: { mayPeerStartLineage: false },
     detector: {
+      isStalled: () => false,
       isUp: (id: string) => this.peers[id]?.isUp === true,
       isSuspected: (id: string) => this.peers[id]?.isUp === false,
       isGone: (id: string) => this.peers[id]?.isGone === true,

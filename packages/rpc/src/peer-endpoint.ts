@@ -83,15 +83,9 @@ export class PeerEndpoint {
     const probe = processProbe(() => ({ cookie, tls, self: identity(), lookups }))
     const guard: ProcessGuard = guardOf({ log, probe, self: identity }, () => [controlLanes, dataLanes])
     const check = dialCheckOf(guard, onDuplicate)
-    const dialOptions = (): NodeDialOptions => ({
-      cookie,
-      tls,
-      self: identity(),
-      queue,
-      lookups,
-      check,
-      ...(keepaliveMs && { keepaliveMs }),
-    })
+    const isSupervised = (peer: PeerIdentity['id']): boolean => controlLanes.listener?.isSupervised?.(peer) === true
+    const shared = { cookie, tls, isSupervised, ...(keepaliveMs && { keepaliveMs }) }
+    const dialOptions = (): NodeDialOptions => ({ ...shared, self: identity(), queue, lookups, check })
     const dataLanes = new GrpcDataLanes({ dialOptions, log })
     const controlLanes = new GrpcControlLanes({
       dialOptions,
@@ -104,18 +98,7 @@ export class PeerEndpoint {
       routeStream(opened, controlLanes, dataLanes, service)
     }
     const refusal = (purpose: Purpose) => refusalOf(purpose, controlLanes, dataLanes)
-    const listener = await PeerListener.open({
-      host,
-      port,
-      cookie,
-      tls,
-      identity,
-      log,
-      refusal,
-      guard,
-      onOpen,
-      keepaliveMs,
-    })
+    const listener = await PeerListener.open({ ...shared, host, port, identity, log, refusal, guard, onOpen })
     endpoint = new PeerEndpoint(listener, controlLanes, dataLanes, options.identity, { own: process, guard, probe })
     return endpoint
   }

@@ -328,6 +328,12 @@ export class MetadataReplica {
     this.#driver.wake()
   }
 
+  /** Extends the deadlines of the pending proposals and barriers. */
+  postpone(delayMs: number): void {
+    this.#book.postpone(delayMs)
+    this.#barrier.postpone(delayMs)
+  }
+
   stop(): void {
     this.#isStopped = true
     this.#driver.stop()
@@ -410,9 +416,7 @@ export class MetadataReplica {
   /** No proposal or barrier can end between the slices of a command, so that time does not count against them. */
   #endSlice(): void {
     const delayMs = this.#slices.end(this.metadata.unfinished === undefined)
-    if (delayMs === 0) return
-    this.#book.postpone(delayMs)
-    this.#barrier.postpone(delayMs)
+    if (delayMs > 0) this.postpone(delayMs)
   }
 
   /** Computes the outcome now, although the response may be sent later. */

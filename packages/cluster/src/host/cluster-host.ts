@@ -132,6 +132,9 @@ function majorityView({ replica, watch, self, ...parts }: HostParts) {
     isStoreBehind,
     /** Whether the node is running, as far as this node can tell. */
     runs,
+    /** SUPERVISED-1. The first node of this node's group has stalled. It has the only vote, and stays the leader. */
+    isVoterStalled: (): boolean =>
+      replica.node.configuration.voters.some((id) => watch.detector.isStalled(id as NodeId)),
     /**
      * Whether a majority can rely on the node, once `leaver` has left. A node with a full disk counts only if no voter
      * with disk space stays.

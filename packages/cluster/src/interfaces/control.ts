@@ -197,6 +197,8 @@ export interface ControlListener {
   onDisconnected(peer: NodeId, reason: DisconnectReason): void
   /** Handles a request from a node that need not be a member. `answer` may be called later, at most once. */
   onAsk(from: PeerIdentity, name: string, payload: Uint8Array, answer: (response: ControlResponse) => void): void
+  /** If true, the control and data lanes stay open although the peer answers no keepalive (SUPERVISED-1). */
+  isSupervised?(peer: NodeId): boolean
 }
 
 export interface ControlLanes {

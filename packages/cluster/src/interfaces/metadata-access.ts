@@ -139,6 +139,8 @@ export interface MetadataAccess {
   reportLateNodes(nodes: readonly NodeId[]): void
   /** Whether the member's port refuses connections, so that its running incarnation has probably exited. */
   hasExited(node: NodeId): boolean
+  /** SUPERVISED-1. The member counts as reachable, but will respond only when its process continues. */
+  isStalled(node: NodeId): boolean
   /** As in `status`: the node serves clients, but no metadata change can succeed and no node can be declared down. */
   readonly servesAlone: boolean
   /** Whether an unreachable member that has not been declared down yet may be serving clients in another lineage. */

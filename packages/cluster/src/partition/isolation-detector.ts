@@ -39,7 +39,8 @@ export class IsolationDetector {
     const late = others.filter(
       (node) =>
         !detector.hasHeartbeatSince(node, nowMs - MISSED_HEARTBEATS * this.#settings.expectedMs(node)) &&
-        !detector.isGone(node, 0),
+        !detector.isGone(node, 0) &&
+        !detector.isSupervised(node),
     )
     const suspected = others.filter((node) => detector.isSuspected(node))
     const isIsolated = !hasLease && (isMajority(late) || isMajority(suspected))

@@ -188,7 +188,7 @@ export class PartitionMonitor {
       discNodes,
       voters: voters.length,
       votersReachable,
-      hasLeader: this.#isLed(),
+      hasLeader: this.#isLed() || this.#host.isVoterStalled(),
       members,
       reachable: this.#reachable(),
       reachesOtherLineage: this.#partitionMerge.membersOfOtherLineages().length > 0,

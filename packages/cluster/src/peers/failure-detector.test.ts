@@ -110,3 +110,33 @@ test("this node's short stalls do not count as a peer's silence, up to a second 
   detector.step({ kind: 'heartbeat', from: hare, incarnation: 1 }, 240)
   expect(tickUntil(detector, 250, 350), 'stalls before the last heartbeat excuse nothing').toHaveLength(1)
 })
+
+/** The peer has had its last heartbeat at time 0, and has stalled since. */
+function stalledInGroup() {
+  const cluster = { isOneGroup: true }
+  const detector = new FailureDetector({ timeoutMs: () => 100, isOneGroup: () => cluster.isOneGroup })
+  detector.step({ kind: 'watch', node: hare }, 0)
+  detector.step({ kind: 'heartbeat', from: hare, incarnation: 1 }, 0)
+  expect(tickUntil(detector, 0, 500)).toEqual([{ kind: 'peerStalled', node: hare, silentMs: 110 }])
+  return { cluster, detector }
+}
+
+test('a supervised peer stays up without heartbeats (SUPERVISED-1)', () => {
+  const { detector } = stalledInGroup()
+  expect(detector.isUp(hare)).toBe(true)
+  expect(detector.isStalled(hare)).toBe(true)
+
+  const heartbeat = { kind: 'heartbeat', from: hare, incarnation: 1 } as const
+  expect(detector.step(heartbeat, 510)).toEqual([{ kind: 'peerContinued', node: hare }])
+  expect(detector.isStalled(hare)).toBe(false)
+})
+
+test.each(['another machine joins', 'its stream closes'])(
+  'a stalled peer is suspected once %s (SUPERVISED-2)',
+  (event) => {
+    const { cluster, detector } = stalledInGroup()
+    if (event === 'another machine joins') cluster.isOneGroup = false
+    else detector.step({ kind: 'closed', node: hare }, 500)
+    expect(tickUntil(detector, 510, 510)).toEqual([{ kind: 'peerSuspected', node: hare, silentMs: 510 }])
+  },
+)

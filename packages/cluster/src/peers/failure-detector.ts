@@ -1,4 +1,11 @@
-/** Decides which peers are suspected, from inputs and a given time. The caller sends heartbeats and sets timers. */
+/**
+ * Decides which peers are suspected, from inputs and a given time. The caller sends heartbeats and sets timers.
+ *
+ * SUPERVISED-1 In a cluster of one node group, no node could take over from a stalled process, and the supervisor ends
+ * the group if one stays frozen (NODE-GROUP-6). A peer that misses its heartbeats while its stream is open is then only
+ * stalled: it stays up, its lanes stay open, and requests to it wait. Leases end as in any cluster.
+ * SUPERVISED-2 With any other peer, or once the stream has closed, the time since the last heartbeat counts in full.
+ */
 import { assertNever, type NodeId } from '@warren/kernel'
 
 export type PeerInput =
@@ -18,14 +25,15 @@ export type PeerInput =
 
 type PeerEffect =
   | { readonly kind: 'peerUp'; readonly node: NodeId; readonly incarnation: number }
-  | { readonly kind: 'peerSuspected'; readonly node: NodeId; readonly silentMs: number }
+  | { readonly kind: 'peerSuspected' | 'peerStalled'; readonly node: NodeId; readonly silentMs: number }
+  | { readonly kind: 'peerContinued'; readonly node: NodeId }
 
 type Peer = {
   incarnation: number
   lastHeartbeatMs: number
   /** The time since the last heartbeat that this node has spent in short stalls. */
   excusedMs: number
-  state: 'unheard' | 'up' | 'suspected'
+  state: 'unheard' | 'up' | 'stalled' | 'suspected'
   closed: boolean
   isGone: boolean
   isRefusing: boolean
@@ -36,10 +44,12 @@ export class FailureDetector {
   readonly #timeoutMs: (node?: NodeId) => number
   /** A longer time between two ticks is a stall of this node. */
   readonly #tickGapMsMax: number
+  readonly #isOneGroup: () => boolean
   readonly #peers = new Map<NodeId, Peer>()
   #tickAtMs: number | undefined = undefined
 
-  constructor(options: { timeoutMs: (node?: NodeId) => number; tickMs?: number }) {
+  constructor(options: { timeoutMs: (node?: NodeId) => number; tickMs?: number; isOneGroup?: () => boolean }) {
+    this.#isOneGroup = options.isOneGroup ?? (() => false)
     this.#tickGapMsMax = 2 * (options.tickMs ?? options.timeoutMs())
     this.#timeoutMs = options.timeoutMs
   }
@@ -84,7 +94,18 @@ export class FailureDetector {
   }
 
   isUp(node: NodeId): boolean {
-    return this.#peers.get(node)?.state === 'up'
+    const state = this.#peers.get(node)?.state
+    return state === 'up' || state === 'stalled'
+  }
+
+  /** SUPERVISED-1. Whether missed heartbeats are no reason to give up on the peer. */
+  isSupervised(node: NodeId): boolean {
+    return this.isUp(node) && this.#peers.get(node)?.closed === false && this.#isOneGroup()
+  }
+
+  /** Whether a supervised peer has missed the heartbeats after which any other would be suspected. */
+  isStalled(node: NodeId): boolean {
+    return this.#peers.get(node)?.state === 'stalled'
   }
 
   /** Whether the peer has missed its heartbeats or exited. A new peer is neither up nor suspected at first. */
@@ -123,14 +144,16 @@ export class FailureDetector {
     if (peer === undefined) return [] // The sender is not a known peer.
     // A message delayed from before the peer's restart must not vouch for the new process.
     if (incarnation < peer.incarnation) return []
-    const isNews = peer.state !== 'up' || incarnation > peer.incarnation
+    const isNews = !this.isUp(node) || incarnation > peer.incarnation
+    const wasStalled = peer.state === 'stalled'
     peer.incarnation = incarnation
     peer.lastHeartbeatMs = nowMs
     peer.excusedMs = 0
     peer.state = 'up'
     peer.isGone = false
     peer.isRefusing = false
-    return isNews ? [{ kind: 'peerUp', node, incarnation }] : []
+    if (isNews) return [{ kind: 'peerUp', node, incarnation }]
+    return wasStalled ? [{ kind: 'peerContinued', node }] : []
   }
 
   /** A closed stream followed by a refused connection means that the process has exited, so no timeout is needed. */
@@ -146,7 +169,7 @@ export class FailureDetector {
 
   #diverged(node: NodeId, nowMs: number): readonly PeerEffect[] {
     const peer = this.#peers.get(node)
-    if (peer?.state !== 'up') return []
+    if (peer === undefined || !this.isUp(node)) return []
     peer.state = 'suspected'
     return [{ kind: 'peerSuspected', node, silentMs: nowMs - peer.lastHeartbeatMs }]
   }
@@ -170,8 +193,10 @@ export class FailureDetector {
       const timeoutMs = this.#timeoutMs(node)
       peer.excusedMs = Math.min(timeoutMs, peer.excusedMs + stalledMs)
       if (peer.state === 'suspected' || silentMs <= timeoutMs + peer.excusedMs) continue
-      peer.state = 'suspected'
-      effects.push({ kind: 'peerSuspected', node, silentMs })
+      const state = this.isSupervised(node) ? 'stalled' : 'suspected'
+      if (state === peer.state) continue
+      peer.state = state
+      effects.push({ kind: state === 'stalled' ? 'peerStalled' : 'peerSuspected', node, silentMs })
     }
     return effects
   }

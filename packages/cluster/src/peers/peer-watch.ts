@@ -12,7 +12,7 @@ import {
   type NodeId,
   type Timers,
 } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import { groupNodes, type Metadata } from '@warren/model'
 import type { Message } from '@warren/raft'
 import type {
   AppliedMessage,
@@ -90,7 +90,11 @@ export class PeerWatch {
     this.#book = new PeerBook(self.id, contacts, self.firstNode, options.relocate)
     this.settings = new PeerSettings(options)
     this.#clocks = new PeerClocks(clock)
-    this.detector = new FailureDetector({ timeoutMs: (node) => this.settings.timeoutMs(node), tickMs })
+    this.detector = new FailureDetector({
+      timeoutMs: (node) => this.settings.timeoutMs(node),
+      tickMs,
+      isOneGroup: () => this.#isOneGroup(),
+    })
     const isConnected = (node: NodeId) => this.#book.isConnected(node)
     this.requests = new PeerRequests({ self: self.id, lanes, clock, timers, isConnected })
   }
@@ -101,6 +105,7 @@ export class PeerWatch {
       onConnected: (peer) => this.#onConnected(peer),
       onDisconnected: (peer, reason) => this.#onDisconnected(peer, reason),
       onAsk: (from, name, payload, answer) => this.#onAsk(from, name, payload, answer),
+      isSupervised: (peer) => this.detector.isSupervised(peer),
     }
     this.membersChanged()
   }
@@ -215,6 +220,14 @@ export class PeerWatch {
     this.#updatePeers() // Temporary contacts may have expired.
     this.#heartbeatSequence += 1
     for (const node of this.#book.peers.keys()) this.beatTo(node)
+  }
+
+  /** SUPERVISED-1. The contacts count too, because the metadata may lag behind a machine that has joined. */
+  #isOneGroup(): boolean {
+    const { metadata, self } = this.#options
+    const group = groupNodes(metadata(), self.id)
+    const members = Array.from(metadata().allMembers(), ({ id }) => id)
+    return [...members, ...this.#book.peers.keys()].every((id) => group.includes(id))
   }
 
   #updatePeers(): void {
@@ -388,10 +401,24 @@ export class PeerWatch {
     for (const effect of effects) {
       const { node } = effect
       const name = this.#book.peers.get(node)?.name
-      const isUp = effect.kind === 'peerUp'
-      if (isUp) log.info('node reachable', { node: name, incarnation: effect.incarnation })
-      else log.warn('node unreachable', { node: name, silentMs: Math.round(effect.silentMs) })
-      for (const listener of this.#reachableListeners) listener(node, isUp)
+      switch (effect.kind) {
+        case 'peerUp':
+          log.info('node reachable', { node: name, incarnation: effect.incarnation })
+          for (const listener of this.#reachableListeners) listener(node, true)
+          break
+        case 'peerSuspected':
+          log.warn('node unreachable', { node: name, silentMs: Math.round(effect.silentMs) })
+          for (const listener of this.#reachableListeners) listener(node, false)
+          break
+        case 'peerStalled':
+          log.warn('node group: a process has stalled: its clients and queues wait', { node: name })
+          break
+        case 'peerContinued':
+          log.info('node group: a stalled process has continued', { node: name })
+          break
+        default:
+          assertNever(effect)
+      }
     }
     return effects.length > 0
   }

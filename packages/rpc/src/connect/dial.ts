@@ -47,7 +47,7 @@ export interface DialCheck {
 /** The options that all dials of one node share. */
 export type NodeDialOptions = Pick<
   DialOptions,
-  'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue' | 'lookups' | 'check'
+  'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'isSupervised' | 'queue' | 'lookups' | 'check'
 >
 
 export interface DialOptions {
@@ -66,6 +66,8 @@ export interface DialOptions {
   readonly lookups?: HostLookups
   /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number
+  /** As in `ControlListener`. */
+  readonly isSupervised?: (peer: NodeId) => boolean
   /** A larger message from the other side ends the stream. */
   readonly messageBytesMax: number
   /** Spaces this attempt out with others. Without a queue it starts at once. */
@@ -177,11 +179,12 @@ function isExpected(name: string, { expectedName = name }: PeerAddress): boolean
 }
 
 function open(options: DialOptions, lookup: LookupFunction | undefined): ByteStream {
-  const { address, path, purpose, tls, tlsHost, messageBytesMax } = options
+  const { address, path, purpose, tls, tlsHost, messageBytesMax, expectedId } = options
   const connection = { address, tls, tlsHost, keepaliveMs: keepaliveOf(purpose, options.keepaliveMs) }
   if (options.openCall !== undefined) return options.openCall({ ...connection, path, messageBytesMax })
   const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
-  const session = connectSession({ ...connection, lookup, onConnect: options.onConnect })
+  const isSupervised = () => expectedId !== undefined && options.isSupervised?.(expectedId) === true
+  const session = connectSession({ ...connection, isSupervised, lookup, onConnect: options.onConnect })
   return new LaneStream(session, { host: address.host, path, messageBytesMax, isBorrowed })
 }
 

@@ -21,6 +21,7 @@ interface ConnectOptions {
   readonly tls?: TlsIdentity | undefined
   readonly tlsHost?: string | undefined
   readonly keepaliveMs: number
+  readonly isSupervised?: (() => boolean) | undefined
   readonly onConnect?: (() => void) | undefined
   readonly lookup?: LookupFunction | undefined
 }
@@ -31,6 +32,7 @@ export function connectSession({
   tls,
   tlsHost,
   keepaliveMs,
+  isSupervised,
   lookup,
   onConnect,
 }: ConnectOptions): ClientHttp2Session {
@@ -50,6 +52,6 @@ export function connectSession({
   session.once('connect', () => {
     if (!session.destroyed) session.setLocalWindowSize(DIALER_WINDOW_BYTES)
   })
-  keepSessionAlive(session, keepaliveMs)
+  keepSessionAlive(session, keepaliveMs, isSupervised)
   return session
 }

@@ -48,6 +48,8 @@ interface PeerListenerOptions {
   readonly guard: Pick<ProcessGuard, 'admit' | 'probedBy'>
   /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number | undefined
+  /** As in `ControlListener`. */
+  readonly isSupervised?: (peer: PeerIdentity['id']) => boolean
   /** Sets `stream.listener` before it returns. */
   readonly onOpen: (opened: OpenedStream) => void
 }
@@ -184,7 +186,9 @@ export class PeerListener {
     }
     this.#gate.proven(stream.remoteAddress)
     stream.takeUpTo(MESSAGE_BYTES_MAX)
-    stream.keepAlive(purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, this.#options.keepaliveMs))
+    const { keepaliveMs, isSupervised } = this.#options
+    const intervalMs = purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, keepaliveMs)
+    stream.keepAlive(intervalMs, () => isSupervised?.(peer.id) === true)
     this.#rejected.delete(peer.name)
     const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
     if (purpose === 'ctl') this.#options.guard.probedBy({ peer, source })

@@ -56,9 +56,9 @@ export class ServerStream implements ByteStream {
   }
 
   /** Starts pings, which close the connection to an unresponsive dialer within twice `intervalMs`. */
-  keepAlive(intervalMs: number): void {
+  keepAlive(intervalMs: number, isSupervised?: () => boolean): void {
     const { session } = this.#stream
-    if (session !== undefined) keepSessionAlive(session, intervalMs)
+    if (session !== undefined) keepSessionAlive(session, intervalMs, isSupervised)
   }
 
   send(message: Uint8Array, sent?: () => void): void {

@@ -4,15 +4,15 @@ import { KEEPALIVE_TIMEOUT_TEXT } from '../tls/tls-texts.ts'
 /**
  * Sends a PING (RFC 9113 §6.7) every `intervalMs`, and closes the session if nothing has arrived since the previous one.
  * An unresponsive peer is therefore detected within twice `intervalMs`. Any received byte counts, because on a full link
- * the acknowledgement of a PING waits behind megabytes of data.
+ * the acknowledgement of a PING waits behind megabytes of data. While `isSupervised` is true, the session stays open.
  */
-export function keepSessionAlive(session: Http2Session, intervalMs: number): void {
+export function keepSessionAlive(session: Http2Session, intervalMs: number, isSupervised?: () => boolean): void {
   let bytesAtPing: number | undefined
   const check = () => {
     if (session.destroyed || session.connecting) return
     const { bytesRead } = session.socket
     if (bytesRead === bytesAtPing) {
-      session.destroy(new Error(KEEPALIVE_TIMEOUT_TEXT))
+      if (isSupervised?.() !== true) session.destroy(new Error(KEEPALIVE_TIMEOUT_TEXT))
       return
     }
 

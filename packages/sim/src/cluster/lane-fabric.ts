@@ -140,8 +140,10 @@ export class LaneFabric {
     const { process: left } = a
     const { process: right } = b
     const isCut = this.#network.isCut(left.name, right.name) || this.#network.isCut(right.name, left.name)
-    const isUnreachable = isCut || !left.isAlive || !right.isAlive || left.isStopped || right.isStopped
+    const isFailed = isCut || !left.isAlive || !right.isAlive
+    const isUnreachable = isFailed || left.isStopped || right.isStopped
     const session = this.#sessions.get(name)
+    if (isUnreachable && !isFailed && a.isSupervised(b.node) && b.isSupervised(a.node)) return // SUPERVISED-1
     if (session !== undefined && isUnreachable) {
       session.unreachableSinceMs ??= this.#world.nowMs + this.#world.between(0, SILENCE_MS_MAX / 2)
       if (this.#world.nowMs - session.unreachableSinceMs < SILENCE_MS_MAX / 2) return

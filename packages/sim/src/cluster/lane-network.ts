@@ -53,6 +53,8 @@ export class LaneNetwork {
 
 export class LanePort implements DataLanes {
   listener: DataLaneListener | undefined = undefined
+  /** As in `ControlListener`. */
+  isSupervised: (peer: NodeId) => boolean = () => false
   readonly node: NodeId
   readonly process: SimProcess
   readonly network: LaneNetwork

@@ -419,11 +419,13 @@ export class SimNode {
     data.ended(this.#lanes.node) // The lanes of the previous incarnation are closed.
     if (this.#lanes.node !== self.id) this.#lanes = data.port(self.id, process)
     const { heartbeatMs, partitionHandling } = this.#options.mixedSettings.next(process.name)
+    const control = this.#openControlLanes(identity.incarnation)
+    this.#lanes.isSupervised = (peer) => control.listener?.isSupervised?.(peer) === true
     const core: CoreOptions = {
       ...options,
       self,
       disk: this.#disk,
-      control: this.#openControlLanes(identity.incarnation),
+      control,
       data: this.#lanes,
       clock: process,
       timers: process,

@@ -163,7 +163,7 @@ test.each([
   [3, 'a', 'crashes', 'c'],
   [1, 'a', 'restarts', 'aa'],
   [1, 'aa', 'restarts', 'aa'],
-  [1, 'aa', 'stalls', 'a'],
+  [3, 'aa', 'stalls', 'a'],
 ])('WILL-9: with %i machines, a will is published when node %s %s', async (size, id, fault, subscriberNode) => {
   const machines = await new Machines().form(size)
   const { cluster, world, mqtt } = machines
@@ -191,4 +191,44 @@ test.each([
     machines.node('aa').process.resume()
   }
   await machines.until('the will arrives', () => wills.includes('gone'))
+})
+
+test.each([
+  ['aa', 'a'],
+  ['a', 'aa'],
+])('SUPERVISED-1: on the only machine, a stall of node %s only delays the clients of %s', async (stalled, other) => {
+  const machines = await new Machines().form(1)
+  await machines.declare('filler', 'a') // The next queue goes to the node that leads the fewest.
+  await machines.declare('transient', 'aa', { durable: false })
+  const publish = await machines.publisher(other)
+  const { service } = machines.node(other)
+  const events = []
+  service.onIsolated(() => events.push('isolated'))
+  service.onPartition((event) => events.push(event))
+  service.onReachable((node) => events.push(node))
+
+  machines.node(stalled).process.stop()
+  const confirmed = publish(stalled === 'a' ? 'filler' : 'transient')
+  service.barrier((error) => events.push(error?.text ?? 'barrier passed'))
+  await machines.cluster.pass(40_000)
+  expect(service.servesAlone).toBe(false)
+  expect(service.mayServe(machines.node(other).process.nowMs()), 'only the first node needs no lease').toBe(
+    other === 'a',
+  )
+  expect(service.status().members.find(({ record }) => record.id === stalled)).toMatchObject({
+    record: { running: true },
+    reachable: false,
+  })
+
+  machines.node(stalled).process.resume()
+  await confirmed
+  await machines.cluster.pass(1_000)
+  expect(events).toEqual(['barrier passed'])
+})
+
+test('SUPERVISED-2: beside another machine, a stalled additional node is declared unreachable', async () => {
+  const machines = await new Machines().form(2)
+  machines.node('aa').process.stop()
+  await machines.cluster.pass(10_000)
+  expect(machines.node('a').metadata.member('aa').running).toBe(false)
 })

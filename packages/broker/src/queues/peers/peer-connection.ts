@@ -37,7 +37,7 @@ export interface PeerConnectionOptions {
   readonly peer: NodeId
   readonly lanes: DataLanes
   readonly buffers: BufferPool
-  readonly metadata: Pick<MetadataAccess, 'metadata'>
+  readonly metadata: Pick<MetadataAccess, 'metadata' | 'isStalled'>
   /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
   readonly served: ServedQueues & LedQueues
@@ -131,6 +131,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       log,
       replicas: options.mirrors,
       canRewind: () => hasCapability(options.metadata.metadata.featureFlags, 'rewindsConsumers'),
+      isPeerStalled: () => options.metadata.isStalled(peer),
       afterPublishes,
       mark: this.#mark,
       lastId: options.lastPeerId,

@@ -105,6 +105,7 @@ interface PeerClientOptions {
   readonly log: Log
   readonly replicas: LocatesReplicated
   readonly canRewind: () => boolean
+  readonly isPeerStalled?: () => boolean
   /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
   readonly afterPublishes: (uid: QueueUid, action: () => void) => void
   /** Schedules `flush` for the end of the turn. */
@@ -150,7 +151,7 @@ export class PeerClient implements ConsumerPeer {
     this.canRewind = options.canRewind
     this.#afterPublishes = options.afterPublishes
     this.#timers = options.timers
-    this.#requests = new QueueRequests(options.clock, options.timers, options.lastId)
+    this.#requests = new QueueRequests(options.clock, options.timers, options.lastId, options.isPeerStalled)
     this.#consumers = new RemoteConsumers(options.lastId)
     this.#log = options.log
   }
@@ -375,7 +376,7 @@ export class PeerClient implements ConsumerPeer {
       done()
       return
     }
-    this.#begin(new AnsweredRequest(done, done), NO_QUEUE, REQUEST_TIMEOUT_MS).u32(NO_CONSUMER)
+    this.#beginCancel(new AnsweredRequest(done, done), NO_QUEUE).u32(NO_CONSUMER)
     this.#send(KIND_CANCEL)
   }
 
@@ -477,7 +478,7 @@ export class PeerClient implements ConsumerPeer {
     }
     // After a timeout the consumer stays registered, so that late deliveries to it are returned.
     const request = new AnsweredRequest(ended, (error) => (error.kind === 'timeout' ? done() : ended()))
-    const body = this.#begin(request, consumer.settles.uid, REQUEST_TIMEOUT_MS)
+    const body = this.#beginCancel(request, consumer.settles.uid)
     body.u32(consumer.id)
     if (delaysHandOver) body.u8(1)
     this.#send(KIND_CANCEL)
@@ -495,11 +496,16 @@ export class PeerClient implements ConsumerPeer {
     this.#send(KIND_WITHDRAW)
   }
 
-  #begin(request: PendingRequest, uid: QueueUid, timeoutMs: number): ByteWriter {
+  /** A close waits for its cancels, and their timeout is no error. So they do not wait for the end of a stall. */
+  #beginCancel(request: PendingRequest, uid: QueueUid): ByteWriter {
+    return this.#begin(request, uid, REQUEST_TIMEOUT_MS, false)
+  }
+
+  #begin(request: PendingRequest, uid: QueueUid, timeoutMs: number, outlastsStall = true): ByteWriter {
     this.writeSettles() // PEERCLIENT-4
     const body = this.#body
     body.reset()
-    body.u32(this.#requests.add(request, timeoutMs))
+    body.u32(this.#requests.add(request, timeoutMs, outlastsStall))
     body.u64(uid)
     return body
   }

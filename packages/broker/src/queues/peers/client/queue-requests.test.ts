@@ -18,3 +18,29 @@ test('requests time out after a closed session and after an idle period, and lea
   expect(errors).toEqual(['leaderDown', 'timeout', 'timeout'])
   expect(time.pendingTimers).toBe(0)
 })
+
+test('the stall of a supervised peer postpones only the requests that outlast it (SUPERVISED-1)', () => {
+  const time = new ManualTime()
+  const peer = { isStalled: true }
+  const requests = new QueueRequests(time, time, 0, () => peer.isStalled)
+  const failed = []
+  requests.add({ failed: () => failed.push('get') }, 2_000)
+  requests.add({ failed: () => failed.push('cancel') }, 2_000, false)
+
+  time.advance(30_000)
+  expect(failed).toEqual(['cancel'])
+  peer.isStalled = false
+  time.advance(2_000)
+  expect(failed).toEqual(['cancel', 'get'])
+})
+
+test("this node's own stall does not count against a request", () => {
+  const time = new ManualTime()
+  let stalledMs = 0
+  const requests = new QueueRequests({ nowMs: () => time.nowMs() + stalledMs }, time)
+  const id = requests.add({ failed: () => {} }, 2_000)
+
+  stalledMs = 30_000
+  time.advance(1_000)
+  expect(requests.take(id)).toBeDefined()
+})

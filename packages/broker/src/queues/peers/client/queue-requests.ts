@@ -1,4 +1,7 @@
-/** Requests that wait for a peer's answer, each with a deadline. */
+/**
+ * Requests that wait for a peer's answer, each with a deadline. A stall of this node does not count against it, because
+ * the answer may have arrived meanwhile. Neither does a stall of a supervised peer (SUPERVISED-1).
+ */
 import { ByteReader, readU32, readU64 } from '@warren/codec'
 import { type Clock, fail, type LogIndex, ok, type Result, type Timer, type Timers } from '@warren/kernel'
 import type { GotMessage, QueueError } from '../../../queue-operations.ts'
@@ -79,14 +82,18 @@ export class GetRequest implements PendingRequest {
   }
 }
 
+type Pending = { readonly request: PendingRequest; deadlineMs: number; readonly outlastsStall: boolean }
+
 export class QueueRequests {
   readonly #clock: Clock
   readonly #timers: Timers
-  readonly #pending = new Map<number, { readonly request: PendingRequest; readonly deadlineMs: number }>()
+  readonly #isPeerStalled: () => boolean
+  readonly #pending = new Map<number, Pending>()
   #lastId: number
   #timer: Timer | undefined = undefined
 
-  constructor(clock: Clock, timers: Timers, lastId = 0) {
+  constructor(clock: Clock, timers: Timers, lastId = 0, isPeerStalled = () => false) {
+    this.#isPeerStalled = isPeerStalled
     this.#clock = clock
     this.#timers = timers
     this.#lastId = lastId
@@ -97,10 +104,10 @@ export class QueueRequests {
   }
 
   /** Returns the request id to send. `request` is answered or failed exactly once. */
-  add(request: PendingRequest, timeoutMs: number): number {
+  add(request: PendingRequest, timeoutMs: number, outlastsStall = true): number {
     this.#lastId = (this.#lastId + 1) >>> 0
-    this.#pending.set(this.#lastId, { request, deadlineMs: this.#clock.nowMs() + timeoutMs })
-    this.#timer ??= this.#timers.after(SWEEP_MS, () => this.#sweep())
+    this.#pending.set(this.#lastId, { request, deadlineMs: this.#clock.nowMs() + timeoutMs, outlastsStall })
+    if (this.#timer === undefined) this.#sweepLater()
     return this.#lastId
   }
 
@@ -119,12 +126,23 @@ export class QueueRequests {
     for (const { request } of all) request.failed(error)
   }
 
-  #sweep(): void {
+  #sweepLater(): void {
+    const sinceMs = this.#clock.nowMs()
+    this.#timer = this.#timers.after(SWEEP_MS, () => this.#sweep(sinceMs))
+  }
+
+  #sweep(sinceMs: number): void {
     this.#timer = undefined
+    if (this.#pending.size === 0) return
     const nowMs = this.#clock.nowMs()
+    const ownStallMs = Math.max(0, nowMs - sinceMs - SWEEP_MS)
+    const peerStallMs = this.#isPeerStalled() ? SWEEP_MS : 0
+    for (const pending of this.#pending.values())
+      pending.deadlineMs += ownStallMs + (pending.outlastsStall ? peerStallMs : 0)
+
     const late = [...this.#pending].filter(([, pending]) => pending.deadlineMs <= nowMs)
     for (const [id] of late) this.#pending.delete(id)
-    if (this.#pending.size > 0) this.#timer = this.#timers.after(SWEEP_MS, () => this.#sweep())
+    if (this.#pending.size > 0) this.#sweepLater()
     for (const [, pending] of late) pending.request.failed({ kind: 'timeout' })
   }
 }
