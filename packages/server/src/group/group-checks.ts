@@ -1,15 +1,20 @@
 /** The conditions of a node group that only a started first node can check. Each throws a text for the operator. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { MEMORY_USES } from '@warren/broker'
 import type { Peer } from '@warren/cluster'
 import type { Address, Config } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { additionalNodeName } from '@warren/kernel'
 import { flagFor, hasCapability, type Metadata } from '@warren/model'
 import { accepts } from '@warren/platform'
+import { WORKING_WATERMARK_BYTES_MIN } from '../application/resource-monitor.ts'
 
 /** Kubernetes can cache the absence of a new pod's name for 30 seconds. */
 const OWN_NAME_MS = 60_000
 const RETRY_MS = 500
+const MIB = 1024 ** 2
+/** The rest of the memory for definitions is for the reply queues and sessions of the clients that reconnect. */
+const DEFINITIONS_PART_MAX = 0.9
 
 export function checkCluster({ nodeName, nodesPerMachine }: Config, metadata: Metadata): void {
   if (nodesPerMachine > 1 && !hasCapability(metadata.featureFlags, 'runsNodeGroups')) {
@@ -24,6 +29,31 @@ export function checkCluster({ nodeName, nodesPerMachine }: Config, metadata: Me
     if ([...metadata.allMembers()].some((member) => member.name === name && member.firstNode === undefined))
       throw new Error(`nodes_per_machine = ${nodesPerMachine} needs the node name ${name}, which another member has`)
   }
+}
+
+/**
+ * NODE-GROUP-7 A group grows only if each node's share of the watermark holds all definitions. Otherwise it would start
+ * with a memory alarm, and refuse new queues. A group that does not grow always starts, because a stopped node cannot
+ * delete definitions (DEFINITIONS-4).
+ */
+export function checkDefinitionsFit(
+  { nodeName, nodesPerMachine }: Config,
+  metadata: Metadata,
+  shareBytes: number,
+): void {
+  const presentCount = 1 + [...metadata.allMembers()].filter(({ firstNode }) => firstNode === nodeName).length
+  if (nodesPerMachine <= presentCount) return
+
+  const definitionsMib = Math.floor(metadata.definitionTotals.bytes / MIB)
+  const neededMib = Math.max(
+    WORKING_WATERMARK_BYTES_MIN / MIB + definitionsMib,
+    Math.ceil(definitionsMib / (MEMORY_USES.definition.share * DEFINITIONS_PART_MAX)),
+  )
+  const shareMib = Math.floor(shareBytes / MIB)
+  if (shareMib >= neededMib) return
+  throw new Error(
+    `nodes_per_machine = ${nodesPerMachine}: each node would get ${shareMib} MiB of the memory high watermark, but needs ${neededMib} MiB, because each holds all definitions (${definitionsMib} MiB); run fewer nodes, or raise vm_memory_high_watermark to ${neededMib * nodesPerMachine} MiB`,
+  )
 }
 
 /** A single node works with any host in its name, but the nodes of a group connect to it. */

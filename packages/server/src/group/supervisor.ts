@@ -27,7 +27,7 @@ import type { OpenNode } from '../node/open-node.ts'
 import { readPorts } from '../node/read-ports.ts'
 import { EXIT_UNAVAILABLE } from '../node/start-error.ts'
 import type { RunningApp } from '../operator/app-control.ts'
-import { checkCluster, checkOwnAddress, checkPortsUnused } from './group-checks.ts'
+import { checkCluster, checkDefinitionsFit, checkOwnAddress, checkPortsUnused } from './group-checks.ts'
 import { type GroupResponse, NOT_A_MEMBER } from './group-messages.ts'
 import { allSucceed, askAll, groupReply } from './group-requests.ts'
 import { NodeProcess, type ProcessEvents } from './node-process.ts'
@@ -101,6 +101,7 @@ export class Supervisor implements AdditionalNodes {
       if (!hasGroup(config)) return
       checkCluster(config, app.metadata)
       await this.#takeOwnName(app)
+      checkDefinitionsFit(config, app.metadata, memoryLimitBytes(node().runtime.settings))
       await this.#surplus.dropUnused(app)
       if (this.#numbers().length === 0) return
 
