@@ -6,7 +6,16 @@
 import type { Log, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { Activity, type NodeControl, type NodeTotals, type Place, queueNumbers } from '@warren/operations'
-import { churn, lengthsOf, messageCounters, nodeFacts, nodeJson, OVERVIEW, sumOf } from './views/node-json.ts'
+import {
+  churn,
+  lengthsOf,
+  messageCounters,
+  nodeFacts,
+  nodeJson,
+  OVERVIEW,
+  sumOf,
+  withAdditionalNodes,
+} from './views/node-json.ts'
 import { hasActivity, queueCounters, queueKey, queueLengths } from './views/queue-json.ts'
 import { QueueRound } from './views/queue-round.ts'
 import { DAY_MS, HOUR_MS, INTERVAL_MS, Rates } from './views/rates.ts'
@@ -66,19 +75,21 @@ export class StatisticsSampler {
     this.#ticksUntilCluster -= 1
     if (this.#ticksUntilCluster > 0) return
     const nodes = await nodeFacts(place)
-    for (const facts of nodes) {
+    for (const facts of withAdditionalNodes(nodes)) {
       nodeJson(facts, (key, counters) => {
         this.rates.record(key, counters, DAY_MS)
         return this.rates.of(key, counters)
       })
     }
-    const totals = nodes.flatMap((facts) => facts.totals ?? [])
+    const processes = nodes.flatMap((facts) => facts.processes)
+    const totals = processes.flatMap((facts) => facts.totals ?? [])
     const sum = (pick: (one: NodeTotals) => number): number => totals.reduce((count, one) => count + pick(one), 0)
     // This node's open queues stand for those of each other node.
-    const objects = place.app.queueActivity().openCount * nodes.length + sum((one) => one.channels + one.connections)
+    const objects =
+      place.app.queueActivity().openCount * processes.length + sum((one) => one.channels + one.connections)
     this.#ticksUntilCluster = Math.ceil(objects / OBJECTS_PER_TICK)
     // Without one running node's counters, the sums would dip now and show a false peak in the next sample.
-    if (nodes.some(({ member, totals }) => member.running && totals === undefined)) return
+    if (processes.some(({ member, totals }) => member.running && totals === undefined)) return
     this.rates.record(OVERVIEW, { ...lengthsOf(sum), ...messageCounters(sum), ...sumOf(totals.map(churn)) }, DAY_MS)
   }
 

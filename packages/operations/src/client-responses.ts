@@ -5,7 +5,10 @@ import type { Counted, Fields, ObjectName, Rated } from './response-types.ts'
 type Peer = { readonly name: string; readonly peer_host: string; readonly peer_port: number }
 
 export type Connection = Rated<'recv_oct' | 'send_oct'> &
-  Fields<'user' | 'vhost' | 'node' | 'state' | 'protocol' | 'type' | 'auth_mechanism' | 'host' | 'peer_host', string> &
+  Fields<
+    'user' | 'vhost' | 'node' | 'process' | 'state' | 'protocol' | 'type' | 'auth_mechanism' | 'host' | 'peer_host',
+    string
+  > &
   Fields<
     'port' | 'peer_port' | 'channels' | 'channel_max' | 'frame_max' | 'recv_cnt' | 'send_cnt' | 'send_pend',
     number
@@ -30,7 +33,7 @@ export type Connection = Rated<'recv_oct' | 'send_oct'> &
     readonly blocked_reason?: string
   }
 
-export type Channel = Fields<'node' | 'vhost' | 'user' | 'state' | 'user_who_performed_action', string> &
+export type Channel = Fields<'node' | 'process' | 'vhost' | 'user' | 'state' | 'user_who_performed_action', string> &
   Fields<'number' | 'prefetch_count' | 'global_prefetch_count' | 'consumer_count' | 'acks_uncommitted', number> &
   Fields<`messages_${'unacknowledged' | 'unconfirmed' | 'uncommitted'}`, number> &
   Fields<'cached_segments' | 'pending_raft_commands', 0> &

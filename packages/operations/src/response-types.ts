@@ -57,6 +57,8 @@ export type Queue = ObjectName &
     readonly type?: QueueType
     readonly state?: string
     readonly node?: string
+    /** The leader, if it is an additional node of the node group `node`. */
+    readonly process?: string
     readonly durable?: boolean
     readonly auto_delete?: boolean
     readonly exclusive?: boolean
@@ -176,7 +178,16 @@ export type Node = Versions &
     readonly log_files?: readonly string[]
     readonly config_files?: readonly string[]
     readonly memory?: MemoryBreakdown
+    /** The nodes of a node group, beginning with the first. The other fields cover them all. */
+    readonly processes?: readonly GroupProcess[]
   }
+
+export type GroupProcess = Fields<'mem_used' | 'mem_limit', number> & {
+  readonly name: string
+  readonly running: boolean
+  readonly os_pid?: string
+  readonly mem_alarm?: boolean
+}
 
 export type Overview = Versions &
   Fields<'product_name' | 'product_version' | 'management_version' | 'crypto_lib_version', string> &

@@ -90,7 +90,7 @@ describe.runIf(process.platform === 'linux')('a node group', () => {
 
     await machine.start(4)
     queues.push(...(await fill(machine, 'group', 4)))
-    expect(new Set(await machine.column('list_queues', 'leader')).size).toBe(4)
+    expect(new Set(await machine.column('list_queues', 'process')).size).toBe(4)
     for (const session of sessions) {
       const client = await mqtt.connectAsync(mqttUrl, session)
       await client.subscribeAsync('news', { qos: 1 })

@@ -67,10 +67,10 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
     )
     const running = Array(3).fill('additional node is running')
     expect(events).toEqual([...running, 'definitions imported', 'application started', 'startup complete'])
-    expect((await machine.column('list_queues', 'leader')).sort()).toEqual(NAMES)
+    expect((await machine.column('list_queues', 'process')).sort()).toEqual(NAMES)
   })
 
-  test('ctl and the metrics show one node with the clients and the memory of all', async () => {
+  test('PROJECTION-1: ctl, the HTTP API and the metrics show one node with the clients and the memory of all', async () => {
     const { length } = await connectToAllNodes()
     expect(await machine.run('status')).toMatchObject({
       totals: { connection_count: length },
@@ -80,7 +80,12 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
     const { attempts } = await machine.run('list_node_auth_attempt_stats')
     expect(attempts).toContainEqual(expect.objectContaining({ protocol: 'amqp091', auth_attempts: length }))
     const nodes = await (await get(ports.http, '/api/nodes')).json()
-    expect(nodes.map((node) => node.mem_limit)).toEqual(Array(4).fill(GIB / 2))
+    expect(nodes).toMatchObject([{ name: 'rabbit@localhost', mem_limit: 2 * GIB, connection_created: length }])
+    expect(nodes[0].processes.map((process) => process.mem_limit)).toEqual(Array(4).fill(GIB / 2))
+    expect(await (await get(ports.http, '/api/nodes/rabbit-2@localhost')).json()).toMatchObject({ mem_limit: GIB / 2 })
+    expect(await (await get(ports.http, '/api/auth/attempts/rabbit@localhost')).json()).toContainEqual(
+      expect.objectContaining({ protocol: 'amqp091', auth_attempts: length }),
+    )
     expect(await machine.run('cluster_status')).toMatchObject({ running_nodes: ['rabbit@localhost'], ram_nodes: [] })
     expect(await machine.node.mustCtl('cluster_status')).toContain(
       'Node: rabbit-4@localhost, group: rabbit@localhost, status: running',
@@ -95,6 +100,39 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
     expect(detailed.match(/^rabbitmq_detailed_queue_messages\{/gm)).toHaveLength(4)
     expect((await machine.node.mustCtl('list_queues', '--local', 'name')).match(/^q\d/gm)).toHaveLength(4)
     expect(await machine.node.mustCtl('close_all_connections', '--global', 'test')).toContain(`Closed ${length} `)
+  })
+
+  test("PROJECTION-2: only Warren's own fields name an additional node", async () => {
+    const connections = await connectToAllNodes()
+    for (const [index, connection] of connections.entries()) {
+      const channel = await connection.createChannel()
+      await channel.consume(QUEUES[index % QUEUES.length], () => {})
+      if (index >= 4) continue
+      for (const type of ['quorum', 'stream'])
+        await channel.assertQueue(`${type}${index}`, { arguments: { 'x-queue-type': type } })
+    }
+    const withoutOwnFields = (value) =>
+      JSON.stringify(value, (key, inner) => (/^(process|processes|additional_nodes)$/.test(key) ? undefined : inner))
+
+    const lists = ['overview', 'nodes', 'vhosts', 'queues', 'connections', 'channels', 'consumers']
+    for (const path of [...lists, ...QUEUES.map((name) => `queues/%2F/${name}`)]) {
+      const text = withoutOwnFields(await (await get(ports.http, `/api/${path}`)).json())
+      expect(text, path).toContain('rabbit@localhost')
+      expect(text, path).not.toMatch(/rabbit-\d@/)
+    }
+    const { failure_domains: _, ...status } = await machine.run('cluster_status')
+    expect(withoutOwnFields(status)).not.toMatch(/rabbit-\d@/)
+    expect(await machine.node.list('list_queues', ['leader', 'members', 'online']).then(withoutOwnFields)).not.toMatch(
+      /rabbit-\d@/,
+    )
+    const metrics = await (await get(ports.metrics, '/metrics')).text()
+    expect(metrics.match(/^(?!rabbitmq_cluster_member_).*rabbit-\d@.*/gm)).toBeNull()
+    const queues = await (await get(ports.http, '/api/queues')).json()
+    expect([...new Set(queues.map((queue) => queue.process ?? queue.node))].sort()).toEqual(NAMES)
+
+    const channel = await connections[0].createChannel()
+    for (const { name } of queues) if (!QUEUES.includes(name)) await channel.deleteQueue(name)
+    for (const connection of connections) await connection.close()
   })
 
   test.for([
@@ -123,6 +161,9 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
     process.kill(second, 'SIGSTOP')
     try {
       await expect.poll(status).toBe(503)
+      const [node] = await (await get(ports.http, '/api/nodes')).json()
+      expect(node.running).toBe(false)
+      expect(node.processes.filter(({ running }) => !running)).toEqual([{ name: 'rabbit-2@localhost', running: false }])
       expect((await machine.node.ctl('check_running')).stderr).toContain('unavailable: rabbit-2@localhost')
     } finally {
       process.kill(second, 'SIGCONT')

@@ -7,6 +7,7 @@ import {
   CONNECTION_COLUMNS,
   CONSUMER_COLUMNS,
   type Columns,
+  groupStates,
   listBindings,
   listClients,
   listConsumers,
@@ -121,7 +122,7 @@ const VHOST_COLUMNS: Columns<VhostItem> = {
   default_queue_type: ({ vhost }) => vhost.defaultQueueType ?? ABSENT,
   protected_from_deletion: ({ vhost }) => vhost.isProtected,
   tracing: ({ vhost }) => vhost.isTraced,
-  cluster_state: ({ members }) => members.map((member) => [member.name, member.running ? 'running' : 'stopped']),
+  cluster_state: ({ members }) => groupStates(members),
 }
 
 async function exchangeList(context: AppContext): Promise<Listed> {

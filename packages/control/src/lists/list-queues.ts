@@ -29,6 +29,8 @@ import {
   quorumMembers,
   type Row,
   type StatisticsJson,
+  shownNode,
+  shownNodes,
   showQueueProcessId,
   synchronisedMirrors,
   toRow,
@@ -61,10 +63,11 @@ const STATIC_COLUMNS: Columns<QueueItem> = {
   synchronised_mirror_pids: (item) => mirrorPids(item, synchronisedMirrors(item.record)),
   state: stateOf,
   type: ({ record }) => record.settings.type,
-  members: (item) => quorumMembers(item.record)?.map((node) => nodeName(item, node)) ?? ABSENT,
-  online: (item) => onlineMembers(item)?.map((node) => nodeName(item, node)) ?? ABSENT,
+  members: (item) => groupNames(item, quorumMembers(item.record)),
+  online: (item) => groupNames(item, onlineMembers(item)),
   // RabbitMQ does not list the remaining columns for classic queues.
-  leader: (item) => nodeName(item, item.record.leader),
+  leader: ({ members, record }) => shownNode(members, record.leader),
+  process: (item) => nodeName(item, item.record.leader),
   mirrors: (item) => nodeNames(item, item.record.mirrors),
   synchronised_mirrors: (item) => nodeNames(item, synchronisedMirrors(item.record)),
   sync_set: (item) => item.record.syncSet.map((node) => nodeName(item, node)),
@@ -216,6 +219,10 @@ function mirrorPids(item: QueueItem, mirrors: readonly NodeId[]): Json {
 
 function onlineMembers({ members, record }: QueueItem): readonly NodeId[] | undefined {
   return quorumMembers(record)?.filter((node) => members.get(node)?.running === true)
+}
+
+function groupNames({ members }: QueueItem, nodes: readonly NodeId[] | undefined): Json {
+  return nodes === undefined ? ABSENT : shownNodes(members, nodes)
 }
 
 /** Blank for a queue without replicas. */

@@ -52,6 +52,7 @@ export const LIST_SPECS = inSection(MONITORING, [
       mirror_pids: 'pids',
       synchronised_mirror_pids: 'pids',
       leader: 'atom',
+      process: 'atom',
       mirrors: 'words',
       synchronised_mirrors: 'words',
       sync_set: 'words',

@@ -43,7 +43,7 @@ import { consumerTimeouts } from '../endpoint/lookups.ts'
 import { badRequest, existing } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
-import { channelEnds, channelJson, connectionJson, consumerJson, nodeOf } from '../views/live-json.ts'
+import { channelEnds, channelJson, connectionJson, consumerJson, nodeFieldsOf } from '../views/live-json.ts'
 import { unknownRate } from '../views/rates.ts'
 import {
   isNamed,
@@ -144,12 +144,12 @@ const PLAIN_KEYS: { readonly [what in What]: ReadonlySet<string> } = {
 }
 
 async function clientsReply(call: Call, what: What): Promise<Reply> {
-  const { query, growthOf } = call
+  const { query } = call
   const show = what === 'connections' ? connectionJson : channelJson
   const page = pageOf(query)
   const [key, ...inner] = sortPath(query)
   if (page === undefined || inner.length > 0 || (key !== undefined && !PLAIN_KEYS[what].has(key))) {
-    return selected(await mapInBatches(await rowsOf(call, what), (row) => show(row, growthOf)), query, true)
+    return selected(await mapInBatches(await rowsOf(call, what), (row) => show(row, call)), query, true)
   }
   const isByOwnName = what === 'connections' && ['name', 'application'].some((name) => query.has(name))
   const columns = ['pid', 'name', 'user', 'vhost', ...(isByOwnName ? ['user_provided_name'] : [])]
@@ -162,7 +162,7 @@ async function clientsReply(call: Call, what: What): Promise<Reply> {
   const rows = new Map((await rowsOf(call, what, { columns: COLUMNS[what], pids })).map((row) => [row['pid'], row]))
   const items = pids.flatMap((pid) => {
     const row = rows.get(pid) // It may have closed in the meantime.
-    return row === undefined ? [] : [withColumns(query)(show(row, growthOf))]
+    return row === undefined ? [] : [withColumns(query)(show(row, call))]
   })
   return pageReply(page, items, { filtered: wanted.length, total: all.length })
 }
@@ -197,12 +197,12 @@ function consumerFormatter(call: Call, users: ReadonlyMap<string, Json>): (row: 
   const timeoutOf = consumerTimeouts(call)
   return (row) => {
     const queue = call.app.metadata.queue(row['vhost'] as VhostName, row['queue_name'] as QueueName) // Looked up only.
-    return { ...consumerJson(row, users, call.growthOf), consumer_timeout: timeoutOf(queue) }
+    return { ...consumerJson(row, users, call), consumer_timeout: timeoutOf(queue) }
   }
 }
 
 async function showConnection(call: Call): Promise<Reply> {
-  return json(connectionJson(await performAtPath(call, showClient, { what: 'connections' }), call.growthOf))
+  return json(connectionJson(await performAtPath(call, showClient, { what: 'connections' }), call))
 }
 
 async function showChannel(call: Call): Promise<Reply> {
@@ -211,13 +211,13 @@ async function showChannel(call: Call): Promise<Reply> {
   const users = new Map([[String(row['name']), row['user'] ?? '']])
   const own = rows.filter((one) => one['channel_name'] === row['name']).map(consumerFormatter(call, users))
   const details = { consumer_details: own, deliveries: [], publishes: [] }
-  return json({ ...channelJson(row, call.growthOf), ...details })
+  return json({ ...channelJson(row, call), ...details })
 }
 
 async function connectionChannels(call: Call): Promise<Items> {
   const connection = await performAtPath(call, showClient, { what: 'connections' })
   const rows = (await rowsOf(call, 'channels')).filter((row) => row['connection'] === connection['pid'])
-  return rows.map((row) => channelJson(row, call.growthOf))
+  return rows.map((row) => channelJson(row, call))
 }
 
 /** Only AMQP 1.0 has sessions. */
@@ -230,7 +230,7 @@ async function connectionSessions(call: Call): Promise<Reply> {
 
 async function userConnections(call: Call): Promise<Items> {
   const rows = (await rowsOf(call, 'connections')).filter((row) => row['user'] === parameter(call, 'user'))
-  return rows.map((row) => connectionJson(row, call.growthOf))
+  return rows.map((row) => connectionJson(row, call))
 }
 
 /** Closes the connection that the path names, or those of its user that the same GET lists. */
@@ -277,7 +277,7 @@ async function publishers(call: Call): Promise<Reply> {
     return {
       channel: row['name'] ?? '',
       connection: channelEnds(String(row['name'])).connection_name,
-      node: nodeOf(row['pid']),
+      node: nodeFieldsOf(call, row['pid']).node,
       user: row['user'] ?? '',
       exchange: row['last_exchange'] ?? '',
       routing_key: row['last_routing_key'] ?? '',

@@ -1,6 +1,6 @@
 /** Nodes, and the cluster as a whole. */
 
-import { type Json, type Metadata, needsMajority, type QueueRecord, routingProperties } from '@warren/model'
+import { type Json, type Metadata, namedNodes, needsMajority, type QueueRecord, routingProperties } from '@warren/model'
 import {
   actionErrorText,
   clusterTagsOf,
@@ -13,6 +13,7 @@ import {
   listFeatureFlags,
   loginRows,
   memberNamed,
+  mergeLogins,
   type NodeTotals,
   nodeSnapshot,
   nodeTotals,
@@ -22,6 +23,8 @@ import {
   runningNodeNamed,
   runOnNode,
   setClusterName,
+  snapshotsOf,
+  snapshotsOfGroups,
 } from '@warren/operations'
 import type { Overview } from '@warren/operations/types'
 import { z } from 'zod'
@@ -56,6 +59,7 @@ import {
   churn,
   contextsJson,
   EXCHANGE_TYPES,
+  factsOfNode,
   lengthsOf,
   listenerJson,
   memoryCategoriesJson,
@@ -65,7 +69,6 @@ import {
   nodeFacts,
   nodeJson,
   OVERVIEW,
-  snapshotsByName,
   sumOf,
   versionsJson,
 } from '../views/node-json.ts'
@@ -250,7 +253,7 @@ async function visibleOutcomes(call: Call): Promise<Counters> {
 }
 
 async function portsJson(call: Call): Promise<Overview & JsonObject> {
-  const snapshots = [...(await snapshotsByName(call)).values()]
+  const snapshots = snapshotsOfGroups(call.app.metadata, await snapshotsOf(call))
   const listeners = snapshots.flatMap((one) => one.listeners.map((listener) => listenerJson(listener, one.name)))
   const contexts = snapshots.flatMap((one) => contextsJson(one.listeners, one.name))
   return { node: call.node.name, listeners, contexts }
@@ -261,7 +264,7 @@ async function listNodes(call: Call): Promise<Items> {
 }
 
 async function showNode(call: Call): Promise<Reply> {
-  const facts = existing((await nodeFacts(call)).find(({ member }) => member.name === parameter(call, 'node')))
+  const facts = existing(await factsOfNode(call, parameter(call, 'node')))
   const memory =
     call.query.get('memory') === 'true' && facts.snapshot !== undefined ? memoryJson(facts.snapshot) : undefined
   return json({
@@ -271,7 +274,7 @@ async function showNode(call: Call): Promise<Reply> {
 }
 
 async function showMemory(call: Call): Promise<Reply> {
-  const snapshot = existing((await snapshotsByName(call)).get(parameter(call, 'node')))
+  const snapshot = existing((await factsOfNode(call, parameter(call, 'node')))?.snapshot)
   return json({ memory: { ...memoryCategoriesJson(snapshot), ...memoryJson(snapshot) } })
 }
 
@@ -289,19 +292,22 @@ function showConfiguration({ node }: Call): Reply {
 
 /** Percentages of the process's memory. */
 async function showMemoryShares(call: Call): Promise<Reply> {
-  const memory = existing((await snapshotsByName(call)).get(parameter(call, 'node'))?.memory)
+  const memory = existing((await factsOfNode(call, parameter(call, 'node')))?.snapshot?.memory)
   const shares = memory.parts.map(([name, bytes]) => [name, Math.round((bytes / memory.totalBytes) * 100)] as const)
   return json({ memory: { ...Object.fromEntries(shares), total: 100 } })
 }
 
 async function listLogins(call: Call): Promise<Items> {
-  const totals = existing((await clusterTotals(call)).get(parameter(call, 'node')))
-  return [...loginRows(totals)]
+  const { processes } = existing(await factsOfNode(call, parameter(call, 'node')))
+  existing(processes[0]?.totals)
+  return [...loginRows(mergeLogins(processes.flatMap(({ totals }) => totals ?? [])))]
 }
 
 async function resetLogins(call: Call): Promise<Reply> {
   const node = existing(runningNodeNamed(call, parameter(call, 'node')))
-  accepted(await runOnNode(call, resetLoginCounts, node, {}))
+  const { metadata } = call.app
+  const running = namedNodes(metadata, node).filter((id) => id === node || metadata.member(id)?.running === true)
+  for (const id of running) accepted(await runOnNode(call, resetLoginCounts, id, {}))
   return NO_CONTENT
 }
 

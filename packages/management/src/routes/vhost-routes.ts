@@ -8,6 +8,7 @@ import {
   clusterTotals,
   deleteVhost,
   gatherRows,
+  groupStates,
   inSlices,
   listVhosts,
   membersOf,
@@ -85,9 +86,7 @@ function vhostOf(call: Call): VhostRecord {
 async function vhostsJson(call: Call, vhosts: readonly VhostFacts[]): Promise<Vhost[]> {
   const { app, query } = call
   const members = membersOf(call)
-  const cluster_state = Object.fromEntries(
-    [...members.values()].map(({ name, running }) => [name, running ? 'running' : 'stopped']),
-  )
+  const cluster_state = Object.fromEntries(groupStates(members.values()))
   const names = vhosts.map(({ name }) => name)
   const counted = query.get('disable_stats') === 'true' ? undefined : await messageCounts(call, names)
   const traffic = counted !== undefined && hasColumn(query, /_oct/) ? await trafficOf(call) : undefined

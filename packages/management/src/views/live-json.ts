@@ -2,11 +2,21 @@
 import type { QueueConsumerFacts } from '@warren/broker'
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { Json, QueueRecord } from '@warren/model'
-import { isJsonObject, type Members, parseProcessId, type Row } from '@warren/operations'
+import {
+  isJsonObject,
+  type Members,
+  nodeFields,
+  type Place,
+  parseProcessId,
+  type Row,
+  shownNode,
+} from '@warren/operations'
 import type { Consumer } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
 import { hasActivity } from './queue-json.ts'
 import type { Counters, GrowthOf } from './rates.ts'
+
+type RowContext = Pick<Place, 'app'> & { readonly growthOf: GrowthOf }
 
 /** Converts a row's field table `[["x","longstr","y"]]` to `{"x":"y"}`. */
 function plainTable(typed: Json | undefined): JsonObject {
@@ -31,12 +41,15 @@ function listOf(value: Json | undefined): readonly Json[] {
   return Array.isArray(value) ? (value as readonly Json[]) : []
 }
 
-export function nodeOf(pid: Json | undefined): string {
+/** The node of the connection or channel with this pid. */
+export function nodeFieldsOf({ app }: Pick<Place, 'app'>, pid: Json | undefined): ReturnType<typeof nodeFields> {
   const parsed = parseProcessId(String(pid))
-  return parsed?.kind === 'connection' ? parsed.id.node : ''
+  const node = parsed?.kind === 'connection' ? parsed.id.node : ''
+  for (const member of app.metadata.allMembers()) if (member.name === node) return nodeFields(member)
+  return { node }
 }
 
-export function connectionJson(row: Row, growthOf: GrowthOf): JsonObject {
+export function connectionJson(row: Row, { app, growthOf }: RowContext): JsonObject {
   const properties = plainTable(row['client_properties'])
   const bytes = { recv_oct: Number(row['recv_oct']), send_oct: Number(row['send_oct']) }
   const ownName = properties['connection_name']
@@ -46,7 +59,7 @@ export function connectionJson(row: Row, growthOf: GrowthOf): JsonObject {
     ...nullable(row, 'peer_cert_issuer peer_cert_subject peer_cert_validity ssl_cipher ssl_hash ssl_key_exchange'),
     ...nullable(row, 'ssl_protocol'),
     client_properties: properties,
-    node: nodeOf(row['pid']),
+    ...nodeFieldsOf({ app }, row['pid']),
     protocol: typeof row['protocol'] === 'string' ? row['protocol'] : 'AMQP 0-9-1',
     ...(isJsonObject(row['details']) ? { protocol_details: row['details'] } : {}),
     ...(row['protocol_label'] === 'amqp10' && isJsonObject(row['details']) ? pick(row['details'], 'container_id') : {}),
@@ -70,7 +83,7 @@ export function channelEnds(name: string): {
   return { peer_host: host, peer_port: Number(port ?? 0), connection_name: connection, number: Number(number ?? 0) }
 }
 
-export function channelJson(row: Row, growthOf: GrowthOf): JsonObject {
+export function channelJson(row: Row, { app, growthOf }: RowContext): JsonObject {
   const name = String(row['name'])
   const { connection_name, peer_host, peer_port } = channelEnds(name)
   const counters = channelCounters(row)
@@ -81,7 +94,7 @@ export function channelJson(row: Row, growthOf: GrowthOf): JsonObject {
     ...pick(row, 'messages_uncommitted messages_unconfirmed number prefetch_count transactional user vhost'),
     connection_details: { name: connection_name, peer_host, peer_port },
     name,
-    node: nodeOf(row['pid']),
+    ...nodeFieldsOf({ app }, row['pid']),
     cached_segments: 0,
     pending_raft_commands: 0,
     state: 'running',
@@ -116,13 +129,13 @@ function numberOf(row: Row, name: string): number {
 }
 
 /** `users` maps channel names to usernames. */
-export function consumerJson(row: Row, users: ReadonlyMap<string, Json>, growthOf: GrowthOf): JsonObject {
+export function consumerJson(row: Row, users: ReadonlyMap<string, Json>, { app, growthOf }: RowContext): JsonObject {
   const channel = String(row['channel_name'])
   return {
     ...pick(row, 'ack_required active activity_status consumer_tag exclusive prefetch_count'),
     ...nullable(row, 'messages_unacknowledged'), // Nodes of an older release do not report it.
     arguments: plainTable(row['arguments']),
-    channel_details: channelDetails(channel, nodeOf(row['channel_pid']), users.get(channel) ?? ''),
+    channel_details: channelDetails(channel, nodeFieldsOf({ app }, row['channel_pid']).node, users.get(channel) ?? ''),
     queue: { name: row['queue_name'] ?? '', vhost: row['vhost'] ?? '' },
     ...consumerStatistics(row, growthOf),
   }
@@ -144,7 +157,8 @@ export function queueConsumerJson(
   members: Members,
 ): Consumer & JsonObject {
   const nodeId = consumer.connectionId.split(':')[0]
-  const node = [...members.values()].find(({ id }) => id === nodeId)?.name ?? ''
+  const member = [...members.values()].find(({ id }) => id === nodeId)
+  const node = member === undefined ? '' : shownNode(members, member.id)
   return {
     ack_required: !consumer.noAck,
     active: consumer.active,

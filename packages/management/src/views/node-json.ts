@@ -2,10 +2,14 @@
 import { AUTH_MECHANISMS } from '@warren/auth'
 import type { Json, MemberRecord } from '@warren/model'
 import {
+  byGroup,
   clusterTotals,
   type DiskSnapshot,
   type DiskWork,
+  groupPartitions,
+  isExpectedProcess,
   type ListenerSnapshot,
+  mergeSnapshots,
   messagesIn,
   type NodeSnapshot,
   type NodeTotals,
@@ -13,7 +17,7 @@ import {
   snapshotsOf,
   visibleMembers,
 } from '@warren/operations'
-import type { Listener, Node } from '@warren/operations/types'
+import type { GroupProcess, Listener, Node } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Counters, GrowthOf } from './rates.ts'
 
@@ -78,17 +82,31 @@ export function churn(totals: NodeTotals): Counters {
  */
 const PROCESSES = { used: 1, limit: 1_048_576 }
 
-interface NodeFacts {
+interface ProcessFacts {
   readonly member: MemberRecord
   /** Undefined if the node is down or does not respond. */
   readonly snapshot: NodeSnapshot | undefined
   readonly totals: NodeTotals | undefined
+}
+
+/** A node group has the record of its first node. It has no snapshot while one of its processes does not respond. */
+interface NodeFacts extends Omit<ProcessFacts, 'totals'> {
+  /** Begins with `member`. */
+  readonly processes: readonly ProcessFacts[]
   /** The nodes that this node cannot reach. */
   readonly partitions: readonly string[]
 }
 
-export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, growthOf: GrowthOf): Node & JsonObject {
-  const known = { name: member.name, type: member.role, ...(member.isStandby && { standby: true }) }
+export function nodeJson(
+  { member, snapshot, processes, partitions }: NodeFacts,
+  growthOf: GrowthOf,
+): Node & JsonObject {
+  const known = {
+    name: member.name,
+    type: member.role,
+    ...(member.isStandby && { standby: true }),
+    ...(processes.length > 1 && { processes: processes.map(processJson) }),
+  }
   if (snapshot === undefined) return { ...known, running: false }
   const { disk, fileDescriptors, memory } = snapshot
   const gauges = {
@@ -99,7 +117,10 @@ export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, gr
     // Includes the listening sockets. Nagios's check_rabbitmq_server takes 0 for a missing value, which is critical.
     sockets_used: fileDescriptors.sockets + snapshot.listeners.length,
   }
-  const counters = { ...gauges, ...(totals === undefined ? {} : churn(totals)) }
+  const responding = processes.filter((one) => one.snapshot !== undefined)
+  const totals = responding.flatMap((one) => one.totals ?? [])
+  const counters = { ...gauges, ...(totals.length === responding.length ? sumOf(totals.map(churn)) : {}) }
+  const diskKey = responding.map(({ member: { id, incarnation } }) => `${id} ${incarnation}`).join(' ')
   return {
     ...known,
     applications: [{ name: 'warren', description: 'Warren', version: snapshot.version }],
@@ -130,7 +151,19 @@ export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, gr
     sockets_total: fileDescriptors.socketsLimit,
     uptime: snapshot.uptimeSeconds * 1000,
     ...growthOf(`node ${member.id}`, counters).details(counters, 'node_stats'),
-    ...(disk === undefined ? {} : diskJson(disk, `${member.id} ${member.incarnation}`, growthOf)),
+    ...(disk === undefined ? {} : diskJson(disk, diskKey, growthOf)),
+  }
+}
+
+function processJson({ member: { name }, snapshot }: ProcessFacts): GroupProcess & JsonObject {
+  if (snapshot === undefined) return { name, running: false }
+  return {
+    name,
+    running: true,
+    os_pid: String(snapshot.osProcessId),
+    mem_used: snapshot.memory.totalBytes,
+    mem_limit: snapshot.memoryLimitBytes,
+    mem_alarm: snapshot.alarms.includes('memory'),
   }
 }
 
@@ -249,19 +282,34 @@ export function sumOf(all: readonly Counters[]): Counters {
   return sums
 }
 
-/** The snapshots of the nodes that are running and respond. */
-export async function snapshotsByName(place: Place): Promise<ReadonlyMap<string, NodeSnapshot>> {
-  return new Map((await snapshotsOf(place)).map((snapshot) => [snapshot.name, snapshot]))
-}
-
+/** One entry for each single node and each node group (PROJECTION-1). */
 export async function nodeFacts(place: Place): Promise<readonly NodeFacts[]> {
-  const { app } = place
-  const [snapshots, totals] = await Promise.all([snapshotsByName(place), clusterTotals(place)])
-  const partitions = new Map(app.partitions().map(({ node, cannotReach }) => [node, cannotReach]))
-  return visibleMembers(place).map((member) => ({
+  const [answers, totals] = await Promise.all([snapshotsOf(place), clusterTotals(place)])
+  const snapshots = new Map<string, NodeSnapshot>(answers.map((snapshot) => [snapshot.name, snapshot]))
+  const partitions = groupPartitions(place)
+  const all = visibleMembers(place).map((member) => ({
     member,
     snapshot: snapshots.get(member.name),
     totals: totals.get(member.name),
-    partitions: partitions.get(member.name) ?? [],
   }))
+
+  return [...byGroup(all, ({ member }) => member)].flatMap(([name, processes]) => {
+    const [first, ...additional] = processes
+    if (first === undefined) return []
+    const isWhole = processes.every(({ member, snapshot }) => snapshot !== undefined || !isExpectedProcess(member))
+    const siblings = additional.flatMap(({ snapshot }) => snapshot ?? [])
+    const snapshot = isWhole && first.snapshot !== undefined ? mergeSnapshots(first.snapshot, siblings) : undefined
+    return { member: first.member, snapshot, processes, partitions: partitions.get(name) ?? [] }
+  })
+}
+
+/** The nodes, followed by each additional node by itself, which a request may name too. */
+export function withAdditionalNodes(nodes: readonly NodeFacts[]): readonly NodeFacts[] {
+  const additional = nodes.flatMap(({ processes }) => processes.slice(1))
+  return [...nodes, ...additional.map((one) => ({ ...one, processes: [one], partitions: [] }))]
+}
+
+/** Undefined if no member has the name. */
+export async function factsOfNode(place: Place, name: string): Promise<NodeFacts | undefined> {
+  return withAdditionalNodes(await nodeFacts(place)).find(({ member }) => member.name === name)
 }

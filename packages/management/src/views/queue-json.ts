@@ -1,19 +1,23 @@
 /** The JSON of a queue. */
 import { countersListedAs } from '@warren/broker'
 import { exactInteger, tableToPlain } from '@warren/codec'
-import type { QueueRecord } from '@warren/model'
+import type { MemberRecord, QueueRecord } from '@warren/model'
 import {
+  byGroup,
   consumerCapacity,
   contentPlaces,
   idleSeconds,
   isMirrored,
   messagesIn,
   movingTo,
+  nodeFields,
   type QueueView,
   queueMemoryBytes,
   queueState,
   quorumMembers,
   type StatisticsJson,
+  shownNode,
+  shownNodes,
   synchronisedMirrors,
 } from '@warren/operations'
 import type { Queue } from '@warren/operations/types'
@@ -24,6 +28,7 @@ const COUNTER_FIELDS = countersListedAs('field')
 
 /** The fields that come from the metadata. */
 function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>): Queue & JsonObject {
+  const leader = members.get(record.leader)
   return {
     arguments: tableToPlain(record.arguments, exactInteger) as JsonObject,
     auto_delete: record.autoDelete,
@@ -32,7 +37,7 @@ function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>)
     internal: false,
     internal_owner: false,
     name: record.name,
-    node: members.get(record.leader)?.name ?? record.leader,
+    ...(leader === undefined ? { node: record.leader } : nodeFields(leader)),
     type: record.settings.type,
     vhost: record.vhost,
     ...memberFields(record, members),
@@ -54,9 +59,12 @@ function maintenanceFields(view: Pick<QueueView, 'record' | 'members'>): Partial
 function memberFields(record: QueueRecord, members: QueueView['members']): Partial<Queue> & JsonObject {
   const replicas = quorumMembers(record)
   if (replicas === undefined) return {}
-  const names = (nodes: QueueRecord['mirrors']) => nodes.map((node) => members.get(node)?.name ?? node)
   const online = replicas.filter((node) => members.get(node)?.running === true)
-  return { leader: members.get(record.leader)?.name ?? record.leader, members: names(replicas), online: names(online) }
+  return {
+    leader: shownNode(members, record.leader),
+    members: shownNodes(members, replicas),
+    online: shownNodes(members, online),
+  }
 }
 
 /** With `disable_stats=true`. */
@@ -105,9 +113,12 @@ function deliveryLimitField({ record: { settings }, definition }: QueueView): Pa
 function streamFields({ statistics, members }: QueueView): JsonObject {
   if (statistics?.stream === undefined) return {}
   const { segments, readers, diskBytes, firstOffset, endOffset } = statistics.stream
+  const groups = byGroup(members.values(), (member) => member)
+  const readersOf = (group: readonly MemberRecord[]): number =>
+    group.reduce((sum, { id }) => sum + (readers[id] ?? 0), 0)
   return {
     segments,
-    readers: Object.fromEntries(Array.from(members.values(), ({ id, name }) => [name, readers[id] ?? 0])),
+    readers: Object.fromEntries(Array.from(groups, ([name, group]) => [name, readersOf(group)])),
     // Specific to Warren.
     disk_bytes: diskBytes,
     first_offset: firstOffset,
@@ -118,7 +129,10 @@ function streamFields({ statistics, members }: QueueView): JsonObject {
 function mirrorFields({ record, members }: QueueView): Partial<Queue> {
   if (!isMirrored(record)) return {}
   const names = (nodes: QueueRecord['mirrors']) =>
-    nodes.filter((node) => members.get(node)?.running === true).map((node) => members.get(node)?.name ?? node)
+    shownNodes(
+      members,
+      nodes.filter((node) => members.get(node)?.running === true),
+    )
   return { slave_nodes: names(record.mirrors), synchronised_slave_nodes: names(synchronisedMirrors(record)) }
 }
 

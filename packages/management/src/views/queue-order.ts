@@ -13,6 +13,7 @@ import {
   queueMemoryBytes,
   queueState,
   type StatisticsJson,
+  shownNode,
 } from '@warren/operations'
 
 type Key = string | number | undefined
@@ -40,7 +41,7 @@ const ORDERS: ReadonlyMap<string, QueueOrder> = new Map([
   ['durable', ofRecord(({ durable }) => Number(durable))],
   ['auto_delete', ofRecord(({ autoDelete }) => Number(autoDelete))],
   ['exclusive', ofRecord(({ exclusiveOwner }) => Number(exclusiveOwner !== undefined))],
-  ['node', ofRecord(({ leader }, members) => members.get(leader)?.name ?? leader)],
+  ['node', ofRecord(({ leader }, members) => shownNode(members, leader))],
   ['type', ofRecord(({ settings }) => settings.type)],
   ['policy', ofRecord(({ policy }) => policy)],
   ['state', { needsNumbers: true, keyOf: stateOf }],

@@ -8,7 +8,7 @@ import { ok } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { z } from 'zod'
 import { nextSlice } from '../node/activity.ts'
-import { reachableSiblings } from '../node/local-nodes.ts'
+import { reachableSiblings } from '../node/group-view.ts'
 import {
   type ActionContext,
   actionErrorText,

@@ -13,6 +13,7 @@ import {
   type QueueRecord,
 } from '@warren/model'
 import { z } from 'zod'
+import { shownNode } from '../node/group-view.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { ReplicationFacts } from '../node/node-reports.ts'
 import { beforeLeaderChange } from '../queues/hand-over.ts'
@@ -71,7 +72,7 @@ function replicaStatus(
     const member = members.get(node)
     const reached = facts === undefined ? undefined : node === queue.leader ? facts.last : facts.reached[node]
     return {
-      node: member?.name ?? node,
+      node: shownNode(members, node),
       state: member?.running !== true ? 'noproc' : node === queue.leader ? 'leader' : 'follower',
       logIndex: reached === undefined ? undefined : inEpoch(reached),
       commitIndex: reached === undefined || facts === undefined ? undefined : inEpoch(Math.min(reached, facts.safe)),

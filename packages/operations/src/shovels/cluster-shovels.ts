@@ -4,6 +4,7 @@ import { ok } from '@warren/kernel'
 import { SUSPENDED_LINKS } from '@warren/model'
 import { type FederationLinkStatus, NO_VHOST, type ShovelStatus } from '@warren/shovel'
 import { z } from 'zod'
+import { nodeFields } from '../node/group-view.ts'
 import type { Place } from '../node/node-control.ts'
 import { type ActionContext, defineAction, refusal, seesVhost } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
@@ -193,7 +194,7 @@ function byVhostAndName<Item extends { readonly vhost: string; readonly name: st
   answers,
 }: NodeAnswers<readonly Item[]>): readonly (Item & { readonly node: string })[] {
   return answers
-    .flatMap(({ member, value }) => value.map((item) => ({ ...item, node: member.name })))
+    .flatMap(({ member, value }) => value.map((item) => ({ ...item, node: nodeFields(member).node })))
     .sort((one, other) => (`${one.vhost}\0${one.name}` < `${other.vhost}\0${other.name}` ? -1 : 1))
 }
 

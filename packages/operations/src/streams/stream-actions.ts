@@ -1,8 +1,10 @@
 /** The state of a stream and its replicas, its offsets and sequences, and the removal of its oldest messages. */
+
 import type { OffsetSpec, ReplicaStatus, StreamStatus, StreamTracking } from '@warren/broker'
 import { ok } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS, isReservedName, NAME_BYTES_MAX } from '@warren/model'
 import { z } from 'zod'
+import { shownNode } from '../node/group-view.ts'
 import { defineQueueAction, refusal } from '../registry/action.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { askStream } from './stream-access.ts'
@@ -49,7 +51,7 @@ function replicaJson(
   members: ReturnType<typeof membersOf>,
 ) {
   return {
-    node: String(members.get(node)?.name ?? node),
+    node: shownNode(members, node),
     role,
     in_sync: isInSync,
     first_offset: log?.firstOffset ?? null,

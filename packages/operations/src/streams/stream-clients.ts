@@ -7,6 +7,7 @@ import { CONNECTION_COLUMNS, gathered } from '../lists/clients.ts'
 import { type Columns, toRow } from '../lists/columns.ts'
 import { showProcessId } from '../lists/process-id.ts'
 import { inSlices } from '../node/activity.ts'
+import { shownName } from '../node/group-view.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, seesUser } from '../registry/action.ts'
 import { VHOSTS } from '../registry/fields.ts'
@@ -116,6 +117,6 @@ export function localStreamClients({ node, app }: Place): readonly Client[] {
   return [...app.clients.eachConnection(new Set(bySerial.keys()))].flatMap((facts) => {
     const client = bySerial.get(facts.serial)
     const pid = showProcessId({ node: node.name, incarnation: app.incarnation, serial: facts.serial })
-    return client === undefined ? [] : [{ ...client, facts, pid, node: node.name }]
+    return client === undefined ? [] : [{ ...client, facts, pid, node: shownName(app.metadata, node.name) }]
   })
 }

@@ -2,7 +2,14 @@
 
 import type { ClusterStatus } from '@warren/cluster'
 import { MqttService } from '@warren/mqtt-state'
-import { type ChannelSums, type ConnectionSums, nextSlice, type ScrapedFacts } from '@warren/operations'
+import {
+  byGroup,
+  type ChannelSums,
+  type ConnectionSums,
+  isExpectedProcess,
+  nextSlice,
+  type ScrapedFacts,
+} from '@warren/operations'
 import type { Broker } from '@warren/session'
 
 export async function scrapedFacts(
@@ -16,7 +23,8 @@ export async function scrapedFacts(
 
   // Only the own site counts, so that a broken link between the sites does not report healthy nodes as unreachable.
   const isStandby = standbyMembers.some(({ record }) => record.id === self)
-  const others = (isStandby ? standbyMembers : members).filter(({ record }) => record.id !== self)
+  const groups = byGroup(isStandby ? standbyMembers : members, ({ record }) => record)
+  const others = [...groups].filter(([, group]) => group.every(({ record }) => record.id !== self)) // PROJECTION-1
 
   const connections = connectionSums(broker)
   await nextSlice()
@@ -34,7 +42,10 @@ export async function scrapedFacts(
     channels,
     spans,
     raft: { term, commitIndex, appliedIndex, lastIndex, snapshotIndex, commitLatencyMs },
-    peers: others.map(({ record, reachable }) => ({ name: record.name, reachable })),
+    peers: others.map(([name, group]) => ({
+      name,
+      reachable: group.every(({ record, reachable }) => reachable || !isExpectedProcess(record)),
+    })),
   }
 }
 

@@ -184,7 +184,7 @@ async function checkProxy(): Promise<void> {
   )
 }
 
-const NODE_FIELDS = 'name,type,running,mem_alarm,disk_free_alarm,partitions,standby'
+const NODE_FIELDS = 'name,type,running,mem_alarm,disk_free_alarm,partitions,standby,processes'
 
 interface ClusterName {
   readonly name: string

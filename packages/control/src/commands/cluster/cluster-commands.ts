@@ -9,6 +9,7 @@ import {
   enableFeatureFlag,
   exportDefinitions,
   failureDomains,
+  groupPartitions,
   importDocument,
   listFeatureFlags,
   type NodeSnapshot,
@@ -18,6 +19,7 @@ import {
   runOnNode,
   runPromotion,
   snapshotsOf,
+  snapshotsOfGroups,
   standbyFacts,
   standbyLines,
   takeCookieStep,
@@ -74,24 +76,25 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const running = runningMembers(context).filter(({ firstNode }) => firstNode === undefined)
   const warnings = [...stale, ...quorumLossWarnings(app.quorumAdvice)]
   const snapshots = await snapshotsOf(context, warnings)
+  const groups = snapshotsOfGroups(app.metadata, snapshots)
   const report = await failureDomains(app.metadata)
   return done({
     ...groupFacts(context),
-    alarms: snapshots.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),
+    alarms: groups.flatMap((node) => node.alarms.map((alarm) => alarmFact(alarm, node.name))),
     cluster_name: app.metadata.clusterName,
     ...degradationFacts(context),
     disk_nodes: namesOf(members.filter((member) => member.role === 'disc')),
     ...(report.domains.length === 0 ? {} : { failure_domains: report }), // RabbitMQ does not have this field.
     feature_flags: await resultOf(context, listFeatureFlags, {}),
-    listeners: byNode(snapshots, (node) => node.listeners.map((listener) => listenerFact(listener, node.name))),
+    listeners: byNode(groups, (node) => node.listeners.map((listener) => listenerFact(listener, node.name))),
     maintenance_status: Object.fromEntries(running.map((member) => [member.name, maintenanceText(member)])),
-    partitions: Object.fromEntries(app.partitions().map(({ node, cannotReach }) => [node, cannotReach])),
+    partitions: Object.fromEntries(groupPartitions(context)),
     ...salvageFacts(snapshots),
     ram_nodes: namesOf(members.filter((member) => member.role === 'ram')),
     running_nodes: namesOf(running),
     ...pairFacts(context, members),
     ...siteFacts(context),
-    versions: byNode(snapshots, versionFacts),
+    versions: byNode(groups, versionFacts),
     ...(warnings.length > 0 ? { warnings } : {}),
   })
 }

@@ -20,6 +20,7 @@ export const QUEUE_COLUMNS: readonly string[] = [
   "members",
   "online",
   "leader",
+  "process",
   "mirrors",
   "synchronised_mirrors",
   "sync_set",

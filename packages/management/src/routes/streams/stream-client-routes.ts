@@ -67,11 +67,11 @@ async function namedConnection(call: Call): Promise<Row> {
 
 async function listConnections(call: Call): Promise<Reply> {
   const rows = await rowsOf(call, 'connections')
-  return selected(await mapInBatches(rows, (row) => connectionJson(row, call.growthOf)), call.query, true)
+  return selected(await mapInBatches(rows, (row) => connectionJson(row, call)), call.query, true)
 }
 
 async function showConnection(call: Call): Promise<Reply> {
-  return json(connectionJson(await namedConnection(call), call.growthOf))
+  return json(connectionJson(await namedConnection(call), call))
 }
 
 async function listPublishers(call: Call): Promise<Items> {

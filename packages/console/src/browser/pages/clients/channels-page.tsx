@@ -153,7 +153,7 @@ function ChannelFacts({ channel }: { readonly channel: Channel }): JSX.Element {
           : ['Connection', <ObjectLink key="c" to={hashOf(['connections', connection])} name={connection} />],
         ['User', channel.user],
         ['Virtual host', channel.vhost],
-        ['Node', channel.node],
+        ['Node', channel.process ?? channel.node],
         ['Mode', channel.confirm === true ? 'confirms' : channel.transactional === true ? 'transactions' : 'plain'],
         ['Consumer prefetch', channel.prefetch_count === 0 ? 'no limit' : countText(channel.prefetch_count)],
         [

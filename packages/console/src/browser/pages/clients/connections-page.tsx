@@ -247,7 +247,7 @@ function ConnectionFacts({ connection }: { readonly connection: Connection }): J
         ['Address', <Name key="a" text={connection.name} />],
         ['User', connection.user],
         ['Virtual host', connection.vhost],
-        ['Node', connection.node],
+        ['Node', connection.process ?? connection.node],
         ['Connected', <At key="c" ms={connection.connected_at} />],
         ['Protocol', connection.protocol],
         ...protocolFacts(connection),

@@ -100,6 +100,9 @@ const NODE_COLUMNS: readonly Column<Node>[] = [
   },
 ]
 
+/** A process of a node group has the fields of these columns. */
+const PROCESS_COLUMNS = NODE_COLUMNS.filter(({ id }) => ['name', 'state', 'memory'].includes(id))
+
 export function NodeTable(): JSX.Element {
   const fields = NODE_COLUMNS.flatMap((column) => column.fields ?? []).join(',')
   const { value: nodes, error } = useLive<readonly Node[]>(withQuery('api/nodes', { columns: fields }))
@@ -136,6 +139,11 @@ export function NodePage({ name }: { readonly name: string }): JSX.Element {
         }
       />
       <LoadState value={node} error={error} what={`node ${name}`} />
+      {node?.processes === undefined ? null : (
+        <Section title="Processes">
+          <Table label="Processes" columns={PROCESS_COLUMNS} rows={node.processes} keyOf={(process) => process.name} />
+        </Section>
+      )}
       {node === undefined ? null : node.running === true ? <Running node={node} /> : <StoppedNode name={name} />}
     </>
   )

@@ -427,7 +427,7 @@ function Places({ queue }: { readonly queue: Queue }): JSX.Element {
   return (
     <Facts
       facts={[
-        ['Leader', queue.node],
+        ['Leader', queue.process ?? queue.node],
         others === undefined
           ? [
               'Other replicas',

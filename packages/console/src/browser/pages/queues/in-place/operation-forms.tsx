@@ -1,5 +1,5 @@
 /** Pausing a queue's deliveries, and moving a queue to another node. */
-import type { Queue } from '@warren/operations/types'
+import type { Node, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ActionButton } from '../../../parts/action-button.tsx'
@@ -36,8 +36,10 @@ export function Pausing({ queue: { vhost, name, paused } }: { readonly queue: Qu
 
 /** The “Move to node” button with its form. Renders nothing if no other node is running. */
 export function Moving({ queue }: { readonly queue: Queue }): JSX.Element | null {
-  const { vhost, name, node: leader = '', moving_to: target } = queue
-  const others = nodes.value.filter((node) => node.running === true && node.name !== leader).map((node) => node.name)
+  const { vhost, name, moving_to: target } = queue
+  const leader = queue.process ?? queue.node ?? ''
+  const processes = nodes.value.flatMap((node): readonly Pick<Node, 'name' | 'running'>[] => node.processes ?? [node])
+  const others = processes.filter((node) => node.running === true && node.name !== leader).map((node) => node.name)
   const [chosen, choose] = useState<string | undefined>(undefined)
   const node = others.find((other) => other === chosen) ?? others[0]
   const path = apiPath('queues', vhost, name, 'move')
