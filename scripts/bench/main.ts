@@ -8,7 +8,8 @@ import { stop } from '../command-line.ts'
 const REFERENCE_RELEASE = '4.2.5'
 
 const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: string]>> = {
-  messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or another checkout'],
+  messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or other releases'],
+  pinned: ['./pinned/main.ts', 'messages per CPU second beside other releases, all on one core at once (Linux)'],
   memory: ['./messages/memory.ts', 'resident memory and idle CPU time, in pairs with RabbitMQ'],
   commits: ['./commits/main.ts', 'transactions of one message on three nodes, in pairs with RabbitMQ'],
   protocols: ['./protocols/main.ts', 'STOMP, MQTT and AMQP 1.0, in pairs with RabbitMQ and Mosquitto'],
@@ -21,7 +22,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
     './forgotten-backlog.ts',
     'CPU time and stalls while two queues take, recover and lose 50 million messages',
   ],
-  aged: ['./aged.ts', 'CPU time per message on three old nodes, in pairs with three young ones'],
+  aged: ['./aged.ts', 'CPU time per message on three old nodes, beside three young ones (Linux)'],
   degraded: ['./degraded/main.ts', 'confirms beside a slow or hung node, in pairs with RabbitMQ (Linux, root)'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   steps: ['./steps.ts', 'event loop delay while a large message is copied or encoded'],
@@ -35,6 +36,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
 /** Installed nodes run from the bundle, which starts faster and takes less memory than the sources. */
 const AS_INSTALLED = [
   'messages',
+  'pinned',
   'memory',
   'commits',
   'streams',
@@ -65,9 +67,7 @@ else {
     ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded'].includes(name) ||
     process.argv.includes('--rabbitmq')
   if (comparesRabbitmq && needsPeer && !process.env['COMPARED_RABBITMQ']) selectReferenceRelease()
-  const isAgainstSources = process.argv.some((word) => word.startsWith('--against'))
-  if (AS_INSTALLED.includes(name) && !isAgainstSources && !process.argv.includes('--help'))
-    useBundle({ isAsShipped: true })
+  if (AS_INSTALLED.includes(name) && !process.argv.includes('--help')) useBundle({ isAsShipped: true })
   await import(benchmark[0])
 }
 

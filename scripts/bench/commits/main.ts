@@ -2,7 +2,7 @@
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
-import { startOther } from '../messages/own-systems.ts'
+import { AGAINST_USAGE, startVersion, versionsOf } from '../messages/own-systems.ts'
 import { report } from '../messages/report.ts'
 import type { Sample } from '../messages/sample.ts'
 import { type System, startRabbitmq, startWarren } from '../messages/systems.ts'
@@ -25,7 +25,7 @@ const USAGE = `Usage: npm run bench -- commits [OPTIONS]
   --json            prints one JSON object per row
 The peer is RabbitMQ 4.2, which has no consumer groups, or one of these:
   --alone           no other broker
-  --against FOLDER  another checkout of Warren`
+${AGAINST_USAGE}`
 
 const flags = readFlags(USAGE, {
   pairs: { type: 'string', default: '5' },
@@ -39,25 +39,25 @@ const flags = readFlags(USAGE, {
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 100, usage: USAGE })
 const [pairs, seconds, clientCounts] = [count(flags.pairs), count(flags.seconds), flags.clients.split(',').map(count)]
 const rows = flags.only.split(',').map((name) => ROWS.find((row) => row.name === name) ?? stop(USAGE))
+const versions = flags.against === undefined ? [] : versionsOf(flags.against)
 
 const warren = await startWarren(3)
-let peer: System | undefined
+const peers: System[] = []
 try {
-  peer = await startPeer()
+  for await (const peer of startPeers()) peers.push(peer)
   for (const row of rows) {
     const hasPeer = row.source !== 'group' || flags.against !== undefined
-    for (const clients of clientCounts) await compare(row, clients, peer && hasPeer ? [warren, peer] : [warren])
+    for (const clients of clientCounts) await compare(row, clients, hasPeer ? [warren, ...peers] : [warren])
   }
 } finally {
-  await Promise.all([warren.stop(), peer?.stop()])
+  await Promise.all([warren, ...peers].map((system) => system.stop()))
 }
 
-async function startPeer(): Promise<System | undefined> {
-  if (flags.against !== undefined) return startOther(flags.against, 3)
-  if (flags.alone || rows.every(({ source }) => source === 'group')) return undefined
-  if (rabbitmqInstalled()) return startRabbitmq(3, 'commits')
-  console.error('RabbitMQ is not installed: measuring Warren alone')
-  return undefined
+async function* startPeers(): AsyncGenerator<System> {
+  for (const version of versions) yield startVersion(version, 3)
+  if (versions.length > 0 || flags.alone || rows.every(({ source }) => source === 'group')) return
+  if (rabbitmqInstalled()) yield startRabbitmq(3, 'commits')
+  else console.error('RabbitMQ is not installed: measuring Warren alone')
 }
 
 async function compare(row: CommitRow, clients: number, systems: readonly System[]): Promise<void> {

@@ -3,13 +3,14 @@
 
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
-import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { exitOnSignals, readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { cloudRefusal, ROUND_TRIP_MS, SYNC_MS, startCloudRabbitmq, startCloudVersion } from './cloud-systems.ts'
 import { connectIdleClients } from './idle-clients.ts'
-import { ARGUMENTS, startOther, startWithArguments } from './own-systems.ts'
+import { AGAINST_USAGE, ARGUMENTS, startVersion, startWithArguments, THIS_VERSION, versionsOf } from './own-systems.ts'
 import { report, type Series } from './report.ts'
 import { takeSample } from './sample.ts'
-import { isMirrored, SCENARIOS, type Scenario } from './scenarios.ts'
-import { type System, startRabbitmq, startWarren, startWatchedWarren } from './systems.ts'
+import { CLOUD_ROWS, isMirrored, SCENARIOS, type Scenario } from './scenarios.ts'
+import { type System, startRabbitmq, startWatchedWarren } from './systems.ts'
 import { startTlsSystems } from './tls-systems.ts'
 
 /**
@@ -25,10 +26,12 @@ const USAGE = `Usage: npm run bench -- [OPTIONS]. npm run bench -- list shows th
   --seconds N       length of a sample (default 6)
   --only NAME,...   some of ${NAMES.join(', ')}
   --together        loads both brokers at the same time, so that other work on the machine affects both alike
+  --cloud           adds ${SYNC_MS} ms to each disk sync and ${ROUND_TRIP_MS} ms to each round trip between nodes (Linux, root, a C
+                    compiler); the default rows are ${CLOUD_ROWS.join(', ')}
   --json            prints one JSON object per row
 The peer is RabbitMQ 4.2, or the release whose sbin folder COMPARED_RABBITMQ names, or one of these:
   --alone           no other broker
-  --against FOLDER  another checkout of Warren
+${AGAINST_USAGE}
   --tls             both brokers with and without TLS (one node)
   --watched         a node that is monitored every 5 s, and one that is not (one node)
   --arguments KIND  a queue with and without ${Object.keys(ARGUMENTS).join(', ')} (one node)`
@@ -37,7 +40,8 @@ const values = readFlags(USAGE, {
   pairs: { type: 'string', default: '5' },
   starts: { type: 'string', default: '1' },
   seconds: { type: 'string', default: '6' },
-  only: { type: 'string', default: NAMES.join(',') },
+  only: { type: 'string' },
+  cloud: { type: 'boolean', default: false },
   together: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   alone: { type: 'boolean', default: false },
@@ -48,15 +52,21 @@ const values = readFlags(USAGE, {
 })
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 1000, usage: USAGE })
 const [pairs, starts, seconds] = [count(values.pairs), count(values.starts), count(values.seconds)]
-const only = values.only.split(',')
+const only = values.only?.split(',') ?? (values.cloud ? CLOUD_ROWS : NAMES)
 if (!only.every((name) => NAMES.includes(name))) stop(USAGE)
 const queueArguments = Object.keys(ARGUMENTS).find((name): name is keyof typeof ARGUMENTS => name === values.arguments)
 if (values.arguments !== undefined && queueArguments === undefined) stop(USAGE)
 const sharesNodes = values.tls || queueArguments !== undefined
 if (values.together && sharesNodes) stop('--together needs two separate brokers: omit --tls and --arguments.')
+if (values.cloud && (sharesNodes || values.watched))
+  stop('--cloud cannot be combined with --tls, --arguments or --watched.')
+const refusal = values.cloud ? cloudRefusal() : undefined
+if (refusal !== undefined) stop(`--cloud is not available: ${refusal}`)
 const needsNoRabbitmq = values.alone || values.watched || values.against !== undefined || queueArguments !== undefined
 if (!needsNoRabbitmq && !rabbitmqInstalled()) console.error('RabbitMQ is not installed: measuring Warren alone')
+const versions = [THIS_VERSION, ...(values.against === undefined ? [] : versionsOf(values.against))]
 
+exitOnSignals()
 for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as const)) {
   const rows = SCENARIOS.filter(
     // The minimal client has no TLS.
@@ -75,14 +85,15 @@ for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as 
   }
 }
 
-/** The first system is compared with the second. */
+/** The first system is compared with the others. */
 async function startSystems(nodes: 1 | 3): Promise<System[]> {
   if (queueArguments !== undefined) return startWithArguments(queueArguments)
   if (values.tls) return startTlsSystems(!values.alone && rabbitmqInstalled())
-  const ours = await startWarren(nodes)
-  if (values.watched) return [await startWatchedWarren(), ours]
-  if (values.against !== undefined) return [ours, await startOther(values.against, nodes)]
-  return !values.alone && rabbitmqInstalled() ? [ours, await startRabbitmq(nodes)] : [ours]
+  const systems = values.watched ? [await startWatchedWarren()] : []
+  for (const version of versions) systems.push(await (values.cloud ? startCloudVersion : startVersion)(version, nodes))
+  if (!needsNoRabbitmq && rabbitmqInstalled())
+    systems.push(await (values.cloud ? startCloudRabbitmq : startRabbitmq)(nodes))
+  return systems
 }
 
 /** Adds the samples of one start to `allSeries`. */

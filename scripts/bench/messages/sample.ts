@@ -51,7 +51,7 @@ async function besideNeighbour({ neighbour }: Scenario, system: System, load: ()
 }
 
 /** Deletes the queue. With a scenario, declares it again with its leader on node A. */
-async function resetQueue(system: System, queue: string, scenario?: Scenario): Promise<void> {
+export async function resetQueue(system: System, queue: string, scenario?: Scenario): Promise<void> {
   const connection = await connect(system.plainUri ?? system.uris[0] ?? '')
   const channel = await connection.createChannel()
   await channel.deleteQueue(queue)
@@ -63,23 +63,14 @@ async function resetQueue(system: System, queue: string, scenario?: Scenario): P
 }
 
 async function runLoad(scenario: Scenario, system: System, queue: string, seconds: number): Promise<Result> {
-  const { load, queueCount } = scenario
-  const [a = '', b = '', c = ''] = system.uris
+  const { load } = scenario
+  const [a = ''] = system.uris
   if (load === 'connections') {
     const ca = system.authority === undefined ? undefined : readFileSync(system.authority)
     return openConnections(scenario.isBareClient ? bareVisit(a) : amqplibVisit(a, ca), seconds)
   }
   if ('kills' in load) return { count: 0, longestGapMs: await measureFailover(system, load.kills, queue, seconds) }
-  const targets =
-    queueCount === undefined
-      ? ['--publish-uri', scenario.isPublishedToLeader ? a : b, '--consume-uri', c, '--no-declare', '--no-delete']
-      : [
-          ...system.uris.flatMap((uri) => ['--uri', uri]),
-          '--durable',
-          `--queues=${queueCount}`,
-          `--queue-args=x-queue-type=${scenario.replicas === 'quorum' ? 'quorum' : 'classic'}`,
-        ]
-  const flags = [...targets, '--queue', queue, '--time', String(seconds), ...load]
+  const flags = [...targetFlags(scenario, system), '--time', String(seconds), ...load]
   const { deliverRate, confirmLatencyMs, deliverLatencyMs, coreShare, totals } = await runPerf(flags, system.authority)
     .done
   return {
@@ -90,4 +81,14 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
     deliverP99Ms: deliverLatencyMs?.p99 ?? 0,
     toolCoreShare: coreShare,
   }
+}
+
+/** The options of warren-perf that name the nodes and queues. A single queue must have been declared by `resetQueue`. */
+export function targetFlags({ replicas, queueCount, isPublishedToLeader }: Scenario, { uris }: System): string[] {
+  const [a = '', b = '', c = ''] = uris
+  const queue = ['--queue', queueOf(replicas)]
+  if (queueCount === undefined)
+    return [...queue, '--publish-uri', isPublishedToLeader ? a : b, '--consume-uri', c, '--no-declare', '--no-delete']
+  const type = `--queue-args=x-queue-type=${replicas === 'quorum' ? 'quorum' : 'classic'}`
+  return [...queue, ...uris.flatMap((uri) => ['--uri', uri]), '--durable', `--queues=${queueCount}`, type]
 }

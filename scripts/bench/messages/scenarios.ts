@@ -34,8 +34,22 @@ export function isMirrored({ replicas }: Scenario): boolean {
 }
 
 const CONFIRMED = ['--persistent', '--confirm', '1000', '--prefetch', '1000']
-const SMALL_CLIENTS = ['--persistent', '--confirm', '1', '--prefetch', '1', '--publishers', '200', '--consumers', '200']
+const SMALL_CLIENTS = smallClients(200)
 const STEADY = [...CONFIRMED, '--rate', '2000']
+
+/** The rows that `--cloud` runs by default: pipelined clients, and clients that wait for each confirm. */
+export const CLOUD_ROWS: readonly string[] = [
+  'persistent',
+  'latency',
+  'quorum',
+  'quorum-latency',
+  'quorum-latency-at-leader',
+  'small-clients-20',
+]
+
+function smallClients(pairs: number): readonly string[] {
+  return ['--persistent', '--confirm=1', '--prefetch=1', `--publishers=${pairs}`, `--consumers=${pairs}`]
+}
 
 /** The p99 confirm latency of 200 small transient messages a second, beside the load of `neighbour`. */
 function quietBeside(name: string, text: string, neighbour?: readonly string[]): Scenario {
@@ -207,6 +221,16 @@ export const SCENARIOS: readonly Scenario[] = [
     load: ['--persistent', '--confirm', '1'],
   },
   {
+    name: 'quorum-latency-at-leader',
+    text: 'as quorum-latency, but published on the node that leads the queue',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'confirmP50Ms',
+    load: ['--persistent', '--confirm', '1'],
+    isPublishedToLeader: true,
+  },
+  {
     name: 'small-clients',
     text: 'three nodes, 200 quorum queues, each with a publisher that awaits every confirm and a consumer with prefetch 1',
     nodes: 3,
@@ -216,6 +240,17 @@ export const SCENARIOS: readonly Scenario[] = [
     load: SMALL_CLIENTS,
     queueCount: 200,
     warmUpSeconds: 20,
+  },
+  {
+    name: 'small-clients-20',
+    text: 'as small-clients, but with 20 quorum queues',
+    nodes: 3,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'rate',
+    load: smallClients(20),
+    queueCount: 20,
+    warmUpSeconds: 10,
   },
   {
     name: 'mirrored',

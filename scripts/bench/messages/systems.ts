@@ -8,7 +8,7 @@ import {
   queueFacts,
   startCluster,
 } from '@warren/testkit/nodes'
-import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
+import { type RabbitmqCluster, startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import type { Replicas } from './scenarios.ts'
 
 const SCRAPE_MS = 5_000
@@ -128,7 +128,11 @@ export function watch({ watchedUrls = [] }: System): () => void {
 
 /** Brokers that run at the same time need different prefixes for their node names. */
 export async function startRabbitmq(nodes: 1 | 3, prefix = 'bench'): Promise<System> {
-  const members = await startRabbitmqCluster(prefix, nodes)
+  return rabbitmqOf(await startRabbitmqCluster(prefix, nodes), nodes)
+}
+
+/** Adds the mirroring policies to a running cluster, if its release has mirrored queues. */
+export function rabbitmqOf(members: RabbitmqCluster, nodes: 1 | 3): System {
   const { first } = members
   if (nodes === 3 && first.hasMirroredQueues) for (const policy of policies()) first.ctl('set_policy', ...policy)
   return {

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { Authority } from '../certificates/index.ts'
 import type { DegradableHardware } from '../hardware/index.ts'
 import { LocalNode, type LocalNodeOptions, nodeNumber, until } from '../nodes/index.ts'
-import { startDelayRelay } from '../relay/index.ts'
 import type { Cut } from './cut.ts'
 import type { Namespaces } from './namespaces.ts'
 import { NetworkedNodes, type NodePlace } from './networked-nodes.ts'
@@ -37,6 +36,9 @@ interface NetworkClusterOptions {
   readonly hasTls?: boolean
   /** The round-trip time between nodes with different values of `siteOf`. Such links cannot be cut. */
   readonly siteRoundTripMs?: number
+  /** The round-trip time between all nodes, instead of `siteRoundTripMs`. */
+  readonly roundTripMs?: number
+  readonly programs?: LocalNodeOptions['programs']
   /** Its disk faults affect a node's data and its log. */
   readonly hardware?: DegradableHardware | undefined
   /** Puts each node's data on a volume of its own, for `losePower`. */
@@ -54,18 +56,17 @@ export class NetworkCluster {
 
   /** Nodes `rabbit@warren1` .. `rabbit@warrenN`, all disc nodes of one cluster, running. */
   static async start(options: NetworkClusterOptions): Promise<NetworkCluster> {
-    const { count, joinedCount = count, siteOf, siteRoundTripMs } = options
+    const { count, joinedCount = count, siteOf, siteRoundTripMs, roundTripMs } = options
     const networked = await NetworkedNodes.make(count, (number, place) => localNode(number, place, options))
-    const { folder, namespaces, nodes } = networked
+    const { folder, nodes } = networked
     const cluster = new NetworkCluster(networked, joinedCount)
     await networked.started(async () => {
       writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
       if (options.hasVolumes === true) for (const each of nodes) networked.addVolume(each.options.folder)
       if (options.hasTls === true) issueCertificates(networked)
-      if (siteRoundTripMs !== undefined) {
-        const routes = await namespaces.routeThroughHub((from, to) => siteOf?.(from) !== siteOf?.(to))
-        await startDelayRelay(namespaces.launcher('hub'), { routes, port: CLUSTER_PORT, roundTripMs: siteRoundTripMs })
-      }
+      if (roundTripMs !== undefined) await networked.delayLinks([CLUSTER_PORT], roundTripMs)
+      else if (siteRoundTripMs !== undefined)
+        await networked.delayLinks([CLUSTER_PORT], siteRoundTripMs, (from, to) => siteOf?.(from) !== siteOf?.(to))
 
       for (const each of nodes) each.start()
       await Promise.all(nodes.map((each) => each.ready()))
@@ -173,6 +174,7 @@ function localNode(number: number, { namespaces, folder }: NodePlace, options: N
     nodesPerMachine: options.nodesPerMachine ?? 1,
     ports,
     site: siteOf?.(number),
+    programs: options.programs,
     flags: ['--config', configFile, ...flags, ...(flagsOf?.(number) ?? [])],
     address: namespaces.clientAddress(number),
     launcher: [...namespaces.launcher(number), ...(options.hardware?.launcher(number, join(folder, host, name)) ?? [])],

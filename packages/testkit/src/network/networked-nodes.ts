@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { Volume } from '../hardware/index.ts'
 import { nodeNumber } from '../nodes/index.ts'
+import { startDelayRelay } from '../relay/index.ts'
 import { isLeftOver, Namespaces } from './namespaces.ts'
 
 const OUR_FOLDER = /^warren-network-(?<pid>\d+)-/
@@ -54,6 +55,16 @@ export class NetworkedNodes<Node extends NetworkedNode> implements NodePlace {
       await this.close()
       throw error
     }
+  }
+
+  /** Delays the connections to `ports`, by default between all nodes. Call it once, before the nodes start. */
+  async delayLinks(
+    ports: readonly number[],
+    roundTripMs: number,
+    isDelayed: (from: number, to: number) => boolean = (from, to) => from !== to,
+  ): Promise<void> {
+    const routes = await this.namespaces.routeThroughHub(isDelayed)
+    for (const port of ports) await startDelayRelay(this.namespaces.launcher('hub'), { routes, port, roundTripMs })
   }
 
   /** Mounts a volume that is removed with the nodes. */

@@ -1,6 +1,7 @@
 // Runs warren-perf in its own process and returns its summary.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { createInterface } from 'node:readline'
 import { programFile } from './programs.ts'
 
 /** The fields of the last `--json` line that are compared. */
@@ -13,6 +14,14 @@ interface PerfSummary {
   readonly totals: { readonly delivered: number; readonly confirmed: number }
 }
 
+/** The fields of a `--json` line that is printed every second. */
+interface PerfSecond {
+  readonly kind: string
+  /** The time since the load began. */
+  readonly timeSeconds: number
+  readonly deliverRate: number
+}
+
 interface PerfRun {
   /** Rejects if the run fails, even after partial results. */
   readonly done: Promise<PerfSummary>
@@ -21,6 +30,8 @@ interface PerfRun {
   readonly processId: number | undefined
   /** Resolves with the deliveries per second at the next report, or with undefined if the run ends first. */
   nextRate(): Promise<number | undefined>
+  /** Calls `listener` at each report with the number of deliveries so far. */
+  onReport(listener: (delivered: number) => void): void
   /** Ends a run that has no time or message limit. */
   stop(): void
 }
@@ -44,8 +55,18 @@ export function runPerf(flags: readonly string[], authority?: string): PerfRun {
   const started = Promise.race([once(child.stdout, 'data'), once(child, 'close')])
   const nextRate = async (): Promise<number | undefined> => {
     await Promise.race([once(child.stdout, 'data'), done])
-    const report = JSON.parse(output.trimEnd().split('\n').at(-1) ?? '') as { kind: string; deliverRate: number }
+    const report = JSON.parse(output.trimEnd().split('\n').at(-1) ?? '') as PerfSecond
     return report.kind === 'second' ? report.deliverRate : undefined
   }
-  return { done, started, nextRate, processId: child.pid, stop: () => child.kill('SIGINT') }
+  const onReport = (listener: (delivered: number) => void): void => {
+    let [delivered, lastSeconds] = [0, 0]
+    createInterface(child.stdout).on('line', (line) => {
+      const { kind, timeSeconds, deliverRate } = JSON.parse(line) as PerfSecond
+      if (kind !== 'second') return
+      delivered += deliverRate * (timeSeconds - lastSeconds)
+      lastSeconds = timeSeconds
+      listener(delivered)
+    })
+  }
+  return { done, started, nextRate, onReport, processId: child.pid, stop: () => child.kill('SIGINT') }
 }

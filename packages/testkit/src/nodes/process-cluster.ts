@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type LocalNode, localNodes, nodeNumber, type ProtocolName } from './local-node.ts'
+import { LocalNode, type LocalNodeOptions, localNodes, nodeNumber, type ProtocolName } from './local-node.ts'
 
 export interface ProcessCluster {
   readonly nodes: readonly LocalNode[]
@@ -11,7 +11,7 @@ export interface ProcessCluster {
   close(): Promise<void>
 }
 
-interface ProcessClusterOptions {
+interface ProcessClusterOptions extends Pick<LocalNodeOptions, 'launcher' | 'programs'> {
   readonly joined: boolean
   readonly flags?: readonly string[]
   readonly protocols?: readonly ProtocolName[]
@@ -24,7 +24,10 @@ interface ProcessClusterOptions {
 export async function startCluster(count: number, options: ProcessClusterOptions): Promise<ProcessCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-test-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-  const nodes = await localNodes(count, folder, options.flags, options.protocols, options.heapMib, options.siteOf)
+  const { flags, protocols, heapMib, siteOf, launcher = [], programs } = options
+  const nodes = (await localNodes(count, folder, flags, protocols, heapMib, siteOf)).map(
+    (plain) => new LocalNode({ ...plain.options, launcher, programs }),
+  )
   const close = async (): Promise<void> => {
     await Promise.all(nodes.map((node) => node.kill()))
     rmSync(folder, { recursive: true, force: true })

@@ -11,9 +11,19 @@ export function processorMs(processIds: readonly (number | undefined)[]): number
   return processIds.reduce((sum: number, id) => sum + (id === undefined ? 0 : ticks(id)), 0) * MS_PER_TICK
 }
 
-/** The CPU time of a running process's main thread. The first field of `schedstat` is in nanoseconds. */
+/** The CPU time of a running process's main thread. */
 export function mainThreadMs(processId: number | undefined): number {
-  return Number.parseInt(readFileSync(`/proc/${processId}/task/${processId}/schedstat`, 'latin1'), 10) / 1_000_000
+  return threadMs(processId, String(processId))
+}
+
+/** The CPU time of a running process's current threads. Unlike `processorMs`, it is not rounded to ticks. */
+export function allThreadsMs(processId: number | undefined): number {
+  return readdirSync(`/proc/${processId}/task`).reduce((sum, thread) => sum + threadMs(processId, thread), 0)
+}
+
+/** The first field of `schedstat` is in nanoseconds. */
+function threadMs(processId: number | undefined, thread: string): number {
+  return Number.parseInt(readFileSync(`/proc/${processId}/task/${thread}/schedstat`, 'latin1'), 10) / 1_000_000
 }
 
 /**

@@ -9,6 +9,8 @@ const PACKAGES = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' } as cons
 interface BundleOptions {
   /** Leaves the npm dependencies out, as the package does. Bundling them saves a third of a node's start time. */
   readonly isAsShipped?: boolean
+  /** Another checkout to build, whose packages must be installed. */
+  readonly root?: string
 }
 
 /** The entry point of a program: in the folder that `WARREN_BUNDLE` names, or else in the sources. */
@@ -35,14 +37,17 @@ export function useBundle(options: BundleOptions = {}): void {
 }
 
 /** Builds the programs in the temporary folder `dist`. */
-export function buildBundle({ isAsShipped }: BundleOptions): { readonly dist: string; readonly remove: () => void } {
-  const cache = join(ROOT, 'node_modules', '.cache') // A bundle finds its dependencies from this folder.
+export function buildBundle({ isAsShipped, root = ROOT }: BundleOptions): {
+  readonly dist: string
+  readonly remove: () => void
+} {
+  const cache = join(root, 'node_modules', '.cache') // A bundle finds its dependencies from this folder.
   mkdirSync(cache, { recursive: true })
   const folder = mkdtempSync(join(cache, 'bundle-'))
-  copyFileSync(join(ROOT, 'package.json'), join(folder, 'package.json'))
-  symlinkSync(join(ROOT, 'scripts'), join(folder, 'scripts')) // The launchers import these scripts.
+  copyFileSync(join(root, 'package.json'), join(folder, 'package.json'))
+  symlinkSync(join(root, 'scripts'), join(folder, 'scripts')) // The launchers import these scripts.
   const dist = join(folder, 'dist')
   const flags = isAsShipped ? [] : ['--with-dependencies']
-  execFileSync(process.execPath, [join(ROOT, 'scripts/package/build.js'), dist, ...flags], { stdio: 'inherit' })
+  execFileSync(process.execPath, [join(root, 'scripts/package/build.js'), dist, ...flags], { stdio: 'inherit' })
   return { dist, remove: () => rmSync(folder, { recursive: true, force: true }) }
 }

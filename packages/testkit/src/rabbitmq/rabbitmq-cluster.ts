@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { freePort } from '../nodes/index.ts'
 import { RabbitmqNode, type RabbitmqNodeOptions } from './rabbitmq-node.ts'
 
-interface RabbitmqCluster {
+export interface RabbitmqCluster {
   readonly nodes: readonly RabbitmqNode[]
   readonly first: RabbitmqNode
   /** Stops the nodes and removes their data. */

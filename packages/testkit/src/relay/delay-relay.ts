@@ -1,4 +1,4 @@
-// A long link between sites, also on kernels without netem: a TCP relay that delays both directions.
+// A link between sites or zones, also on kernels without netem: a TCP relay that delays both directions.
 //
 // The relay ends each TCP connection, so it models the delay and a full-sized window, but neither slow start nor loss.
 // It runs as a program of its own, so that a busy test process adds no delay.
@@ -8,6 +8,13 @@ import { connect, createServer, type Socket } from 'node:net'
 
 /** Linux's default limit for a socket's send buffer, which bounds the bytes that a sender has in flight. */
 const WINDOW_BYTES = 4 * 1024 * 1024
+/** Node's timers fire up to a millisecond early or late. Shorter waits than this use `SLEEP_MS` instead. */
+const TIMER_MS_MIN = 10
+/** The relay reads no input while it sleeps, so this is the largest error of a short delay. */
+const SLEEP_MS = 0.1
+
+/** Runs each action after the same delay, in the order of the calls. */
+type Delay = (action: () => void) => void
 
 /** A connection to the address `listen` is meant for the address `target`. */
 export interface RelayRoute {
@@ -31,11 +38,12 @@ export async function startDelayRelay(launcher: readonly string[], options: Rela
 
 async function runRelay({ routes, port, roundTripMs }: RelayOptions): Promise<void> {
   const socketOptions = { noDelay: true, allowHalfOpen: true }
+  const afterOneWay = delayOf(roundTripMs / 2)
   for (const { listen, target } of routes) {
     const server = createServer(socketOptions, (near) => {
       const far = connect({ host: target, port, ...socketOptions })
-      forward(near, far, roundTripMs)
-      forward(far, near, roundTripMs)
+      forward(near, far, afterOneWay)
+      forward(far, near, afterOneWay)
     })
     await once(server.listen(port, listen), 'listening')
   }
@@ -44,9 +52,28 @@ async function runRelay({ routes, port, roundTripMs }: RelayOptions): Promise<vo
   console.log('listening')
 }
 
-/** Timers with the same delay fire in the order of their creation, so the bytes stay in order. */
-function forward(from: Socket, to: Socket, roundTripMs: number): void {
-  const afterOneWay = (action: () => void): void => void setTimeout(action, roundTripMs / 2)
+function delayOf(delayMs: number): Delay {
+  // Timers with the same delay fire in the order of their creation.
+  if (delayMs >= TIMER_MS_MIN) return (action) => void setTimeout(action, delayMs)
+
+  const waiting: { readonly dueMs: number; readonly action: () => void }[] = []
+  const neverNotified = new Int32Array(new SharedArrayBuffer(4))
+  const runDue = (): void => {
+    Atomics.wait(neverNotified, 0, 0, Math.min(SLEEP_MS, (waiting[0]?.dueMs ?? 0) - performance.now()))
+    // An action is removed only after it has run, so that an action which it adds starts no second loop.
+    for (let next = waiting[0]; next !== undefined && next.dueMs <= performance.now(); next = waiting[0]) {
+      next.action()
+      waiting.shift()
+    }
+    if (waiting.length > 0) setImmediate(runDue)
+  }
+  return (action) => {
+    if (waiting.length === 0) setImmediate(runDue)
+    waiting.push({ dueMs: performance.now() + delayMs, action })
+  }
+}
+
+function forward(from: Socket, to: Socket, afterOneWay: Delay): void {
   let inFlightBytes = 0
   const acknowledge = (bytes: number): void => {
     inFlightBytes -= bytes

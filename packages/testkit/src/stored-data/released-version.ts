@@ -50,6 +50,18 @@ export function releaseFolder(commit: string): string {
   return join(EXTRACTED, commit)
 }
 
+/** Returns the folder of a release's bundle, which the release's own script builds on first use, as for its package. */
+export function releaseBundle(commit: string): string {
+  const release = releaseFolder(commit)
+  const dist = join(release, 'dist')
+  if (existsSync(join(dist, 'site'))) return dist // Every release builds this folder last.
+
+  const archive = execFileSync('git', ['archive', commit, 'scripts/package', 'tsconfig.json'], { cwd: ROOT })
+  execFileSync('tar', ['-x', '-C', release], { input: archive })
+  execFileSync(process.execPath, [join(release, 'scripts/package/build.js')], { stdio: 'inherit' })
+  return dist
+}
+
 /** The release uses its own workspace packages, and finds this checkout's other dependencies in a parent folder. */
 function extractInto(folder: string, commit: string): void {
   const archive = join(folder, 'release.tar')

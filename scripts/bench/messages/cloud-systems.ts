@@ -1,0 +1,59 @@
+// Brokers on an imitation of cloud hardware: a network volume, and nodes in different zones. Each node has a network
+// namespace of its own. The links to the clients are not delayed.
+import { join } from 'node:path'
+import { DegradableHardware } from '@warren/testkit/hardware'
+import { NetworkCluster, NetworkedNodes, namespacesRefusal } from '@warren/testkit/network'
+import { RabbitmqNode } from '@warren/testkit/rabbitmq'
+import type { Version } from './own-systems.ts'
+import { rabbitmqOf, type System, warrenOf } from './systems.ts'
+
+/** Both are added to the machine's own times. */
+export const SYNC_MS = 4
+export const ROUND_TRIP_MS = 2
+const [AMQP_PORT, DISTRIBUTION_PORT, EPMD_PORT] = [5672, 25_672, 4369]
+
+/** Returns why this machine cannot imitate the hardware, or undefined if it can. */
+export function cloudRefusal(): string | undefined {
+  return namespacesRefusal() ?? (DegradableHardware.isSupported() ? undefined : 'a C compiler is needed')
+}
+
+export async function startCloudVersion({ name, programs }: Version, nodes: 1 | 3): Promise<System> {
+  const hardware = temporaryHardware()
+  const cluster = await NetworkCluster.start({ count: nodes, hardware, programs, roundTripMs: ROUND_TRIP_MS })
+  slowDisks(hardware, nodes)
+  return warrenOf(name, cluster, nodes)
+}
+
+export async function startCloudRabbitmq(nodes: 1 | 3): Promise<System> {
+  const hardware = temporaryHardware()
+  const cluster = await NetworkedNodes.make(nodes, (number, { namespaces, folder }) => {
+    const name = `rabbit@${namespaces.hostName(number)}`
+    return new RabbitmqNode({
+      name,
+      folder: join(folder, name),
+      amqpPort: AMQP_PORT,
+      distributionPort: DISTRIBUTION_PORT,
+      settings: ['loopback_users = none'],
+      launcher: [...namespaces.launcher(number), ...hardware.launcher(number, join(folder, name))],
+      address: namespaces.clientAddress(number),
+    })
+  })
+  const first = cluster.node(1)
+  await cluster.started(async () => {
+    await cluster.delayLinks([DISTRIBUTION_PORT, EPMD_PORT], ROUND_TRIP_MS)
+    await Promise.all(cluster.nodes.map((node) => node.start()))
+    for (const node of cluster.nodes.slice(1)) node.join(first)
+  })
+  slowDisks(hardware, nodes)
+  return rabbitmqOf({ nodes: cluster.nodes, first, stop: () => cluster.close() }, nodes)
+}
+
+function temporaryHardware(): DegradableHardware {
+  const hardware = new DegradableHardware()
+  process.once('exit', () => hardware.remove())
+  return hardware
+}
+
+function slowDisks(hardware: DegradableHardware, nodes: number): void {
+  for (let number = 1; number <= nodes; number += 1) hardware.degrade(number, { syncMs: SYNC_MS })
+}
