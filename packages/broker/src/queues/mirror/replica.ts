@@ -405,6 +405,7 @@ export class Replica implements TurnMember {
     const isLogged = this.#isDurable && isPersistent
     const isNumbered = this.#producers.acceptNext(isLogged)
     if (!isFill) this.#acknowledgements.received(index)
+    if (!isFill && index > this.notes.unprovenIndex) this.notes.markWhole() // POSITION-7
     this.#mark()
 
     this.#messages.releaseUnusableCopy(index)

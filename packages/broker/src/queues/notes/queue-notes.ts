@@ -32,6 +32,8 @@ export class QueueNotes implements TurnMember {
   idBytes = 0
   /** The publishes of other nodes that the queue has accepted, and that may be resent. */
   producers: ProducerTable
+  /** POSITION-7. The log becomes whole when the leader sends a new message with a higher index. */
+  unprovenIndex = Number.POSITIVE_INFINITY
   readonly #uid: QueueUid
   readonly #isLogged: boolean
   readonly #dependencies: NoteDependencies
@@ -108,12 +110,22 @@ export class QueueNotes implements TurnMember {
   /** This node leads the queue in `epoch`, or follows its leader. `isWhole`: it has all messages of the leader. */
   enterEpoch(epoch: Epoch, isWhole: boolean): void {
     this.#epoch = epoch
-    if (isWhole && epoch > Number(this.get(NOTES.partial) ?? 0)) this.set(NOTES.partial, '')
+    const markedEpoch = Number(this.get(NOTES.partial) ?? 0)
+    if (isWhole && epoch > markedEpoch) this.markWhole()
     else this.markPartial()
+    if (isWhole && epoch === markedEpoch)
+      this.unprovenIndex = this.#dependencies.messageLog.lastEntryOf(this.#uid).index
+  }
+
+  /** POSITION-2 */
+  markWhole(): void {
+    this.unprovenIndex = Number.POSITIVE_INFINITY
+    this.set(NOTES.partial, '')
   }
 
   /** POSITION-2 */
   markPartial(): void {
+    this.unprovenIndex = Number.POSITIVE_INFINITY
     if (this.#isLogged) this.set(NOTES.partial, this.get(NOTES.partial) ?? '0')
   }
 

@@ -1,6 +1,6 @@
 /**
  * POSITION-6 A start marks the logs whose holes or epochs nothing has recorded: all of them after a run of an older version
- * or in another history, and any log with an epoch that the metadata has not reached. The mark outlasts that epoch.
+ * or in another history, and any log with an epoch that the metadata has not reached. POSITION-7 ends the mark.
  */
 import { asPartial } from '@warren/broker'
 import type { NodeId } from '@warren/kernel'
