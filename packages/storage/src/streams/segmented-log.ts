@@ -209,8 +209,8 @@ export class SegmentedLog implements StreamLog {
     if (this.#applyHead() || isFirst) this.#startUpkeep()
   }
 
-  async markUnverified(): Promise<void> {
-    const isDone = await this.#writer.jobs.complete(() => this.#core.directory.markUnverified())
+  async markUnverified(file?: 'cut'): Promise<void> {
+    const isDone = await this.#writer.jobs.complete(() => this.#core.directory.markUnverified(file))
     if (!isDone) return new Promise(() => undefined) // As in `#cut`.
   }
 

@@ -14,6 +14,8 @@
  * is better even with damage. A log without files counts as lost, except at the first leader of a stream.
  * LEAD-5 Any log may be an older copy until it has been compared once since its node started. It waits for the reachable
  * replicas that were once in sync, and yields to an undamaged log that extends it or has chunks of a later epoch.
+ * LEAD-6 A complete replica that is behind its first leader after a start may be an older copy too. Its log counts as cut
+ * until it has caught up, so that it does not succeed that leader without a comparison.
  */
 import type { NodeId } from '@warren/kernel'
 import {

@@ -8,7 +8,7 @@
 
 import type { CommitPoint, ReplicaLogFacts } from '@warren/broker'
 import { errorMessage, type QueueUid } from '@warren/kernel'
-import { historyPointOf, isStandbyOf, type QueueRecord } from '@warren/model'
+import { completeReplicas, hasCapability, historyPointOf, isStandbyOf, type QueueRecord } from '@warren/model'
 import { isSameQueue, salvageTarget } from '@warren/salvage'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { LogSummary, Open } from '../protocol/stream-messages.ts'
@@ -188,6 +188,16 @@ export class LocalReplica {
     const isWhole = isOutdated || common < log.commitIndex || common < log.firstIndex
     if (isWhole) await this.prepareToDiscard(isWanted)
     if (isWanted()) await this.#discard(log, saved, isWhole)
+  }
+
+  /** Only for a task, after `match`. LEAD-6. A full disk would delay the mark, and with it all later tasks. */
+  async markIfBehind({ confirmableIndex }: Open): Promise<void> {
+    const { metadata, nodeId, store } = this.#node
+    const log = await this.open()
+    if (this.isCompared || log.endIndex >= confirmableIndex || log.isUnverified || store.isDiskFull) return
+
+    const mayBePromoted = this.record !== undefined && completeReplicas(this.record).includes(nodeId)
+    if (mayBePromoted && hasCapability(metadata.metadata.featureFlags, 'comparesLogs')) await log.markUnverified('cut')
   }
 
   /**

@@ -171,8 +171,8 @@ export interface StreamLog {
   flush(): void
   /** Declares that the log below `index` will never be truncated. Retention and compaction stay below it. */
   commit(index: number): void
-  /** Durably sets `isUnverified`. */
-  markUnverified(): Promise<void>
+  /** Durably sets `isUnverified`. With `cut`, the missing end of the log may never have been confirmed (`isOnlyCut`). */
+  markUnverified(file?: 'cut'): Promise<void>
   /** Durably clears `isUnverified`, unless the log is marked again meanwhile. An empty log gets its first segment. */
   markVerified(): Promise<void>
   /** The index up to which this log equals another log of the same stream. */
