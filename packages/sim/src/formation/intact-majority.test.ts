@@ -4,6 +4,7 @@ import { bodies, Scenario, TYPES } from '../../test-support/site-scenario.ts'
 
 const QUEUES = ['mirrored', 'quorum', 'stream']
 const [OLD, NEWER, LATER] = [bodies('old', 3), bodies('newer', 3), bodies('later', 3)]
+const SLOW_DISK_MS = 100
 
 /** Each queue has the messages `OLD`. The first node leads them. */
 async function threeNodes() {
@@ -202,4 +203,90 @@ test('two histories give one uid to a stream of the same name, which keeps the m
   await scenario.start([late])
 
   expect(await scenario.consume(late, 'twin')).toEqual([...LATER, ...NEWER])
+})
+
+test('a mirror that was once restored proves its settlements again without a change of leader (POSITION-7)', async () => {
+  const scenario = await threeNodes()
+  const [leader, other, mirror] = scenario.east
+  const restoreMirror = mirror.snapshotDisk()
+  await stop(scenario, [mirror])
+  await scenario.start([mirror])
+  await stop(scenario, [mirror])
+  restoreMirror()
+  await scenario.start([mirror])
+
+  const restore = leader.snapshotDisk()
+  await stop(scenario, [other])
+  await replace(scenario, leader, NEWER)
+  await stop(scenario, [mirror, leader])
+  restore()
+  await scenario.start(scenario.east)
+
+  expect(await contents(scenario)).toEqual(REPLACED)
+})
+
+/** One node stops early. The other two lose power, and start again, the mirror from a snapshot. */
+async function withRestoredMirror() {
+  const scenario = await threeNodes()
+  const [leader, outdated, restored] = scenario.east
+  await stop(scenario, [outdated])
+  const restore = restored.snapshotDisk()
+  await replace(scenario, leader, NEWER)
+  scenario.cutPower([leader, restored])
+  restore()
+  for (const node of [leader, restored]) node.start()
+  return { scenario, leader, outdated, restored }
+}
+
+test('a restored mirror does not succeed a leader that fails before the mirror has caught up (COMPARE-3)', async () => {
+  const { scenario, leader, outdated, restored } = await withRestoredMirror()
+  await scenario.serving([leader, restored])
+  scenario.cutPower([leader])
+  await scenario.start([outdated])
+  await scenario.start([leader])
+
+  expect(await scenario.consume(leader, 'quorum')).toEqual(NEWER)
+})
+
+test('a restored stream replica does not succeed a leader that fails while it is catching up (LEAD-6)', async () => {
+  const { scenario, leader, outdated, restored } = await withRestoredMirror()
+  restored.disk.find('messages').extraDelayMs = SLOW_DISK_MS // The leader starts first.
+  await scenario.serving([leader])
+  let isCatchingUp = false
+  restored.disk.find('streams').fault = (operation, file) => {
+    isCatchingUp ||= operation === 'write' && file.endsWith('.segment')
+  }
+  await scenario.until('the replica catches up', () => isCatchingUp)
+  scenario.cutPower([leader, restored])
+  await scenario.start([outdated, restored])
+  await scenario.start([leader])
+
+  expect(await scenario.consume(leader, 'stream')).toEqual([...OLD, ...NEWER])
+})
+
+test('a start outlasts a proposal that times out (COMPARE-1)', async () => {
+  const scenario = await threeNodes()
+  const { east } = scenario
+  const [restored] = east
+  const restore = restored.snapshotDisk()
+  await replace(scenario, restored, NEWER)
+  scenario.cutPower(east)
+  restore()
+
+  const [, ...others] = east
+  for (const node of others) node.disk.find('messages').extraDelayMs = SLOW_DISK_MS
+  for (const node of east) node.start()
+  await scenario.until('the node starts', () => restored.service !== undefined)
+  const { service } = restored
+  const propose = service.propose.bind(service)
+  let failures = 0
+  service.propose = (command, done) => {
+    if (command.kind !== 'yieldReplica' || failures > 0) return propose(command, done)
+    failures += 1
+    done({ ok: false, error: { kind: 'unavailable', text: 'timeout' } })
+  }
+  await scenario.serving(east)
+
+  expect(failures).toBe(1)
+  expect(restored.service, 'the first start').toBe(service)
 })

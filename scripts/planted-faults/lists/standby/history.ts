@@ -49,6 +49,10 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', MAJORITY, {
     'an-older-queue-leads': ['isAhead(position, furthest, provesSettlements(queue, id))', 'false', 'COMPARE-1'],
+    'an-older-mirror-stays-complete': ['needsMajority(queue) ?', 'false ?', 'COMPARE-3'],
+  }),
+  ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', MAJORITY, {
+    'a-mark-lasts-for-the-epoch': ['index > this.notes.unprovenIndex', 'false', 'POSITION-7'],
   }),
   ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', MAJORITY, {
     'an-older-stream-leads': ['ahead[0]?.node ?? nodeId', 'nodeId', 'LEAD-5'],
@@ -67,5 +71,6 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', MAJORITY, {
     'two-epochs-share-an-id': ['.index >= divergedAt', '.index < 0', 'DIVERGED-6'],
+    'an-older-replica-stays-verified': ["await log.markUnverified('cut')", 'return', 'LEAD-6'],
   }),
 ]

@@ -322,9 +322,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return notes && receivedAtSiteChange(notes, this.#metadata.metadata.sites.lastChange?.begunAt ?? 0)
   }
 
-  /** The position of this node's log of the queue. It never counts as whole while this node leads the queue. */
+  /** The position of this node's log of the queue. A dormant queue is not woken. */
   logPosition(uid: QueueUid): LogPosition {
-    const stored = this.#parts.mirrors.replica(uid)?.storedRuns() ?? this.#parts.unclaimed.find(uid)?.indexes
+    const { local, dormant, mirrors, unclaimed } = this.#parts
+    const isLeader = (local.find(uid) ?? dormant.find(uid)) !== undefined
+    const stored = isLeader ? 'leader' : (mirrors.replica(uid)?.storedRuns() ?? unclaimed.find(uid)?.indexes)
     return logPositionOf(this.messageLog, uid, stored)
   }
 

@@ -5,11 +5,22 @@
  * COMPARE-1 Before a node announces its start, it yields each queue that it may have to lead to the reachable replica whose
  * log is furthest ahead. A queue with a running replica in sync needs no comparison, and none is opened for one.
  * COMPARE-2 An answer describes only entries that are synced.
+ * COMPARE-3 A quorum queue without a majority in sync keeps a restarted node among its complete replicas (QUORUM-3). The
+ * node could succeed the leader before it has caught up, so it also compares its log with the other complete replicas.
  */
 import { isAhead, type LogPosition, provesSettlements, withRestart } from '@warren/broker'
 import { answerPeers, askPeer, jsonPayload, type MetadataService, type RequestType } from '@warren/cluster'
 import { type Clock, type Log, type NodeId, ok, type QueueUid, type Result, type Timers } from '@warren/kernel'
-import { type Command, completeReplicas, hasCapability, isStream, type QueueRecord, wasInSync } from '@warren/model'
+import {
+  type Command,
+  completeReplicas,
+  hasCapability,
+  isStream,
+  needsMajority,
+  type QueueRecord,
+  replicasMin,
+  wasInSync,
+} from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 
 /** The queues of one question, whose answer takes a few milliseconds and about 100 kB. */
@@ -19,6 +30,8 @@ const WAIT_MS_MAX = 60_000
 const RETRY_MS = 50
 /** Questions fail in this way while a connection is being opened, and for good once this node stops. */
 const UNAVAILABLE_MAX = 20
+/** As many as for the announcement of the start. */
+const PROPOSAL_ATTEMPTS = 6
 
 const isPosition = (value: Partial<LogPosition> | null): boolean =>
   [value?.epoch, value?.lastIndex, value?.newestIndex, value?.count].every(Number.isSafeInteger) &&
@@ -59,7 +72,7 @@ export class LogComparison {
     const service = this.#service
     if (![...service.metadata.members()].some(({ id, role }) => role === 'disc' && !service.reachable(id))) return
 
-    for (const [at, { uid, epoch }] of this.#leaderlessQueues().entries()) {
+    for (const [at, { uid, epoch }] of this.#queuesWhere((queue) => this.#isLeaderless(queue)).entries()) {
       const queue = recovered.get(uid)
       if (queue !== undefined) recovered.set(uid, withRestart(messageLog, uid, queue, epoch))
       if ((at + 1) % QUEUES_MAX === 0) await this.#pause(0)
@@ -93,8 +106,9 @@ export class LogComparison {
   /** COMPARE-1. Rejects if the cluster does not record the result. */
   async yieldToNewerLogs(own: OwnLogs): Promise<void> {
     const { clock, log } = this.#dependencies
-    const all = this.#leaderlessQueues().map(({ uid }) => uid)
+    const all = this.#queuesWhere((queue) => this.#mayHaveToLead(queue)).map(({ uid }) => uid)
     let queues = 0
+    let failures = 0
     for (let at = 0; at < all.length; at += QUEUES_MAX) {
       let yields = await this.#compare(own, all.slice(at, at + QUEUES_MAX))
       queues += yields.length
@@ -102,8 +116,10 @@ export class LogComparison {
       // YIELD-2. A command has no effect while the failure of the other nodes is still changing the queue.
       for (const deadlineMs = clock.nowMs() + WAIT_MS_MAX; yields.length > 0; ) {
         const areApplied = await Promise.all(yields.map((command) => this.#propose(command)))
-        if (areApplied.includes(false) || clock.nowMs() > deadlineMs)
+        if (areApplied.includes(false)) failures += 1
+        if (failures >= PROPOSAL_ATTEMPTS || clock.nowMs() > deadlineMs)
           throw new Error('cannot announce this node to the cluster: other nodes have newer replicas of its queues')
+        if (areApplied.includes(false)) continue // A new comparison could miss a replica that has become unreachable.
         yields = await this.#compare(
           own,
           yields.map(({ uid }) => uid),
@@ -128,17 +144,34 @@ export class LogComparison {
     return positions
   }
 
-  #leaderlessQueues(): readonly QueueRecord[] {
+  /** The matching queues among the replicated ones that this node has had in sync. */
+  #queuesWhere(matches: (queue: QueueRecord) => boolean): readonly QueueRecord[] {
     const { metadata, isStandby } = this.#service
     if (isStandby || !hasCapability(metadata.featureFlags, 'comparesLogs')) return []
-    return metadata.queuesNotAlone().filter((queue) => this.#isLeaderless(queue))
+    return metadata.queuesNotAlone().filter((queue) => {
+      const isReplicated = queue.durable && queue.syncSet.length + queue.parted.length > 1
+      return isReplicated && !isStream(queue) && wasInSync(queue, this.#dependencies.self.id) && matches(queue)
+    })
+  }
+
+  /** The number of other nodes that are running and in sync. */
+  #inSyncCount({ state, syncSet }: QueueRecord): number {
+    const { id } = this.#dependencies.self
+    return state === 'down' ? 0 : syncSet.filter((node) => node !== id && isThere(this.#service, node)).length
   }
 
   #isLeaderless(queue: QueueRecord): boolean {
-    const { id } = this.#dependencies.self
-    const { durable, syncSet, parted } = queue
-    if (!durable || syncSet.length + parted.length < 2 || isStream(queue) || !wasInSync(queue, id)) return false
-    return queue.state === 'down' || !syncSet.some((node) => node !== id && isThere(this.#service, node))
+    return this.#inSyncCount(queue) === 0
+  }
+
+  #mayHaveToLead(queue: QueueRecord): boolean {
+    if (queue.isRestoring === true || !completeReplicas(queue).includes(this.#dependencies.self.id)) return false
+    return this.#inSyncCount(queue) < (needsMajority(queue) ? replicasMin(queue) : 1) // COMPARE-3
+  }
+
+  /** YIELD-2. While another node can lead, only a complete replica takes this node's place. */
+  #mayYieldTo(queue: QueueRecord, node: NodeId): boolean {
+    return this.#isLeaderless(queue) ? wasInSync(queue, node) : completeReplicas(queue).includes(node)
   }
 
   async #compare(
@@ -147,13 +180,11 @@ export class LogComparison {
   ): Promise<readonly Extract<Command, { kind: 'yieldReplica' }>[]> {
     const { metadata } = this.#service
     const { id: node } = this.#dependencies.self
-    const queues = uids
-      .flatMap((uid) => metadata.queueByUid(uid) ?? [])
-      .filter((queue) => this.#isLeaderless(queue) && !queue.isRestoring && completeReplicas(queue).includes(node))
+    const queues = uids.flatMap((uid) => metadata.queueByUid(uid) ?? []).filter((queue) => this.#mayHaveToLead(queue))
     const peers = [...metadata.members()].filter(({ id }) => id !== node)
     const answers = await Promise.all(
       peers.map(async ({ id }) => {
-        const held = queues.flatMap((queue) => (wasInSync(queue, id) ? queue.uid : []))
+        const held = queues.flatMap((queue) => (this.#mayYieldTo(queue, id) ? queue.uid : []))
         return { id, positions: await this.positionsOn(id, held) }
       }),
     )

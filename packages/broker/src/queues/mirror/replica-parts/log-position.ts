@@ -10,6 +10,8 @@
  * history, its messages after that index are the ones that the queue has never had.
  * POSITION-5 A conversion to a quorum queue logs the transient messages. A former mirror may have missed it, so the absence
  * of a message from its log proves no settlement.
+ * POSITION-7 A log whose last entry may be from another history (POSITION-6) is whole once it is synchronised, and its
+ * leader has passed that entry: in a later epoch, or with a later message of the same epoch.
  */
 
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
@@ -35,12 +37,15 @@ export interface LogPosition {
 export function logPositionOf(
   messageLog: MessageLog,
   uid: QueueUid,
-  stored: IndexRuns | Float64Array | undefined,
+  stored: IndexRuns | Float64Array | 'leader' | undefined,
 ): LogPosition {
   const { epoch, index: lastIndex } = messageLog.lastEntryOf(uid)
   const notes = messageLog.notesOf(uid)
   const facts = { epoch, isWhole: isWholeLog(notes), restarts: notes.get(NOTES.restarts) ?? '' }
   if (stored === undefined) return { ...facts, lastIndex, newestIndex: 0, count: 0, isWhole: false }
+
+  // A leader may still be loading its messages, and its consumers keep settling them. So only a later entry is ahead.
+  if (stored === 'leader') return { ...facts, lastIndex, newestIndex: lastIndex, count: Number.MAX_SAFE_INTEGER }
   if (stored instanceof Float64Array) {
     const newestIndex = stored.at(-1) ?? 0
     return { ...facts, lastIndex: Math.max(lastIndex, newestIndex), newestIndex, count: stored.length }
