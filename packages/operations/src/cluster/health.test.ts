@@ -48,6 +48,29 @@ test.each([
   expect(namesOf((await criticalQueues(cluster, 'quorum')).queues)).toEqual(names)
 })
 
+test('a node that has recovered counts as online for the rest of its demotion', async () => {
+  const cluster = new OperatorCluster()
+  const { uid, epoch } = cluster.declare('q', QUORUM)
+  cluster.apply({ kind: 'shrinkSyncSet', uid, epoch, node: 'c' })
+  cluster.app.health = (node) => ({ state: 'healthy', isDemoted: node === 'c' })
+
+  expect((await criticalQueues(cluster, 'quorum')).queues).toEqual([])
+})
+
+test.each([
+  ['quorum', 'slow', []],
+  ['quorum', 'hung', ['quorum']],
+  ['mirrored', 'slow', []],
+  ['mirrored', 'hung', ['mirrored']],
+])('while an idle %s queue has a %s replica in sync, the critical queues are %j', async (type, state, names) => {
+  const cluster = new OperatorCluster()
+  cluster.mirror('mirrored', 2)
+  const [replica] = cluster.declare(type, type === 'quorum' ? QUORUM : {}).mirrors
+  cluster.app.health = (node) => ({ state: node === replica ? state : 'healthy' })
+
+  expect(namesOf((await criticalQueues(cluster, type)).queues)).toEqual(names)
+})
+
 test('a mirrored queue that is down is not critical', async () => {
   const cluster = new OperatorCluster('a')
   cluster.mirror('q', 2)

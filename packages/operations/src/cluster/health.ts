@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { eachQueue, findQueue } from '../node/each-queue.ts'
 import type { Place } from '../node/node-control.ts'
 import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-reports.ts'
-import { isMirrored, isQueueDown, isQuorumCritical } from '../queues/queue-view.ts'
+import { type DegradedNodes, isMirrored, isQueueDown, isQuorumCritical } from '../queues/queue-view.ts'
 import { defineAction, unavailable } from '../registry/action.ts'
 import { VHOSTS } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
@@ -61,9 +61,10 @@ export function expiringListeners(
   return certifiedListeners(snapshot).filter(({ expiresAtMs }) => expiresAtMs < untilMs)
 }
 
-/** True for a mirrored queue whose only in-sync replica is on `node`. */
-function isMirrorCritical(queue: QueueRecord, node: NodeId): boolean {
-  return queue.leader === node && queue.state === 'running' && isMirrored(queue) && queue.syncSet.length === 1
+/** True for a mirrored queue whose only usable in-sync replica is on `node`. */
+function isMirrorCritical(queue: QueueRecord, node: NodeId, { hung }: DegradedNodes): boolean {
+  if (queue.leader !== node || queue.state !== 'running' || !isMirrored(queue)) return false
+  return queue.syncSet.every((member) => member === node || hung.includes(member))
 }
 
 const IS_CRITICAL = { mirrored: isMirrorCritical, quorum: isQuorumCritical } as const
@@ -81,10 +82,14 @@ export interface CriticalQueues {
 /** A node stops together with its node group. */
 function criticalTest({ app, node }: Place, type: CriticalType): (queue: QueueRecord) => boolean {
   const nodes = groupNodes(app.metadata, node.id)
-  const slowNodes = Array.from(app.metadata.allMembers())
-    .filter(({ id, running }) => running && app.health(id).state === 'slow')
-    .map(({ id }) => id)
-  return (queue) => nodes.some((id) => IS_CRITICAL[type](queue, id, slowNodes))
+  const members = Array.from(app.metadata.allMembers())
+    .filter(({ running }) => running)
+    .map(({ id }) => ({ id, ...app.health(id) }))
+  const degraded = {
+    slow: members.filter(({ state, isDemoted }) => state === 'slow' || isDemoted).map(({ id }) => id),
+    hung: members.filter(({ state }) => state === 'hung').map(({ id }) => id),
+  }
+  return (queue) => nodes.some((id) => IS_CRITICAL[type](queue, id, degraded))
 }
 
 /** The queues that would lose their quorum, or their only in-sync replica, if this node stopped. */

@@ -145,12 +145,22 @@ export function quorumMembers(queue: QueueRecord): readonly NodeId[] | undefined
   return needsMajority(queue) ? [queue.leader, ...queue.mirrors] : undefined
 }
 
-/** True for a quorum queue or stream that could not confirm without `node`. It would readmit `slowNodes` (LATE-5). */
-export function isQuorumCritical(queue: QueueRecord, node: NodeId, slowNodes: readonly NodeId[] = []): boolean {
+/** The running nodes for which a sync set does not show whether a queue can rely on them. */
+export interface DegradedNodes {
+  /** A queue readmits them as soon as it needs them (LATE-5). */
+  readonly slow: readonly NodeId[]
+  /** They cannot store a message, but stay in the sync sets of idle queues. */
+  readonly hung: readonly NodeId[]
+}
+
+const NONE_DEGRADED: DegradedNodes = { slow: [], hung: [] }
+
+/** True for a quorum queue or stream that could not confirm without `node`. */
+export function isQuorumCritical(queue: QueueRecord, node: NodeId, { slow, hung } = NONE_DEGRADED): boolean {
   if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false
-  const demoted = slowNodes.filter((each) => queue.mirrors.includes(each) && queue.parted.includes(each))
+  const demoted = slow.filter((each) => queue.mirrors.includes(each) && queue.parted.includes(each))
   const available = isBelowMinimum(queue) ? queue.syncSet : [...new Set([...queue.syncSet, ...demoted])]
-  return available.filter((member) => member !== node).length < replicasMin(queue)
+  return available.filter((member) => member !== node && !hung.includes(member)).length < replicasMin(queue)
 }
 
 /** Per request: about 10 KiB of query and 400 KiB of response. */
