@@ -11,6 +11,8 @@ const SIXTEEN_MEGABITS: Rate = { perSecond: 100, bytes: 20_000 }
 const BACKLOG = { count: 20_000, bytes: 1_000 }
 /** Each takes ten seconds on the narrow link. */
 const LARGE_MESSAGES = { count: 2, bytes: 12_000_000 }
+/** Each row starts Warren again, and its code is slow until it has been compiled. */
+const WARM_UP_MS = 8_000
 const HEALTHY_MS = 4_000
 const HANG_MS = 60_000
 const SLOW_MS = 10_000
@@ -68,6 +70,7 @@ function confirms({ fault, leads, types = ['quorum', 'stream'], rate = LIGHT, se
       publishers.push(cleanup.use(await SteadyPublisher.start(cluster.uri(healthy), queue, rate)))
     }
     const measure = (durationMs: number) => Promise.all(publishers.map((each) => each.measure(durationMs)))
+    await sleep(WARM_UP_MS)
     const before = await measure(HEALTHY_MS)
 
     cleanup.use(inject(cluster, degraded, fault))
@@ -87,10 +90,13 @@ function confirms({ fault, leads, types = ['quorum', 'stream'], rate = LIGHT, se
 function newReplica(fault: Fault, backlog = BACKLOG): Row {
   return async (cluster) => {
     const { degraded, healthy } = await chooseNodes(cluster, false)
-    const [queue, other] = [randomUUID(), randomUUID()]
-    await declare(cluster.uri(healthy), queue, { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1 })
+    const [warmUp, queue, other] = [randomUUID(), randomUUID(), randomUUID()]
+    for (const each of [warmUp, queue]) {
+      await declare(cluster.uri(healthy), each, { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1 })
+      await fill(cluster.uri(healthy), each, backlog)
+    }
+    await cluster.addReplica(warmUp, healthy, degraded)
     await declare(cluster.uri(degraded), other, {})
-    await fill(cluster.uri(healthy), queue, backlog)
     using publisher = await SteadyPublisher.start(cluster.uri(healthy), other, LIGHT)
     using _fault = inject(cluster, degraded, fault)
     const copyMs = cluster.addReplica(queue, healthy, degraded)
