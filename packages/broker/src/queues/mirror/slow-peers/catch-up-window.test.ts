@@ -43,6 +43,12 @@ test.each([
   },
 )
 
+test('a copy to a disk with slow syncs sends a megabyte in its fourth round trip', () => {
+  const { time, users } = copy({ bytesPerMs: 100_000, latencyMs: 100 })
+  time.advance(450)
+  expect(users[0].copiedBytes).toBeGreaterThan(1_048_576)
+})
+
 test('the window shrinks when the link becomes narrow', () => {
   const { time, link } = copy({ bytesPerMs: 20_000, latencyMs: 2 })
   time.advance(2000)

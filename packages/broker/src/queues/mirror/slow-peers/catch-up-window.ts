@@ -14,6 +14,8 @@ const BYTES_MIN = 16_384
 const BYTES_MAX = 16_777_216
 /** The window halves in each round trip that has waited longer than this, and doubles below half of it. */
 const QUEUEING_MS_MAX = 100
+/** Up to this size, a window without queueing quadruples. Each round trip takes one or two syncs of the peer. */
+const FAST_GROWTH_BYTES_MAX = 1_048_576
 /** A longer round trip is taken for queueing behind other traffic, which a larger window would make worse. */
 const LATENCY_MS_MAX = 500
 /** The round trip of a larger message shows the throughput, and not the latency. */
@@ -110,8 +112,9 @@ export class CatchUpWindow {
     const queueingMs = tookMs - 2 * this.#latencyMs
     const size = this.#sizeBytes
     const mayGrow = queueingMs < QUEUEING_MS_MAX / 2 && 2 * this.#underWayBytes >= size
+    const growsFast = queueingMs < QUEUEING_MS_MAX / 4 && size + 3 * bytes <= FAST_GROWTH_BYTES_MAX
     if (queueingMs > QUEUEING_MS_MAX) this.#sizeBytes = Math.max(BYTES_MIN, size - Math.ceil(bytes / 2))
-    else if (mayGrow) this.#sizeBytes = Math.min(BYTES_MAX, size + bytes)
+    else if (mayGrow) this.#sizeBytes = Math.min(BYTES_MAX, size + (growsFast ? 3 : 1) * bytes)
   }
 
   #free(user: WindowUser, bytes: number): void {
