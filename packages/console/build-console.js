@@ -13,7 +13,10 @@ const CLONE_SITE = join(root, 'packages', 'console', 'site')
 /** The limit for all files together, after compression. */
 const PACKED_BYTES_MAX = 200_000
 
-/** Replaces the contents of `folder`. Throws if the sources have an error or the result is too large. */
+/**
+ * Replaces the contents of `folder`, and returns the ids of the bundled modules. Throws if the sources have an error or
+ * the result is too large.
+ */
 export async function buildConsole(folder = CLONE_SITE) {
   const { rolldown } = await import('rolldown')
   const bundle = await rolldown({
@@ -39,6 +42,7 @@ export async function buildConsole(folder = CLONE_SITE) {
   const page = readFileSync(join(source, 'index.html'), 'utf8')
   files.set('index.html', page.replace('console.js', script).replace('console.css', sheet).replace('icon.svg', image))
   write(folder, files)
+  return output[0].moduleIds
 }
 
 function named(name, ending, text) {

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { buildConsole } from '../../packages/console/build-console.js'
 import { MESSAGE_PATH_FILE, withPlainMembers } from '../../packages/server/src/process/plain-members.js'
 import { generateProto } from '../generate/generate-proto.js'
+import { BUNDLED_FILE, NOTICES_FILE, noticesOf, packagesOf } from './notices.js'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 /** The tests pass their own folder. */
@@ -36,9 +37,12 @@ const bundler = await import('rolldown').catch((error) => {
   console.log(`dist/ is not built (${error.message}); a clone runs without it`)
 })
 if (bundler !== undefined) {
-  await build(bundler)
+  const programModules = await build(bundler)
   if (process.argv[2] === undefined) await buildConsole()
-  await buildConsole(join(dist, 'site'))
+  const consoleModules = await buildConsole(join(dist, 'site'))
+  const bundled = packagesOf([...programModules, ...consoleModules])
+  writeFileSync(join(dist, BUNDLED_FILE), `${JSON.stringify(bundled)}\n`)
+  writeFileSync(join(dist, NOTICES_FILE), noticesOf(bundled.map((path) => join(root, path))))
 }
 
 /** The bundler does not load on Node.js before 20.19, where npm also skips its native code. Returns true on success. */
@@ -54,6 +58,7 @@ function isDependency(name, importer, isResolved) {
   return !isResolved && importer !== undefined && !/^(?:\.|@warren\/|node:http$)/.test(name)
 }
 
+/** Returns the ids of the bundled modules. */
 async function build({ rolldown }) {
   const sources = Object.entries(PROGRAMS).map(([name, folder]) => [
     name,
@@ -73,7 +78,8 @@ async function build({ rolldown }) {
   rmSync(dist, { recursive: true, force: true })
   // V8 stores a source with two bytes per character if any character, even in a comment, is outside Latin-1.
   const text = { charset: 'ascii', comments: false }
-  await bundle.write({ dir: dist, format: 'esm', sourcemap: true, chunkFileNames: 'shared/[name].js', ...text })
+  const files = { dir: dist, chunkFileNames: 'shared/[name].js' }
+  const { output } = await bundle.write({ format: 'esm', sourcemap: true, ...files, ...text })
   await bundle.close()
   mkdirSync(join(dist, 'bin'))
   // The HTTP API serves this file from the folder of its own code.
@@ -87,4 +93,5 @@ async function build({ rolldown }) {
   copyFileSync(join(root, 'packages/server/src/embedded/api.ts'), join(dist, 'api.d.ts'))
   const types = "export * from './api.js'\nexport declare const startBroker: import('./api.js').StartBroker\n"
   writeFileSync(join(dist, 'index.d.ts'), types)
+  return output.flatMap((file) => file.moduleIds ?? [])
 }
