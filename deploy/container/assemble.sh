@@ -1,11 +1,12 @@
 #!/bin/sh
-# assemble.sh FOLDER: copies the files that Warren needs on Node 24, with the locked production dependencies.
-# Run `npm ci` in the clone first, which builds dist/.
+# assemble.sh FOLDER [DIST]: copies the files that Warren needs on Node 24, with the locked production dependencies.
+# DIST is the bundle. The default is dist/, which `npm ci` builds in the clone.
 set -eu
 cd "$(dirname "$0")/../.."
 to=$1
 mkdir -p "$to/scripts" "$to/bin"
-cp -r dist package.json package-lock.json LICENSE "$to"
+cp -r "${2:-dist}" "$to/dist"
+cp package.json package-lock.json LICENSE "$to"
 cp scripts/with-node-24.js scripts/end-with-starter.js "$to/scripts"
 # npm checks the lock file against the workspace manifests. The packages' code is bundled in dist/.
 for manifest in packages/*/package.json; do

@@ -8,6 +8,8 @@ import { delimiter, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { ended, startedNode } from '@warren/testkit/install'
 import { readFlags, stop } from '../command-line.ts'
+import { startBuild } from '../release/files/build.ts'
+import { buildNpmPackage } from '../release/files/npm-package.ts'
 
 const USAGE = 'Usage: npm run soak -- installed [--only file|git]'
 const ROOT = resolve(import.meta.dirname, '../..')
@@ -31,10 +33,7 @@ if (only !== undefined && only !== 'file' && only !== 'git') stop(USAGE)
 
 const folder = mkdtempSync(join(tmpdir(), 'warren-installed-'))
 try {
-  if (only !== 'git') {
-    const packed = run('npm', ['pack', '--silent', '--pack-destination', folder], ROOT).trim().split('\n').at(-1) ?? ''
-    await tryPackage('file', join(folder, packed))
-  }
+  if (only !== 'git') await tryPackage('file', buildNpmPackage(startBuild(folder, true)))
   // A git URL installs only committed files.
   const commit = only === 'file' ? undefined : wholeHistory()
   if (commit !== undefined) await tryPackage('git', `git+${pathToFileURL(ROOT).href}#${commit}`)
