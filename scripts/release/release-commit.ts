@@ -1,9 +1,31 @@
 // A release is the commit with the subject `Release VERSION`. Every other commit has a version that ends with `-dev`.
 import { execFileSync } from 'node:child_process'
 
+/** Releases without this file cannot build their files. */
+const BUILDER = 'scripts/release/files/main.ts'
+
+function gitIn(root: string): (...args: string[]) => string {
+  return (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
+}
+
+/** Returns the newest release in the history, if it can be published. Throws if its tag names another commit. */
+export function newestRelease(root: string): { version: string; commit: string } | undefined {
+  const git = gitIn(root)
+  const log = git('log', '--topo-order', '--format=%H %s', '--grep=^Release [0-9]')
+  const [, commit, version] = /^(\w+) Release (\d+\.\d+\.\d+)$/m.exec(log) ?? []
+  if (commit === undefined || version === undefined || git('ls-tree', commit, BUILDER) === '') return undefined
+
+  const stated = (JSON.parse(git('show', `${commit}:package.json`)) as { version: string }).version
+  if (stated !== version) throw new Error(`The commit "Release ${version}" has the version ${stated}.`)
+  const tag = `v${version}`
+  if (git('tag', '--list', tag) !== '' && git('rev-parse', `refs/tags/${tag}^{commit}`) !== commit)
+    throw new Error(`The tag ${tag} does not name the commit "Release ${version}", which is ${commit}.`)
+  return { version, commit }
+}
+
 /** Returns what is wrong with the version of the commit that is checked out in `root`, or undefined. */
 export function versionProblem(root: string): string | undefined {
-  const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
+  const git = gitIn(root)
 
   // The manual finds a release by the beginning of its subject.
   const subjects = git('log', '--format=%s', '--grep=^Release [0-9]')
