@@ -93,7 +93,7 @@ function mountTmpfs(): string {
   return folder
 }
 
-/** The steps cannot share `dist/`, because the step `installed` rebuilds it. */
+/** The steps cannot share `dist/`, which may be older than the sources. */
 function packageBundle(): string {
   const { dist, remove } = buildBundle({ isAsShipped: true })
   process.once('exit', remove)

@@ -20,7 +20,8 @@ const FORMATION_FILES = [
   'packages/config/src/cluster/',
 ]
 const CHART_FILES = ['deploy/helm/', 'deploy/kubernetes/', 'deploy/compose/', 'test/containers/']
-const SERVICE_FILES = ['deploy/warren', 'deploy/ctl', 'packages/docs/install.md', 'test/service/']
+const SERVICE_FILES = ['deploy/warren', 'deploy/ctl', 'deploy/debian/', 'packages/docs/install.md', 'test/service/']
+const RELEASE_FILES = [...PACKAGE_FILES, 'scripts/release/files/', 'deploy/container/assemble.sh']
 const ALERT_FILES = ['deploy/prometheus-alerts.yml', 'packages/docs/alerts.md', 'packages/testkit/src/drill/']
 const GROUP_FILES = ['packages/server/src/group/', 'packages/server/src/node/group/']
 /** The conformance tests of all five protocols that run on real processes. */
@@ -120,7 +121,6 @@ function processSteps(): JobStep[] {
     when: GROUP_FILES,
     env: { WARREN_TEST_GROUP: '4' },
   })
-  // The manual's examples import `dist/`, so they must not run while `installed` rebuilds it.
   return [...shards, onGroup, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 300 })]
 }
 
@@ -130,7 +130,14 @@ function packageSteps(): JobStep[] {
   return [
     { name: 'own-version', command: ownVersion, seconds: 5, cores: 1, when: 'always' },
     { name: 'node-release', command: nodeRelease, seconds: 5, cores: 1, when: 'always' },
-    soak('installed', { seconds: 190, when: PACKAGE_FILES, usesPackageBundle: false }),
+    soak('installed', { seconds: 190, when: RELEASE_FILES, usesPackageBundle: false }),
+    soak('service files', {
+      name: 'release-files',
+      seconds: 150,
+      when: RELEASE_FILES,
+      needs: ['debian'],
+      usesPackageBundle: false,
+    }),
     soak('node-versions', {
       seconds: 250,
       when: [...PACKAGE_FILES, 'scripts/bootstrap.js'],
@@ -151,7 +158,7 @@ function packageSteps(): JobStep[] {
 function deploymentSteps(): JobStep[] {
   return [
     soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
-    soak('service', { seconds: 750, when: SERVICE_FILES, needs: ['debian'] }),
+    soak('service', { seconds: 750, when: SERVICE_FILES, needs: ['debian'], usesPackageBundle: false }),
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
     soak('zones', { seconds: 120, needs: ['debian'] }),

@@ -7,10 +7,7 @@ import { installDebianPackages } from '@warren/testkit/install'
 const EXCLUDED_FOLDERS = ['/usr/share/doc', '/usr/share/man', '/usr/share/locale']
 const CA_FILE = '/etc/ssl/certs/ca-certificates.crt'
 
-/**
- * Fills `root` with what the official Node.js image contains: a minimal Debian 12, and this process's Node.js with npm
- * in /usr/local. Its npm uses this machine's registry and CA certificates.
- */
+/** Fills `root` with a minimal Debian 12. */
 export function makeDebianRoot(root: string, packages: readonly string[] = []): void {
   installDebianPackages(['mmdebstrap'])
   const options = [
@@ -23,8 +20,15 @@ export function makeDebianRoot(root: string, packages: readonly string[] = []): 
   ]
   // The private namespace removes the mounts of an interrupted run.
   execFileSync('unshare', ['--mount', 'mmdebstrap', ...options, 'bookworm', root], { stdio: 'inherit' })
+}
 
+/**
+ * Adds this process's Node.js with npm to /usr/local of `root`, as in the official Node.js image. That npm uses this
+ * machine's registry and CA certificates.
+ */
+export function addNodeJs(root: string): void {
   const local = join(root, 'usr/local')
+  mkdirSync(join(local, 'bin'), { recursive: true })
   copyFileSync(process.execPath, join(local, 'bin/node'))
   const npm = realpathSync(execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim())
   cpSync(dirname(dirname(npm)), join(local, 'lib/node_modules/npm'), { recursive: true, dereference: true })

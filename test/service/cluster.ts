@@ -2,21 +2,10 @@
 import assert from 'node:assert/strict'
 import { until } from '@warren/testkit/nodes'
 import { passed } from '../containers/programs.ts'
-import { type Machine, type Site, WAIT_MS } from './machine.ts'
+import { Machine, type Site, WAIT_MS } from './machine.ts'
 import { example } from './manual.ts'
-import { NEXT_MARK } from './repository.ts'
-import {
-  bodiesOf,
-  consolePage,
-  get,
-  machineWithClone,
-  machineWithSharedClone,
-  PASSWORD,
-  publish,
-  shareClone,
-  upgrade,
-  withChannel,
-} from './service.ts'
+import { NEXT_MARK, nextVersion } from './release.ts'
+import { bodiesOf, consolePage, get, PASSWORD, publish, upgrade, withChannel } from './service.ts'
 
 type Three = readonly [Machine, Machine, Machine]
 
@@ -27,12 +16,11 @@ const QUORUM = ['quorum-1', 'quorum-2', 'quorum-3']
 const REPLICATED = [...MIRRORED, ...QUORUM]
 
 export async function checkCluster(site: Site): Promise<void> {
-  const { current, next } = site.commits
-  const first = await machineWithClone(site, 'node-1', current).then(install)
-  await shareClone(first)
-  const [second, third] = await Promise.all([
-    machineWithSharedClone(site, 'node-2', current).then(install),
-    machineWithSharedClone(site, 'node-3', current).then(install),
+  const next = nextVersion(site.version)
+  const [first, second, third] = await Promise.all([
+    install(site, 'node-1'),
+    install(site, 'node-2'),
+    install(site, 'node-3'),
   ])
   await form([first, second, third])
   await declareQueues([first, second, third])
@@ -40,7 +28,7 @@ export async function checkCluster(site: Site): Promise<void> {
   await upgradeAll([first, second, third], next)
 
   await third.destroy()
-  const replacement = machineWithSharedClone(site, 'node-3', next).then(install)
+  const replacement = install(site, 'node-3', next)
   replacement.catch(() => undefined) // `replace` reports the failure.
   const machines = [first, second, await replace(first, replacement)] as const
   await replaceByDiscovery(machines)
@@ -55,8 +43,10 @@ export async function checkCluster(site: Site): Promise<void> {
 }
 
 /** Each machine is a zone. The label takes effect at the node's next start. */
-async function install(machine: Machine): Promise<Machine> {
-  await machine.run(example('install.md', 'Running as a systemd service'))
+async function install(site: Site, host: Machine['host'], version = site.version): Promise<Machine> {
+  const machine = await Machine.boot(site, host)
+  await machine.run('ln -s /srv/shared/next/* .')
+  await machine.run(example('install.md', 'Running as a systemd service'), { VERSION: version })
   await machine.run(`echo 'node.zone = zone-of-${machine.host}' >>${CONFIGURATION}`)
   return machine
 }
@@ -104,15 +94,19 @@ async function backUp(machine: Machine): Promise<void> {
   passed('backup.md saves a backup in /var/backups and restores a queue from it')
 }
 
-async function upgradeAll(machines: Three, release: string): Promise<void> {
+async function upgradeAll(machines: Three, version: string): Promise<void> {
   for (const machine of machines) {
-    await upgrade(machine, release, machines.length)
+    // The operator has stopped the node, so the package must not start it.
+    const installation = `VERSION=${version}
+      ${example('install.md', 'Upgrading and removing')}
+      test "$(systemctl is-active warren)" = inactive`
+    await upgrade(machine, installation, machines.length)
     assert.match(await consolePage(machine), new RegExp(NEXT_MARK))
     assert.equal(await machine.run('systemctl show --value --property Description warren'), `${NEXT_MARK}\n`)
     await publish(machine.address, REPLICATED, `${machine.host} upgraded`)
   }
   await machines[0].run(`${example('upgrading.md', 'Rolling upgrade', 1)}\nctl rebalance all`)
-  passed('upgrading.md upgrades the code, the console and the unit, node by node')
+  passed('a newer package upgrades the code, the console and the unit, node by node')
 }
 
 /** The manual names the nodes as `npm start` does. */

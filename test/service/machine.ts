@@ -4,19 +4,20 @@ import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { until } from '@warren/testkit/nodes'
-import type { Commits } from './repository.ts'
 
 /** The parts that all machines share. */
 export interface Site {
   readonly folder: string
   readonly debianRoot: string
-  readonly repository: string
+  /** The machines have this folder at /srv/shared. */
+  readonly shared: string
   readonly npmCache: string
   readonly cgroup: string
-  readonly commits: Commits
+  readonly version: string
+  readonly parts: readonly string[]
 }
 
-const HOSTS = ['node-1', 'node-2', 'node-3', 'single', 'balancer'] as const
+const HOSTS = ['node-1', 'node-2', 'node-3', 'single', 'balancer', 'package', 'archive', 'neighbour'] as const
 type Host = (typeof HOSTS)[number]
 
 const BRIDGE = 'machines'
@@ -27,7 +28,16 @@ const BRIDGE = 'machines'
 const BRIDGE_MAC_ADDRESS = '02:00:00:00:00:fe'
 const OUTER_NETWORK = '/var/outer-network'
 /** Only these programs use the real machine's network. Scripts of the same name precede them on the PATH. */
-const REGISTRY_CLIENTS = { npm: '/usr/local/bin/npm', 'apt-get': '/usr/bin/apt-get' }
+const REGISTRY_CLIENTS = {
+  npm: `exec nsenter --net=${OUTER_NETWORK} /usr/local/bin/npm "$@"`,
+  // The scripts of a package must see the machine's own network, and a package in a file needs no other.
+  'apt-get': `case $* in
+      update*) exec nsenter --net=${OUTER_NETWORK} /usr/bin/apt-get "$@" ;;
+      *.deb) ;;
+      install*) nsenter --net=${OUTER_NETWORK} /usr/bin/apt-get --download-only "$@" || exit ;;
+    esac
+    exec /usr/bin/apt-get "$@"`,
+}
 const ENVIRONMENT = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   HOME: '/root',
@@ -56,18 +66,19 @@ export class Machine {
   readonly address: string
   /** The parent of systemd. */
   readonly #process: ChildProcess
+  /** The variables that the manual asks its reader to set. */
+  readonly #variables: Readonly<Record<string, string>>
   #systemdPid = ''
 
   private constructor(site: Site, host: Host) {
     this.host = host
     this.address = addressOf(host)
+    this.#variables = { VERSION: site.version, ARCH: process.arch }
     const folder = mkdtempSync(join(site.folder, `${host}-`))
     const cgroup = mkdtempSync(join(site.cgroup, `${host}-`))
-    const shared = join(site.folder, 'shared')
-    for (const path of [site.npmCache, shared]) mkdirSync(path, { recursive: true })
+    mkdirSync(site.npmCache, { recursive: true })
     const mounts = [
-      [site.repository, '/srv/warren.git'],
-      [shared, '/srv/shared'],
+      [site.shared, '/srv/shared'],
       [site.npmCache, '/root/.npm'],
       [join(site.folder, 'outer-network'), OUTER_NETWORK],
     ]
@@ -77,6 +88,7 @@ export class Machine {
     this.#process = spawn('sh', [...inCgroup, ...unshare, ...boot], { stdio: ['ignore', 'ignore', 'inherit'] })
   }
 
+  /** The files of the release are in /root, as after a download. */
   static async boot(site: Site, host: Host): Promise<Machine> {
     const machine = new Machine(site, host)
     await machine.#awaitSystemd()
@@ -89,18 +101,21 @@ export class Machine {
     const hosts = HOSTS.map((name) => `${addressOf(name)} ${name}\n`)
     await machine.write('/etc/hosts', `127.0.0.1 localhost\n${hosts.join('')}`)
 
-    for (const [name, program] of Object.entries(REGISTRY_CLIENTS)) {
-      await machine.write(`/usr/local/sbin/${name}`, `#!/bin/sh\nexec nsenter --net=${OUTER_NETWORK} ${program} "$@"\n`)
-      await machine.run(`chmod +x /usr/local/sbin/${name}`)
-    }
+    await machine.addRegistryClient('apt-get')
+    await machine.run('ln -s /srv/shared/release/* .')
     return machine
+  }
+
+  async addRegistryClient(name: keyof typeof REGISTRY_CLIENTS): Promise<void> {
+    await this.write(`/usr/local/sbin/${name}`, `#!/bin/sh\n${REGISTRY_CLIENTS[name]}\n`)
+    await this.run(`chmod +x /usr/local/sbin/${name}`)
   }
 
   /** Runs a script as root in /root. Resolves with its standard output, and rejects when one of its commands fails. */
   run(script: string, variables: Readonly<Record<string, string>> = {}, input = ''): Promise<string> {
     const enter = ['--target', this.#systemdPid, '--mount', '--pid', '--net', '--uts', '--ipc']
     const shell = ['env', '--chdir=/root', 'bash', '--norc', '-e', '-u', '-o', 'pipefail', '-c', script]
-    const options = { env: { ...ENVIRONMENT, ...variables }, timeout: WAIT_MS }
+    const options = { env: { ...ENVIRONMENT, ...this.#variables, ...variables }, timeout: WAIT_MS }
     return new Promise((resolve, reject) => {
       const child = execFile('nsenter', [...enter, ...shell], options, (error, stdout, stderr) => {
         if (error === null) resolve(stdout)
@@ -116,7 +131,9 @@ export class Machine {
   }
 
   journal(): Promise<string> {
-    return this.run(`journalctl --no-pager --unit 'warren*' --unit haproxy --lines ${JOURNAL_LINES}`)
+    return this.run(
+      `journalctl --no-pager --unit 'warren*' --unit haproxy --unit rabbitmq-server --lines ${JOURNAL_LINES}`,
+    )
   }
 
   /** Ends every process of the machine at once, as a power failure does. */

@@ -1,14 +1,17 @@
-// `npm run soak -- service`: runs the manual's commands for the systemd service on Debian machines, each of which has
-// systemd as its process 1. It needs root, and reaches only the package registries.
+// `npm run soak -- service [PART...]`: installs a release's files with the manual's commands on Debian machines, each of
+// which has systemd as its process 1 and no Node.js. It needs root, and reaches only the package registries.
+// WARREN_RELEASE_FILES names a folder with the output of `npm run package`. Otherwise the run builds the files.
 // WARREN_DEBIAN_ROOT names a folder that keeps the machines' root file system for later runs.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { installDebianPackages } from '@warren/testkit/install'
 import { namespacesRefusal } from '@warren/testkit/network'
-import { makeDebianRoot } from '../containers/debian.ts'
+import { addNodeJs, makeDebianRoot } from '../containers/debian.ts'
+import { PARTS } from './parts.ts'
+import { makeNextPackage, provideRelease } from './release.ts'
 import { makeRepository } from './repository.ts'
 
 /**
@@ -24,6 +27,11 @@ wait $!; status=$?
 for attempt in 1 2 3 4 5 6 7 8 9 10; do find "$cgroup" -depth -type d -delete 2>/dev/null && break; sleep 1; done
 exit $status`
 
+const parts = process.argv.length > 2 ? [...new Set(process.argv.slice(2))] : Object.keys(PARTS)
+if (!parts.every((part) => Object.hasOwn(PARTS, part))) {
+  console.error(`Usage: npm run soak -- service [${Object.keys(PARTS).join('] [')}]`)
+  process.exit(64)
+}
 if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new Error('this run needs Debian and root')
 installDebianPackages(['iproute2'])
 const refusal = namespacesRefusal()
@@ -42,13 +50,19 @@ async function run(): Promise<number> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stopMachines())
 
   const debianRoot = process.env['WARREN_DEBIAN_ROOT'] || join(folder, 'debian')
-  if (!existsSync(debianRoot)) makeDebianRoot(debianRoot, ['systemd', 'git'])
-  const repository = join(folder, 'warren.git')
-  const commits = makeRepository(repository)
+  if (!existsSync(debianRoot)) makeDebianRoot(debianRoot, ['systemd'])
+  const shared = join(folder, 'shared')
+  mkdirSync(shared)
+  const version = provideRelease(shared)
+  if (parts.includes('cluster')) makeNextPackage(shared, version)
+  if (parts.includes('single')) {
+    addNodeJs(join(shared, 'node'))
+    makeRepository(join(shared, 'warren.git'))
+  }
   const npmCache = execFileSync('npm', ['config', 'get', 'cache'], { encoding: 'utf8' }).trim()
-  console.log(`${(performance.now() / 1000).toFixed(0)} s to prepare Debian and the repository`)
+  console.log(`${(performance.now() / 1000).toFixed(0)} s to prepare Debian and the files`)
 
-  const site = { folder, debianRoot, repository, npmCache, commits }
+  const site = { folder, debianRoot, shared, npmCache, version, parts }
   const command = [process.execPath, join(import.meta.dirname, 'isolated.ts'), JSON.stringify(site)]
   const args = ['--mount', 'sh', '-c', ISOLATE, 'sh', folder, `warren-service-${process.pid}`, ...command]
   const child = spawn('unshare', args, { stdio: 'inherit' })

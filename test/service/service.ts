@@ -1,37 +1,28 @@
 // Installs the service on a machine, and uses it as a client does.
 import assert from 'node:assert/strict'
 import { type ConfirmChannel, connect } from 'amqplib'
-import { Machine, type Site } from './machine.ts'
+import type { Machine } from './machine.ts'
 import { example } from './manual.ts'
 
 export const PASSWORD = 'the-password-of-admin'
+export const ADD_ADMIN = `ctl add_user admin ${PASSWORD} && ctl set_permissions admin '.*' '.*' '.*'`
+export const INSTALL_PACKAGE = 'apt-get install -y ./warren_"$VERSION"_"$(dpkg --print-architecture)".deb'
 
-/** Boots a machine that has a clone in /opt/warren. */
-export async function machineWithClone(site: Site, host: Machine['host'], commit: string): Promise<Machine> {
-  const machine = await Machine.boot(site, host)
-  await machine.run(`git clone --quiet --no-checkout /srv/warren.git /opt/warren
-    git -C /opt/warren checkout --quiet --detach ${commit}`)
-  return machine
-}
-
-/** Saves the installed clone of a machine for `machineWithSharedClone`. */
-export async function shareClone(machine: Machine): Promise<void> {
-  await machine.run('cp -a /opt/warren /srv/shared/')
-}
-
-/** Its clone already has the npm packages, which saves most of the time that the installation takes. */
-export async function machineWithSharedClone(site: Site, host: Machine['host'], commit: string): Promise<Machine> {
-  const machine = await Machine.boot(site, host)
-  await machine.run(`cp -a /srv/shared/warren /opt/ && git -C /opt/warren checkout --quiet --detach ${commit}`)
-  return machine
-}
-
-/** Runs the node-by-node commands, and installs the release where their comment says so. */
-export async function upgrade(machine: Machine, release: string, nodeCount: number): Promise<void> {
+/** Runs the node-by-node commands, with `installation` where their comment says to install the new version. */
+export async function upgrade(machine: Machine, installation: string, nodeCount: number): Promise<void> {
   const [before, after] = example('operations.md', 'Upgrading, node by node').split(/^# Install the new version.*$/m)
   assert(after !== undefined, 'the commands do not say when to install the new version')
-  const script = [before, example('upgrading.md', 'Rolling upgrade'), after].join('\n')
-  await machine.run(script.replace('await_online_nodes 3', `await_online_nodes ${nodeCount}`), { RELEASE: release })
+  const script = [before, installation, after].join('\n')
+  await machine.run(script.replace('await_online_nodes 3', `await_online_nodes ${nodeCount}`))
+}
+
+/** Resolves with two words, such as `enabled active`. */
+export async function serviceState(machine: Machine): Promise<string> {
+  return (await machine.run('echo $(systemctl is-enabled warren) $(systemctl is-active warren)')).trim()
+}
+
+export function mainPid(machine: Machine, unit: string): Promise<string> {
+  return machine.run(`systemctl show --value --property MainPID ${unit}`)
 }
 
 /** Sends one request on a new connection, because a kept one can belong to a process or machine that has ended. */
@@ -67,6 +58,12 @@ export function publish(address: string, queues: readonly string[], body: string
     for (const queue of queues) channel.sendToQueue(queue, Buffer.from(body), { persistent: true })
     return channel.waitForConfirms()
   })
+}
+
+/** Declares the queue `orders`, and resolves when the node has confirmed a message to it. */
+export async function publishOrder({ address }: Machine, body: string): Promise<void> {
+  await withChannel(address, (channel) => channel.assertQueue('orders'))
+  await publish(address, ['orders'], body)
 }
 
 /** Returns the bodies of a queue's messages, and leaves the messages in the queue. */

@@ -1,18 +1,31 @@
-// One machine: the upgrade of a released installation, the sandbox, HAProxy in front of it, a node group, and the
-// template unit.
+// One machine: the upgrade of a released clone, its move to the package, the sandbox, HAProxy in front of it, a node
+// group, and the template unit.
 import assert from 'node:assert/strict'
 import { until } from '@warren/testkit/nodes'
 import { passed } from '../containers/programs.ts'
 import { Machine, type Site, WAIT_MS } from './machine.ts'
 import { blocksOf, example } from './manual.ts'
-import { bodiesOf, consolePage, machineWithClone, PASSWORD, publish, upgrade, withChannel } from './service.ts'
+import {
+  ADD_ADMIN,
+  bodiesOf,
+  consolePage,
+  INSTALL_PACKAGE,
+  mainPid,
+  PASSWORD,
+  publish,
+  publishOrder,
+  serviceState,
+  upgrade,
+  withChannel,
+} from './service.ts'
 
 /** On the scale of `systemd-analyze security`, where a unit without a sandbox has more than 90. */
 const EXPOSURE_MAX = 25
 
 export async function checkSingleMachine(site: Site): Promise<void> {
-  const machine = await machineWithClone(site, 'single', site.commits.released)
-  await upgradeRelease(machine, site.commits.current)
+  const machine = await Machine.boot(site, 'single')
+  await upgradeClone(machine)
+  await moveToPackage(machine)
   await checkSandbox(machine)
   await checkBalancer(site, machine)
   await checkNodeGroup(machine)
@@ -21,18 +34,44 @@ export async function checkSingleMachine(site: Site): Promise<void> {
 }
 
 /** The release is installed as its own manual says. */
-async function upgradeRelease(machine: Machine, current: string): Promise<void> {
+async function upgradeClone(machine: Machine): Promise<void> {
+  await machine.addRegistryClient('npm')
+  await machine.run(`cp -a /srv/shared/node/usr/local /usr/
+    apt-get update -qq && apt-get install -qq --no-install-recommends git
+    git clone --quiet --branch released /srv/shared/warren.git /opt/warren`)
   const page = await machine.run('cat /opt/warren/packages/docs/install.md')
   for (const { script } of blocksOf(page, 'Running as a systemd service')) await machine.run(script)
-  await machine.run(`ctl add_user admin ${PASSWORD} && ctl set_permissions admin '.*' '.*' '.*'`)
-  await withChannel(machine.address, (channel) => channel.assertQueue('orders'))
-  await publish(machine.address, ['orders'], 'from the release')
+  await machine.run(ADD_ADMIN)
+  await publishOrder(machine, 'from the release')
 
-  await upgrade(machine, current, 1)
+  await upgrade(machine, `RELEASE=current\n${example('upgrading.md', 'Rolling upgrade')}`, 1)
   await consolePage(machine)
   assert.deepEqual(await bodiesOf(machine.address, 'orders'), ['from the release'])
   assert.equal(await machine.run('git -C /opt/warren status --porcelain'), '')
-  passed('an installation of 0.3.0 is upgraded with its messages, and then has a console')
+  passed('a clone of 0.3.0 is upgraded with its messages, and then has a console')
+}
+
+async function moveToPackage(machine: Machine): Promise<void> {
+  const pid = await mainPid(machine, 'warren')
+  await machine.run(`echo 'heartbeat = 47' >/etc/warren/warren.conf
+    ${INSTALL_PACKAGE}
+    apt-get purge -y warren`)
+  assert.equal(await serviceState(machine), 'enabled active')
+  assert.equal(await mainPid(machine, 'warren'), pid, "the package leaves the clone's service alone")
+
+  await upgrade(machine, example('install.md', 'Moving from a clone to the package'), 1)
+  await machine.run('rm -r /opt/warren /usr/local/bin/node')
+  assert.match(
+    await machine.run(`readlink /proc/${(await mainPid(machine, 'warren')).trim()}/exe`),
+    /^\/usr\/lib\/warren\//,
+  )
+  assert.equal(
+    await machine.run('readlink -f /etc/systemd/system/*.wants/warren.service'),
+    '/usr/lib/systemd/system/warren.service\n',
+  )
+  assert.equal(await machine.run('cat /etc/warren/warren.conf'), 'heartbeat = 47\n')
+  assert.deepEqual(await bodiesOf(machine.address, 'orders'), ['from the release'])
+  passed('the service moves from the clone to the package, with its messages and its configuration')
 }
 
 async function checkSandbox(machine: Machine): Promise<void> {
@@ -55,7 +94,7 @@ async function checkSandbox(machine: Machine): Promise<void> {
   passed(`the sandbox allows the logs and a drop-in's exceptions: ${await exposure(machine, 'warren.service')}`)
 
   // Node.js ends the name of a cache with the user id.
-  await machine.run('ls /opt/warren/node_modules/.cache/compiled/*-0/* /var/cache/warren/*-"$(id -u warren)"/*')
+  await machine.run('ls /var/cache/warren-root/compiled/*-0/* /var/cache/warren/*-"$(id -u warren)"/*')
   await machine.run('cd /tmp && runuser -u warren -- ctl export_definitions own.json && test -s /tmp/own.json')
   await machine.run('ctl rotate_cookie && ctl ping')
   passed('ctl works for root and for the user warren, and both have a compile cache')
@@ -77,7 +116,7 @@ async function exposure(machine: Machine, unit: string): Promise<string> {
 
 async function checkBalancer(site: Site, node: Machine): Promise<void> {
   const balancer = await Machine.boot(site, 'balancer')
-  const configuration = await node.run('cat /opt/warren/deploy/haproxy.cfg')
+  const configuration = await node.run('cat /usr/lib/warren/deploy/haproxy.cfg')
   await balancer.run('mkdir deploy && apt-get update -qq')
   await balancer.write('deploy/haproxy.cfg', configuration.replace(/rmq-broker-test-\d+:/g, `${node.host}:`))
   await balancer.run(example('clustering.md', 'Load balancing with HAProxy'))
@@ -98,8 +137,7 @@ async function checkNodeGroup(machine: Machine): Promise<void> {
 
 async function checkTemplate(machine: Machine): Promise<void> {
   await machine.run('systemctl disable --now warren')
-  await machine.run(`install -m 644 /opt/warren/deploy/warren@.service /etc/systemd/system/
-    install -D -m 644 /opt/warren/deploy/nodes.conf /etc/warren/nodes.conf
+  await machine.run(`install -m 644 /usr/lib/warren/deploy/nodes.conf /etc/warren/nodes.conf
     systemctl enable --now warren@01 warren@02
     ctl -n rabbit02 join_cluster --ram rabbit01@single`)
   assert.equal(await machine.run('systemd-analyze verify warren.service warren@01.service 2>&1'), '')

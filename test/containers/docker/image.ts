@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { makeDebianRoot } from '../debian.ts'
+import { addNodeJs, makeDebianRoot } from '../debian.ts'
 import { present, ROOT } from '../programs.ts'
 import { Engine } from './engine.ts'
 
@@ -19,6 +19,7 @@ const BUILD_MS = 900_000
 export function importBaseImage(engine: Engine, folder: string): void {
   const root = join(folder, 'base')
   makeDebianRoot(root)
+  addNodeJs(root)
   const path = 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
   const script = 'tar -C "$1" -c . | docker import --change "$2" - "$3"'
   execFileSync('bash', ['-o', 'pipefail', '-c', script, 'bash', root, path, BASE_IMAGE], { env: engine.environment })
