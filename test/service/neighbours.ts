@@ -5,7 +5,8 @@ import { Machine, type Site } from './machine.ts'
 import { example } from './manual.ts'
 import { ADD_ADMIN, bodiesOf, INSTALL_PACKAGE, mainPid, publishOrder, serviceState } from './service.ts'
 
-const INSTALL_RABBITMQ = 'apt-get install -qq --no-install-recommends rabbitmq-server'
+/** The machines have no /sbin/init, without which the scripts of RabbitMQ's package neither start nor stop it. */
+const INSTALL_RABBITMQ = 'apt-get install -qq --no-install-recommends rabbitmq-server\nsystemctl start rabbitmq-server'
 /** The name, owner, mode, time and content of RabbitMQ's data and configuration. */
 const RABBITMQ_FILES = 'tar --sort=name -cf - -C / etc/rabbitmq var/lib/rabbitmq | sha256sum'
 const ADD_ADMIN_AS_IN_RABBITMQ = ADD_ADMIN.replaceAll('ctl ', 'rabbitmqctl ')
@@ -37,7 +38,7 @@ async function checkRefusals(machine: Machine): Promise<void> {
 }
 
 async function installBesideRabbitmq(machine: Machine): Promise<void> {
-  await machine.run(`apt-get update -qq && ${INSTALL_RABBITMQ}\n${ADD_ADMIN_AS_IN_RABBITMQ}`)
+  await machine.run(`apt-get update -qq\n${INSTALL_RABBITMQ}\n${ADD_ADMIN_AS_IN_RABBITMQ}`)
   await publishOrder(machine, 'in RabbitMQ')
   const pid = await mainPid(machine, 'rabbitmq-server')
 
@@ -52,7 +53,7 @@ async function installBesideRabbitmq(machine: Machine): Promise<void> {
 }
 
 async function replaceRabbitmq(machine: Machine): Promise<void> {
-  await machine.run('apt-get remove -y rabbitmq-server')
+  await machine.run('systemctl stop rabbitmq-server && apt-get remove -y rabbitmq-server')
   const files = await machine.run(RABBITMQ_FILES)
   await machine.run(example('install.md', 'Running as a systemd service'))
   await machine.run(example('install.md', "RabbitMQ's command names"))
@@ -72,8 +73,7 @@ async function replaceRabbitmq(machine: Machine): Promise<void> {
 }
 
 async function returnToRabbitmq(machine: Machine): Promise<void> {
-  await machine.run(`${INSTALL_RABBITMQ} && systemctl start rabbitmq-server
-    apt-get purge -y warren warren-rabbitmq-commands`)
+  await machine.run(`${INSTALL_RABBITMQ}\napt-get purge -y warren warren-rabbitmq-commands`)
   await expectRabbitmq(machine)
   assert.equal(await machine.run("find /usr/bin /usr/sbin -lname '*warren*'"), '')
   passed("RabbitMQ can be installed again over Warren's command names, and still has its message")
