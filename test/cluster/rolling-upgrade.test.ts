@@ -107,11 +107,11 @@ test('the Kubernetes manifest waits for the same queues as the manual before it 
 /** CI selects the last release for every commit, and runs the others in rotation. */
 const COMMITS = process.env['WARREN_UPGRADE_FROM']?.split(',') ?? RELEASES.map(({ commit }) => commit)
 
-test('every release in the manual is in the list from which the upgrade tests start', () => {
-  const page = readFileSync(join(ROOT, 'packages/docs/upgrading.md'), 'utf8')
+test('every release in the changelog is in the list from which the upgrade tests start', () => {
+  const page = readFileSync(join(ROOT, 'packages/docs/changelog.md'), 'utf8')
   const { version: current } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   // The commit of a release cannot contain its own hash.
-  const listed = (page.match(/(?<=^\| )\d+\.\d+\.\d+/gm) ?? []).filter((version) => version !== current)
+  const listed = (page.match(/(?<=^## )\d+\.\d+\.\d+$/gm) ?? []).filter((version) => version !== current.split('-')[0])
   expect(listed.reverse()).toEqual(RELEASES.map(({ version }) => version))
 })
 
