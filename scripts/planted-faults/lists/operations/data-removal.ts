@@ -17,9 +17,18 @@ export const DATA_REMOVAL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('data', `${QUEUES}/standby/fetching/replica-restore.ts`, POWER_CUTS, {
     'a-restore-ends-before-its-sync': ['messageLog.durableSequence < appendedSequence', 'false', 'RESORT-2'],
   }),
-  ...faultsIn('data', `${QUEUES}/standby/fetching/message-repair.ts`, POWER_CUTS, {
-    'a-repair-revives-a-message': ['holder?.positionOf(target.index) === position', 'holder !== undefined', 'REPAIR-7'],
-  }),
+  ...faultsIn(
+    'data',
+    `${QUEUES}/standby/fetching/message-repair.ts`,
+    `${QUEUES}/standby/fetching/message-repair.test.ts`,
+    {
+      'a-repair-revives-a-message': [
+        'holder?.positionOf(target.index) === position',
+        'holder !== undefined',
+        'REPAIR-7',
+      ],
+    },
+  ),
   ...faultsIn('data', 'packages/standby/src/queue-restorer.ts', 'packages/sim/src/sites/forced-start.test.ts', {
     'any-restore-gives-up-the-standby': ["restoreCause?.kind !== 'forcedStart'", 'false', 'RESORT-6', 'RESORT-12'],
   }),
