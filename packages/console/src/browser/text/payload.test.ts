@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { bytesOf, compressionOf, decodedText, hexDump } from './payload.ts'
+import { bytesOf, compressionOf, decodedText, hexDump, lineBlocks } from './payload.ts'
 
 test('only valid UTF-8 is decoded as text', () => {
   const bytes = bytesOf(Buffer.from('Grüße 🐇').toString('base64'))
@@ -10,6 +10,13 @@ test('only valid UTF-8 is decoded as text', () => {
 
 test('binary data is shown as a hex dump', () => {
   expect(hexDump(new TextEncoder().encode('Hello\n'))).toBe(`00000000  48 65 6c 6c 6f 0a${' '.repeat(32)}Hello.`)
+})
+
+test('a long text is split after every 200th line, and no character is lost', () => {
+  const lines = (count: number): string => 'line\n'.repeat(count)
+  expect(lineBlocks(`${lines(401)}the end`)).toEqual([lines(200), lines(200), 'line\nthe end'])
+  expect(lineBlocks(lines(200))).toEqual([lines(200)])
+  expect(lineBlocks('')).toEqual([])
 })
 
 test('compression is detected from the content encoding or the magic number', () => {

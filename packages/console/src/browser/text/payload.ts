@@ -2,6 +2,8 @@
 
 const HEX_LINES_MAX = 4_096
 const LINE_BYTES = 16
+/** A few screens. The rule `.payload > span` reserves the height of this many lines. */
+const BLOCK_LINES = 200
 
 export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
   const binary = atob(base64)
@@ -29,6 +31,17 @@ export function hexDump(bytes: Uint8Array): string {
     lines.push(`${at.toString(16).padStart(8, '0')}  ${hexBytes.padEnd(LINE_BYTES * 3 - 1)}  ${text}`)
   }
   return lines.join('\n')
+}
+
+/** Splits `text` after line ends. Only the last block has fewer than `BLOCK_LINES` lines. */
+export function lineBlocks(text: string): string[] {
+  const blocks: string[] = []
+  for (let start = 0, end = 0; start < text.length; start = end) {
+    for (let line = 0; line < BLOCK_LINES && end < text.length; line += 1)
+      end = text.indexOf('\n', end) + 1 || text.length
+    blocks.push(text.slice(start, end))
+  }
+  return blocks
 }
 
 /** The node decompresses `br` and `zstd`, because browsers cannot. */

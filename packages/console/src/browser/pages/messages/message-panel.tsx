@@ -14,7 +14,7 @@ import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
 import { messageNumber } from '../../text/message-number.ts'
-import { bytesOf, type Compression, compressionOf, decodedText, hexDump } from '../../text/payload.ts'
+import { bytesOf, type Compression, compressionOf, decodedText, hexDump, lineBlocks } from '../../text/payload.ts'
 import { parseStorageQueue } from '../../text/storage-queue-name.ts'
 import { deathsOf } from './death-path.ts'
 import { headersOf, holderText, type MessageItem } from './message-shape.ts'
@@ -179,7 +179,10 @@ export function Body({ message, actions, rawPath, onWhole }: BodyProps): JSX.Ele
     'hex',
   ]
   const form = chosen !== undefined && forms.includes(chosen) ? chosen : (forms[0] ?? 'hex')
-  const shown = form === 'json' ? (json ?? '') : form === 'text' ? (text ?? '') : hexDump(bytes)
+  const blocks = useMemo(() => {
+    const shown = form === 'json' ? (json ?? '') : form === 'text' ? (text ?? '') : hexDump(bytes)
+    return lineBlocks(shown).map((block, number) => <span key={number}>{block}</span>)
+  }, [form, json, bytes])
   const copy = (content: string): void => {
     navigator.clipboard.writeText(content).then(
       () => setWord('Copied.'),
@@ -218,7 +221,7 @@ export function Body({ message, actions, rawPath, onWhole }: BodyProps): JSX.Ele
           ) : null}
         </p>
       )}
-      {message.payload_bytes === 0 ? <p class="quiet">The body is empty.</p> : <pre class="payload">{shown}</pre>}
+      {message.payload_bytes === 0 ? <p class="quiet">The body is empty.</p> : <pre class="payload">{blocks}</pre>}
       {isWhole ? null : (
         <Notice tone="plain" title={`The first ${bytesText(given.length)} of ${bytesText(message.payload_bytes)}.`}>
           {onWhole === undefined ? (
