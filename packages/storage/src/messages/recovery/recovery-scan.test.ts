@@ -176,6 +176,14 @@ test.each([
   )
 })
 
+test('a damaged copy of an old message belongs to its queue, however many messages have followed it', async () => {
+  const [old, last] = [EPOCH_INDEXES + 2 * SPAN, 3 * EPOCH_INDEXES + 1]
+  const scan = await scanDamaged([message(last, 3)], message(old, 3))
+  expect(indexesOf(scan)).toEqual([old, last])
+  expect(scan.unreadable).toEqual([])
+  expect(scan.queues.lastIndex(7)).toBe(last)
+})
+
 test.each([
   ['the known epoch of its queue', [message(1, 3)], 3],
   ['its own epoch in an unknown queue', [], 9],

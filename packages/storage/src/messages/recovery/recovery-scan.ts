@@ -253,7 +253,9 @@ export class RecoveryScan {
     // reserves the next range in the middle of its last one.
     const extraRanges = Math.max(0, Math.round(lastIndex / EPOCH_INDEXES) - this.queues.lastEpoch(uid))
     if (index / EPOCH_INDEXES >= epoch + extraRanges + 1) return false
-    return lastIndex === 0 || Math.abs(index - lastIndex) < LIKELY_SPAN || index % EPOCH_INDEXES < LIKELY_SPAN
+
+    // Compaction and the synchronisation of a replica write old messages again, so any earlier index can follow.
+    return lastIndex === 0 || index - lastIndex < LIKELY_SPAN || index % EPOCH_INDEXES < LIKELY_SPAN
   }
 
   /** Records the last index from a settle or note and returns its uid. `at` is the offset of the uid. */
