@@ -62,7 +62,9 @@ export class StreamLedger {
     }
     log.commit = (index) => {
       try {
-        for (const message of history.committed(log, index)) this.#stored(history, message)
+        // A log that opens after the workload is not observed, so the history lacks the chunks of such a leader.
+        const messages = this.#world.hasWorkloadEnded ? [] : history.committed(log, index)
+        for (const message of messages) this.#stored(history, message)
       } catch (error) {
         this.#world.abort(error) // A commit may be called from a promise.
       }
