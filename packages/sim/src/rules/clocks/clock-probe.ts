@@ -5,7 +5,7 @@
  * SIM-CLOCK-1 A message that is published after the correction keeps its TTL under the next leader.
  * SIM-CLOCK-2 A stream's message that is published after the correction expires by its `max-age`.
  */
-import { present } from '@warren/kernel'
+import { type NodeId, present } from '@warren/kernel'
 import type { StreamLog } from '@warren/storage'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { freePlacement } from '../waits/free-placement.ts'
@@ -31,19 +31,21 @@ export async function checkCorrectedClock(vhost: WaitVhost): Promise<ClockReport
 
   const voters = vhost.nodes.filter(({ id, service }) => service?.status().voters.includes(id))
   const leader = present(world.pick(voters), 'a voter accepts clients')
-  let log: StreamLog | undefined
+  const logs = new Map<NodeId, StreamLog>()
   cluster.streams.onLog = ({ name }, opened, node) => {
-    if (name === STREAM && node === leader.id) log = opened
+    if (name === STREAM) logs.set(node, opened)
   }
 
-  leader.process.stepWallClock(ERROR_MS)
+  // A node group chooses which of its nodes leads a new queue, and they share the machine's clock.
+  for (const { process } of leader.group) process.stepWallClock(ERROR_MS)
   await declareQueues(vhost, leader)
   await publish(vhost, leader, [STREAM])
-  leader.process.stepWallClock(-ERROR_MS)
+  for (const { process } of leader.group) process.stepWallClock(-ERROR_MS)
   await publish(vhost, leader, [STREAM, QUEUE])
 
   const clockHandovers = Number(await isDeliveredByNextLeader(vhost, leader))
   await cluster.poll('SIM-CLOCK-2: the messages of the stream expire', RECOVERY_MS_MAX, () => {
+    const log = logs.get(present(vhost.queue(STREAM)).leader)
     const { firstOffset, endOffset } = present(log, 'the stream has confirmed a message')
     return firstOffset >= endOffset
   })
@@ -81,7 +83,7 @@ async function publish(vhost: WaitVhost, node: SimNode, queues: readonly string[
 
 /** SIM-CLOCK-1. Resolves to false if the queue has kept its leader, as it does on a single node. */
 async function isDeliveredByNextLeader(vhost: WaitVhost, leader: SimNode): Promise<boolean> {
-  const { uid, mirrors } = present(vhost.queue(QUEUE))
+  const { uid, mirrors, leader: former } = present(vhost.queue(QUEUE))
   const to = vhost.world.pick(mirrors)
   if (to !== undefined) await vhost.cluster.commit([{ kind: 'transferLeader', uid, to }])
 
@@ -94,5 +96,5 @@ async function isDeliveredByNextLeader(vhost: WaitVhost, leader: SimNode): Promi
   })
   await vhost.expect('SIM-CLOCK-1: a message is delivered within its TTL', () => isDelivered)
   consumer.stop()
-  return vhost.queue(QUEUE)?.leader !== leader.id
+  return vhost.queue(QUEUE)?.leader !== former
 }
