@@ -195,6 +195,16 @@ export class SimCluster {
     )
   }
 
+  /** Whether `pause_if_all_down` pauses the other nodes if this node's machine fails. */
+  pausesWithout({ group }: SimNode): boolean {
+    const handling = this.#settings.partitionHandling
+    if (handling.kind !== 'pauseIfAllDown') return false
+    const listed = [...this.nodes.values()].filter(
+      ({ isServing, identity }) => isServing && handling.nodes.includes(identity.name),
+    )
+    return listed.length > 0 && listed.every((node) => group.includes(node))
+  }
+
   pickNode(): NodeId {
     return this.#world.pick([...this.nodes.keys()]) as NodeId // A cluster has nodes.
   }

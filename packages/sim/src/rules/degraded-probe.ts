@@ -49,7 +49,9 @@ export class DegradedProbe {
     this.#vhost = vhost
     this.#kind = kind
     this.#victim = victim ?? leader ?? present(vhost.world.pick(voters))
-    this.#others = voters.filter((node) => node !== this.#victim)
+    // The last of the others crashes, which must not pause the cluster.
+    const rank = (node: SimNode): number => (vhost.cluster.pausesWithout(node) ? 0 : 1)
+    this.#others = voters.filter((node) => node !== this.#victim).sort((a, b) => rank(a) - rank(b))
   }
 
   get hasHealthyMajority(): boolean {

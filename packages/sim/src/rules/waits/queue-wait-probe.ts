@@ -40,12 +40,14 @@ export async function checkQueueWait(vhost: WaitVhost, cause: WaitCause): Promis
   return Object.values(events).filter(Boolean).length
 }
 
-/** The queue's node may fail, so the others must keep their Raft leader and their majority. */
+/** The queue's node may fail, so the others must keep their Raft leader and their majority, and must not pause. */
 function chooseSite(vhost: WaitVhost): WaitSite {
-  const { world, nodes } = vhost
+  const { world, cluster, nodes } = vhost
   const home = vhost.pickNode()
   const hasSpareVoter = present(home.service).status().voters.length >= 3
-  const spare = nodes.filter(({ group }) => !group.some((node) => node === home || node.service?.isLeader === true))
+  const spare = nodes
+    .filter(({ group }) => !group.some((node) => node === home || node.service?.isLeader === true))
+    .filter((node) => !cluster.pausesWithout(node))
   return { vhost, home, leader: (hasSpareVoter ? world.pick(spare) : undefined) ?? home }
 }
 
