@@ -57,6 +57,10 @@ const CAPABILITIES = {
   },
   demotesNodes: { flag: WARREN_0_6, without: 'A slow node, or one whose disk hangs, keeps its leaders.' },
   stampsRetained: { flag: WARREN_0_6, without: 'A retained MQTT message that crosses a SUBSCRIBE can arrive twice.' },
+  convertsRetainedExpiry: {
+    flag: WARREN_0_6,
+    without: "A retained MQTT message expires early or late if the nodes' clocks differ.",
+  },
   confirmsReplays: { flag: WARREN_0_6, without: "A broken lane fails the receipt of STOMP's DISCONNECT." },
   comparesLogs: {
     flag: WARREN_0_6,

@@ -22,7 +22,7 @@ import {
 import { MessageRef, NO_TTL, type QueueUid, type VhostName, WORK } from '@warren/kernel'
 import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
-import { EXPIRES_AT_HEADER } from '../leader/retained-index.ts'
+import { EXPIRES_AT_HEADER, TTL_HEADER } from '../leader/retained-index.ts'
 import type { TopicSpace } from '../rules/names.ts'
 import type { CheckedContent } from '../rules/permissions.ts'
 import { propose, retry } from '../rules/retry.ts'
@@ -116,8 +116,7 @@ export class NodePublisher {
     takeContent(this.#message, content, 0, content.length)
     const { ttlMs } = this.#message
     this.#message.dropSource()
-    const expiry = ttlMs === NO_TTL ? [] : plainToTable({ [EXPIRES_AT_HEADER]: this.#broker.clock.wallMs() + ttlMs })
-    const stored = expiry.length === 0 ? content : withHeaders(content, expiry, true)
+    const stored = ttlMs === NO_TTL ? content : withHeaders(content, this.#expiryHeaders(ttlMs), true)
 
     let reachedLimit: string | undefined
     const publication: Publication = {
@@ -205,6 +204,13 @@ export class NodePublisher {
     router.route(vhost, exchange, contentRoutingKey(content, 0), routingSource(content, 0), records, undefined, topic)
     this.#broker.turn.scheduler.charge(router.takeExaminedCount() * WORK.binding)
     return records
+  }
+
+  /** RETAINED-8 */
+  #expiryHeaders(ttlMs: number): FieldTable {
+    const { metadata, clock } = this.#broker
+    const isConverted = hasCapability(metadata.metadata.featureFlags, 'convertsRetainedExpiry')
+    return plainToTable({ [EXPIRES_AT_HEADER]: clock.wallMs() + ttlMs, ...(isConverted && { [TTL_HEADER]: ttlMs }) })
   }
 
   #stamped(content: Buffer): Buffer {

@@ -22,7 +22,7 @@ function open() {
   const client = { broker: node.broker, outbound, isOpen: true, end: vi.fn() }
   const retained = { match: { askLeader: (question, done) => lookups.push({ ...question, done }) } }
   const bodyOf = (position) =>
-    position === GONE ? undefined : { position, qos: 2, expiresMs: node.time.wallMs() + 500 }
+    position === GONE ? undefined : { position, qos: 2, expiresAtMs: node.time.nowMs() + 500 }
   const bodies = { read: (_uid, indexes, done) => done(indexes.map(bodyOf)) }
   const replay = new RetainedReplay(client, { retained, bodies }, uid, () => true)
   const add = (...filters: string[]) =>

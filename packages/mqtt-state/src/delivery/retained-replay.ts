@@ -172,15 +172,14 @@ export class RetainedReplay {
     )
   }
 
-  #waiting({ position, bytes, qos: published, expiresMs }: RetainedBody, { qos, id }: MqttSubscription): Waiting {
-    const { clock } = this.#client.broker
+  #waiting({ position, bytes, qos: published, expiresAtMs }: RetainedBody, { qos, id }: MqttSubscription): Waiting {
     return {
       position,
       bytes,
       qos: published < qos ? published : qos,
       retain: true,
       subscriptionIds: id === 0 ? [] : [id],
-      expiresAtMs: clock.nowMs() + expiresMs - clock.wallMs(),
+      expiresAtMs,
       origin: undefined,
       isDuplicate: false,
       holders: 0,

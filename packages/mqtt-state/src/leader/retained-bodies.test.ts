@@ -10,7 +10,9 @@ const GONE = 99
 function open(content = mqttContent('t')) {
   const [log, account, fetches] = [new CountingLog(), new NodeMemory(new ManualTime()).open(), []]
   const fetch = (_uid, indexes, done) =>
-    fetches.push(() => done(indexes.map((index) => (index === GONE ? undefined : content))))
+    fetches.push(() =>
+      done(indexes.map((index) => (index === GONE ? undefined : { content, expiresAtMs: Number.POSITIVE_INFINITY }))),
+    )
   const bodies = new RetainedBodies({ fetch }, log, account)
   /** The returned array receives the positions. */
   function read(...indexes: number[]) {

@@ -8,8 +8,7 @@ import type { Answered } from '@warren/cluster'
 import { MqttContent } from '@warren/codec'
 import type { LogIndex, Position, QueueUid } from '@warren/kernel'
 import type { MessageLog } from '@warren/storage'
-import { expiryOf } from './retained-index.ts'
-import type { RetainedLeader } from './retained-leader.ts'
+import type { FetchedMessage, RetainedLeader } from './retained-leader.ts'
 import { storeContent } from './store-content.ts'
 
 const ENTRY_BYTES = 256
@@ -21,8 +20,8 @@ export interface RetainedBody {
   readonly position: Position
   readonly bytes: number
   readonly qos: 0 | 1 | 2
-  /** Milliseconds since 1970, or Infinity. */
-  readonly expiresMs: number
+  /** By `Clock.nowMs`, or Infinity. */
+  readonly expiresAtMs: number
 }
 
 /** For the first indexes that were asked for. Undefined stands for a message that is gone. */
@@ -54,9 +53,9 @@ export class RetainedBodies implements CacheHolder {
     if (this.#requests.get(key)?.push(done) !== undefined) return
     const callers = [done]
     this.#requests.set(key, callers)
-    this.#leader.fetch(uid, indexes, (contents) => {
+    this.#leader.fetch(uid, indexes, (messages) => {
       this.#requests.delete(key)
-      const bodies = contents?.map((content, i) => content && this.#add(`${uid} ${indexes[i]}`, content))
+      const bodies = messages?.map((message, i) => message && this.#add(`${uid} ${indexes[i]}`, message))
       this.#account.hold(this, this.#bodies.size * ENTRY_BYTES)
       for (const caller of callers) caller(bodies)
     })
@@ -92,7 +91,7 @@ export class RetainedBodies implements CacheHolder {
     return bodies
   }
 
-  #add(key: string, content: Buffer): RetainedBody {
+  #add(key: string, { content, expiresAtMs }: FetchedMessage): RetainedBody {
     const known = this.#bodies.get(key)
     if (known !== undefined && !this.#messageLog.damage.has(known.position)) return known
     if (known !== undefined) this.#messageLog.release(known.position)
@@ -100,7 +99,7 @@ export class RetainedBodies implements CacheHolder {
       position: storeContent(this.#messageLog, content, 0, content.length),
       bytes: content.length,
       qos: this.#content.read(content, 0, content.length).qos,
-      expiresMs: expiryOf(content, 0) ?? Number.POSITIVE_INFINITY,
+      expiresAtMs,
       isUsed: true,
     }
     this.#bodies.set(key, body)

@@ -7,6 +7,8 @@
  * RETAINED-3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
  * RETAINED-4 A message that is republished after a promotion or partition may be days old, so it is skipped if its topic
  * was set or cleared after its arrival. Salvage marks it as a dead letter, which no other message of this queue is.
+ * RETAINED-8 A message's TTL counts from its arrival, which each replica stores by its own clock (CLOCK-2). A subscriber's
+ * node receives the remaining time. So the expiry never compares the clocks of two nodes.
  */
 
 import { type BrowsableQueue, ClearedTopics, type PeekedMessage, type QueueSafety } from '@warren/broker'
@@ -31,7 +33,9 @@ import {
 import { isBelowMinimum, NAME_BYTES_MAX, TopicTree } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 
-/** The wall time at which a retained message expires. The queue must not expire it itself, because of RETAINED-1. */
+/** The TTL of a retained message in milliseconds. The queue must not expire the message itself, because of RETAINED-1. */
+export const TTL_HEADER = 'x-mqtt-ttl'
+/** The time of expiry by the clock of the publisher's node. Versions before 0.6.0 write and read only this header. */
 export const EXPIRES_AT_HEADER = 'x-mqtt-expires-at'
 /** About half a millisecond of work. */
 const INDEXED_PER_SLICE = 128
@@ -228,7 +232,8 @@ export class RetainedIndex {
     const content = this.#content.read(source, contentStart, contentEnd)
     const topic = content.topicText()
     const bytes = contentBodyBytes(source, contentStart)
-    const facts = { topic, index, qos: content.qos, bytes, arrivedMs, expiresMs: expiryOf(source, contentStart) }
+    const expiresMs = expiryOf(source, contentStart, arrivedMs)
+    const facts = { topic, index, qos: content.qos, bytes, arrivedMs, expiresMs }
     const before = this.#tree.get(topic)
 
     // RETAINED-4
@@ -259,9 +264,13 @@ export class RetainedIndex {
   }
 }
 
-/** The wall time at which a stored retained message expires, if it does. */
-export function expiryOf(source: Buffer, start: number): number | undefined {
+/** The wall time at which a stored retained message expires, if it does. Only a replica knows `arrivedMs` (RETAINED-8). */
+export function expiryOf(source: Buffer, start: number, arrivedMs?: number): number | undefined {
   const headers = readContentHeaders(source, start)
-  const value = headers.ok ? tableLookup(headers.value, EXPIRES_AT_HEADER) : undefined
+  if (!headers.ok) return undefined
+  const ttl = tableLookup(headers.value, TTL_HEADER)
+  if (ttl !== undefined && arrivedMs !== undefined) return arrivedMs + Number(fieldInteger(ttl))
+
+  const value = tableLookup(headers.value, EXPIRES_AT_HEADER)
   return value === undefined ? undefined : Number(fieldInteger(value))
 }

@@ -46,7 +46,8 @@ function open() {
   }
   const match = (range?) => answerOf((done) => leader.match.askLeader({ uid, filter: '#', range }, done))
   const manage = (more?) => answerOf((done) => leader.manage.askLeader({ uid, limit: 100, ...more }, done))
-  const fetch = (...indexes) => answerOf((done) => leader.fetch(uid, indexes, done))
+  const fetch = (...indexes) =>
+    answerOf((done) => leader.fetch(uid, indexes, (all) => done(all?.map((message) => message?.content))))
   return { ...fake, state, memory, handlers, log, leader, answerOf, tick, match, manage, fetch }
 }
 
@@ -89,6 +90,13 @@ describe('a fetch', () => {
     const { add, fetch } = open()
     const { source } = add('a')
     expect([fetch(), fetch(9, 1, 9)]).toEqual([[], [undefined, source, undefined]])
+  })
+
+  test('without the feature flag takes the expiry from the header of older versions', () => {
+    const { add, leader, time, answerOf } = open()
+    add('a', 'x', time.wallMs() + 500)
+    const expiresAtMs = time.nowMs() + 500
+    expect(answerOf((done) => leader.fetch(uid, [1], done))).toMatchObject([{ expiresAtMs }])
   })
 
   test('ends with the message that reaches 128 KiB in base64', () => {

@@ -21,7 +21,7 @@ import {
   WORK,
 } from '@warren/kernel'
 import { hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
-import { longTopicBytes, type RetainedFacts, RetainedIndex, retainedBytes } from './retained-index.ts'
+import { expiryOf, longTopicBytes, type RetainedFacts, RetainedIndex, retainedBytes } from './retained-index.ts'
 import { type RetainedLimits, RetainedQuota } from './retained-quota.ts'
 
 /** The most indexes in one answer; 64 such answers take about 3 MB. */
@@ -32,6 +32,8 @@ const READ_BYTES_MAX = 131_072
 const PART_BYTES = 2 * 1024 ** 2
 /** Ends the base64 of a part that is not the last. */
 const CONTINUED = '.'
+/** Separates a message's remaining time in milliseconds from the base64 that follows it. */
+const TTL_END = ':'
 /** The total length of the topics in a list. Escaped, it still fits a response of 16 MiB. */
 const LISTED_CHARACTERS_MAX = 2_560_000
 /** The least that a lookup costs. One can visit every retained message, and the scheduler then charges its time. */
@@ -66,6 +68,14 @@ interface ReadQuestion {
   readonly indexes: readonly LogIndex[]
   /** The start of the part within each content. Older versions omit and ignore it, and transfer whole contents. */
   readonly offset?: number
+  /** RETAINED-8. Asks for the remaining time before each content that expires. */
+  readonly withTtl?: boolean
+}
+
+export interface FetchedMessage {
+  readonly content: Buffer
+  /** By this node's `Clock.nowMs`; Infinity for a message that does not expire. */
+  readonly expiresAtMs: number
 }
 
 interface OperatorQuestion {
@@ -131,8 +141,19 @@ export class RetainedLeader {
   }
 
   /** Fetches the contents of the first indexes from the queue's leader. Undefined stands for a message that is gone. */
-  fetch(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly (Buffer | undefined)[]>): void {
-    this.#parts.askLeader({ uid, indexes, offset: 0 }, (texts) => {
+  fetch(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly (FetchedMessage | undefined)[]>): void {
+    const { metadata, clock } = this.#dependencies
+    const withTtl = hasCapability(metadata.metadata.featureFlags, 'convertsRetainedExpiry')
+    this.#parts.askLeader({ uid, indexes, offset: 0, withTtl }, (answers) => {
+      const receivedAtMs = clock.nowMs()
+      const withExpiry = (content: Buffer | undefined, at: number): FetchedMessage | undefined => {
+        if (content === undefined) return undefined
+        const ttlLeftMs = ttlOf(answers?.[at] ?? '')
+        if (ttlLeftMs !== undefined) return { content, expiresAtMs: receivedAtMs + ttlLeftMs }
+        const expiresMs = expiryOf(content, 0) ?? Number.POSITIVE_INFINITY
+        return { content, expiresAtMs: clock.nowMs() + expiresMs - clock.wallMs() }
+      }
+      const texts = answers?.map((text) => text.slice(text.indexOf(TTL_END) + 1))
       const last = texts?.at(-1)
       if (texts === undefined || last === undefined) {
         done(texts && [])
@@ -143,7 +164,8 @@ export class RetainedLeader {
       const received = (text: string | undefined): void => {
         parts.push(Buffer.from(text ?? '', 'base64')) // The decoder skips the marker.
         if (text === undefined) done(undefined)
-        else if (!text.endsWith(CONTINUED)) done([...contents, text === '' ? undefined : Buffer.concat(parts)])
+        else if (!text.endsWith(CONTINUED))
+          done([...contents, text === '' ? undefined : Buffer.concat(parts)].map(withExpiry))
         else {
           const question = {
             uid,
@@ -243,7 +265,7 @@ export class RetainedLeader {
     return { indexes: page.filter((each) => index.queue.holds(each)), rest, snapshot }
   }
 
-  #read({ uid, indexes, offset }: ReadQuestion, done: Answered<readonly string[]>): void {
+  #read({ uid, indexes, offset, withTtl }: ReadQuestion, done: Answered<readonly string[]>): void {
     const queue = this.#directory.localQueue(uid)
     const contents: string[] = []
     const readNext = (bytes: number): void => {
@@ -252,7 +274,8 @@ export class RetainedLeader {
       else if (index === undefined || bytes >= READ_BYTES_MAX) done(contents)
       else {
         queue.peek().read(index, (message) => {
-          const text = message === undefined ? '' : partOf(message, offset)
+          const ttl = message !== undefined && withTtl === true ? ttlText(message, this.#dependencies.clock) : ''
+          const text = message === undefined ? '' : ttl + partOf(message, offset)
           contents.push(text)
           readNext(bytes + text.length)
         })
@@ -280,6 +303,17 @@ export class RetainedLeader {
       done(isSafe ? { total: found.length, messages: [] } : undefined),
     )
   }
+}
+
+/** The empty text for a message that does not expire. */
+function ttlText({ source, contentStart, arrivedMs }: PeekedMessage, clock: Clock): string {
+  const expiresMs = expiryOf(source, contentStart, arrivedMs)
+  return expiresMs === undefined ? '' : `${expiresMs - clock.wallMs()}${TTL_END}`
+}
+
+function ttlOf(text: string): number | undefined {
+  const end = text.indexOf(TTL_END)
+  return end < 0 ? undefined : Number(text.slice(0, end))
 }
 
 function partOf({ source, contentStart, contentEnd }: PeekedMessage, offset: number | undefined): string {
