@@ -19,7 +19,7 @@ export { LogControl, type LogEvent, NodeNames, openLog } from './logging/logging
 export { BACKGROUND_TIMERS, NODE_CLOCK, NODE_RANDOM, NODE_SECRETS, NODE_TIMERS, randomSalt } from './node-clock.ts'
 export { hashPassword, NODE_PASSWORD_HASH } from './node-password-hash.ts'
 export { RepeatedLines } from './repeated-lines.ts'
-export { cgroupMemoryLimitBytes } from './resources/cgroup-memory-limit.ts'
+export { cgroupMemoryLimitBytes } from './resources/cgroup-limits.ts'
 export { clientSocketsMax, descriptorLimit, httpSocketsMax, openDescriptors } from './resources/file-descriptors.ts'
 export { freeDiskSpace } from './resources/free-disk-space.ts'
 export { LoopMonitor } from './resources/loop-monitor.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { cgroupMemoryLimitBytes } from './cgroup-memory-limit.ts'
+import { cgroupMemoryLimitBytes } from './cgroup-limits.ts'
 
 function limitWith(membership: string | undefined, files: Readonly<Record<string, string>>): number {
   return cgroupMemoryLimitBytes((path) =>
