@@ -30,6 +30,7 @@ test.for<[string, number]>([
   ['stream_group_missed_messages', 6],
   ['vhost_limit', 1],
   ['cluster_queues', 1],
+  ['clock_offset_seconds', 1],
   ['raft_term_total', 1],
   ['detailed_disk_space_available_bytes', 1],
 ])('the values 1, 3 and 2 of %s become %i', async ([name, value]) => {
