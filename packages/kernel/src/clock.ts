@@ -6,6 +6,8 @@ export interface Clock {
   wallMs(): number
   /** The CPU time that this thread has used, in milliseconds. Virtual clocks have none. */
   cpuMs?(): number
+  /** The CPU time per second that the process's container or service may use. Infinity without a quota. */
+  cpuQuotaMs?(): number
 }
 
 /** A pending callback. `cancel` is idempotent. */

@@ -1,5 +1,6 @@
 /** Node.js adapters: clock, disk, TLS, HTTP client, logging, heap and resources. */
 
+export { cgroupMemoryLimitBytes } from './cgroup-limits.ts'
 export { decompress } from './compression/decompress.ts'
 export { diskAdvice, errorWithAdvice, withPath } from './disk/disk-errors.ts'
 export { MemoryDisk } from './disk/memory-disk.ts'
@@ -19,7 +20,6 @@ export { LogControl, type LogEvent, NodeNames, openLog } from './logging/logging
 export { BACKGROUND_TIMERS, NODE_CLOCK, NODE_RANDOM, NODE_SECRETS, NODE_TIMERS, randomSalt } from './node-clock.ts'
 export { hashPassword, NODE_PASSWORD_HASH } from './node-password-hash.ts'
 export { RepeatedLines } from './repeated-lines.ts'
-export { cgroupMemoryLimitBytes } from './resources/cgroup-limits.ts'
 export { clientSocketsMax, descriptorLimit, httpSocketsMax, openDescriptors } from './resources/file-descriptors.ts'
 export { freeDiskSpace } from './resources/free-disk-space.ts'
 export { LoopMonitor } from './resources/loop-monitor.ts'

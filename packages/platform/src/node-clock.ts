@@ -1,6 +1,10 @@
 /** The Node.js implementations of `Clock`, `Timers`, `Random` and `Secrets`. */
 import { randomFillSync, randomInt } from 'node:crypto'
 import { afterLongDelay, type Clock, type Random, type Secrets, type Timer, type Timers } from '@warren/kernel'
+import { cgroupCpuQuotaMs } from './cgroup-limits.ts'
+
+/** Read once, because the walk through the parent cgroups is too slow for every heartbeat. */
+let cpuQuotaMs: number | undefined
 
 export const NODE_CLOCK: Clock = {
   nowMs: () => performance.now(),
@@ -10,6 +14,10 @@ export const NODE_CLOCK: Clock = {
     const ofProcess = process.cpuUsage()
     const { user, system } = process.threadCpuUsage?.() ?? ofProcess // Node 20 has no time per thread.
     return (user + system) / 1000
+  },
+  cpuQuotaMs() {
+    cpuQuotaMs ??= cgroupCpuQuotaMs()
+    return cpuQuotaMs
   },
 }
 

@@ -7,7 +7,8 @@
  * HEALTH-4 A demotion ends only after a time without the fault, which doubles with each relapse.
  * HEALTH-5 The demotion of a member that has recovered ends at once when the majority needs that member.
  * HEALTH-6 If a member becomes slow while another has just recovered through its demotion, the delay has followed the load.
- * That member is not demoted as slow, or the leaders of an overloaded cluster would move in a circle.
+ * That member is not demoted as slow, or the leaders of an overloaded cluster would move in a circle. This covers
+ * the limits that a node cannot read, such as those of a hypervisor or a cloud disk (see HEALTH-8 for CPU quotas).
  */
 import type { NodeId } from '@warren/kernel'
 import type { Demotion, MemberRecord } from '@warren/model'

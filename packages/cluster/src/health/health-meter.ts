@@ -15,6 +15,7 @@ interface HealthMeterOptions {
 class Period {
   elapsedMs = 0
   starvedMs = 0
+  usedMs = 0
   peakMs = 0
   syncMs = 0
   #delaySumMs = 0
@@ -26,6 +27,10 @@ class Period {
 
   get cpuDelayMs(): number {
     return (this.starvedMs * PERIOD_MS) / Math.max(PERIOD_MS, this.elapsedMs)
+  }
+
+  get cpuUsedMs(): number {
+    return (this.usedMs * PERIOD_MS) / Math.max(PERIOD_MS, this.elapsedMs)
   }
 
   add({ pendingMs, finishedMs, syncMs }: DiskSample): void {
@@ -43,7 +48,7 @@ export class HealthMeter {
   readonly #options: HealthMeterOptions
   readonly #periods = Array.from({ length: PERIODS }, () => new Period())
   #current = new Period()
-  #recent = { syncMs: 0, peakMs: 0, diskDelayMs: 0, cpuDelayMs: 0, highDelayMs: 0 }
+  #recent = { syncMs: 0, peakMs: 0, diskDelayMs: 0, cpuDelayMs: 0, cpuUsedMs: 0, highDelayMs: 0 }
   #sample: DiskSample
   #sampledAtMs: number
   #usedCpuMs: number
@@ -73,6 +78,7 @@ export class HealthMeter {
     const period = this.#current
     period.add(this.#sample)
     period.elapsedMs += elapsedMs
+    period.usedMs += usedCpuMs - this.#usedCpuMs
     // A node that is late because of its own work is busy. Another node would be as busy with its leaders.
     period.starvedMs += Math.max(0, stalledMs - (usedCpuMs - this.#usedCpuMs))
     this.#sampledAtMs = nowMs
@@ -90,7 +96,8 @@ export class HealthMeter {
   }
 
   report(nowMs: number): HealthReport {
-    const { syncMs, peakMs, diskDelayMs, cpuDelayMs, highDelayMs } = this.#recent
+    const { syncMs, peakMs, diskDelayMs, cpuDelayMs, cpuUsedMs, highDelayMs } = this.#recent
+    const quotaMs = this.#options.clock.cpuQuotaMs?.() ?? 0
     return {
       syncMs,
       oldestWriteMs: this.#sample.pendingMs ?? 0,
@@ -98,6 +105,8 @@ export class HealthMeter {
       peakMs: Math.max(peakMs, this.#current.peakMs),
       diskDelayMs,
       cpuDelayMs,
+      cpuUsedMs,
+      cpuQuotaMs: Number.isFinite(quotaMs) ? quotaMs : 0,
       highDelayMs,
       lateNodes: this.lateNodes,
     }
@@ -113,6 +122,7 @@ export class HealthMeter {
       peakMs: this.#reachedBy(1, ({ peakMs }) => peakMs),
       diskDelayMs: this.#reachedBy(PERIODS - 1, ({ diskDelayMs }) => diskDelayMs),
       cpuDelayMs: this.#reachedBy(PERIODS - 1, ({ cpuDelayMs }) => cpuDelayMs),
+      cpuUsedMs: this.#reachedBy(2, ({ cpuUsedMs }) => cpuUsedMs),
       highDelayMs: this.#reachedBy(2, ({ diskDelayMs, cpuDelayMs }) => Math.max(diskDelayMs, cpuDelayMs)),
     }
   }

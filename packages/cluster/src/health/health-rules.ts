@@ -6,6 +6,8 @@
  * healthy, and several times faster. So single nodes, pairs and clusters that are slow as a whole only report.
  * HEALTH-2 A witness has finished a write that began after the hang. An idle node on stalled shared storage is none, and
  * neither is a node that has just come out of the same stall.
+ * HEALTH-8 A witness against a node that lacks CPU time may use several times the CPU time that this node gets. An idle node
+ * with the same quota has no delay, but would be as slow with the same work.
  */
 import type { HealthReport, MemberHealth } from '../interfaces/health.ts'
 
@@ -60,6 +62,12 @@ export function isWitness(suspect: HealthReport, other: HealthReport, ageMs: num
   if (faultOf(other) !== NO_FAULT || other.idleMs + ageMs > EVIDENCE_MS_MAX) return false
   if (faultOf(suspect).state === 'hung') return other.peakMs * WITNESS_FACTOR <= suspect.peakMs
   return other.highDelayMs * WITNESS_FACTOR <= Math.max(suspect.diskDelayMs, suspect.cpuDelayMs)
+}
+
+/** HEALTH-8. The `groupSize` nodes of the other node's group share its quota. */
+export function lacksCpuToo(suspect: HealthReport, other: HealthReport, groupSize: number): boolean {
+  if (faultOf(suspect).part !== 'cpu' || other.cpuQuotaMs === 0) return false
+  return other.cpuQuotaMs / groupSize < suspect.cpuUsedMs * WITNESS_FACTOR
 }
 
 /** HEALTH-1 */

@@ -10,7 +10,16 @@ import { groupNodes, hasCapability } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { DiskActivity, HealthReport, MemberHealth } from '../interfaces/health.ts'
 import { HealthMeter } from './health-meter.ts'
-import { areEnough, causeOfLateness, faultOf, isHanging, isSuspicious, isWitness, NO_FAULT } from './health-rules.ts'
+import {
+  areEnough,
+  causeOfLateness,
+  faultOf,
+  isHanging,
+  isSuspicious,
+  isWitness,
+  lacksCpuToo,
+  NO_FAULT,
+} from './health-rules.ts'
 
 /** A probe and a heartbeat at this interval keep a witness's evidence fresh (HEALTH-2). */
 const ALERT_MS = 250
@@ -78,7 +87,8 @@ export class HealthWatch {
     const nowMs = clock.nowMs()
     const witnesses = this.#votersBeside(node).filter((voter) => {
       const report = this.reportOf(voter)
-      return report !== undefined && isWitness(suspect, report, nowMs - (this.#receivedAtMs.get(report) ?? nowMs))
+      if (report === undefined || lacksCpuToo(suspect, report, groupNodes(metadata, voter).length)) return false
+      return isWitness(suspect, report, nowMs - (this.#receivedAtMs.get(report) ?? nowMs))
     })
     return areEnough(witnesses.length, this.#voters.length) ? witnesses : []
   }

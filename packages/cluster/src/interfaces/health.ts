@@ -37,6 +37,10 @@ export interface HealthReport {
   readonly diskDelayMs: number
   /** Likewise, the time per second in which the process was kept from running. */
   readonly cpuDelayMs: number
+  /** The CPU time per second that the main thread has used in two of the recent seconds. */
+  readonly cpuUsedMs: number
+  /** The CPU time per second that the node's group may use, or 0 if it knows of no quota. */
+  readonly cpuQuotaMs: number
   /** The highest delay of either kind that two of the recent seconds have reached. */
   readonly highDelayMs: number
   /** The peers whose replicas still acknowledge so late that the sender's queues do not wait for them. */

@@ -71,6 +71,18 @@ const messages: readonly ControlMessage[] = [
     connections: 3,
     alarms: ['memory'],
     vhostAlarms: [{ vhost: 'shop', resource: 'disk' }],
+    health: {
+      syncMs: 1,
+      oldestWriteMs: 2,
+      idleMs: 3,
+      peakMs: 4,
+      diskDelayMs: 5,
+      cpuDelayMs: 6,
+      cpuUsedMs: 7,
+      cpuQuotaMs: 8,
+      highDelayMs: 9,
+      lateNodes: ['b' as NodeId],
+    },
     history: {
       starts: [
         { term: 2, index: 3, id: 2 ** 32 - 1 },

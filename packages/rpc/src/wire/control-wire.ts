@@ -181,7 +181,8 @@ function lineageFromWire(lineage: number | null | undefined): Lineage {
 
 function healthFromWire(health: warren.peer.HealthReport.$Properties): HealthReport {
   const none = { syncMs: 0, oldestWriteMs: 0, idleMs: 0, peakMs: 0, diskDelayMs: 0, cpuDelayMs: 0, highDelayMs: 0 }
-  return { ...withDefaults(health, none), lateNodes: (health.lateNodes ?? []) as NodeId[] }
+  const cpu = withDefaults(health, { cpuUsedMs: 0, cpuQuotaMs: 0 })
+  return { ...withDefaults(health, none), ...cpu, lateNodes: (health.lateNodes ?? []) as NodeId[] }
 }
 
 function historyToWire(history: LogHistory): warren.peer.LogHistory.$Properties {

@@ -199,6 +199,24 @@ test.each(['hungDisk', 'slowSyncs', 'throttledCpu'])(
   },
 )
 
+test.each([
+  ['uses up its CPU quota stays, if the idle nodes have the same quota', 50, []],
+  ['gets a tenth of its CPU quota is demoted', 500, ['slow']],
+])('a busy node that %s (HEALTH-8)', async (_, quotaMs, expected) => {
+  const { cluster, nodes, degrade, flow, demotions } = await start()
+  for (const { process } of nodes) process.cpuQuotaMs = () => quotaMs
+  await flow('busy', nodes[1], nodes[0], QUORUM)
+  const { process } = nodes[1]
+  const startMs = process.nowMs()
+  process.cpuMs = () => (process.nowMs() - startMs) / 20
+
+  degrade(nodes[1], 'throttledCpu')
+  await cluster.pass(8_000)
+
+  expect(nodes[0].service.health(nodes[1].id)).toMatchObject({ state: 'slow', part: 'cpu' })
+  expect(demotions).toEqual(expected)
+})
+
 test('a delay that follows the load moves the leaders only once (HEALTH-6)', async () => {
   const { cluster, vhost, nodes, degrade, flow, demotions } = await start()
   await flow('busy', nodes[1], nodes[0], QUORUM)
