@@ -345,15 +345,16 @@ export class OpenChannel {
 
   /**
    * Consumers still receive what was published before. At `done` the publishes, settlements and requeues have reached
-   * their queues (CLOSE-1), and the channel is released.
+   * their queues (CLOSE-1), and the channel is released. `done` is not called if the session closes first, because no
+   * answer may follow the close of the connection.
    */
   close(done: () => void): void {
-    const { usedLanes, broker } = this.#scope
+    const { usedLanes, broker, host } = this.#scope
     this.#stop()
     this.#consumers.close(() =>
       usedLanes.whenDelivered(broker.directory, () => {
         this.release()
-        done()
+        if (!host.isClosed) done()
       }),
     )
   }

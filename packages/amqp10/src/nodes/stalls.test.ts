@@ -40,3 +40,22 @@ test.each(['end', 'close'])(
     expect(client.frames.at(-1).name).toBe(name)
   },
 )
+
+test('no end follows the close by an operator while the session waits for its queue', async () => {
+  const { cluster } = await openStalling()
+  const client = await connect(cluster)
+  const sender = client.sender('/queues/q')
+  await client.events()
+
+  cluster.node('a').lanes.hold('c')
+  client.send(sender, { value: 'row' }, SETTLED)
+  client.frame('end', [])
+  await client.read()
+  cluster.node('a').broker.closeConnections('by an operator')
+  await client.read()
+  expect(client.frames.at(-1).name).toBe('close')
+
+  cluster.node('a').lanes.release('c')
+  await client.read()
+  expect(client.frames.at(-1).name).toBe('close')
+})
