@@ -57,6 +57,8 @@ export interface ChannelHost extends FrameOutput {
   receive(scanner: FrameScanner): void
   /** Frees the channel's number. */
   remove(channelNumber: number): void
+  /** Opens a channel whose number `remove` has just freed. */
+  reopen(channelNumber: number): void
 }
 
 export class Channel implements ChannelSink {
@@ -89,7 +91,7 @@ export class Channel implements ChannelSink {
   /** Processes the current frame of `scanner`. Throws the error that closes the channel or the connection. */
   receive(scanner: FrameScanner): void {
     const mustWait = this.#channel.isBusy || !this.#backlog.isEmpty || this.#host.outbox.isFull()
-    if (mustWait && !this.#passesBlockedPublishes(scanner)) this.#hold(scanner)
+    if (mustWait && this.#state !== 'closing' && !this.#passesBlockedPublishes(scanner)) this.#hold(scanner)
     else this.#frame(scanner)
   }
 
@@ -199,8 +201,11 @@ export class Channel implements ChannelSink {
   }
 
   #frameWhileClosing(scanner: FrameScanner): void {
-    if (scanner.type !== FRAME_METHOD || this.#state !== 'awaitingCloseOk') return
+    if (scanner.type !== FRAME_METHOD) return
     const id = readMethodId(scanner.buffer, scanner.payloadStart, scanner.payloadEnd)
+    if (this.#state === 'closing' && id === CHANNEL_OPEN) this.#reopenAfterClose()
+    if (this.#state !== 'awaitingCloseOk') return
+
     this.#methodId = id
     if (id === CHANNEL_OPEN) throw secondChannelOpen()
     if (id === CHANNEL_CLOSE) {
@@ -210,6 +215,14 @@ export class Channel implements ChannelSink {
       this.#channel.release()
       this.#host.remove(this.number)
     }
+  }
+
+  /** The client has reused the number without waiting for close-ok, so the connection's input waits in its place. */
+  #reopenAfterClose(): void {
+    this.#host.client.wait<void>(
+      (resume) => this.whenIdle(resume),
+      () => this.#host.reopen(this.number),
+    )
   }
 
   #leave(state: ChannelState): void {

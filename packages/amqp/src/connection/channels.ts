@@ -21,8 +21,13 @@ export class Channels {
   #last: Channel | undefined = undefined
   #isTerminated = false
 
-  constructor(connection: Omit<ChannelHost, 'receive' | 'remove'>, channelMax: number) {
-    this.host = { ...connection, receive: (scanner) => this.receive(scanner), remove: (number) => this.#remove(number) }
+  constructor(connection: Omit<ChannelHost, 'receive' | 'remove' | 'reopen'>, channelMax: number) {
+    this.host = {
+      ...connection,
+      receive: (scanner) => this.receive(scanner),
+      remove: (number) => this.#remove(number),
+      reopen: (number) => this.#admit(number),
+    }
     this.#channelMax = channelMax
   }
 
@@ -80,6 +85,10 @@ export class Channels {
     }
     if (scanner.type !== FRAME_METHOD) throw expectedMethodFrame()
     if (id !== CHANNEL_OPEN) throw expectedChannelOpen().withMethod(id >>> 16, id & 0xffff)
+    this.#admit(number)
+  }
+
+  #admit(number: number): void {
     this.host.session.admitChannel((create) => {
       this.#byNumber.set(number, new Channel(this.host, number, create))
       this.host.write(number, { kind: 'channel.open-ok' })

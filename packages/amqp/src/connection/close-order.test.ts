@@ -112,6 +112,51 @@ test('connection.close waits for the publishes of a channel that an error has cl
   expect(await eventsOf(job)).toEqual([])
 })
 
+test('a channel number that is reused before close-ok opens after it', async () => {
+  const { job, lanes, consumer } = await open()
+  lanes.hold('c')
+  job.publish(1, 'q', 'first')
+  job.send(1, { kind: 'channel.close', ...REPLY })
+  job.send(1, { kind: 'channel.open' })
+  job.publish(1, 'q', 'second')
+  job.send(0, { kind: 'connection.close', ...REPLY })
+  expect(await eventsOf(job)).toEqual([])
+
+  lanes.release('c')
+  expect(await eventsOf(job)).toEqual(['channel.close-ok', 'channel.open-ok', 'connection.close-ok'])
+  expect(await eventsOf(await consumer('c'))).toEqual(['first', 'second'])
+})
+
+test('no channel.close-ok follows the connection.close of an error during the wait', async () => {
+  const { job, lanes } = await open()
+  lanes.hold('c')
+  job.publish(1, 'q', 'row')
+  job.send(1, { kind: 'channel.close', ...REPLY })
+  job.send(2, GET) // The channel is not open.
+  expect(await eventsOf(job)).toEqual(['connection.close'])
+
+  lanes.release('c')
+  expect(await eventsOf(job)).toEqual([])
+})
+
+test('channel.close waits for the leader to which the queue has moved', async () => {
+  const { cluster, job, lanes } = await open({ mirrors: ['b'] })
+  job.publish(1, 'q', 'first')
+  await cluster.pass(1000)
+  const { uid } = cluster.node('a').metadata.metadata.queue('/', 'q')
+  await cluster.commit({ kind: 'transferLeader', uid, to: 'b' })
+  await cluster.pass(1000)
+  expect(cluster.node('a').metadata.metadata.queue('/', 'q').leader).toBe('b')
+
+  lanes.hold('b')
+  job.publish(1, 'q', 'second')
+  job.send(1, { kind: 'channel.close', ...REPLY })
+  expect(await eventsOf(job)).toEqual([])
+
+  lanes.release('b')
+  expect(await eventsOf(job)).toEqual(['channel.close-ok'])
+})
+
 test.each([
   ['that a resend buffer holds back for a congested lane', { mirrors: ['b'] }],
   ['in the open batch of a stream', STREAM],
