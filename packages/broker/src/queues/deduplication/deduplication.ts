@@ -3,8 +3,9 @@
  * so, and also those routed through an `x-message-deduplication` exchange. Each queue remembers the exchange's ids for
  * itself, so that an id is stored atomically with its message.
  *
- * DEDUP-5 An id that would outlast a new one dates from before the clock was set back. It expires as if that step had not
- * happened, so that a clock that was ahead discards no later message. A restart of the node forgets the step.
+ * DEDUP-5 An id that would outlast a new one dates from before the clock was set back, and expires as if that step had
+ * not happened. Once the clock has made up for the step, the id looks like a new one, and counts again for at most one
+ * lifetime. A restart of the node forgets the step.
  */
 
 import { contentExchange, longstr, readContentHeaders, readPublishId } from '@warren/codec'
