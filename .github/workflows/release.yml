@@ -72,6 +72,13 @@ jobs:
           compression-level: 0
           if-no-files-found: error
 
+  # The CI run of the push does not count, because it tests only the last commit.
+  ci:
+    needs: [find, build]
+    uses: ./.github/workflows/ci.yml
+    with:
+      commit: ${{ needs.find.outputs.commit }}
+
   # Installs the files that will be published. See ci.yml for the container's options.
   test:
     needs: [find, build]
@@ -96,7 +103,7 @@ jobs:
       - run: WARREN_RELEASE_FILES=$PWD/.warren/release npm run soak -- service files neighbours
 
   image:
-    needs: [find, test]
+    needs: [find, ci, test]
     strategy:
       matrix:
         include:

@@ -62,6 +62,29 @@ test('a release is not published with a development version', () => {
   expect(() => newestRelease(root)).toThrow('has the version 1.0.0-dev')
 })
 
+/** The first commit is on the main branch, and the others are merged into it. */
+function repositoryWithMerge(commits) {
+  const { root, git } = repositoryWith([NEXT, ...commits])
+  git('branch', 'merged')
+  git('reset', '--quiet', '--hard', `HEAD~${commits.length}`)
+  git('merge', '--quiet', '--no-ff', '--message', 'Merge a pull request', 'merged')
+  return root
+}
+
+test('a release that ends a merged branch is published', () => {
+  expect(newestRelease(repositoryWithMerge([RELEASE]))?.version).toBe('1.0.0')
+})
+
+test('a release that a merged branch has reverted is not published', () => {
+  const root = repositoryWithMerge([RELEASE, NEXT])
+  expect(() => newestRelease(root)).toThrow('inside a merged branch')
+})
+
+test('a subject cannot name another commit as a release', () => {
+  const { root } = repositoryWith([{ ...RELEASE, subject: 'Release 1 later\rHEAD Release 1.0.0' }])
+  expect(newestRelease(root)).toBeUndefined()
+})
+
 test("an existing tag must name the release's commit", () => {
   const { root, git } = repositoryWith([RELEASE, NEXT])
   git('tag', '--no-sign', '--message', 'A tag', 'v1.0.0', 'HEAD~')

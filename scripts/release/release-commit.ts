@@ -8,15 +8,19 @@ function gitIn(root: string): (...args: string[]) => string {
   return (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim()
 }
 
-/** Returns the newest release in the history, if it can be published. Throws if its tag names another commit. */
+/** Returns the newest release in the history, if it can build its files. Throws if it must not be published. */
 export function newestRelease(root: string): { version: string; commit: string } | undefined {
   const git = gitIn(root)
   const log = git('log', '--topo-order', '--format=%H %s', '--grep=^Release [0-9]')
-  const [, commit, version] = /^(\w+) Release (\d+\.\d+\.\d+)$/m.exec(log) ?? []
+  // With the flag `m`, a carriage return within a subject would also begin a line.
+  const [, commit, version] = /(?:^|\n)(\w+) Release (\d+\.\d+\.\d+)(?:\n|$)/.exec(log) ?? []
   if (commit === undefined || version === undefined || git('ls-tree', commit, BUILDER) === '') return undefined
 
   const stated = (JSON.parse(git('show', `${commit}:package.json`)) as { version: string }).version
   if (stated !== version) throw new Error(`The commit "Release ${version}" has the version ${stated}.`)
+  // The changes of a pull request show nothing of a commit that a later one of its commits reverts.
+  if (!git('log', '--first-parent', '--format=%T').includes(git('rev-parse', `${commit}^{tree}`)))
+    throw new Error(`The commit "Release ${version}" is inside a merged branch. This branch has never had its files.`)
   const tag = `v${version}`
   if (git('tag', '--list', tag) !== '' && git('rev-parse', `refs/tags/${tag}^{commit}`) !== commit)
     throw new Error(`The tag ${tag} does not name the commit "Release ${version}", which is ${commit}.`)
