@@ -1,15 +1,30 @@
 // On machines without Node.js or a route to a registry, the Debian package and the archive each start a node that
 // confirms a message, and keeps it through a reinstallation.
 import assert from 'node:assert/strict'
+import { connect } from 'amqplib'
 import { passed } from '../containers/programs.ts'
 import { Machine, type Site } from './machine.ts'
 import { example } from './manual.ts'
-import { ADD_ADMIN, bodiesOf, consolePage, INSTALL_PACKAGE, mainPid, publishOrder, serviceState } from './service.ts'
+import {
+  ADD_ADMIN,
+  bodiesOf,
+  consolePage,
+  get,
+  INSTALL_PACKAGE,
+  mainPid,
+  publishOrder,
+  serviceState,
+} from './service.ts'
 
 /** Without `systemctl start`, which would hide that the package has not started the node. */
 const AWAIT_START =
   'while [ "$(systemctl is-active warren)" = activating ] || systemctl list-jobs | grep -q warren; do sleep 1; done'
 const KEPT_FILES = 'cat /etc/warren/warren.conf /var/lib/warren/.erlang.cookie && id warren'
+/** Makes a newer package that dpkg refuses after it has stopped the node. */
+const MAKE_FAILING_PACKAGE = `mkdir -p failing/DEBIAN
+  printf 'Package: warren\\nVersion: 999\\nArchitecture: all\\nMaintainer: Test\\nDescription: fails\\n' >failing/DEBIAN/control
+  printf '#!/bin/sh\\nexit 1\\n' >failing/DEBIAN/preinst && chmod +x failing/DEBIAN/preinst
+  dpkg-deb --build failing`
 
 export async function checkFiles(site: Site): Promise<void> {
   const onCleanMachine = async (host: Machine['host'], check: (machine: Machine) => Promise<void>): Promise<void> => {
@@ -26,6 +41,7 @@ async function checkPackage(machine: Machine): Promise<void> {
   await machine.run(`${ADD_ADMIN} && echo 'heartbeat = 47' >>/etc/warren/warren.conf`)
   await publishOrder(machine, 'confirmed')
   await consolePage(machine)
+  await expectPrivate(machine)
   const kept = await machine.run(KEPT_FILES)
   const expectKept = async (): Promise<void> => {
     await machine.run(AWAIT_START)
@@ -39,6 +55,11 @@ async function checkPackage(machine: Machine): Promise<void> {
   await expectKept()
   assert.notEqual(await mainPid(machine, 'warren'), pid)
   passed('the package starts a node that confirms a message, and a reinstallation restarts it with the message')
+
+  await machine.run(MAKE_FAILING_PACKAGE)
+  await assert.rejects(machine.run('dpkg --install failing.deb'), /pre-installation script/)
+  await expectKept()
+  passed('after a failed upgrade, the node runs again with the message')
 
   await machine.run('apt-get remove -y warren && apt-get purge -y warren')
   assert.equal(await serviceState(machine), 'inactive')
@@ -56,11 +77,23 @@ async function checkArchive(machine: Machine): Promise<void> {
   await machine.run(example('install.md', 'Installing the archive', 1))
   await machine.run(ADD_ADMIN)
   await publishOrder(machine, 'confirmed by the service')
+  await expectPrivate(machine)
   await machine.run(`systemctl stop warren
     ${example('install.md', 'Upgrading and removing', 1)}
     systemctl start warren`)
   assert.deepEqual(await bodiesOf(machine.address, 'orders'), ['confirmed by the service'])
   passed('the archive runs as the service, and keeps a message through a reinstallation')
+}
+
+/** Other users of the machine can read no secret, and other machines cannot log in as guest. */
+async function expectPrivate(machine: Machine): Promise<void> {
+  const modes = await machine.run(
+    "stat --format '%a %U:%G' /etc/warren /etc/warren/warren.conf /var/lib/warren /var/lib/warren/.erlang.cookie",
+  )
+  assert.match(modes, /^2750 root:warren\n640 root:warren\n700 warren:warren\n[46]00 warren:warren\n$/)
+  await assert.rejects(connect(`amqp://guest:guest@${machine.address}`), /ACCESS.REFUSED/)
+  const overview = await get(machine, 'api/overview', { authorization: `Basic ${btoa('guest:guest')}` })
+  assert.equal(overview.status, 401)
 }
 
 async function checkAsUser(machine: Machine): Promise<void> {

@@ -21,9 +21,10 @@ export async function checkNeighbours(site: Site): Promise<void> {
 }
 
 async function checkRefusals(machine: Machine): Promise<void> {
-  await machine.run('useradd --create-home warren')
-  await assert.rejects(machine.run(INSTALL_PACKAGE), /belongs to an account in \/home/)
-  await machine.run('userdel --remove warren')
+  await machine.run('useradd --home-dir /srv/people/warren warren')
+  await assert.rejects(machine.run(INSTALL_PACKAGE), /belongs to a login account/)
+  // Configuration management makes such an account, whose home directory is in /home by default.
+  await machine.run('userdel warren && useradd --system warren')
 
   await machine.run('systemd-run --unit other --socket-property ListenStream=5672 true')
   assert.match(await machine.run(INSTALL_PACKAGE), /another program listens on port 5672/)
