@@ -53,9 +53,10 @@ async function upgradeClone(machine: Machine): Promise<void> {
 
 async function moveToPackage(machine: Machine): Promise<void> {
   const pid = await mainPid(machine, 'warren')
-  await machine.run(`echo 'heartbeat = 47' >/etc/warren/warren.conf
-    ${INSTALL_PACKAGE}
-    apt-get purge -y warren`)
+  const configuration = await machine.run(
+    "echo 'heartbeat = 47' >>/etc/warren/warren.conf && cat /etc/warren/warren.conf",
+  )
+  await machine.run(`${INSTALL_PACKAGE}\napt-get purge -y warren`)
   assert.equal(await serviceState(machine), 'enabled active')
   assert.equal(await mainPid(machine, 'warren'), pid, "the package leaves the clone's service alone")
 
@@ -69,7 +70,7 @@ async function moveToPackage(machine: Machine): Promise<void> {
     await machine.run('readlink -f /etc/systemd/system/*.wants/warren.service'),
     '/usr/lib/systemd/system/warren.service\n',
   )
-  assert.equal(await machine.run('cat /etc/warren/warren.conf'), 'heartbeat = 47\n')
+  assert.equal(await machine.run('cat /etc/warren/warren.conf'), configuration)
   assert.deepEqual(await bodiesOf(machine.address, 'orders'), ['from the release'])
   passed('the service moves from the clone to the package, with its messages and its configuration')
 }
