@@ -133,7 +133,7 @@ function packageSteps(): JobStep[] {
     soak('installed', { seconds: 190, when: RELEASE_FILES, usesPackageBundle: false }),
     soak('service files', {
       name: 'release-files',
-      seconds: 150,
+      seconds: 220,
       when: RELEASE_FILES,
       needs: ['debian'],
       usesPackageBundle: false,
@@ -158,7 +158,7 @@ function packageSteps(): JobStep[] {
 function deploymentSteps(): JobStep[] {
   return [
     soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
-    soak('service', { seconds: 750, when: SERVICE_FILES, needs: ['debian'], usesPackageBundle: false }),
+    soak('service', { seconds: 700, when: SERVICE_FILES, needs: ['debian'], usesPackageBundle: false }),
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
     soak('zones', { seconds: 120, needs: ['debian'] }),
