@@ -357,11 +357,11 @@ describe('synchronisation', () => {
   })
 
   test('reports the progress of the slowest mirror', () => {
-    const { leader, sent } = open({ mirrors: [b, c] }, 9)
+    const { leader, sent } = open({ mirrors: [b, c] }, 30)
     for (const node of [b, c]) leader.compared(node, IndexRuns.of([]))
     sent()
     leader.sliceAcknowledged(b)
-    expect(sent().length).toBe(5)
+    expect(sent().length, 'the window of b has quadrupled').toBe(9)
     expect(leader.syncedCount).toBe(2)
   })
 
