@@ -25,7 +25,9 @@ export const INTENDED_IN_0_6_0: readonly IntendedDifference[] = [
   ),
 ]
 
-/** Whether the queue's node is first unreachable, and then restarts or counts as gone. */
+/** Whether the queue's node crashes, or is first unreachable, and then restarts or counts as gone. */
 function losesNode({ queueNode: node }: Wait, script: Script): boolean {
+  // A publish waits until the other nodes have noticed a crash.
+  if (script.fault?.kind === 'crash') return script.fault.node === node
   return isUnreachable({ node }, script) && !returns({ node }, script)
 }
