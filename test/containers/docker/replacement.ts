@@ -66,7 +66,7 @@ async function checkNodeGroup(engine: Engine): Promise<void> {
   await startContainer(engine, 'group', ...twoNodes, ...volume, IMAGE)
   await withChannel(URL, (channel) => channel.assertQueue('other'))
   await publish()
-  assert.match(await engine.docker('exec', 'group', 'rabbitmqctl', 'list_queues', 'leader'), /rabbit-2@/)
+  assert.match(await engine.docker('exec', 'group', 'rabbitmqctl', 'list_queues', 'process'), /rabbit-2@/)
   await engine.docker('rm', '--force', 'group')
 
   await startContainer(engine, 'single', ...volume, IMAGE)

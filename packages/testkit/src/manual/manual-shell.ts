@@ -200,6 +200,8 @@ export class ManualShell {
         TMPDIR: dirname(this.#folder), // ctl finds nodes by name in this folder.
         PATH: [join(this.#folder, 'bin'), join(ROOT, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
         WARREN_NAME: machine.node.name,
+        // The service's ctl names the cookie, so it also works while the node is stopped.
+        ...(text.includes('systemctl') && { WARREN_COOKIE_FILE: machine.node.options.cookieFile }),
         ...PORTS_OF_OTHERS,
         AMQP_URL: machine.node.uri, // For the programs beside the pages.
         SERVICE_URL: `http://127.0.0.1:${port}/${number}`,

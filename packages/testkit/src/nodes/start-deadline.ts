@@ -1,6 +1,6 @@
 // The deadline of a node's start. It does not count the time in which nodes work, or wait for a CPU on a busy machine.
 
-/** A node that loops for ever also looks busy, so a start ends after this multiple of its timeout in any case. */
+/** A node in an endless loop also looks busy, so a start ends after this multiple of its timeout in any case. */
 const EXTENSION_MAX = 15
 /** An idle node that repeats its peer discovery is runnable for a few percent of the time. */
 const BUSY_SHARE = 0.3
