@@ -126,7 +126,7 @@ describe.runIf(process.platform === 'linux')('a machine with four nodes', () => 
       /rabbit-\d@/,
     )
     const metrics = await (await get(ports.metrics, '/metrics')).text()
-    expect(metrics.match(/^(?!rabbitmq_cluster_member_).*rabbit-\d@.*/gm)).toBeNull()
+    expect(metrics.match(/^(?!rabbitmq_(?:cluster_member|replication_lag)_).*rabbit-\d@.*/gm)).toBeNull()
     const queues = await (await get(ports.http, '/api/queues')).json()
     expect([...new Set(queues.map((queue) => queue.process ?? queue.node))].sort()).toEqual(NAMES)
 
