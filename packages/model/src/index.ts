@@ -153,7 +153,7 @@ export {
   standbysOf,
 } from './standby/standby-replicas.ts'
 export { performAll } from './state/decision.ts'
-export { proposerName } from './state/proposer-sessions.ts'
+export { MARKER_PROPOSER, proposerName } from './state/proposer-sessions.ts'
 export { begunIndex, hasAppliedMirrors } from './state/slices/sliced-command.ts'
 export { gain as spreadGain, hasLabels } from './state/spread.ts'
 export * from './upgrades/capabilities.ts'

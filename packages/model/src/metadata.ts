@@ -78,7 +78,7 @@ import { countLimitRefusal } from './state/count-limit.ts'
 import { DONE } from './state/decision.ts'
 import { areSiblings } from './state/groups/node-groups.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
-import { parseProposer } from './state/proposer-sessions.ts'
+import { MARKER_PROPOSER, parseProposer } from './state/proposer-sessions.ts'
 import { memberKey } from './state/recent-definitions.ts'
 import { SlicedCommand } from './state/slices/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
@@ -142,6 +142,11 @@ export class Metadata {
     }
     const value = decision.perform(change)
     return { outcome: ok(value), events: change.events, duplicate: false }
+  }
+
+  /** The highest Raft index that a marker has reported as stored by all members that were running (MARKER-1). */
+  get markedIndex(): number {
+    return this.#state.proposers.floorOf(MARKER_PROPOSER)
   }
 
   /** The command of which only some slices have been applied. */

@@ -1,6 +1,13 @@
 /** Gives each Raft term a random id, and describes a log by its terms (decision 0077). */
 import type { Incarnation, NodeId, Random } from '@warren/kernel'
-import { decodeProposal, encodeProposal, type TermStart, termStartsAfter } from '@warren/model'
+import {
+  decodeProposal,
+  encodeProposal,
+  MARKER_PROPOSER,
+  type Proposal,
+  type TermStart,
+  termStartsAfter,
+} from '@warren/model'
 import type { RaftNode } from '@warren/raft'
 import type { LogHistory } from '../interfaces/control.ts'
 
@@ -8,13 +15,19 @@ const TERM_IDS = 2 ** 32
 
 /** The data of an elected leader's first entry. */
 export function electedTermData(node: RaftNode, random: Random, term = node.term): Uint8Array {
-  return skippedEntryData(node, { term, index: node.lastIndex + 1, id: random.below(TERM_IDS) })
+  const termStart = { term, index: node.lastIndex + 1, id: random.below(TERM_IDS) }
+  return encodeProposal({ ...skippedProposal(node), termStart })
+}
+
+/** The data of a marker. Every version keeps the highest floor of a proposer, which is `Metadata.markedIndex` here. */
+export function markerData(node: RaftNode, storedIndex: number): Uint8Array {
+  return encodeProposal({ ...skippedProposal(node), floor: storedIndex })
 }
 
 /** Every version skips this entry's command, because sequences start at 1. */
-export function skippedEntryData({ id }: RaftNode, termStart?: TermStart): Uint8Array {
+function skippedProposal({ id }: RaftNode): Proposal {
   const command = { kind: 'nodeDown', node: id as NodeId, incarnation: 0 as Incarnation } as const
-  return encodeProposal({ proposer: '', sequence: 0, floor: 0, command, ...(termStart && { termStart }) })
+  return { proposer: MARKER_PROPOSER, sequence: 0, floor: 0, command }
 }
 
 /** For the term that `forceConfiguration` is about to begin after the entry `lastKept`. */

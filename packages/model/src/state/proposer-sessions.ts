@@ -11,6 +11,9 @@ import type { Incarnation, NodeId } from '@warren/kernel'
 const UNSETTLED_MAX = 65_536
 const SEPARATOR = '#'
 
+/** The proposer of the entries whose command every node skips. */
+export const MARKER_PROPOSER = ''
+
 export interface ProposerSession {
   floor: number
   /** In the order of application. */
@@ -35,6 +38,10 @@ export class ProposerSessions {
 
   entries(): Iterable<readonly [string, ProposerSession]> {
     return this.#sessions
+  }
+
+  floorOf(proposer: string): number {
+    return this.#sessions.get(proposer)?.floor ?? 0
   }
 
   restore(proposer: string, session: ProposerSession): void {

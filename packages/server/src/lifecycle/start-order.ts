@@ -54,6 +54,7 @@ import { type HeartbeatRecord, recordHeartbeat } from './former-heartbeat.ts'
 import { isThere, LogComparison } from './history/log-comparison.ts'
 import { markLogWhileDegraded } from './history/log-markers.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
+import { MarkerCheck } from './history/marker-check.ts'
 import { PeerLogs } from './history/peer-logs.ts'
 import type { ReplacedNode } from './history/replaced-node.ts'
 import {
@@ -217,7 +218,8 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   onStop('raft log', () => raft.close())
   options.onRaftSource?.(raft)
   await nextTurn(timers) // In a large cluster each of these steps takes several milliseconds.
-  const started = await startMetadata(options, raft, () => vitals(), onStop)
+  const markers = await MarkerCheck.open({ ...options, log: log.scope('storage') }, raft.recovery)
+  const started = await startMetadata(options, { raft, markers }, () => vitals(), onStop)
   if (!started.ok) return started
   const metadata = started.value
   raft.releaseRecovery()
@@ -234,7 +236,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   onStop('saved copies', () => registry.stop())
   let queueWrites = (): number => 0
   const brokerOptions = { ...options, ...options.brokerTime, data: metadata.guardLanes(options.data) }
-  const storage = await openStreams(brokerOptions, metadata, onStop, () => queueWrites())
+  const storage = await openStreams(brokerOptions, { metadata, markers }, onStop, () => queueWrites())
   const savedStreams = new SavedStreams({
     diverged: storage.diverged,
     registry,
@@ -277,7 +279,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
 
 async function startMetadata(
   options: CoreOptions,
-  source: RaftSource,
+  { raft: source, markers }: { readonly raft: RaftSource; readonly markers: MarkerCheck },
   vitals: () => OwnVitals,
   onStop: OnStop,
 ): Promise<Result<MetadataService, ApplicationRefusal>> {
@@ -311,6 +313,7 @@ async function startMetadata(
     onHeartbeat: (node, { incarnation, syncedBlock }) => peerLogs.record(node, incarnation, syncedBlock),
   })
   peerLogs.serve(service)
+  markers.watch(service)
   onStop('metadata', () => new Promise<void>((resolve) => service.stop(resolve)))
   await nextTurn(timers)
   options.onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
@@ -363,7 +366,7 @@ function memberStates(service: MetadataService, contacts: readonly Peer[]): read
 
 async function openStreams(
   options: CoreOptions,
-  service: MetadataService,
+  { metadata: service, markers }: { readonly metadata: MetadataService; readonly markers: MarkerCheck },
   onStop: OnStop,
   queueWrites: () => number,
 ): Promise<StreamOptions> {
@@ -375,6 +378,7 @@ async function openStreams(
     await storage.released.close()
     await storage.store.close()
   })
+  await markers.markStreams(service.metadata, storage.store)
   return storage
 }
 

@@ -78,8 +78,8 @@ export class StreamStore {
   }
 
   /** As `StreamLog.markUnverified`, before the log is opened. */
-  async markUnverified(name: string): Promise<void> {
-    if (this.#names.has(name)) await new LogDirectory(name, this.#shared).markUnverified()
+  async markUnverified(name: string, file?: 'cut'): Promise<void> {
+    if (this.#names.has(name)) await new LogDirectory(name, this.#shared).markUnverified(file)
   }
 
   /** Closes the log, if it is open, and deletes its files. */

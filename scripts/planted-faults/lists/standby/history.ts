@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const RESTORED = 'packages/sim/src/sites/restored-nodes.test.ts'
 const MAJORITY = 'packages/sim/src/formation/intact-majority.test.ts'
+const STREAM_MAJORITY = 'packages/sim/src/formation/stream-majority.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
 const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
 
@@ -62,6 +63,10 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MAJORITY, {
     'a-fork-leaves-no-marker': ['service.markLog()', 'true', 'MAJORITY-4'],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', STREAM_MAJORITY, {
+    'markers-show-no-older-disk': ['this.#isOlder = true', 'return', 'MARKER-1'],
+    'an-interrupted-start-hides-an-older-disk': ['stored ?? lastIndex', 'lastIndex', 'MARKER-2'],
   }),
   ...faultsIn('majority', 'packages/salvage/src/history/salvage-plan.ts', MAJORITY, {
     'consumed-messages-are-republished': ['plan(restartIndex)', 'plan(0)', 'PLAN-8'],

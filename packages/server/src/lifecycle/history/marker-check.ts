@@ -1,0 +1,113 @@
+/**
+ * Recognises an older disk by the markers in the Raft log (MAJORITY-4). A node that receives those markers can no longer
+ * diverge from their leader, so they must protect the messages for which they stand in another way. The node learns of its
+ * loss from the entries themselves, even if the sender fails right afterwards.
+ *
+ * MARKER-1 A marker names an index that every running member has stored. If this node was running then, and its recovered
+ * Raft log ends earlier, its disk is older. It marks its complete stream logs before it announces its start (STREAM-8).
+ * MARKER-2 The end of the recovered log is on disk before the log grows, and stays there until the logs are marked.
+ */
+import { jsonObject, type MetadataService, type RaftRecovery } from '@warren/cluster'
+import { type Disk, DiskFullError, type Log, type NodeId, UnreadableError } from '@warren/kernel'
+import { completeReplicas, hasCapability, type Metadata } from '@warren/model'
+import type { StreamStore } from '@warren/storage'
+
+const START_INDEX_FILE = 'start-index.json'
+const VERSION = 1
+const START_INDEX = jsonObject<{ readonly version: number; readonly index: number }>(
+  ({ version, index }) => version === VERSION && Number.isSafeInteger(index),
+)
+
+interface Dependencies {
+  /** The data directory. */
+  readonly disk: Disk
+  readonly self: { readonly id: NodeId }
+  readonly contacts: readonly unknown[]
+  readonly log: Log
+}
+
+export class MarkerCheck {
+  readonly #dependencies: Dependencies
+  /** The directory of the streams, or undefined if the node has nothing to check. */
+  readonly #directory: Disk | undefined
+  /** The end of the Raft log before this start, and before any interrupted ones. */
+  readonly #startIndex: number
+  #markedIndex = 0
+  #isOlder = false
+  #stopWatching: readonly (() => void)[] = []
+
+  private constructor(dependencies: Dependencies, directory: Disk | undefined, startIndex: number) {
+    this.#dependencies = dependencies
+    this.#directory = directory
+    this.#startIndex = startIndex
+  }
+
+  /** MARKER-2. Must have resolved before Raft starts. */
+  static async open(dependencies: Dependencies, { snapshot, entries }: RaftRecovery): Promise<MarkerCheck> {
+    const lastIndex = Math.max(snapshot?.index ?? 0, entries.at(-1)?.index ?? 0)
+    // Markers need three disc nodes. A ram node, or one that has left a lineage, has no Raft log to compare.
+    if (dependencies.contacts.length < 2 || lastIndex === 0) return new MarkerCheck(dependencies, undefined, 0)
+
+    const directory = await dependencies.disk.subdirectory('streams')
+    const stored = await readStartIndex(directory)
+    const hasStreams = (await directory.listDirectories()).length > 0
+    if (stored === undefined && !hasStreams) return new MarkerCheck(dependencies, undefined, 0)
+
+    const bytes = START_INDEX.encode({ version: VERSION, index: lastIndex })
+    if (stored === undefined) await directory.replaceFile(START_INDEX_FILE, bytes).catch(ignoreFullDisk)
+    return new MarkerCheck(dependencies, directory, stored ?? lastIndex)
+  }
+
+  /** Must be called before the service starts. */
+  watch(service: Pick<MetadataService, 'metadata' | 'onEvents' | 'onRestored'>): void {
+    if (this.#directory === undefined) return
+
+    // A Raft snapshot does not say whether this node was running at the last marker, so it is assumed.
+    const restored = (metadata: Metadata): void => this.#observe(metadata, true)
+    const skipped = (): void =>
+      this.#observe(service.metadata, service.metadata.member(this.#dependencies.self.id)?.running === true)
+    restored(service.metadata)
+    this.#stopWatching = [service.onRestored(restored), service.onEvents(() => {}, skipped)]
+  }
+
+  #observe({ markedIndex }: Metadata, isRunning: boolean): void {
+    const isNew = markedIndex > this.#markedIndex
+    if (isNew && isRunning && markedIndex > this.#startIndex) this.#isOlder = true
+    this.#markedIndex = markedIndex
+  }
+
+  /** MARKER-1. `metadata` must be current. With a full disk, the next start tries again. */
+  async markStreams(metadata: Metadata, store: Pick<StreamStore, 'markUnverified'>): Promise<void> {
+    for (const stop of this.#stopWatching) stop()
+    const directory = this.#directory
+    if (directory === undefined) return
+
+    const { self, log } = this.#dependencies
+    const mustMark = this.#isOlder && hasCapability(metadata.featureFlags, 'comparesLogs')
+    const streams = mustMark ? [...metadata.streams()].filter((each) => completeReplicas(each).includes(self.id)) : []
+    const fields = { streams: streams.length }
+    if (streams.length > 0) log.warn('data directory may be an older copy: its streams wait for a comparison', fields)
+    try {
+      for (const { uid } of streams) await store.markUnverified(String(uid), 'cut')
+      if ((await directory.list()).includes(START_INDEX_FILE)) await directory.remove(START_INDEX_FILE)
+      await directory.syncDirectory()
+    } catch (error) {
+      ignoreFullDisk(error)
+    }
+  }
+}
+
+/** A damaged file counts as none. */
+async function readStartIndex(directory: Disk): Promise<number | undefined> {
+  const bytes = await directory.readFile(START_INDEX_FILE).catch((error: unknown) => {
+    if (error instanceof UnreadableError) return undefined
+    throw error
+  })
+  const stored = bytes && START_INDEX.decode(bytes)
+  return stored?.ok === true ? stored.value.index : undefined
+}
+
+/** A node must start with a full disk, because its consumers may have to free the space. */
+function ignoreFullDisk(error: unknown): void {
+  if (!(error instanceof DiskFullError)) throw error
+}
