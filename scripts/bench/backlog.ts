@@ -10,6 +10,7 @@ import { processorMs, residentMib, runPerf, startCluster } from '@warren/testkit
 import { startRabbitmqCluster } from '@warren/testkit/rabbitmq'
 import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../command-line.ts'
+import { AGAINST_USAGE, THIS_VERSION, type Version, versionsOf } from './messages/own-systems.ts'
 
 const QUEUE = 'backlog'
 /** The load on another queue, without and with the backlog. */
@@ -17,15 +18,17 @@ const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '
 const REST_MS = 15_000
 const START_MS_MAX = 300_000
 
-const USAGE = `Usage: npm run bench -- backlog [--messages N] [--size BYTES] [--limit AMOUNT] [--rabbitmq]
+const USAGE = `Usage: npm run bench -- backlog [--messages N] [--size BYTES] [--limit AMOUNT] [--rabbitmq] [--against LIST]
 Each N is 1 to 100,000,000; default 1,000,000 messages of 1,024 bytes. --limit: message_memory_limit, if not its default.
---rabbitmq measures RabbitMQ as well`
+  --rabbitmq        measures RabbitMQ as well
+${AGAINST_USAGE}`
 
 const flags = readFlags(USAGE, {
   messages: { type: 'string', default: '1000000' },
   size: { type: 'string', default: '1024' },
   limit: { type: 'string' },
   rabbitmq: { type: 'boolean', default: false },
+  against: { type: 'string' },
 })
 const messages = wholeNumber(flags.messages, { min: 1, max: 100_000_000, usage: USAGE })
 wholeNumber(flags.size, { min: 1, max: 100_000_000, usage: USAGE })
@@ -40,7 +43,9 @@ interface Measured {
   stop(): Promise<void>
 }
 
-for (const start of flags.rabbitmq ? [startWarren, startRabbitmq] : [startWarren]) {
+const versions = [THIS_VERSION, ...(flags.against === undefined ? [] : versionsOf(flags.against))]
+const starts = versions.map((version) => () => startWarren(version))
+for (const start of flags.rabbitmq ? [...starts, startRabbitmq] : starts) {
   const system = await start()
   try {
     await measure(system)
@@ -102,13 +107,13 @@ async function restart(uri: string, killAndStart: () => Promise<void>): Promise<
   throw new Error(`no message within ${START_MS_MAX} ms of the start`)
 }
 
-async function startWarren(): Promise<Measured> {
+async function startWarren({ name, programs }: Version): Promise<Measured> {
   const config = join(mkdtempSync(join(tmpdir(), 'warren-backlog-')), 'warren.conf')
   writeFileSync(config, flags.limit === undefined ? '' : `message_memory_limit = ${flags.limit}\n`)
-  const cluster = await startCluster(1, { joined: false, flags: ['--config', config] })
+  const cluster = await startCluster(1, { joined: false, programs, flags: ['--config', config] })
   const node = cluster.node(1)
   return {
-    name: 'Warren',
+    name,
     uri: node.uri,
     folder: node.options.folder,
     processId: () => node.processId,

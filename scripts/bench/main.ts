@@ -47,6 +47,7 @@ const AS_INSTALLED = [
   'sizing',
   'capacity',
   'standby',
+  'backlog',
   'forgotten',
   'degraded',
 ]
