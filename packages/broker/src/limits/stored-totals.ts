@@ -132,12 +132,16 @@ export class StoredTotals implements QueueUsage {
 
   /** Hot. TOTALS-1 */
   add(uid: QueueUid, bytes: number, messages: number): void {
-    const row = this.#latest?.uid === uid ? this.#latest : this.#rowOf(uid)
+    const latest = this.#latest
+    const row = latest !== undefined && latest.uid === uid ? latest : this.#rowOf(uid)
     row.bytes += bytes
     row.messages += messages
-    if (row.vhost !== undefined) row.vhost.messages += messages
-    row.vhost?.add(row.role, bytes)
-    row.user?.add(row.role, bytes)
+    const { vhost, user, role } = row
+    if (vhost !== undefined) {
+      vhost.messages += messages
+      vhost.add(role, bytes)
+    }
+    user?.add(role, bytes)
     if (row.bytes > 0 || row.isEmptied) return
 
     row.isEmptied = true

@@ -73,3 +73,17 @@ test('ACTIVITY-2: a step of the wall clock adds no idle time', () => {
 
   expect(report).toMatchObject({ idleMs: 2_000, lastPublishAt: 51_000 + HOUR_MS })
 })
+
+test.each([
+  ['a restart', (activity) => activity.restart(0)],
+  ['a deletion', (activity) => activity.onEvents([{ kind: 'queueDeleted', queue: { uid: 7 } }], A)],
+])('the first use after %s is recorded, although the same queue was used last', (_, forget) => {
+  const activity = new QueueActivity()
+  activity.published(7, 100)
+  forget(activity)
+
+  activity.delivered(7, 200)
+  activity.published(8, 300)
+
+  expect(activity.timesOf(7)).toEqual({ sinceMs: 0, publishedMs: -1, deliveredMs: 200 })
+})

@@ -21,6 +21,7 @@ export type ActivityReport = {
 }
 
 const NEVER = -1
+const NO_QUEUE = -1
 /** The two clocks are read at slightly different moments. A larger difference means that the wall clock was set. */
 const CLOCK_JITTER_MS = 50
 
@@ -31,30 +32,35 @@ export function noActivity(nowMs: number): ActivityTimes {
 export class QueueActivity {
   /** A queue that this node has led since `#sinceMs` has no entry until it is used. */
   readonly #queues = new Map<QueueUid, ActivityTimes>()
+  /** The entry that was used last, because consecutive messages are usually of one queue. */
+  #latestUid = NO_QUEUE
+  #latest = noActivity(0)
   #sinceMs = 0
   /** The wall clock minus the monotonic one. It is kept, so that two reports give the same time for the same event. */
   #wallOffsetMs = Number.NEGATIVE_INFINITY
 
   /** Hot. `wholeMs` is as in `TurnTime`. */
   published(uid: QueueUid, wholeMs: number): void {
-    const times = this.#queues.get(uid) ?? this.#add(uid, this.#sinceMs)
-    times.publishedMs = wholeMs
+    if (uid !== this.#latestUid) this.#select(uid)
+    this.#latest.publishedMs = wholeMs
   }
 
   /** Hot. */
   delivered(uid: QueueUid, wholeMs: number): void {
-    const times = this.#queues.get(uid) ?? this.#add(uid, this.#sinceMs)
-    times.deliveredMs = wholeMs
+    if (uid !== this.#latestUid) this.#select(uid)
+    this.#latest.deliveredMs = wholeMs
   }
 
   /** ACTIVITY-1. Other nodes may have led any queue until now. */
   restart(nowMs: number): void {
     this.#queues.clear()
+    this.#latestUid = NO_QUEUE
     this.#sinceMs = nowMs
   }
 
   /** ACTIVITY-1. Call before any other component applies the events, and thereby uses the queues. */
   onEvents(events: readonly MetadataEvent[], nodeId: NodeId, metadata: Metadata, clock: Clock): void {
+    this.#latestUid = NO_QUEUE
     for (const event of events) {
       if (event.kind === 'queueDeleted') this.#queues.delete(event.queue.uid)
       if (event.kind === 'vhostDeleted' && event.queues.length > 0) this.#forgetDeleted(metadata)
@@ -83,6 +89,11 @@ export class QueueActivity {
       knownSince: sinceMs + this.#wallOffsetMs,
       idleMs: Math.max(0, Math.floor(nowMs - Math.max(sinceMs, publishedMs, deliveredMs))),
     }
+  }
+
+  #select(uid: QueueUid): void {
+    this.#latestUid = uid
+    this.#latest = this.#queues.get(uid) ?? this.#add(uid, this.#sinceMs)
   }
 
   #add(uid: QueueUid, sinceMs: number): ActivityTimes {
