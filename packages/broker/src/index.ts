@@ -105,9 +105,11 @@ export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher
 export {
   asPartial,
   isAhead,
+  isNotBehind,
   type LogPosition,
   provesSettlements,
   restartIndexOf,
+  wholePart,
   withRestart,
 } from './queues/mirror/replica-parts/log-position.ts'
 export type { CatchUpWindow } from './queues/mirror/slow-peers/catch-up-window.ts'

@@ -10,7 +10,7 @@
  * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
 import { assertNever, type Lineage, type NodeId } from '@warren/kernel'
-import { hasCapability, type MemberRecord, memberState, possibleSplitRecord } from '@warren/model'
+import { type Command, hasCapability, type MemberRecord, memberState, possibleSplitRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
 import { replacementRecord } from '../replicas/member-replacement.ts'
@@ -248,8 +248,22 @@ export class LeaderDuties {
   #declare(kind: 'nodeDown' | 'nodeUnreachable', { id, incarnation, returns }: MemberRecord): void {
     const done = (): void => void this.#proposed.delete(id)
     this.#proposed.add(id)
-    if (this.#hasTwoStages()) this.#host.propose({ kind, node: id, incarnation, returns }, done)
+    const restarted = kind === 'nodeDown' ? this.#restartedMembers().filter(({ node }) => node !== id) : []
+    if (restarted.length > 0) this.#host.propose({ kind: 'nodeDown', node: id, incarnation, returns, restarted }, done)
+    else if (this.#hasTwoStages()) this.#host.propose({ kind, node: id, incarnation, returns }, done)
     else this.#host.propose({ kind: 'nodeDown', node: id, incarnation }, done)
+  }
+
+  /** OUTAGE-1. The members that are listed as running in an earlier incarnation than their present one, this node included. */
+  #restartedMembers(): NonNullable<Extract<Command, { kind: 'nodeDown' }>['restarted']> {
+    const { metadata, detector, self } = this.#host
+    if (!hasCapability(metadata.featureFlags, 'comparesLogs')) return []
+    return [...metadata.members()]
+      .filter(
+        ({ id, running, incarnation }) =>
+          running && (id === self.id ? self.incarnation : detector.incarnation(id)) > incarnation,
+      )
+      .map(({ id, incarnation }) => ({ node: id, incarnation }))
   }
 
   #hasTwoStages(): boolean {

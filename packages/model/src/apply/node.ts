@@ -11,6 +11,9 @@
  * An incarnation that `nodeDown` has ended never returns. The node comes back with a newer one, and a `nodeUp` that
  * finds the old one not ended takes it down first. So a restarted node loses the transient queues that it led.
  *
+ * OUTAGE-1 Members that have restarted together leave a sync set in one step, if that ends its majority. One at a time, the
+ * first would leave the complete replicas (QUORUM-3), as if the others had continued to confirm without it.
+ *
  * An unreachable node may only be slow, so it goes down in two stages (decision 0058).
  *
  * ABSENCE-1 `nodeUnreachable` has the effects of `nodeDown`, except that a transient queue is `down` instead of deleted.
@@ -35,7 +38,7 @@ import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
 import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
-import { completeReplicas } from '../schema/quorum.ts'
+import { completeReplicas, replicasMin } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
 import { AlikeQueues } from '../state/alike-queues.ts'
@@ -58,7 +61,11 @@ export function decideNodeDown(state: MetadataState, command: NodeDown): Decisio
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
   if (!isMemberLive(member) || !isCurrent(member, command)) return keep()
-  return changeInSteps((target) => takeDown(target, member, command.planned === true ? 'stopped' : 'failed'))
+
+  const restarted = (command.restarted ?? []).flatMap(({ node, incarnation }) =>
+    state.members.get(node)?.incarnation === incarnation ? node : [],
+  )
+  return changeInSteps((target) => takeDown(target, member, command.planned === true ? 'stopped' : 'failed', restarted))
 }
 
 export function decideNodeUnreachable(state: MetadataState, command: NodeUnreachable): Decision {
@@ -122,8 +129,13 @@ export function decideSetDraining(state: MetadataState, command: SetDraining): D
 type NodeEnd = 'stopped' | 'failed' | 'restarted' | 'unreachable'
 
 /** Marks a running or unreachable member as down. Each of its queues is deleted, moves to a mirror or goes down. */
-export function* takeDown(target: Change, member: MemberRecord, end: Exclude<NodeEnd, 'restarted'>): Steps {
-  yield* stopMember(target, member, end)
+export function* takeDown(
+  target: Change,
+  member: MemberRecord,
+  end: Exclude<NodeEnd, 'restarted'>,
+  restarted: readonly NodeId[] = [],
+): Steps {
+  yield* stopMember(target, member, end, restarted)
   removeLostTransientExchanges(target)
 }
 
@@ -174,9 +186,9 @@ function markDown(target: Change, member: MemberRecord, end: NodeEnd): void {
   target.replaceMember(member.running ? 'nodeDown' : 'memberChanged', { ...member, running: false, ...fate })
 }
 
-function* stopMember(target: Change, member: MemberRecord, end: NodeEnd): Steps {
+function* stopMember(target: Change, member: MemberRecord, end: NodeEnd, restarted: readonly NodeId[] = []): Steps {
   markDown(target, member, end)
-  yield* member.running ? failOver(target, member, end) : removeWaitingQueues(target, member.id)
+  yield* member.running ? failOver(target, member, end, restarted) : removeWaitingQueues(target, member.id)
 }
 
 /** ABSENCE-3 */
@@ -186,15 +198,23 @@ function removeWaitingQueues(target: Change, node: NodeId): Steps {
   })
 }
 
-function failOver(target: Change, member: MemberRecord, end: NodeEnd): Steps {
+function failOver(target: Change, member: MemberRecord, end: NodeEnd, restarted: readonly NodeId[]): Steps {
   const alike = new AlikeQueues(target)
   return target.state.visitNotAlone((queue) => {
     const isLeader = queue.leader === member.id
     if (!(isLeader || queue.mirrors.includes(member.id)) || alike.repeat(queue)) return
-    if (isLeader) loseLeader(target, queue, end)
-    else loseMirror(target, queue, member.id)
+    const left = restarted.length === 0 ? queue : afterOutage(queue, [member.id, ...restarted])
+    if (isLeader) loseLeader(target, left, end)
+    else loseMirror(target, left, member.id)
     alike.remember(queue)
   })
+}
+
+/** OUTAGE-1. A leader stays in the sync set until its own failure is applied, so no mirror may stay with a failed one. */
+function afterOutage(queue: QueueRecord, failed: readonly NodeId[]): QueueRecord {
+  const survivors = queue.syncSet.filter((node) => !failed.includes(node))
+  if (!needsMajority(queue) || queue.state === 'down' || survivors.length >= replicasMin(queue)) return queue
+  return { ...queue, syncSet: failed.includes(queue.leader) ? [queue.leader] : survivors }
 }
 
 /**

@@ -262,6 +262,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     syncSet: [leader, ...mirrors.filter((node) => state.members.size === 0 || state.isRunning(node))],
     parted: NOBODY,
     quorum: NOBODY,
+    yielded: undefined,
     standby: standbyFor(state, { vhost, name, durable: isDurable(command) }),
     extraStandbys: undefined,
     isRestoring: undefined,

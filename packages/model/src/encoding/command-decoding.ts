@@ -129,7 +129,9 @@ const READERS: Readers = {
     const message = embedded<'NodeDown'>(command.nodeDown)
     const returns = message.returns ?? undefined
     const period = returns === undefined ? {} : { returns: wireInteger(returns) }
-    return { kind: 'nodeDown', ...readNode(message), ...(message.planned ? { planned: true } : {}), ...period }
+    const restarted = message.restarted.map((peer) => readNode(embedded<'NodeIncarnation'>(peer)))
+    const optional = { ...(message.planned && { planned: true }), ...(restarted.length > 0 && { restarted }) }
+    return { kind: 'nodeDown', ...readNode(message), ...optional, ...period }
   },
   nodeUnreachable(command) {
     const message = embedded<'NodePeriod'>(command.nodeUnreachable)

@@ -37,7 +37,7 @@ const WRITERS: Writers = {
   removeMember: (command) => ({ removeMember: command }),
   setMemberRole: (command) => ({ setMemberRole: { id: command.id, ram: command.role === 'ram' } }),
   nodeUp: (command) => ({ nodeUp: writeNodeUp(command) }),
-  nodeDown: (command) => ({ nodeDown: command }),
+  nodeDown: ({ restarted = [], ...command }) => ({ nodeDown: { ...command, restarted: [...restarted] } }),
   nodeUnreachable: (command) => ({ nodeUnreachable: command }),
   nodeReturned: (command) => ({ nodeReturned: command }),
   setDemotion: (command) => ({ setDemotion: { ...command, demotion: command.demotion ?? null } }),

@@ -145,6 +145,7 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     syncSet: [...queue.syncSet],
     parted: [...queue.parted],
     quorum: [...queue.quorum],
+    yielded: [...(queue.yielded ?? [])],
     standby: queue.standby ?? null,
     extraStandbys: queue.extraStandbys === undefined ? null : writeExtraStandbys(queue.extraStandbys),
     isRestoring: queue.isRestoring ?? null,
@@ -215,6 +216,7 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     syncSet: state.sharedIds(message.syncSet as NodeId[]),
     parted: state.sharedIds(message.parted as NodeId[]),
     quorum: state.sharedIds(message.quorum as NodeId[]),
+    yielded: message.yielded.length === 0 ? undefined : state.sharedIds(message.yielded as NodeId[]),
     standby: message.standby == null ? undefined : state.sharedId(message.standby as NodeId),
     extraStandbys:
       message.extraStandbys == null

@@ -50,6 +50,7 @@ export class SharedPlacements {
       syncSet: this.#list(queue.syncSet),
       parted: this.#list(queue.parted),
       quorum: this.#list(queue.quorum),
+      yielded: queue.yielded && this.#list(queue.yielded),
       extraStandbys: queue.extraStandbys && this.#extraStandbys.share(queue.extraStandbys),
       quorumDefaults: this.#defaults.share(queue.quorumDefaults),
     }

@@ -196,6 +196,14 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
   fc
     .tuple(nodes, incarnations)
     .map(([node, incarnation]): Command => ({ kind: 'nodeDown', node, incarnation, planned: true })),
+  fc.tuple(nodes, nodes, incarnations).map(
+    ([node, other, incarnation]): Command => ({
+      kind: 'nodeDown',
+      node,
+      incarnation,
+      restarted: [{ node: other, incarnation }],
+    }),
+  ),
   fc
     .tuple(fc.constantFrom('nodeUnreachable', 'nodeReturned', 'nodeDown'), nodes, incarnations, fc.nat(1))
     .map(([kind, node, incarnation, returns]) => ({ ...nodeDown(node, incarnation), kind, returns }) as Command),

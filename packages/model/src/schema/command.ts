@@ -289,6 +289,8 @@ export interface NodeDown {
   readonly planned?: boolean
   /** If set, the command is also ignored unless this is the member's count of returns. Needs `WARREN_0_4`. */
   readonly returns?: number
+  /** Other members that have restarted, with the incarnations that have ended (OUTAGE-1). Needs `WARREN_0_6`. */
+  readonly restarted?: readonly NodeIncarnation[]
 }
 
 /** Ignored unless `incarnation` and `returns` are the ones recorded, so that a delayed command has no effect. */
@@ -544,7 +546,7 @@ export interface ReserveIndexes {
   readonly lastRange: number
 }
 
-/** Proposed by `node` after a restart, before it leads the queue: the log of `to` is ahead of its own (YIELD-1). */
+/** The log of `to` is ahead of that of the restarted `node` (YIELD-1), or both have yielded and it is not behind (YIELD-3). */
 export interface YieldReplica {
   readonly kind: 'yieldReplica'
   readonly uid: QueueUid

@@ -46,15 +46,25 @@ export function initialMajority(queue: QueueRecord): number {
 }
 
 /**
- * Returns `given` with an updated `quorum` (QUORUM-3) and `isForming` (QUORUM-4). `parted` must already be up to date.
+ * Returns `given` with an updated `quorum` (QUORUM-3), `isForming` (QUORUM-4) and `yielded` (YIELD-3). `parted` must already
+ * be up to date.
  */
 export function withQuorum(given: QueueRecord): QueueRecord {
   const isFormed = given.isForming && given.syncSet.length >= initialMajority(given)
-  const queue = isFormed ? { ...given, isForming: false } : given
+  const queue = withYielded(isFormed ? { ...given, isForming: false } : given)
   if (!needsMajority(queue)) return queue
   const quorum = isBelowMinimum(queue) ? queue.quorum.filter((node) => isReplica(queue, node)) : queue.syncSet
   const isSame = quorum.length === queue.quorum.length && quorum.every((node, i) => node === queue.quorum[i])
   return isSame ? queue : { ...queue, quorum }
+}
+
+/** YIELD-3. A replica that has yielded may miss any message that the queue confirms afterwards. */
+function withYielded(queue: QueueRecord): QueueRecord {
+  if (queue.yielded === undefined) return queue // The common case.
+  const canConfirm = !needsMajority(queue) || (queue.state === 'running' && !isBelowMinimum(queue))
+  const complete = completeReplicas(queue)
+  const yielded = canConfirm ? [] : queue.yielded.filter((node) => isReplica(queue, node) && !complete.includes(node))
+  return { ...queue, yielded: yielded.length === 0 ? undefined : yielded }
 }
 
 /** Returns the replicas that can lead without losing confirmed messages, the sync set first. */

@@ -231,6 +231,8 @@ export interface QueueRecord {
   readonly parted: readonly NodeId[]
   /** The replicas of a quorum queue that have every confirmed message, running or not. See schema/quorum.ts. */
   readonly quorum: readonly NodeId[]
+  /** The complete replicas of a quorum queue that have yielded since it could last confirm, if any (YIELD-3). */
+  readonly yielded: readonly NodeId[] | undefined
   /** The standby member that copies the queue. See state/sites/standby-placement.ts. */
   readonly standby: NodeId | undefined
   /** Further standby replicas, after a switchover or during a rebalance. `standbysOf` lists them with `standby`. */

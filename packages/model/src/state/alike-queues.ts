@@ -33,7 +33,7 @@ export class AlikeQueues {
     for (let i = 0; i < placements.length; i += 1) {
       const { before, after } = placements[i] as Placement // Within bounds.
       if (!isPlacedAlike(before, queue)) continue
-      const { leader, epoch, epochs, mirrors, mirrorsChangedAt, syncSet, parted, quorum, isForming } = after
+      const { leader, epoch, epochs, mirrors, mirrorsChangedAt, syncSet, parted, quorum, yielded, isForming } = after
       this.#target.putQueue({
         ...queue,
         leader,
@@ -44,6 +44,7 @@ export class AlikeQueues {
         syncSet,
         parted,
         quorum,
+        yielded,
         isForming,
         state: 'running',
       })
@@ -85,6 +86,7 @@ function isPlacedAlike(one: QueueRecord, other: QueueRecord): boolean {
     isSameList(one.syncSet, other.syncSet) &&
     isSameList(one.parted, other.parted) &&
     isSameList(one.quorum, other.quorum) &&
+    (one.yielded === other.yielded || isSameList(one.yielded ?? [], other.yielded ?? [])) &&
     isSameEpochs(one.epochs, other.epochs)
   )
 }

@@ -479,6 +479,7 @@ async function enterCluster(
   onStop('log comparison', comparison.serve(broker.directory))
   await comparison.yieldToNewerLogs(broker.directory)
   await announce(metadata)
+  onStop('yielded queues', comparison.watchYieldedQueues(broker.directory))
   await settled(metadata, broker, options)
 }
 

@@ -2,6 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const RESTORED = 'packages/sim/src/sites/restored-nodes.test.ts'
+const CATCH_UP = 'packages/sim/src/formation/interrupted-catch-up.test.ts'
 const MAJORITY = 'packages/sim/src/formation/intact-majority.test.ts'
 const STREAM_MAJORITY = 'packages/sim/src/formation/stream-majority.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
@@ -49,8 +50,25 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'offsets-are-used-again': ['String(step * OFFSET_STEP)', "'0'", 'OFFSETGAP-1'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', MAJORITY, {
-    'an-older-queue-leads': ['isAhead(position, furthest, provesSettlements(queue, id))', 'false', 'COMPARE-1'],
+    'an-older-queue-leads': ['isAhead(position, compared, provesSettlements(queue, id))', 'false', 'COMPARE-1'],
     'an-older-mirror-stays-complete': ['needsMajority(queue) ?', 'false ?', 'COMPARE-3'],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', CATCH_UP, {
+    'any-yielded-replica-takes-over': [
+      'const position = wholePart(own.logPosition(uid))',
+      'const position = { ...wholePart(own.logPosition(uid)), epoch: Infinity }',
+      'COMPARE-4',
+    ],
+  }),
+  ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', CATCH_UP, {
+    'a-synchronisation-hides-a-log': [
+      'if (missing.size > 0) noteSynchronisation',
+      'if (false) noteSynchronisation',
+      'POSITION-8',
+    ],
+  }),
+  ...faultsIn('majority', 'packages/cluster/src/membership/leader-duties.ts', CATCH_UP, {
+    'restarted-members-go-down-in-turn': ['if (restarted.length > 0)', 'if (false)', 'OUTAGE-1'],
   }),
   ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', MAJORITY, {
     'a-mark-lasts-for-the-epoch': ['index > this.notes.unprovenIndex', 'false', 'POSITION-7'],

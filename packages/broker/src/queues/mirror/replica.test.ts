@@ -703,7 +703,7 @@ test('a log is marked before a new message leaves a hole in it, until the hole i
   const { replica, log, open, receive } = scripted()
   open([1])
   receive(2)
-  expect(log.partial).toEqual([['0', 0]])
+  expect(log.partial, 'with the position at which it was whole (POSITION-8)').toEqual([['0 3 1 0 0', 0]])
 
   receive(1, { isFill: true })
   replica.sliceEnded(true)

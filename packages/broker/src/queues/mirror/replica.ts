@@ -45,6 +45,7 @@ import { inMirrorTime, requeueNotesPerSlice } from '../notes/return-notes.ts'
 import type { MirrorOpen, MirrorRequeues } from '../wire/mirror-codec.ts'
 import { DormantReplica } from './dormant-replica.ts'
 import { metaOf, recoveredFeed, releaseInSlices } from './recover-messages.ts'
+import { noteSynchronisation } from './replica-parts/log-position.ts'
 import { ReceivedRequeues } from './replica-parts/received-requeues.ts'
 import { ReplicaAcknowledgements } from './replica-parts/replica-acknowledgements.ts'
 import { ReplicaMessages } from './replica-parts/replica-messages.ts'
@@ -314,6 +315,7 @@ export class Replica implements TurnMember {
     const stored = this.#messages.runs()
     const commitNotes = notesOfWrittenParts(this.notes)
     const missing = alive.without(stored)
+    if (missing.size > 0) noteSynchronisation(this.#host.messageLog, this.uid, this.notes, stored) // POSITION-8
     this.notes.enterEpoch(this.#loggedEpoch, missing.size === 0)
     this.#takeNotes(notes, missing, commitNotes)
     this.#producers.sessionStarted(epoch, opened)

@@ -71,7 +71,7 @@ const UNSYNCED_NOTES = {
   siteChange: 'site-change',
   /** The index up to which messages are exempt from the length limits, after a promotion (standby-notes.ts). */
   exempt: 'exempt',
-  /** Each replica's own: its log may have holes until it is synchronised beyond its end in this epoch (POSITION-7). */
+  /** Each replica's own: its log may have holes until it is synchronised beyond its end in this epoch (POSITION-7, -8). */
   partial: 'partial',
   /** The epochs and last indexes with which the queue has restarted while a disc node was absent (POSITION-4). */
   restarts: 'restarts',

@@ -110,9 +110,9 @@ export class QueueNotes implements TurnMember {
   /** This node leads the queue in `epoch`, or follows its leader. `isWhole`: it has all messages of the leader. */
   enterEpoch(epoch: Epoch, isWhole: boolean): void {
     this.#epoch = epoch
-    const markedEpoch = Number(this.get(NOTES.partial) ?? 0)
+    const markedEpoch = this.#markedEpoch
     if (isWhole && epoch > markedEpoch) this.markWhole()
-    else this.markPartial()
+    else this.markPartial(this.get(NOTES.partial))
     if (isWhole && epoch === markedEpoch)
       this.unprovenIndex = this.#dependencies.messageLog.lastEntryOf(this.#uid).index
   }
@@ -123,10 +123,14 @@ export class QueueNotes implements TurnMember {
     this.set(NOTES.partial, '')
   }
 
-  /** POSITION-2 */
-  markPartial(): void {
+  /** POSITION-2. Without `text`, the note no longer has the position at which the log was whole (POSITION-8). */
+  markPartial(text = String(this.#markedEpoch)): void {
     this.unprovenIndex = Number.POSITIVE_INFINITY
-    if (this.#isLogged) this.set(NOTES.partial, this.get(NOTES.partial) ?? '0')
+    if (this.#isLogged) this.set(NOTES.partial, text)
+  }
+
+  get #markedEpoch(): number {
+    return Number.parseInt(this.get(NOTES.partial) ?? '0', 10)
   }
 
   #store(key: string, text: string): void {

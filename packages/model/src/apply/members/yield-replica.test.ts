@@ -1,6 +1,8 @@
+import { plainToTable } from '@warren/codec'
 import { beforeEach, expect, test } from 'vitest'
 import { hare, mirroredCluster, mole, nodeDown, nodeUp, type Replica, vole } from '../../metadata.arbitrary.ts'
 import { setPolicy } from '../../policies/policy.arbitrary.ts'
+import { completeReplicas } from '../../schema/quorum.ts'
 
 let replica: Replica
 const queue = () => replica.queue('q')
@@ -36,4 +38,44 @@ test('YIELD-2: a comparison from an earlier epoch has no effect', () => {
   const before = queue()
   yieldTo(vole, hare, before.epoch - 1)
   expect(queue()).toBe(before)
+})
+
+/** All three nodes were in sync when they lost power. Hare and vole have yielded to mole, which has not announced its start. */
+function afterOutage() {
+  replica = mirroredCluster(hare, mole, vole)
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  replica.do({ ...nodeDown(hare, 1), restarted: [mole, vole].map((node) => ({ node, incarnation: 1 })) })
+  for (const node of [mole, vole]) replica.do(nodeDown(node, 1))
+  expect(completeReplicas(queue()).toSorted(), 'OUTAGE-1').toEqual([hare, mole, vole])
+  for (const node of [hare, vole]) {
+    yieldTo(mole, node)
+    replica.do(nodeUp(node, 2))
+  }
+}
+
+test('YIELD-3: one of two replicas that have yielded leads a queue that is down', () => {
+  afterOutage()
+  expect(queue()).toMatchObject({ state: 'down', leader: mole, yielded: [hare, vole] })
+
+  yieldTo(vole, hare)
+  expect(queue()).toMatchObject({ state: 'running', leader: vole, syncSet: [vole] })
+})
+
+test('YIELD-3: no replica takes over from a running leader, or after the queue has had a majority again', () => {
+  afterOutage()
+  replica.do(nodeUp(mole, 2))
+  yieldTo(vole, hare)
+  expect(queue()).toMatchObject({ leader: mole, yielded: [hare, vole] })
+
+  const { uid, epoch, mirrorsChangedAt } = queue()
+  replica.do({ kind: 'growSyncSet', uid, epoch, node: hare, mirrorsChangedAt })
+  expect(queue().yielded).toBeUndefined()
+})
+
+test('OUTAGE-1: a late command does not affect a later incarnation', () => {
+  replica = mirroredCluster(hare, mole, vole)
+  replica.do(nodeUp(vole, 2))
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  replica.do({ ...nodeDown(hare, 1), restarted: [{ node: vole, incarnation: 1 }] })
+  expect(queue().syncSet).toEqual([mole, vole])
 })

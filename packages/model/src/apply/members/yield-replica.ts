@@ -5,7 +5,11 @@
  * whether the node has only crashed or has lost data.
  * YIELD-2 The comparison holds only while no other node can confirm a message. So a replica that was not complete takes the
  * place only in the epoch of the comparison, and only if the queue is down or the yielding node is its leader.
+ * YIELD-3 A replica that has yielded still has every confirmed message until its quorum queue has a majority again, unless its
+ * disk is an older copy. At most one disk is, so of two such replicas, the one that is not behind is complete. It leads a
+ * queue that is down.
  */
+import type { NodeId } from '@warren/kernel'
 import { wasInSync } from '../../recovery/copy-role.ts'
 import type { YieldReplica } from '../../schema/command.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
@@ -19,6 +23,8 @@ export function decideYieldReplica(state: MetadataState, command: YieldReplica):
   const queue = state.queueByUid(uid)
   if (queue?.epoch !== epoch || !queue.durable || queue.isRestoring === true || node === to) return keep()
 
+  if (queue.yielded?.includes(node) === true) return decideTakeOver(state, queue, to)
+
   const complete = completeReplicas(queue)
   if (!complete.includes(node) || !wasInSync(queue, to)) return keep()
   const isLedElsewhere = queue.state === 'running' && queue.leader !== node
@@ -26,10 +32,22 @@ export function decideYieldReplica(state: MetadataState, command: YieldReplica):
   return change((target) => target.replaceQueue(yielded(state, queue, command, target.index)))
 }
 
+/** YIELD-3 */
+function decideTakeOver(state: MetadataState, queue: QueueRecord, successor: NodeId): Decision {
+  if (queue.state !== 'down' || queue.yielded?.includes(successor) !== true || !state.isRunning(successor))
+    return keep()
+  const quorum = [...queue.quorum, successor]
+  return change((target) => {
+    const { index } = target
+    target.replaceQueue(revived(state, promote(state, { ...queue, quorum }, { successor, index }), index))
+  })
+}
+
 function yielded(state: MetadataState, queue: QueueRecord, { node, to }: YieldReplica, index: number): QueueRecord {
   const isNew = !completeReplicas(queue).includes(to)
   const quorum = queue.quorum.includes(node) && isNew ? [...queue.quorum, to] : queue.quorum
-  const left = { ...queue, quorum: without(quorum, node), mirrorsChangedAt: index }
+  const marks = { yielded: [...(queue.yielded ?? []), state.sharedId(node)], mirrorsChangedAt: index }
+  const left = { ...queue, ...marks, quorum: without(quorum, node) }
   const others = without(queue.syncSet, node)
   if (queue.leader !== node && !isNew) return { ...left, syncSet: others }
 

@@ -7,10 +7,21 @@
  * COMPARE-2 An answer describes only entries that are synced.
  * COMPARE-3 A quorum queue without a majority in sync keeps a restarted node among its complete replicas (QUORUM-3). The
  * node could succeed the leader before it has caught up, so it also compares its log with the other complete replicas.
+ * COMPARE-4 A node that has yielded a queue watches it until it can confirm again. If all its complete replicas fail before
+ * that, the node compares its log with the other replicas that have yielded, and takes over unless it is behind (YIELD-3).
  */
-import { isAhead, type LogPosition, provesSettlements, withRestart } from '@warren/broker'
+import { isAhead, isNotBehind, type LogPosition, provesSettlements, wholePart, withRestart } from '@warren/broker'
 import { answerPeers, askPeer, jsonPayload, type MetadataService, type RequestType } from '@warren/cluster'
-import { type Clock, type Log, type NodeId, ok, type QueueUid, type Result, type Timers } from '@warren/kernel'
+import {
+  type Clock,
+  type Log,
+  type NodeId,
+  ok,
+  type QueueUid,
+  type Result,
+  type Timer,
+  type Timers,
+} from '@warren/kernel'
 import {
   type Command,
   completeReplicas,
@@ -33,9 +44,15 @@ const UNAVAILABLE_MAX = 20
 /** As many as for the announcement of the start. */
 const PROPOSAL_ATTEMPTS = 6
 
+/** COMPARE-4. Short beside the time in which a failure is detected. */
+const WATCH_MS = 500
+
+type Yield = Extract<Command, { kind: 'yieldReplica' }>
+
+const isLogEnd = (value: Partial<LogPosition> | null): boolean =>
+  [value?.epoch, value?.lastIndex, value?.newestIndex, value?.count].every(Number.isSafeInteger)
 const isPosition = (value: Partial<LogPosition> | null): boolean =>
-  [value?.epoch, value?.lastIndex, value?.newestIndex, value?.count].every(Number.isSafeInteger) &&
-  typeof value?.restarts === 'string'
+  isLogEnd(value) && typeof value?.restarts === 'string' && (value.lastWhole === undefined || isLogEnd(value.lastWhole))
 
 const LOG_POSITIONS: RequestType<readonly QueueUid[], readonly LogPosition[]> = {
   name: 'log-positions',
@@ -130,6 +147,55 @@ export class LogComparison {
     if (queues > 0) log.warn('other nodes have newer replicas: this node will synchronise with them', { queues })
   }
 
+  /** COMPARE-4. Call it after the announcement. Returns the function that ends the watch. */
+  watchYieldedQueues(own: OwnLogs): () => void {
+    const { self, timers } = this.#dependencies
+    const hasYielded = (queue: QueueRecord): boolean => queue.yielded?.includes(self.id) === true
+    let queues = this.#queuesWhere(hasYielded)
+    let timer: Timer | undefined
+    let isStopped = false
+    const check = (): void => {
+      queues = queues.flatMap(({ uid }) => this.#service.metadata.queueByUid(uid) ?? []).filter(hasYielded)
+      void this.#takeOver(
+        own,
+        queues.filter((queue) => this.#isAbandoned(queue)),
+      ).then(() => {
+        if (!isStopped && queues.length > 0) timer = timers.after(WATCH_MS, check)
+      })
+    }
+    check()
+    return () => {
+      isStopped = true
+      timer?.cancel()
+    }
+  }
+
+  /** A complete replica that is still starting is reachable, and will lead. */
+  #isAbandoned(queue: QueueRecord): boolean {
+    const isWaiting = queue.state === 'down' && queue.isRestoring !== true
+    return isWaiting && !completeReplicas(queue).some((node) => this.#service.reachable(node))
+  }
+
+  /** YIELD-3. The next check repeats a proposal that fails. */
+  async #takeOver(own: OwnLogs, all: readonly QueueRecord[]): Promise<void> {
+    const { self, log } = this.#dependencies
+    for (let at = 0; at < all.length; at += QUEUES_MAX) {
+      this.#unresponsive.clear()
+      const queues = all.slice(at, at + QUEUES_MAX)
+      const answers = await this.#askReplicas(queues, ({ yielded }, node) => yielded?.includes(node) === true)
+      const commands = queues.flatMap(({ uid, epoch }): Yield[] => {
+        const position = wholePart(own.logPosition(uid))
+        const others = answers(uid).map(([node, other]) => [node, wholePart(other)] as const)
+        const [node] = others.find(([, other]) => isNotBehind(position, other)) ?? []
+        const isFurthest = !others.some(([, other]) => isAhead(other, position))
+        return node !== undefined && isFurthest ? [{ kind: 'yieldReplica', uid, epoch, node, to: self.id }] : []
+      })
+      if (commands.length === 0) continue
+      log.warn('the newest replicas have failed: continuing with the other replicas', { queues: commands.length })
+      await Promise.all(commands.map((command) => this.#propose(command)))
+    }
+  }
+
   /** The positions of the node's logs, as far as it answers. */
   async positionsOn(node: NodeId, uids: readonly QueueUid[]): Promise<ReadonlyMap<QueueUid, LogPosition>> {
     const positions = new Map<QueueUid, LogPosition>()
@@ -174,28 +240,41 @@ export class LogComparison {
     return this.#isLeaderless(queue) ? wasInSync(queue, node) : completeReplicas(queue).includes(node)
   }
 
-  async #compare(
-    own: OwnLogs,
-    uids: readonly QueueUid[],
-  ): Promise<readonly Extract<Command, { kind: 'yieldReplica' }>[]> {
-    const { metadata } = this.#service
-    const { id: node } = this.#dependencies.self
-    const queues = uids.flatMap((uid) => metadata.queueByUid(uid) ?? []).filter((queue) => this.#mayHaveToLead(queue))
-    const peers = [...metadata.members()].filter(({ id }) => id !== node)
+  /** Resolves with a function that returns the answers about one queue. */
+  async #askReplicas(
+    queues: readonly QueueRecord[],
+    isAsked: (queue: QueueRecord, node: NodeId) => boolean,
+  ): Promise<(uid: QueueUid) => readonly (readonly [NodeId, LogPosition])[]> {
+    const peers = [...this.#service.metadata.members()].filter(({ id }) => id !== this.#dependencies.self.id)
     const answers = await Promise.all(
       peers.map(async ({ id }) => {
-        const held = queues.flatMap((queue) => (this.#mayYieldTo(queue, id) ? queue.uid : []))
+        const held = queues.flatMap((queue) => (isAsked(queue, id) ? queue.uid : []))
         return { id, positions: await this.positionsOn(id, held) }
       }),
     )
+    return (uid) =>
+      answers.flatMap(({ id, positions }) => {
+        const position = positions.get(uid)
+        return position === undefined ? [] : [[id, position] as const]
+      })
+  }
+
+  async #compare(own: OwnLogs, uids: readonly QueueUid[]): Promise<readonly Yield[]> {
+    const { metadata } = this.#service
+    const { id: node } = this.#dependencies.self
+    const queues = uids.flatMap((uid) => metadata.queueByUid(uid) ?? []).filter((queue) => this.#mayHaveToLead(queue))
+    const answers = await this.#askReplicas(queues, (queue, id) => this.#mayYieldTo(queue, id))
 
     return queues.flatMap((queue) => {
       const { uid, epoch } = queue
       let [to, furthest] = [node, own.logPosition(uid)]
-      for (const { id, positions } of answers) {
-        const position = positions.get(uid)
-        if (position === undefined || position.epoch > epoch) continue // A later epoch is from a lost history.
-        if (isAhead(position, furthest, provesSettlements(queue, id))) [to, furthest] = [id, position]
+      for (const [id, answer] of answers(uid)) {
+        if (answer.epoch > epoch) continue // A later epoch is from a lost history.
+
+        // POSITION-8. Only a complete replica may disregard the entries that a log has beyond a hole.
+        const position = wholePart(answer)
+        const compared = completeReplicas(queue).includes(id) ? wholePart(furthest) : furthest
+        if (isAhead(position, compared, provesSettlements(queue, id))) [to, furthest] = [id, position]
       }
       return to === node ? [] : ({ kind: 'yieldReplica', uid, epoch, node, to } as const)
     })

@@ -12,6 +12,8 @@
  * of a message from its log proves no settlement.
  * POSITION-7 A log whose last entry may be from another history (POSITION-6) is whole once it is synchronised, and its
  * leader has passed that entry: in a later epoch, or with a later message of the same epoch.
+ * POSITION-8 A synchronisation takes from a log only what its leader lacks. So a log that was whole before one still has what
+ * it had then, and its note `partial` records that position for comparisons.
  */
 
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
@@ -19,46 +21,77 @@ import { completeReplicas, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import { NOTES } from '../../notes/note-kinds.ts'
+import type { QueueNotes } from '../../notes/queue-notes.ts'
 
 /** A node that misses more restarts of all other nodes republishes messages that may have been consumed. */
 const RESTARTS_MAX = 8
 
-export interface LogPosition {
+interface LogEnd {
   readonly epoch: number
   readonly lastIndex: number
   /** The highest index of an unsettled message, or 0. */
   readonly newestIndex: number
   readonly count: number
+}
+
+export interface LogPosition extends LogEnd {
   readonly isWhole: boolean
+  /** POSITION-8 */
+  readonly lastWhole?: LogEnd | undefined
   /** The text of `NOTES.restarts`. */
   readonly restarts: string
 }
 
-export function logPositionOf(
-  messageLog: MessageLog,
-  uid: QueueUid,
-  stored: IndexRuns | Float64Array | 'leader' | undefined,
-): LogPosition {
-  const { epoch, index: lastIndex } = messageLog.lastEntryOf(uid)
+type Stored = IndexRuns | Float64Array | 'leader'
+
+export function logPositionOf(messageLog: MessageLog, uid: QueueUid, stored: Stored | undefined): LogPosition {
   const notes = messageLog.notesOf(uid)
-  const facts = { epoch, isWhole: isWholeLog(notes), restarts: notes.get(NOTES.restarts) ?? '' }
-  if (stored === undefined) return { ...facts, lastIndex, newestIndex: 0, count: 0, isWhole: false }
+  const position = { ...logEndOf(messageLog, uid, stored), restarts: notes.get(NOTES.restarts) ?? '' }
+  if (stored === undefined) return { ...position, isWhole: false }
+  return { ...position, isWhole: isWholeLog(notes), lastWhole: lastWholeOf(notes) }
+}
+
+function logEndOf(messageLog: MessageLog, uid: QueueUid, stored: Stored | undefined): LogEnd {
+  const { epoch, index: lastIndex } = messageLog.lastEntryOf(uid)
+  if (stored === undefined) return { epoch, lastIndex, newestIndex: 0, count: 0 }
 
   // A leader may still be loading its messages, and its consumers keep settling them. So only a later entry is ahead.
-  if (stored === 'leader') return { ...facts, lastIndex, newestIndex: lastIndex, count: Number.MAX_SAFE_INTEGER }
+  if (stored === 'leader') return { epoch, lastIndex, newestIndex: lastIndex, count: Number.MAX_SAFE_INTEGER }
   if (stored instanceof Float64Array) {
     const newestIndex = stored.at(-1) ?? 0
-    return { ...facts, lastIndex: Math.max(lastIndex, newestIndex), newestIndex, count: stored.length }
+    return { epoch, lastIndex: Math.max(lastIndex, newestIndex), newestIndex, count: stored.length }
   }
 
   // A running replica also has transient messages, which say nothing about its log.
   const newest = (stored.firsts.at(-1) ?? 1) + (stored.counts.at(-1) ?? 0) - 1
-  return { ...facts, lastIndex, newestIndex: Math.min(newest, lastIndex), count: stored.total }
+  return { epoch, lastIndex, newestIndex: Math.min(newest, lastIndex), count: stored.total }
 }
 
 /** POSITION-2. A standby replica defers settlements, and can skip messages. */
 export function isWholeLog(notes: Pick<ReadonlyMap<string, string>, 'has'>): boolean {
   return !notes.has(NOTES.partial) && !notes.has(NOTES.standbyReceived)
+}
+
+/** POSITION-8. Call it before a synchronisation changes the log. */
+export function noteSynchronisation(messageLog: MessageLog, uid: QueueUid, notes: QueueNotes, stored: IndexRuns): void {
+  if (!isWholeLog({ has: (key) => notes.get(key) !== undefined })) return
+  const { epoch, lastIndex, newestIndex, count } = logEndOf(messageLog, uid, stored)
+  notes.markPartial(`0 ${epoch} ${lastIndex} ${newestIndex} ${count}`)
+}
+
+function lastWholeOf(notes: Pick<ReadonlyMap<string, string>, 'get' | 'has'>): LogEnd | undefined {
+  const [, epoch, lastIndex = 0, newestIndex = 0, count = 0] = notes.get(NOTES.partial)?.split(' ').map(Number) ?? []
+  return epoch === undefined || notes.has(NOTES.standbyReceived) ? undefined : { epoch, lastIndex, newestIndex, count }
+}
+
+/** POSITION-8. The part of the log that is known to have no holes, or else `position` itself. */
+export function wholePart(position: LogPosition): LogPosition {
+  return position.lastWhole === undefined ? position : { ...position, ...position.lastWhole, isWhole: true }
+}
+
+/** YIELD-3. Whether `one` has every unsettled message of `other`, and every settlement. */
+export function isNotBehind(one: LogPosition, other: LogPosition): boolean {
+  return one.isWhole && !isAhead({ ...other, isWhole: true }, one)
 }
 
 /** POSITION-5. Whether the messages that the node's whole log has passed, and lacks, are settled. */
@@ -80,7 +113,7 @@ type NoteLog = Pick<MessageLog, 'appendNote'>
 
 /** POSITION-2. `lostEpoch` is the last epoch that the log has from another history. */
 export function asPartial(messageLog: NoteLog, uid: QueueUid, queue: RecoveredQueue, lostEpoch = 0): RecoveredQueue {
-  const epoch = Math.max(lostEpoch, Number(queue.notes.get(NOTES.partial) ?? 0))
+  const epoch = Math.max(lostEpoch, Number.parseInt(queue.notes.get(NOTES.partial) ?? '0', 10))
   return withNote(messageLog, uid, queue, NOTES.partial, String(epoch))
 }
 

@@ -1,0 +1,156 @@
+/** A second failure while the replicas of a queue catch up after an outage. */
+import { expect, test, vi } from 'vitest'
+import { bodies, Scenario, TYPES } from '../../test-support/site-scenario.ts'
+
+const QUEUES = ['mirrored', 'quorum']
+const [OLD, NEWER, LATER] = [bodies('old', 3), bodies('newer', 3), bodies('later', 3)]
+const SLOW_DISK_MS = 100
+
+/** Each queue has the messages `OLD`. The first node leads them. */
+async function threeNodes() {
+  const scenario = await Scenario.form(3, 0)
+  const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+  const policy = { name: 'ha', vhost: '/', pattern: 'mirrored', applyTo: 'queues', priority: 0, definition }
+  await scenario.cluster.commit([{ kind: 'setPolicy', ...policy }])
+  for (const queue of QUEUES) await scenario.declare(scenario.east[0], queue, TYPES[queue])
+  await publish(scenario, scenario.east[0], OLD)
+  return scenario
+}
+
+async function publish(scenario, node, texts) {
+  for (const queue of QUEUES) await scenario.publish(node, queue, texts)
+}
+
+/** Publishes one message to each queue, and does not wait for its confirm. */
+function send(scenario, node, text) {
+  const content = { properties: { deliveryMode: 2 }, body: Buffer.from(text) }
+  const publishAll = (client) => {
+    for (const routingKey of QUEUES)
+      client.send(1, { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false }, content)
+  }
+  let polls = 0
+  return scenario.session(node, publishAll, () => polls++ > 0)
+}
+
+function delayMessageLog(nodes, delayMs) {
+  for (const { disk } of nodes) disk.find('messages').extraDelayMs = delayMs
+}
+
+/** The nodes lose power while only the leader has stored the last message. */
+async function cutPowerWithTail(scenario, leader, mirrors) {
+  delayMessageLog(mirrors, 900)
+  await send(scenario, leader, 'unconfirmed')
+  scenario.cutPower([leader, ...mirrors])
+}
+
+/** Starts the nodes, of which the mirrors are slow to catch up. */
+function startSlowly(leader, mirrors) {
+  delayMessageLog(mirrors, SLOW_DISK_MS)
+  for (const node of [leader, ...mirrors]) node.start()
+}
+
+async function confirmedIn(scenario, node, queue) {
+  return (await scenario.consume(node, queue)).filter((body) => body !== 'unconfirmed')
+}
+
+test.each([undefined, 1, 2])(
+  'a majority continues if the leader fails before its unconfirmed tail is copied, with node %s restored (COMPARE-4)',
+  async (restoredAt) => {
+    const scenario = await threeNodes()
+    const [leader, ...mirrors] = scenario.east
+    const restore = scenario.east[restoredAt]?.snapshotDisk()
+    await scenario.consume(leader, 'quorum')
+    await publish(scenario, leader, NEWER)
+    await cutPowerWithTail(scenario, leader, mirrors)
+    restore?.()
+    startSlowly(leader, mirrors)
+    await scenario.serving(scenario.east)
+    expect(scenario.queue('quorum').quorum, 'no mirror has caught up').toEqual([leader.id])
+    scenario.cutPower([leader])
+    await scenario.cluster.pass(15_000)
+
+    expect(scenario.queue('quorum').state).toBe('running')
+    await scenario.publish(mirrors[0], 'quorum', LATER)
+    expect(await confirmedIn(scenario, mirrors[0], 'quorum')).toEqual([...NEWER, ...LATER])
+  },
+)
+
+test('a majority continues if the newest replica fails before it has announced its start (COMPARE-4)', async () => {
+  const scenario = await threeNodes()
+  const [leader, ...mirrors] = scenario.east
+  await cutPowerWithTail(scenario, leader, mirrors)
+  startSlowly(leader, mirrors)
+  await scenario.until('the node starts', () => leader.service !== undefined)
+  leader.service.announce = () => {}
+  await scenario.serving(mirrors)
+  await scenario.cluster.pass(3_000)
+  expect(scenario.queue('quorum').quorum, 'while the node is reachable').toEqual([leader.id])
+  scenario.cutPower([leader])
+  await scenario.cluster.pass(15_000)
+
+  expect(await confirmedIn(scenario, mirrors[0], 'quorum')).toEqual(OLD)
+})
+
+test('a single mirror that was behind waits for the leader, until an operator removes that node (YIELD-3)', async () => {
+  const scenario = await threeNodes()
+  const [leader, mirror, outdated] = scenario.east
+  outdated.crash()
+  await publish(scenario, leader, NEWER)
+  await cutPowerWithTail(scenario, leader, [mirror])
+  startSlowly(leader, [mirror])
+  await scenario.serving([leader, mirror])
+  scenario.cutPower([leader])
+  await scenario.start([outdated])
+  expect(scenario.queue('quorum').state).toBe('down')
+
+  await scenario.forget(leader)
+  await scenario.cluster.pass(5_000)
+  expect(await confirmedIn(scenario, mirror, 'quorum')).toEqual([...OLD, ...NEWER])
+})
+
+/** Starts a mirror that has missed messages. It receives the message `streamed`, but not the missed ones. */
+async function startWithHole(scenario, leader, mirror) {
+  const prototype = Object.getPrototypeOf(leader.application.directory.localQueue(scenario.queue('quorum').uid).mirrors)
+  const { compared } = prototype
+  vi.spyOn(prototype, 'compared').mockImplementation(function (node, stored) {
+    if (node !== mirror.id) compared.call(this, node, stored)
+  })
+  await scenario.start([mirror])
+  await publish(scenario, leader, ['streamed'])
+  await scenario.cluster.pass(500)
+  for (const queue of QUEUES) expect(scenario.queue(queue).syncSet, queue).not.toContain(mirror.id)
+  vi.restoreAllMocks()
+}
+
+test('a disk that is restored to the middle of a synchronisation yields to a complete log (POSITION-8)', async () => {
+  const scenario = await threeNodes()
+  const [leader, other, mirror] = scenario.east
+  mirror.crash()
+  await publish(scenario, leader, NEWER)
+  await startWithHole(scenario, leader, mirror)
+  const restore = mirror.snapshotDisk()
+  for (const queue of QUEUES)
+    leader.application.directory.localQueue(scenario.queue(queue).uid).mirrors.closed(mirror.id)
+  await scenario.until('the mirror is in sync', () => QUEUES.every((name) => scenario.queue(name).syncSet.length === 3))
+  scenario.cutPower(scenario.east)
+  restore()
+  delayMessageLog([other], SLOW_DISK_MS) // The restored node announces its start first.
+  await scenario.start([mirror, other])
+
+  expect(await scenario.consume(other, 'quorum')).toEqual([...OLD, ...NEWER, 'streamed'])
+})
+
+test('a restored leader yields to a mirror that was being synchronised (POSITION-8)', async () => {
+  const scenario = await threeNodes()
+  const [leader, absent, mirror] = scenario.east
+  const restore = leader.snapshotDisk()
+  await publish(scenario, leader, NEWER)
+  mirror.crash()
+  await publish(scenario, leader, ['missed'])
+  await startWithHole(scenario, leader, mirror)
+  scenario.cutPower([leader, absent, mirror])
+  restore()
+  await scenario.start([leader, mirror])
+
+  expect(await scenario.consume(mirror, 'quorum')).toEqual([...OLD, ...NEWER, 'streamed'])
+})
