@@ -69,7 +69,7 @@ import { openFence, PartitionHandler, type PausableListeners } from './partition
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
 import { startStandby } from './standby/node-standby.ts'
 import { isRepublishingBlocked } from './standby/republish-alarms.ts'
-import { trySync, watchLogLoss } from './standby/start-restores.ts'
+import { reportLogLoss, trySync, watchLogLoss } from './standby/start-restores.ts'
 import { nextTurn, sleep } from './waits.ts'
 
 /** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
@@ -378,6 +378,12 @@ async function openStreams(
     await storage.released.close()
     await storage.store.close()
   })
+  if (markers.provesLoss) {
+    log
+      .scope('storage')
+      .error('data directory restored from an older copy: recovering its queues from their other replicas')
+    await reportLogLoss(service, options.self, false)
+  }
   await markers.markStreams(service.metadata, storage.store)
   return storage
 }

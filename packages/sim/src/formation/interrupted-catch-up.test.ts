@@ -143,6 +143,7 @@ test('a disk that is restored to the middle of a synchronisation yields to a com
 test('a restored leader yields to a mirror that was being synchronised (POSITION-8)', async () => {
   const scenario = await threeNodes()
   const [leader, absent, mirror] = scenario.east
+  for (const { service } of scenario.east) service.markLog = () => true // Only the logs show the restore.
   const restore = leader.snapshotDisk()
   await publish(scenario, leader, NEWER)
   mirror.crash()
@@ -153,4 +154,43 @@ test('a restored leader yields to a mirror that was being synchronised (POSITION
   await scenario.start([leader, mirror])
 
   expect(await scenario.consume(mirror, 'quorum')).toEqual([...OLD, ...NEWER, 'streamed'])
+})
+
+test('a restored leader fetches the later messages of a mirror that was being synchronised (MARKER-1)', async () => {
+  const scenario = await threeNodes()
+  const [leader, absent, mirror] = scenario.east
+  mirror.crash()
+  await publish(scenario, leader, ['missed'])
+  const restore = leader.snapshotDisk()
+  await startWithHole(scenario, leader, mirror)
+  absent.crash()
+  await scenario.cluster.pass(8_000)
+  await scenario.publish(leader, 'mirrored', LATER)
+  await scenario.cluster.pass(2_000)
+  scenario.cutPower([leader, mirror])
+  restore()
+  await scenario.start([leader, mirror])
+  await scenario.start([absent])
+
+  expect(await scenario.consume(mirror, 'mirrored')).toEqual([...OLD, 'missed', 'streamed', ...LATER])
+})
+
+test('a restored mirror does not succeed a leader that fails before their logs are compared (MARKER-1)', async () => {
+  const scenario = await threeNodes()
+  const [leader, outdated, restored] = scenario.east
+  outdated.crash()
+  await scenario.cluster.pass(2_000)
+  const restore = restored.snapshotDisk()
+  await publish(scenario, leader, NEWER)
+  await scenario.cluster.pass(2_000)
+  const { appliedIndex } = leader.service.status()
+  scenario.cutPower([leader, restored])
+  restore()
+  startSlowly(restored, [leader])
+  await scenario.until('the Raft log has arrived', () => restored.service?.status().appliedIndex > appliedIndex)
+  scenario.cutPower([leader])
+  await scenario.start([outdated])
+  await scenario.start([leader])
+
+  expect(await scenario.consume(leader, 'quorum')).toEqual([...OLD, ...NEWER])
 })

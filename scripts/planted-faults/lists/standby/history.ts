@@ -67,6 +67,9 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
       'POSITION-8',
     ],
   }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/start-order.ts', CATCH_UP, {
+    'queues-ignore-the-markers': ['markers.provesLoss', 'false', 'MARKER-1'],
+  }),
   ...faultsIn('majority', 'packages/cluster/src/membership/leader-duties.ts', CATCH_UP, {
     'restarted-members-go-down-in-turn': ['if (restarted.length > 0)', 'if (false)', 'OUTAGE-1'],
   }),

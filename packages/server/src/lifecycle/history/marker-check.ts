@@ -5,6 +5,7 @@
  *
  * MARKER-1 A marker names an index that every running member has stored. If this node was running then, and its recovered
  * Raft log ends earlier, its disk is older. It marks its complete stream logs before it announces its start (STREAM-8).
+ * It also reports the loss of its queues' messages (RESORT-9), unless a Raft snapshot has left that in doubt.
  * MARKER-2 The end of the recovered log is on disk before the log grows, and stays there until the logs are marked.
  */
 import { jsonObject, type MetadataService, type RaftRecovery } from '@warren/cluster'
@@ -34,6 +35,7 @@ export class MarkerCheck {
   readonly #startIndex: number
   #markedIndex = 0
   #isOlder = false
+  #isProven = false
   #stopWatching: readonly (() => void)[] = []
 
   private constructor(dependencies: Dependencies, directory: Disk | undefined, startIndex: number) {
@@ -50,9 +52,6 @@ export class MarkerCheck {
 
     const directory = await dependencies.disk.subdirectory('streams')
     const stored = await readStartIndex(directory)
-    const hasStreams = (await directory.listDirectories()).length > 0
-    if (stored === undefined && !hasStreams) return new MarkerCheck(dependencies, undefined, 0)
-
     const bytes = START_INDEX.encode({ version: VERSION, index: lastIndex })
     if (stored === undefined) await directory.replaceFile(START_INDEX_FILE, bytes).catch(ignoreFullDisk)
     return new MarkerCheck(dependencies, directory, stored ?? lastIndex)
@@ -63,17 +62,25 @@ export class MarkerCheck {
     if (this.#directory === undefined) return
 
     // A Raft snapshot does not say whether this node was running at the last marker, so it is assumed.
-    const restored = (metadata: Metadata): void => this.#observe(metadata, true)
+    const restored = (metadata: Metadata): void => this.#observe(metadata, 'unknown')
     const skipped = (): void =>
       this.#observe(service.metadata, service.metadata.member(this.#dependencies.self.id)?.running === true)
     restored(service.metadata)
     this.#stopWatching = [service.onRestored(restored), service.onEvents(() => {}, skipped)]
   }
 
-  #observe({ markedIndex }: Metadata, isRunning: boolean): void {
+  #observe({ markedIndex }: Metadata, isRunning: boolean | 'unknown'): void {
     const isNew = markedIndex > this.#markedIndex
-    if (isNew && isRunning && markedIndex > this.#startIndex) this.#isOlder = true
+    if (isNew && isRunning !== false && markedIndex > this.#startIndex) {
+      this.#isOlder = true
+      this.#isProven ||= isRunning === true
+    }
     this.#markedIndex = markedIndex
+  }
+
+  /** MARKER-1. True if the disk is certainly older. The loss must be reported before `markStreams`. */
+  get provesLoss(): boolean {
+    return this.#isProven
   }
 
   /** MARKER-1. `metadata` must be current. With a full disk, the next start tries again. */

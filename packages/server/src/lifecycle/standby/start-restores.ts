@@ -30,8 +30,9 @@ interface StartingNode {
 export function watchLogLoss(
   service: MetadataService,
   streams: StreamStore,
-  { self: { id: node, incarnation }, startRecord, timers, log }: StartingNode,
+  { self, startRecord, timers, log }: StartingNode,
 ): LogLossWatcher {
+  const { id: node } = self
   let { hasHoles } = startRecord
   const isActive = (): boolean =>
     hasCapability(service.metadata.featureFlags, 'reportsLogLoss') && [...service.metadata.allMembers()].length > 1
@@ -53,16 +54,7 @@ export function watchLogLoss(
     log.error('message log has lost data: recovering its queues from their other replicas or the standby site')
 
     await markUnverified(streams, doubtful)
-
-    let text = ''
-    for (let attempt = 0; attempt < REPORT_ATTEMPTS; attempt += 1) {
-      const outcome = await new Promise<ProposeOutcome>((resolve) =>
-        service.propose({ kind: 'reportLogLoss', node, incarnation, lacksFiles: lost === 'files' }, resolve),
-      )
-      if (outcome.ok) return
-      text = outcome.error.kind === 'unavailable' ? outcome.error.text : outcome.error.kind
-    }
-    throw new Error(`cannot report the message log's data loss to the cluster: ${text}`)
+    await reportLogLoss(service, self, lost === 'files')
   }
 
   const recovered: LogLossWatcher['recovered'] = async (messageLog, queues) => {
@@ -76,6 +68,23 @@ export function watchLogLoss(
     await startRecord.storeLossReport()
   }
   return { isActive, syncedBlock, report, recovered }
+}
+
+/** RESORT-9. Rejects unless the cluster has recorded the loss. */
+export async function reportLogLoss(
+  service: MetadataService,
+  { id: node, incarnation }: LocalMember,
+  lacksFiles: boolean,
+): Promise<void> {
+  let text = ''
+  for (let attempt = 0; attempt < REPORT_ATTEMPTS; attempt += 1) {
+    const outcome = await new Promise<ProposeOutcome>((resolve) =>
+      service.propose({ kind: 'reportLogLoss', node, incarnation, lacksFiles }, resolve),
+    )
+    if (outcome.ok) return
+    text = outcome.error.kind === 'unavailable' ? outcome.error.text : outcome.error.kind
+  }
+  throw new Error(`cannot report the message log's data loss to the cluster: ${text}`)
 }
 
 /** Resolves with false if the disk is full. Any other disk failure stops the process. */
