@@ -41,6 +41,7 @@ import type {
   Proposed,
   ProposeError,
   ReadIndexError,
+  ReadState,
   Ready,
   Role,
   RoleChange,
@@ -331,6 +332,11 @@ export class RaftNode {
   takeMessagesNow(): readonly Message[] {
     this.#member.flush()
     return this.#state.takeNow()
+  }
+
+  /** Returns the reads that were confirmed while a Ready is in flight. No later Ready repeats them. */
+  takeReadStates(): readonly ReadState[] {
+    return this.#state.readStates.splice(0)
   }
 
   /** Call after all the work in `ready` is done. */

@@ -293,9 +293,10 @@ export class MetadataReplica {
     this.visibility.failAll(text)
   }
 
-  barrier(done: BarrierDone): void {
+  /** See `ReadBarrier.add`. */
+  barrier(done: BarrierDone, awaitsIndex = true): void {
     const { clock, timers, settings } = this.#options
-    if (this.#isStopped || !this.#barrier.add(clock.nowMs() + settings.deadlineMs, done)) {
+    if (this.#isStopped || !this.#barrier.add(clock.nowMs() + settings.deadlineMs, done, awaitsIndex)) {
       timers.soon(() => done({ kind: 'unavailable', text: 'this node cannot serve metadata reads at the moment' }))
       return
     }
@@ -375,6 +376,10 @@ export class MetadataReplica {
       send: (message) => this.#options.send(message),
       apply: (entry) => this.#apply(entry),
       hasUnfinishedEntry: () => this.metadata.unfinished !== undefined,
+      readsConfirmed: (reads) => {
+        for (const read of reads) this.#barrier.confirmed(read)
+        this.#barrier.advance(this.#options.clock.nowMs())
+      },
       batchScale: () => Math.min(BATCH_SCALE_MAX, 1 + Math.floor(this.metadata.queueCount / QUEUES_PER_BATCH_SCALE)),
       storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
       mayWriteBehind: this.#options.mayWriteBehind,

@@ -19,12 +19,13 @@
  * or mirrors only by unstored entries. So no confirm depends on its copy of those queues (`MetadataAccess.isStored`).
  * DRIVER-9 A snapshot of a large state collects its records over several turns. No entry is applied meanwhile.
  * DRIVER-10 If the host asks for it, entries are applied only after the commit index that covers them is durable.
- * DRIVER-11 An entry that the host applies in slices gets one slice per turn. Its Ready stays in flight, as in DRIVER-5.
+ * DRIVER-11 An entry that the host applies in slices gets one slice per turn. Its Ready stays in flight, as in DRIVER-5,
+ * but the host learns of confirmed reads between the slices, so that it can extend the leases.
  * DRIVER-12 A large state applies more entries per turn. While its replicas rejoin, turns are long and each queue adds
  * entries. A node that has fallen behind would not catch up until the end, and serves no client without its lease.
  */
 import type { Clock, Timers } from '@warren/kernel'
-import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
+import type { Entry, HardState, Message, RaftNode, ReadState, Ready, Snapshot } from '@warren/raft'
 import type { RaftStore } from '../interfaces/raft-store.ts'
 import { CommitLatency } from './commit-latency.ts'
 import { DiskLatency } from './disk-latency.ts'
@@ -36,6 +37,8 @@ export interface RaftDriverHost {
   apply(entry: Entry): number
   /** Whether the last call of `apply` has left slices, and must be repeated with the same entry (DRIVER-11). */
   hasUnfinishedEntry?(): boolean
+  /** Called after each such slice. A read may be reported again, also by `readyHandled`. */
+  readsConfirmed?(reads: readonly ReadState[]): void
   /** DRIVER-12. Multiplies the limits on the entries of a Ready and on the changes of a turn. Default: 1. */
   batchScale?(): number
   /** Whether a restart without a leader must reach the state that was applied before (DRIVER-10). */
@@ -262,6 +265,7 @@ export class RaftDriver {
       this.#snapshots.applied(made)
       if (this.#host.hasUnfinishedEntry?.() === true) {
         this.#fillRound()
+        this.#host.readsConfirmed?.([...ready.readStates, ...this.#node.takeReadStates()])
         this.#whenFree(() => this.#apply(ready, i))
         return
       }

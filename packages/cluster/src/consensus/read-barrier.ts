@@ -6,7 +6,7 @@
 import type { ReadState } from '@warren/raft'
 import type { BarrierDone } from '../interfaces/metadata-access.ts'
 
-type Waiter = { deadlineMs: number; readonly done: BarrierDone }
+type Waiter = { deadlineMs: number; readonly done: BarrierDone; readonly awaitsIndex: boolean }
 
 interface ReadBarrierOptions {
   /** Starts a round. Returns false if no leader is known. */
@@ -32,10 +32,10 @@ export class ReadBarrier {
     this.#options = options
   }
 
-  /** Returns false if too many callers are waiting. */
-  add(deadlineMs: number, done: BarrierDone): boolean {
+  /** Returns false if too many callers are waiting. Without `awaitsIndex`, the caller waits only for the majority. */
+  add(deadlineMs: number, done: BarrierDone, awaitsIndex = true): boolean {
     if (this.#next.length >= this.#options.waitersMax) return false
-    this.#next.push({ deadlineMs, done })
+    this.#next.push({ deadlineMs, done, awaitsIndex })
     return true
   }
 
@@ -53,8 +53,10 @@ export class ReadBarrier {
 
   confirmed(state: ReadState): void {
     if (state.context !== this.#context || this.#asked.length === 0) return // The round was abandoned.
-    this.#confirmed.push({ index: state.index, waiters: this.#asked })
+    const asked = this.#asked
+    this.#confirmed.push({ index: state.index, waiters: asked.filter(({ awaitsIndex }) => awaitsIndex) })
     this.#asked = []
+    for (const { awaitsIndex, done } of asked) if (!awaitsIndex) done()
   }
 
   /** The round is not repeated at once, because a restarted former leader refuses every round until the election. */

@@ -8,6 +8,7 @@ import { endOfHistory } from './recovered-node.ts'
 const QUEUE_COUNT = 60
 const SLICE_QUEUES = 2
 const TURN_MS = 200
+const LEASE_MS = 2 * DEFAULT_CLUSTER_SETTINGS.heartbeatMs
 const QUORUM = { vhost: '/', durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }), mirrors: [] }
 
 /** The first node has crashed, and `follower` has applied the first slice of that. */
@@ -48,6 +49,27 @@ test('DRIVER-11: the Raft leader keeps its followers during the slices', () => {
   const { term } = leader.service.status()
   cluster.run(30_000)
   expect(leader.service.status().term).toBe(term)
+})
+
+test('VISIBLE-6: the nodes keep serving their clients during the slices', () => {
+  const { cluster, survivors } = failing(TURN_MS / 4)
+  const isUnfinished = ({ service }) => service.metadata.unfinished !== undefined
+  const isCurrent = ({ service }) => service.isCurrent(cluster.time.nowMs())
+  const beganMs = cluster.time.nowMs()
+  cluster.until(() => !survivors.some(isUnfinished) || !survivors.every(isCurrent), 'the last slice')
+
+  expect(survivors.map(isUnfinished)).toEqual([false, false])
+  expect(cluster.time.nowMs() - beganMs, 'longer than two leases').toBeGreaterThan(2 * LEASE_MS)
+})
+
+test('VISIBLE-6: a leader that is cut off during the slices loses its lease, and so does its follower', () => {
+  const { cluster, survivors, follower } = failing(TURN_MS / 4)
+  cluster.run(LEASE_MS)
+  cluster.network.isolate(follower.id)
+  cluster.run(LEASE_MS)
+
+  expect(follower.service.metadata.unfinished).toBeDefined()
+  expect(survivors.map(({ service }) => service.isCurrent(cluster.time.nowMs()))).toEqual([false, false])
 })
 
 test('SLICED-3: a barrier and a proposal wait for the last slice, beyond their usual deadline', () => {

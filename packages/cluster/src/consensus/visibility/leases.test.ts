@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import {
   FOLLOWER,
   LEADERLESS,
@@ -11,6 +11,7 @@ import {
 import { Visibility } from './visibility.ts'
 
 const LEASE_MS = 800
+const SLICING = { raft: { commitIndex: 11 }, metadata: { unfinished: { index: 11 } } }
 
 function serving(...changes) {
   const node = new ScriptedNode(...changes)
@@ -232,6 +233,34 @@ describe('a leader', () => {
     node.barriers.pop()()
     expect(sent).toHaveLength(isAccepted ? 1 : 0)
     expect(visibility.isLeased('b')).toBe(isAccepted)
+  })
+
+  test.each([
+    ['extends the lease of a member that has applied as much', {}, 0, 1],
+    ['extends no lease of a member that is further behind', { index: 9 }, 0, 0],
+    ['grants no lease to a member whose lease has ended', {}, 2 * LEASE_MS, 0],
+  ])('between two slices %s (VISIBLE-6)', (_, fields, afterMs, count) => {
+    const { node, report, tick, sent, isCurrent } = serving(SLICING)
+    tick(0)
+    node.barriers.pop()()
+    node.after(afterMs)
+    report('b', fields)
+    tick(LEASE_MS / 8)
+    node.barriers.pop()()
+
+    expect(sent).toHaveLength(count)
+    expect(isCurrent()).toBe(true)
+  })
+
+  test.each([
+    ['its own term', false, 2],
+    ['an earlier term', true, 1],
+  ])('that has applied entries of %s waits for the last slice: %s (VISIBLE-6)', (_, awaitsIndex, term) => {
+    const { node, tick } = serving(SLICING, { raft: { termAt: () => term } })
+    const barrier = vi.spyOn(node.replica, 'barrier')
+    tick(0)
+
+    expect(barrier).toHaveBeenCalledWith(expect.any(Function), awaitsIndex)
   })
 
   test('confirms its leadership eight times per lease, one round at a time', () => {

@@ -12,6 +12,9 @@
  * lease (MIXED-3) and a margin have passed.
  * VISIBLE-4 A member without a lease gets one only after it has applied every change that was acknowledged without it.
  * VISIBLE-5 An unreachable member is declared down only when its lease has ended (LeaderDuties).
+ * VISIBLE-6 While the leader applies a command in slices, no later change is acknowledged. It extends its lease and those of
+ * the members that have applied as much, so that their clients do not wait for the last slice. It grants no new lease,
+ * because a later entry may declare that member down.
  *
  * Flow: a member reports the client changes that it has applied to the leader, once per turn. The leader notifies the
  * members whose clients are waiting. Reports are repeated while a client waits, and several times per lease period,
@@ -38,7 +41,7 @@ interface LocalReplica {
   readonly appliedIndex: number
   /** Whether the log reaches the entry that started its lineage. */
   readonly isWhole: boolean
-  barrier(done: BarrierDone): void
+  barrier(done: BarrierDone, awaitsIndex: boolean): void
 }
 
 export type LeaseLengths = Pick<PeerSettings, 'leaseMs' | 'configuredLeaseMs' | 'inheritedLeaseMs'>
@@ -60,6 +63,9 @@ export interface Answer {
   readonly deadlineMs: number
   readonly done: VisibleDone
 }
+
+/** A `full` proof ends when the leader has applied all committed entries, an `extension` between two slices (VISIBLE-6). */
+type Proof = 'full' | 'extension'
 
 /** How many times a lease is renewed within its duration. */
 const RENEWALS = 8
@@ -97,7 +103,7 @@ export class Visibility {
   #book: LeaseBook | undefined = undefined
   #bookTerm = 0
   #provedAtMs = Number.NEGATIVE_INFINITY
-  #isProving = false
+  readonly #proofsUnderWay = new Set<Proof>()
   /** The commit index at the previous tick. */
   #lateIndex = 0
   #tickIndex = 0
@@ -255,27 +261,37 @@ export class Visibility {
    */
   #prove(): void {
     const book = this.#leading
-    if (book === undefined || this.#isProving) return
-    const { node } = this.#replica
+    if (book === undefined) return
+    const { node, metadata, appliedIndex } = this.#replica
     const { term } = node
+    // Until an entry of its own term, the leader may lack a change that its predecessor has acknowledged.
+    const proof = metadata.unfinished !== undefined && node.termAt(appliedIndex) === term ? 'extension' : 'full'
+    if (this.#proofsUnderWay.has(proof)) return
+
     const startMs = this.#options.clock.nowMs()
     const stamps = book.takeStamps()
-    this.#isProving = true
-    this.#replica.barrier((error) => {
-      this.#isProving = false
+    const proved: BarrierDone = (error) => {
+      this.#proofsUnderWay.delete(proof)
       if (error !== undefined || this.#leading !== book || node.term !== term) return
       this.#provedAtMs = startMs
-      this.#leaseUntilMs = startMs + this.#options.leases.leaseMs(this.#options.self.id)
+      const untilMs = startMs + this.#options.leases.leaseMs(this.#options.self.id)
+      this.#leaseUntilMs = Math.max(this.#leaseUntilMs, untilMs) // Extensions may have overtaken a full proof.
       book.caughtUp(this.#replica.appliedIndex)
-      for (const stamp of stamps) this.#renew(book, stamp)
-    })
+      for (const stamp of stamps) this.#renew(book, stamp, proof)
+    }
+    this.#proofsUnderWay.add(proof)
+    this.#replica.barrier(proved, proof === 'full')
   }
 
-  #renew(book: LeaseBook, { node, stampMs }: Stamp): void {
+  #renew(book: LeaseBook, { node, stampMs }: Stamp, proof: Proof): void {
     const { clock, tell, leases } = this.#options
     const leaseMs = leases.leaseMs(node)
-    const { lineage, metadata } = this.#replica
-    if (metadata.member(node)?.running !== true || !book.renew(node, clock.nowMs(), this.#lateIndex, leaseMs)) return
+    const { lineage, metadata, appliedIndex } = this.#replica
+    if (metadata.member(node)?.running !== true) return
+    if (proof === 'extension' && !book.isLeased(node, clock.nowMs())) return // VISIBLE-5, VISIBLE-6
+
+    const lateIndex = proof === 'extension' ? Math.min(this.#lateIndex, appliedIndex) : this.#lateIndex
+    if (!book.renew(node, clock.nowMs(), lateIndex, leaseMs)) return
     tell(node, { kind: 'seen', lineage, index: this.#visibleIndex, stampMs, leaseMs })
   }
 
