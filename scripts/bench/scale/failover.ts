@@ -78,7 +78,9 @@ export function changesOfBacklog(messages: number): Promise<readonly PhaseReport
   })
 }
 
-async function onCluster<Value>(run: (cluster: ProcessCluster, watch: StallWatch) => Promise<Value>): Promise<Value> {
+export async function onCluster<Value>(
+  run: (cluster: ProcessCluster, watch: StallWatch) => Promise<Value>,
+): Promise<Value> {
   const cluster = await startCluster(3, { joined: true })
   const watch = new StallWatch(cluster.nodes)
   try {
@@ -89,7 +91,7 @@ async function onCluster<Value>(run: (cluster: ProcessCluster, watch: StallWatch
   }
 }
 
-async function declareAll(nodes: readonly LocalNode[], queues: number): Promise<void> {
+export async function declareAll(nodes: readonly LocalNode[], queues: number): Promise<void> {
   const declare = async (client: number): Promise<void> => {
     const connection = await connect(nodes[client % nodes.length]?.uri ?? '', { noDelay: true })
     const channel = await connection.createChannel()

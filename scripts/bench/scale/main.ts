@@ -1,12 +1,14 @@
 // `npm run bench -- scale`: measures leader changes with many queues, and with a large backlog.
+import { DegradableHardware } from '@warren/testkit/hardware'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { demotionOfMany } from './demotion.ts'
 import { changesOfBacklog, type FailoverReport, failoverOfMany } from './failover.ts'
 import { longest, phaseLine } from './stall-watch.ts'
 
 const STALL_MS_MAX = 100
 const FAILOVER_MS_MAX = 1000
 
-const USAGE = `Usage: npm run bench -- scale [--only failover|backlog] [--queues N] [--millions N] [--failovers N]
+const USAGE = `Usage: npm run bench -- scale [--only failover|demotion|backlog] [--queues N] [--millions N] [--failovers N]
 Each N is 1 to 1,000,000; default 10,000 queues, a backlog of 3 million messages, and 1 failover each of a node that
 leads a third and all of the queues`
 
@@ -17,7 +19,7 @@ const values = readFlags(USAGE, {
   millions: { type: 'string', default: '3' },
 })
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 1_000_000, usage: USAGE })
-const PARTS = ['failover', 'backlog']
+const PARTS = ['failover', 'demotion', 'backlog']
 if (values.only !== undefined && !PARTS.includes(values.only)) stop(USAGE)
 const isAsked = (part: string): boolean => values.only === undefined || values.only === part
 
@@ -25,6 +27,17 @@ if (isAsked('failover')) {
   for (let run = 0; run < count(values.failovers); run += 1) {
     for (const led of ['a third', 'all'] as const) printFailover(await failoverOfMany(count(values.queues), led))
   }
+}
+
+if (isAsked('demotion') && !DegradableHardware.isSupported())
+  console.log('\nThe demotion needs Linux and a C compiler.')
+else if (isAsked('demotion')) {
+  const { phase, clients } = await demotionOfMany(count(values.queues))
+  console.log(`\nWarren, three nodes\n${phaseLine(phase)}`)
+  for (const { name, before, during } of clients)
+    console.log(
+      `  ${name}: gap ${during.gapMs.toFixed(0)} ms (healthy ${before.gapMs.toFixed(0)}), ${during.nacks} nacks`,
+    )
 }
 
 if (isAsked('backlog')) {
