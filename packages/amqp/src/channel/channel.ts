@@ -75,6 +75,8 @@ export class Channel implements ChannelSink {
   #isOverLimit = false
   /** The backlog has nothing but publishes. */
   #holdsOnlyPublishes = true
+  /** A channel.close has been put into the backlog. */
+  #holdsClose = false
   /** The current method, which an error names; 0 for other frames. */
   #methodId = 0
 
@@ -221,7 +223,10 @@ export class Channel implements ChannelSink {
   #reopenAfterClose(): void {
     this.#host.client.wait<void>(
       (resume) => this.whenIdle(resume),
-      () => this.#host.reopen(this.number),
+      () => {
+        if (this.#state === 'closed') this.#host.reopen(this.number)
+        else this.#host.raise(secondChannelOpen(), this.number) // The channel has failed before its close.
+      },
     )
   }
 
@@ -235,9 +240,15 @@ export class Channel implements ChannelSink {
 
   #hold(scanner: FrameScanner): void {
     const { type, buffer, payloadStart, payloadEnd } = scanner
+    const id = type === FRAME_METHOD ? readMethodId(buffer, payloadStart, payloadEnd) : undefined
+    if (id === CHANNEL_OPEN && this.#holdsClose && this.#state === 'open') {
+      this.#reopenAfterClose() // The close would clear the backlog behind it.
+      return
+    }
+
+    if (id === CHANNEL_CLOSE) this.#holdsClose = true
     if (this.#backlog.isEmpty) this.#holdsOnlyPublishes = true
-    if (type === FRAME_METHOD && readMethodId(buffer, payloadStart, payloadEnd) !== BASIC_PUBLISH)
-      this.#holdsOnlyPublishes = false
+    if (id !== undefined && id !== BASIC_PUBLISH) this.#holdsOnlyPublishes = false
     this.#backlog.append(scanner)
     this.#updateLimit()
   }

@@ -127,6 +127,29 @@ test('a channel number that is reused before close-ok opens after it', async () 
   expect(await eventsOf(await consumer('c'))).toEqual(['first', 'second'])
 })
 
+test('a channel number that is reused while its close waits behind a declaration opens after it', async () => {
+  const { job, consumer } = await open()
+  job.send(1, exchangeDeclare('new', 'direct', { noWait: true }))
+  job.publish(1, 'q', 'first')
+  job.send(1, { kind: 'channel.close', ...REPLY })
+  job.send(1, { kind: 'channel.open' })
+  job.publish(1, 'q', 'second')
+  job.send(0, { kind: 'connection.close', ...REPLY })
+
+  expect(await eventsOf(job)).toEqual(['channel.close-ok', 'channel.open-ok', 'connection.close-ok'])
+  expect(await eventsOf(await consumer('c'))).toEqual(['first', 'second'])
+})
+
+test('reusing the number of a channel that fails before its waiting close ends the connection', async () => {
+  const { job } = await open()
+  job.send(1, exchangeDeclare('new', 'direct', { noWait: true }))
+  job.send(1, { ...GET, queue: 'missing' })
+  job.send(1, { kind: 'channel.close', ...REPLY })
+  job.send(1, { kind: 'channel.open' })
+
+  expect(await eventsOf(job)).toEqual(['channel.close', 'channel.close-ok', 'connection.close'])
+})
+
 test('no channel.close-ok follows the connection.close of an error during the wait', async () => {
   const { job, lanes } = await open()
   lanes.hold('c')
