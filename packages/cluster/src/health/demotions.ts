@@ -7,8 +7,9 @@
  * HEALTH-4 A demotion ends only after a time without the fault, which doubles with each relapse.
  * HEALTH-5 The demotion of a member that has recovered ends at once when the majority needs that member.
  * HEALTH-6 If a member becomes slow while another has just recovered through its demotion, the delay has followed the load.
- * That member is not demoted as slow, or the leaders of an overloaded cluster would move in a circle. This covers
- * the limits that a node cannot read, such as those of a hypervisor or a cloud disk (see HEALTH-8 for CPU quotas).
+ * That member is not demoted as slow until it has long been healthy, or the leaders of an overloaded cluster would move in
+ * a circle. This covers the limits that a node cannot read, such as those of a hypervisor or a cloud disk (see HEALTH-8
+ * for CPU quotas).
  */
 import type { NodeId } from '@warren/kernel'
 import type { Demotion, MemberRecord } from '@warren/model'
@@ -81,11 +82,12 @@ export class Demotions {
 
   /** HEALTH-6 */
   #isOverloaded({ id, demotion }: MemberRecord, nowMs: number): boolean {
-    if (this.#histories.size === 0 || demotion !== undefined) return false
+    const wasOverloaded = this.#overloadedAtMs.has(id)
+    if ((this.#histories.size === 0 && !wasOverloaded) || demotion !== undefined) return false
     const stateOf = (node: NodeId): string => faultOf(this.#health.reportOf(node)).state
     const hasJustRecovered = ([other, history]: [NodeId, History]): boolean =>
       stateOf(other) === 'healthy' && nowMs - history.demotedAtMs < JUST_DEMOTED_MS
-    return stateOf(id) === 'slow' && [...this.#histories].some(hasJustRecovered)
+    return stateOf(id) === 'slow' && (wasOverloaded || [...this.#histories].some(hasJustRecovered))
   }
 
   #deservedBy({ id, demotion }: MemberRecord): Demotion | undefined {
