@@ -1,5 +1,5 @@
 /**
- * SIM-SETTINGS-1 Without faults, no node takes another for unreachable, whatever their settings are.
+ * SIM-SETTINGS-1 Without faults, no node takes another member for unreachable, whatever their settings are.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
@@ -11,7 +11,9 @@ export async function checkHeartbeats(world: World, cluster: SimCluster): Promis
   if (cluster.mixedSettings.counts.changedSettings === 0) return
   const subscriptions = cluster.hosts.map(({ id, service }) =>
     service.onReachable((peer, isReachable) => {
-      if (!isReachable) world.abort(`SIM-SETTINGS-1: ${id} takes the healthy node ${peer} for unreachable`)
+      // A node that has started with an outdated list of members dials a removed one for a minute (`PeerBook`).
+      const isMember = cluster.newestMetadata.member(peer) !== undefined
+      if (!isReachable && isMember) world.abort(`SIM-SETTINGS-1: ${id} takes the healthy node ${peer} for unreachable`)
     }),
   )
   await cluster.pass(WATCH_MS)
