@@ -430,9 +430,6 @@ export class TurnTime {
   #round = -1
   #nowMs = 0
   #wallMs = 0
-  /** The latest wall time so far, and the monotonic time at which it was read. */
-  #latestWallMs = 0
-  #latestAtMs = 0
   #wholeMs = 0
   #busyRound = -1
   #busyMs = 0
@@ -471,12 +468,6 @@ export class TurnTime {
     return this.#wallMs
   }
 
-  /** The wall time as if the clock had not been set back, until the clock has made up for that step. Else `wallMs`. */
-  get unreversedWallMs(): number {
-    const { nowMs } = this
-    return this.#latestWallMs + Math.round(nowMs - this.#latestAtMs)
-  }
-
   /** The milliseconds that have passed since `wallMs` was read. */
   get passedMs(): number {
     const { wallMs } = this
@@ -489,10 +480,6 @@ export class TurnTime {
     this.#nowMs = nowMs
     this.#wholeMs = Math.ceil(nowMs)
     this.#wallMs = this.#clock.wallMs()
-    if (this.#wallMs >= this.#latestWallMs) {
-      this.#latestWallMs = this.#wallMs
-      this.#latestAtMs = nowMs
-    }
     this.#turn.request() // The round ends even if nothing is marked in it.
   }
 }

@@ -11,7 +11,10 @@ export const UNLIKE_NODE_FAULTS: readonly PlantedFault[] = [
     'measures-the-offset-once': ['this.#sentRound === this.#turn.round', 'this.#sentRound >= 0', 'CLOCK-2'],
   }),
   ...faultsIn('clocks', `${QUEUES}/deduplication/deduplication.ts`, `${QUEUES}/deduplication/deduplication.test.ts`, {
-    'keeps-an-id-from-a-wrong-clock': ['time.unreversedWallMs', 'time.wallMs', 'DEDUP-5'],
+    'keeps-an-id-from-a-wrong-clock': ['time.nowMs + step.formerOffsetMs', 'time.wallMs', 'DEDUP-5'],
+  }),
+  ...faultsIn('clocks', `${QUEUES}/deduplication/deduplication.ts`, `${QUEUES}/deduplication/clock-setbacks.test.ts`, {
+    'counts-an-id-from-a-wrong-clock-again': ['steps.find(hasLeftIdAhead) ?? ', '', 'DEDUP-5'],
   }),
   ...faultsIn('clocks', `${STREAMS}/log/log-writer.ts`, TIMES_TEST, {
     'hides-a-reversal-in-a-segment': [' || isFull || isReversal)', ' || isFull)', 'CHUNKTIME-1'],

@@ -3,15 +3,15 @@
  * so, and also those routed through an `x-message-deduplication` exchange. Each queue remembers the exchange's ids for
  * itself, so that an id is stored atomically with its message.
  *
- * DEDUP-5 An id that would outlast a new one dates from before the clock was set back, and expires as if that step had
- * not happened. Once the clock has made up for the step, the id looks like a new one, and counts again for at most one
- * lifetime. A restart of the node forgets the step.
+ * DEDUP-5 An id that would outlast a new one when the clock is set back expires as if that step had not happened. So does
+ * such an id that the node receives later. A restart of the node forgets the step.
  */
 
 import { contentExchange, longstr, readContentHeaders, readPublishId } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../turn.ts'
+import { CLOCK_TOLERANCE_MS, type ClockSetbacks, type Setback } from './clock-setbacks.ts'
 import { SEQUENCE_SCOPE } from './committed-sequences.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
 import { idOf, idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
@@ -28,8 +28,6 @@ import {
 
 /** A queue may always remember this many ids, about 64 KiB, whatever other queues have taken. */
 const IDS_ALLOWANCE = 128
-/** A replicated expiry time can be late by the delay of its lane. */
-const CLOCK_TOLERANCE_MS = 60_000
 
 export interface DeduplicatingQueue extends RememberingQueue {
   readonly record: QueueRecord
@@ -40,6 +38,7 @@ export interface DeduplicationDependencies {
   readonly deduplicating: DeduplicatingExchanges
   readonly time: TurnTime
   readonly idBudget: IdBudget
+  readonly setbacks: ClockSetbacks
 }
 
 /** `exchange` is the deduplicating exchange, or empty for an id of the queue itself. */
@@ -118,6 +117,8 @@ export class Deduplication {
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })
     const ttlMs = publishId?.ttlMs ?? idTtlMs(headers.value)
     this.#longestTtlMs = Math.max(this.#longestTtlMs, ttlMs ?? 0)
+    const { time, setbacks } = this.#dependencies
+    setbacks.check(time.wallMs, time.nowMs)
     // An exempt message still records its id, so that later duplicates are detected.
     const isExempt = message.isReplacement || isDeadLetteredOrMoved(headers.value)
     if (!isExempt && this.#takers.some((taker) => this.#isRemembered(taker, id))) {
@@ -193,11 +194,18 @@ export class Deduplication {
   }
 
   #isRemembered({ ids, settings }: NewId, id: string): boolean {
-    const { time } = this.#dependencies
+    const { time, setbacks } = this.#dependencies
     if (!ids.has(id, time.wallMs)) return false
-    const latestEndMs = time.wallMs + Math.max(this.#longestTtlMs, settings.ttlMs ?? 0) + CLOCK_TOLERANCE_MS
-    const outlastsNewId = ids.has(id, latestEndMs)
-    return !outlastsNewId || ids.has(id, time.unreversedWallMs) // DEDUP-5
+    const steps = setbacks.all
+    if (steps.length === 0) return true
+
+    // DEDUP-5
+    const lifetimeMs = Math.max(this.#longestTtlMs, settings.ttlMs ?? 0) + CLOCK_TOLERANCE_MS
+    const outlastsNewId = (wallMs: number): boolean => ids.has(id, wallMs + lifetimeMs)
+    const hasLeftIdAhead = ({ lastIndexes, wallMs }: Setback): boolean =>
+      ids.isUpTo(id, lastIndexes.get(this.#queue.record.uid) ?? 0) && outlastsNewId(wallMs)
+    const step = steps.find(hasLeftIdAhead) ?? (outlastsNewId(time.wallMs) ? steps.at(-1) : undefined)
+    return step === undefined || ids.has(id, Math.round(time.nowMs + step.formerOffsetMs))
   }
 
   #exchangeOf(message: MessageRef): ReturnType<ExchangesOnTheWay['get']> {

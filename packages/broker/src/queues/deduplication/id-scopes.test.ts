@@ -23,8 +23,8 @@ function open(own: DeduplicationSettings | undefined) {
     exchangesLeadingTo: () => new Map(exchanges),
   }
   const memory = { isSpent: false }
-  const time = { wallMs: 1000, unreversedWallMs: 1000 }
-  const ports = { deduplicating, time, idBudget: { isSpent: () => memory.isSpent } }
+  const time = { wallMs: 1000 }
+  const ports = { deduplicating, time, setbacks: { check() {}, all: [] }, idBudget: { isSpent: () => memory.isSpent } }
   const dependencies = ports as unknown as DeduplicationDependencies
   const deduplication = new Deduplication(queue, dependencies)
   return {

@@ -112,6 +112,12 @@ export class RememberedIds {
     return slot !== undefined && this.#isStanding(slot, nowMs)
   }
 
+  /** Whether the id's message has this index or a lower one. */
+  isUpTo(id: string, index: number): boolean {
+    const slot = this.#slots.get(id)
+    return slot !== undefined && parseIdNote(this.#textOf(slot)).index <= index
+  }
+
   *standing(nowMs: number): Iterable<RememberedId> {
     for (const slot of this.#slots.values()) if (this.#isStanding(slot, nowMs)) yield parseIdNote(this.#textOf(slot))
   }

@@ -178,6 +178,7 @@ export class QueueParts {
       localQueue: (uid: QueueUid) => this.local.find(uid),
       dormantQueue: (uid: QueueUid) => this.dormant.handle(uid),
       dormancy: () => this.dormant,
+      lastIndexesWithIds: () => this.#lastIndexesWithIds(),
       catchUp: (uid: QueueUid) => this.roles.catchUp(uid),
       mayBeClaimed: (record: QueueRecord) => this.claims.concernsPeers(record),
       retired: (record: QueueRecord) => {
@@ -316,6 +317,12 @@ export class QueueParts {
     })
   }
 
+  *#lastIndexesWithIds(): Iterable<readonly [QueueUid, number]> {
+    for (const { record, notes, lastIndex } of this.local.all()) if (notes.idBytes > 0) yield [record.uid, lastIndex]
+    for (const { uid, idBytes, lastIndex } of this.dormant.all()) if (idBytes > 0) yield [uid, lastIndex]
+    yield* this.mirrors.replicas.lastIndexesWithIds()
+  }
+
   #maintainLater(): void {
     const dueMs = this.#clock.nowMs() + MAINTENANCE_MS
     this.#maintenance = this.#timers.after(MAINTENANCE_MS, () => {
@@ -334,6 +341,7 @@ export class QueueParts {
       this.resendBuffers.tick()
       for (const connection of this.links.all()) connection.tick()
       this.local.idBudget.update()
+      this.local.setbacks.check(this.#clock.wallMs(), this.#clock.nowMs())
       this.streams.tick(this.#stalledMs)
       this.stored.tick()
       this.dispatcher.forgetQueues()

@@ -74,7 +74,8 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     stored: { addOutsideQueues() {} },
     extensionHook: { discards: () => state.hookDiscards },
     deduplicating: { isOn: true, generation: 0, ignoresHeader: () => false, exchangesLeadingTo: () => EXCHANGES },
-    time: { nowMs: 0, wallMs: 0, unreversedWallMs: 0 },
+    time: { nowMs: 0, wallMs: 0 },
+    setbacks: { check() {}, all: [] },
     idBudget: { isSpent: () => false },
   } as unknown as AdmissionDependencies)
   admission.update(queue.record)

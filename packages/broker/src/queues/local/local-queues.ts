@@ -15,6 +15,7 @@ import type { CancelReason, QueueError } from '../../queue-operations.ts'
 import { NodeCounts } from '../../statistics/node-counts.ts'
 import type { Tracer } from '../../tracing/tracer.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
+import { ClockSetbacks, type LastIndexes } from '../deduplication/clock-setbacks.ts'
 import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges.ts'
 import type { ExtensionHook } from '../deduplication/extension-hook.ts'
 import { IdBudget, type IdBytes } from '../deduplication/remembered-ids.ts'
@@ -57,6 +58,7 @@ interface LocalQueuesOptions {
   readonly account: Account
   /** The memory of the deduplication ids of the queues that this node mirrors. */
   readonly mirroredIdBytes: () => number
+  readonly lastIndexesWithIds: LastIndexes
   readonly extensionHook: ExtensionHook
   readonly standby: StandbyWriter
   readonly stored: StoredTotals
@@ -109,6 +111,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   readonly lengthLimits: LengthLimiter
   readonly deduplicating: DeduplicatingExchanges
   readonly idBudget: IdBudget
+  readonly setbacks: ClockSetbacks
   readonly extensionHook: ExtensionHook
   readonly history: BindingHistory
   readonly dormantTotals: DormantTotals = { messages: 0, bytes: 0, idBytes: 0 }
@@ -147,6 +150,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
       this.#options.dormancy().reviewIds()
     })
     this.idBudget = new IdBudget(() => this.#idBytes(), options.account, options.log)
+    this.setbacks = new ClockSetbacks(options.lastIndexesWithIds)
     this.history = new BindingHistory(options.publishing, options.openQueue)
     this.counts.trends.sample([], options.clock.nowMs())
     this.#watch()

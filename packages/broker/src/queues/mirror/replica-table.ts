@@ -40,6 +40,12 @@ export class ReplicaTable {
     return bytes
   }
 
+  /** The last index of each replica that has deduplication ids. */
+  *lastIndexesWithIds(): Iterable<readonly [QueueUid, number]> {
+    for (const [uid, { notes, lastIndex }] of this.#open) if (notes.idBytes > 0) yield [uid, lastIndex]
+    for (const [uid, { idBytes, lastIndex }] of this.#dormant) if (idBytes > 0) yield [uid, lastIndex]
+  }
+
   find(uid: QueueUid): Replica | DormantReplica | undefined {
     return this.#open.get(uid) ?? this.#dormant.get(uid)
   }
