@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { bodies, Scenario, TYPES } from '../../test-support/site-scenario.ts'
 
 const [OLD, NEWER, LATER] = [bodies('old', 3), bodies('newer', 3), bodies('later', 3)]
+const SLOW_DISK_MS = 100
 /** Long enough for two markers (MAJORITY-4). */
 const MARKERS_MS = 1_200
 
@@ -21,13 +22,13 @@ async function stop(scenario, node) {
 }
 
 /** Only the leader and `mirror` have confirmed `NEWER`. Both have lost power. */
-async function withoutThirdNode() {
+async function withoutThirdNode(idleMs = MARKERS_MS) {
   const scenario = await threeNodes()
   const [leader, outdated, mirror] = scenario.east
   await stop(scenario, outdated)
   const restore = mirror.snapshotDisk()
   await scenario.publish(leader, 'stream', NEWER)
-  await scenario.cluster.pass(MARKERS_MS)
+  await scenario.cluster.pass(idleMs)
   const { appliedIndex } = leader.metadata
   scenario.cutPower([leader, mirror])
 
@@ -81,4 +82,81 @@ test('the stream continues with a restored replica once an operator has removed 
   await scenario.cluster.pass(3_000)
   await scenario.publish(outdated, 'stream', LATER)
   expect(await scenario.consume(outdated, 'stream')).toEqual([...OLD, ...LATER])
+})
+
+/** All three nodes lose power, and only the leader has synced the unconfirmed message `tail`. */
+async function withUnconfirmedTail(scenario) {
+  const [leader, ...mirrors] = scenario.east
+  for (const { disk } of mirrors) disk.find('streams').extraDelayMs = 9 * SLOW_DISK_MS
+  const content = { properties: { deliveryMode: 2 }, body: Buffer.from('tail') }
+  const method = { kind: 'basic.publish', exchange: '', routingKey: 'stream', mandatory: false, immediate: false }
+  const publish = (client) => client.send(1, method, content)
+  await scenario.session(leader, publish, (received) => received.length > 0)
+  await scenario.cluster.pass(2 * SLOW_DISK_MS)
+  scenario.cutPower(scenario.east)
+  for (const { disk } of mirrors) disk.find('streams').extraDelayMs = 0
+}
+
+/** The node's next start finds an incomplete chunk at the end of its log. */
+async function tearLastWrite(scenario, node) {
+  const directory = node.disk.find('streams').find(String(scenario.queue('stream').uid))
+  const [name, size] = [...directory.fileSizes()].findLast(([file]) => file.endsWith('.segment'))
+  await scenario.await(directory.replaceFile(name, directory.peek(name, 0, size), Buffer.from('torn')))
+}
+
+/** The leader starts first, and fails when its first chunk arrives at a mirror. The mirrors lose power with it. */
+async function failDuringCatchUp(scenario, nodes = scenario.east) {
+  const [leader, ...mirrors] = nodes
+  const catchingUp = new Set()
+  for (const node of mirrors) {
+    node.disk.find('streams').extraDelayMs = SLOW_DISK_MS
+    node.disk.find('streams').fault = (operation, file) => {
+      if (operation === 'write' && file.endsWith('.segment') && leader.isServing) catchingUp.add(node)
+    }
+  }
+  for (const node of nodes) node.start()
+  await scenario.until('a replica catches up', () => catchingUp.size > 0)
+  scenario.cutPower(nodes)
+  for (const { disk } of mirrors) disk.find('streams').extraDelayMs = 0
+  await scenario.start(scenario.east.slice(1))
+}
+
+test.each([1, 2])('node %i has a torn write, and continues with the other mirror (LEAD-1)', async (at) => {
+  const scenario = await threeNodes()
+  const [, ...mirrors] = scenario.east
+  await tearLastWrite(scenario, scenario.east[at])
+  await withUnconfirmedTail(scenario)
+  await scenario.start(mirrors)
+
+  expect(await scenario.consume(mirrors[0], 'stream')).toEqual(OLD)
+})
+
+test('a restored replica that no marker reveals waits for a leader that fails during its catch-up (LEAD-6)', async () => {
+  const { scenario, leader, mirror, restore } = await withoutThirdNode(0)
+  restore()
+  scenario.cluster.streams.damaged.add(mirror.id)
+  await failDuringCatchUp(scenario, [leader, mirror])
+  await scenario.start([leader])
+
+  expect(await scenario.consume(leader, 'stream')).toEqual([...OLD, ...NEWER])
+})
+
+test('two intact replicas that are behind the leader continue without it (LEAD-6)', async () => {
+  const scenario = await threeNodes()
+  await withUnconfirmedTail(scenario)
+  await failDuringCatchUp(scenario)
+
+  expect((await scenario.consume(scenario.east[1], 'stream')).slice(0, OLD.length)).toEqual(OLD)
+})
+
+test.each([1, 2])('restored node %i yields to the other mirror if the leader fails early (LEAD-5)', async (at) => {
+  const scenario = await threeNodes()
+  const restore = scenario.east[at].snapshotDisk()
+  await scenario.publish(scenario.east[0], 'stream', NEWER)
+  await withUnconfirmedTail(scenario)
+  restore()
+  scenario.cluster.streams.damaged.add(scenario.east[at].id)
+  await failDuringCatchUp(scenario)
+
+  expect((await scenario.consume(scenario.east[1], 'stream')).slice(0, 6)).toEqual([...OLD, ...NEWER])
 })

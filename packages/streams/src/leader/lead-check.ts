@@ -12,10 +12,12 @@
  * has a good copy of the damaged chunks, because LEAD-2 would then hand the stream back.
  * LEAD-4 A log that was lost or is being copied again may lack any number of confirmed chunks, so a log that extends it
  * is better even with damage. A log without files counts as lost, except at the first leader of a stream.
- * LEAD-5 Any log may be an older copy until it has been compared once since its node started. It waits for the reachable
- * replicas that were once in sync, and yields to an undamaged log that extends it or has chunks of a later epoch.
- * LEAD-6 A complete replica that is behind its first leader after a start may be an older copy too. Its log counts as cut
- * until it has caught up, so that it does not succeed that leader without a comparison.
+ * LEAD-5 Any log may be an older copy until it has led or caught up since its node started. It waits for the reachable
+ * replicas that were once in sync, and for a second complete one if every majority has two. It yields to an undamaged
+ * log that extends it or has chunks of a later epoch.
+ * LEAD-6 If a majority may have only one complete replica, one that is behind its leader after a start counts as cut until
+ * it has caught up. The chunks that it lacks may be unconfirmed, but nothing tells that from an older disk. A node that
+ * knows its disk to be older sets the same mark before it starts (MARKER-1).
  */
 import type { NodeId } from '@warren/kernel'
 import {
@@ -31,7 +33,7 @@ import {
 import type { StreamLog } from '@warren/storage'
 import type { LogSummary } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
-import type { LocalReplica } from '../replica/local-replica.ts'
+import { hasSpareReplica, type LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 
 /** LEAD-5. A reachable node answers once it has recovered its message log, which can take this long. */
@@ -160,6 +162,10 @@ export class LeadCheck {
     const isAwaited = (node: NodeId): boolean =>
       !this.#answers.has(node) && (this.#refusals.get(node) ?? 0) < REFUSALS_MAX
     if (reachable.some(isAwaited) && clock.nowMs() - this.#startedMs < STARTING_MS_MAX) return undefined
+
+    // This wait delays no confirm, because the stream has no majority without one of these replicas.
+    const others = completeReplicas(record).filter((node) => node !== nodeId)
+    if (hasSpareReplica(record) && others.every(isAwaited)) return undefined
 
     const ahead = reachable.flatMap((node) => this.#answers.get(node) ?? []).filter((other) => this.#isAhead(other))
     ahead.sort((a, b) => this.#lastEpochOf(b).index - this.#lastEpochOf(a).index || b.endIndex - a.endIndex)

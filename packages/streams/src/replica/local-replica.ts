@@ -8,7 +8,14 @@
 
 import type { CommitPoint, ReplicaLogFacts } from '@warren/broker'
 import { errorMessage, type QueueUid } from '@warren/kernel'
-import { completeReplicas, hasCapability, historyPointOf, isStandbyOf, type QueueRecord } from '@warren/model'
+import {
+  completeReplicas,
+  hasCapability,
+  historyPointOf,
+  isStandbyOf,
+  type QueueRecord,
+  replicasMin,
+} from '@warren/model'
 import { isSameQueue, salvageTarget } from '@warren/salvage'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { LogSummary, Open } from '../protocol/stream-messages.ts'
@@ -28,6 +35,11 @@ const STORED_CHECK_MS = 1_000
 /** A cut-off standby member fails its proposals at once, so it pauses between them. */
 const PROPOSE_AGAIN_MS = 1_000
 
+/** Whether more than a majority of the replicas are complete, so that every majority has two of them (LEAD-5). */
+export function hasSpareReplica(record: QueueRecord): boolean {
+  return completeReplicas(record).length > replicasMin(record)
+}
+
 export class LocalReplica {
   readonly uid: QueueUid
   /** Undefined if the metadata does not have the stream. */
@@ -36,7 +48,7 @@ export class LocalReplica {
   committed = NOTHING_COMMITTED
   /** Whether the log is a prefix of the current leader's. The leader or the follower sets it. */
   isCurrent = false
-  /** Whether the log has been compared with another replica's, or has led, since this node started (LEAD-5). */
+  /** Whether the log has caught up with a leader's, or has led, since this node started (LEAD-5). */
   isCompared = false
   /** Why the log cannot be opened or cannot lead, if that is so. */
   failure: string | undefined = undefined
@@ -196,8 +208,9 @@ export class LocalReplica {
     const log = await this.open()
     if (this.isCompared || log.endIndex >= confirmableIndex || log.isUnverified || store.isDiskFull) return
 
-    const mayBePromoted = this.record !== undefined && completeReplicas(this.record).includes(nodeId)
-    if (mayBePromoted && hasCapability(metadata.metadata.featureFlags, 'comparesLogs')) await log.markUnverified('cut')
+    const { record } = this
+    const mayLeadAlone = record !== undefined && completeReplicas(record).includes(nodeId) && !hasSpareReplica(record)
+    if (mayLeadAlone && hasCapability(metadata.metadata.featureFlags, 'comparesLogs')) await log.markUnverified('cut')
   }
 
   /**
@@ -286,8 +299,8 @@ export class LocalReplica {
   /** The log is a prefix of the current leader's from now on, and has all confirmed chunks at `completeAtIndex`. */
   becomeCurrent(log: StreamLog, completeAtIndex: number): void {
     this.isCurrent = true
-    this.isCompared = true
     this.#completeAtIndex = completeAtIndex
+    this.isCompared ||= this.#hasCaughtUp(log)
     if (this.#isVerificationDue(log)) this.#verify(log)
     log.flush() // The previous epoch may have ended between an append and its flush.
     if (!this.#node.diverged.isMarked(this.uid)) return
@@ -364,6 +377,7 @@ export class LocalReplica {
   #synced(): void {
     const { log } = this
     if (this.#isClosed || log === undefined) return
+    this.isCompared ||= this.#hasCaughtUp(log)
     if (this.#isVerificationDue(log)) {
       this.#verify(log)
       return
@@ -374,7 +388,11 @@ export class LocalReplica {
   }
 
   #isVerificationDue(log: StreamLog): boolean {
-    return log.isUnverified && this.isCurrent && log.syncedIndex >= this.#completeAtIndex
+    return log.isUnverified && this.#hasCaughtUp(log)
+  }
+
+  #hasCaughtUp(log: StreamLog): boolean {
+    return this.isCurrent && log.syncedIndex >= this.#completeAtIndex
   }
 
   /** The sync is reported afterwards, so that a crash cannot make a log unverified that the leader counts as complete. */

@@ -6,6 +6,7 @@ const CATCH_UP = 'packages/sim/src/formation/interrupted-catch-up.test.ts'
 const MAJORITY = 'packages/sim/src/formation/intact-majority.test.ts'
 const STREAM_MAJORITY = 'packages/sim/src/formation/stream-majority.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
+const NAMED = 'packages/server/src/membership/named-node.test.ts'
 const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
 
 export const HISTORY_FAULTS: readonly PlantedFault[] = [
@@ -85,10 +86,6 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MAJORITY, {
     'a-fork-leaves-no-marker': ['service.markLog()', 'true', 'MAJORITY-4'],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', STREAM_MAJORITY, {
-    'markers-show-no-older-disk': ['this.#isOlder = true', 'return', 'MARKER-1'],
-    'an-interrupted-start-hides-an-older-disk': ['stored ?? lastIndex', 'lastIndex', 'MARKER-2'],
-  }),
   ...faultsIn('majority', 'packages/salvage/src/history/salvage-plan.ts', MAJORITY, {
     'consumed-messages-are-republished': ['plan(restartIndex)', 'plan(0)', 'PLAN-8'],
   }),
@@ -97,6 +94,21 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', MAJORITY, {
     'two-epochs-share-an-id': ['.index >= divergedAt', '.index < 0', 'DIVERGED-6'],
+  }),
+  ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', STREAM_MAJORITY, {
     'an-older-replica-stays-verified': ["await log.markUnverified('cut')", 'return', 'LEAD-6'],
+    'marks-a-replica-that-has-a-spare': [' && !hasSpareReplica(record)', '', 'LEAD-6'],
+    'a-session-counts-as-a-comparison': [
+      'this.isCurrent = true\n',
+      'this.isCurrent = this.isCompared = true\n',
+      'LEAD-5',
+    ],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', STREAM_MAJORITY, {
+    'markers-show-no-older-disk': ['this.#isOlder = true', 'return', 'MARKER-1'],
+    'an-interrupted-start-hides-an-older-disk': ['stored ?? lastIndex', 'lastIndex', 'MARKER-2'],
+  }),
+  ...faultsIn('membership', 'packages/server/src/membership/membership-ports.ts', NAMED, {
+    'joins-a-node-of-another-name': ['clusterPort: port, expectedName', 'clusterPort: port', 'NAMED-1'],
   }),
 ]
