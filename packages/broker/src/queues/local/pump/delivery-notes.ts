@@ -11,7 +11,8 @@
  * DELIVERY-3 The watermark is exact while the queue has no consumers, or deliveries have paused. It then stays below
  * the messages that selectors have skipped, and the notes of return-notes.ts mark the delivered messages above it.
  * DELIVERY-4 During deliveries the watermark runs ahead by the consumers' credit and, at high rates, by a few
- * milliseconds' worth of messages. A crash marks at most that many messages as redelivered that never were.
+ * milliseconds' worth of messages, or more if extensions are slow. A crash marks at most that many messages as
+ * redelivered that never were.
  * DELIVERY-5 A full disk cannot store the watermark, and only consuming frees it. So deliveries wait only for the log's
  * lag marker. A start that finds the marker drops every watermark.
  * DELIVERY-6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next
@@ -36,7 +37,14 @@ import { NOTES } from '../../notes/note-kinds.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
 
 /** After a pause of this length in deliveries, the watermark is made exact. */
-const PAUSE_MS = 10
+const PAUSE_MS_MIN = 10
+/**
+ * With a slower disk or link, a pause is as long as this many extensions of the watermark. A consumer that waits for
+ * extensions, or for its own commits, would otherwise seem to pause, and would need an extension for every message.
+ */
+const PAUSE_EXTENSIONS = 8
+/** After an extension that has waited for a stalled disk or mirror, the watermark still becomes exact soon. */
+const PAUSE_MS_MAX = 100
 /** The most messages by which the watermark runs ahead of the consumers' credit. */
 const AHEAD_MAX = 8192
 /** It also runs ahead by at most an eighth of the deliveries since the last pause, so the first few are exact. */
@@ -77,6 +85,8 @@ class DeliveryPace {
   ahead = 0
   /** The queue's deliveries and gets, as of its last pump. */
   count = 0
+  /** The time without a delivery that counts as a pause. */
+  pauseMs = PAUSE_MS_MIN
   #countedAtMs = Number.NEGATIVE_INFINITY
   #extendedAtMs = Number.NEGATIVE_INFINITY
   /** The count at the end of the last pause. */
@@ -92,10 +102,16 @@ class DeliveryPace {
   extending(nowMs: number): void {
     const sinceMs = nowMs - this.#extendedAtMs
     this.#extendedAtMs = nowMs
-    if (nowMs - this.#countedAtMs > PAUSE_MS) this.#streakStart = this.count
+    if (nowMs - this.#countedAtMs > this.pauseMs) this.#streakStart = this.count
     const most = Math.min(AHEAD_MAX, (this.count - this.#streakStart) >> AHEAD_SHIFT)
-    const factor = sinceMs < PAUSE_MS ? 2 : sinceMs > PAUSE_MS * 4 ? 0.5 : 1
+    const factor = sinceMs < this.pauseMs ? 2 : sinceMs > this.pauseMs * 4 ? 0.5 : 1
     this.ahead = Math.min(most, Math.max(1, Math.floor(this.ahead * factor)))
+  }
+
+  /** The latest extension has become safe. */
+  extended(nowMs: number): void {
+    const tookMs = nowMs - this.#extendedAtMs
+    this.pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, PAUSE_EXTENSIONS * tookMs))
   }
 }
 
@@ -312,6 +328,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (extension.awaits === 'logAndMirrors') extension.awaits = isLog ? 'mirrors' : 'log'
     if (extension.awaits !== (isLog ? 'log' : 'mirrors')) return
     this.#extension = undefined
+    this.#pace.extended(this.#dependencies.clock.nowMs())
     const { reach } = this.#machine
     const { limit, index } = extension
     if (limit === undefined) reach.free()
@@ -404,7 +421,7 @@ export class DeliveryNotes implements ConfirmParts {
   #watch(): void {
     if (this.#checkTimer !== undefined) return
     const before = this.#pace.count
-    this.#checkTimer = this.#dependencies.timers.after(PAUSE_MS, () => {
+    this.#checkTimer = this.#dependencies.timers.after(this.#pace.pauseMs, () => {
       this.#checkTimer = undefined
       if (!this.#isClosed) this.#check(this.#pace.count - before)
     })

@@ -268,6 +268,40 @@ describe('the watermark runs ahead (DELIVERY-4)', () => {
     expect(queue.give(1).delivered).toHaveLength(701)
   })
 
+  /** A consumer with a prefetch of 1 takes `workMs` for each of 400 messages. Returns the extensions that it waited for. */
+  function waitsOfConsumer(queue: WatermarkedQueue, extensionMs: number, workMs: number): number {
+    let waits = 0
+    for (let count = 1; count <= 400; count += 1) {
+      queue.pass(workMs).give(1)
+      if (queue.delivered.length < count) waits += 1
+      if (queue.notes.isExtending) queue.pass(extensionMs).answer('log')
+    }
+    expect(queue.delivered).toHaveLength(400)
+    return waits
+  }
+
+  test.each([
+    ['extensions take longer than the shortest pause', 12, 1],
+    ['its commits do', 6, 25],
+  ])('of a consumer that seldom has to wait, although %s', (_, extensionMs, workMs) => {
+    expect(waitsOfConsumer(backlog(1000).subscribe(0), extensionMs, workMs)).toBeLessThan(40)
+  })
+
+  test.each([
+    [1, 10],
+    [6, 48],
+    [3_000, 100],
+  ])('after an extension of %i ms, until a pause of %i ms', (extensionMs, pauseMs) => {
+    const watermarkAfter = (ms: number) => {
+      const queue = busy().give(100).pass(extensionMs).answer('log')
+      queue.notes.resetToExact()
+      queue.time.skip(ms)
+      return queue.pump().watermark
+    }
+    expect(watermarkAfter(pauseMs), 'still ahead').not.toBe('1 0:800')
+    expect(watermarkAfter(pauseMs + 1), 'exact').toBe('1 0:800')
+  })
+
   test('for a client that has left only until the next pause, on a full disk too', () => {
     const queue = backlog(9).subscribe(0)
     queue.log.isDiskFull = true
