@@ -118,6 +118,32 @@ test('what nobody waits for goes with what somebody does, or after a while', () 
   expect(done).toEqual(['log', 'link', 'log', 'link'])
 })
 
+test.each([
+  [0, 10],
+  [2, 10],
+  [4, 20],
+  [8, 35],
+  [3_000, 50],
+])(
+  'with syncs of %i ms, a deferred log write starts after %i ms, and a link is flushed as before',
+  (syncMs, waitMs) => {
+    const { time, turn, done, member } = open()
+    turn.setSyncTime(syncMs)
+    turn.logLater()
+    turn.linkLater(member('link'))
+
+    const doneAtMs = {}
+    for (let ms = 1; ms <= 100; ms += 1) {
+      time.advance(1)
+      time.step()
+      for (const name of done.splice(0)) doneAtMs[name] = ms
+      if (ms < waitMs) turn.logLater() // Further appends do not put the write off.
+    }
+
+    expect(doneAtMs).toEqual({ link: 10, log: waitMs })
+  },
+)
+
 test('with many inputs per turn their work is done together, until the inputs are few again', () => {
   const { time, turn, done, member } = open()
   const link = member('link')

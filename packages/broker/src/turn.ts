@@ -19,6 +19,13 @@ export const DROPPED_MAX = 65_536
  * each acknowledgement would cost every node another sync, and every mirror another batch.
  */
 const LATER_MS = 5
+/**
+ * On a slow disk, a log write that no client waits for is put off for this many syncs. A client that waits for each
+ * confirm or commit returns within that time, and would otherwise find the log busy with that write.
+ */
+const LOG_LATER_SYNCS = 4
+/** Limits the acknowledgements that a crash can lose, however slow the disk is. */
+const LOG_LATER_MS_MAX = 50
 
 /** While the average input is smaller than this, its work is done at once instead of being batched with other input. */
 const LOW_LOAD_BYTES = 4096
@@ -77,7 +84,10 @@ export class Turn {
   #isLogDirty = false
   /** The peer connections with deferred output. The value is true once it has waited for one timer period. */
   readonly #later = new Map<TurnMember, boolean>()
-  #logLater: 'no' | 'young' | 'old' = 'no'
+  /** The timer periods until the deferred log write starts, or 0 if there is none. */
+  #logPeriodsLeft = 0
+  /** The whole timer periods for which a log write is deferred. */
+  #logPeriods = 1
   #isDeferredScheduled = false
   /** `hurried`: a run is scheduled, and `hurry` has run since the last scheduled one. */
   #request: 'none' | 'scheduled' | 'hurried' = 'none'
@@ -170,7 +180,7 @@ export class Turn {
   logDirty(): void {
     if (this.#isLogDirty) return
     this.#isLogDirty = true
-    this.#logLater = 'no'
+    this.#logPeriodsLeft = 0
     this.request()
   }
 
@@ -237,9 +247,15 @@ export class Turn {
 
   /** Schedules a log write that may wait a few milliseconds for more appends. */
   logLater(): void {
-    if (this.#isLogDirty || this.#logLater !== 'no') return
-    this.#logLater = 'young'
+    if (this.#isLogDirty || this.#logPeriodsLeft > 0) return
+    this.#logPeriodsLeft = this.#logPeriods + 1 // The current period may be about to end.
     this.#scheduleDeferred()
+  }
+
+  /** Adapts the wait of `logLater` to the time that the disk has recently taken for a sync. */
+  setSyncTime(syncMs: number): void {
+    const waitMs = Math.min(LOG_LATER_SYNCS * syncMs, LOG_LATER_MS_MAX - LATER_MS)
+    this.#logPeriods = Math.max(1, Math.floor(waitMs / LATER_MS))
   }
 
   /** Schedules a flush of the peer connection that may wait a few milliseconds for more records. */
@@ -368,13 +384,13 @@ export class Turn {
     this.#isDeferredScheduled = true
     this.#timers.after(LATER_MS, () => {
       this.#isDeferredScheduled = false
-      if (this.#logLater === 'old') this.logDirty()
-      else if (this.#logLater === 'young') this.#logLater = 'old'
+      if (this.#logPeriodsLeft === 1) this.logDirty()
+      else if (this.#logPeriodsLeft > 1) this.#logPeriodsLeft -= 1
       for (const [link, isOld] of this.#later) {
         if (isOld) this.linkDirty(link)
         else this.#later.set(link, true)
       }
-      if (this.#logLater !== 'no' || this.#later.size > 0) this.#scheduleDeferred()
+      if (this.#logPeriodsLeft > 0 || this.#later.size > 0) this.#scheduleDeferred()
     })
   }
 }

@@ -119,6 +119,7 @@ export class ScriptedMetadata {
   reachable = () => true
   isCurrent = () => true
   isStored = () => true
+  health = () => ({ syncMs: 0 })
 
   #ask(request: string, respond: () => void): void {
     this.#effects.push(request)

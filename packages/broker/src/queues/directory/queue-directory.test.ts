@@ -54,6 +54,7 @@ async function open({ nodeId = A as NodeId, incarnation = 1, hasRecovered = fals
   const access = {
     metadata,
     handle() {},
+    health: () => ({ syncMs: 0 }),
     onEvents: subscribe(listeners.events),
     onRestored: subscribe(listeners.restored),
   }

@@ -329,6 +329,7 @@ export class QueueParts {
       const lateMs = this.#clock.nowMs() - dueMs
       if (lateMs >= STALL_MS) this.#stalledMs += lateMs + MAINTENANCE_MS / 2
 
+      this.#turn.setSyncTime(this.#metadata.health(this.#nodeId).syncMs)
       this.#messageLog.maintain()
       this.#messageLog.lag.maintain(this.#messageLog.durableSequence)
       // The cast is safe, because the name is only looked up.

@@ -2,7 +2,7 @@
 
 import type { Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { consume, get, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
 
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
@@ -124,6 +124,28 @@ test('what goes straight to its consumer costs the log nothing but itself', asyn
   const before = messageLog.appendedSequence
   for (let i = 0; i < 10; i += 1) await publish(cluster, uid, 1)
   expect(messageLog.appendedSequence - before).toBe(20) // Each message, and that it is gone.
+})
+
+test("on a slow disk, an acknowledgement leaves the log free for its client's next publish", async () => {
+  const { cluster, uid, queue } = await open()
+  const { messageLog, metadata } = cluster.node(a)
+  vi.spyOn(metadata, 'health').mockReturnValue({ ...metadata.health(a), syncMs: 4 })
+  await cluster.pass(1_000)
+  const sink = new TestSink()
+  consume(queue, sink)
+  await publish(cluster, uid, 1)
+  const { syncedBlock } = messageLog
+
+  for (let i = 0; i < 3; i += 1) {
+    await publish(cluster, uid, 1)
+    queue.settle(sink.indexes[i], 'ack')
+    await cluster.quiet()
+    await pass(cluster, 15)
+  }
+  expect(messageLog.syncedBlock - syncedBlock, 'one sync for each publish').toBe(3)
+
+  await pass(cluster, 5)
+  expect(messageLog.durableSequence, 'the last acknowledgement is stored').toBe(messageLog.appendedSequence)
 })
 
 test('transient messages cost the log nothing, whether anybody reads them or not', async () => {
