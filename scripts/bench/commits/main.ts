@@ -1,11 +1,12 @@
 // The `commits` benchmark: two clusters of three nodes take turns under clients that commit each message by itself.
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
-import { readFlags, stop, wholeNumber } from '../../command-line.ts'
-import { AGAINST_USAGE, startVersion, versionsOf } from '../messages/own-systems.ts'
+import { exitOnSignals, readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { CLOUD_USAGE, requireCloud, startCloudRabbitmq, startCloudVersion } from '../messages/cloud-systems.ts'
+import { AGAINST_USAGE, startVersion, THIS_VERSION, versionsOf } from '../messages/own-systems.ts'
 import { report } from '../messages/report.ts'
 import type { Sample } from '../messages/sample.ts'
-import { type System, startRabbitmq, startWarren } from '../messages/systems.ts'
+import { type System, startRabbitmq } from '../messages/systems.ts'
 import { type CommitRow, ROWS } from './rows.ts'
 import { takeCommitSample } from './sample.ts'
 
@@ -22,6 +23,7 @@ const USAGE = `Usage: npm run bench -- commits [OPTIONS]
   --seconds N       length of a sample (default 4)
   --clients N,...   numbers of clients, each with a connection of its own (default 1,16)
   --only NAME,...   some of ${NAMES.join(', ')}
+${CLOUD_USAGE}
   --json            prints one JSON object per row
 The peer is RabbitMQ 4.2, which has no consumer groups, or one of these:
   --alone           no other broker
@@ -32,6 +34,7 @@ const flags = readFlags(USAGE, {
   seconds: { type: 'string', default: '4' },
   clients: { type: 'string', default: '1,16' },
   only: { type: 'string', default: NAMES.join(',') },
+  cloud: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   alone: { type: 'boolean', default: false },
   against: { type: 'string' },
@@ -39,9 +42,12 @@ const flags = readFlags(USAGE, {
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 100, usage: USAGE })
 const [pairs, seconds, clientCounts] = [count(flags.pairs), count(flags.seconds), flags.clients.split(',').map(count)]
 const rows = flags.only.split(',').map((name) => ROWS.find((row) => row.name === name) ?? stop(USAGE))
+if (flags.cloud) requireCloud()
 const versions = flags.against === undefined ? [] : versionsOf(flags.against)
 
-const warren = await startWarren(3)
+exitOnSignals()
+const start = flags.cloud ? startCloudVersion : startVersion
+const warren = await start(THIS_VERSION, 3)
 const peers: System[] = []
 try {
   for await (const peer of startPeers()) peers.push(peer)
@@ -54,9 +60,9 @@ try {
 }
 
 async function* startPeers(): AsyncGenerator<System> {
-  for (const version of versions) yield startVersion(version, 3)
+  for (const version of versions) yield start(version, 3)
   if (versions.length > 0 || flags.alone || rows.every(({ source }) => source === 'group')) return
-  if (rabbitmqInstalled()) yield startRabbitmq(3, 'commits')
+  if (rabbitmqInstalled()) yield flags.cloud ? startCloudRabbitmq(3) : startRabbitmq(3, 'commits')
   else console.error('RabbitMQ is not installed: measuring Warren alone')
 }
 

@@ -4,17 +4,23 @@ import { join } from 'node:path'
 import { DegradableHardware } from '@warren/testkit/hardware'
 import { NetworkCluster, NetworkedNodes, namespacesRefusal } from '@warren/testkit/network'
 import { RabbitmqNode } from '@warren/testkit/rabbitmq'
+import { stop } from '../../command-line.ts'
 import type { Version } from './own-systems.ts'
 import { rabbitmqOf, type System, warrenOf } from './systems.ts'
 
 /** Both are added to the machine's own times. */
-export const SYNC_MS = 4
-export const ROUND_TRIP_MS = 2
+const SYNC_MS = 4
+const ROUND_TRIP_MS = 2
 const [AMQP_PORT, DISTRIBUTION_PORT, EPMD_PORT] = [5672, 25_672, 4369]
 
-/** Returns why this machine cannot imitate the hardware, or undefined if it can. */
-export function cloudRefusal(): string | undefined {
-  return namespacesRefusal() ?? (DegradableHardware.isSupported() ? undefined : 'a C compiler is needed')
+/** The lines of a benchmark's usage text that explain `--cloud`. */
+export const CLOUD_USAGE = `  --cloud           adds ${SYNC_MS} ms to each disk sync and ${ROUND_TRIP_MS} ms to each round trip between nodes (Linux, root, a C
+                    compiler)`
+
+/** Ends the program if this machine cannot imitate the hardware. */
+export function requireCloud(): void {
+  const refusal = namespacesRefusal() ?? (DegradableHardware.isSupported() ? undefined : 'a C compiler is needed')
+  if (refusal !== undefined) stop(`--cloud is not available: ${refusal}`)
 }
 
 export async function startCloudVersion({ name, programs }: Version, nodes: 1 | 3): Promise<System> {

@@ -4,7 +4,7 @@
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { exitOnSignals, readFlags, stop, wholeNumber } from '../../command-line.ts'
-import { cloudRefusal, ROUND_TRIP_MS, SYNC_MS, startCloudRabbitmq, startCloudVersion } from './cloud-systems.ts'
+import { CLOUD_USAGE, requireCloud, startCloudRabbitmq, startCloudVersion } from './cloud-systems.ts'
 import { connectIdleClients } from './idle-clients.ts'
 import { AGAINST_USAGE, ARGUMENTS, startVersion, startWithArguments, THIS_VERSION, versionsOf } from './own-systems.ts'
 import { report, type Series } from './report.ts'
@@ -26,8 +26,7 @@ const USAGE = `Usage: npm run bench -- [OPTIONS]. npm run bench -- list shows th
   --seconds N       length of a sample (default 6)
   --only NAME,...   some of ${NAMES.join(', ')}
   --together        loads both brokers at the same time, so that other work on the machine affects both alike
-  --cloud           adds ${SYNC_MS} ms to each disk sync and ${ROUND_TRIP_MS} ms to each round trip between nodes (Linux, root, a C
-                    compiler); the default rows are ${CLOUD_ROWS.join(', ')}
+${CLOUD_USAGE}; the default rows are ${CLOUD_ROWS.join(', ')}
   --json            prints one JSON object per row
 The peer is RabbitMQ 4.2, or the release whose sbin folder COMPARED_RABBITMQ names, or one of these:
   --alone           no other broker
@@ -60,8 +59,7 @@ const sharesNodes = values.tls || queueArguments !== undefined
 if (values.together && sharesNodes) stop('--together needs two separate brokers: omit --tls and --arguments.')
 if (values.cloud && (sharesNodes || values.watched))
   stop('--cloud cannot be combined with --tls, --arguments or --watched.')
-const refusal = values.cloud ? cloudRefusal() : undefined
-if (refusal !== undefined) stop(`--cloud is not available: ${refusal}`)
+if (values.cloud) requireCloud()
 const needsNoRabbitmq = values.alone || values.watched || values.against !== undefined || queueArguments !== undefined
 if (!needsNoRabbitmq && !rabbitmqInstalled()) console.error('RabbitMQ is not installed: measuring Warren alone')
 const versions = [THIS_VERSION, ...(values.against === undefined ? [] : versionsOf(values.against))]
