@@ -9,6 +9,9 @@
  * majority of nodes that serves while the only disk that still has the acknowledgement is stopped.
  * SIM-DISK-3 No node refuses to start, and in the end all serve, with all replicas in sync. An operator acts only if the
  * empty disk may have had the only copy of something, and then follows the waiting node's advice.
+ * SIM-DISK-4 After a power loss with all replicas in sync, any two nodes with intact disks confirm messages in every quorum
+ * queue and stream, even if the third fails while they are catching up with it. At most one node has torn writes,
+ * because a stream whose running replicas all end with one waits for the third.
  */
 import { plainToTable } from '@warren/codec'
 import { type NodeId, type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
@@ -29,6 +32,8 @@ const BURST_MS = 300
 const LATE_MS = 6_000
 /** The guarantees exempt a snapshot from the last seconds before the only two running nodes both crash. */
 const MARKED_MS = 2_000
+/** Leaves a replica behind at a power loss, and prolongs its catch-up, but does not take it out of a sync set. */
+const SLOW_DISK_MS = 80
 
 export class DiskRun {
   readonly mode: (typeof MODES)[number]
@@ -39,7 +44,7 @@ export class DiskRun {
   readonly #queues: string[] = []
   /** For each machine whose disk has lost data: the time up to which the disk has everything. */
   readonly #keptUntilMs = new Map<string, number>()
-  readonly #counts = { lateStarts: 0, remounted: 0, forgotten: 0 }
+  readonly #counts = { lateStarts: 0, interruptedStarts: 0, remounted: 0, forgotten: 0 }
 
   constructor(seed: number, traceEvents?: number) {
     this.mode = present(MODES[seed % MODES.length])
@@ -62,6 +67,7 @@ export class DiskRun {
     upgrade.begin() // The rules need the capability `comparesLogs`.
     await this.#cluster.poll('the upgrade has finished', STEP_MS_MAX, () => upgrade.isFinished)
     await this.#settle()
+    if (this.mode !== 'restored') await this.#interruptOutage() // That mode interrupts its own start.
 
     const node = present(this.#world.pick(this.#deployment.nodes))
     this.#world.note('disk of', node.id, this.mode)
@@ -72,6 +78,77 @@ export class DiskRun {
     await this.#settle()
     await this.#checkMessages()
     return { seed: this.#world.seed, events: this.#world.ran, ...this.#clients.counts, ...this.#counts }
+  }
+
+  /** SIM-DISK-4. One node has a faster disk than the others, and so the newest logs. */
+  async #interruptOutage(): Promise<void> {
+    const { nodes } = this.#deployment
+    const [fastest, ...slow] = this.#shuffled()
+    await this.#awaitConfirms()
+    this.#delayLogs(slow, SLOW_DISK_MS)
+    this.#beginWork()
+    await this.#cluster.pass(this.#world.between(10, 60))
+    for (const { disk } of slow) disk.crash('allLost')
+    for (const node of nodes) node.crash()
+    this.#clients.disconnect()
+
+    for (const node of this.#shuffled()) node.start()
+    const failed = present(this.#world.chance(0.7) ? fastest : this.#world.pick(slow))
+    await this.#crashDuringCatchUp(failed)
+    await this.#awaitConfirms()
+    failed.start()
+    await this.#settle()
+  }
+
+  /** Crashes the node shortly after a step of the start that has just begun, and lets the other two continue. */
+  async #crashDuringCatchUp(node: SimNode): Promise<void> {
+    const world = this.#world
+    const cluster = this.#cluster
+    const { nodes } = this.#deployment
+    const steps = [
+      (): boolean => nodes.every(({ service }) => service?.status().leader !== undefined),
+      (): boolean => cluster.newestMetadata.queuesNotAlone().some(({ yielded }) => yielded !== undefined),
+      (): boolean => cluster.newestMetadata.queuesNotAlone().some(({ yielded = [] }) => yielded.length > 1),
+      (): boolean => node.isServing,
+    ]
+    const hasHappened = present(world.pick(steps))
+    const deadlineMs = world.nowMs + LATE_MS
+    const isDue = (): boolean => hasHappened() || this.#serving().length === nodes.length || world.nowMs > deadlineMs
+    await cluster.until('the start has progressed', STEP_MS_MAX, isDue)
+    await cluster.pass(world.between(0, SLOW_DISK_MS))
+
+    this.#counts.interruptedStarts += 1
+    node.crash()
+    this.#delayLogs(nodes, 0)
+    await cluster.pass(LATE_MS)
+  }
+
+  #delayLogs(nodes: readonly SimNode[], delayMs: number): void {
+    for (const { disk } of nodes)
+      for (const name of ['messages', 'streams']) {
+        const directory = disk.find(name)
+        if (directory !== undefined) directory.extraDelayMs = delayMs
+      }
+  }
+
+  /** SIM-DISK-4 */
+  async #awaitConfirms(): Promise<void> {
+    const cluster = this.#cluster
+    const names = this.#queues.filter((name) => /^(quorum|stream)/.test(name))
+    const hasMajority = (name: string): boolean => {
+      const queue = cluster.newestMetadata.queue(VHOST, name as QueueName)
+      return queue?.state === 'running' && queue.syncSet.length > 1
+    }
+    await cluster.eventually(3 * LATE_MS, () =>
+      names.filter((name) => !hasMajority(name)).map((name) => `SIM-DISK-4: ${name} has no majority in sync`),
+    )
+    await cluster.poll('SIM-DISK-4: a majority serves', STEP_MS_MAX, () => this.#serving().length > 1)
+
+    const { counts } = this.#clients
+    const expected = counts.confirmed + names.length
+    for (const name of names) this.#clients.publish(present(this.#serving()[0]?.application), name, 1)
+    await cluster.poll('SIM-DISK-4: the publishes are confirmed', LATE_MS, () => counts.confirmed >= expected)
+    this.#clients.disconnect()
   }
 
   /** The snapshot is of the running node, or is taken during an earlier outage. */
@@ -85,7 +162,16 @@ export class DiskRun {
     const aloneSinceMs = await this.#stopInAnyOrder(this.#someNodes(node), node)
     restore()
     this.#giveUp((queue, atMs) => atMs > aloneSinceMs || this.#isLostSingle(queue, atMs))
+    const isInterrupted = this.#world.chance(0.6)
+    if (isInterrupted) this.#delayLogs([node], SLOW_DISK_MS)
     await this.#startInAnyOrder()
+    if (!isInterrupted) return
+
+    const failed = present(this.#world.pick(this.#deployment.nodes))
+    await this.#crashDuringCatchUp(failed)
+    this.#excuseForgottenAcknowledgements()
+    await this.#work()
+    failed.start()
   }
 
   async #restoreAll(): Promise<void> {

@@ -97,6 +97,9 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('disks', 'packages/server/src/lifecycle/history/replaced-node.ts', {
     'republishes-outdated-replicas': ['[], wasReplaced: true })', '[] })', 'WIPED-5'],
   }),
+  ...onlyIn('disks', 'packages/server/src/lifecycle/history/log-comparison.ts', {
+    'no-yielded-replica-takes-over': ['return node !== undefined && isFurthest ?', 'return false ?', 'COMPARE-4'],
+  }),
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
     'does-not-restore-the-replicas': ['metadata.parameter(record) === undefined', 'false', 'WIPED-4'],
   }),
