@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -13,6 +13,8 @@ test('a node uses streams if its stream listener is enabled, or if it stores a s
   expect(usesStreams({ ...config, plugins: ['rabbitmq_stream'] })).toBe(true)
   mkdirSync(join(dataDirectory, 'streams'))
   expect(usesStreams(config)).toBe(false)
+  writeFileSync(join(dataDirectory, 'streams', 'start-index.json'), '')
+  expect(usesStreams(config), 'after an interrupted start').toBe(false)
   mkdirSync(join(dataDirectory, 'streams', '17'))
   expect(usesStreams(config)).toBe(true)
 })

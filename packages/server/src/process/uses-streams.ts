@@ -10,7 +10,9 @@ export function usesStreams(config: Config): boolean {
   if (new EnabledPlugins(config).listeners.some(({ protocol }) => protocol === 'stream')) return true
   try {
     const additional = groupFolderNumbers(config.dataDirectory).map((number) => additionalNodeConfig(config, number))
-    return [config, ...additional].some(({ dataDirectory }) => readdirSync(join(dataDirectory, 'streams')).length > 0)
+    return [config, ...additional].some(({ dataDirectory }) =>
+      readdirSync(join(dataDirectory, 'streams'), { withFileTypes: true }).some((entry) => !entry.isFile()),
+    )
   } catch {
     return false // The directory is new, or unreadable. The start reports the latter.
   }

@@ -290,3 +290,25 @@ test('a start outlasts a proposal that times out (COMPARE-1)', async () => {
   expect(failures).toBe(1)
   expect(restored.service, 'the first start').toBe(service)
 })
+
+test('a node that has once adopted another history is not later taken for a restored one (MARKER-3)', async () => {
+  const scenario = await threeNodes()
+  const [early, late, restored] = scenario.east
+  await stop(scenario, [early])
+  await scenario.cluster.pass(3_000)
+  const restore = restored.snapshotDisk()
+  await publish(scenario, late, NEWER)
+  await scenario.cluster.pass(2_000)
+  scenario.cutPower([late, restored])
+  restore()
+  await scenario.start([early, restored])
+  await scenario.start([late])
+
+  await stop(scenario, [early])
+  await replace(scenario, late, LATER)
+  await scenario.cluster.pass(2_000)
+  scenario.cutPower([late, restored])
+  await scenario.start([early, late])
+
+  expect(await scenario.consume(late, 'quorum')).toEqual(LATER)
+})

@@ -108,6 +108,9 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'markers-show-no-older-disk': ['this.#isOlder = true', 'return', 'MARKER-1'],
     'an-interrupted-start-hides-an-older-disk': ['stored ?? lastIndex', 'lastIndex', 'MARKER-2'],
   }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MAJORITY, {
+    'a-refused-start-leaves-its-index': ['await removeStartIndex(directory).catch(ignoreFullDisk)', '', 'MARKER-3'],
+  }),
   ...faultsIn('membership', 'packages/server/src/membership/membership-ports.ts', NAMED, {
     'joins-a-node-of-another-name': ['clusterPort: port, expectedName', 'clusterPort: port', 'NAMED-1'],
   }),

@@ -7,6 +7,8 @@
  * Raft log ends earlier, its disk is older. It marks its complete stream logs before it announces its start (STREAM-8).
  * It also reports the loss of its queues' messages (RESORT-9), unless a Raft snapshot has left that in doubt.
  * MARKER-2 The end of the recovered log is on disk before the log grows, and stays there until the logs are marked.
+ * MARKER-3 A start that has nothing to check removes the index of an earlier, refused or interrupted start. A later start would
+ * otherwise compare that index with markers that this node has stored since, and take its intact disk for an older one.
  */
 import { jsonObject, type MetadataService, type RaftRecovery } from '@warren/cluster'
 import { type Disk, DiskFullError, type Log, type NodeId, UnreadableError } from '@warren/kernel'
@@ -47,10 +49,14 @@ export class MarkerCheck {
   /** MARKER-2. Must have resolved before Raft starts. */
   static async open(dependencies: Dependencies, { snapshot, entries }: RaftRecovery): Promise<MarkerCheck> {
     const lastIndex = Math.max(snapshot?.index ?? 0, entries.at(-1)?.index ?? 0)
-    // Markers need three disc nodes. A ram node, or one that has left a lineage, has no Raft log to compare.
-    if (dependencies.contacts.length < 2 || lastIndex === 0) return new MarkerCheck(dependencies, undefined, 0)
-
     const directory = await dependencies.disk.subdirectory('streams')
+
+    // Markers need three disc nodes. A ram node, or one that has left a lineage, has no Raft log to compare.
+    if (dependencies.contacts.length < 2 || lastIndex === 0) {
+      await removeStartIndex(directory).catch(ignoreFullDisk) // MARKER-3
+      return new MarkerCheck(dependencies, undefined, 0)
+    }
+
     const stored = await readStartIndex(directory)
     const bytes = START_INDEX.encode({ version: VERSION, index: lastIndex })
     if (stored === undefined) await directory.replaceFile(START_INDEX_FILE, bytes).catch(ignoreFullDisk)
@@ -96,8 +102,7 @@ export class MarkerCheck {
     if (streams.length > 0) log.warn('data directory may be an older copy: its streams wait for a comparison', fields)
     try {
       for (const { uid } of streams) await store.markUnverified(String(uid), 'cut')
-      if ((await directory.list()).includes(START_INDEX_FILE)) await directory.remove(START_INDEX_FILE)
-      await directory.syncDirectory()
+      await removeStartIndex(directory)
     } catch (error) {
       ignoreFullDisk(error)
     }
@@ -112,6 +117,12 @@ async function readStartIndex(directory: Disk): Promise<number | undefined> {
   })
   const stored = bytes && START_INDEX.decode(bytes)
   return stored?.ok === true ? stored.value.index : undefined
+}
+
+async function removeStartIndex(directory: Disk): Promise<void> {
+  if (!(await directory.list()).includes(START_INDEX_FILE)) return
+  await directory.remove(START_INDEX_FILE)
+  await directory.syncDirectory()
 }
 
 /** A node must start with a full disk, because its consumers may have to free the space. */
