@@ -169,3 +169,24 @@ test.each([
   expect(node.proposals.map(({ kind }) => kind)).toEqual(proposed)
   expect(lead).toHaveBeenCalledTimes(1 - proposed.length)
 })
+
+test('LEAD-5: refusals and timeouts do not replace the comparison with a second complete replica', () => {
+  const { node, check, lead, answer } = setUp(verified(5), {
+    syncSet: ['a'],
+    quorum: ['a', 'b', 'c'],
+    parted: ['b', 'c'],
+  })
+  node.metadata.metadata.featureFlags.add('warren_0.6.0')
+  node.network.unreachable.add('c')
+  node.metadata.reachable = (id) => id !== 'c'
+
+  for (let attempt = 0; attempt < 5; attempt += 1) {
+    check.run()
+    answer('b', undefined)
+  }
+  expect(lead, 'without an answer').not.toHaveBeenCalled()
+
+  check.run()
+  answer('b', verified(5))
+  expect(lead).toHaveBeenCalledOnce()
+})

@@ -163,9 +163,10 @@ export class LeadCheck {
       !this.#answers.has(node) && (this.#refusals.get(node) ?? 0) < REFUSALS_MAX
     if (reachable.some(isAwaited) && clock.nowMs() - this.#startedMs < STARTING_MS_MAX) return undefined
 
-    // This wait delays no confirm, because the stream has no majority without one of these replicas.
+    // This wait delays no confirm, because the stream has no majority without one of these replicas. Refusals do not end it:
+    // a replica that is slow to apply the epoch may have confirmed chunks that this log lacks.
     const others = completeReplicas(record).filter((node) => node !== nodeId)
-    if (hasSpareReplica(record) && others.every(isAwaited)) return undefined
+    if (hasSpareReplica(record) && !others.some((node) => this.#answers.has(node))) return undefined
 
     const ahead = reachable.flatMap((node) => this.#answers.get(node) ?? []).filter((other) => this.#isAhead(other))
     ahead.sort((a, b) => this.#lastEpochOf(b).index - this.#lastEpochOf(a).index || b.endIndex - a.endIndex)
