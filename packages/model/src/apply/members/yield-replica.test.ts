@@ -72,6 +72,19 @@ test('YIELD-3: no replica takes over from a running leader, or after the queue h
   expect(queue().yielded).toBeUndefined()
 })
 
+test('YIELD-3: an outdated replica and the one whose place it has taken do not count as two', () => {
+  replica = mirroredCluster(hare, mole, vole)
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  for (const node of [vole, hare, mole]) replica.do(nodeDown(node, 1))
+  yieldTo(vole, hare) // Hare's disk is restored, and mole is not reachable yet.
+  yieldTo(mole, vole)
+  for (const node of [hare, vole]) replica.do(nodeUp(node, 2))
+
+  yieldTo(vole, hare)
+
+  expect(queue()).toMatchObject({ state: 'down', leader: mole })
+})
+
 test('OUTAGE-1: a late command does not affect a later incarnation', () => {
   replica = mirroredCluster(hare, mole, vole)
   replica.do(nodeUp(vole, 2))

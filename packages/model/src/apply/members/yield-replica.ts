@@ -46,7 +46,11 @@ function decideTakeOver(state: MetadataState, queue: QueueRecord, successor: Nod
 function yielded(state: MetadataState, queue: QueueRecord, { node, to }: YieldReplica, index: number): QueueRecord {
   const isNew = !completeReplicas(queue).includes(to)
   const quorum = queue.quorum.includes(node) && isNew ? [...queue.quorum, to] : queue.quorum
-  const marks = { yielded: [...(queue.yielded ?? []), state.sharedId(node)], mirrorsChangedAt: index }
+
+  // YIELD-3. An outdated replica is complete only by the evidence of this node's disk, so the two must not both be listed.
+  const listed = queue.yielded ?? []
+  const isReplaced = isNew && !listed.includes(to)
+  const marks = { yielded: isReplaced ? listed : [...listed, state.sharedId(node)], mirrorsChangedAt: index }
   const left = { ...queue, ...marks, quorum: without(quorum, node) }
   const others = without(queue.syncSet, node)
   if (queue.leader !== node && !isNew) return { ...left, syncSet: others }
