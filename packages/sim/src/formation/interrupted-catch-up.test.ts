@@ -6,14 +6,14 @@ const QUEUES = ['mirrored', 'quorum']
 const [OLD, NEWER, LATER] = [bodies('old', 3), bodies('newer', 3), bodies('later', 3)]
 const SLOW_DISK_MS = 100
 
-/** Each queue has the messages `OLD`. The first node leads them. */
-async function threeNodes() {
+/** Each queue has the messages `texts`. The first node leads them. */
+async function threeNodes(texts = OLD) {
   const scenario = await Scenario.form(3, 0)
   const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
   const policy = { name: 'ha', vhost: '/', pattern: 'mirrored', applyTo: 'queues', priority: 0, definition }
   await scenario.cluster.commit([{ kind: 'setPolicy', ...policy }])
   for (const queue of QUEUES) await scenario.declare(scenario.east[0], queue, TYPES[queue])
-  await publish(scenario, scenario.east[0], OLD)
+  if (texts.length > 0) await publish(scenario, scenario.east[0], texts)
   return scenario
 }
 
@@ -49,6 +49,15 @@ function startSlowly(leader, mirrors) {
   for (const node of [leader, ...mirrors]) node.start()
 }
 
+/** Until the mocks are restored, no new replication session sends the mirrors the messages that they have missed. */
+function withholdMissingMessages(scenario, leader, mirrors) {
+  const prototype = Object.getPrototypeOf(leader.application.directory.localQueue(scenario.queue('quorum').uid).mirrors)
+  const { compared } = prototype
+  vi.spyOn(prototype, 'compared').mockImplementation(function (node, stored) {
+    if (!mirrors.some(({ id }) => id === node)) compared.call(this, node, stored)
+  })
+}
+
 async function confirmedIn(scenario, node, queue) {
   return (await scenario.consume(node, queue)).filter((body) => body !== 'unconfirmed')
 }
@@ -61,12 +70,14 @@ test.each([undefined, 1, 2])(
     const restore = scenario.east[restoredAt]?.snapshotDisk()
     await scenario.consume(leader, 'quorum')
     await publish(scenario, leader, NEWER)
+    withholdMissingMessages(scenario, leader, mirrors)
     await cutPowerWithTail(scenario, leader, mirrors)
     restore?.()
     startSlowly(leader, mirrors)
     await scenario.serving(scenario.east)
     expect(scenario.queue('quorum').quorum, 'no mirror has caught up').toEqual([leader.id])
     scenario.cutPower([leader])
+    vi.restoreAllMocks()
     await scenario.cluster.pass(15_000)
 
     expect(scenario.queue('quorum').state).toBe('running')
@@ -75,8 +86,11 @@ test.each([undefined, 1, 2])(
   },
 )
 
-test('a majority continues if the newest replica fails before it has announced its start (COMPARE-4)', async () => {
-  const scenario = await threeNodes()
+test.each([
+  ['with messages', OLD],
+  ['without any log entry', []],
+])('a majority %s continues if the newest replica fails before its announcement (COMPARE-4)', async (_, texts) => {
+  const scenario = await threeNodes(texts)
   const [leader, ...mirrors] = scenario.east
   await cutPowerWithTail(scenario, leader, mirrors)
   startSlowly(leader, mirrors)
@@ -88,7 +102,9 @@ test('a majority continues if the newest replica fails before it has announced i
   scenario.cutPower([leader])
   await scenario.cluster.pass(15_000)
 
-  expect(await confirmedIn(scenario, mirrors[0], 'quorum')).toEqual(OLD)
+  expect(scenario.queue('quorum').state).toBe('running')
+  await scenario.publish(mirrors[0], 'quorum', LATER)
+  expect(await confirmedIn(scenario, mirrors[0], 'quorum')).toEqual([...texts, ...LATER])
 })
 
 test('a single mirror that was behind waits for the leader, until an operator removes that node (YIELD-3)', async () => {
@@ -102,6 +118,9 @@ test('a single mirror that was behind waits for the leader, until an operator re
   scenario.cutPower([leader])
   await scenario.start([outdated])
   expect(scenario.queue('quorum').state).toBe('down')
+  const logPosition = vi.spyOn(mirror.application.directory, 'logPosition')
+  await scenario.cluster.pass(2_000)
+  expect(logPosition, 'the wait does no work for each queue').not.toHaveBeenCalled()
 
   await scenario.forget(leader)
   await scenario.cluster.pass(5_000)
@@ -110,11 +129,7 @@ test('a single mirror that was behind waits for the leader, until an operator re
 
 /** Starts a mirror that has missed messages. It receives the message `streamed`, but not the missed ones. */
 async function startWithHole(scenario, leader, mirror) {
-  const prototype = Object.getPrototypeOf(leader.application.directory.localQueue(scenario.queue('quorum').uid).mirrors)
-  const { compared } = prototype
-  vi.spyOn(prototype, 'compared').mockImplementation(function (node, stored) {
-    if (node !== mirror.id) compared.call(this, node, stored)
-  })
+  withholdMissingMessages(scenario, leader, [mirror])
   await scenario.start([mirror])
   await publish(scenario, leader, ['streamed'])
   await scenario.cluster.pass(500)

@@ -158,7 +158,7 @@ export class LogComparison {
       queues = queues.flatMap(({ uid }) => this.#service.metadata.queueByUid(uid) ?? []).filter(hasYielded)
       void this.#takeOver(
         own,
-        queues.filter((queue) => this.#isAbandoned(queue)),
+        queues.filter((queue) => this.#mayTakeOver(queue)),
       ).then(() => {
         if (!isStopped && queues.length > 0) timer = timers.after(WATCH_MS, check)
       })
@@ -170,10 +170,11 @@ export class LogComparison {
     }
   }
 
-  /** A complete replica that is still starting is reachable, and will lead. */
-  #isAbandoned(queue: QueueRecord): boolean {
-    const isWaiting = queue.state === 'down' && queue.isRestoring !== true
-    return isWaiting && !completeReplicas(queue).some((node) => this.#service.reachable(node))
+  /** A complete replica that is still starting is reachable, and will lead. A single yielded replica can only wait. */
+  #mayTakeOver(queue: QueueRecord): boolean {
+    if (queue.state !== 'down' || queue.isRestoring === true) return false
+    const isReachable = (node: NodeId): boolean => node !== this.#dependencies.self.id && this.#service.reachable(node)
+    return queue.yielded?.some(isReachable) === true && !completeReplicas(queue).some(isReachable)
   }
 
   /** YIELD-3. The next check repeats a proposal that fails. */

@@ -91,6 +91,8 @@ export function wholePart(position: LogPosition): LogPosition {
 
 /** YIELD-3. Whether `one` has every unsettled message of `other`, and every settlement. */
 export function isNotBehind(one: LogPosition, other: LogPosition): boolean {
+  // Two empty logs are equal even if neither is proven whole, as before a queue's first message.
+  if (one.count === 0 && other.count === 0) return true
   return one.isWhole && !isAhead({ ...other, isWhole: true }, one)
 }
 
