@@ -185,6 +185,20 @@ test('a damaged copy of an old message belongs to its queue, however many messag
 })
 
 test.each([
+  ['a later message', message(3 * SPAN + 1), [5, 3 * SPAN, 3 * SPAN + 1], 0],
+  ['a settle of another message', settleEntry(7, 3 * SPAN, [5, 1]), [3 * SPAN], 0],
+  ['its own settle', settleEntry(7, 3 * SPAN, [3 * SPAN, 1]), [5], 0],
+  ['a message with the same index', message(3 * SPAN), [5, 3 * SPAN], 1],
+  ['a message with a lower index', message(6), [5, 6], 1],
+  ['a message of another queue', messageEntry([[8, 3 * SPAN + 1, 1]], 100), [5], 1],
+])('a damaged message after a gap in the indexes is judged by %s', async (_, next, indexes, unreadableCount) => {
+  const afterGap = damaged(blockOf(FIRST, 2, message(3 * SPAN)))
+  const scan = await scanBlocks(blockOf(FIRST, 1, message(5)), afterGap, blockOf(FIRST, 3, next))
+  expect(indexesOf(scan)).toEqual(indexes)
+  expect(scan.unreadable).toHaveLength(unreadableCount)
+})
+
+test.each([
   ['the known epoch of its queue', [message(1, 3)], 3],
   ['its own epoch in an unknown queue', [], 9],
 ])('a damaged message advances the last index with %s', async (_, before, epoch) => {

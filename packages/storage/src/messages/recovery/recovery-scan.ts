@@ -49,6 +49,16 @@ interface UnreadableStretch {
   readonly bytes: number
 }
 
+/** A target of a damaged message whose index is implausible so far. */
+interface DoubtfulTarget {
+  readonly target: DamagedTarget
+  readonly location: number
+  /** The message's range in `unreadable`, unless another target needs the message. */
+  readonly stretch: UnreadableStretch | undefined
+  /** The end of the message in its file. */
+  readonly end: number
+}
+
 export interface SegmentBytes extends BlockFile {
   readonly fileName: string
   readonly layout: EntryLayout
@@ -70,6 +80,8 @@ export class RecoveryScan {
   readonly damaged = new Map<number, readonly DamagedTarget[]>()
   /** Damaged ranges that cannot be attributed to a message. */
   readonly unreadable: UnreadableStretch[] = []
+  /** By uid. */
+  readonly #doubtful = new Map<number, readonly DoubtfulTarget[]>()
   readonly #settles = new ScannedSettles()
   /** Consecutive entries usually belong to the same queue. */
   #latestUid = 0
@@ -135,9 +147,19 @@ export class RecoveryScan {
         this.#settles.finishNow()
       },
       (at, end) => {
-        const targets = targetsAt(view, at, end).filter((target) => this.#isLikely(target))
-        const offset = this.#scanDamagedMessage(at, targets) ? endOfDamaged(view, at, end, owner.seed) : at
-        if (offset < end) this.unreadable.push({ file: fileName, offset, bytes: end - offset })
+        const location = this.#ordinal * LOCATION_SPAN + at
+        const targets = targetsAt(view, at, end)
+        const likely = targets.filter((target) => this.#isLikely(target))
+        const isNeeded = this.#scanDamagedMessage(location, likely)
+        const messageEnd = targets.length > 0 ? endOfDamaged(view, at, end, owner.seed) : at
+        const offset = isNeeded ? messageEnd : at
+        const stretch = { file: fileName, offset, bytes: end - offset }
+        if (offset < end) this.unreadable.push(stretch)
+
+        for (const target of targets.filter((each) => !likely.includes(each))) {
+          const doubtful = { target, location, stretch: isNeeded ? undefined : stretch, end: messageEnd }
+          this.#doubtful.set(target.uid, [...(this.#doubtful.get(target.uid) ?? []), doubtful])
+        }
       },
     )
   }
@@ -224,6 +246,8 @@ export class RecoveryScan {
       const target = firstTarget + i * TARGET_BYTES
       const uid = getNumber(view, target)
       const index = getNumber(view, target + 12)
+      // An intact message with the same index suggests that the damaged one had another.
+      if (this.#doubtful.size > 0) this.#acceptDoubtful(uid, index - 1)
       this.queues.recordEntry(uid, view.getUint32(target + 8), index, this.#segmentId)
       const messages = this.#messagesOf(uid)
       messages.take(index)
@@ -232,8 +256,7 @@ export class RecoveryScan {
   }
 
   /** An earlier copy takes precedence over a damaged one. Returns false if no target needs the damaged message. */
-  #scanDamagedMessage(offset: number, targets: readonly DamagedTarget[]): boolean {
-    const location = this.#ordinal * LOCATION_SPAN + offset
+  #scanDamagedMessage(location: number, targets: readonly DamagedTarget[]): boolean {
     for (const { uid, index, epoch } of targets) {
       const messages = this.#messagesOf(uid)
       if (messages.has(index)) continue
@@ -258,9 +281,36 @@ export class RecoveryScan {
     return lastIndex === 0 || index - lastIndex < LIKELY_SPAN || index % EPOCH_INDEXES < LIKELY_SPAN
   }
 
+  /**
+   * An intact entry shows that the queue has reached `lastIndex`. A log has gaps in the indexes where its segments were
+   * deleted, or where a replica was absent, so a damaged message up to that index was the first after such a gap.
+   */
+  #acceptDoubtful(uid: number, lastIndex: number): void {
+    const doubtful = this.#doubtful.get(uid)
+    if (doubtful === undefined) return
+    const remaining = doubtful.filter(({ target }) => target.index > lastIndex)
+    if (remaining.length === 0) this.#doubtful.delete(uid)
+    else this.#doubtful.set(uid, remaining)
+
+    for (const { target, location, stretch, end } of doubtful) {
+      if (target.index > lastIndex || this.#messagesOf(uid).has(target.index)) continue
+      this.#messagesOf(uid).set(target.index, location, 0)
+      this.damaged.set(location, [...(this.damaged.get(location) ?? []), target])
+      if (stretch !== undefined) this.#shorten(stretch, end)
+    }
+  }
+
+  /** The part of the range before `offset` is a known message after all. */
+  #shorten(stretch: UnreadableStretch, offset: number): void {
+    const at = this.unreadable.indexOf(stretch)
+    const bytes = stretch.offset + stretch.bytes - offset
+    if (at >= 0) this.unreadable.splice(at, 1, ...(bytes > 0 ? [{ file: stretch.file, offset, bytes }] : []))
+  }
+
   /** Records the last index from a settle or note and returns its uid. `at` is the offset of the uid. */
   #mention(view: DataView, at: number): number {
     const uid = getNumber(view, at)
+    if (this.#doubtful.size > 0) this.#acceptDoubtful(uid, getNumber(view, at + 12))
     if (uid > 0) this.queues.recordEntry(uid, view.getUint32(at + 8), getNumber(view, at + 12), this.#segmentId)
     return uid // Uid 0 is the log itself.
   }
