@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { World } from '../world/world.ts'
 import { MqttLedger } from './mqtt-ledger.ts'
 
@@ -15,4 +15,23 @@ test.each([
   ledger.acknowledged(message)
 
   expect(ledger.owed).toEqual(owed)
+})
+
+const DAY_MS = 86_400_000
+
+test.each([
+  ['by a day after the publish', true, 1, DAY_MS],
+  ['by a year before the publish', true, -1, 365 * DAY_MS],
+  ['by a year after the publish', false, 1, 365 * DAY_MS],
+])('if a clock was stepped %s, a repeated QoS 2 message fails: %s (SIM-MQTT-2)', (_, fails, atMs, stepMs) => {
+  const world = new World(1)
+  const fail = vi.spyOn(world, 'fail').mockReturnValue(undefined)
+  const ledger = new MqttLedger(world, ['persistent'])
+  const message = { topic: 't', payload: '1', qos: 2, retain: false }
+  ledger.published(message)
+  world.clockSteps.record(world.nowMs + atMs, stepMs)
+  ledger.delivered('persistent', message)
+  ledger.delivered('persistent', message)
+
+  expect(fail).toHaveBeenCalledTimes(Number(fails))
 })

@@ -3,7 +3,8 @@
  *
  * SIM-MQTT-1 Each persistent subscriber receives every acknowledged message, and some member of the group every shared
  * one.
- * SIM-MQTT-2 A persistent subscriber receives a QoS 2 message at most once.
+ * SIM-MQTT-2 A persistent subscriber receives a QoS 2 message at most once, unless clocks were stepped by the lifetime of
+ * its deduplication id since it was published (guarantee-limits.md, "Clocks").
  * SIM-MQTT-3 A retained message is the last one that was acknowledged before the SUBSCRIBE, or a later one.
  * SIM-MQTT-4 A persistent session is present at every reconnect after its first SUBACK or PUBREC (device.ts).
  * SIM-MQTT-5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would
@@ -15,10 +16,13 @@
  * SIM-MQTT-8 The will of a connection does not arrive after a message of the same client's next connection. A leader
  * may deliver that message before it is safe, and then fail. The message must then be delivered again, after the will.
  */
+import { present } from '@warren/kernel'
 import type { World } from '../world/world.ts'
 import type { Message } from './mqtt-link.ts'
 
 const GROUP = 'the group'
+/** An hour beyond the default session expiry. */
+const ID_LIFETIME_MS = 25 * 3_600_000
 /** No filter matches this topic, although one matches its routing key. */
 export const UNMATCHED_TOPIC = 'data.dotted.value'
 /** The payload is `will N` or `online N`, where N counts the connections. */
@@ -48,6 +52,7 @@ export class MqttLedger {
   readonly #lateWills = new Map<string, string>()
   /** By payload. */
   readonly #published = new Map<string, Message>()
+  readonly #publishedAtMs = new Map<string, number>()
   /** SIM-MQTT-2 applies to the payloads above this one. */
   #lastRepeatable = 0
 
@@ -69,6 +74,7 @@ export class MqttLedger {
   /** `outdatedIndex` is the applied index of a node that may route the message although it was declared down. */
   published(message: Message, outdatedIndex = Number.POSITIVE_INFINITY): void {
     this.#published.set(message.payload, message)
+    if (!this.#publishedAtMs.has(message.payload)) this.#publishedAtMs.set(message.payload, this.#world.nowMs)
     if (isShared(message.topic)) return
     for (const { index, payloads } of this.#listeners.values())
       if (index <= outdatedIndex) payloads.add(message.payload)
@@ -133,7 +139,9 @@ export class MqttLedger {
       this.#world.fail(`SIM-MQTT-5: ${subscriber} received ${payload} on ${topic} at QoS ${qos}, unlike its publish`)
     if (retain) return
     const isOnce = qos === 2 && Number(payload) > this.#lastRepeatable && this.#subscribers.includes(subscriber)
-    if (this.#received.has(key) && isOnce) this.#world.fail(`SIM-MQTT-2: ${subscriber} received ${payload} twice`)
+    const isRemembered = this.#world.clockSteps.since(present(this.#publishedAtMs.get(payload))) < ID_LIFETIME_MS
+    if (this.#received.has(key) && isOnce && isRemembered)
+      this.#world.fail(`SIM-MQTT-2: ${subscriber} received ${payload} twice`)
     this.counts[this.#received.has(key) ? 'duplicates' : 'delivered'] += 1
     this.#received.add(key)
     this.#owed.delete(key)
