@@ -95,7 +95,11 @@ export function standbyLines(facts: StandbyFacts): readonly string[] {
 
   const nodeLine = ({ name, site, role, reachable }: SiteNode): string =>
     `Node: ${name}, site: ${site}, role: ${role}, ${reachable ? 'reachable' : 'unreachable'}`
-  const lag = facts.lag_seconds === null ? 'unknown until the first copy is complete' : `${facts.lag_seconds} seconds`
+  const unknown =
+    facts.confirmed_before === null
+      ? 'unknown until the first copy is complete'
+      : "unknown because this node's clock was set back"
+  const lag = facts.lag_seconds === null ? unknown : `${facts.lag_seconds} seconds`
   const bytes =
     isPrimarySiteUnreachable(facts) || facts.alarms.length > 0 ? 'bytes unknown' : `${facts.lag_bytes} bytes`
   const cause = switchover === null ? 'Cause of the lag' : 'Cause of the delay'

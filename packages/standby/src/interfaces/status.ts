@@ -41,7 +41,7 @@ export interface SiteMember {
 export interface StandbyLag {
   /**
    * The standby site has every message that was confirmed more than this long ago. Undefined until the first copy is
-   * known to be complete.
+   * known to be complete, and after a restart with a clock that was set back (AGE-3).
    */
   readonly ageMs: number | undefined
   /** The same moment as Unix time, by the clock of a primary node. */

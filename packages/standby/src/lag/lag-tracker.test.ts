@@ -45,6 +45,38 @@ test('a standby member that restarts without the primary site still knows its la
   expect(sites.a.disk.files.has(LAG_FILE), 'a primary node stores none').toBe(false)
 })
 
+/** The standby member has stored its lag while its clock was an hour ahead, and has then lost the primary site. */
+async function cutOffWithClockAhead() {
+  const sites = await ScriptedSites.start()
+  sites.s.wallOffsetMs = HOUR_MS
+  await sites.run(3_000)
+  sites.s.isCutOff = true
+  await sites.run(2_000)
+  return sites
+}
+
+test('a lag that was stored before the clock was set back is unknown after a restart (AGE-3)', async () => {
+  const sites = await cutOffWithClockAhead()
+  const { confirmedBeforeMs } = sites.s.lag
+  sites.s.wallOffsetMs = 0
+  await sites.s.start()
+  expect(sites.s.lag).toMatchObject({ confirmedBeforeMs, ageMs: undefined })
+
+  sites.s.isCutOff = false
+  await sites.run(1_000)
+  expect(sites.s.lag.ageMs).toBeLessThan(1_000)
+})
+
+test('a running standby member stores its lag again when its clock is set back (AGE-3)', async () => {
+  const sites = await cutOffWithClockAhead()
+  sites.s.wallOffsetMs = 0
+  await sites.run(2_000)
+  const { ageMs } = sites.s.lag
+
+  await sites.s.start()
+  expect(sites.s.lag.ageMs).toBe(ageMs)
+})
+
 test('the lag is unknown while queues need a first copy, also after a restart (AGE-2)', async () => {
   const sites = await ScriptedSites.start()
   sites.commit({ kind: 'setStandbyVhosts', vhosts: [] })

@@ -5,6 +5,8 @@
  * AGE-1 A node never reports a lag that is too short. The leader sends an age, not a time, and the node counts it back
  * from the moment at which it asked. Neither a delayed answer nor a difference between the clocks shortens the lag.
  * AGE-2 A lag holds only for the assignment of standby replicas under which it was measured (`assignedAt`).
+ * AGE-3 Only the wall clock spans a restart. A node stores its lag again when that clock is set back, and a stored time
+ * that is still in the future leaves the age unknown.
  */
 import { answerPeers, askPeer, jsonObject, NO_PAYLOAD, type RequestType } from '@warren/cluster'
 import { fail, ok, type Timer } from '@warren/kernel'
@@ -15,10 +17,12 @@ import type { StoredLag } from './lag-file.ts'
 
 /** Longer than a round that times out. */
 const REPORT_LIFETIME_MS = 5_000
+/** AGE-3. The precision with which the lag is shown. */
+const SETBACK_MS_MIN = 100
 
 /** The moment before which the standby site has every confirmed message. */
 interface SafePoint extends Omit<StoredLag, 'localWallMs'> {
-  /** By this node's monotonic clock. */
+  /** By this node's monotonic clock. Minus infinity if that is unknown (AGE-3). */
   readonly atMs: number
 }
 
@@ -41,6 +45,8 @@ interface LagTrackerOptions extends Dependencies {
 export class LagTracker {
   readonly #options: LagTrackerOptions
   #point: SafePoint | undefined = undefined
+  /** The wall time minus the monotonic time when the point was last passed to `onAdvanced`, or at the start. */
+  #offsetMs: number
   #pendingBytes = 0
   #obstacle: Obstacle | undefined = { kind: 'noReport' }
   #reportedAtMs = Number.NEGATIVE_INFINITY
@@ -50,9 +56,10 @@ export class LagTracker {
   constructor(options: LagTrackerOptions) {
     const { cluster, clock, stored } = options
     this.#options = options
+    this.#offsetMs = clock.wallMs() - clock.nowMs()
     if (stored !== undefined) {
-      // Only the wall clock spans a restart.
-      const atMs = clock.nowMs() - Math.max(0, clock.wallMs() - stored.localWallMs)
+      const ageMs = clock.wallMs() - stored.localWallMs
+      const atMs = ageMs < 0 ? Number.NEGATIVE_INFINITY : clock.nowMs() - ageMs // AGE-3
       this.#point = { assignedAt: stored.assignedAt, confirmedBeforeMs: stored.confirmedBeforeMs, atMs }
     }
 
@@ -77,7 +84,7 @@ export class LagTracker {
     const nowMs = clock.nowMs()
     const point = this.#point?.assignedAt === cluster.metadata.sites.assignedAt ? this.#point : undefined // AGE-2
     return {
-      ageMs: point === undefined ? undefined : Math.ceil(nowMs - point.atMs),
+      ageMs: isDated(point) ? Math.ceil(nowMs - point.atMs) : undefined,
       confirmedBeforeMs: point?.confirmedBeforeMs,
       pendingBytes: this.#pendingBytes,
       obstacle: this.#currentObstacle(nowMs, point !== undefined),
@@ -106,6 +113,9 @@ export class LagTracker {
   #poll(polling: { timer: Timer | undefined }): void {
     const { cluster, clock, timers, self } = this.#options
     const askedAtMs = clock.nowMs()
+    const isSetBack = clock.wallMs() - askedAtMs < this.#offsetMs - SETBACK_MS_MIN
+    if (isSetBack && isDated(this.#point)) this.#publish(this.#point) // AGE-3
+
     const pollLater = (): void => {
       const delayMs = Math.max(0, askedAtMs + ROUND_INTERVAL_MS - clock.nowMs())
       polling.timer = timers.after(delayMs, () => this.#poll(polling))
@@ -136,15 +146,25 @@ export class LagTracker {
   }
 
   #advance(point: SafePoint): void {
-    const { cluster, clock, onAdvanced } = this.#options
+    const { cluster } = this.#options
     const { assignedAt, confirmedBeforeMs, atMs } = point
     if (assignedAt !== cluster.metadata.sites.assignedAt) return // AGE-2
 
     const known = this.#point?.assignedAt === assignedAt ? this.#point : undefined
-    const isNewer = known === undefined || (atMs > known.atMs && confirmedBeforeMs !== known.confirmedBeforeMs)
+    const isNewer = !isDated(known) || (atMs > known.atMs && confirmedBeforeMs !== known.confirmedBeforeMs)
     if (!isNewer) return
 
     this.#point = point
-    onAdvanced({ assignedAt, confirmedBeforeMs, localWallMs: Math.floor(clock.wallMs() - (clock.nowMs() - atMs)) })
+    this.#publish(point)
   }
+
+  #publish({ assignedAt, confirmedBeforeMs, atMs }: SafePoint): void {
+    const { clock, onAdvanced } = this.#options
+    this.#offsetMs = clock.wallMs() - clock.nowMs()
+    onAdvanced({ assignedAt, confirmedBeforeMs, localWallMs: Math.floor(atMs + this.#offsetMs) })
+  }
+}
+
+function isDated(point: SafePoint | undefined): point is SafePoint {
+  return point !== undefined && Number.isFinite(point.atMs)
 }
