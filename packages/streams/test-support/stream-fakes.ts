@@ -155,6 +155,7 @@ export function fakeNode() {
     metadata: {
       propose: (command: Command, done: ProposeDone) => proposals.push({ ...command, done }),
       isStored: () => true,
+      reachable: (node: string) => !stopped.has(node),
       metadata: {
         sites: {},
         featureFlags: new Set<string>(),

@@ -149,7 +149,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     name: 'stream/unverified-log-leads-without-answers',
     rules: ['LEAD-1'],
     file: `${BROKER}/leader/lead-check.ts`,
-    original: 'if (answers.length < others.length) return undefined',
+    original: 'if (answers.length < others.length && !this.#mayDecideAmongCuts(others, answers)) return undefined',
     faulty: '',
     test: RECOVERY_TEST,
   },

@@ -131,6 +131,31 @@ test.each([1, 2])('node %i has a torn write, and continues with the other mirror
   expect(await scenario.consume(mirrors[0], 'stream')).toEqual(OLD)
 })
 
+test('two mirrors that both have a torn write continue without the leader (LEAD-1)', async () => {
+  const scenario = await threeNodes()
+  const [, ...mirrors] = scenario.east
+  for (const node of mirrors) await tearLastWrite(scenario, node)
+  await withUnconfirmedTail(scenario)
+  await scenario.start(mirrors)
+
+  expect(await scenario.consume(mirrors[0], 'stream')).toEqual(OLD)
+})
+
+test.each([1, 2])('restored node %i yields to the other mirror if both have a torn write (LEAD-1)', async (at) => {
+  const scenario = await threeNodes()
+  const [, ...mirrors] = scenario.east
+  await tearLastWrite(scenario, scenario.east[at])
+  const restore = scenario.east[at].snapshotDisk()
+  await scenario.publish(scenario.east[0], 'stream', NEWER)
+  await tearLastWrite(scenario, scenario.east[3 - at])
+  await withUnconfirmedTail(scenario)
+  restore()
+  scenario.cluster.streams.damaged.add(scenario.east[at].id)
+  await scenario.start(mirrors)
+
+  expect(await scenario.consume(mirrors[0], 'stream')).toEqual([...OLD, ...NEWER])
+})
+
 test('a restored replica that no marker reveals waits for a leader that fails during its catch-up (LEAD-6)', async () => {
   const { scenario, leader, mirror, restore } = await withoutThirdNode(0)
   restore()

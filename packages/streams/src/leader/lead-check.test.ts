@@ -94,6 +94,22 @@ test.each([
 })
 
 test.each([
+  ['two cut logs of the same length decide', cut(5), cut(5), 'a'],
+  ['the longer of two cut logs takes over', cut(5), cut(6), 'b'],
+  ['a cut log does not decide with a lost one', cut(5), lost(5), ''],
+  ['a lost log does not decide with a cut one', lost(5), cut(5), ''],
+  ['a cut log does not decide with a damaged one', cut(5), cut(5, damagedTo(2)), ''],
+  ['a single cut log waits', cut(5), undefined, ''],
+])('while the third replica is unreachable, %s (LEAD-1)', (_, own, other, leader) => {
+  const { node, check, lead, answer } = setUp(own)
+  node.stopped.add('c')
+  check.run()
+  answer('b', other)
+  const leaders = [...lead.mock.calls.map(() => 'a'), ...node.proposals.map(({ to }) => to)]
+  expect(leaders.join('')).toEqual(leader)
+})
+
+test.each([
   [0, 1],
   [3, 0],
 ])('the first leader of a stream needs no comparison only while its log is empty: %i (LEAD-4)', (endIndex, leads) => {

@@ -6,6 +6,7 @@
  * can therefore lack confirmed chunks that the other has only if it is a prefix of the other.
  *
  * LEAD-1 One answer from a replica that is verified and undamaged decides. Without one, all must have answered.
+ * Two logs that were only cut need no unreachable replica: unless two disks have failed, one of the cuts is a torn write.
  * LEAD-2 An unverified log yields to a log that extends it. If it was only cut, and the other log has damage in the
  * part that extends it, the cut counts as a torn write: that part was never confirmed, unless two disks have failed.
  * LEAD-3 A log with a damaged state yields to an undamaged one. It stays if that one is unverified, ends earlier, and
@@ -200,13 +201,23 @@ export class LeadCheck {
     const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // LEAD-2
     const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other))
     if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : nodeId // LEAD-1
-    if (answers.length < others.length) return undefined
+    if (answers.length < others.length && !this.#mayDecideAmongCuts(others, answers)) return undefined
     answers.sort((a, b) => b.endIndex - a.endIndex)
     const isWorse = (other: Answer): boolean => isLost(other) && isExtension(own, other, other.commonIndex) // LEAD-4
     const undamaged = answers.filter((other) => !isDamaged(other) && !isWorse(other))
     const mustYield = isDamaged(own) && !undamaged.some((other) => isExtension(own, other, other.commonIndex)) // LEAD-3
     return ((mustYield ? undamaged[0] : undefined) ?? answers.find(isLonger))?.node ?? nodeId
   }
+
+  /** LEAD-1. A power loss under load often leaves a torn write on every node. */
+  #mayDecideAmongCuts(others: readonly NodeId[], answers: readonly Answer[]): boolean {
+    if (!isOnlyCut(this.#candidate.own) || !answers.some(isOnlyCut)) return false
+    return others.every((node) => this.#answers.has(node) || !this.#node.metadata.reachable(node))
+  }
+}
+
+function isOnlyCut(log: LogSummary): boolean {
+  return log.isOnlyCut === true && !isDamaged(log)
 }
 
 function isDamaged(log: LogSummary): boolean {
