@@ -208,6 +208,7 @@ export const LONG: readonly string[] = [
   'packages/sim/src/disk/unstored-queue.test.ts',
   'packages/sim/src/formation/automatic-reset.test.ts',
   'packages/sim/src/formation/intact-majority.test.ts',
+  'packages/sim/src/formation/missing-replica.test.ts',
   'packages/sim/src/formation/stream-majority.test.ts',
   'packages/sim/src/members/node-groups.test.ts',
   'packages/sim/src/rules/degraded-probe.test.ts',

@@ -75,6 +75,7 @@ export {
   servesPersistentSession,
 } from './queue-traits.ts'
 export * from './recovery/copy-role.ts'
+export * from './recovery/marker-exemption.ts'
 export * from './recovery/member-state.ts'
 export * from './recovery/removal-loss.ts'
 export {

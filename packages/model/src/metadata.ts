@@ -144,7 +144,7 @@ export class Metadata {
     return { outcome: ok(value), events: change.events, duplicate: false }
   }
 
-  /** The highest Raft index that a marker has reported as stored by all members that were running (MARKER-1). */
+  /** The highest Raft index that a marker has reported as stored by the running members (MARKER-1, MARKER-4). */
   get markedIndex(): number {
     return this.#state.proposers.floorOf(MARKER_PROPOSER)
   }
@@ -523,6 +523,11 @@ export class Metadata {
   /** The number of queues and streams that have a standby replica and are down. O(1). */
   get coveredDownCount(): number {
     return this.#state.coveredDownCount
+  }
+
+  /** The number of durable queues and streams that have several replicas in sync, but not all. O(1). */
+  get outOfSyncCount(): number {
+    return this.#state.outOfSyncCount
   }
 
   /** Finds a member of either site. */

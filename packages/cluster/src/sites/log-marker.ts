@@ -1,4 +1,4 @@
-import { hasCapability } from '@warren/model'
+import { hasCapability, isExemptFromMarkers } from '@warren/model'
 import { markerData } from '../consensus/log-history.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
 
@@ -17,9 +17,11 @@ export function appendLogMarker(host: ClusterHost): boolean {
 /** MARKER-1. An index that every running member with a Raft log on disk has stored, or 0 if none is known. */
 function indexStoredByRunning({ node, metadata, self, detector, canReach, isStoreBehind }: ClusterHost): number {
   let index = metadata.appliedIndex
-  for (const { id, incarnation, running, role, firstNode } of metadata.members()) {
+  for (const member of metadata.members()) {
+    const { id, incarnation, running, role, firstNode } = member
     const storesLog = role === 'disc' || firstNode !== undefined
     if (!running || !storesLog) continue
+    if (isExemptFromMarkers(metadata, member)) continue // MARKER-4
     if (isStoreBehind(id)) return 0 // DRIVER-7
     if (id === self.id) continue
 

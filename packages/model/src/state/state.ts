@@ -93,6 +93,8 @@ export class MetadataState {
   #notAloneCount = 0
   /** The number of queues that have a standby replica and are down; derived. They never live alone. */
   coveredDownCount = 0
+  /** The number of queues for which `hasReplicaOutOfSync` is true; derived. They never live alone. */
+  outOfSyncCount = 0
   readonly shared = new SharedPlacements()
   readonly proposers = new ProposerSessions()
   readonly recent = new RecentDefinitions()
@@ -203,6 +205,7 @@ export class MetadataState {
     if (isStream(node.record)) this.streams.add(node)
     this.#countReplicas(node.record, 1)
     if (isCoveredAndDown(node.record)) this.coveredDownCount += 1
+    if (hasReplicaOutOfSync(node.record)) this.outOfSyncCount += 1
     this.#followNode(node)
     if (exclusiveOwner === undefined) return
     const owned = this.queuesByOwner.get(exclusiveOwner)
@@ -216,6 +219,7 @@ export class MetadataState {
     if (!livesAlone(before)) this.#notAloneCount -= 1
     this.#followNode(node)
     this.coveredDownCount += Number(isCoveredAndDown(queue)) - Number(isCoveredAndDown(before))
+    this.outOfSyncCount += Number(hasReplicaOutOfSync(queue)) - Number(hasReplicaOutOfSync(before))
     if (before.leader === queue.leader && before.mirrors === queue.mirrors) return
     this.#countReplicas(before, -1)
     this.#countReplicas(queue, 1)
@@ -226,6 +230,7 @@ export class MetadataState {
     this.#countReplicas(node.known, -1)
     if (!livesAlone(node.known)) this.#notAloneCount -= 1
     if (isCoveredAndDown(node.known)) this.coveredDownCount -= 1
+    if (hasReplicaOutOfSync(node.known)) this.outOfSyncCount -= 1
     this.streams.delete(node)
     this.queuesByUid.delete(uid)
     if (exclusiveOwner === undefined) return
@@ -334,6 +339,11 @@ export class MetadataState {
 
 function isCoveredAndDown({ standby, state }: QueueRecord): boolean {
   return standby !== undefined && state === 'down'
+}
+
+/** True if several disks store the queue's new messages, but not those of all its replicas. */
+function hasReplicaOutOfSync({ durable, syncSet, mirrors }: QueueRecord): boolean {
+  return durable && syncSet.length > 1 && syncSet.length <= mirrors.length
 }
 
 /** The length delimits the parts, because a name may contain any character. */

@@ -22,6 +22,8 @@ export class LaneFabric {
   onConnected: (a: NodeId, b: NodeId) => void = () => {}
   /** Two nodes that can reach each other reconnect within this time. */
   reconnectMs = RECONNECT_MS
+  /** This node receives no batches, so its replicas fall behind while its Raft log stays current. */
+  stalledNode: NodeId | undefined = undefined
   readonly #world: World
   readonly #network: SimNetwork
   readonly #isManual: boolean
@@ -111,7 +113,8 @@ export class LaneFabric {
     if (session?.a !== sender && session?.b !== sender) return // The batch belongs to an earlier session.
     const receiver = session.a === sender ? session.b : session.a
     if (sender.bytes === 0 || !receiver.isUp) return
-    if (this.#network.isCut(sender.port.process.name, receiver.port.process.name) || receiver.port.process.isStopped) {
+    const { node, process } = receiver.port
+    if (this.#network.isCut(sender.port.process.name, process.name) || process.isStopped || node === this.stalledNode) {
       this.#arriveAfter(STALLED_MS, sender)
       return
     }

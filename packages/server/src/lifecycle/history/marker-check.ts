@@ -3,16 +3,17 @@
  * diverge from their leader, so they must protect the messages for which they stand in another way. The node learns of its
  * loss from the entries themselves, even if the sender fails right afterwards.
  *
- * MARKER-1 A marker names an index that every running member has stored. If this node was running then, and its recovered
- * Raft log ends earlier, its disk is older. It marks its complete stream logs before it announces its start (STREAM-8).
- * It also reports the loss of its queues' messages (RESORT-9), unless a Raft snapshot has left that in doubt.
+ * MARKER-1 A marker names an index that every running member has stored, unless it is exempt (MARKER-4). If that included
+ * this node, and its recovered Raft log ends earlier, its disk is older. It marks its complete stream logs before it
+ * announces its start (STREAM-8). It also reports the loss of its queues' messages (RESORT-9), unless a Raft snapshot has
+ * left that in doubt.
  * MARKER-2 The end of the recovered log is on disk before the log grows, and stays there until the logs are marked.
  * MARKER-3 A start that has nothing to check removes the index of an earlier, refused or interrupted start. A later start would
  * otherwise compare that index with markers that this node has stored since, and take its intact disk for an older one.
  */
 import { jsonObject, type MetadataService, type RaftRecovery } from '@warren/cluster'
 import { type Disk, DiskFullError, type Log, type NodeId, UnreadableError } from '@warren/kernel'
-import { completeReplicas, hasCapability, type Metadata } from '@warren/model'
+import { completeReplicas, hasCapability, isExemptFromMarkers, type Metadata } from '@warren/model'
 import type { StreamStore } from '@warren/storage'
 
 const START_INDEX_FILE = 'start-index.json'
@@ -36,6 +37,8 @@ export class MarkerCheck {
   /** The end of the Raft log before this start, and before any interrupted ones. */
   readonly #startIndex: number
   #markedIndex = 0
+  /** The last index at which this node was exempt (MARKER-4). */
+  #exemptIndex = 0
   #isOlder = false
   #isProven = false
   #stopWatching: readonly (() => void)[] = []
@@ -69,17 +72,23 @@ export class MarkerCheck {
 
     // A Raft snapshot does not say whether this node was running at the last marker, so it is assumed.
     const restored = (metadata: Metadata): void => this.#observe(metadata, 'unknown')
-    const skipped = (): void =>
-      this.#observe(service.metadata, service.metadata.member(this.#dependencies.self.id)?.running === true)
+    const applied = (): void => {
+      const { metadata } = service
+      const member = metadata.member(this.#dependencies.self.id)
+      if (member !== undefined && isExemptFromMarkers(metadata, member)) this.#exemptIndex = metadata.appliedIndex
+
+      // A leader that had not yet applied the end of an exemption has named no index beyond that end.
+      this.#observe(metadata, member?.running === true && metadata.markedIndex > this.#exemptIndex)
+    }
     restored(service.metadata)
-    this.#stopWatching = [service.onRestored(restored), service.onEvents(() => {}, skipped)]
+    this.#stopWatching = [service.onRestored(restored), service.onEvents(applied, applied)]
   }
 
-  #observe({ markedIndex }: Metadata, isRunning: boolean | 'unknown'): void {
+  #observe({ markedIndex }: Metadata, isCovered: boolean | 'unknown'): void {
     const isNew = markedIndex > this.#markedIndex
-    if (isNew && isRunning !== false && markedIndex > this.#startIndex) {
+    if (isNew && isCovered !== false && markedIndex > this.#startIndex) {
       this.#isOlder = true
-      this.#isProven ||= isRunning === true
+      this.#isProven ||= isCovered === true
     }
     this.#markedIndex = markedIndex
   }
