@@ -1,10 +1,13 @@
 /** A second failure while the replicas of a queue catch up after an outage. */
-import { expect, test, vi } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
 import { bodies, Scenario, TYPES } from '../../test-support/site-scenario.ts'
 
 const QUEUES = ['mirrored', 'quorum']
 const [OLD, NEWER, LATER] = [bodies('old', 3), bodies('newer', 3), bodies('later', 3)]
 const SLOW_DISK_MS = 100
+const LATE_MS = 1_000
+
+afterEach(() => vi.restoreAllMocks())
 
 /** Each queue has the messages `texts`. The first node leads them. */
 async function threeNodes(texts = OLD) {
@@ -127,30 +130,35 @@ test('a single mirror that was behind waits for the leader, until an operator re
   expect(await confirmedIn(scenario, mirror, 'quorum')).toEqual([...OLD, ...NEWER])
 })
 
-/** Starts a mirror that has missed messages. It receives the message `streamed`, but not the missed ones. */
+/** Starts a mirror that has missed messages. It receives the message `streamed`, but not the missed ones until the mocks are restored. */
 async function startWithHole(scenario, leader, mirror) {
   withholdMissingMessages(scenario, leader, [mirror])
   await scenario.start([mirror])
   await publish(scenario, leader, ['streamed'])
   await scenario.cluster.pass(500)
   for (const queue of QUEUES) expect(scenario.queue(queue).syncSet, queue).not.toContain(mirror.id)
-  vi.restoreAllMocks()
 }
 
 test('a disk that is restored to the middle of a synchronisation yields to a complete log (POSITION-8)', async () => {
   const scenario = await threeNodes()
   const [leader, other, mirror] = scenario.east
+  for (const { service } of [leader, other]) service.markLog = () => true // Only the logs show the restore.
   mirror.crash()
   await publish(scenario, leader, NEWER)
   await startWithHole(scenario, leader, mirror)
   const restore = mirror.snapshotDisk()
+  vi.restoreAllMocks()
   for (const queue of QUEUES)
     leader.application.directory.localQueue(scenario.queue(queue).uid).mirrors.closed(mirror.id)
   await scenario.until('the mirror is in sync', () => QUEUES.every((name) => scenario.queue(name).syncSet.length === 3))
   scenario.cutPower(scenario.east)
   restore()
-  delayMessageLog([other], SLOW_DISK_MS) // The restored node announces its start first.
-  await scenario.start([mirror, other])
+  for (const node of [mirror, other]) node.start()
+  await scenario.until('the node starts', () => other.service !== undefined)
+  const announce = other.service.announce.bind(other.service)
+  other.service.announce = (done) => other.process.after(LATE_MS, () => announce(done)) // The restored node is first.
+  await scenario.serving([mirror, other])
+  await scenario.cluster.pass(8_000)
 
   expect(await scenario.consume(other, 'quorum')).toEqual([...OLD, ...NEWER, 'streamed'])
 })
@@ -165,6 +173,7 @@ test('a restored leader yields to a mirror that was being synchronised (POSITION
   await publish(scenario, leader, ['missed'])
   await startWithHole(scenario, leader, mirror)
   scenario.cutPower([leader, absent, mirror])
+  vi.restoreAllMocks()
   restore()
   await scenario.start([leader, mirror])
 
@@ -182,7 +191,9 @@ test('a restored leader fetches the later messages of a mirror that was being sy
   await scenario.cluster.pass(8_000)
   await scenario.publish(leader, 'mirrored', LATER)
   await scenario.cluster.pass(2_000)
+  expect(scenario.queue('mirrored').syncSet, 'the mirror still has its hole').toEqual([leader.id])
   scenario.cutPower([leader, mirror])
+  vi.restoreAllMocks()
   restore()
   await scenario.start([leader, mirror])
   await scenario.start([absent])

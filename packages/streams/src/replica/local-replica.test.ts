@@ -79,6 +79,28 @@ async function opened(facts = {}) {
 
 const point = (index: number, endOffset = index) => ({ index, endOffset, chunkOffset: 0 })
 
+describe('after a start', () => {
+  test.each([
+    [['a', 'b'], ['unverified cut']],
+    [['a', 'b', 'c'], []],
+  ])('a log that is behind, with the complete replicas %j, gets the marks %j (LEAD-6)', async (syncSet, marks) => {
+    const { node, replica, calls } = await opened()
+    node.metadata.metadata.featureFlags = new Set(['warren_0.6.0'])
+    replica.update(streamRecord({ syncSet, parted: ['c'].filter((id) => !syncSet.includes(id)) }))
+    await replica.markIfBehind({ confirmableIndex: 11 })
+    expect(calls).toEqual(marks)
+  })
+
+  test('a log counts as compared only once it has caught up with its leader (LEAD-5)', async () => {
+    const { log, replica } = await opened()
+    replica.becomeCurrent(log, 11)
+    expect(replica.isCompared, 'at the start of the session').toBe(false)
+    log.syncedIndex = 11
+    log.onSynced()
+    expect(replica.isCompared).toBe(true)
+  })
+})
+
 describe('opening', () => {
   test('happens once, wakes the readers, and applies the settings that have changed meanwhile', async () => {
     const { node, log, replica, wakes } = setUp()

@@ -5,6 +5,8 @@ const RESTORED = 'packages/sim/src/sites/restored-nodes.test.ts'
 const CATCH_UP = 'packages/sim/src/formation/interrupted-catch-up.test.ts'
 const MAJORITY = 'packages/sim/src/formation/intact-majority.test.ts'
 const STREAM_MAJORITY = 'packages/sim/src/formation/stream-majority.test.ts'
+const MISSING_REPLICA = 'packages/sim/src/formation/missing-replica.test.ts'
+const LOCAL_REPLICA = 'packages/streams/src/replica/local-replica.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
 const NAMED = 'packages/server/src/membership/named-node.test.ts'
 const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
@@ -86,6 +88,19 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MAJORITY, {
     'a-fork-leaves-no-marker': ['service.markLog()', 'true', 'MAJORITY-4'],
   }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MISSING_REPLICA, {
+    'a-late-replica-causes-no-marker': ['metadata.outOfSyncCount > 0', 'false', 'MAJORITY-4'],
+    'only-the-raft-leader-causes-markers': ['else askPeer(', 'else if (false) askPeer(', 'MAJORITY-4'],
+  }),
+  ...faultsIn('majority', 'packages/cluster/src/sites/log-marker.ts', MISSING_REPLICA, {
+    'a-hung-node-empties-the-markers': ['isExemptFromMarkers(metadata, member)', 'false', 'MARKER-4'],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MISSING_REPLICA, {
+    'a-hung-node-counts-as-restored': [' && metadata.markedIndex > this.#exemptIndex', '', 'MARKER-4'],
+  }),
+  ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', STREAM_MAJORITY, {
+    'two-torn-writes-stop-a-stream': ['!this.#mayDecideAmongCuts(others, answers)', 'true', 'LEAD-1'],
+  }),
   ...faultsIn('majority', 'packages/salvage/src/history/salvage-plan.ts', MAJORITY, {
     'consumed-messages-are-republished': ['plan(restartIndex)', 'plan(0)', 'PLAN-8'],
   }),
@@ -97,6 +112,8 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', STREAM_MAJORITY, {
     'an-older-replica-stays-verified': ["await log.markUnverified('cut')", 'return', 'LEAD-6'],
+  }),
+  ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', LOCAL_REPLICA, {
     'marks-a-replica-that-has-a-spare': [' && !hasSpareReplica(record)', '', 'LEAD-6'],
     'a-session-counts-as-a-comparison': [
       'this.isCurrent = true\n',
