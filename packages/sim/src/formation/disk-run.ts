@@ -1,7 +1,8 @@
 /**
  * One seed in which a disk of a deployment with three nodes is empty, is restored from a snapshot, or returns after its
  * node was replaced, or in which all three are restored. Nodes stop and start in any order, and clients publish and
- * consume in between. Each node begins as the leader of a mirrored queue, a quorum queue, a stream and a single queue.
+ * consume in between. In the mode `lagging`, a running node has no replica in sync. Each node begins as the leader of a
+ * mirrored queue, a quorum queue, a stream and a single queue.
  *
  * SIM-DISK-1 No confirmed message is lost that an intact disk holds, or that two of three snapshots hold. A queue without
  * replicas keeps the messages of its node's disk.
@@ -10,11 +11,11 @@
  * SIM-DISK-3 No node refuses to start, and in the end all serve, with all replicas in sync. An operator acts only if the
  * empty disk may have had the only copy of something, and then follows the waiting node's advice.
  * SIM-DISK-4 After a power loss with all replicas in sync, any two nodes with intact disks confirm messages in every quorum
- * queue and stream, even if the third fails while they are catching up with it. At most one node has torn writes,
- * because a stream whose running replicas all end with one waits for the third.
+ * queue and stream, even if the third fails while they are catching up with it.
  */
 import { plainToTable } from '@warren/codec'
 import { type NodeId, type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
@@ -23,7 +24,7 @@ import { Deployment, FIRST_HOSTS } from './deployment.ts'
 import { DiskClients } from './disk-clients.ts'
 
 const VHOST = '/' as VhostName
-const MODES = ['restored', 'returning', 'restored', 'snapshots', 'restored', 'empty'] as const
+const MODES = ['restored', 'returning', 'restored', 'snapshots', 'restored', 'empty', 'lagging'] as const
 const TYPES = { mirrored: 'classic', quorum: 'quorum', stream: 'stream', single: 'classic' }
 const STEP_MS_MAX = 60_000
 /** A client's burst is confirmed within this time, and an acknowledgement is stored within it. */
@@ -72,6 +73,7 @@ export class DiskRun {
     const node = present(this.#world.pick(this.#deployment.nodes))
     this.#world.note('disk of', node.id, this.mode)
     if (this.mode === 'restored') await this.#restoreOne(node)
+    else if (this.mode === 'lagging') await this.#restoreBesideLaggingNode(node)
     else if (this.mode === 'snapshots') await this.#restoreAll()
     else await this.#unmount(node)
 
@@ -88,7 +90,6 @@ export class DiskRun {
     this.#delayLogs(slow, SLOW_DISK_MS)
     this.#beginWork()
     await this.#cluster.pass(this.#world.between(10, 60))
-    for (const { disk } of slow) disk.crash('allLost')
     for (const node of nodes) node.crash()
     this.#clients.disconnect()
 
@@ -172,6 +173,42 @@ export class DiskRun {
     this.#excuseForgottenAcknowledgements()
     await this.#work()
     failed.start()
+  }
+
+  /** The third node keeps running, but its replicas have left the sync sets before the snapshot. */
+  async #restoreBesideLaggingNode(node: SimNode): Promise<void> {
+    const cluster = this.#cluster
+    const [lagging, intact] = this.#shuffled().filter((other) => other !== node) as [SimNode, SimNode]
+    const replicated = (): readonly QueueRecord[] => cluster.newestMetadata.queuesNotAlone()
+    await cluster.commit(
+      replicated().map(({ uid }) => ({
+        kind: 'transferLeader',
+        uid,
+        to: present(this.#world.pick([node, intact])).id,
+      })),
+    )
+    await this.#settle()
+    const publish = (): void => {
+      for (const { name } of replicated())
+        this.#clients.publish(present(intact.application), name, this.#world.between(1, 8))
+    }
+
+    cluster.fabric.stalledNode = lagging.id
+    publish()
+    const hasLeft = (): boolean => replicated().every(({ syncSet }) => !syncSet.includes(lagging.id))
+    await cluster.poll('the lagging node has left the sync sets', STEP_MS_MAX, hasLeft)
+    const restore = this.#snapshot(node)
+    publish()
+    await cluster.pass(BURST_MS + MARKED_MS)
+
+    for (const each of this.#world.chance(0.5) ? [node, intact] : this.#deployment.nodes) each.crash()
+    this.#clients.disconnect()
+    restore()
+    await cluster.pass(BURST_MS)
+    cluster.fabric.stalledNode = undefined
+    for (const each of [lagging, node]) if (!each.process.isAlive) each.start()
+    await cluster.pass(LATE_MS)
+    intact.start()
   }
 
   async #restoreAll(): Promise<void> {

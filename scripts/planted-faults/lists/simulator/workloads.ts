@@ -100,6 +100,9 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('disks', 'packages/server/src/lifecycle/history/log-comparison.ts', {
     'no-yielded-replica-takes-over': ['return node !== undefined && isFurthest ?', 'return false ?', 'COMPARE-4'],
   }),
+  ...onlyIn('disks', 'packages/server/src/lifecycle/history/log-markers.ts', {
+    'a-lagging-node-causes-no-marker': ['metadata.outOfSyncCount > 0', 'false', 'MAJORITY-4'],
+  }),
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
     'does-not-restore-the-replicas': ['metadata.parameter(record) === undefined', 'false', 'WIPED-4'],
   }),
