@@ -96,7 +96,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'a-hung-node-empties-the-markers': ['isExemptFromMarkers(metadata, member)', 'false', 'MARKER-4'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MISSING_REPLICA, {
-    'a-hung-node-counts-as-restored': [' && metadata.markedIndex > this.#exemptIndex', '', 'MARKER-4'],
+    'a-hung-node-counts-as-restored': [' || isExemptFromMarkers(metadata, member)', '', 'MARKER-4'],
   }),
   ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', STREAM_MAJORITY, {
     'two-torn-writes-stop-a-stream': ['!this.#mayDecideAmongCuts(others, answers)', 'true', 'LEAD-1'],
@@ -123,7 +123,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', STREAM_MAJORITY, {
     'markers-show-no-older-disk': ['this.#isOlder = true', 'return', 'MARKER-1'],
-    'an-interrupted-start-hides-an-older-disk': ['stored ?? lastIndex', 'lastIndex', 'MARKER-2'],
+    'an-interrupted-start-hides-an-older-disk': ['stored ?? start', 'start', 'MARKER-2'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MAJORITY, {
     'a-refused-start-leaves-its-index': ['await removeStartIndex(directory).catch(ignoreFullDisk)', '', 'MARKER-3'],

@@ -7,7 +7,8 @@
  * this node, and its recovered Raft log ends earlier, its disk is older. It marks its complete stream logs before it
  * announces its start (STREAM-8). It also reports the loss of its queues' messages (RESORT-9), unless a Raft snapshot has
  * left that in doubt.
- * MARKER-2 The end of the recovered log is on disk before the log grows, and stays there until the logs are marked.
+ * MARKER-2 The end of the recovered log is on disk before the log grows, and stays there until the logs are marked. If
+ * a full disk keeps it there after the announcement, it repeats the marks, but proves no further loss.
  * MARKER-3 A start that has nothing to check removes the index of an earlier, refused or interrupted start. A later start would
  * otherwise compare that index with markers that this node has stored since, and take its intact disk for an older one.
  */
@@ -18,14 +19,20 @@ import type { StreamStore } from '@warren/storage'
 
 const START_INDEX_FILE = 'start-index.json'
 const VERSION = 1
-const START_INDEX = jsonObject<{ readonly version: number; readonly index: number }>(
-  ({ version, index }) => version === VERSION && Number.isSafeInteger(index),
+const START_INDEX = jsonObject<StartIndex & { readonly version: number }>(
+  ({ version, index, incarnation }) => version === VERSION && [index, incarnation].every(Number.isSafeInteger),
 )
+
+/** The end of the Raft log before the start of that incarnation. */
+interface StartIndex {
+  readonly index: number
+  readonly incarnation: number
+}
 
 interface Dependencies {
   /** The data directory. */
   readonly disk: Disk
-  readonly self: { readonly id: NodeId }
+  readonly self: { readonly id: NodeId; readonly incarnation: number }
   readonly contacts: readonly unknown[]
   readonly log: Log
 }
@@ -34,36 +41,42 @@ export class MarkerCheck {
   readonly #dependencies: Dependencies
   /** The directory of the streams, or undefined if the node has nothing to check. */
   readonly #directory: Disk | undefined
-  /** The end of the Raft log before this start, and before any interrupted ones. */
-  readonly #startIndex: number
+  /** The end of the Raft log before this start. */
+  readonly #lastIndex: number
+  /** This start, or the first of the earlier ones that have not marked the logs. */
+  readonly #start: StartIndex
   #markedIndex = 0
-  /** The last index at which this node was exempt (MARKER-4). */
+  /** The last index at which this node was not running, or was exempt (MARKER-4). */
   #exemptIndex = 0
   #isOlder = false
-  #isProven = false
+  /** The highest index that this node has certainly stored. */
+  #storedIndex = 0
+  #announcedIncarnation = 0
   #stopWatching: readonly (() => void)[] = []
 
-  private constructor(dependencies: Dependencies, directory: Disk | undefined, startIndex: number) {
+  private constructor(dependencies: Dependencies, directory: Disk | undefined, lastIndex: number, start: StartIndex) {
     this.#dependencies = dependencies
     this.#directory = directory
-    this.#startIndex = startIndex
+    this.#lastIndex = lastIndex
+    this.#start = start
   }
 
   /** MARKER-2. Must have resolved before Raft starts. */
   static async open(dependencies: Dependencies, { snapshot, entries }: RaftRecovery): Promise<MarkerCheck> {
     const lastIndex = Math.max(snapshot?.index ?? 0, entries.at(-1)?.index ?? 0)
+    const start = { index: lastIndex, incarnation: dependencies.self.incarnation }
     const directory = await dependencies.disk.subdirectory('streams')
 
     // Markers need three disc nodes. A ram node, or one that has left a lineage, has no Raft log to compare.
     if (dependencies.contacts.length < 2 || lastIndex === 0) {
       await removeStartIndex(directory).catch(ignoreFullDisk) // MARKER-3
-      return new MarkerCheck(dependencies, undefined, 0)
+      return new MarkerCheck(dependencies, undefined, lastIndex, start)
     }
 
     const stored = await readStartIndex(directory)
-    const bytes = START_INDEX.encode({ version: VERSION, index: lastIndex })
+    const bytes = START_INDEX.encode({ version: VERSION, ...start })
     if (stored === undefined) await directory.replaceFile(START_INDEX_FILE, bytes).catch(ignoreFullDisk)
-    return new MarkerCheck(dependencies, directory, stored ?? lastIndex)
+    return new MarkerCheck(dependencies, directory, lastIndex, stored ?? start)
   }
 
   /** Must be called before the service starts. */
@@ -75,27 +88,28 @@ export class MarkerCheck {
     const applied = (): void => {
       const { metadata } = service
       const member = metadata.member(this.#dependencies.self.id)
-      if (member !== undefined && isExemptFromMarkers(metadata, member)) this.#exemptIndex = metadata.appliedIndex
+      if (member?.running !== true || isExemptFromMarkers(metadata, member)) this.#exemptIndex = metadata.appliedIndex
 
-      // A leader that had not yet applied the end of an exemption has named no index beyond that end.
-      this.#observe(metadata, member?.running === true && metadata.markedIndex > this.#exemptIndex)
+      // A leader that had not yet applied the entry after `#exemptIndex` has left this node out, but named no later index.
+      this.#observe(metadata, metadata.markedIndex > this.#exemptIndex)
     }
     restored(service.metadata)
     this.#stopWatching = [service.onRestored(restored), service.onEvents(applied, applied)]
   }
 
-  #observe({ markedIndex }: Metadata, isCovered: boolean | 'unknown'): void {
+  #observe(metadata: Metadata, isCovered: boolean | 'unknown'): void {
+    const { markedIndex } = metadata
     const isNew = markedIndex > this.#markedIndex
-    if (isNew && isCovered !== false && markedIndex > this.#startIndex) {
-      this.#isOlder = true
-      this.#isProven ||= isCovered === true
-    }
+    if (isNew && isCovered !== false && markedIndex > this.#start.index) this.#isOlder = true
+    if (isNew && isCovered === true) this.#storedIndex = markedIndex
     this.#markedIndex = markedIndex
+    this.#announcedIncarnation = metadata.member(this.#dependencies.self.id)?.incarnation ?? 0
   }
 
   /** MARKER-1. True if the disk is certainly older. The loss must be reported before `markStreams`. */
   get provesLoss(): boolean {
-    return this.#isProven
+    const isReported = this.#announcedIncarnation >= this.#start.incarnation // MARKER-2
+    return this.#storedIndex > (isReported ? this.#lastIndex : this.#start.index)
   }
 
   /** MARKER-1. `metadata` must be current. With a full disk, the next start tries again. */
@@ -119,13 +133,13 @@ export class MarkerCheck {
 }
 
 /** A damaged file counts as none. */
-async function readStartIndex(directory: Disk): Promise<number | undefined> {
+async function readStartIndex(directory: Disk): Promise<StartIndex | undefined> {
   const bytes = await directory.readFile(START_INDEX_FILE).catch((error: unknown) => {
     if (error instanceof UnreadableError) return undefined
     throw error
   })
   const stored = bytes && START_INDEX.decode(bytes)
-  return stored?.ok === true ? stored.value.index : undefined
+  return stored?.ok === true ? stored.value : undefined
 }
 
 async function removeStartIndex(directory: Disk): Promise<void> {
