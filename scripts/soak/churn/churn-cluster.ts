@@ -19,8 +19,8 @@ export class ChurnCluster {
   readonly #random: SeededRandom
   #rounds = 0
 
-  static async start(seed: number): Promise<ChurnCluster> {
-    return new ChurnCluster(await startApiCluster(NODES, [], ['mqtt', 'stomp', 'stream']), seed)
+  static async start(seed: number, flags: readonly string[] = []): Promise<ChurnCluster> {
+    return new ChurnCluster(await startApiCluster(NODES, flags, ['mqtt', 'stomp', 'stream']), seed)
   }
 
   private constructor(cluster: ApiCluster, seed: number) {

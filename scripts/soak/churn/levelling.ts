@@ -1,9 +1,11 @@
 // Shows that the memory of three nodes levels off. Rounds without a pause fill the caches and let V8 compile the code.
-// In the light churn that follows, neither the heap after a collection nor the resident memory may have a trend.
+// In the light churn that follows, neither the data on the heap nor the resident memory may grow. V8 keeps compiling for
+// hours under a light load, so heap snapshots of the first node separate the data from the code.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { errorMessage } from '@warren/kernel'
+import { errorMessage, present } from '@warren/kernel'
 import { processorMs } from '@warren/testkit/nodes'
 import { ChurnCluster, type Sizes } from './churn-cluster.ts'
+import { HeapSnapshots } from './heap-snapshots.ts'
 import { LastingClient } from './lasting-client.ts'
 import { type Point, slopeOf } from './trend.ts'
 
@@ -36,12 +38,14 @@ const ROUND_MS = 20_000
 /** A sample takes two full collections on each node, which cost more than a round. */
 const ROUNDS_PER_SAMPLE = 6
 /** The resident memory varies by a few MiB from one sample to the next. */
-const MIB_PER_HOUR_MAX = { heap: 1, resident: 5 } as const
+const MIB_PER_HOUR_MAX = { data: 1, resident: 5 } as const
 /** A node that a busy machine stalls fails some clients. */
 const FAILED_SHARE_MAX = 0.05
 
 export async function levelling({ minutes, seed, log }: LevellingOptions) {
-  const cluster = await ChurnCluster.start(seed)
+  using snapshots = new HeapSnapshots()
+  const cluster = await snapshots.enabledIn((flags) => ChurnCluster.start(seed, flags))
+  const first = present(cluster.nodes[0])
   const lasting = new LastingClient(cluster.nodes)
   const processIds = [process.pid, ...cluster.nodes.map(({ processId }) => processId)]
   let failedRounds = 0
@@ -78,18 +82,22 @@ export async function levelling({ minutes, seed, log }: LevellingOptions) {
     for (let batch = 0; batch < FILL_ROUTES.batches; batch += 1) await lasting.publish(FILL_ROUTES.keys).catch(failed)
     await churnLightly('settling', SETTLE_MS)
 
+    const dataMibBefore = await snapshots.dataMibOf(first)
     const cpuMsBefore = processorMs(processIds)
     const samples = await churnLightly('measuring', minutes * MINUTE_MS)
     const cores = Number(((processorMs(processIds) - cpuMsBefore) / (minutes * MINUTE_MS)).toFixed(2))
 
-    const mibPerHour = cluster.nodes.map(({ name }, index) => ({ name, ...trendsOf(samples, index) }))
-    const violations = mibPerHour.flatMap((trends) =>
-      (['heap', 'resident'] as const)
-        .filter((part) => !(trends[part] < MIB_PER_HOUR_MAX[part]))
-        .map((part) => `${trends.name}: ${part} memory grows by ${trends[part]} MiB an hour`),
-    )
+    const dataMib = Number(((await snapshots.dataMibOf(first)) - dataMibBefore).toFixed(2))
+
+    // A snapshot enlarges the resident memory of its node for good.
+    const mibPerHour = cluster.nodes.map(({ name }, index) => ({ name, ...trendsOf(samples, index) })).slice(1)
+    const violations = mibPerHour
+      .filter(({ resident }) => !(resident < MIB_PER_HOUR_MAX.resident))
+      .map(({ name, resident }) => `${name}: resident memory grows by ${resident} MiB an hour`)
+    if (!(dataMib < MIB_PER_HOUR_MAX.data * Math.max(1, minutes / 60)))
+      violations.push(`${first.name}: the data on the heap has grown by ${dataMib} MiB`)
     if (failedRounds > FAILED_SHARE_MAX * cluster.rounds) violations.push(`${failedRounds} rounds have failed`)
-    return { rounds: cluster.rounds, failedRounds, cores, mibPerHour, violations }
+    return { rounds: cluster.rounds, failedRounds, cores, dataMib, mibPerHour, violations }
   } finally {
     lasting.close()
     await cluster.close()
