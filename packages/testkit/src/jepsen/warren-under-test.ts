@@ -15,19 +15,26 @@ const ASK_MS = 5_000
 /** The queue workload alone needs only AMQP 0-9-1. */
 const PORTS = { mqtt: 1883, stomp: 61_613, stream: 5552 }
 const MERGE_EVENT = /^(partition detected:|partition healed:|salvage: republish(ed|ing started|ing finished))/
+/** A replica with a torn write waits for the other one that was in sync. That takes long if both have lost power. */
+const STREAM_WAITS = 'stream replica may lack confirmed messages: waiting for another'
 const NOTHING_CUT = { kind: 'split', text: '', sides: undefined, victim: undefined, isLost: () => false } as const
 
 export class WarrenUnderTest implements ClusterUnderTest {
   readonly #cluster: NetworkCluster
   readonly #hardware: DegradableHardware | undefined
   readonly disks: DisksUnderTest | undefined
+  /** The nodes that have lost power. */
+  readonly #powerCuts = new Set<number>()
 
   private constructor(cluster: NetworkCluster, hardware: DegradableHardware | undefined) {
     this.#cluster = cluster
     this.#hardware = hardware
     this.disks = hardware && {
       degrade: (number, faults) => hardware.degrade(number, faults),
-      losePower: (number) => cluster.losePower(number),
+      losePower: (number) => {
+        this.#powerCuts.add(number)
+        return cluster.losePower(number)
+      },
     }
   }
 
@@ -115,7 +122,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
   }
 
   logViolations(): readonly string[] {
-    return logViolations(this.#cluster)
+    return logViolations(this.#cluster, this.#powerCuts.size > 1 ? STREAM_WAITS : undefined)
   }
 
   /** Whether a node has continued without the other side, rejoined it or republished messages. Takes wall-clock time. */

@@ -229,10 +229,11 @@ class Rounds {
 }
 
 /** The `error` level means that an operator must act, which a partition must never require. */
-export function logViolations({ nodes }: Pick<NetworkCluster, 'nodes'>): string[] {
+export function logViolations({ nodes }: Pick<NetworkCluster, 'nodes'>, expectedText?: string): string[] {
+  const isExpected = (text: string): boolean => text === expectedText || EXPECTED_ERRORS.test(text)
   return nodes.flatMap((node) => {
     const { entries, strays } = readLog(node)
-    const errors = entries.filter(({ level, text }) => level === 'error' && !EXPECTED_ERRORS.test(text))
+    const errors = entries.filter(({ level, text }) => level === 'error' && !isExpected(text))
     const lines = [...errors.map(({ text, fields }) => `${text} ${JSON.stringify(fields)}`), ...strays]
     return lines.slice(0, 3).map((line) => `${node.name} logs: ${line.slice(0, 300)}`)
   })
