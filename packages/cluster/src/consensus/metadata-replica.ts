@@ -228,6 +228,7 @@ export class MetadataReplica {
       return
     }
     pending.countMax = countMax
+    this.visibility.proposed(command)
     this.#flushSoon()
   }
 

@@ -62,6 +62,18 @@ test('VISIBLE-6: the nodes keep serving their clients during the slices', () => 
   expect(cluster.time.nowMs() - beganMs, 'longer than two leases').toBeGreaterThan(2 * LEASE_MS)
 })
 
+test('VISIBLE-6: a follower whose lease has ended gets a new one before the last slice', () => {
+  const { cluster, follower } = failing(TURN_MS / 2)
+  const isCurrent = () => follower.service.isCurrent(cluster.time.nowMs())
+  cluster.network.loses = (_from, _to, message) => message.kind === 'applied'
+  cluster.run(2 * LEASE_MS)
+  expect(isCurrent()).toBe(false)
+
+  cluster.network.loses = () => false
+  cluster.until(isCurrent, 'the follower has a lease')
+  expect(follower.service.metadata.unfinished).toBeDefined()
+})
+
 test('VISIBLE-6: a leader that is cut off during the slices loses its lease, and so does its follower', () => {
   const { cluster, survivors, follower } = failing(TURN_MS / 4)
   cluster.run(LEASE_MS)

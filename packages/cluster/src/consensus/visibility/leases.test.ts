@@ -236,20 +236,35 @@ describe('a leader', () => {
   })
 
   test.each([
-    ['extends the lease of a member that has applied as much', {}, 0, 1],
-    ['extends no lease of a member that is further behind', { index: 9 }, 0, 0],
-    ['grants no lease to a member whose lease has ended', {}, 2 * LEASE_MS, 0],
-  ])('between two slices %s (VISIBLE-6)', (_, fields, afterMs, count) => {
-    const { node, report, tick, sent, isCurrent } = serving(SLICING)
+    ['extends the lease of a member that has applied as much', {}, 0, 'c', 1],
+    ['extends no lease of a member that is further behind', { index: 9 }, 0, 'c', 0],
+    ['grants a lease to a member whose lease has ended', {}, 2 * LEASE_MS, 'c', 1],
+    ['grants no lease to a member that it is declaring down', {}, 2 * LEASE_MS, 'b', 0],
+  ])('between two slices %s (VISIBLE-6)', (_, fields, afterMs, down, count) => {
+    const { node, visibility, report, tick, sent, isCurrent } = serving(SLICING)
     tick(0)
     node.barriers.pop()()
     node.after(afterMs)
+    visibility.proposed({ kind: 'nodeUnreachable', node: down })
     report('b', fields)
     tick(LEASE_MS / 8)
     node.barriers.pop()()
 
     expect(sent).toHaveLength(count)
     expect(isCurrent()).toBe(true)
+  })
+
+  test('between two slices grants a lease to a member that was declared down and has returned (VISIBLE-6)', () => {
+    const { node, visibility, apply, report, tick, sent } = serving(SLICING)
+    visibility.proposed({ kind: 'nodeUnreachable', node: 'b' })
+    node.set({ members: { b: { running: false } } })
+    apply(9, 'nodeUnreachable')
+    node.set({ members: { b: { running: true } } })
+    report('b')
+    tick(0)
+    node.barriers.pop()()
+
+    expect(sent).toMatchObject([{ to: 'b', stampMs: 77 }])
   })
 
   test.each([

@@ -12,9 +12,9 @@
  * lease (MIXED-3) and a margin have passed.
  * VISIBLE-4 A member without a lease gets one only after it has applied every change that was acknowledged without it.
  * VISIBLE-5 An unreachable member is declared down only when its lease has ended (LeaderDuties).
- * VISIBLE-6 While the leader applies a command in slices, no later change is acknowledged. It extends its lease and those of
- * the members that have applied as much, so that their clients do not wait for the last slice. It grants no new lease,
- * because a later entry may declare that member down.
+ * VISIBLE-6 While the leader applies a command in slices, no later change is acknowledged. It renews its lease and those of
+ * the members that have applied as much, so that their clients do not wait for the last slice. The exception is a member
+ * that it has proposed to declare down, because that entry waits behind the slices (VISIBLE-5).
  *
  * Flow: a member reports the client changes that it has applied to the leader, once per turn. The leader notifies the
  * members whose clients are waiting. Reports are repeated while a client waits, and several times per lease period,
@@ -104,6 +104,8 @@ export class Visibility {
   #bookTerm = 0
   #provedAtMs = Number.NEGATIVE_INFINITY
   readonly #proofsUnderWay = new Set<Proof>()
+  /** VISIBLE-6. The members that this node has proposed to declare down, until they are. */
+  readonly #declaredDown = new Set<NodeId>()
   /** The commit index at the previous tick. */
   #lateIndex = 0
   #tickIndex = 0
@@ -114,8 +116,16 @@ export class Visibility {
     this.#replica = options.replica
   }
 
+  /** Called for each command that this node proposes. */
+  proposed(command: Command): void {
+    if (command.kind === 'nodeUnreachable' || command.kind === 'nodeDown') this.#declaredDown.add(command.node)
+  }
+
   /** Called when the command at `index` has been applied. `answer` responds to its proposer, if that is this node. */
   applied(index: number, kind: Command['kind'], answer: Answer | undefined): void {
+    for (const node of this.#declaredDown)
+      if (this.#replica.metadata.member(node)?.running !== true) this.#declaredDown.delete(node)
+
     const isInternal = INTERNAL_COMMANDS.has(kind)
     if (!isInternal) this.#isReportDue = true
     if (answer === undefined) return
@@ -288,7 +298,7 @@ export class Visibility {
     const leaseMs = leases.leaseMs(node)
     const { lineage, metadata, appliedIndex } = this.#replica
     if (metadata.member(node)?.running !== true) return
-    if (proof === 'extension' && !book.isLeased(node, clock.nowMs())) return // VISIBLE-5, VISIBLE-6
+    if (proof === 'extension' && this.#declaredDown.has(node)) return // VISIBLE-5, VISIBLE-6
 
     const lateIndex = proof === 'extension' ? Math.min(this.#lateIndex, appliedIndex) : this.#lateIndex
     if (!book.renew(node, clock.nowMs(), lateIndex, leaseMs)) return
