@@ -102,7 +102,8 @@ test.each(['knows', 'does not know'])(
 
 function withoutStreams(disk) {
   const subdirectory = disk.subdirectory.bind(disk)
-  return (name) => (name === 'streams' ? new Promise(() => {}) : subdirectory(name))
+  let opened = 0 // The first time is before Raft starts (MARKER-2).
+  return (name) => (name === 'streams' && ++opened > 1 ? new Promise(() => {}) : subdirectory(name))
 }
 
 describe('a promotion with several standby replicas (RESORT-10)', () => {
