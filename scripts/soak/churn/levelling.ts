@@ -33,7 +33,7 @@ const FILL_ROUTES = { batches: 30, keys: 500 }
  * The caches that follow the rate of the load shrink in this time, which would otherwise hide growth. V8 compiles most
  * of the code that runs on timers.
  */
-const SETTLE_MS = 15 * MINUTE_MS
+const SETTLE_MS = 65 * MINUTE_MS
 const ROUND_MS = 20_000
 /** A sample takes two full collections on each node, which cost more than a round. */
 const ROUNDS_PER_SAMPLE = 6
