@@ -47,6 +47,17 @@ describe('a running member', () => {
     ])
   })
 
+  test('is not declared down by a restarted leader that may not have applied the last feature flag (OUTAGE-1)', () => {
+    const outage = { members: { a: { incarnation: 0 } }, peers: { c: { incarnation: 2 } } }
+    const { node, tick } = leading(NO_FLAGS, outage, { raft: { termAt: () => 1 } })
+    expect(node.commands).toEqual([])
+
+    node.raft.termAt = () => 2
+    tick(100)
+
+    expect(node.commands).toMatchObject([{ kind: 'nodeDown', node: 'c' }])
+  })
+
   test.each([
     ['disc', ['setParameter', 'nodeDown']],
     ['ram', ['nodeDown']],

@@ -18,6 +18,7 @@ test.each([
       progress: () => ({ isActive: true, matchIndex: 1 }),
     },
     metadata: {
+      member: () => undefined,
       members: () => members,
       allMembers: () => members,
       standbyMembers: () => [],

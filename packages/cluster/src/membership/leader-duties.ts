@@ -97,6 +97,7 @@ export class LeaderDuties {
   checkMembers(): void {
     const { node, self, metadata } = this.#host
     if (node.role !== 'leader') return
+    if (this.#mayLackFlagAfterOutage()) return
     for (const member of metadata.members()) {
       if (member.id === self.id || this.#proposed.has(member.id)) continue
       const state = memberState(member)
@@ -252,6 +253,15 @@ export class LeaderDuties {
     if (restarted.length > 0) this.#host.propose({ kind: 'nodeDown', node: id, incarnation, returns, restarted }, done)
     else if (this.#hasTwoStages()) this.#host.propose({ kind, node: id, incarnation, returns }, done)
     else this.#host.propose({ kind: 'nodeDown', node: id, incarnation }, done)
+  }
+
+  /** OUTAGE-1. A restarted leader has applied the last entries before the outage only with an entry of its own term. */
+  #mayLackFlagAfterOutage(): boolean {
+    const { metadata, node, self } = this.#host
+    const own = metadata.member(self.id)
+    const hasRestarted = own?.running === true && own.incarnation < self.incarnation
+    if (!hasRestarted || hasCapability(metadata.featureFlags, 'comparesLogs')) return false
+    return node.termAt(metadata.appliedIndex) !== node.term
   }
 
   /** OUTAGE-1. The members that are listed as running in an earlier incarnation than their present one, this node included. */
