@@ -1,7 +1,7 @@
 import { present } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { addStandby, clusterAfter, startLineage, wren } from './builders.arbitrary.ts'
-import { mole, nodeDown } from './metadata.arbitrary.ts'
+import { hare, mole, nodeDown } from './metadata.arbitrary.ts'
 import { possibleSplitRecord, possibleSplits } from './possible-splits.ts'
 
 test('a split is ongoing from the loss of a member until a promotion', () => {
@@ -15,6 +15,12 @@ test('a split is ongoing from the loss of a member until a promotion', () => {
 
   replica.do(startLineage(wren, { promotesSite: true }))
   expect(possibleSplits(replica.metadata).isOngoing).toBe(false)
+})
+
+test('a split is ongoing from the entry that begins a lineage without the other side', () => {
+  const replica = clusterAfter([startLineage(hare, { apart: [{ node: mole, incarnation: 1 }] })])
+
+  expect(possibleSplits(replica.metadata).isOngoing).toBe(true)
 })
 
 test('a promotion counts as a split', () => {

@@ -29,9 +29,12 @@ export function possibleSplitRecord({ id, incarnation, returns }: MemberRecord):
 export function possibleSplits(metadata: Metadata): PossibleSplits {
   const { promotions } = metadata.sites
   const parts = promotions === 0 ? [] : [`promotion ${promotions}`]
+  const { apart } = metadata
   let isOngoing = false
   for (const member of metadata.allMembers()) {
     const { id, incarnation, returns } = member
+    // The entry that begins a lineage takes the other side's members down before their parameters are set.
+    isOngoing ||= apart.includes(id) && isMemberAbsent(member)
     const lost = metadata.parameter({ component: UNREACHABLE_MEMBER, vhost: '', name: id })?.value
     if (lost === undefined) continue
     const [lostIncarnation = 0, lostReturns = 0] = (lost.match(/\d+/g) ?? []).map(Number)
