@@ -261,6 +261,7 @@ export class LeaderDuties {
     const own = metadata.member(self.id)
     const hasRestarted = own?.running === true && own.incarnation < self.incarnation
     if (!hasRestarted || hasCapability(metadata.featureFlags, 'comparesLogs')) return false
+    if (this.#startsLineages()) return false // SPLIT-1 needs the members that the entry of a new lineage takes down.
     return node.termAt(metadata.appliedIndex) !== node.term
   }
 
