@@ -46,6 +46,7 @@ function memoryLog() {
     appendSettle: vi.fn(),
     appendNote: (_uid, _epoch, _index, key, text) => (text === '' ? notes.delete(key) : notes.set(key, text)),
     notesOf: () => new Map(notes),
+    lastEntryOf: () => ({ epoch: 0, index: 0 }),
   }
 }
 
