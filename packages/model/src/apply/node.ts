@@ -102,12 +102,22 @@ export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   if (received <= recorded) return refuse({ kind: 'staleIncarnation', node: member.name, recorded, received })
   const missing = missingFeatureFlags(state.featureFlags, command.featureFlags ?? [])
   if (missing.length > 0) return refuse({ kind: 'featureFlagsMissing', node: member.name, flags: missing })
+  const restarted = restartedPeers(state, command)
   return changeInSteps(function* (target) {
-    if (isMemberLive(member)) yield* stopMember(target, member, 'restarted')
+    if (isMemberLive(member)) yield* stopMember(target, member, 'restarted', restarted)
     startMember(target, member, command)
     removeLostTransientExchanges(target)
     state.proposers.forget(member.id, received)
     yield* restoreQueues(target, member.id)
+  })
+}
+
+/** OUTAGE-1. A member can announce its start before the Raft leader has declared any member down. */
+function restartedPeers(state: MetadataState, { reachableNodes }: NodeUp): readonly NodeId[] {
+  if (!hasCapability(state.featureFlags, 'comparesLogs')) return []
+  return reachableNodes.flatMap(({ node, incarnation }) => {
+    const peer = state.members.get(node)
+    return peer?.running === true && peer.incarnation < incarnation ? node : []
   })
 }
 

@@ -1,7 +1,17 @@
 import { plainToTable } from '@warren/codec'
 import { beforeEach, expect, test } from 'vitest'
-import { hare, mirroredCluster, mole, nodeDown, nodeUp, type Replica, vole } from '../../metadata.arbitrary.ts'
+import {
+  currentCluster,
+  hare,
+  mirroredCluster,
+  mole,
+  nodeDown,
+  nodeUp,
+  type Replica,
+  vole,
+} from '../../metadata.arbitrary.ts'
 import { setPolicy } from '../../policies/policy.arbitrary.ts'
+import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
 
 let replica: Replica
@@ -91,4 +101,16 @@ test('OUTAGE-1: a late command does not affect a later incarnation', () => {
   replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
   replica.do({ ...nodeDown(hare, 1), restarted: [{ node: vole, incarnation: 1 }] })
   expect(queue().syncSet).toEqual([mole, vole])
+})
+
+test.each([
+  ['have restarted too', 2, [hare, mole, vole]],
+  ['have kept running', 1, [mole, vole]],
+])('OUTAGE-1: a start precedes any nodeDown, and the other members %s', (_, peerIncarnation, complete) => {
+  replica = currentCluster([hare, mole, vole])
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+
+  replica.do({ ...nodeUp(hare, 2, [mole, vole], peerIncarnation), featureFlags: FEATURE_FLAG_NAMES })
+
+  expect(completeReplicas(queue()).toSorted()).toEqual(complete)
 })
