@@ -110,6 +110,21 @@ test.each([
 })
 
 test.each([
+  ['another cut log decides', cut(5), 'a'],
+  ['another trusted log decides', verified(5), 'a'],
+  ['another trusted extension takes over', verified(6), 'c'],
+  ['a lost log does not decide', lost(5), ''],
+])('after the longest replica has answered and failed, %s (LEAD-1)', (_, other, leader) => {
+  const { node, check, lead, answer } = setUp(cut(5))
+  check.run()
+  node.stopped.add('b')
+  answer('b', verified(9))
+  answer('c', other)
+  const leaders = [...lead.mock.calls.map(() => 'a'), ...node.proposals.map(({ to }) => to)]
+  expect(leaders.join('')).toEqual(leader)
+})
+
+test.each([
   [0, 1],
   [3, 0],
 ])('the first leader of a stream needs no comparison only while its log is empty: %i (LEAD-4)', (endIndex, leads) => {

@@ -7,6 +7,7 @@
  *
  * LEAD-1 One answer from a replica that is verified and undamaged decides. Without one, all must have answered.
  * Two logs that were only cut need no unreachable replica: unless two disks have failed, one of the cuts is a torn write.
+ * A replica that has become unreachable since its answer counts only if the other answers do not decide.
  * LEAD-2 An unverified log yields to a log that extends it. If it was only cut, and the other log has damage in the
  * part that extends it, the cut counts as a torn write: that part was never confirmed, unless two disks have failed.
  * LEAD-3 A log with a damaged state yields to an undamaged one. It stays if that one is unverified, ends earlier, and
@@ -191,13 +192,19 @@ export class LeadCheck {
 
   /** Undefined while answers are missing. */
   #bestLeader(record: QueueRecord): NodeId | undefined {
+    const { nodeId, metadata } = this.#node
+    const others = completeReplicas(record).filter((node) => node !== nodeId)
+    const answers = others.flatMap((node) => this.#answers.get(node) ?? [])
+    const reachable = answers.filter(({ node }) => metadata.reachable(node))
+    return this.#bestAmong(record, others, reachable) ?? this.#bestAmong(record, others, answers) // LEAD-1
+  }
+
+  #bestAmong(record: QueueRecord, others: readonly NodeId[], answers: Answer[]): NodeId | undefined {
     const { nodeId } = this.#node
     const { own } = this.#candidate
     const isNewStream = record.epoch === 1 && own.endIndex === 0 // LEAD-4. A restart of the leader begins a new epoch.
     const isUnverified = own.isUnverified && !isNewStream
     if (!isUnverified && !isDamaged(own)) return nodeId
-    const others = completeReplicas(record).filter((node) => node !== nodeId)
-    const answers = others.flatMap((node) => this.#answers.get(node) ?? [])
     const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // LEAD-2
     const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other))
     if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : nodeId // LEAD-1
