@@ -12,8 +12,8 @@
  * of a message from its log proves no settlement.
  * POSITION-7 A log whose last entry may be from another history (POSITION-6) is whole once it is synchronised, and its
  * leader has passed that entry: in a later epoch, or with a later message of the same epoch.
- * POSITION-8 A synchronisation takes from a log only what its leader lacks. So a log that was whole before one still has what
- * it had then, and its note `partial` records that position for comparisons.
+ * POSITION-8 A synchronisation removes from a log only messages that its leader lacks. A log that had no holes when the
+ * synchronisation began can therefore still be compared at the position of that moment, which its note `partial` records.
  */
 
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
