@@ -45,9 +45,12 @@ static int is_on_disk(int descriptor) {
 }
 
 static void await_disk(int descriptor, int is_sync) {
-  if (!(faults->is_hung || faults->sync_ms > 0) || !is_on_disk(descriptor)) return;
+  if (!faults->is_hung && faults->sync_ms <= 0) return;
+  // Looking up the path costs as much as a small write, so a slow disk does it only for syncs, and not for sockets.
+  int is_synced = is_sync || (fcntl(descriptor, F_GETFL) & O_DSYNC);
+  if (!(faults->is_hung || is_synced) || !is_on_disk(descriptor)) return;
   while (faults->is_hung) usleep(POLL_US);
-  if (is_sync || (fcntl(descriptor, F_GETFL) & O_DSYNC)) usleep(1000 * faults->sync_ms);
+  if (is_synced) usleep(1000 * faults->sync_ms);
 }
 
 static void await_resolver(const char *host) {
