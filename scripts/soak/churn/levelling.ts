@@ -37,8 +37,8 @@ const SETTLE_MS = 65 * MINUTE_MS
 const ROUND_MS = 20_000
 /** A sample takes two full collections on each node, which cost more than a round. */
 const ROUNDS_PER_SAMPLE = 6
-/** The resident memory varies by a few MiB from one sample to the next. */
-const MIB_PER_HOUR_MAX = { data: 1, resident: 5 } as const
+/** The heap includes the code, which grows by about 1 MiB an hour. The resident memory varies by a few MiB between samples. */
+const MIB_PER_HOUR_MAX = { data: 1, heap: 2, buffers: 1, resident: 5 } as const
 /** A node that a busy machine stalls fails some clients. */
 const FAILED_SHARE_MAX = 0.05
 
@@ -89,12 +89,15 @@ export async function levelling({ minutes, seed, log }: LevellingOptions) {
 
     const dataMib = Number(((await snapshots.dataMibOf(first)) - dataMibBefore).toFixed(2))
 
-    // A snapshot enlarges the resident memory of its node for good.
-    const mibPerHour = cluster.nodes.map(({ name }, index) => ({ name, ...trendsOf(samples, index) })).slice(1)
-    const violations = mibPerHour
-      .filter(({ resident }) => !(resident < MIB_PER_HOUR_MAX.resident))
-      .map(({ name, resident }) => `${name}: resident memory grows by ${resident} MiB an hour`)
-    if (!(dataMib < MIB_PER_HOUR_MAX.data * Math.max(1, minutes / 60)))
+    const mibPerHour = cluster.nodes.map(({ name }, index) => ({ name, ...trendsOf(samples, index) }))
+    const violations = mibPerHour.flatMap((trends) =>
+      (['heap', 'buffers', 'resident'] as const)
+        // A snapshot enlarges the resident memory of its node for good.
+        .filter((part) => part !== 'resident' || trends.name !== first.name)
+        .filter((part) => !(trends[part] < MIB_PER_HOUR_MAX[part]))
+        .map((part) => `${trends.name}: ${part} grows by ${trends[part]} MiB an hour`),
+    )
+    if (!(dataMib < (MIB_PER_HOUR_MAX.data * minutes) / 60))
       violations.push(`${first.name}: the data on the heap has grown by ${dataMib} MiB`)
     if (failedRounds > FAILED_SHARE_MAX * cluster.rounds) violations.push(`${failedRounds} rounds have failed`)
     return { rounds: cluster.rounds, failedRounds, cores, dataMib, mibPerHour, violations }
