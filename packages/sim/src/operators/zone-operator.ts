@@ -4,11 +4,11 @@
  *
  * SIM-ZONE-1 When a move removes the old replica, the new one is in sync.
  * SIM-ZONE-2 Only an operator's command changes the number of replicas of a group. A replica that is moving counts
- * once.
+ * once, and a removed one returns if it has the newer log (YIELD-4).
  */
 import { type ProposeDone, ReplicaRebuilder } from '@warren/cluster'
 import { SILENT_LOG } from '@warren/kernel'
-import { type Command, type MetadataEvent, needsMajority, type QueueRecord } from '@warren/model'
+import { awaitsRelease, type Command, type MetadataEvent, needsMajority, type QueueRecord } from '@warren/model'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
 
@@ -68,15 +68,17 @@ export class ZoneOperator {
     this.#cluster.nodes.get(node)?.label({ zone, machine })
   }
 
-  #check({ kind }: Command, event: MetadataEvent): void {
+  #check(command: Command, event: MetadataEvent): void {
     if (event.kind !== 'queueChanged') return
+    const { kind } = command
     const { before, queue } = event
     if (before.move === undefined && queue.move !== undefined) this.counts.movesStarted += 1
     if (kind === 'rebuildReplica') this.counts.rebuilds += 1
     const isGroup = needsMajority(before) && needsMajority(queue)
     if (RESIZING.has(kind)) return
+    const returnedCount = command.kind === 'yieldReplica' && awaitsRelease(before, command.to) ? 1 : 0
     // The move of a queue that is down may outlive a removed member.
-    if (isGroup && before.state === 'running' && sizeOf(before) !== sizeOf(queue)) {
+    if (isGroup && before.state === 'running' && sizeOf(before) + returnedCount !== sizeOf(queue)) {
       this.#world.fail(
         `SIM-ZONE-2: ${kind} changed queue ${queue.name} from ${sizeOf(before)} to ${sizeOf(queue)} replicas`,
       )

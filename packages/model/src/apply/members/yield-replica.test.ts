@@ -95,6 +95,19 @@ test('YIELD-3: an outdated replica and the one whose place it has taken do not c
   expect(queue()).toMatchObject({ state: 'down', leader: mole })
 })
 
+test('YIELD-4: a removed replica whose log is ahead leads, and the one that has yielded stays a replica', () => {
+  replica = mirroredCluster(hare, mole, vole)
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  for (const node of [hare, vole]) replica.do(nodeDown(node, 1))
+  replica.do({ kind: 'removeReplica', uid: queue().uid, node: vole })
+  replica.do(nodeUp(vole, 2))
+  expect(queue().mirrors).toEqual([hare])
+
+  yieldTo(vole, mole)
+
+  expect(queue()).toMatchObject({ leader: vole, mirrors: [hare, mole] })
+})
+
 test('OUTAGE-1: a late command does not affect a later incarnation', () => {
   replica = mirroredCluster(hare, mole, vole)
   replica.do(nodeUp(vole, 2))
