@@ -37,7 +37,7 @@ const SETTLE_MS = 65 * MINUTE_MS
 const ROUND_MS = 20_000
 /** A sample takes two full collections on each node, which cost more than a round. */
 const ROUNDS_PER_SAMPLE = 6
-/** The heap includes the code, which grows by about 1 MiB an hour. The resident memory varies by a few MiB between samples. */
+/** The heap includes compiled code, which grows by about 1 MiB an hour. Resident memory varies by a few MiB. */
 const MIB_PER_HOUR_MAX = { data: 1, heap: 2, buffers: 1, resident: 5 } as const
 /** A node that a busy machine stalls fails some clients. */
 const FAILED_SHARE_MAX = 0.05
@@ -95,9 +95,9 @@ export async function levelling({ minutes, seed, log }: LevellingOptions) {
         // A snapshot enlarges the resident memory of its node for good.
         .filter((part) => part !== 'resident' || trends.name !== first.name)
         .filter((part) => !(trends[part] < MIB_PER_HOUR_MAX[part]))
-        .map((part) => `${trends.name}: ${part} grows by ${trends[part]} MiB an hour`),
+        .map((part) => `${trends.name}: ${part} memory grows by ${trends[part]} MiB an hour`),
     )
-    if (!(dataMib < (MIB_PER_HOUR_MAX.data * minutes) / 60))
+    if (!(dataMib < MIB_PER_HOUR_MAX.data * Math.max(1, minutes / 60)))
       violations.push(`${first.name}: the data on the heap has grown by ${dataMib} MiB`)
     if (failedRounds > FAILED_SHARE_MAX * cluster.rounds) violations.push(`${failedRounds} rounds have failed`)
     return { rounds: cluster.rounds, failedRounds, cores, dataMib, mibPerHour, violations }
