@@ -25,7 +25,7 @@ export class NodeProcess {
   readonly #log: Log
   readonly #events: ProcessEvents
   readonly #pending = new Map<number, (response: GroupResponse) => void>()
-  readonly #exited = Promise.withResolvers<void>()
+  readonly #exited: Promise<void>
   #nextId = 0
   #isStopping = false
 
@@ -50,6 +50,7 @@ export class NodeProcess {
     )
     // Unlike `exit`, this event follows the last messages of the process.
     this.#child.once('close', (code, signal) => this.#closed(code, signal))
+    this.#exited = new Promise((resolve) => this.#child.once('close', () => resolve()))
 
     const onFrozen = (): void => (this.#isStopping ? this.kill() : events.onFrozen(name))
     const watch = watchForFreeze(() => runTimeNs(this.#child.pid), config, onFrozen)
@@ -84,7 +85,7 @@ export class NodeProcess {
       this.#log.error('additional node did not stop in time: killing its process', { node: this.name })
       this.kill()
     }, STOP_MS)
-    await this.#exited.promise
+    await this.#exited
     clearTimeout(deadline)
   }
 
@@ -115,7 +116,6 @@ export class NodeProcess {
 
   #closed(code: number | null, signal: NodeJS.Signals | null): void {
     for (const finish of this.#pending.values()) finish(fail('its process has exited'))
-    this.#exited.resolve()
     if (this.#isStopping) return
 
     // These signals end a process only before it has loaded its handlers.

@@ -85,9 +85,8 @@ export class OwnData {
 
   async #hasMessages(disk: Disk, { id, messageLogId: nodeId = id }: Identity): Promise<boolean> {
     const { crc32, clock, drawSalt, pause, log } = this.#dependencies
-    const failure = Promise.withResolvers<never>()
-    const ports = { crc32, log, onFailure: failure.reject }
-    const read = async (): Promise<boolean> => {
+    const read = async (onFailure: (error: unknown) => void): Promise<boolean> => {
+      const ports = { crc32, log, onFailure }
       const folder = await disk.subdirectory('messages')
       const opened = await MessageLog.open({ ...ports, disk: folder, nodeId, salt: drawSalt(), pause })
       const hasQueued = [...opened.recovered.values()].some(({ indexes }) => indexes.length > 0)
@@ -103,6 +102,6 @@ export class OwnData {
         await store.close()
       }
     }
-    return Promise.race([read(), failure.promise])
+    return new Promise((resolve, reject) => read(reject).then(resolve, reject))
   }
 }
