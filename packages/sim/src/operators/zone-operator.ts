@@ -76,6 +76,7 @@ export class ZoneOperator {
     if (kind === 'rebuildReplica') this.counts.rebuilds += 1
     const isGroup = needsMajority(before) && needsMajority(queue)
     if (RESIZING.has(kind)) return
+    // This workload has no node groups, in which the returning replica could replace a sibling.
     const returnedCount = command.kind === 'yieldReplica' && awaitsRelease(before, command.to) ? 1 : 0
     // The move of a queue that is down may outlive a removed member.
     if (isGroup && before.state === 'running' && sizeOf(before) + returnedCount !== sizeOf(queue)) {

@@ -8,8 +8,8 @@
  * YIELD-3 A replica that has yielded still has every confirmed message until its quorum queue has a majority again, unless its
  * disk is an older copy. At most one disk is, so of two such replicas, the one that is not behind is complete. It leads a
  * queue that is down.
- * YIELD-4 A replica that an operator has removed becomes a replica again if its log is the one ahead. It may have the only
- * copy of confirmed messages.
+ * YIELD-4 A replica that an operator or a move has removed becomes a replica again if the leader has not released its copy,
+ * and its log is ahead. It may have the only copy of confirmed messages.
  */
 import type { NodeId } from '@warren/kernel'
 import { wasInSync } from '../../recovery/copy-role.ts'
