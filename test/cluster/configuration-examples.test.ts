@@ -138,7 +138,7 @@ test('a static shovel moves messages between AMQP 1.0 addresses', async () => {
     properties: { contentType: 'text/plain', headers: { hops: 1 } },
   })
   const status = { type: 'static', state: 'running', source_protocol: 'amqp10', destination_protocol: 'amqp10' }
-  // The first message can arrive before the shovel has finished its start.
+  // A shovel moves messages while it stores its start position, and until then reports its last failure.
   const rows = async (): Promise<unknown> => (await node.control('shovel_status', []))?.rows
   await expect.poll(rows, { timeout: 30_000 }).toMatchObject([status])
   await client.close()

@@ -430,6 +430,10 @@ export class MetadataService implements MetadataAccess {
     return this.#watch.isReachable(node, as)
   }
 
+  reachablePeers(): ReturnType<PeerWatch['reachablePeers']> {
+    return this.#watch.reachablePeers()
+  }
+
   /** Why a peer is unreachable although it responds, if it does. */
   mismatch(node: NodeId): PeerMismatch | undefined {
     return this.#watch.mismatch(node)

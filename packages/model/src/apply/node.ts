@@ -35,7 +35,7 @@ import type { NodeId } from '@warren/kernel'
 import { hostsReplica } from '../recovery/copy-role.ts'
 import { isMemberLive, mayMemberReturn } from '../recovery/member-state.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
-import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
+import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining, YieldReplica } from '../schema/command.ts'
 import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, replicasMin } from '../schema/quorum.ts'
@@ -112,8 +112,11 @@ export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   })
 }
 
-/** OUTAGE-1. A member can announce its start before the Raft leader has declared any member down. */
-function restartedPeers(state: MetadataState, { reachableNodes }: NodeUp): readonly NodeId[] {
+/** OUTAGE-1. A member can yield a replica, or announce its start, before the Raft leader has declared any member down. */
+export function restartedPeers(
+  state: MetadataState,
+  { reachableNodes = [] }: NodeUp | YieldReplica,
+): readonly NodeId[] {
   if (!hasCapability(state.featureFlags, 'comparesLogs')) return []
   return reachableNodes.flatMap(({ node, incarnation }) => {
     const peer = state.members.get(node)
@@ -221,7 +224,7 @@ function failOver(target: Change, member: MemberRecord, end: NodeEnd, restarted:
 }
 
 /** OUTAGE-1. A leader stays in the sync set until its own failure is applied, so no mirror may stay with a failed one. */
-function afterOutage(queue: QueueRecord, failed: readonly NodeId[]): QueueRecord {
+export function afterOutage(queue: QueueRecord, failed: readonly NodeId[]): QueueRecord {
   const survivors = queue.syncSet.filter((node) => !failed.includes(node))
   if (!needsMajority(queue) || queue.state === 'down' || survivors.length >= replicasMin(queue)) return queue
   return { ...queue, syncSet: failed.includes(queue.leader) ? [queue.leader] : survivors }

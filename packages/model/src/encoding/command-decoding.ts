@@ -174,7 +174,14 @@ const READERS: Readers = {
   },
   yieldReplica(command) {
     const message = embedded<'YieldReplica'>(command.yieldReplica)
-    return { kind: 'yieldReplica', ...readQueueEpoch(message), node: message.node as NodeId, to: message.to as NodeId }
+    const reachableNodes = message.reachableNodes.map((peer) => readNode(embedded<'NodeIncarnation'>(peer)))
+    const nodes = { node: message.node as NodeId, to: message.to as NodeId }
+    return {
+      kind: 'yieldReplica',
+      ...readQueueEpoch(message),
+      ...nodes,
+      ...(reachableNodes.length > 0 && { reachableNodes }),
+    }
   },
   reserveIndexes(command) {
     const message = embedded<'ReserveIndexes'>(command.reserveIndexes)

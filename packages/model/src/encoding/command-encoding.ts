@@ -47,7 +47,9 @@ const WRITERS: Writers = {
     startLineage: { ...command, forgotten: [...forgotten], apart: [...apart], unreachable: [...unreachable] },
   }),
   renameMember: (command) => ({ renameMember: command }),
-  yieldReplica: (command) => ({ yieldReplica: command }),
+  yieldReplica: ({ reachableNodes = [], ...command }) => ({
+    yieldReplica: { ...command, reachableNodes: [...reachableNodes] },
+  }),
   reserveIndexes: (command) => ({ reserveIndexes: command }),
   growSyncSet: (command) => ({ growSyncSet: command }),
   shrinkSyncSet: (command) => ({ shrinkSyncSet: command }),

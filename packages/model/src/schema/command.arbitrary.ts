@@ -223,7 +223,17 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     incarnation: incarnations,
     demotion: fc.constantFrom('slow', 'hung', undefined),
   }),
-  fc.record({ kind: fc.constant('yieldReplica' as const), uid: uids, epoch: epochs, node: nodes, to: nodes }),
+  fc.record(
+    {
+      kind: fc.constant('yieldReplica' as const),
+      uid: uids,
+      epoch: epochs,
+      node: nodes,
+      to: nodes,
+      reachableNodes: fc.array(fc.record({ node: nodes, incarnation: incarnations }), { minLength: 1, maxLength: 2 }),
+    },
+    { requiredKeys: ['kind', 'uid', 'epoch', 'node', 'to'] },
+  ),
   fc.record({ kind: fc.constant('reserveIndexes' as const), uid: uids, epoch: epochs, lastRange: fc.nat(6) }),
   fc.record({ kind: fc.constant('shrinkSyncSet' as const), uid: uids, epoch: epochs, node: nodes }),
   fc.record(

@@ -553,6 +553,8 @@ export interface YieldReplica {
   readonly epoch: Epoch
   readonly node: NodeId
   readonly to: NodeId
+  /** As in `NodeUp`, if the node has not announced its start yet (OUTAGE-1). */
+  readonly reachableNodes?: readonly NodeIncarnation[]
 }
 
 /** Moves leadership to a member of the sync set. The old leader becomes a mirror that is not in sync. */

@@ -2,6 +2,7 @@ import { plainToTable } from '@warren/codec'
 import { beforeEach, expect, test } from 'vitest'
 import {
   currentCluster,
+  currentNodeUp,
   hare,
   mirroredCluster,
   mole,
@@ -69,6 +70,32 @@ test('YIELD-3: one of two replicas that have yielded leads a queue that is down'
 
   yieldTo(vole, hare)
   expect(queue()).toMatchObject({ state: 'running', leader: vole, syncSet: [vole] })
+})
+
+test.each([
+  ['a mirror', hare, vole],
+  ['the leader', mole, vole],
+])('OUTAGE-1: %s yields before any member is declared down, and can still take over', (_role, first, newest) => {
+  replica = currentCluster([hare, mole, vole])
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  const second = first === hare ? mole : hare
+  const reachableNodes = [second, newest].map((node) => ({ node, incarnation: 2 }))
+  replica.do({ kind: 'yieldReplica', uid: queue().uid, epoch: queue().epoch, node: first, to: newest, reachableNodes })
+  expect(queue().yielded).toEqual([first])
+
+  for (const node of [first, second, newest]) replica.do(nodeDown(node, 1))
+  yieldTo(newest, second)
+  for (const node of [first, second]) replica.do(currentNodeUp(node, 2))
+  yieldTo(first, second)
+  expect(queue()).toMatchObject({ state: 'running', leader: first })
+})
+
+test('OUTAGE-1: a yield leaves the members in sync that have not restarted', () => {
+  replica = currentCluster([hare, mole, vole])
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  const reachableNodes = [mole, vole].map((node) => ({ node, incarnation: 1 }))
+  replica.do({ kind: 'yieldReplica', uid: queue().uid, epoch: queue().epoch, node: hare, to: mole, reachableNodes })
+  expect(queue()).toMatchObject({ syncSet: [mole, vole], yielded: undefined })
 })
 
 test('YIELD-3: no replica takes over from a running leader, or after the queue has had a majority again', () => {

@@ -19,14 +19,18 @@ import type { QueueRecord } from '../../schema/record.ts'
 import { change, type Decision, keep } from '../../state/decision.ts'
 import { promote, revived, without } from '../../state/placement.ts'
 import type { MetadataState } from '../../state/state.ts'
+import { afterOutage, restartedPeers } from '../node.ts'
 
 export function decideYieldReplica(state: MetadataState, command: YieldReplica): Decision {
   const { uid, epoch, node, to } = command
-  const queue = state.queueByUid(uid)
-  if (queue?.epoch !== epoch || !queue.durable || queue.isRestoring === true || node === to) return keep()
+  const stored = state.queueByUid(uid)
+  if (stored?.epoch !== epoch || !stored.durable || stored.isRestoring === true || node === to) return keep()
 
-  if (queue.yielded?.includes(node) === true) return decideTakeOver(state, queue, to)
+  if (stored.yielded?.includes(node) === true) return decideTakeOver(state, stored, to)
 
+  // OUTAGE-1. With restarted members in its sync set, the queue would seem able to confirm, and keep no record of the yield.
+  const restarted = restartedPeers(state, command)
+  const queue = restarted.length === 0 ? stored : afterOutage(stored, [node, ...restarted])
   const complete = completeReplicas(queue)
   if (!complete.includes(node) || !wasInSync(queue, to)) return keep()
   const isLedElsewhere = queue.state === 'running' && queue.leader !== node

@@ -265,6 +265,7 @@ export class LogComparison {
     const { id: node } = this.#dependencies.self
     const queues = uids.flatMap((uid) => metadata.queueByUid(uid) ?? []).filter((queue) => this.#mayHaveToLead(queue))
     const answers = await this.#askReplicas(queues, (queue, id) => this.#mayYieldTo(queue, id))
+    const reachableNodes = this.#service.reachablePeers()
 
     return queues.flatMap((queue) => {
       const { uid, epoch } = queue
@@ -277,7 +278,7 @@ export class LogComparison {
         const compared = completeReplicas(queue).includes(id) ? wholePart(furthest) : furthest
         if (isAhead(position, compared, provesSettlements(queue, id))) [to, furthest] = [id, position]
       }
-      return to === node ? [] : ({ kind: 'yieldReplica', uid, epoch, node, to } as const)
+      return to === node ? [] : ({ kind: 'yieldReplica', uid, epoch, node, to, reachableNodes } as const)
     })
   }
 
