@@ -553,7 +553,7 @@ export interface YieldReplica {
   readonly epoch: Epoch
   readonly node: NodeId
   readonly to: NodeId
-  /** As in `NodeUp`, if the node has not announced its start yet (OUTAGE-1). */
+  /** The sync set's reachable incarnations, which identify restarted members (OUTAGE-1). Absent after the node's start. */
   readonly reachableNodes?: readonly NodeIncarnation[]
 }
 

@@ -90,13 +90,22 @@ test.each([
   expect(queue()).toMatchObject({ state: 'running', leader: first })
 })
 
-test('OUTAGE-1: a yield leaves the members in sync that have not restarted', () => {
-  replica = currentCluster([hare, mole, vole])
-  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
-  const reachableNodes = [mole, vole].map((node) => ({ node, incarnation: 1 }))
-  replica.do({ kind: 'yieldReplica', uid: queue().uid, epoch: queue().epoch, node: hare, to: mole, reachableNodes })
-  expect(queue()).toMatchObject({ syncSet: [mole, vole], yielded: undefined })
-})
+test.each([
+  [1, { syncSet: [mole, vole], yielded: undefined }],
+  [2, { syncSet: [mole], yielded: [hare] }],
+])(
+  'OUTAGE-1: a mirror yields to a running leader while the other mirror has incarnation %i',
+  (incarnation, expected) => {
+    replica = currentCluster([hare, mole, vole])
+    replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+    const reachableNodes = [
+      { node: mole, incarnation: 1 },
+      { node: vole, incarnation },
+    ]
+    replica.do({ kind: 'yieldReplica', uid: queue().uid, epoch: queue().epoch, node: hare, to: mole, reachableNodes })
+    expect(queue()).toMatchObject({ ...expected, leader: mole })
+  },
+)
 
 test('YIELD-3: no replica takes over from a running leader, or after the queue has had a majority again', () => {
   afterOutage()

@@ -14,7 +14,7 @@
 import type { NodeId } from '@warren/kernel'
 import { wasInSync } from '../../recovery/copy-role.ts'
 import type { YieldReplica } from '../../schema/command.ts'
-import { completeReplicas } from '../../schema/quorum.ts'
+import { completeReplicas, isBelowMinimum } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import { change, type Decision, keep } from '../../state/decision.ts'
 import { promote, revived, without } from '../../state/placement.ts'
@@ -28,8 +28,8 @@ export function decideYieldReplica(state: MetadataState, command: YieldReplica):
 
   if (stored.yielded?.includes(node) === true) return decideTakeOver(state, stored, to)
 
-  // OUTAGE-1. With restarted members in its sync set, the queue would seem able to confirm, and keep no record of the yield.
-  const restarted = restartedPeers(state, command)
+  // OUTAGE-1. Restarted members must not count towards the majority, which would clear the record of this yield.
+  const restarted = isBelowMinimum(stored) ? [] : restartedPeers(state, command)
   const queue = restarted.length === 0 ? stored : afterOutage(stored, [node, ...restarted])
   const complete = completeReplicas(queue)
   if (!complete.includes(node) || !wasInSync(queue, to)) return keep()

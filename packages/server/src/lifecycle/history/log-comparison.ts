@@ -265,7 +265,7 @@ export class LogComparison {
     const { id: node } = this.#dependencies.self
     const queues = uids.flatMap((uid) => metadata.queueByUid(uid) ?? []).filter((queue) => this.#mayHaveToLead(queue))
     const answers = await this.#askReplicas(queues, (queue, id) => this.#mayYieldTo(queue, id))
-    const reachableNodes = this.#service.reachablePeers()
+    const peers = this.#service.reachablePeers()
 
     return queues.flatMap((queue) => {
       const { uid, epoch } = queue
@@ -278,7 +278,9 @@ export class LogComparison {
         const compared = completeReplicas(queue).includes(id) ? wholePart(furthest) : furthest
         if (isAhead(position, compared, provesSettlements(queue, id))) [to, furthest] = [id, position]
       }
-      return to === node ? [] : ({ kind: 'yieldReplica', uid, epoch, node, to, reachableNodes } as const)
+      if (to === node) return []
+      const reachableNodes = peers.filter((peer) => queue.syncSet.includes(peer.node))
+      return { kind: 'yieldReplica', uid, epoch, node, to, reachableNodes } as const
     })
   }
 
