@@ -14,6 +14,8 @@ export interface DiskMessage {
   confirmedAtMs: number
   /** The machines that had stored the acknowledgement at `atMs`. Undefined unless they are a majority. */
   final: { readonly hosts: readonly string[]; readonly atMs: number } | undefined
+  /** A node has crashed while the message was being republished, so its queue may have two copies. */
+  mayHaveCopy?: boolean
 }
 
 export class DiskClients {
@@ -64,7 +66,8 @@ export class DiskClients {
       received: (_channel, method, content) => {
         if (method.kind !== 'basic.deliver') return
         const message = this.messages.get(String(content?.body))
-        if (message.final !== undefined || (isStream && message.isSettled))
+        const isRepeated = message.final !== undefined || (isStream && message.isSettled)
+        if (isRepeated && message.mayHaveCopy !== true)
           this.#world.abort(`SIM-DISK-2: ${message.body} is delivered again: ${JSON.stringify(message.final)}`)
         if (left === 0) return
 

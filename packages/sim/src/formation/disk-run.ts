@@ -6,8 +6,9 @@
  *
  * SIM-DISK-1 No confirmed message is lost that an intact disk holds, or that two of three snapshots hold. A queue without
  * replicas keeps the messages of its node's disk.
- * SIM-DISK-2 An acknowledgement that a majority has stored is final, and a stream has each message once. The exception is a
- * majority of nodes that serves while the only disk that still has the acknowledgement is stopped.
+ * SIM-DISK-2 An acknowledgement that a majority has stored is final, and a stream has each message once. The exceptions are a
+ * majority of nodes that serves while the only disk that still has the acknowledgement is stopped, and a crash while a
+ * queue's message is being republished (SALVAGE-2).
  * SIM-DISK-3 No node refuses to start, and in the end all serve, with all replicas in sync. An operator acts only if the
  * empty disk may have had the only copy of something, and then follows the waiting node's advice.
  * SIM-DISK-4 After a power loss with all replicas in sync, any two nodes with intact disks confirm messages in every quorum
@@ -119,6 +120,7 @@ export class DiskRun {
     await cluster.pass(world.between(0, SLOW_DISK_MS))
 
     this.#counts.interruptedStarts += 1
+    this.#excuseInterruptedRepublishing()
     node.crash()
     this.#delayLogs(nodes, 0)
     await cluster.pass(LATE_MS)
@@ -368,6 +370,14 @@ export class DiskRun {
       const { hosts = [], atMs = 0 } = message.final ?? {}
       if (!hosts.some((host) => serving.includes(host) && this.#hasKept(host, atMs))) message.final = undefined
     }
+  }
+
+  /** SIM-DISK-2. Only the queue messages in a serving node's saved files are excused. A stream stores each once (REPUBLISH-3). */
+  #excuseInterruptedRepublishing(): void {
+    const folders = this.#serving().flatMap(({ disk }) => disk.find('kept-aside') ?? [])
+    const files = folders.flatMap((folder) => folder.fileSizes().map(([name, bytes]) => folder.peek(name, 0, bytes)))
+    for (const message of this.#clients.messages.values())
+      if (files.some((file) => file.includes(message.body))) message.mayHaveCopy = true
   }
 
   #beginWork(): void {
