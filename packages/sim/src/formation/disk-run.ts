@@ -7,7 +7,7 @@
  * SIM-DISK-1 No confirmed message is lost that an intact disk holds, or that two of three snapshots hold. A queue without
  * replicas keeps the messages of its node's disk.
  * SIM-DISK-2 An acknowledgement that a majority has stored is final, and a stream has each message once. The exceptions are a
- * majority of nodes that serves while the only disk that still has the acknowledgement is stopped, and a crash while a
+ * majority of nodes that forms while the only disk that still has the acknowledgement is stopped, and a crash while a
  * queue's message is being republished (SALVAGE-2).
  * SIM-DISK-3 No node refuses to start, and in the end all serve, with all replicas in sync. An operator acts only if the
  * empty disk may have had the only copy of something, and then follows the waiting node's advice.
@@ -68,6 +68,8 @@ export class DiskRun {
     const { upgrade } = this.#cluster.faults
     upgrade.begin() // The rules need the capability `comparesLogs`.
     await this.#cluster.poll('the upgrade has finished', STEP_MS_MAX, () => upgrade.isFinished)
+    // A Raft log records that the flag is committed only with a later entry, and a disk's snapshot must have that record.
+    if (upgrade.isDrawn) await this.#setPolicy('later', '^none')
     await this.#settle()
     if (this.mode !== 'restored') await this.#interruptOutage() // That mode interrupts its own start.
 
@@ -362,13 +364,15 @@ export class DiskRun {
     }
   }
 
-  /** SIM-DISK-2 */
+  /** SIM-DISK-2. Two nodes fork when they elect a Raft leader, even if one of them is still recovering its logs. */
   #excuseForgottenAcknowledgements(): void {
-    const serving = this.#serving().map(({ process }) => process.name)
-    if (serving.length < 2) return
+    const serving = this.#serving()
+    const majority = this.#deployment.nodes.filter((node) => serving.includes(node) || followsLeader(node))
+    const names = majority.map(({ process }) => process.name)
+    if (names.length < 2) return
     for (const message of this.#clients.messages.values()) {
       const { hosts = [], atMs = 0 } = message.final ?? {}
-      if (!hosts.some((host) => serving.includes(host) && this.#hasKept(host, atMs))) message.final = undefined
+      if (!hosts.some((host) => names.includes(host) && this.#hasKept(host, atMs))) message.final = undefined
     }
   }
 
@@ -420,10 +424,14 @@ export class DiskRun {
     return FIRST_HOSTS.flatMap(() => left.splice(this.#world.random.below(left.length), 1))
   }
 
-  async #declareQueues(): Promise<void> {
+  #setPolicy(name: string, pattern: string): Promise<void> {
     const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
-    const policy = { name: 'ha' as PolicyName, vhost: VHOST, pattern: '^mirrored', priority: 0, definition }
-    await this.#cluster.commit([{ kind: 'setPolicy', ...policy, applyTo: 'queues' }])
+    const policy = { name: name as PolicyName, vhost: VHOST, pattern, priority: 0, definition }
+    return this.#cluster.commit([{ kind: 'setPolicy', ...policy, applyTo: 'queues' }])
+  }
+
+  async #declareQueues(): Promise<void> {
+    await this.#setPolicy('ha', '^mirrored')
     for (const node of this.#deployment.nodes)
       for (const [kind, type] of Object.entries(TYPES)) await this.#declare(`${kind}-${node.process.name}`, type, node)
   }
@@ -475,4 +483,8 @@ export class DiskRun {
     )
     this.#clients.disconnect()
   }
+}
+
+function followsLeader({ process, service, identity }: SimNode): boolean {
+  return process.isAlive && identity.contacts.length > 0 && service?.status().leader !== undefined
 }
