@@ -78,7 +78,7 @@ import { countLimitRefusal } from './state/count-limit.ts'
 import { DONE } from './state/decision.ts'
 import { areSiblings } from './state/groups/node-groups.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
-import { MARKER_PROPOSER, parseProposer } from './state/proposer-sessions.ts'
+import { MARKER_PROPOSER, markerSessionOf, parseProposer } from './state/proposer-sessions.ts'
 import { memberKey } from './state/recent-definitions.ts'
 import { SlicedCommand } from './state/slices/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
@@ -126,6 +126,7 @@ export class Metadata {
     assert(index > state.appliedIndex, 'indexes are applied in order')
     state.appliedIndex = index
     state.termStarts = termStartsAfter(state.termStarts, proposal)
+    if (proposal.markedNodes !== undefined) this.#recordMarker(proposal.markedNodes, proposal.floor)
     if (this.#isOutdated(proposal.proposer)) return DUPLICATE
     if (!state.proposers.accept(proposal.proposer, proposal.sequence, proposal.floor)) return DUPLICATE
     const decision = decide(state, proposal.command)
@@ -147,6 +148,16 @@ export class Metadata {
   /** The highest Raft index that a marker has reported as stored by the running members (MARKER-1, MARKER-4). */
   get markedIndex(): number {
     return this.#state.proposers.floorOf(MARKER_PROPOSER)
+  }
+
+  /** The highest Raft index that a marker has reported as stored by this member (MARKER-1). */
+  markedIndexOf(node: NodeId): number {
+    return this.#state.proposers.floorOf(markerSessionOf(node))
+  }
+
+  #recordMarker(nodes: readonly NodeId[], storedIndex: number): void {
+    const { members, proposers } = this.#state
+    for (const node of nodes) if (members.has(node)) proposers.accept(markerSessionOf(node), 0, storedIndex)
   }
 
   /** The command of which only some slices have been applied. */

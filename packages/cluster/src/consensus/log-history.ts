@@ -20,8 +20,8 @@ export function electedTermData(node: RaftNode, random: Random, term = node.term
 }
 
 /** The data of a marker. Every version keeps the highest floor of a proposer, which is `Metadata.markedIndex` here. */
-export function markerData(node: RaftNode, storedIndex: number): Uint8Array {
-  return encodeProposal({ ...skippedProposal(node), floor: storedIndex })
+export function markerData(node: RaftNode, storedIndex: number, markedNodes: readonly NodeId[]): Uint8Array {
+  return encodeProposal({ ...skippedProposal(node), floor: storedIndex, markedNodes })
 }
 
 /** Every version skips this entry's command, because sequences start at 1. */

@@ -1,4 +1,4 @@
-import { hasCapability, isExemptFromMarkers } from '@warren/model'
+import { hasCapability, isExemptFromMarkers, type MemberRecord, type Metadata } from '@warren/model'
 import { markerData } from '../consensus/log-history.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
 
@@ -8,20 +8,27 @@ export function appendLogMarker(host: ClusterHost): boolean {
   // A node with a full disk could not store the entry.
   if (node.role !== 'leader' || [...metadata.members()].some(({ id }) => isDiskFull(id))) return false
 
-  const storedIndex = hasCapability(metadata.featureFlags, 'comparesLogs') ? indexStoredByRunning(host) : 0
-  const proposed = node.propose(markerData(node, storedIndex))
+  const members = markedMembers(metadata)
+  const storedIndex = hasCapability(metadata.featureFlags, 'comparesLogs') ? indexStoredBy(host, members) : 0
+  const markedNodes = storedIndex === 0 ? [] : members.map(({ id }) => id)
+  const proposed = node.propose(markerData(node, storedIndex, markedNodes))
   wake()
   return proposed.ok
 }
 
-/** MARKER-1. An index that every running member with a Raft log on disk has stored, or 0 if none is known. */
-function indexStoredByRunning({ node, metadata, self, detector, canReach, isStoreBehind }: ClusterHost): number {
+/** The running members with a Raft log on disk, except those that are exempt (MARKER-4). */
+function markedMembers(metadata: Metadata): readonly MemberRecord[] {
+  return [...metadata.members()].filter((member) => {
+    const storesLog = member.role === 'disc' || member.firstNode !== undefined
+    return member.running && storesLog && !isExemptFromMarkers(metadata, member)
+  })
+}
+
+/** MARKER-1. An index that all the members have stored, or 0 if none is known. */
+function indexStoredBy(host: ClusterHost, members: readonly MemberRecord[]): number {
+  const { node, metadata, self, detector, canReach, isStoreBehind } = host
   let index = metadata.appliedIndex
-  for (const member of metadata.members()) {
-    const { id, incarnation, running, role, firstNode } = member
-    const storesLog = role === 'disc' || firstNode !== undefined
-    if (!running || !storesLog) continue
-    if (isExemptFromMarkers(metadata, member)) continue // MARKER-4
+  for (const { id, incarnation } of members) {
     if (isStoreBehind(id)) return 0 // DRIVER-7
     if (id === self.id) continue
 

@@ -1,5 +1,5 @@
 /** The encoding of proposals, in the Raft log and on the way to the Raft leader. */
-import { fail, ok, type Result } from '@warren/kernel'
+import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
 import type { Proposal, TermStart } from '../schema/command.ts'
 import { FEATURE_FLAG_NAMES, isReadableWith } from '../schema/feature-flags.ts'
@@ -17,7 +17,16 @@ export function encodeProposal(proposal: Proposal): Uint8Array {
   const { proposer, sequence, floor, countMax = null } = proposal
   const command = writeCommand(proposal.command)
   const termStart = proposal.termStart === undefined ? null : writeTermStart(proposal.termStart)
-  return warren.metadata.Proposal.encode({ proposer, sequence, floor, command, countMax, termStart }).finish()
+  const markedNodes = [...(proposal.markedNodes ?? [])]
+  return warren.metadata.Proposal.encode({
+    proposer,
+    sequence,
+    floor,
+    command,
+    countMax,
+    termStart,
+    markedNodes,
+  }).finish()
 }
 
 /**
@@ -39,6 +48,7 @@ export function decodeProposal(
       command,
       ...(typeof message.countMax === 'number' && { countMax: message.countMax }),
       ...(message.termStart != null && { termStart: readTermStart(embedded<'TermStart'>(message.termStart)) }),
+      ...(message.markedNodes.length > 0 && { markedNodes: message.markedNodes as NodeId[] }),
     })
   } catch (error) {
     // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.

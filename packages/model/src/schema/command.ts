@@ -461,6 +461,8 @@ export interface Proposal {
   readonly countMax?: number | undefined
   /** Set in the first entry of a Raft term. */
   readonly termStart?: TermStart | undefined
+  /** Set in a marker: the members that have stored the Raft index `floor` (MARKER-1). Needs `WARREN_0_6`. */
+  readonly markedNodes?: readonly NodeId[] | undefined
 }
 
 /** Identifies a Raft term. Its number does not, because nodes that were restored from a copy use it again. */

@@ -25,6 +25,11 @@ export function proposerName(node: NodeId, incarnation: Incarnation): string {
   return `${node}${SEPARATOR}${incarnation}`
 }
 
+/** The floor of this session is the last index that a marker has named for the member. It is removed only with the member. */
+export function markerSessionOf(node: NodeId): string {
+  return proposerName(node, Number.MAX_SAFE_INTEGER as Incarnation)
+}
+
 /** Returns undefined for a proposer that is not a node, as in tests and tools. */
 export function parseProposer(proposer: string): { node: NodeId; incarnation: number } | undefined {
   const at = proposer.lastIndexOf(SEPARATOR)

@@ -219,7 +219,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   options.onRaftSource?.(raft)
   await nextTurn(timers) // In a large cluster each of these steps takes several milliseconds.
   const markers = await MarkerCheck.open({ ...options, log: log.scope('storage') }, raft.recovery)
-  const started = await startMetadata(options, { raft, markers }, () => vitals(), onStop)
+  const started = await startMetadata(options, raft, () => vitals(), onStop)
   if (!started.ok) return started
   const metadata = started.value
   raft.releaseRecovery()
@@ -279,7 +279,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
 
 async function startMetadata(
   options: CoreOptions,
-  { raft: source, markers }: { readonly raft: RaftSource; readonly markers: MarkerCheck },
+  source: RaftSource,
   vitals: () => OwnVitals,
   onStop: OnStop,
 ): Promise<Result<MetadataService, ApplicationRefusal>> {
@@ -313,7 +313,6 @@ async function startMetadata(
     onHeartbeat: (node, { incarnation, syncedBlock }) => peerLogs.record(node, incarnation, syncedBlock),
   })
   peerLogs.serve(service)
-  markers.watch(service)
   onStop('metadata', () => new Promise<void>((resolve) => service.stop(resolve)))
   await nextTurn(timers)
   options.onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
@@ -378,7 +377,7 @@ async function openStreams(
     await storage.released.close()
     await storage.store.close()
   })
-  if (markers.provesLoss) {
+  if (markers.provesLoss(service.metadata)) {
     log
       .scope('storage')
       .error('data directory restored from an older copy: recovering its queues from their other replicas')

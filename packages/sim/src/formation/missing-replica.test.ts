@@ -2,14 +2,15 @@
 import { describe, expect, test } from 'vitest'
 import { bodies, Scenario, TYPES } from '../../test-support/site-scenario.ts'
 import { degrade } from '../cluster/degraded/degraded-part.ts'
+import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
 const [OLD, NEWER] = [bodies('old', 3), bodies('newer', 3)]
 /** The guarantees exempt a snapshot from the last two seconds. */
 const MARKED_MS = 2_000
 
 /** The queue has the messages `OLD`. A Raft follower leads it. */
-async function threeNodes(queue) {
-  const scenario = await Scenario.form(3, 0)
+async function threeNodes(queue, options = {}) {
+  const scenario = await Scenario.form(3, 0, options)
   const raftLeader = scenario.east.find(({ service }) => service.isLeader)
   const [leader, follower] = scenario.east.filter((node) => node !== raftLeader)
   await scenario.declare(leader, queue, TYPES[queue])
@@ -34,10 +35,15 @@ async function demote(scenario, node, fault) {
 }
 
 /** Two nodes confirm `NEWER` and lose power. The one with the intact disk starts last. Resolves with the messages. */
-async function restoreBesideThirdNode(scenario, { queue, isOutage }, { restored, intact, repair = () => {} }) {
+async function restoreBesideThirdNode(
+  scenario,
+  { queue, isOutage },
+  { restored, intact, repair = () => {}, newVhosts = 0 },
+) {
   const restore = restored.snapshotDisk()
   await scenario.publish(intact, queue, NEWER)
   await scenario.cluster.pass(MARKED_MS)
+  for (const name of bodies('vhost', newVhosts)) await scenario.addVhost(intact, name)
   const stopped = isOutage ? scenario.east : [restored, intact]
   scenario.cutPower(stopped)
   restore()
@@ -65,6 +71,15 @@ describe.each([
     await stall(scenario, queue, leader, follower)
 
     expect(await restoreBesideThirdNode(scenario, variant, { restored: leader, intact: raftLeader })).toEqual(ALL)
+  })
+
+  test('if the restored node receives the markers in a Raft snapshot', async () => {
+    const settings = { ...DEFAULT_SETTINGS, hasOneHistory: false, cluster: { snapshotLogBytes: 1 } }
+    const { scenario, leader, follower, raftLeader } = await threeNodes(queue, { settings })
+    await stall(scenario, queue, leader, follower)
+
+    const nodes = { restored: leader, intact: raftLeader, newVhosts: 100 }
+    expect(await restoreBesideThirdNode(scenario, variant, nodes)).toEqual(ALL)
   })
 
   test('if the Raft leader stores none of them', async () => {

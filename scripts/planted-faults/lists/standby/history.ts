@@ -71,7 +71,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/start-order.ts', CATCH_UP, {
-    'queues-ignore-the-markers': ['markers.provesLoss', 'false', 'MARKER-1'],
+    'queues-ignore-the-markers': ['markers.provesLoss(service.metadata)', 'false', 'MARKER-1'],
   }),
   ...faultsIn('majority', 'packages/cluster/src/membership/leader-duties.ts', CATCH_UP, {
     'restarted-members-go-down-in-turn': ['if (restarted.length > 0)', 'if (false)', 'OUTAGE-1'],
@@ -94,9 +94,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/cluster/src/sites/log-marker.ts', MISSING_REPLICA, {
     'a-hung-node-empties-the-markers': ['isExemptFromMarkers(metadata, member)', 'false', 'MARKER-4'],
-  }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MISSING_REPLICA, {
-    'a-hung-node-counts-as-restored': [' || isExemptFromMarkers(metadata, member)', '', 'MARKER-4'],
+    'a-hung-node-counts-as-restored': ['members.map(', '[...metadata.members()].map(', 'MARKER-4'],
   }),
   ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', STREAM_MAJORITY, {
     'two-torn-writes-stop-a-stream': ['!this.#mayDecideAmongCuts(others, answers)', 'true', 'LEAD-1'],

@@ -3,18 +3,18 @@
  * diverge from their leader, so they must protect the messages for which they stand in another way. The node learns of its
  * loss from the entries themselves, even if the sender fails right afterwards.
  *
- * MARKER-1 A marker names an index that every running member has stored, unless it is exempt (MARKER-4). If that included
- * this node, and its recovered Raft log ends earlier, its disk is older. It marks its complete stream logs before it
- * announces its start (STREAM-8). It also reports the loss of its queues' messages (RESORT-9), unless a Raft snapshot has
- * left that in doubt.
+ * MARKER-1 A marker names the running members that are not exempt (MARKER-4), and an index that they have stored. The metadata
+ * keeps each member's last index, so a Raft snapshot has it too. If this node's recovered Raft log ends earlier, its disk is
+ * older. Before it announces its start, it marks its complete stream logs (STREAM-8), and reports the loss of its queues'
+ * messages (RESORT-9).
  * MARKER-2 The end of the recovered log is on disk before the log grows, and stays there until the logs are marked. If
  * a full disk keeps it there after the announcement, it repeats the marks, but proves no further loss.
  * MARKER-3 A start that has nothing to check removes the index of an earlier, refused or interrupted start. A later start would
  * otherwise compare that index with markers that this node has stored since, and take its intact disk for an older one.
  */
-import { jsonObject, type MetadataService, type RaftRecovery } from '@warren/cluster'
+import { jsonObject, type RaftRecovery } from '@warren/cluster'
 import { type Disk, DiskFullError, type Log, type NodeId, UnreadableError } from '@warren/kernel'
-import { completeReplicas, hasCapability, isExemptFromMarkers, type Metadata } from '@warren/model'
+import { completeReplicas, type Metadata } from '@warren/model'
 import type { StreamStore } from '@warren/storage'
 
 const START_INDEX_FILE = 'start-index.json'
@@ -45,14 +45,6 @@ export class MarkerCheck {
   readonly #lastIndex: number
   /** This start, or the first of the earlier ones that have not marked the logs. */
   readonly #start: StartIndex
-  #markedIndex = 0
-  /** The last index at which this node was not running, or was exempt (MARKER-4). */
-  #exemptIndex = 0
-  #isOlder = false
-  /** The highest index that this node has certainly stored. */
-  #storedIndex = 0
-  #announcedIncarnation = 0
-  #stopWatching: readonly (() => void)[] = []
 
   private constructor(dependencies: Dependencies, directory: Disk | undefined, lastIndex: number, start: StartIndex) {
     this.#dependencies = dependencies
@@ -79,47 +71,21 @@ export class MarkerCheck {
     return new MarkerCheck(dependencies, directory, lastIndex, stored ?? start)
   }
 
-  /** Must be called before the service starts. */
-  watch(service: Pick<MetadataService, 'metadata' | 'onEvents' | 'onRestored'>): void {
-    if (this.#directory === undefined) return
-
-    // A Raft snapshot does not say whether this node was running at the last marker, so it is assumed.
-    const restored = (metadata: Metadata): void => this.#observe(metadata, 'unknown')
-    const applied = (): void => {
-      const { metadata } = service
-      const member = metadata.member(this.#dependencies.self.id)
-      if (member?.running !== true || isExemptFromMarkers(metadata, member)) this.#exemptIndex = metadata.appliedIndex
-
-      // A leader that had not yet applied the entry after `#exemptIndex` has left this node out, but named no later index.
-      this.#observe(metadata, metadata.markedIndex > this.#exemptIndex)
-    }
-    restored(service.metadata)
-    this.#stopWatching = [service.onRestored(restored), service.onEvents(applied, applied)]
-  }
-
-  #observe(metadata: Metadata, isCovered: boolean | 'unknown'): void {
-    const { markedIndex } = metadata
-    const isNew = markedIndex > this.#markedIndex
-    if (isNew && isCovered !== false && markedIndex > this.#start.index) this.#isOlder = true
-    if (isNew && isCovered === true) this.#storedIndex = markedIndex
-    this.#markedIndex = markedIndex
-    this.#announcedIncarnation = metadata.member(this.#dependencies.self.id)?.incarnation ?? 0
-  }
-
-  /** MARKER-1. True if the disk is certainly older. The loss must be reported before `markStreams`. */
-  get provesLoss(): boolean {
-    const isReported = this.#announcedIncarnation >= this.#start.incarnation // MARKER-2
-    return this.#storedIndex > (isReported ? this.#lastIndex : this.#start.index)
+  /** MARKER-1. True if the disk is certainly older. `metadata` must be current. Report the loss before `markStreams`. */
+  provesLoss(metadata: Metadata): boolean {
+    const { id } = this.#dependencies.self
+    const isReported = (metadata.member(id)?.incarnation ?? 0) >= this.#start.incarnation // MARKER-2
+    const lastIndex = isReported ? this.#lastIndex : this.#start.index
+    return this.#directory !== undefined && metadata.markedIndexOf(id) > lastIndex
   }
 
   /** MARKER-1. `metadata` must be current. With a full disk, the next start tries again. */
   async markStreams(metadata: Metadata, store: Pick<StreamStore, 'markUnverified'>): Promise<void> {
-    for (const stop of this.#stopWatching) stop()
     const directory = this.#directory
     if (directory === undefined) return
 
     const { self, log } = this.#dependencies
-    const mustMark = this.#isOlder && hasCapability(metadata.featureFlags, 'comparesLogs')
+    const mustMark = metadata.markedIndexOf(self.id) > this.#start.index
     const streams = mustMark ? [...metadata.streams()].filter((each) => completeReplicas(each).includes(self.id)) : []
     const fields = { streams: streams.length }
     if (streams.length > 0) log.warn('data directory may be an older copy: its streams wait for a comparison', fields)
