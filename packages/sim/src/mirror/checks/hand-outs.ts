@@ -11,6 +11,8 @@ interface Last {
   readonly levelMax: number | undefined
   /** The number of the event. */
   readonly at: number
+  /** The event of the first delivery with this `levelMax`, if an earlier one had another. */
+  readonly changedAt: number | undefined
 }
 
 export class HandOuts {
@@ -31,11 +33,15 @@ export class HandOuts {
     const wasThere = entry.indexes.length === 1 && entry.takenAt < (last?.at ?? 0)
     const { priorityMax, hasStrictPriorities } = queue.record.settings
     const levelMax = hasStrictPriorities === true ? STRICT_PRIORITY_MAX : priorityMax
-    if (last !== undefined && !redelivered && levelMax === last.levelMax && level > last.level && wasThere) {
+
+    // In the event that changes the order, a queue first makes the deliveries that were due in the former order.
+    const at = this.#world.ran
+    const changedAt = last === undefined || levelMax === last.levelMax ? last?.changedAt : at
+    if (last !== undefined && !redelivered && changedAt !== at && level > last.level && wasThere) {
       const [name, before] = [queue.record.name, `${last.copy} of ${last.level}`]
       this.#world.fail(`queue ${name} delivers ${entry.copy} of priority ${level} after ${before}, and had both`)
     }
-    this.#last.set(queue, { copy: entry.copy, level, levelMax, at: this.#world.ran })
+    this.#last.set(queue, { copy: entry.copy, level, levelMax, at, changedAt })
   }
 }
 
