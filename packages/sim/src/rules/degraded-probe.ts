@@ -101,6 +101,14 @@ export class DegradedProbe {
     }
     this.#flows.push(...queues.map((queue) => new TimedFlow(this.#vhost, this.#home, queue)))
     await this.#expectConfirms('before the fault')
+    // A lane that an earlier probe has broken can take a new replica out of sync.
+    await this.#expectAll('has its running replicas in sync', ({ queue }) => this.#isInSync(queue))
+  }
+
+  #isInSync(queue: string): boolean {
+    const { mirrors, syncSet } = present(this.#vhost.queue(queue))
+    const metadata = this.#vhost.cluster.newestMetadata
+    return mirrors.every((node) => syncSet.includes(node) || metadata.member(node)?.running !== true)
   }
 
   async #declare(queue: string, leader: SimNode, table: PlainTable = {}): Promise<string> {
