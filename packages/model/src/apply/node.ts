@@ -11,9 +11,6 @@
  * An incarnation that `nodeDown` has ended never returns. The node comes back with a newer one, and a `nodeUp` that
  * finds the old one not ended takes it down first. So a restarted node loses the transient queues that it led.
  *
- * OUTAGE-1 Members that have restarted together leave a sync set in one step, if that ends its majority. One at a time, the
- * first would leave the complete replicas (QUORUM-3), as if the others had continued to confirm without it.
- *
  * An unreachable node may only be slow, so it goes down in two stages (decision 0058).
  *
  * ABSENCE-1 `nodeUnreachable` has the effects of `nodeDown`, except that a transient queue is `down` instead of deleted.
@@ -35,16 +32,17 @@ import type { NodeId } from '@warren/kernel'
 import { hostsReplica } from '../recovery/copy-role.ts'
 import { isMemberLive, mayMemberReturn } from '../recovery/member-state.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
-import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining, YieldReplica } from '../schema/command.ts'
+import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
 import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
-import { completeReplicas, replicasMin } from '../schema/quorum.ts'
+import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
 import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { targetInGroup, withSiblings } from '../state/groups/node-groups.ts'
+import { afterOutage, restartedPeers } from '../state/outage.ts'
 import { nextEpoch, place, promote, respread, revived, without } from '../state/placement.ts'
 import {
   needsRestore,
@@ -109,18 +107,6 @@ export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
     removeLostTransientExchanges(target)
     state.proposers.forget(member.id, received)
     yield* restoreQueues(target, member.id)
-  })
-}
-
-/** OUTAGE-1. A member can yield a replica, or announce its start, before the Raft leader has declared any member down. */
-export function restartedPeers(
-  state: MetadataState,
-  { reachableNodes = [] }: NodeUp | YieldReplica,
-): readonly NodeId[] {
-  if (!hasCapability(state.featureFlags, 'comparesLogs')) return []
-  return reachableNodes.flatMap(({ node, incarnation }) => {
-    const peer = state.members.get(node)
-    return peer?.running === true && peer.incarnation < incarnation ? node : []
   })
 }
 
@@ -221,13 +207,6 @@ function failOver(target: Change, member: MemberRecord, end: NodeEnd, restarted:
     else loseMirror(target, left, member.id)
     alike.remember(queue)
   })
-}
-
-/** OUTAGE-1. A leader stays in the sync set until its own failure is applied, so no mirror may stay with a failed one. */
-export function afterOutage(queue: QueueRecord, failed: readonly NodeId[]): QueueRecord {
-  const survivors = queue.syncSet.filter((node) => !failed.includes(node))
-  if (!needsMajority(queue) || queue.state === 'down' || survivors.length >= replicasMin(queue)) return queue
-  return { ...queue, syncSet: failed.includes(queue.leader) ? [queue.leader] : survivors }
 }
 
 /**

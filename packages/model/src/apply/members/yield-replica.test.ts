@@ -107,6 +107,17 @@ test.each([
   },
 )
 
+test('QUORUM-3: a running complete replica succeeds a leader that yields to a stopped one', () => {
+  replica = currentCluster([hare, mole, vole])
+  replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  replica.do({ ...nodeDown(hare, 1), restarted: [mole, vole].map((node) => ({ node, incarnation: 1 })) })
+  replica.do(currentNodeUp(vole, 2))
+
+  yieldTo(hare, mole)
+  expect(queue()).toMatchObject({ state: 'running', leader: vole, syncSet: [vole] })
+  expect(completeReplicas(queue()).toSorted()).toEqual([hare, vole])
+})
+
 test('YIELD-3: no replica takes over from a running leader, or after the queue has had a majority again', () => {
   afterOutage()
   replica.do(nodeUp(mole, 2))

@@ -17,9 +17,9 @@ import type { YieldReplica } from '../../schema/command.ts'
 import { completeReplicas, isBelowMinimum } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import { change, type Decision, keep } from '../../state/decision.ts'
+import { afterOutage, restartedPeers } from '../../state/outage.ts'
 import { promote, revived, without } from '../../state/placement.ts'
 import type { MetadataState } from '../../state/state.ts'
-import { afterOutage, restartedPeers } from '../node.ts'
 
 export function decideYieldReplica(state: MetadataState, command: YieldReplica): Decision {
   const { uid, epoch, node, to } = command
@@ -61,8 +61,11 @@ function yielded(state: MetadataState, queue: QueueRecord, { node, to }: YieldRe
   const others = without(queue.syncSet, node)
   if (queue.leader !== node && !isNew) return { ...left, syncSet: others }
 
-  const promoted = promote(state, left, { successor: to, index })
-  if (state.isRunning(to)) return revived(state, promoted, index)
+  // A complete replica that is already running would otherwise wait for `to`, although it would lead after a restart.
+  const candidates = queue.leader === node ? [to, ...left.quorum] : [to]
+  const successor = candidates.find((candidate) => state.isRunning(candidate))
+  const promoted = promote(state, left, { successor: successor ?? to, index })
+  if (successor !== undefined) return revived(state, promoted, index)
 
   // The sync set of a queue that is down has no running member.
   const stopped = others.filter((other) => other !== to && !state.isRunning(other))
