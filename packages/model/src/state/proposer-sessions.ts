@@ -1,6 +1,7 @@
 /**
  * Ensures that a proposal that is retried after a lost reply is applied only once. Each proposer has a floor, up to
  * which it never resends, and the set of applied sequences above it. This is replicated state, so every node agrees.
+ * Markers in the Raft log use the floors of reserved sessions for their indexes (MARKER-1).
  */
 import type { Incarnation, NodeId } from '@warren/kernel'
 

@@ -27,6 +27,8 @@ import { DiskClients } from './disk-clients.ts'
 const VHOST = '/' as VhostName
 const MODES = ['restored', 'returning', 'restored', 'snapshots', 'restored', 'empty', 'lagging'] as const
 const TYPES = { mirrored: 'classic', quorum: 'quorum', stream: 'stream', single: 'classic' }
+/** Follows each stored body. */
+const FRAME_END = '\xce'
 const STEP_MS_MAX = 60_000
 /** A client's burst is confirmed within this time, and an acknowledgement is stored within it. */
 const BURST_MS = 300
@@ -68,7 +70,7 @@ export class DiskRun {
     const { upgrade } = this.#cluster.faults
     upgrade.begin() // The rules need the capability `comparesLogs`.
     await this.#cluster.poll('the upgrade has finished', STEP_MS_MAX, () => upgrade.isFinished)
-    // A Raft log records that the flag is committed only with a later entry, and a disk's snapshot must have that record.
+    // A node stores the flag's commit index only with a later Raft entry, and a disk's snapshot must include it.
     if (upgrade.isDrawn) await this.#setPolicy('later', '^none')
     await this.#settle()
     if (this.mode !== 'restored') await this.#interruptOutage() // That mode interrupts its own start.
@@ -381,7 +383,7 @@ export class DiskRun {
     const folders = this.#serving().flatMap(({ disk }) => disk.find('kept-aside') ?? [])
     const files = folders.flatMap((folder) => folder.fileSizes().map(([name, bytes]) => folder.peek(name, 0, bytes)))
     for (const message of this.#clients.messages.values())
-      if (files.some((file) => file.includes(message.body))) message.mayHaveCopy = true
+      if (files.some((file) => file.includes(message.body + FRAME_END, 0, 'latin1'))) message.mayHaveCopy = true
   }
 
   #beginWork(): void {

@@ -120,7 +120,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', STREAM_MAJORITY, {
-    'markers-show-no-older-disk': ['this.#isOlder = true', 'return', 'MARKER-1'],
+    'markers-show-no-older-disk': ['metadata.markedIndexOf(self.id) > this.#start.index', 'false', 'MARKER-1'],
     'an-interrupted-start-hides-an-older-disk': ['stored ?? start', 'start', 'MARKER-2'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MAJORITY, {

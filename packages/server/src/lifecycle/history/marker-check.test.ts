@@ -5,7 +5,14 @@ import { MarkerCheck } from './marker-check.ts'
 const STREAM = { uid: 7, syncSet: ['a'], quorum: [] }
 
 /** Starts the node `a`, whose Raft log ends at `lastIndex`. `announced` is its incarnation in the metadata. `files` are those of its directory `streams`. */
-async function start({ lastIndex, markedIndex = 0, incarnation = 2, announced = 1, files = new Map() }) {
+async function start({
+  lastIndex,
+  markedIndex = 0,
+  incarnation = 2,
+  announced = 1,
+  lostHistory = undefined,
+  files = new Map(),
+}) {
   const directory = {
     readFile: async (name) => files.get(name),
     replaceFile: async (name, bytes) => void files.set(name, bytes),
@@ -13,7 +20,7 @@ async function start({ lastIndex, markedIndex = 0, incarnation = 2, announced = 
     remove: async (name) => void files.delete(name),
     syncDirectory: async () => {},
   }
-  const disk = { subdirectory: async () => directory }
+  const disk = { subdirectory: async () => directory, readFile: async () => lostHistory }
   const dependencies = { disk, self: { id: 'a', incarnation }, contacts: ['b', 'c'], log: SILENT_LOG }
   const check = await MarkerCheck.open(dependencies, { entries: [{ index: lastIndex }] })
 
@@ -68,4 +75,11 @@ test('the index of a start that was never announced still proves a loss (MARKER-
   const { provesLoss } = await start({ lastIndex: 20, markedIndex: 19, incarnation: 3, files })
 
   expect(provesLoss).toBe(true)
+})
+
+test('a node that has left a lineage proves no loss with a part of its new log', async () => {
+  const lostHistory = Buffer.from('{"formatVersion":1}')
+  const { provesLoss, markStreams } = await start({ lastIndex: 10, markedIndex: 19, lostHistory })
+
+  expect([provesLoss, await markStreams()]).toEqual([false, []])
 })

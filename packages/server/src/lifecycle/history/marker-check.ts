@@ -1,7 +1,7 @@
 /**
  * Recognises an older disk by the markers in the Raft log (MAJORITY-4). A node that receives those markers can no longer
  * diverge from their leader, so they must protect the messages for which they stand in another way. The node learns of its
- * loss from the entries themselves, even if the sender fails right afterwards.
+ * loss from its own metadata, even if the sender fails right afterwards.
  *
  * MARKER-1 A marker names the running members that are not exempt (MARKER-4), and an index that they have stored. The metadata
  * keeps each member's last index, so a Raft snapshot has it too. If this node's recovered Raft log ends earlier, its disk is
@@ -15,6 +15,7 @@
 import { jsonObject, type RaftRecovery } from '@warren/cluster'
 import { type Disk, DiskFullError, type Log, type NodeId, UnreadableError } from '@warren/kernel'
 import { completeReplicas, type Metadata } from '@warren/model'
+import { readLostHistory } from '@warren/salvage'
 import type { StreamStore } from '@warren/storage'
 
 const START_INDEX_FILE = 'start-index.json'
@@ -59,8 +60,10 @@ export class MarkerCheck {
     const start = { index: lastIndex, incarnation: dependencies.self.incarnation }
     const directory = await dependencies.disk.subdirectory('streams')
 
-    // Markers need three disc nodes. A ram node, or one that has left a lineage, has no Raft log to compare.
-    if (dependencies.contacts.length < 2 || lastIndex === 0) {
+    // Markers need three disc nodes. A ram node, or one that has left a lineage, has no Raft log to compare. After an
+    // interrupted start, the latter has only a part of its new log.
+    const isRejoining = (await readLostHistory(dependencies.disk)) !== undefined
+    if (dependencies.contacts.length < 2 || lastIndex === 0 || isRejoining) {
       await removeStartIndex(directory).catch(ignoreFullDisk) // MARKER-3
       return new MarkerCheck(dependencies, undefined, lastIndex, start)
     }
