@@ -11,7 +11,7 @@ interface Last {
   readonly levelMax: number | undefined
   /** The number of the event. */
   readonly at: number
-  /** The event of the first delivery with this `levelMax`, if an earlier one had another. */
+  /** The event of the first delivery with this `levelMax`, if an earlier delivery had a different one. */
   readonly changedAt: number | undefined
 }
 
@@ -34,10 +34,11 @@ export class HandOuts {
     const { priorityMax, hasStrictPriorities } = queue.record.settings
     const levelMax = hasStrictPriorities === true ? STRICT_PRIORITY_MAX : priorityMax
 
-    // In the event that changes the order, a queue first makes the deliveries that were due in the former order.
+    // During the simulator event that changes its order, a queue first makes the deliveries that were due in the former order.
     const at = this.#world.ran
     const changedAt = last === undefined || levelMax === last.levelMax ? last?.changedAt : at
-    if (last !== undefined && !redelivered && changedAt !== at && level > last.level && wasThere) {
+    const isComparable = last !== undefined && changedAt !== at && changedAt !== last.at
+    if (isComparable && !redelivered && level > last.level && wasThere) {
       const [name, before] = [queue.record.name, `${last.copy} of ${last.level}`]
       this.#world.fail(`queue ${name} delivers ${entry.copy} of priority ${level} after ${before}, and had both`)
     }
