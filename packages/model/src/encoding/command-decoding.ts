@@ -181,6 +181,7 @@ const READERS: Readers = {
       ...readQueueEpoch(message),
       ...nodes,
       ...(reachableNodes.length > 0 && { reachableNodes }),
+      ...(message.notBehind.length > 0 && { notBehind: message.notBehind as NodeId[] }),
     }
   },
   reserveIndexes(command) {

@@ -47,8 +47,8 @@ const WRITERS: Writers = {
     startLineage: { ...command, forgotten: [...forgotten], apart: [...apart], unreachable: [...unreachable] },
   }),
   renameMember: (command) => ({ renameMember: command }),
-  yieldReplica: ({ reachableNodes = [], ...command }) => ({
-    yieldReplica: { ...command, reachableNodes: [...reachableNodes] },
+  yieldReplica: ({ reachableNodes = [], notBehind = [], ...command }) => ({
+    yieldReplica: { ...command, reachableNodes: [...reachableNodes], notBehind: [...notBehind] },
   }),
   reserveIndexes: (command) => ({ reserveIndexes: command }),
   growSyncSet: (command) => ({ growSyncSet: command }),

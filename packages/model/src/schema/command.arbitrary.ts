@@ -231,6 +231,7 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
       node: nodes,
       to: nodes,
       reachableNodes: fc.array(fc.record({ node: nodes, incarnation: incarnations }), { minLength: 1, maxLength: 2 }),
+      notBehind: fc.array(nodes, { minLength: 1, maxLength: 2 }),
     },
     { requiredKeys: ['kind', 'uid', 'epoch', 'node', 'to'] },
   ),

@@ -557,6 +557,8 @@ export interface YieldReplica {
   readonly to: NodeId
   /** The sync set's reachable incarnations, which identify restarted members (OUTAGE-1). Absent after the node's start. */
   readonly reachableNodes?: readonly NodeIncarnation[]
+  /** The replicas whose logs are not behind the node's (YIELD-5). */
+  readonly notBehind?: readonly NodeId[]
 }
 
 /** Moves leadership to a member of the sync set. The old leader becomes a mirror that is not in sync. */

@@ -107,14 +107,17 @@ test.each([
   },
 )
 
-test('QUORUM-3: a running complete replica succeeds a leader that yields to a stopped one', () => {
+test.each([
+  [[hare, vole], { state: 'running', leader: vole, syncSet: [vole] }],
+  [[hare], { state: 'down', leader: hare }],
+])('YIELD-5: a leader yields to a stopped replica, and %j are not behind it', (notBehind, expected) => {
   replica = currentCluster([hare, mole, vole])
   replica.declareQueue('q', { leader: mole, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
   replica.do({ ...nodeDown(hare, 1), restarted: [mole, vole].map((node) => ({ node, incarnation: 1 })) })
   replica.do(currentNodeUp(vole, 2))
 
-  yieldTo(hare, mole)
-  expect(queue()).toMatchObject({ state: 'running', leader: vole, syncSet: [vole] })
+  replica.do({ kind: 'yieldReplica', uid: queue().uid, epoch: queue().epoch, node: mole, to: hare, notBehind })
+  expect(queue()).toMatchObject(expected)
   expect(completeReplicas(queue()).toSorted()).toEqual([hare, vole])
 })
 

@@ -10,9 +10,11 @@
  * queue that is down.
  * YIELD-4 A replica that an operator or a move has removed becomes a replica again if the leader has not released its copy,
  * and its log is ahead. It may have the only copy of confirmed messages.
+ * YIELD-5 If a leader yields to a replica that is not running, a running complete replica leads instead, unless its log is
+ * behind the leader's. At most one of those two disks is older, so it has every confirmed message.
  */
 import type { NodeId } from '@warren/kernel'
-import { wasInSync } from '../../recovery/copy-role.ts'
+import { hostsReplica, wasInSync } from '../../recovery/copy-role.ts'
 import type { YieldReplica } from '../../schema/command.ts'
 import { completeReplicas, isBelowMinimum } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
@@ -49,7 +51,8 @@ function decideTakeOver(state: MetadataState, queue: QueueRecord, successor: Nod
   })
 }
 
-function yielded(state: MetadataState, queue: QueueRecord, { node, to }: YieldReplica, index: number): QueueRecord {
+function yielded(state: MetadataState, queue: QueueRecord, command: YieldReplica, index: number): QueueRecord {
+  const { node, to, notBehind = [] } = command
   const isNew = !completeReplicas(queue).includes(to)
   const quorum = queue.quorum.includes(node) && isNew ? [...queue.quorum, to] : queue.quorum
 
@@ -61,8 +64,9 @@ function yielded(state: MetadataState, queue: QueueRecord, { node, to }: YieldRe
   const others = without(queue.syncSet, node)
   if (queue.leader !== node && !isNew) return { ...left, syncSet: others }
 
-  // A complete replica that is already running would otherwise wait for `to`, although it would lead after a restart.
-  const candidates = queue.leader === node ? [to, ...left.quorum] : [to]
+  // YIELD-5. Only its promotion would keep `to` among the complete replicas if it has been removed (YIELD-4).
+  const mayBypass = queue.leader === node && left.quorum.includes(to) && hostsReplica(queue, to)
+  const candidates = [to, ...left.quorum.filter((other) => mayBypass && notBehind.includes(other))]
   const successor = candidates.find((candidate) => state.isRunning(candidate))
   const promoted = promote(state, left, { successor: successor ?? to, index })
   if (successor !== undefined) return revived(state, promoted, index)

@@ -269,7 +269,8 @@ export class LogComparison {
 
     return queues.flatMap((queue) => {
       const { uid, epoch } = queue
-      let [to, furthest] = [node, own.logPosition(uid)]
+      const ownPosition = own.logPosition(uid)
+      let [to, furthest] = [node, ownPosition]
       for (const [id, answer] of answers(uid)) {
         if (answer.epoch > epoch) continue // A later epoch is from a lost history.
 
@@ -280,7 +281,10 @@ export class LogComparison {
       }
       if (to === node) return []
       const reachableNodes = peers.filter((peer) => queue.syncSet.includes(peer.node))
-      return { kind: 'yieldReplica', uid, epoch, node, to, reachableNodes } as const
+      const notBehind = answers(uid).flatMap(([id, answer]) =>
+        answer.epoch <= epoch && isNotBehind(wholePart(answer), wholePart(ownPosition)) ? id : [],
+      )
+      return { kind: 'yieldReplica', uid, epoch, node, to, reachableNodes, notBehind } as const
     })
   }
 

@@ -60,8 +60,8 @@ export class MarkerCheck {
     const start = { index: lastIndex, incarnation: dependencies.self.incarnation }
     const directory = await dependencies.disk.subdirectory('streams')
 
-    // Markers need three disc nodes. A ram node, or one that has left a lineage, has no Raft log to compare. After an
-    // interrupted start, the latter has only a part of its new log.
+    // Markers need three disc nodes. A ram node has no Raft log to compare. A node that has left a lineage has none either,
+    // or only a part of its new log after an interrupted start.
     const isRejoining = (await readLostHistory(dependencies.disk)) !== undefined
     if (dependencies.contacts.length < 2 || lastIndex === 0 || isRejoining) {
       await removeStartIndex(directory).catch(ignoreFullDisk) // MARKER-3
