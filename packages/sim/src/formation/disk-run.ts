@@ -371,7 +371,7 @@ export class DiskRun {
     const serving = this.#serving()
     const majority = this.#deployment.nodes.filter((node) => serving.includes(node) || followsLeader(node))
     const names = majority.map(({ process }) => process.name)
-    if (names.length < 2) return
+    if (!isMajority(majority)) return
     for (const message of this.#clients.messages.values()) {
       const { hosts = [], atMs = 0 } = message.final ?? {}
       if (!hosts.some((host) => names.includes(host) && this.#hasKept(host, atMs))) message.final = undefined
@@ -393,7 +393,7 @@ export class DiskRun {
       const host = world.pick(serving)?.application
       if (host?.metadata().queue(VHOST, queue as QueueName) === undefined) continue
       if (world.chance(0.8)) this.#clients.publish(host, queue, world.between(1, 8))
-      const mayConsume = serving.length > 1 && !queue.startsWith('stream')
+      const mayConsume = isMajority(serving) && !queue.startsWith('stream')
       if (mayConsume && world.chance(0.7)) this.#clients.consume(host, queue, world.between(1, 4))
     }
   }
@@ -489,4 +489,10 @@ export class DiskRun {
 
 function followsLeader({ process, service, identity }: SimNode): boolean {
   return process.isAlive && identity.contacts.length > 0 && service?.status().leader !== undefined
+}
+
+/** A restored node and the node that has stopped last can each be the only voter, and serve apart. */
+function isMajority(nodes: readonly SimNode[]): boolean {
+  const leaders = new Set(nodes.flatMap(({ service }) => service?.status().leader ?? []))
+  return nodes.length > Math.max(1, leaders.size)
 }
