@@ -282,7 +282,7 @@ export class LogComparison {
       if (to === node) return []
       const reachableNodes = peers.filter((peer) => queue.syncSet.includes(peer.node))
       const notBehind = answers(uid).flatMap(([id, answer]) =>
-        answer.epoch <= epoch && isNotBehind(wholePart(answer), wholePart(ownPosition)) ? id : [],
+        answer.epoch <= epoch && isNotBehind(wholePart(answer), ownPosition) ? id : [],
       )
       return { kind: 'yieldReplica', uid, epoch, node, to, reachableNodes, notBehind } as const
     })
