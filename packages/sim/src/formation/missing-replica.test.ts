@@ -133,6 +133,7 @@ test('markers are written only while a replica is out of sync and the logs grow 
   }
   const publish = () => scenario.publish(leader, 'quorum', NEWER)
 
+  await scenario.until('the definitions are settled', () => leader.metadata.recentChanges.count === 0)
   expect(await entriesDuring(publish), 'healthy').toBe(0)
   await stall(scenario, 'quorum', leader, follower)
   expect(await entriesDuring(() => {}), 'idle').toBe(0)

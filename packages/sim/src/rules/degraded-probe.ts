@@ -32,6 +32,8 @@ const COPY_BODY_BYTES = 10_000
 /** Like the buffers of a real lane, this holds many seconds of a limited link. */
 const COPY_WINDOW_BYTES = 4_000_000
 const OUTAGE_MS = 2_000
+/** A node whose disk was slow within this time is no witness against another one (HEALTH-1). */
+const HEALTH_WINDOW_MS = 6_000
 const UNRELATED = 'unrelated'
 
 export class DegradedProbe {
@@ -218,6 +220,7 @@ export async function checkDegradedPart(vhost: ProbeVhost): Promise<DegradedRepo
   if (!degraded.isDrawn || !vhost.hasAllFeatures) return { degradedParts: degraded.count, degradedBounds: 0 }
 
   await freePlacement(vhost.cluster)
+  if (vhost.nodes.some(({ disk }) => disk.wasDelayed)) await vhost.cluster.pass(HEALTH_WINDOW_MS)
   const probe = new DegradedProbe(vhost, degraded.drawKind())
   await probe.run()
   return { degradedParts: degraded.count, degradedBounds: Number(probe.hasHealthyMajority) }
