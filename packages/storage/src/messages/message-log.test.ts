@@ -316,10 +316,14 @@ test('segments whose messages are gone are reused, and what they held stays gone
   ])
 })
 
-test('notes of more than a segment are not written over and over', async () => {
+test.each([
+  ['long', 'x'.repeat(50)],
+  ['short', 'x'],
+  ['multi-byte', '語'.repeat(50)],
+])('%s notes of more than a segment are not written over and over', async (_kind, value) => {
   const disk = new MemoryDisk()
   const { log } = await open(disk, { diskSlackBytes: Number.POSITIVE_INFINITY })
-  for (let at = 0; at < 500; at += 1) log.appendNote(FIRST, EPOCH, index(0), `note ${at}`, 'x'.repeat(50))
+  for (let at = 0; at < 500; at += 1) log.appendNote(FIRST, EPOCH, index(0), `note ${at}`, value)
   for (let at = 1; at <= 500; at += 1) {
     log.release(append(log, `message ${at}`, [FIRST, at]).position)
     if (at % 20 === 0) await synced(log)
@@ -334,8 +338,9 @@ test('notes that are written again over several steps survive with their latest 
   const disk = new MemoryDisk()
   const { log } = await open(disk, { diskSlackBytes: Number.POSITIVE_INFINITY })
   for (let at = 0; at < 9_000; at += 1) log.appendNote(FIRST, EPOCH, index(0), `${at}`, 'x')
+  for (let at = 1; at <= 500; at += 1) log.release(append(log, 'm'.repeat(1_000), [FIRST, at]).position)
   log.flush()
-  expect(log.appendedSequence, 'the first step').toBe(9_000 + 8_192)
+  expect(log.appendedSequence, 'the first step').toBe(9_500 + 8_192)
 
   log.appendNote(FIRST, EPOCH, index(0), '8998', '')
   log.appendNote(FIRST, EPOCH, index(0), '8999', 'y')

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { QUEUE_ENTRY_BYTES } from '../entries/entry.ts'
 import { NoteTable } from './note-table.ts'
 
 function twoNotes(): NoteTable {
@@ -15,7 +16,7 @@ test('a new value replaces the old one, which its segment then no longer records
 
   expect(table.of(7).get('a')).toBe('three')
   expect([...table.recordedUpTo(1)]).toEqual([[7, 'bb', 'two']])
-  expect(table.size).toBe('athreebbtwo'.length)
+  expect(table.entryBytes).toBe(2 * QUEUE_ENTRY_BYTES + 'athreebbtwo'.length)
 })
 
 test('the notes of a forgotten queue no longer count', () => {
@@ -23,7 +24,7 @@ test('the notes of a forgotten queue no longer count', () => {
 
   table.forget(7)
 
-  expect(table.size).toBe(0)
+  expect(table.entryBytes).toBe(0)
 })
 
 test('an iteration skips the remaining notes of a queue that is forgotten meanwhile', () => {

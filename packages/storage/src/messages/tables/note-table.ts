@@ -1,5 +1,6 @@
 /** The current value of every note of every queue, and the newest segment that records it. */
 import type { QueueUid } from '@warren/kernel'
+import { QUEUE_ENTRY_BYTES } from '../entries/entry.ts'
 
 interface Note {
   value: string
@@ -10,21 +11,21 @@ export type Notes = ReadonlyMap<string, string>
 const NO_NOTES: Notes = new Map()
 
 export class NoteTable {
-  /** The total length of all keys and values, in characters. */
-  size = 0
+  /** The total size of the log entries that record the current values. */
+  entryBytes = 0
   readonly #queues = new Map<number, Map<string, Note>>()
 
   /** Records a note entry in the given segment. An empty value deletes the note. */
   set(uid: number, key: string, value: string, segmentId: number): void {
     const notes = this.#queues.get(uid) ?? new Map<string, Note>()
     const known = notes.get(key)
-    if (known !== undefined) this.size -= key.length + known.value.length
+    if (known !== undefined) this.entryBytes -= entryBytesOf(key, known.value)
     if (value.length === 0) {
       notes.delete(key)
       if (notes.size === 0) this.#queues.delete(uid)
       return
     }
-    this.size += key.length + value.length
+    this.entryBytes += entryBytesOf(key, value)
     if (known === undefined) this.#queues.set(uid, notes.set(key, { value, segmentId }))
     else {
       known.value = value
@@ -43,7 +44,7 @@ export class NoteTable {
 
   forget(uid: QueueUid): void {
     this.#queues.get(uid)?.forEach(({ value }, key) => {
-      this.size -= key.length + value.length
+      this.entryBytes -= entryBytesOf(key, value)
     })
     this.#queues.delete(uid)
   }
@@ -61,4 +62,8 @@ export class NoteTable {
       }
     }
   }
+}
+
+function entryBytesOf(key: string, value: string): number {
+  return QUEUE_ENTRY_BYTES + Buffer.byteLength(key) + Buffer.byteLength(value)
 }

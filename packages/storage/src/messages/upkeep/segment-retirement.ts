@@ -23,7 +23,7 @@ interface SegmentRetirementOptions {
   readonly segments: readonly Segment[]
   /** Appends again the last indexes and notes that no segment after `segmentId` records, one entry per call of `next`. */
   repeatQueueState(segmentId: number): Iterator<undefined>
-  /** An estimate of the bytes that `repeatQueueState` may append. */
+  /** The most that `repeatQueueState` can append. With too low a value, its entries would cause the next retirement. */
   repeatedBytes(): number
   appendedSequence(): number
   durableSequence(): number
