@@ -334,6 +334,29 @@ test.each([
   expect(again.recovered.get(FIRST)?.notes.size).toBe(500)
 })
 
+test('a held message keeps no later segments while a retirement waits for more empty ones (COMPACT-5)', async () => {
+  const { log } = await open(new MemoryDisk())
+  for (let at = 0; at < 200; at += 1) log.appendNote(FIRST, EPOCH, index(0), `note ${at}`, 'x'.repeat(20))
+  append(log, 'held', [FIRST, 1])
+  for (let at = 2; at <= 1_000; at += 1) {
+    log.release(append(log, 'm'.repeat(400), [FIRST, at]).position)
+    if (at % 10 === 0) await synced(log)
+  }
+  expect(log.diskBytes).toBeLessThan(20 * small.segmentBytes)
+
+  async function rest() {
+    for (let i = 0; i < 10; i += 1) {
+      log.maintain()
+      await synced(log)
+    }
+  }
+  await rest()
+  const { appendedSequence } = log
+  await rest()
+  expect(log.appendedSequence, 'an idle log').toBe(appendedSequence)
+  await log.close()
+})
+
 test('notes that are written again over several steps survive with their latest values', async () => {
   const disk = new MemoryDisk()
   const { log } = await open(disk, { diskSlackBytes: Number.POSITIVE_INFINITY })

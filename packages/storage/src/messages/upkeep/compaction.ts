@@ -17,6 +17,8 @@
  * and then need no copy.
  * COMPACT-6 Nothing is copied on disk while settled messages are still live (`pause`), because the copy would follow
  * their settle entry and recovery would find them again.
+ * COMPACT-7 With many notes, the oldest segments stay without a live message until more are empty (segment-retirement.ts).
+ * They take up to twice the size of the notes. Compaction skips them, and does not count them as waste.
  *
  * The work is done in small steps, after each sync and in `maintain`. Disk compaction copies as many bytes as clients
  * append, plus a fixed rate, so it keeps up with them without delaying them noticeably.
@@ -158,10 +160,10 @@ export class Compaction {
 
   /** Returns the number of bytes appended. */
   #compactDisk(budget: number): number {
-    const oldest = this.#options.segments()[0]
+    const oldest = this.#options.segments().find(({ liveMessages }) => liveMessages > 0) // COMPACT-7
     if (oldest === undefined || oldest === this.#options.blocks.segment) return 0
     if (oldest === this.#stuck && this.#options.isSettled() === undefined) return 0
-    if (oldest.liveMessages === 0 || oldest.pendingBlocks > 0 || !this.#isWasteful(oldest)) return 0
+    if (oldest.pendingBlocks > 0 || !this.#isWasteful(oldest)) return 0
     let moved = 0
     for (const page of oldest.pages) {
       if (moved >= budget) return moved
@@ -182,6 +184,7 @@ export class Compaction {
     let usedBytes = 0
     let liveBytes = 0
     for (const segment of this.#options.segments()) {
+      if (segment.id < oldest.id) continue // COMPACT-7
       if (segment !== this.#options.blocks.segment) usedBytes += segment.capacity
       liveBytes += segment.liveBytes
     }
