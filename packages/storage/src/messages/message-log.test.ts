@@ -334,6 +334,27 @@ test.each([
   expect(again.recovered.get(FIRST)?.notes.size).toBe(500)
 })
 
+async function expectRest(log) {
+  async function maintain() {
+    for (let i = 0; i < 30; i += 1) {
+      log.maintain()
+      await synced(log)
+    }
+  }
+  await maintain()
+  const { appendedSequence } = log
+  await maintain()
+  expect(log.appendedSequence, 'an idle log').toBe(appendedSequence)
+}
+
+test.each([1_000, 1_150, 1_300])('%i notes do not make an idle log copy its messages (COMPACT-7)', async (notes) => {
+  const { log } = await open(new MemoryDisk())
+  for (let at = 1; at <= 36; at += 1) append(log, 'm'.repeat(2_050), [FIRST, at])
+  for (let at = 0; at < notes; at += 1) log.appendNote(FIRST, EPOCH, index(0), `note ${at}`, 'x'.repeat(20))
+  await expectRest(log)
+  await log.close()
+})
+
 test('a held message keeps no later segments while a retirement waits for more empty ones (COMPACT-5)', async () => {
   const { log } = await open(new MemoryDisk())
   for (let at = 0; at < 200; at += 1) log.appendNote(FIRST, EPOCH, index(0), `note ${at}`, 'x'.repeat(20))
@@ -344,16 +365,7 @@ test('a held message keeps no later segments while a retirement waits for more e
   }
   expect(log.diskBytes).toBeLessThan(20 * small.segmentBytes)
 
-  async function rest() {
-    for (let i = 0; i < 10; i += 1) {
-      log.maintain()
-      await synced(log)
-    }
-  }
-  await rest()
-  const { appendedSequence } = log
-  await rest()
-  expect(log.appendedSequence, 'an idle log').toBe(appendedSequence)
+  await expectRest(log)
   await log.close()
 })
 

@@ -34,6 +34,7 @@ function setUp({
     requested: [] as EvictedPage[],
   }
   const compaction = new Compaction({
+    repeatedBytes: () => 0,
     memory: held.memory,
     blocks,
     segments: () => segments,

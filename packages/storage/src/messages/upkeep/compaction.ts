@@ -17,8 +17,8 @@
  * and then need no copy.
  * COMPACT-6 Nothing is copied on disk while settled messages are still live (`pause`), because the copy would follow
  * their settle entry and recovery would find them again.
- * COMPACT-7 With many notes, the oldest segments stay without a live message until more are empty (segment-retirement.ts).
- * They take up to twice the size of the notes. Compaction skips them, and does not count them as waste.
+ * COMPACT-7 The queues' notes and last indexes take up to three times their size on top of COMPACT-5. They are no waste, and
+ * neither are the oldest segments, which stay without a live message until enough are empty (segment-retirement.ts).
  *
  * The work is done in small steps, after each sync and in `maintain`. Disk compaction copies as many bytes as clients
  * append, plus a fixed rate, so it keeps up with them without delaying them noticeably.
@@ -71,6 +71,8 @@ interface CompactionOptions {
   readonly blocks: BlockQueue
   /** The segments in use, oldest first. */
   segments(): readonly Segment[]
+  /** COMPACT-7. The size of the notes and last indexes. */
+  repeatedBytes(): number
   isSettled(): IsSettled | undefined
   /** Called with the size of each appended copy. */
   appended(bytes: number): void
@@ -189,7 +191,7 @@ export class Compaction {
       liveBytes += segment.liveBytes
     }
     const slackBytes = oldest.id < this.#agedId ? 0 : this.#options.diskSlackBytes
-    return usedBytes > liveBytes * DISK_RATIO_MAX + slackBytes
+    return usedBytes > liveBytes * DISK_RATIO_MAX + this.#options.repeatedBytes() + slackBytes
   }
 
   /** Appends the live messages of a page again, up to about `budget` bytes. Returns the number of bytes appended. */

@@ -89,6 +89,10 @@ export class SegmentRetirement {
     return isDone
   }
 
+  get repeatedBytes(): number {
+    return this.#options.repeatedBytes()
+  }
+
   /** Oldest first, without the segments that are being retired. */
   get segmentsInUse(): readonly Segment[] {
     return this.#segments

@@ -53,6 +53,7 @@ export class Upkeep {
       memory,
       blocks,
       segments,
+      repeatedBytes: () => retirement.repeatedBytes,
       isSettled: options.isSettled,
       appended: options.appended,
       requestPageIn: (evicted) => paging.requestPageIn(evicted, options.movable),
