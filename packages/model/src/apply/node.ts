@@ -42,7 +42,6 @@ import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { targetInGroup, withSiblings } from '../state/groups/node-groups.ts'
-import { afterOutage, restartedPeers } from '../state/outage.ts'
 import { nextEpoch, place, promote, respread, revived, without } from '../state/placement.ts'
 import {
   needsRestore,
@@ -53,6 +52,7 @@ import {
 import type { MetadataState } from '../state/state.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange } from './binding.ts'
+import { afterOutage, restartedPeers } from './members/outage.ts'
 import { removeQueue } from './queue.ts'
 
 export function decideNodeDown(state: MetadataState, command: NodeDown): Decision {

@@ -19,9 +19,9 @@ import type { YieldReplica } from '../../schema/command.ts'
 import { completeReplicas, isBelowMinimum } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import { change, type Decision, keep } from '../../state/decision.ts'
-import { afterOutage, restartedPeers } from '../../state/outage.ts'
 import { promote, revived, without } from '../../state/placement.ts'
 import type { MetadataState } from '../../state/state.ts'
+import { afterOutage, restartedPeers } from './outage.ts'
 
 export function decideYieldReplica(state: MetadataState, command: YieldReplica): Decision {
   const { uid, epoch, node, to } = command

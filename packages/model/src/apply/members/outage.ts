@@ -5,12 +5,12 @@
  * first would leave the complete replicas (QUORUM-3), as if the others had continued to confirm without it.
  */
 import type { NodeId } from '@warren/kernel'
-import type { NodeUp, YieldReplica } from '../schema/command.ts'
-import { needsMajority } from '../schema/queue-types.ts'
-import { replicasMin } from '../schema/quorum.ts'
-import type { QueueRecord } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
-import type { MetadataState } from './state.ts'
+import type { NodeUp, YieldReplica } from '../../schema/command.ts'
+import { needsMajority } from '../../schema/queue-types.ts'
+import { replicasMin } from '../../schema/quorum.ts'
+import type { QueueRecord } from '../../schema/record.ts'
+import type { MetadataState } from '../../state/state.ts'
+import { hasCapability } from '../../upgrades/capabilities.ts'
 
 /** OUTAGE-1. A member can yield a replica, or announce its start, before the Raft leader has declared any member down. */
 export function restartedPeers(
