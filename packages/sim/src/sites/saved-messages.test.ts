@@ -335,3 +335,35 @@ test.each(['before', 'after'])(
     await cluster.poll('all copies are deleted', WAIT_MS, () => scenario.savedCount() === 0)
   },
 )
+
+test.each([0, 1])(
+  'a standby site that was promoted twice keeps the messages of both sides when node %i wins (PROMOTE-6)',
+  async (winner) => {
+    const scenario = await Scenario.withSites(1, 2)
+    const { east, west, cluster } = scenario
+    east[0].crash()
+    cluster.isolate([west[0].id])
+    await cluster.pass(3_000)
+    west[winner].idleConnections = 10
+    for (const node of west) {
+      await scenario.promote([node])
+      for (const type of QUEUES) {
+        await scenario.declare(node, `new ${type}`, TYPES[type])
+        await scenario.publish(node, `new ${type}`, bodies(node.id, 3))
+      }
+    }
+    // The older queues are down on the other side, which lacks their first standby replica.
+    await scenario.publishToAll(west[0], bodies('later', 3))
+    const { lineage } = west[winner].metadata
+
+    cluster.network.healAll()
+    await scenario.until('the sides have merged', () => west.every(({ metadata }) => metadata?.lineage === lineage))
+    await scenario.awaitReturn(west)
+
+    const consumeSorted = async (queue) => (await scenario.consume(west[0], queue)).sort()
+    for (const type of QUEUES) {
+      expect(await consumeSorted(type), type).toEqual([...bodies('later', 3), ...bodies('shared', 20)].sort())
+      expect(await consumeSorted(`new ${type}`), `new ${type}`).toEqual(west.flatMap(({ id }) => bodies(id, 3)))
+    }
+  },
+)
