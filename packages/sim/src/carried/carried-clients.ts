@@ -29,6 +29,9 @@ export const DELAY_MS_MAX = 3_000
 const DEFAULT_EXCHANGE = '' as ExchangeName
 const RESUBSCRIBE_MS = 60
 const MOVED_AT_ONCE = 8
+const OPERATION_GAP_MS = 200
+/** A slice may hold only one move, and a long recovery leaves thousands of parked messages. */
+const EMPTYING_GAP_MS = 10
 
 export interface CarriedDependencies {
   readonly world: World
@@ -51,7 +54,7 @@ export class CarriedClients implements ConfirmParts {
 
   begin(): void {
     this.#again(40, () => this.#publish())
-    this.#again(200, () => this.#operate())
+    this.#operateAfter(OPERATION_GAP_MS)
     this.#subscribe()
   }
 
@@ -121,18 +124,29 @@ export class CarriedClients implements ConfirmParts {
     )
   }
 
-  /** Inspects, moves or deletes some messages of a local queue. Some moves go to the queue that refuses them. */
-  #operate(): void {
+  #operateAfter(gapMsMax: number): void {
+    this.#after(gapMsMax, () => {
+      const isEmptying = this.#operate() && this.#dependencies.isEnding
+      this.#operateAfter(isEmptying ? EMPTYING_GAP_MS : OPERATION_GAP_MS)
+    })
+  }
+
+  /**
+   * Inspects, moves or deletes some messages of a local queue. Some moves go to the queue that refuses them. Returns
+   * whether it has found a message.
+   */
+  #operate(): boolean {
     const { world, isEnding } = this.#dependencies
     const record = this.#queue(isEnding || world.chance(0.7) ? PARKED : delayQueueName(LATER))
     const local = record === undefined ? undefined : this.#application.directory.localQueue(record.uid)
-    if (local === undefined) return
+    if (local === undefined) return false
     const waiting = local.peek().near(0, false, 200)
     const first = isEnding ? 0 : world.random.below(waiting.length + 1)
     const to = isEnding ? DUE : world.pick([DUE, DUE, DUE, FULL, 'nowhere', undefined] as const)
     for (const index of isEnding ? waiting : waiting.slice(first, first + MOVED_AT_ONCE)) {
       if (local.operator.mover.hasCapacity()) local.operator.mover.move(this.#request(index, to))
     }
+    return waiting.length > 0
   }
 
   /** Without `to` the message is only inspected. */
