@@ -346,8 +346,8 @@ export class QueueRoles {
       this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
       this.#parts.local.release(local)
       if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
-      if (this.#parts.metadata.metadata.member(nodeId)?.demotion === 'hung')
-        publisher.movedFromHungDisk(local.record, record)
+      const demotion = this.#parts.metadata.metadata.member(nodeId)?.demotion
+      if (demotion !== undefined) publisher.movedWhileDemoted(local.record, record, demotion === 'hung')
       if (keepsReplica(record, nodeId)) this.#demote(local, record)
       else this.#closeLocal(local, 'leaderDown')
     } else if (!isLedHere) {

@@ -74,6 +74,21 @@ test('publishers that the full log of a hung leader has stopped continue with th
   for (const each of flows) expect(each.waitsMs(startMs).at(-1), each.queue).toBeLessThan(3_000)
 })
 
+test('publishers that a slow leader has stopped continue with the next leader, even if the disk then hangs', async () => {
+  const { world, cluster, vhost, nodes, degrade, flow } = await start()
+  const [a, b] = nodes
+  const flows = [await flow('local', b, b, QUORUM), await flow('remote', b, a, QUORUM)]
+  const startMs = world.nowMs
+  degrade(b, 'slowSyncs')
+  for (const each of flows) each.bodyBytes = UNSYNCED_BYTES_MAX
+  await cluster.until('the queues have moved', 10_000, () => vhost.queue('remote').leader !== b.id)
+  await cluster.until('b knows of the demotion', 10_000, () => b.metadata.member(b.id).demotion === 'slow')
+
+  degrade(b, 'hungDisk')
+  await cluster.pass(10_000)
+  for (const each of flows) expect(each.waitsMs(startMs).at(-1), each.queue).toBeLessThan(5_000)
+})
+
 test.each([
   ['hungDisk', false],
   ['slowSyncs', true],

@@ -415,12 +415,12 @@ export class LocalPublisher {
   }
 
   /**
-   * Another node has taken over a queue while this node's disk hangs. Its publishers, also those on other nodes, no longer
+   * Another node has taken over a queue while this node is demoted. Its publishers, also those on other nodes, no longer
    * wait for the log. The next logged publish shuts the gate again.
    */
-  movedFromHungDisk(before: QueueRecord, after: QueueRecord): void {
+  movedWhileDemoted(before: QueueRecord, after: QueueRecord, isHung: boolean): void {
     const isScheduled = this.#pending.hasMoved
-    this.#pending.moved(before, after)
+    this.#pending.moved(before, after, isHung)
     this.#gateReleasesLeft = GATE_RELEASE_TICKS
     if (isScheduled) return
     this.#turn.continueWith(() => {

@@ -9,7 +9,7 @@ function record(epoch, [...syncSet]) {
   return { uid: 1, epoch, syncSet, parted, mirrors: [...syncSet.slice(1), ...parted], settings: { type: 'quorum' } }
 }
 
-test.each([
+const CASES = [
   ['its queue has moved to a majority', true, [MOVED], 'abc', record(2, 'bc')],
   ['only a minority has it', false, [MOVED], 'ab', record(2, 'b')],
   ['a new member may lack it', false, [MOVED], 'ab', record(2, 'bc')],
@@ -17,7 +17,10 @@ test.each([
   ['it has two replicated queues', false, [MOVED, STAYING], 'abc', record(2, 'bc')],
   ['it also has an unreplicated queue', undefined, [CLASSIC, MOVED], 'abc', record(2, 'bc')],
   ['its queue stays', undefined, [STAYING], 'abc', record(2, 'bc')],
-])('if %s, an unsynced publish is safe: %s (LOGWAIT-1, LOGWAIT-2)', (_, expected, queues, syncSet, after) => {
+]
+
+/** Returns the outcomes of an unsynced publish after the move, and after the next sync. */
+function outcomesOf(queues, syncSet, after, isHung) {
   const waits = new LogWaits()
   const outcomes = []
   const tracker = new SinglePublish((isSafe) => outcomes.push(isSafe))
@@ -26,10 +29,22 @@ test.each([
   waits.add(2, tracker, 0, queues.reduce(alsoLoggedFor, NO_QUEUE))
   waits.settle(1)
 
-  waits.moved(record(1, syncSet), after)
+  waits.moved(record(1, syncSet), after, isHung)
   waits.releaseMoved()
-  expect(outcomes[0]).toBe(expected)
+  const afterMove = [...outcomes]
 
   waits.settle(2)
-  expect(outcomes).toEqual([expected ?? true])
+  return { afterMove, afterSync: outcomes }
+}
+
+test.each(CASES)('if %s, a publish on a hung disk is safe: %s (LOGWAIT-1, LOGWAIT-2)', (_, expected, ...input) => {
+  const { afterMove, afterSync } = outcomesOf(...input, true)
+  expect(afterMove[0]).toBe(expected)
+  expect(afterSync).toEqual([expected ?? true])
+})
+
+test.each(CASES)('if %s, a publish on a slow node is not nacked (LOGWAIT-2)', (_, isSafe, ...input) => {
+  const { afterMove, afterSync } = outcomesOf(...input, false)
+  expect(afterMove).toEqual(isSafe === true ? [true] : [])
+  expect(afterSync).toEqual([true])
 })

@@ -1,11 +1,11 @@
 /**
- * The publishes that wait for a sync of this node's message log. If the disk hangs, the replicated queues move to other
- * nodes (DEMOTION-1), and their publishers on this node must not wait for the disk any longer.
+ * The publishes that wait for a sync of this node's message log. If the node is demoted, the replicated queues move to
+ * other nodes (DEMOTION-1), and their publishers on this node must not wait for the disk any longer.
  *
  * LOGWAIT-1 A publish is confirmed without the local sync only if it was logged for one queue, and the rest of that
  * queue's sync set has taken over and is large enough to confirm. It still waits for those replicas, or for their leader.
- * LOGWAIT-2 Any other publish to a queue that has moved, and one to several replicated queues, is nacked. A publish that
- * was also logged for a queue without mirrors keeps waiting.
+ * LOGWAIT-2 If the disk hangs, any other publish to a queue that has moved, and one to several replicated queues, is
+ * nacked. They keep waiting if the node is only slow. So does a publish that was also logged for a queue without mirrors.
  */
 import { NumberRing } from '@warren/kernel'
 import { mayConfirm, type QueueRecord } from '@warren/model'
@@ -31,8 +31,8 @@ export class LogWaits {
   #pending = new PendingParts()
   /** One for each pending part. */
   #loggedFor = new NumberRing()
-  /** Whether each queue that has moved since the last `releaseMoved` is safe without this node. */
-  readonly #moved = new Map<LoggedFor, boolean>()
+  /** What happens to the publishes of each queue that has moved since the last `releaseMoved`. */
+  readonly #moved = new Map<LoggedFor, 'confirm' | 'nack' | 'wait'>()
 
   get hasMoved(): boolean {
     return this.#moved.size > 0
@@ -52,10 +52,11 @@ export class LogWaits {
   }
 
   /** `before` is the last record in which this node led the queue. */
-  moved(before: QueueRecord, after: QueueRecord): void {
+  moved(before: QueueRecord, after: QueueRecord, isHung: boolean): void {
     const isInherited = after.epoch === before.epoch + 1 && after.syncSet.every((node) => before.syncSet.includes(node))
-    this.#moved.set(after.uid, isInherited && mayConfirm(after)) // LOGWAIT-1
-    this.#moved.set(SEVERAL_REPLICATED, false)
+    const ifUnsafe = isHung ? 'nack' : 'wait' // LOGWAIT-2
+    this.#moved.set(after.uid, isInherited && mayConfirm(after) ? 'confirm' : ifUnsafe) // LOGWAIT-1
+    this.#moved.set(SEVERAL_REPLICATED, ifUnsafe)
   }
 
   /** O(waiting publishes), so one call covers the queues of a turn. */
@@ -66,9 +67,9 @@ export class LogWaits {
     this.#loggedFor = new NumberRing()
     pending.takeAll((sequence, tracker, seqNo) => {
       const loggedFor = allLoggedFor.shift()
-      const isSafe = this.#moved.get(loggedFor)
-      if (isSafe === undefined) this.add(sequence, tracker, seqNo, loggedFor)
-      else (isSafe ? done : failed).add(sequence, tracker, seqNo)
+      const action = this.#moved.get(loggedFor) ?? 'wait'
+      if (action === 'wait') this.add(sequence, tracker, seqNo, loggedFor)
+      else (action === 'confirm' ? done : failed).add(sequence, tracker, seqNo)
     })
     this.#moved.clear()
 
