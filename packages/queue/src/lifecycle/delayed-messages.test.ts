@@ -97,3 +97,16 @@ test.each([1, 3, 8])('a purge of %i messages takes the delayed ones first, oldes
   expect(queue.machine.purge(9, max)).toBe(max)
   expect(queue.ended).toEqual(range(1, max).map((index) => `${index} purged`))
 })
+
+test.each([
+  ['claimed and requeued', (queue) => queue.machine.claim(1) && queue.settle('requeue', [1])],
+  ['given its former retry delay', (queue) => queue.machine.restoreDelay(1, 100, 0)],
+])('a message that expired before the process started can be %s, and then expires', (_, act) => {
+  const queue = new TestQueue({}, DELAYING)
+  queue.machine.adopt(1, 10, 0, 0, -5_000)
+
+  act(queue)
+  queue.pump(0)
+
+  expect(queue.ended).toEqual(['1 expired'])
+})

@@ -25,7 +25,8 @@ export class ReturnableMessages {
 
   add(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
     this.table.set(index, position, meta)
-    if (deadlineMs !== NO_DEADLINE || priority > 0) this.#facts.set(index, deadlineMs, priority)
+    // The table holds no negative number. A message has such a deadline if it expired before this process started.
+    if (deadlineMs !== NO_DEADLINE || priority > 0) this.#facts.set(index, Math.max(0, deadlineMs), priority)
   }
 
   /** Returns false for an unknown index. Position and meta are in the `taken` fields of `table`. */
