@@ -268,6 +268,10 @@ export class SimNode {
     }
   }
 
+  get isBroken(): boolean {
+    return this.#isBroken
+  }
+
   /** The node fails, and does not start again until `startForCommand`. */
   break(): void {
     for (const node of this.group) node.#isBroken = true

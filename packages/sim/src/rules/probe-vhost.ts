@@ -14,14 +14,19 @@ export class ProbeVhost {
   readonly world: World
   readonly cluster: SimCluster
   readonly name: VhostName
-  /** The members when the vhost was created. Some workloads leave removed nodes behind, which never serve again. */
+  /**
+   * The members when the vhost was created. Some workloads leave nodes behind that never serve again: removed nodes,
+   * and broken nodes that the operator has not removed yet.
+   */
   readonly members: readonly SimNode[]
 
   private constructor(world: World, cluster: SimCluster, name: string) {
     this.world = world
     this.cluster = cluster
     this.name = name as VhostName
-    this.members = [...cluster.nodes.values()].filter(({ id }) => cluster.newestMetadata.member(id) !== undefined)
+    this.members = [...cluster.nodes.values()].filter(
+      ({ id, isBroken }) => !isBroken && cluster.newestMetadata.member(id) !== undefined,
+    )
   }
 
   static async create(world: World, cluster: SimCluster, name: string): Promise<ProbeVhost> {
