@@ -160,3 +160,26 @@ test.each(['x', ''])(
     expect([...messages.keys()]).toEqual([2])
   },
 )
+
+test.each([
+  ['does not replace a message', 'x', [1]],
+  ['does not undo a clearing', '', []],
+])('a republished message from a clock that was ahead %s (RETAINED-4)', (_, body, kept) => {
+  const { add, catchUp, messages } = open()
+  add('a', body)
+  addHead(add('a'), true, 1e9)
+
+  catchUp()
+
+  expect([...messages.keys()]).toEqual(kept)
+})
+
+test('republished messages from a clock that was ahead set an unused topic in their order (RETAINED-4)', () => {
+  const { add, catchUp, messages } = open()
+  addHead(add('a'), true, 1e9)
+  addHead(add('a'), true, 1e9 + 1)
+
+  catchUp()
+
+  expect([...messages.keys()]).toEqual([2])
+})

@@ -239,7 +239,9 @@ export class RetainedIndex {
     // RETAINED-4
     const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
     const setMs = this.cleared.credible(before?.arrivedMs ?? 0) ?? 0
-    if (isRepublished && Math.max(setMs, this.cleared.timeOf(topic) ?? 0) > arrivedMs) {
+    // An arrival in the future is from a clock that was wrong, so it does not prove that the message is the newer one.
+    const credibleMs = this.cleared.credible(arrivedMs) ?? 0
+    if (isRepublished && Math.max(setMs, this.cleared.timeOf(topic) ?? 0) > credibleMs) {
       this.queue.remove(index)
       return
     }
