@@ -133,6 +133,7 @@ export class StandbyRun {
     const recoveryMs = world.nowMs - healedMs
     await this.#losses.finish('SIM-LOSS-1: at the end')
     await cluster.checkStoredTotals()
+    await this.#awaitReconnection() // Until then, a node can still time out because of the last fault (SIM-SETTINGS-1).
     this.#applications.end()
     this.#history.failures.open(world.nowMs) // The probes break lanes, while delayed messages can still reach the workers.
 
@@ -318,9 +319,13 @@ export class StandbyRun {
 
   /** The primary site can respond only when the nodes have connected again after the last fault. */
   async #promoteInVain(): Promise<void> {
+    await this.#awaitReconnection()
+    await this.#operator.promoteInVain()
+  }
+
+  async #awaitReconnection(): Promise<void> {
     const leftMs = this.#history.lastFaultMs + RECONNECT_MS_MAX - this.#world.nowMs
     if (leftMs > 0) await this.#cluster.pass(leftMs)
-    await this.#operator.promoteInVain()
   }
 
   async #promote(newSite: readonly SimNode[], { laterFaults }: Disaster): Promise<PromotionReport | undefined> {
