@@ -67,6 +67,7 @@ function open(changes: RecordChanges = {}) {
     timers: time,
     log,
     publisher: {
+      setDemotion() {},
       considerMirrors: () => calls.push('wake publishers'),
       mirrorWritable: (node: NodeId) => calls.push(`wake publishers of ${node}`),
     } as unknown as LocalPublisher,

@@ -307,6 +307,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const nowMs = this.#options.clock.nowMs()
     this.slowPeers.tick()
     this.#leaders.tick(stalledMs)
+    this.#reportDemotion() // A snapshot has no event for it.
     this.#options.publisher.considerMirrors()
     this.parted.tick()
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
@@ -329,8 +330,15 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** LATE-1. The queues that wait for a node do not wait for the next tick once the cluster has demoted it. */
   onEvents(events: readonly MetadataEvent[]): void {
-    if (events.some((event) => event.kind === 'memberChanged' && event.member.demotion !== event.before.demotion))
-      this.#leaders.dropLateReplicas()
+    if (!events.some((event) => event.kind === 'memberChanged' && event.member.demotion !== event.before.demotion))
+      return
+    this.#reportDemotion()
+    this.#leaders.dropLateReplicas()
+  }
+
+  #reportDemotion(): void {
+    const { publisher, metadata } = this.#options
+    publisher.setDemotion(metadata.metadata.member(this.nodeId)?.demotion)
   }
 
   opened(node: NodeId): void {

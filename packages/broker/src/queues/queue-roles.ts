@@ -302,10 +302,13 @@ export class QueueRoles {
 
   /** VISIT-6. Does nothing unless the queue is dormant here, has another leader, and keeps a replica on this node. */
   #demoteIfDormant(record: QueueRecord): void {
-    const { nodeId, mirrors, dormant } = this.#parts
-    const replica = record.leader !== nodeId && keepsReplica(record, nodeId) ? dormant.demote(record) : undefined
-    if (replica === undefined) return
+    const { nodeId, mirrors, dormant, publisher } = this.#parts
+    if (record.leader === nodeId || !keepsReplica(record, nodeId)) return
+    const before = dormant.find(record.uid)?.record
+    const replica = dormant.demote(record)
+    if (before === undefined || replica === undefined) return
 
+    publisher.queueMoved(before, record) // A queue can fall asleep while its publishes wait for the log.
     mirrors.replicas.addDormant(replica)
     this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
   }
@@ -346,8 +349,7 @@ export class QueueRoles {
       this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
       this.#parts.local.release(local)
       if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
-      const demotion = this.#parts.metadata.metadata.member(nodeId)?.demotion
-      if (demotion !== undefined) publisher.movedWhileDemoted(local.record, record, demotion === 'hung')
+      publisher.queueMoved(local.record, record)
       if (keepsReplica(record, nodeId)) this.#demote(local, record)
       else this.#closeLocal(local, 'leaderDown')
     } else if (!isLedHere) {

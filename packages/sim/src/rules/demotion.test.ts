@@ -11,8 +11,8 @@ const QUORUM = { 'x-queue-type': 'quorum' }
 const STREAM = { 'x-queue-type': 'stream' }
 
 /** A cluster with the default `net_ticktime`. Its first node leads Raft. */
-async function start(size = 3, featureFlags = FEATURE_FLAG_NAMES) {
-  const world = new World(1)
+async function start(size = 3, featureFlags = FEATURE_FLAG_NAMES, seed = 1) {
+  const world = new World(seed)
   const cluster = new SimCluster(world, { ...DEFAULT_SETTINGS, heartbeatMs: 1_250 })
   await cluster.form({ onServing() {}, featureFlags }, size)
   const vhost = await ProbeVhost.create(world, cluster, 'v')
@@ -87,6 +87,55 @@ test('publishers that a slow leader has stopped continue with the next leader, e
   degrade(b, 'hungDisk')
   await cluster.pass(10_000)
   for (const each of flows) expect(each.waitsMs(startMs).at(-1), each.queue).toBeLessThan(5_000)
+})
+
+/** Publishes on `node` to a quorum queue that it leads. The queue has no consumer, so it falls asleep between messages. */
+async function publishToIdleQueue({ world, cluster, vhost }, node) {
+  await cluster.commit([{ ...vhost.declaration('idle', QUORUM), leader: node.id }])
+  const confirms = { lastMs: 0 }
+  const client = vhost.connect(node, {
+    setUp: (each) => each.request({ kind: 'confirm.select', noWait: false }),
+    confirmed: () => (confirms.lastMs = world.nowMs),
+  })
+  const publish = () => {
+    world.schedule(250, publish)
+    client.publish('idle', 'x'.repeat(400))
+  }
+  publish()
+  await cluster.pass(3_000)
+  return confirms
+}
+
+test.each([
+  ['hungDisk', 1],
+  ['slowSyncs', 1],
+  ['slowSyncs', 3],
+])('after %s and then a hang, the publisher of a dormant queue continues (FORWARD-6, seed %i)', async (kind, seed) => {
+  const scenario = await start(3, FEATURE_FLAG_NAMES, seed)
+  const { world, cluster, nodes, degrade } = scenario
+  const [, b] = nodes
+  const confirms = await publishToIdleQueue(scenario, b)
+
+  degrade(b, kind)
+  await cluster.until('b knows of the demotion', 20_000, () => b.metadata.member(b.id).demotion !== undefined)
+  degrade(b, 'hungDisk')
+  await cluster.pass(10_000)
+  expect(world.nowMs - confirms.lastMs).toBeLessThan(1_000)
+})
+
+test('publishers continue if their queue was transferred from a hung node before its demotion (LOGWAIT-3)', async () => {
+  const { world, cluster, vhost, nodes, degrade, flow, demotions } = await start()
+  const [a, b] = nodes
+  const publisher = await flow('quorum', b, b, QUORUM)
+  const startMs = world.nowMs
+  degrade(b, 'hungDisk')
+  await cluster.pass(600)
+  cluster.metadata.propose({ kind: 'transferLeader', uid: vhost.queue('quorum').uid, to: a.id })
+  await cluster.until('the queue has moved', 5_000, () => vhost.queue('quorum').leader === a.id)
+  expect(demotions).toEqual([])
+
+  await cluster.pass(8_000)
+  expect(publisher.waitsMs(startMs).at(-1)).toBeLessThan(3_000)
 })
 
 test.each([

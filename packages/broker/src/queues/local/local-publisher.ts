@@ -15,7 +15,7 @@ import {
   type Scheduler,
   WORK,
 } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import type { Demotion, QueueRecord } from '@warren/model'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
@@ -169,6 +169,8 @@ export class LocalPublisher {
   readonly #pending = new LogWaits()
   readonly #parts = new ReusedParts(this.#pending)
   #fullMirror: FlowGate | undefined = undefined
+  #demotion: Demotion | undefined = undefined
+  #isReleaseScheduled = false
   #gateReleasesLeft = 0
   readonly #onlyAdmitted: AdmittedMessage[] = []
   readonly #only: LocalQueue[] = []
@@ -414,17 +416,32 @@ export class LocalPublisher {
     if (this.#logGate.isShut && this.#messageLog.unsyncedBytes <= this.#unsyncedBytesMax / 2) this.#logGate.open()
   }
 
+  /** Another node has taken over a queue. `before` is the last record in which this node led it. */
+  queueMoved(before: QueueRecord, after: QueueRecord): void {
+    this.#pending.moved(before, after, this.#messageLog.appendedSequence)
+    this.#releaseIfDemoted()
+  }
+
+  /** Sets this node's current demotion. */
+  setDemotion(demotion: Demotion | undefined): void {
+    if (demotion === this.#demotion) return
+    this.#demotion = demotion
+    this.#releaseIfDemoted()
+  }
+
   /**
-   * Another node has taken over a queue while this node is demoted. Its publishers, also those on other nodes, no longer
-   * wait for the log. The next logged publish shuts the gate again.
+   * The publishers of the queues that have left a demoted node no longer wait for its log, even if they use another
+   * node. The next logged publish shuts the gate again.
    */
-  movedWhileDemoted(before: QueueRecord, after: QueueRecord, isHung: boolean): void {
-    const isScheduled = this.#pending.hasMoved
-    this.#pending.moved(before, after, isHung)
+  #releaseIfDemoted(): void {
+    if (this.#demotion === undefined) return
     this.#gateReleasesLeft = GATE_RELEASE_TICKS
-    if (isScheduled) return
+    if (this.#isReleaseScheduled) return
+
+    this.#isReleaseScheduled = true
     this.#turn.continueWith(() => {
-      this.#pending.releaseMoved()
+      this.#isReleaseScheduled = false
+      this.#pending.releaseMoved(this.#demotion === 'hung')
       this.#logGate.open()
     })
   }

@@ -122,7 +122,7 @@ export class MirrorLeader implements TimedLeader {
     return counts.length === 0 ? undefined : Math.min(...counts)
   }
 
-  /** The index at which the queue last fell asleep, or 0. It serves reports only: no confirm relies on it (VISIT-2). */
+  /** The index at which the queue last fell asleep, or 0. No confirm relies on it (VISIT-2). */
   get dormantIndex(): number {
     return this.#formerMembers.dormantIndex
   }

@@ -82,7 +82,7 @@ class Mirror {
       clock: this.time,
       timers: this.time,
       log: SILENT_LOG,
-      publisher: { considerMirrors() {}, mirrorWritable() {} },
+      publisher: { setDemotion() {}, considerMirrors() {}, mirrorWritable() {} },
       extensionHook: this,
       localQueue() {},
       dormantQueue() {},

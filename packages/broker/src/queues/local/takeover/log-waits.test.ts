@@ -29,8 +29,9 @@ function outcomesOf(queues, syncSet, after, isHung) {
   waits.add(2, tracker, 0, queues.reduce(alsoLoggedFor, NO_QUEUE))
   waits.settle(1)
 
-  waits.moved(record(1, syncSet), after, isHung)
-  waits.releaseMoved()
+  waits.moved(record(1, syncSet), after, 2)
+  waits.releaseMoved(false) // LOGWAIT-3: a disk can be slow before it hangs.
+  if (isHung) waits.releaseMoved(true)
   const afterMove = [...outcomes]
 
   waits.settle(2)

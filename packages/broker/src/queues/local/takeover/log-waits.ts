@@ -5,7 +5,9 @@
  * LOGWAIT-1 A publish is confirmed without the local sync only if it was logged for one queue, and the rest of that
  * queue's sync set has taken over and is large enough to confirm. It still waits for those replicas, or for their leader.
  * LOGWAIT-2 If the disk hangs, any other publish to a queue that has moved, and one to several replicated queues, is
- * nacked. They keep waiting if the node is only slow. So does a publish that was also logged for a queue without mirrors.
+ * nacked. Such publishes keep waiting while the node is only slow. A publish that was also logged for a queue without
+ * mirrors always waits.
+ * LOGWAIT-3 A move is remembered until its publishes are synced, because the demotion or the hang may follow it.
  */
 import { NumberRing } from '@warren/kernel'
 import { mayConfirm, type QueueRecord } from '@warren/model'
@@ -31,47 +33,53 @@ export class LogWaits {
   #pending = new PendingParts()
   /** One for each pending part. */
   #loggedFor = new NumberRing()
-  /** What happens to the publishes of each queue that has moved since the last `releaseMoved`. */
-  readonly #moved = new Map<LoggedFor, 'confirm' | 'nack' | 'wait'>()
-
-  get hasMoved(): boolean {
-    return this.#moved.size > 0
-  }
+  /** LOGWAIT-3. Whether each queue that has moved is safe without this node. */
+  readonly #moved = new Map<LoggedFor, boolean>()
+  /** The log's last sequence at the latest move. */
+  #movedAt = 0
 
   add(sequence: number, tracker: ConfirmParts, seqNo: number, loggedFor = UNREPLICATED): void {
+    this.#append(sequence, tracker, seqNo, loggedFor)
+    // A queue that has returned needs this disk again.
+    if (this.#moved.size > 0 && loggedFor >= 0) this.#moved.delete(loggedFor)
+  }
+
+  #append(sequence: number, tracker: ConfirmParts, seqNo: number, loggedFor: LoggedFor): void {
     this.#pending.add(sequence, tracker, seqNo)
     this.#loggedFor.push(loggedFor)
-    // A queue that has returned within the turn needs this disk again.
-    if (this.#moved.size > 0 && loggedFor >= 0) this.#moved.delete(loggedFor)
   }
 
   /** The log has synced everything up to `upTo`. */
   settle(upTo: number): void {
     this.#pending.settle(upTo)
     while (this.#loggedFor.size > this.#pending.size) this.#loggedFor.shift()
+    if (this.#moved.size > 0 && upTo >= this.#movedAt) this.#moved.clear()
   }
 
-  /** `before` is the last record in which this node led the queue. */
-  moved(before: QueueRecord, after: QueueRecord, isHung: boolean): void {
+  /** `before` is the last record in which this node led the queue. `sequence` is the log's last one. */
+  moved(before: QueueRecord, after: QueueRecord, sequence: number): void {
+    if (this.#pending.size === 0) return
     const isInherited = after.epoch === before.epoch + 1 && after.syncSet.every((node) => before.syncSet.includes(node))
-    const ifUnsafe = isHung ? 'nack' : 'wait' // LOGWAIT-2
-    this.#moved.set(after.uid, isInherited && mayConfirm(after) ? 'confirm' : ifUnsafe) // LOGWAIT-1
-    this.#moved.set(SEVERAL_REPLICATED, ifUnsafe)
+    this.#moved.set(after.uid, isInherited && mayConfirm(after)) // LOGWAIT-1
+    this.#moved.set(SEVERAL_REPLICATED, false)
+    this.#movedAt = sequence
   }
 
   /** O(waiting publishes), so one call covers the queues of a turn. */
-  releaseMoved(): void {
+  releaseMoved(isHung: boolean): void {
+    if (this.#moved.size === 0) return
     const [pending, allLoggedFor] = [this.#pending, this.#loggedFor]
     const [done, failed] = [new PendingParts(), new PendingParts()]
     this.#pending = new PendingParts()
     this.#loggedFor = new NumberRing()
     pending.takeAll((sequence, tracker, seqNo) => {
       const loggedFor = allLoggedFor.shift()
-      const action = this.#moved.get(loggedFor) ?? 'wait'
-      if (action === 'wait') this.add(sequence, tracker, seqNo, loggedFor)
-      else (action === 'confirm' ? done : failed).add(sequence, tracker, seqNo)
+      const isSafe = this.#moved.get(loggedFor)
+      if (isSafe === true) done.add(sequence, tracker, seqNo)
+      else if (isSafe === false && isHung) failed.add(sequence, tracker, seqNo)
+      else this.#append(sequence, tracker, seqNo, loggedFor)
     })
-    this.#moved.clear()
+    if (isHung) this.#moved.clear()
 
     // A tracker may publish again, so the answers follow the sorting.
     done.settle(Number.POSITIVE_INFINITY)
