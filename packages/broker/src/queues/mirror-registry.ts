@@ -307,7 +307,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const nowMs = this.#options.clock.nowMs()
     this.slowPeers.tick()
     this.#leaders.tick(stalledMs)
-    this.#reportDemotion() // A snapshot has no event for it.
+    this.#reportDemotion() // A metadata snapshot emits no event for a demotion.
     this.#options.publisher.considerMirrors()
     this.parted.tick()
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.

@@ -106,21 +106,37 @@ async function publishToIdleQueue({ world, cluster, vhost }, node) {
   return confirms
 }
 
-test.each([
-  ['hungDisk', 1],
-  ['slowSyncs', 1],
-  ['slowSyncs', 3],
-])('after %s and then a hang, the publisher of a dormant queue continues (FORWARD-6, seed %i)', async (kind, seed) => {
-  const scenario = await start(3, FEATURE_FLAG_NAMES, seed)
-  const { world, cluster, nodes, degrade } = scenario
-  const [, b] = nodes
-  const confirms = await publishToIdleQueue(scenario, b)
+test.each([1, 3])(
+  'the publisher of a dormant queue continues if a slow disk hangs (FORWARD-6, seed %i)',
+  async (seed) => {
+    const scenario = await start(3, FEATURE_FLAG_NAMES, seed)
+    const { world, cluster, nodes, degrade } = scenario
+    const [, b] = nodes
+    const confirms = await publishToIdleQueue(scenario, b)
 
-  degrade(b, kind)
-  await cluster.until('b knows of the demotion', 20_000, () => b.metadata.member(b.id).demotion !== undefined)
+    degrade(b, 'slowSyncs')
+    await cluster.until('b knows of the demotion', 20_000, () => b.metadata.member(b.id).demotion !== undefined)
+    degrade(b, 'hungDisk')
+    await cluster.pass(10_000)
+    expect(world.nowMs - confirms.lastMs).toBeLessThan(1_000)
+  },
+)
+
+test('a publish is confirmed if its queue falls asleep and then leaves a hung node (LOGWAIT-1)', async () => {
+  const { cluster, vhost, nodes, degrade } = await start()
+  const [, b] = nodes
+  await cluster.commit([{ ...vhost.declaration('idle', QUORUM), leader: b.id }])
+  const answers = []
+  const client = vhost.connect(b, {
+    setUp: (each) => each.request({ kind: 'confirm.select', noWait: false }),
+    confirmed: ({ kind }) => answers.push(kind),
+  })
+  await cluster.pass(3_000)
+
   degrade(b, 'hungDisk')
+  client.publish('idle', 'x') // A second publish would wake the queue.
   await cluster.pass(10_000)
-  expect(world.nowMs - confirms.lastMs).toBeLessThan(1_000)
+  expect(answers).toEqual(['basic.ack'])
 })
 
 test('publishers continue if their queue was transferred from a hung node before its demotion (LOGWAIT-3)', async () => {

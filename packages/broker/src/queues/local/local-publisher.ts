@@ -430,8 +430,8 @@ export class LocalPublisher {
   }
 
   /**
-   * The publishers of the queues that have left a demoted node no longer wait for its log, even if they use another
-   * node. The next logged publish shuts the gate again.
+   * The publishers of the queues that have left a demoted node no longer wait for its log, including publishers connected
+   * to other nodes. The next logged publish shuts the gate again.
    */
   #releaseIfDemoted(): void {
     if (this.#demotion === undefined) return

@@ -14,8 +14,8 @@
  * FORWARD-4 A paged-out message keeps its place. It is sent, with all later ones, once it has been read from disk.
  * FORWARD-5 If the next leader's last index is beyond the ranges of that epoch, an earlier leader may have assigned it
  * (decision 0080). It then does not show that the next leader has the message, so the publish is nacked.
- * FORWARD-6 A queue that has just woken has no safe index yet. Its earlier messages are not forwarded, as if it were
- * still dormant (VISIT-1), because reading them from a hung disk would block all later publishes.
+ * FORWARD-6 A queue that has just woken has no safe index yet. Its earlier messages are not forwarded to a member of its
+ * sync set, which has them (VISIT-1), because reading them from a hung disk would block all later publishes.
  */
 import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -53,9 +53,10 @@ export function handOn(
   const message = new MessageRef()
   const isRestored = unsafelyRestored(queue.notes)
   const committed = unsafelyCommitted(queue.notes)
+  const sharedIndex = queue.record.syncSet.includes(record.leader) ? mirrors.dormantIndex : 0 // FORWARD-6
   queue.forEachStored(mirrors.safe, (index, position, meta) => {
     if (messageLog.isNumbered(position) || isRestored(index) || committed.has(index)) return
-    if (index <= mirrors.dormantIndex && !waiting.has(index)) return // FORWARD-6
+    if (index <= sharedIndex && !waiting.has(index)) return
     const { tracker, seqNo = 0 } = waiting.get(index) ?? {}
     waiting.delete(index)
     if (messageLog.damage.has(position)) {

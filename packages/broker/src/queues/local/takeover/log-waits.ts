@@ -56,7 +56,7 @@ export class LogWaits {
     if (this.#moved.size > 0 && upTo >= this.#movedAt) this.#moved.clear()
   }
 
-  /** `before` is the last record in which this node led the queue. `sequence` is the log's last one. */
+  /** `before` is the last record in which this node led the queue. `sequence` is the last appended log sequence. */
   moved(before: QueueRecord, after: QueueRecord, sequence: number): void {
     if (this.#pending.size === 0) return
     const isInherited = after.epoch === before.epoch + 1 && after.syncSet.every((node) => before.syncSet.includes(node))
