@@ -70,7 +70,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
     log,
     turn: { sliceMessages: SLICE_MESSAGES },
     timers: time,
-    publisher: { time: { wallMs: 0 } },
+    publisher: { time: { wallMs: 0 }, queueMoved() {} },
     changed: () => calls.push('changed'),
     links: {
       queueClosed: call('notify peers'),
