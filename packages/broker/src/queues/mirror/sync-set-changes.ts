@@ -17,16 +17,20 @@ import type { PeerLateness } from './slow-peers/peer-lateness.ts'
 type Growing = { readonly kind: 'joining'; readonly index: number } | { readonly kind: 'proposed' | 'unknown' }
 
 type ReplicaProgress = Pick<MirrorProgress, 'isInSync' | 'acknowledged'>
+type Lateness = Pick<PeerLateness, 'excludes' | 'isLate' | 'isDemotedAsHung'>
 
 const NOT_GROWING = new Map<NodeId, Growing>()
+const NO_NODES: readonly NodeId[] = []
 
 export class SyncSetChanges {
   readonly #queue: Pick<MirroredQueue, 'uid' | 'epoch' | 'record' | 'lastIndex'>
   readonly #propose: MirrorLeaderHost['propose']
   readonly #changed: () => void
-  readonly #lateness: Pick<PeerLateness, 'excludes' | 'isLate'>
+  readonly #lateness: Lateness
   /** LATE-5. The members of the sync set that are not demoted, but had stopped answering at the last tick. */
   #silentCount = 0
+  /** LATE-5. The parted replicas that cannot replace those members, because their disks still hang. */
+  #stillHung = NO_NODES
   /** Both are allocated by the first change, which most queues never have. */
   #growing = NOT_GROWING
   /** The value is false once the removal is no longer needed. */
@@ -38,7 +42,7 @@ export class SyncSetChanges {
     queue: Pick<MirroredQueue, 'uid' | 'epoch' | 'record' | 'lastIndex'>,
     propose: MirrorLeaderHost['propose'],
     changed: () => void,
-    lateness: Pick<PeerLateness, 'excludes' | 'isLate'>,
+    lateness: Lateness,
   ) {
     this.#lateness = lateness
     this.#queue = queue
@@ -71,7 +75,7 @@ export class SyncSetChanges {
 
   /** LATE-1. Whether the replica stays outside the sync set, because its node is demoted. */
   isExcluded(node: NodeId): boolean {
-    return this.#lateness.excludes(this.#queue.record, node, this.#silentCount)
+    return this.#lateness.excludes(this.#queue.record, node, this.#stillHung.includes(node) ? 0 : this.#silentCount)
   }
 
   /** LATE-1. Proposes to remove the excluded replicas. An idle queue keeps them, which saves two metadata changes. */
@@ -85,9 +89,15 @@ export class SyncSetChanges {
 
   /** LATE-5. Called periodically, before `review`. */
   countSilent(isOverdue: (node: NodeId, timeoutMs: number) => boolean): void {
+    const { syncSet, parted } = this.#queue.record
     this.#silentCount = 0
-    for (const node of this.#queue.record.syncSet)
+    for (const node of syncSet)
       if (isOverdue(node, QUORUM_TIMEOUT_MS) && !this.#lateness.isLate(node)) this.#silentCount += 1
+
+    // A replica that has begun to join keeps the longer timeout, because a slow disk would otherwise never finish.
+    const isStillHung = (node: NodeId): boolean =>
+      !this.isAwaited(node) && this.#lateness.isDemotedAsHung(node) && isOverdue(node, QUORUM_TIMEOUT_MS)
+    this.#stillHung = this.#silentCount === 0 ? NO_NODES : parted.filter(isStillHung)
   }
 
   /**

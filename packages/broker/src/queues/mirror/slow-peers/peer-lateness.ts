@@ -9,7 +9,9 @@
  * follower is always the last.
  * LATE-3 One delay demotes nobody, however long it is.
  * LATE-4 A peer is readmitted after a probation without lateness, which doubles with each relapse.
- * LATE-5 A queue or stream readmits it at once if another member of its sync set fails, stops answering or is drained.
+ * LATE-5 A queue or stream readmits a demoted peer at once if another member of its sync set fails, stops answering or is
+ * drained. A peer that is demoted as hung replaces an unresponsive member only if the peer itself responds. Otherwise it
+ * would delay the confirms after that member has responded again.
  * LATE-6 No peer is demoted until all nodes report their log backlog (LOGBACKLOG-1). Until then, only the confirms that wait
  * for a slow replica bound its unsynced bytes.
  * LATE-7 A demoted peer is reported as slow only while its lateness lasts, and not for the rest of its probation.
@@ -111,6 +113,11 @@ export class PeerLateness {
     return this.#peers.get(node)?.score.isDemoted === true || this.#options.member(node)?.demotion !== undefined
   }
 
+  /** The demotion outlasts the hang, so the peer may have recovered. */
+  isDemotedAsHung(node: NodeId): boolean {
+    return this.#options.member(node)?.demotion === 'hung'
+  }
+
   /** As `isLate`, and for a while afterwards. */
   wasLate(node: NodeId): boolean {
     return this.isLate(node) || this.#options.clock.nowMs() < (this.#peers.get(node)?.wasLateUntilMs ?? 0)
@@ -119,9 +126,8 @@ export class PeerLateness {
   /** LATE-1, LATE-5. Whether the replica belongs outside the sync set, of which `silentCount` other members do not answer. */
   excludes(record: QueueRecord, node: NodeId, silentCount = 0): boolean {
     if (!this.isLate(node)) return false
-    const { member } = this.#options
     if (!needsMajority(record))
-      return member(node)?.demotion === 'hung' && countOthers(record, node, () => true) >= replicasMin(record)
+      return this.isDemotedAsHung(node) && countOthers(record, node, () => true) >= replicasMin(record)
 
     // A new replica joins the group by entering the sync set once (QUORUM-1), and a move waits for its replicas.
     const isOfGroup = record.syncSet.includes(node) || record.parted.includes(node)

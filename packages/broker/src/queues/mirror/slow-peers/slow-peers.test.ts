@@ -84,6 +84,28 @@ test('the demoted node replaces a follower that stops answering (LATE-5)', async
   expect(tracker.state).toBe('a')
 })
 
+test.each([
+  ['still hangs', 'b', 'ab'],
+  ['has recovered', 'c', 'ac'],
+])('while a follower is silent, a hung node rejoins only if it answers: it %s (LATE-5)', async (_, first, syncSet) => {
+  const { cluster, quorum, pass, publish, syncSetOf } = await open()
+  cluster.network.port('c').hold('a')
+  await cluster.commit({ kind: 'setDemotion', node: 'c', incarnation: 1, demotion: 'hung' })
+  await publish(quorum)
+  cluster.network.port('c').release('a') // A hung node still answers the start of a session.
+  await pass(1000)
+  expect(syncSetOf(quorum)).toBe('ab')
+
+  for (const node of ['b', 'c']) cluster.network.port(node).hold('a')
+  const tracker = await publish(quorum)
+  await pass(2000)
+  cluster.network.port(first).release('a')
+  await cluster.quiet()
+  if (first === 'c') await pass(2000) // One tick adds c, and the next removes b.
+  expect(tracker.state).toBe('a')
+  expect(syncSetOf(quorum)).toBe(syncSet)
+})
+
 test.each(['is readmitted', 'is needed'])('a queue sleeps until its demoted mirror %s (VISIT-9)', async (event) => {
   const { cluster, quorum, pass, syncSetOf, demote, fail } = await open(2000)
   await demote()
