@@ -236,6 +236,9 @@ describe('the unsafe messages of a replaced leader', () => {
     idCount = 0,
     nextEpoch = 3,
     isMirrored = true,
+    isAwaited = true,
+    dormantIndex = 0,
+    syncSet = ['a', 'b'],
     notes = [] as Note[],
     wrap = (tracker: ConfirmParts) => tracker,
   } = {}) {
@@ -247,9 +250,12 @@ describe('the unsafe messages of a replaced leader', () => {
     source.writeArrived(buffer, 0, WALL_MS - 300)
     const queue = {
       epoch: 2,
+      record: { syncSet },
       admission: { idCount },
       notes: { startingWith: (prefix: string) => notes.filter(([key]) => key.startsWith(prefix)) },
-      mirrors: isMirrored ? { safe: 0, takeWaiting: (take) => take(1, tracker, 11) } : undefined,
+      mirrors: isMirrored
+        ? { safe: 0, dormantIndex, takeWaiting: (take) => isAwaited && take(1, tracker, 11) }
+        : undefined,
       forEachStored: (_after, visit) => isStored && visit(1, 100, 0),
     }
     const messageLog = {
@@ -270,7 +276,7 @@ describe('the unsafe messages of a replaced leader', () => {
         message === undefined ? 'unreadable' : `${contentOf(message)}, ${1000 - message.arrivalAt(1000)} ms old`,
       )
     const resendBuffer = { handOn: send, handOnLater: () => send }
-    handOn(queue, { epoch: nextEpoch }, { of: () => resendBuffer }, messageLog, WALL_MS)
+    handOn(queue, { epoch: nextEpoch, leader: 'b' }, { of: () => resendBuffer }, messageLog, WALL_MS)
     return { events, state }
   }
 
@@ -288,6 +294,14 @@ describe('the unsafe messages of a replaced leader', () => {
     ],
   ])('a message %s', (_, facts, expected) => {
     expect(forward(facts).events).toEqual(expected)
+  })
+
+  test.each([
+    ['is not forwarded to a member of the sync set', { isAwaited: false }, []],
+    ['is forwarded to another replica', { isAwaited: false, syncSet: ['a'] }, ['m1, 300 ms old']],
+    ['is forwarded if its publisher waits', {}, ['m1, 300 ms old']],
+  ])('a message from before the queue fell asleep %s (FORWARD-6)', (_, facts, expected) => {
+    expect(forward({ dormantIndex: 1, ...facts }).events).toEqual(expected)
   })
 
   test('a numbered message is not confirmed to its producer, which resends it to the next leader (FORWARD-2)', () => {
