@@ -53,7 +53,10 @@ export class ClusterUpgrade {
   draw(oldest: Release): void {
     const random = drawCondition(this.#world.seed, 'upgrade', SHARE)
     if (random === undefined) return
-    const releases = FLAG_RELEASES.slice(FLAG_RELEASES.indexOf(oldest))
+    // An upgrade from a release that has every flag would enable nothing.
+    const releases = FLAG_RELEASES.slice(FLAG_RELEASES.indexOf(oldest)).filter(
+      (release) => flagsOfRelease(release).length < FEATURE_FLAG_NAMES.length,
+    )
     this.#plan = { release: present(releases[random.below(releases.length)]), random }
     this.#world.note('upgrade from', this.#plan.release)
   }
