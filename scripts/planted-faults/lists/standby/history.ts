@@ -79,7 +79,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', MAJORITY, {
     'a-mark-lasts-for-the-epoch': ['index > this.notes.unprovenIndex', 'false', 'POSITION-7'],
   }),
-  ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', MAJORITY, {
+  ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', STREAM_MAJORITY, {
     'an-older-stream-leads': ['ahead[0]?.node ?? nodeId', 'nodeId', 'LEAD-5'],
   }),
   ...faultsIn('majority', 'packages/cluster/src/membership/intact-majority.ts', MAJORITY, {
