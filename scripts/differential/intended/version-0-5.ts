@@ -42,6 +42,7 @@ export const INTENDED_IN_0_5_0: readonly IntendedDifference[] = [
     changes('connection', [CANCELLED, 'kept'], ({ client }, script) => isSeparated(client, script)),
     changes('connection', [CANCELLED, 'closed'], ({ client }, script) => mayBeReplaced(client, script)),
     changes('service', ['cancelled', 'served'], ({ client }, script) => isSeparated(client, script)),
+    changes('service', ['starved', 'served'], ({ client }, _, change) => followsCancelledConsumer(client, change)),
     changes('owners', ['0', '1'], ({ contenders }, script) => contenders.some((client) => isSeparated(client, script))),
   ),
   intended(
@@ -103,6 +104,20 @@ function isInterrupted(one: { readonly node: number }, other: { readonly node: n
 function isSeparated(client: Worker | Publisher | Contender, script: Script): boolean {
   if ('lock' in client) return client.lock === 'exclusiveConsumer' && isInterrupted(client, LOCK_QUEUE, script)
   return 'queue' in client && isUnreplicated(client.queue) && isInterrupted(client, client.queue, script)
+}
+
+/**
+ * Whether the release has cancelled another consumer of the worker's queue, which has a single active consumer, while that
+ * consumer had unacknowledged messages. The queue then served no successor until that consumer's connection closed.
+ */
+function followsCancelledConsumer({ name, queue }: Worker, { script, before }: Change): boolean {
+  if (queue?.arguments['x-single-active-consumer'] !== true) return false
+  return [...before.values()].some((fact) => {
+    if (fact.kind !== 'service' || fact.value !== 'cancelled') return false
+    const other = fact.client
+    const isRival = other.name !== name && other.queue?.name === queue.name
+    return isRival && other.acknowledges === 'late' && isSeparated(other, script)
+  })
 }
 
 /** Whether other clients may have taken over a separated consumer's turn or deliveries. */
