@@ -87,8 +87,10 @@ test.each(OUTAGES)('the primary site does not wait for the standby site: seed %i
 })
 
 test.each(DISASTERS)('a promotion keeps the work from before the lag, and salvage the rest: seed %i', async (seed) => {
-  // If a node crashes during a forced promotion, the operator repeats it on another node. Both can take effect.
-  expect((await new StandbyRun(seed).run())['promotions']).toBeGreaterThan(0)
+  const { promotions, repeatedPromotions } = await new StandbyRun(seed).run()
+  expect(promotions).toBeGreaterThanOrEqual(1)
+  // If a node crashes during a forced promotion, the operator repeats the command. Both commands can take effect.
+  expect(promotions).toBeLessThanOrEqual(1 + repeatedPromotions)
 })
 
 test('a promotion that completes a switchover loses nothing', async () => {

@@ -37,6 +37,8 @@ export class SiteOperator {
     promotions: 0,
     completingPromotions: 0,
     refusedPromotions: 0,
+    /** The forced promotions that the operator has repeated, because the node of the previous one had crashed. */
+    repeatedPromotions: 0,
     withoutLag: 0,
     saved: 0,
     removals: 0,
@@ -48,6 +50,8 @@ export class SiteOperator {
   readonly #history: SiteHistory
   /** The latest true time that a node has reported as the lag of the present standby site. */
   #copiedUntilMs = Number.NEGATIVE_INFINITY
+  /** Whether the node of the last forced promotion crashed before it answered. That promotion can still take effect. */
+  #hasLostPromotion = false
 
   constructor(world: World, cluster: SimCluster, sites: Sites, history: SiteHistory) {
     this.#world = world
@@ -143,6 +147,7 @@ export class SiteOperator {
       if (dryRun?.ok === true && dryRun.value.kind === 'dryRun') report = dryRun.value.report
       if (report !== undefined) await this.#promote(FORCED, nodes, isPrimary)
     }
+    this.#hasLostPromotion = false
     return report
   }
 
@@ -234,8 +239,10 @@ export class SiteOperator {
     if (node === undefined) return undefined
     const { process } = node
     const { life } = process
+    if (request === FORCED && this.#hasLostPromotion) this.counts.repeatedPromotions += 1
     const answer = promoteSite(node, request, { clock: process, timers: process })
     const result = await this.#await(answer, () => process.life !== life || isObsolete())
+    if (request === FORCED) this.#hasLostPromotion = result === undefined && process.life !== life
     this.#world.note('promote', node.id, request, result)
     return result
   }
