@@ -174,6 +174,31 @@ test.each([
   expect([...messages.keys()]).toEqual(kept)
 })
 
+test.each([
+  ['does not replace a later message', 'x', -1, [1]],
+  ['does not undo a later clearing', '', -1, []],
+  ['replaces an earlier message', 'x', 1, [2]],
+  ['sets a topic after an earlier clearing', '', 1, [2]],
+])('if one fast clock has stamped both, a republished message %s (RETAINED-4)', (_, body, laterMs, kept) => {
+  const { add, catchUp, messages } = open()
+  addHead(add('a', body), false, 1e9)
+  addHead(add('a'), true, 1e9 + laterMs)
+
+  catchUp()
+
+  expect([...messages.keys()]).toEqual(kept)
+})
+
+test.each(['x', ''])('a republished time at most a minute ahead outranks the present body %j (RETAINED-4)', (body) => {
+  const { add, catchUp, messages } = open()
+  addHead(add('a', body), false, 1e6)
+  addHead(add('a'), true, 1e6 + 60_000)
+
+  catchUp()
+
+  expect([...messages.keys()]).toEqual([2])
+})
+
 test('republished messages from a clock that was ahead set an unused topic in their order (RETAINED-4)', () => {
   const { add, catchUp, messages } = open()
   addHead(add('a'), true, 1e9)

@@ -238,10 +238,7 @@ export class RetainedIndex {
 
     // RETAINED-4
     const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
-    const setMs = this.cleared.credible(before?.arrivedMs ?? 0) ?? 0
-    // An arrival in the future is from a clock that was wrong, so it does not prove that the message is the newer one.
-    const credibleMs = this.cleared.credible(arrivedMs) ?? 0
-    if (isRepublished && Math.max(setMs, this.cleared.timeOf(topic) ?? 0) > credibleMs) {
+    if (isRepublished && this.#isSuperseded(facts, before)) {
       this.queue.remove(index)
       return
     }
@@ -257,6 +254,19 @@ export class RetainedIndex {
       this.#all.add(facts)
       this.#count(facts, 1)
     }
+  }
+
+  /** RETAINED-4. Whether the topic counts as set or cleared after the arrival of a republished message. */
+  #isSuperseded({ topic, arrivedMs }: RetainedFacts, current: RetainedFacts | undefined): boolean {
+    const setMs = current?.arrivedMs ?? 0
+    const changedMs = Math.max(this.cleared.credible(setMs) ?? 0, this.cleared.timeOf(topic) ?? 0)
+    if (this.cleared.credible(arrivedMs) !== undefined) return changedMs > arrivedMs
+
+    // An arrival in the future is from a clock that was wrong, so it does not prove that the message is the newer one.
+    if (changedMs > 0) return true
+
+    // Two times in the future are probably from the same clock, which has stamped them in the right order.
+    return Math.max(setMs, this.cleared.storedTimeOf(topic) ?? 0) > arrivedMs
   }
 
   #count({ topic, bytes }: RetainedFacts, sign: 1 | -1): void {

@@ -35,8 +35,14 @@ export class ClearedTopics {
 
   /** The wall time up to which the topic's messages are obsolete, if it is known. */
   timeOf(topic: string): number | undefined {
+    const storedMs = this.storedTimeOf(topic)
+    return storedMs === undefined ? undefined : this.credible(storedMs)
+  }
+
+  /** As `timeOf`, but also if the time is in the future. */
+  storedTimeOf(topic: string): number | undefined {
     const text = this.#queue.notes.get(keyOf(topic))
-    return text === undefined ? undefined : this.credible(Number(text))
+    return text === undefined ? undefined : Number(text)
   }
 
   /** Undefined for a time in the future, which would make all later messages obsolete. */
