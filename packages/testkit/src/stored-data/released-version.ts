@@ -1,7 +1,7 @@
 // The released version of Warren, extracted from git history, for tests of upgrades.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import type { LocalNodeOptions } from '../nodes/index.ts'
 import { FIRST_RELEASE } from './releases.ts'
 
@@ -54,10 +54,17 @@ export function releaseFolder(commit: string): string {
 export function releaseBundle(commit: string): string {
   const release = releaseFolder(commit)
   const dist = join(release, 'dist')
-  if (existsSync(join(dist, 'site'))) return dist // Every release builds this folder last.
+  if (existsSync(join(dist, 'site'))) return dist // Every release builds this folder after its programs.
 
   const archive = execFileSync('git', ['archive', commit, 'scripts/package', 'tsconfig.json'], { cwd: ROOT })
   execFileSync('tar', ['-x', '-C', release], { input: archive })
+
+  // From 0.6.0 on, the script reads the licences of the bundled packages below the release's own folder.
+  for (const name of readdirSync(join(ROOT, 'node_modules'))) {
+    const link = join(release, 'node_modules', name)
+    if (!name.startsWith('.') && !existsSync(link))
+      symlinkSync(relative(dirname(link), join(ROOT, 'node_modules', name)), link)
+  }
   execFileSync(process.execPath, [join(release, 'scripts/package/build.js')], { stdio: 'inherit' })
   return dist
 }
