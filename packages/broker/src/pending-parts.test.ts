@@ -143,3 +143,16 @@ test('the waiting trackers can be taken over without being answered', () => {
     ['4', '5'],
   ])
 })
+
+test.each([1, 2, 6])('a part that is added while %i others are confirmed follows them', (count) => {
+  const parts = new PendingParts()
+  const { tracker, log } = recorder()
+  const publishing = { ...tracker, partDone: () => parts.add(9, tracker, 99) }
+  parts.add(1, publishing, 1)
+  for (let seqNo = 2; seqNo <= count; seqNo += 1) parts.add(seqNo, tracker, seqNo)
+
+  parts.settle(8)
+  expect(parts.size, 'the new part is not synced yet').toBe(1)
+  parts.settle(9)
+  expect(log).toEqual([...Array.from({ length: count - 1 }, (_, i) => `${i + 2}`), '99'])
+})

@@ -95,8 +95,8 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/confirm-covers-a-later-batch',
     file: 'packages/broker/src/pending-parts.ts',
-    original: 'isSameTracker && this.#sequences.at(last) === sequence',
-    faulty: 'isSameTracker',
+    original: ' && lastSequence === sequence',
+    faulty: '',
     test: 'packages/stream-protocol/src/streams/publishers.test.ts',
   },
   {

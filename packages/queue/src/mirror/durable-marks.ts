@@ -1,12 +1,17 @@
 /**
  * Translates the log's synced sequence into a queue's durable index, using one (sequence, index) mark per turn. A
  * message that needs no sync becomes durable together with the messages before it.
+ *
+ * The oldest mark has fields of its own. Most queues have only one, and a ring would cost each of them cache misses.
  */
-import { NumberRing } from '@warren/kernel'
+import { asSmallInteger, NumberRing } from '@warren/kernel'
 
 export class DurableMarks {
-  readonly #sequences = new NumberRing()
-  readonly #indexes = new NumberRing()
+  #size = 0
+  #oldestSequence = 0
+  #oldestIndex = 0
+  /** The sequence and the index of each further mark, alternating. */
+  #later: NumberRing | undefined = undefined
   #reached = 0
 
   /** Every message up to this index is as durable as it needs to be. */
@@ -15,21 +20,31 @@ export class DurableMarks {
   }
 
   get isEmpty(): boolean {
-    return this.#sequences.size === 0
+    return this.#size === 0
   }
 
   /** Records that `index` is durable once the log has synced `sequence`. Neither value may decrease between calls. */
   mark(sequence: number, index: number): void {
-    this.#sequences.push(sequence)
-    this.#indexes.push(index)
+    if (this.#size === 0) {
+      this.#oldestSequence = sequence
+      this.#oldestIndex = index
+    } else {
+      this.#later ??= new NumberRing()
+      this.#later.push(sequence)
+      this.#later.push(index)
+    }
+    this.#size += 1
   }
 
   /** Reports that the log has synced `upTo`. Returns true if the durable index advanced. */
   durable(upTo: number): boolean {
     const before = this.#reached
-    while (this.#sequences.size > 0 && this.#sequences.at(0) <= upTo) {
-      this.#sequences.shift()
-      this.#reached = this.#indexes.shift()
+    while (this.#size > 0 && this.#oldestSequence <= upTo) {
+      this.#reached = this.#oldestIndex
+      this.#size -= 1
+      if (this.#size === 0 || this.#later === undefined) break
+      this.#oldestSequence = asSmallInteger(this.#later.shift())
+      this.#oldestIndex = this.#later.shift()
     }
     return this.#reached > before
   }

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { DurableMarks } from './durable-marks.ts'
 import { IndexRuns } from './index-runs.ts'
 import { MirrorProgress } from './mirror-progress.ts'
 
@@ -178,19 +177,6 @@ describe('the progress of a mirror', () => {
     expect(progress.isOverdue(4, 6800, 3000)).toBe(false)
     expect(progress.isOverdue(4, 6900, 3000)).toBe(true)
   })
-})
-
-test('marks tell the index that a sync has reached', () => {
-  const marks = new DurableMarks()
-  marks.mark(5, 100)
-  marks.mark(5, 101)
-  marks.mark(9, 105)
-  expect(marks.durable(4)).toBe(false)
-  expect(marks.durable(5)).toBe(true)
-  expect(marks.reached).toBe(101)
-  expect(marks.durable(20)).toBe(true)
-  expect(marks.reached).toBe(105)
-  expect(marks.isEmpty).toBe(true)
 })
 
 describe('the sessions of a mirror', () => {

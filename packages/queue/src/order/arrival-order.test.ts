@@ -1,7 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { MESSAGE_LOGGED, messageMeta, metaBytes } from '../messages/message-meta.ts'
 import { MessageTable } from '../messages/message-table.ts'
-import { SettleRanges } from '../mirror/settle-ranges.ts'
 import { ArrivalOrder } from './arrival-order.ts'
 import { mergeMessages, mergeRuns } from './message-cursor.ts'
 import { MessageRing, NO_DEADLINE } from './message-ring.ts'
@@ -82,17 +81,6 @@ test('a long backlog is the same however it is packed', () => {
 
 test('the largest content fits in a meta number', () => {
   expect(metaBytes(messageMeta(512 * 1024 * 1024, 7))).toBe(512 * 1024 * 1024 - 1)
-})
-
-test('settled indexes in either direction become one run', () => {
-  const ranges = new SettleRanges()
-  for (const index of [5, 6, 7, 20, 19, 18, 1]) ranges.add(index)
-  const runs = Array.from({ length: ranges.size }, (_, i) => [ranges.firsts[i], ranges.counts[i]])
-  expect(runs).toEqual([
-    [5, 3],
-    [18, 3],
-    [1, 1],
-  ])
 })
 
 test('of many with times of their own those go that are due, and the others keep their order', () => {

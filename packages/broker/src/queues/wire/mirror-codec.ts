@@ -118,9 +118,10 @@ export function writeMirrorRuns(
   at += beforeBytes
   writeU32(buffer, at, runs.size)
   at += 4
-  for (let i = 0; i < runs.size; i += 1) {
-    writeU64(buffer, at, runs.firsts[i] as number) // i < size.
-    writeU32(buffer, at + 8, runs.counts[i] as number)
+  const { firsts, counts, size } = runs
+  for (let i = 0; i < size; i += 1) {
+    writeU64(buffer, at, firsts[i] as number) // i < size.
+    writeU32(buffer, at + 8, counts[i] as number)
     at += RUN_BYTES
   }
   writer.end()

@@ -95,9 +95,10 @@ export function writeSettled(ranges: SettleRanges, isFailed: boolean, writer: Ba
 export function writeRanges(ranges: SettleRanges, from: number, to: number, buffer: Buffer, start: number): void {
   writeU32(buffer, start, to - from)
   let at = start + RANGES_HEADER_BYTES
+  const { firsts, counts } = ranges
   for (let i = from; i < to; i += 1) {
-    writeU64(buffer, at, ranges.firsts[i] as number) // i < ranges.size.
-    writeU32(buffer, at + 8, ranges.counts[i] as number)
+    writeU64(buffer, at, firsts[i] as number) // i < ranges.size.
+    writeU32(buffer, at + 8, counts[i] as number)
     at += RANGE_BYTES
   }
 }
