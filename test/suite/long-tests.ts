@@ -129,6 +129,7 @@ export const LONG: readonly string[] = [
   'packages/model/src/apply/mirroring.test.ts',
   'packages/model/src/apply/succession.test.ts',
   'packages/model/src/definition-growth.test.ts',
+  'packages/model/src/history/small-uids.test.ts',
   'packages/model/src/merge-definition.test.ts',
   'packages/model/src/routing/matchers/topic-matcher.test.ts',
   'packages/model/src/routing/router.test.ts',

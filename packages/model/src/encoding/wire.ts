@@ -1,5 +1,6 @@
 /** Conversions between protobuf values and model values. */
 import { ByteWriter, decodeTable, EMPTY_TABLE, encodeTable, type FieldTable } from '@warren/codec'
+import { asSmallInteger } from '@warren/kernel'
 import protobuf from 'protobufjs/minimal.js'
 import type { warren } from '../generated/metadata.js'
 import { SharedTables } from './shared-tables.ts'
@@ -35,7 +36,7 @@ export function embedded<Name extends keyof Messages>(message: Written<Name> | n
 export function wireInteger(value: WireNumber): number {
   const integer = typeof value === 'number' ? value : value.toNumber()
   if (!Number.isSafeInteger(integer)) throw new MalformedError('a number is out of range')
-  return integer
+  return asSmallInteger(integer)
 }
 
 /**

@@ -10,7 +10,7 @@
  *
  * ERA-4 The ids of era 0 are those of all releases, and are below every id of a later era.
  */
-import type { Lineage, QueueUid, Random } from '@warren/kernel'
+import { asSmallInteger, type Lineage, type QueueUid, type Random } from '@warren/kernel'
 import type { LineageRecord } from '../schema/record.ts'
 import { ERA_INDEXES, eraOf, eraTagsOf, FOUNDING_LINEAGE, type LineageStart } from './eras.ts'
 
@@ -50,7 +50,7 @@ export function queueUid(history: History, index: number): QueueUid {
 
 /** The id of the entry at `index` in the history's current lineage. */
 export function begunAt({ lineage, lineages }: History, index: number): number {
-  if (eraOf(index) === 0) return lineage * ERA_INDEXES + index
+  if (eraOf(index) === 0) return asSmallInteger(lineage * ERA_INDEXES + index)
   return FIRST_TAGGED_ID + eraTagsOf(lineages, index).currentTag * ERA_INDEXES + (index % ERA_INDEXES)
 }
 
