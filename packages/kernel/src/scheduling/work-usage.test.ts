@@ -37,3 +37,12 @@ test('only the total of a deleted vhost is forgotten when its work has faded', (
 
   expect(Object.fromEntries(usage.totalByVhost)).toEqual({ '': 1, existing: 1 })
 })
+
+test('each vhost gets the work of its own sources, in whatever order they have worked', () => {
+  const usage = new WorkUsage()
+  for (const [at, vhost] of ['a', 'a', 'b', '', 'a', 'b', 'b'].entries()) usage.add(sourceIn(vhost), 2 ** at)
+
+  usage.collect()
+  expect(Object.fromEntries(usage.totalByVhost)).toEqual({ a: 1 + 2 + 16, b: 4 + 32 + 64, '': 8 })
+  expect(usage.recentByVhost).toEqual(usage.totalByVhost)
+})

@@ -36,13 +36,20 @@ export class WorkUsage {
   collect(): void {
     const sources = this.#unsampled
     this.#unsampled = []
-    for (const source of sources) {
+    let vhostUnits = 0
+    for (let i = 0; i < sources.length; i += 1) {
+      const source = sources[i] as WorkSource // i < length.
       const units = source.unsampledUnits
       source.unsampledUnits = 0
-      addTo(this.totalByVhost, source.vhost, units)
-      addTo(this.recentByVhost, source.vhost, units)
       addTo(this.recentBySource, source, units)
       this.onCollected?.(source, units)
+
+      // Consecutive sources usually belong to one vhost.
+      vhostUnits += units
+      if (sources[i + 1]?.vhost === source.vhost) continue
+      addTo(this.totalByVhost, source.vhost, vhostUnits)
+      addTo(this.recentByVhost, source.vhost, vhostUnits)
+      vhostUnits = 0
     }
   }
 
