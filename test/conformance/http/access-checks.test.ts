@@ -107,6 +107,7 @@ function send(user: string, request: string, body?: unknown) {
 test.each<[user: string, request: string, body?: unknown]>([
   ['untagged', 'GET /queues/missing'],
   ['ann', 'GET /users'],
+  ['ann', 'GET /auth/hash_password/secret'], // Unlike an action's route, this one has no second check of the tag.
   ['untagged', 'POST /login', 'username=untagged&password=untagged'],
   ['ann', 'GET /queues/secret'],
   ['ann', 'PUT /queues/v/newWR', {}],
