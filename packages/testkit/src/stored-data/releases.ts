@@ -14,6 +14,7 @@ export const RELEASES = [
   { version: '0.5.0', commit: '5ac65c47b' },
   { version: '0.5.1', commit: 'aa00bb553' },
   { version: '0.6.0', commit: 'a784f29b8' },
+  { version: '0.6.1', commit: 'a8fd45814' },
 ] as const satisfies readonly Release[]
 
 export const FIRST_RELEASE: Release = RELEASES[0]
