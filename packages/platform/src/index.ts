@@ -1,6 +1,5 @@
 /** Node.js adapters: clock, disk, TLS, HTTP client, logging, heap and resources. */
 
-export { cgroupMemoryLimitBytes } from './cgroup-limits.ts'
 export { decompress } from './compression/decompress.ts'
 export { diskAdvice, errorWithAdvice, withPath } from './disk/disk-errors.ts'
 export { MemoryDisk } from './disk/memory-disk.ts'
@@ -25,6 +24,7 @@ export { freeDiskSpace } from './resources/free-disk-space.ts'
 export { LoopMonitor } from './resources/loop-monitor.ts'
 export { memoryUsage, residentBytes } from './resources/process-memory.ts'
 export { enlargeThreadPool, poolThreads } from './resources/thread-pool.ts'
+export { TotalMemory } from './resources/total-memory.ts'
 export { accepts, NETWORK_ERRORS, openWhenFree, resolves } from './sockets/ports.ts'
 export { type NameService, SystemNames } from './sockets/system-names.ts'
 export { openUnixSocket, UNIX_PREFIX } from './sockets/unix-sockets.ts'

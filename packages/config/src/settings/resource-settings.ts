@@ -65,7 +65,11 @@ export interface ResourceLimits {
   /** The total memory, if the configuration overrides the detected size. */
   readonly memoryAvailable?: number | undefined
   readonly diskFreeBytesMin: number
+  /** The multiple of the total memory that gave `diskFreeBytesMin`, unless that is absolute. */
+  readonly diskFreeRelative?: number | undefined
   readonly messageMemoryBytes: number
+  /** Whether `messageMemoryBytes` was derived from the watermark, and so follows it. */
+  readonly isMessageMemoryDerived: boolean
 }
 
 /** `memoryBytes`: the memory of the machine or container, which `nodeCount` nodes share. */
@@ -79,6 +83,8 @@ export function resourceLimitsOf(values: ResourceValues, memoryBytes: number, no
     memoryAvailable,
     diskFreeBytesMin:
       diskFreeAbsolute ?? (diskFreeRelative === undefined ? DISK_FREE_BYTES_MIN : relativeToMemory(diskFreeRelative)),
+    diskFreeRelative: diskFreeAbsolute === undefined ? diskFreeRelative : undefined,
+    isMessageMemoryDerived: messageMemory === undefined,
     messageMemoryBytes:
       messageMemory === undefined
         ? defaultMessageMemory(watermark / nodeCount)
@@ -95,7 +101,8 @@ export function relativeWatermarkBytes(share: number, memoryBytes: number): numb
   return Math.floor(Math.max(share * memoryBytes, bytesMin))
 }
 
-function defaultMessageMemory(watermarkBytes: number): number {
+/** The default of `message_memory_limit` for a node with this watermark. */
+export function defaultMessageMemory(watermarkBytes: number): number {
   const bytes = Math.floor(watermarkBytes * MESSAGE_MEMORY_SHARE)
   return Math.min(MESSAGE_MEMORY_BYTES_MAX, Math.max(MESSAGE_MEMORY_BYTES_MIN, bytes))
 }

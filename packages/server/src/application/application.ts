@@ -6,7 +6,7 @@
 import type { openBackends } from '@warren/auth-backends'
 import type { OwnVitals, ProposalFilter } from '@warren/cluster'
 import { SettingsComparison } from '@warren/cluster'
-import type { Config } from '@warren/config'
+import { type Config, defaultMessageMemory } from '@warren/config'
 import { present, type Result, type Scheduler } from '@warren/kernel'
 import { MqttService } from '@warren/mqtt-state'
 import {
@@ -202,7 +202,11 @@ function openServices(
   routes.forget = () => broker.directory.changed()
   const stores = storesOf(messageLog, streams, raft)
   const vhosts = new VhostPressure({ broker, metadata, clock: NODE_CLOCK, log })
-  const resources = new ResourceMonitor({ limits, broker, stores, others: otherNodes(metadata, self.id), vhosts, log })
+  const watermarkChanged = (bytes: number): void => {
+    if (config.isMessageMemoryDerived) messageLog.paging.setMemoryBytes(defaultMessageMemory(bytes))
+  }
+  const others = otherNodes(metadata, self.id)
+  const resources = new ResourceMonitor({ limits, broker, stores, others, watermarkChanged, vhosts, log })
   onStop('resource monitor', () => resources.stop())
   metadata.onEvents(() => resources.checkMetadataSpace())
   broker.hasOwnMemoryAlarm = () => resources.alarms.includes('memory')

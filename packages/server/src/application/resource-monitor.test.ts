@@ -1,6 +1,6 @@
 import { tmpdir, totalmem } from 'node:os'
 import { SILENT_LOG } from '@warren/kernel'
-import { cgroupMemoryLimitBytes, collectGarbage } from '@warren/platform'
+import { collectGarbage, TotalMemory } from '@warren/platform'
 import { SEGMENT_BYTES } from '@warren/storage'
 import { afterEach, expect, test, vi } from 'vitest'
 import {
@@ -237,7 +237,7 @@ test('the other nodes are told at once of an alarm here, and of its end', async 
 
 test("the relative watermark is a share of the cgroup's limit, and not of its reservation", () => {
   vi.spyOn(process, 'constrainedMemory').mockReturnValue(128 * MIB) // Node.js reports the lower of the two.
-  const totalBytes = Math.min(totalmem(), cgroupMemoryLimitBytes())
+  const totalBytes = new TotalMemory().bytes
   expect(memoryLimitBytes({ ...PLENTY, memoryRelative: 0.8 })).toBe(Math.floor(0.8 * totalBytes))
 })
 
@@ -250,6 +250,36 @@ test.each([
   const log = { ...SILENT_LOG, warn: (text) => lines.push(text), error: (text) => lines.push(text) }
   logScarceMemory({ ...PLENTY, memoryAbsolute: watermarkMib * MIB }, log, totalMib * MIB)
   expect(lines).toEqual(expected)
+})
+
+test("the watermark and all that is derived from it follow the container's limit, up and down", () => {
+  const total = vi.spyOn(TotalMemory.prototype, 'bytes', 'get').mockReturnValue(1000 * MIB)
+  const [shares, derived, warnings] = [[], [], []]
+  const limits = { ...PLENTY, memoryRelative: 0.4 }
+  const monitor = new ResourceMonitor({
+    limits,
+    broker: { ...DEAF, setWatermark: (bytes) => shares.push(bytes / MIB) },
+    stores: NO_MESSAGES,
+    watermarkChanged: (bytes) => derived.push(bytes / MIB),
+    heapBytesMax: 2000 * MIB,
+    collect: () => {},
+    log: { ...SILENT_LOG, warn: (text) => warnings.push(text) },
+  })
+  for (const totalMib of [4000, 4000, 500, 10_000]) {
+    total.mockReturnValue(totalMib * MIB)
+    void monitor.sample()
+  }
+  limits.memoryRelative = 0
+  void monitor.sample()
+  monitor.stop()
+
+  expect(shares, 'the shares stay within the heap').toEqual([400, 1600, 1600, 200, 2000, 0])
+  expect(derived, 'a watermark that only blocks publishers is left out').toEqual([400, 1600, 200, 4000])
+  expect(warnings.filter((text) => text.includes('restart the node'))).toHaveLength(1)
+})
+
+test('a relative watermark is a share of total_memory_available_override_value', () => {
+  expect(memoryLimitBytes({ ...PLENTY, memoryRelative: 0.5, memoryAvailable: 1000 * MIB })).toBe(500 * MIB)
 })
 
 test('the absolute watermark takes the place of the relative one', () => {

@@ -8,18 +8,17 @@
  * the next start would no longer fit into the machine's memory, even if the node is below its watermark.
  */
 
-import { totalmem } from 'node:os'
 import type { Alarm, MetadataService, OwnVitals, VhostAlarm } from '@warren/cluster'
 import { type Config, relativeWatermarkBytes } from '@warren/config'
 import { type Log, type NodeId, SILENT_LOG } from '@warren/kernel'
 import {
-  cgroupMemoryLimitBytes,
   collectGarbage,
   freeDiskSpace,
   heapLimitBytes,
   memoryUsage,
   oldHeapBytes,
   residentBytes,
+  TotalMemory,
 } from '@warren/platform'
 import type { Broker, RaisedVhostAlarm, VhostPressure } from '@warren/session'
 import { SEGMENT_BYTES } from '@warren/storage'
@@ -100,6 +99,8 @@ interface ResourceMonitorOptions {
   readonly broker: Pick<Broker, 'setAlarm' | 'setWatermark'>
   readonly stores: Stores
   readonly others?: OtherNodes
+  /** Receives the first watermark and each change of it, except one that only serves to block publishers. */
+  readonly watermarkChanged?: (bytes: number) => void
   /** If absent, only the node's alarms block publishers. */
   readonly vhosts?: VhostPressure
   readonly log?: Log
@@ -108,8 +109,8 @@ interface ResourceMonitorOptions {
   readonly collect?: () => void
 }
 
-/** Read once, like RabbitMQ does: the walk through the parent cgroups is too slow for every sample. */
-const CGROUP_LIMIT_BYTES = cgroupMemoryLimitBytes()
+/** All nodes of a process have the same limit. */
+const TOTAL_MEMORY = new TotalMemory()
 
 const KINDS = ['memory', 'disk'] as const
 const NO_OTHERS: OtherNodes = { alarms: () => new Set(), vhostAlarms: () => [], tell: () => {} }
@@ -122,6 +123,8 @@ export class ResourceMonitor {
   readonly #others: OtherNodes
   readonly #vhosts: VhostPressure | undefined
   readonly #log: Log
+  readonly #watermarkChanged: (bytes: number) => void
+  #watermarkBytes: number | undefined = undefined
   /** The alarms with their start times, in milliseconds since 1970. */
   readonly #raised = new Map<Alarm, number>()
   readonly #blocking = new Set<Alarm>()
@@ -153,6 +156,7 @@ export class ResourceMonitor {
     broker,
     stores,
     others = NO_OTHERS,
+    watermarkChanged = () => {},
     vhosts,
     log = SILENT_LOG,
     heapBytesMax = heapLimitBytes(),
@@ -164,6 +168,7 @@ export class ResourceMonitor {
     this.#broker = broker
     this.#stores = stores
     this.#others = others
+    this.#watermarkChanged = watermarkChanged
     this.#vhosts = vhosts
     this.#log = log
     this.#timer = setInterval(() => this.#periodEnded(), SAMPLE_MS)
@@ -205,7 +210,7 @@ export class ResourceMonitor {
   sample(): Promise<void> {
     const watermarkBytes = memoryLimitBytes(this.#limits)
     const heapAlarmBytes = this.#heapBytesMax * HEAP_ALARM_SHARE
-    this.#broker.setWatermark(Math.min(watermarkBytes, this.#heapBytesMax))
+    this.#applyWatermark(watermarkBytes)
     this.#checkHeap(watermarkBytes < WATERMARK_BYTES_MIN ? heapAlarmBytes : Math.min(heapAlarmBytes, watermarkBytes))
     this.#checkMemory(watermarkBytes, heapAlarmBytes)
     this.#blockAll()
@@ -243,6 +248,25 @@ export class ResourceMonitor {
     const isShort = this.#raised.size > 0 || isVhostShort || this.#stores.isDiskFull
     if (isIdle && !isShort && this.#periods % IDLE_PERIODS !== 0) this.#blockAll()
     else void this.sample()
+  }
+
+  /** The watermark changes with the container's limit, with an operator's command and with the size of a node group. */
+  #applyWatermark(bytes: number): void {
+    const previousBytes = this.#watermarkBytes
+    this.#watermarkBytes = bytes
+    this.#broker.setWatermark(Math.min(bytes, this.#heapBytesMax))
+    if (bytes === previousBytes) return
+    if (bytes >= WATERMARK_BYTES_MIN) this.#watermarkChanged(bytes)
+    if (previousBytes === undefined) return
+
+    this.#log.info('memory high watermark changed', { watermarkBytes: bytes, totalBytes: memoryBytes() })
+    if (bytes > this.#heapBytesMax) {
+      const fields = { watermarkBytes: bytes, heapLimitBytes: this.#heapBytesMax }
+      this.#log.warn(
+        'memory high watermark exceeds the JavaScript heap limit: restart the node to use all of it',
+        fields,
+      )
+    }
   }
 
   /** Garbage should not count, so it is collected first, as often as the node can afford. */
@@ -427,8 +451,10 @@ function usedBytes(): number {
 }
 
 /** The resident size at which publishers are blocked. */
-export function memoryLimitBytes({ memoryAbsolute, memoryRelative, nodesPerMachine = 1 }: ResourceLimits): number {
-  return Math.floor((memoryAbsolute ?? relativeWatermarkBytes(memoryRelative, memoryBytes())) / nodesPerMachine)
+export function memoryLimitBytes(limits: ResourceLimits): number {
+  const { memoryAbsolute, memoryRelative, memoryAvailable, nodesPerMachine = 1 } = limits
+  const bytes = memoryAbsolute ?? relativeWatermarkBytes(memoryRelative, memoryAvailable ?? memoryBytes())
+  return Math.floor(bytes / nodesPerMachine)
 }
 
 /** Says at the start what the node needs, if its publishers will soon be blocked or the kernel may kill it. */
@@ -453,9 +479,13 @@ export function diskFreeLimitBytes({
   return Math.max(diskFreeBytesMin, nodesPerMachine * SEGMENT_BYTES + DISK_MARGIN_BYTES)
 }
 
-/** The memory of the machine, or the cgroup limit if that is lower: beyond it the kernel kills the process. */
+/** The memory of the machine or container, as it was at most a second ago. */
 export function memoryBytes(): number {
-  return Math.min(totalmem(), CGROUP_LIMIT_BYTES)
+  return TOTAL_MEMORY.bytes
+}
+
+export function rereadMemoryBytes(): void {
+  TOTAL_MEMORY.read()
 }
 
 /** Undefined while a reset wipes the directory, or if the file system does not report its free space. */

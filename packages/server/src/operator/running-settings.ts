@@ -3,13 +3,12 @@
 import { type Config, passwordProblem } from '@warren/config'
 import type { Amount, LogLevelName, NodeSettings } from '@warren/operations'
 import { collectGarbage, type LogControl } from '@warren/platform'
-import { memoryBytes, type ResourceLimits } from '../application/resource-monitor.ts'
+import { memoryBytes, type ResourceLimits, rereadMemoryBytes } from '../application/resource-monitor.ts'
 import { EnabledPlugins } from '../settings/enabled-plugins.ts'
 
 export class RunningSettings implements NodeSettings, ResourceLimits {
   memoryRelative: number
   memoryAbsolute: number | undefined
-  diskFreeBytesMin: number
   readonly memoryAvailable: number | undefined
   /** The number of nodes that share the watermark. It includes surplus nodes until they are removed. */
   nodesPerMachine: number
@@ -21,12 +20,16 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
   readonly partitionHandling: NodeSettings['partitionHandling']
   readonly passwordProblem: NodeSettings['passwordProblem']
   readonly #log: LogControl
+  #diskFreeLimit: Amount
 
   constructor(config: Config, log: LogControl) {
     this.memoryRelative = config.memoryRelative
     this.memoryAbsolute = config.memoryAbsolute
     this.memoryAvailable = config.memoryAvailable
-    this.diskFreeBytesMin = config.diskFreeBytesMin
+    this.#diskFreeLimit =
+      config.diskFreeRelative === undefined
+        ? { kind: 'absolute', bytes: config.diskFreeBytesMin }
+        : { kind: 'relative', factor: config.diskFreeRelative }
     this.nodesPerMachine = config.nodesPerMachine
     this.plugins = new EnabledPlugins(config)
     this.dataDirectory = config.dataDirectory
@@ -38,19 +41,28 @@ export class RunningSettings implements NodeSettings, ResourceLimits {
     this.#log = log
   }
 
+  get diskFreeBytesMin(): number {
+    const limit = this.#diskFreeLimit
+    return limit.kind === 'absolute' ? limit.bytes : Math.floor(limit.factor * (this.memoryAvailable ?? memoryBytes()))
+  }
+
   /** The present values of the settings that can change, for an additional node that starts later. */
   get current(): Partial<Config> {
     const { memoryRelative, memoryAbsolute, diskFreeBytesMin, nodesPerMachine } = this
-    return { memoryRelative, memoryAbsolute, diskFreeBytesMin, nodesPerMachine, ...this.plugins.current }
+    const diskFreeRelative = this.#diskFreeLimit.kind === 'relative' ? this.#diskFreeLimit.factor : undefined
+    const limits = { memoryRelative, memoryAbsolute, diskFreeBytesMin, diskFreeRelative }
+    return { ...limits, nodesPerMachine, ...this.plugins.current }
   }
 
+  /** As in RabbitMQ, this also reads the total memory again. */
   setMemoryLimit(amount: Amount): void {
+    rereadMemoryBytes()
     this.memoryAbsolute = amount.kind === 'absolute' ? amount.bytes : undefined
     if (amount.kind === 'relative') this.memoryRelative = amount.factor
   }
 
   setDiskFreeLimit(amount: Amount): void {
-    this.diskFreeBytesMin = amount.kind === 'absolute' ? amount.bytes : Math.floor(amount.factor * memoryBytes())
+    this.#diskFreeLimit = amount
   }
 
   setLogLevel(level: LogLevelName): void {

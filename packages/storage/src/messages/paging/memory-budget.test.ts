@@ -112,3 +112,10 @@ test.each<[string, Partial<Page>, boolean]>([
   budget.pageOutIfOnDisk(Object.assign(pages[0], state))
   expect(inMemory()).toEqual(isPagedOut ? [] : [1])
 })
+
+test('a budget that is lowered pages out the excess', () => {
+  const { budget, inMemory } = setUp(5, 5)
+  budget.bytes = 2 * PAGE_BYTES
+  budget.step()
+  expect(inMemory()).toEqual([4, 5])
+})

@@ -23,32 +23,28 @@ const IDLE_SHARE = 1 / 8
 const SPILL_PAGES_MAX = 8
 
 export class MemoryBudget {
+  bytes: number
   readonly #pages: PageStore
   readonly #spill: SpillFiles
-  readonly #bytes: number
   #hand: MapIterator<Page> | undefined = undefined
 
   constructor(pages: PageStore, spill: SpillFiles, bytes: number) {
     this.#pages = pages
     this.#spill = spill
-    this.#bytes = bytes
-  }
-
-  get bytes(): number {
-    return this.#bytes
+    this.bytes = bytes
   }
 
   /** Call about once a second. Gradually evicts idle pages, so that an idle node uses little memory. */
   maintain(): void {
     for (const page of this.#pages.all()) if (page.awaited > 0) page.awaited -= 1
     // The remains of a backlog are scattered over its slabs and would prevent all of them from being freed.
-    const idleBytes = this.#bytes * IDLE_SHARE
+    const idleBytes = this.bytes * IDLE_SHARE
     const isScattered = this.#pages.bytes > idleBytes + this.#pages.slabBytes
     this.step(isScattered ? 0 : idleBytes, IDLE_LIMITS.pages, IDLE_LIMITS.messages)
   }
 
   /** Cheap while usage is within the budget. */
-  step(bytes = this.#bytes, evictionsMax = EVICTIONS_MAX, messagesMax = Number.POSITIVE_INFINITY): void {
+  step(bytes = this.bytes, evictionsMax = EVICTIONS_MAX, messagesMax = Number.POSITIVE_INFINITY): void {
     const pages = this.#pages
     const spill: Page[] = []
     let left = evictionsMax

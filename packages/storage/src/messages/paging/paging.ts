@@ -44,7 +44,6 @@ export class Paging {
   readonly #messageReader: StoredMessageReader
   readonly #spill: SpillFiles
   readonly #budget: MemoryBudget
-  readonly #aheadMax: number
   readonly #scans = new ScanDetector()
   /** The readers that read ahead. Cleared about once a second. */
   #readers = new Set<object>()
@@ -57,7 +56,11 @@ export class Paging {
     this.#messageReader = new StoredMessageReader(memory, this.#reader)
     this.#spill = new SpillFiles({ files, written: (page) => memory.written(page), onFailure })
     this.#budget = new MemoryBudget(memory.pages, this.#spill, memoryBytes)
-    this.#aheadMax = Math.min(READ_AHEAD_PAGES_MAX, Math.floor((memoryBytes * AHEAD_SHARE) / memory.pages.pageBytes))
+  }
+
+  /** Changes the budget. The following steps page out any excess. */
+  setMemoryBytes(bytes: number): void {
+    this.#budget.bytes = bytes
   }
 
   /** Whether any page read is queued or in progress. */
@@ -169,7 +172,8 @@ export class Paging {
   /** The number of pages that may be read ahead for `reader`. */
   #share(reader: object): number {
     this.#readers.add(reader)
-    return Math.floor(this.#aheadMax / Math.max(this.#readers.size, this.#readersBefore))
+    const budgetPages = Math.floor((this.#budget.bytes * AHEAD_SHARE) / this.#memory.pages.pageBytes)
+    return Math.floor(Math.min(READ_AHEAD_PAGES_MAX, budgetPages) / Math.max(this.#readers.size, this.#readersBefore))
   }
 
   #readFollowing(page: number, pagesMax: number): void {
