@@ -258,10 +258,11 @@ export class ScriptedNode {
   }
 
   /** Answers the oldest request of a type, optionally as another node. Without a value, the request times out. */
-  answer(type: Named, value: unknown, from?: string) {
+  answer(type: Named, value: unknown, from?: string | ReturnType<typeof peerOf>) {
     const { wrap, to } = present(this.pending(type)[0])
+    const sender = typeof from === 'object' ? from : peerOf(from ?? to)
     if (value === undefined) this.respond(type, fail({ kind: 'timeout', text: 'no response' }))
-    else this.respond(type, ok(wrap(encodeJson(value), peerOf(from ?? to))))
+    else this.respond(type, ok(wrap(encodeJson(value), sender)))
   }
 
   respond(type: Named, response: Result<unknown, unknown>) {

@@ -128,17 +128,24 @@ test.each([
 })
 
 test.each([
-  ['a primary node is refused', {}, [fail({ kind: 'inconsistentCluster', remote: 'rabbit@y' })]],
+  ['a primary node is refused', {}, [fail({ kind: 'inconsistentCluster', remote: 'rabbit@c' })]],
   ['a standby member starts', AS_STANDBY, STARTED],
   ['a node replays its log first', { replica: { appliedIndex: 9 } }, []],
   ['a sole voter applies its members first', { raft: { ...voters('a', 'bc').raft, configurationIndex: 11 } }, []],
   ['the only primary node is not refused', { members: { b: STANDBY, c: STANDBY } }, []],
 ])('if all peers were replaced, %s', (_, change, expected) => {
   const { node, results } = starting([change])
-  node.answer(MEMBERSHIP, NOT_LISTED, 'x')
-  node.answer(MEMBERSHIP, NOT_LISTED, 'y')
+  node.answer(MEMBERSHIP, NOT_LISTED, { ...peerOf('b'), id: 'x' })
+  node.answer(MEMBERSHIP, NOT_LISTED, { ...peerOf('c'), id: 'y' })
 
   expect(results).toEqual(expected)
+})
+
+test('a renamed peer is recognised by its id (STARTUP-1)', () => {
+  const { node, results } = starting()
+  node.answer(MEMBERSHIP, NOT_LISTED, { ...peerOf('b'), name: 'rabbit@new' })
+
+  expect(results).toEqual([fail({ kind: 'inconsistentCluster', remote: 'rabbit@new' })])
 })
 
 test.each([

@@ -62,3 +62,21 @@ test('a reset asks the cluster, not a former member that runs on its own', () =>
   expect(c.leave()).toEqual({ ok: true, value: undefined })
   expect([...a.service.metadata.members()].map(({ name }) => name)).not.toContain('rabbit@c')
 })
+
+test('a node of another name at the address of the only peer does not end the start (STARTUP-1)', () => {
+  const cluster = new TestCluster()
+  const [a, b] = cluster.running('a', 'b') as Three
+  for (const node of [a, b]) node.crash()
+  for (const { service } of [a, b]) service.stop(() => undefined) // Their timers would still write to the disks.
+  const stranger = cluster.add('billing')
+  Object.assign(stranger, { port: b.peer.clusterPort })
+  stranger.found()
+  const started = a.boot()
+  cluster.run(5_000)
+  expect(started(), 'the node waits').toBeUndefined()
+
+  stranger.crash()
+  b.boot()
+  cluster.until(() => started() !== undefined, 'an outcome')
+  expect(started()).toEqual({ ok: true, value: undefined })
+})

@@ -5,6 +5,8 @@
  * A standby member needs only the entries that its own log records as committed (LEARNER-2). A primary node does not
  * wait for the answer of a standby member (LEARNER-4).
  *
+ * STARTUP-1 A node with another id at a peer's address is that peer after a reset only if it has the peer's name. Any other
+ * node has merely been given the address, as happens to pods, and cannot deny the membership.
  * PROMOTE-7 A primary node waits briefly for the standby members' heartbeats, because their site may have been promoted.
  */
 
@@ -46,7 +48,7 @@ export class StartUp {
   readonly #options: StartUpOptions
   readonly #deadline: Timer
   #askAgain: Timer | undefined = undefined
-  /** Peers whose address now belongs to a node that does not know this one, usually because the peer was reset. */
+  /** Peers whose address now belongs to a node of their name that does not know this one, usually after a reset. */
   readonly #replaced = new Set<NodeId>()
   /** The last such node that may speak for this cluster once all peers have been replaced. */
   #replacement: NodeName | undefined = undefined
@@ -133,7 +135,8 @@ export class StartUp {
       this.#unanswered.clear()
       this.#host.learned(answer.value.members)
     }
-    if (answer.value.kind !== 'stranger') return
+    const isUnrelated = from.id !== peer.id && from.name !== peer.name // STARTUP-1
+    if (answer.value.kind !== 'stranger' || isUnrelated) return
     // Only the member itself can speak for this cluster, unless all peers have been replaced.
     if (from.id !== peer.id) this.#replaced.add(peer.id)
     if (this.#host.isInOtherCluster(peer.id) && !this.#options.newContacts.has(peer.id)) return
