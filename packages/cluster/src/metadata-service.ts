@@ -488,7 +488,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   status(): ClusterStatus {
-    return clusterStatus(this.#host, this.#replica, this.#partition)
+    return clusterStatus(this.#host, this.#replica, this.#partition, this.#health)
   }
 
   get #isCutOff(): boolean {

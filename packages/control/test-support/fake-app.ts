@@ -36,8 +36,8 @@ import type { CarriedReport, ShovelStatus } from '@warren/shovel'
 import { fake } from '@warren/testkit/fakes'
 import { BACKGROUND_TIMERS } from '../../platform/src/node-clock.ts'
 
-export const NAMES = { a: 'rabbit@a' as NodeName, b: 'rabbit@b' as NodeName }
-export const IDS = { a: 'id-a' as NodeId, b: 'id-b' as NodeId }
+export const NAMES = { a: 'rabbit@a' as NodeName, b: 'rabbit@b' as NodeName, c: 'rabbit@c' as NodeName }
+export const IDS = { a: 'id-a' as NodeId, b: 'id-b' as NodeId, c: 'id-c' as NodeId }
 
 export const IDLE: QueueStatistics = {
   messagesReady: 0,
@@ -74,7 +74,7 @@ export class FakeApp implements AppControl {
   partitionList: ReturnType<AppControl['partitions']> = []
   quorumAdvice: string | undefined = undefined
   view(): ReturnType<AppControl['view']> {
-    return { leader: NAMES.a, reaches: [NAMES.a, NAMES.b], partition: null, way_out: null }
+    return { leader: NAMES.a, reaches: [NAMES.a, NAMES.b, NAMES.c], partition: null, way_out: null }
   }
   stopWaits = 0
   /** How the other node answers. */
@@ -98,6 +98,10 @@ export class FakeApp implements AppControl {
   async barrier(): Promise<Result<void, Unavailable>> {
     return this.unavailable === undefined ? ok(undefined) : fail(this.unavailable)
   }
+  ownFaults(): ReturnType<AppControl['ownFaults']> {
+    return { isDeclaredDown: false, diskFailure: undefined }
+  }
+
   health(): ReturnType<AppControl['health']> {
     return { state: 'healthy', part: undefined, isDemoted: false, syncMs: 0, oldestWriteMs: 0 }
   }

@@ -289,6 +289,12 @@ export class OperatorCluster {
     return fake({ node, app })
   }
 
+  #reachedBy(id: string): string[] {
+    const isReached = (member: { id: string; running: boolean }) =>
+      member.id === id || (member.running && !this.unreachable.has(member.id))
+    return [...this.metadata.allMembers()].filter(isReached).map(({ name }) => name)
+  }
+
   #newApp(id: string): Fake<Place['app']> {
     const none = () => []
     const nameOf = (uid: QueueUid) => this.metadata.queueByUid(uid)?.name ?? ''
@@ -300,7 +306,7 @@ export class OperatorCluster {
       propose: (command: Command) => this.#propose(command),
       askPeer: (peer: string, query: object) => this.#ask(peer, query),
       barrier: async () => ok(undefined),
-      view: () => ({ leader: 'rabbit@a', reaches: [`rabbit@${id}`], partition: null, way_out: null }),
+      view: () => ({ leader: 'rabbit@a', reaches: this.#reachedBy(id), partition: null, way_out: null }),
       timers: {
         after: (_delayMs: number, callback: () => void) => {
           const immediate = setImmediate(callback)
@@ -329,6 +335,7 @@ export class OperatorCluster {
       federationLinks: { list: none },
       ledQueues: none,
       partitions: none,
+      ownFaults: () => ({ isDeclaredDown: false, diskFailure: undefined }),
       health: () => ({ state: 'healthy', part: undefined, isDemoted: false, syncMs: 0, oldestWriteMs: 0 }),
       peerLateness: none,
       vhostAlarms: none,

@@ -3,6 +3,8 @@ import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
 const DEMOTION_TEST = 'packages/sim/src/rules/demotion.test.ts'
 const PROBE_TEST = 'packages/sim/src/rules/degraded-probe.test.ts'
+const HEALTH_TEST = 'packages/operations/src/cluster/health.test.ts'
+const START_TEST = 'packages/cluster/src/membership/start-up.test.ts'
 
 export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('demotion', 'packages/cluster/src/health/health-rules.ts', DEMOTION_TEST, {
@@ -37,6 +39,22 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
       'confirms-on-a-minority': ['isInherited && mayConfirm(after)', 'isInherited', 'LOGWAIT-1'],
     },
   ),
+  ...faultsIn('safe-stop', 'packages/operations/src/cluster/late-replicas.ts', HEALTH_TEST, {
+    'counts-a-replica-far-behind': ['(latest.get(uid)?.reached[node] ?? -1) < target', 'false', 'SAFESTOP-1'],
+    'follows-the-moving-end': [
+      'const target = first.get(uid)?.end',
+      'const target = latest.get(uid)?.end',
+      'SAFESTOP-1',
+    ],
+    'trusts-a-silent-leader': ['? !syncSet.includes(node) :', '? false :', 'SAFESTOP-2'],
+    'ignores-dormant-backlogs': ['totalBytes <= DORMANT_BYTES_MAX', 'true', 'SAFESTOP-3'],
+  }),
+  ...faultsIn('start', 'packages/cluster/src/membership/start-up.ts', START_TEST, {
+    'takes-a-stranger-for-a-peer': [' || isUnrelated) return', ') return', 'STARTUP-1'],
+  }),
+  ...faultsIn('readiness', 'packages/cluster/src/cluster-status.ts', 'packages/cluster/src/cluster-status.test.ts', {
+    'ignores-the-heartbeats': ['voters.filter(missesThisNode).length * 2 > voters.length', 'false'],
+  }),
   ...faultsIn(
     'replacement',
     'packages/cluster/src/replicas/member-replacement.ts',

@@ -68,6 +68,11 @@ export class HealthMeter {
     return this.#sample.hasOtherWork
   }
 
+  /** As in `DiskSample`. */
+  get writeFailure(): string | undefined {
+    return this.#sample.writeFailure
+  }
+
   tick(nowMs: number): void {
     const { disk, clock, tickMs } = this.#options
     const elapsedMs = nowMs - this.#sampledAtMs

@@ -56,6 +56,11 @@ export class HealthWatch {
     return canReach(node) ? vitals(node)?.health : undefined
   }
 
+  /** As in `DiskSample`, for this node's disk. */
+  get writeFailure(): string | undefined {
+    return this.#meter?.writeFailure
+  }
+
   received(report: HealthReport | undefined): void {
     if (report !== undefined) this.#receivedAtMs.set(report, this.#host.clock.nowMs())
   }

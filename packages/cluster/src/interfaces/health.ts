@@ -13,6 +13,8 @@ export interface DiskSample {
   readonly writtenAtMs: number
   /** Whether an operation without a usual duration, such as a preallocation, is unfinished. */
   readonly hasOtherWork: boolean
+  /** The error of the last probe, if it shows that the disk takes no writes. A full disk is no such failure. */
+  readonly writeFailure?: string | undefined
 }
 
 /** The port through which a node measures its data directory. */

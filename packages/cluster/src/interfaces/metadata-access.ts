@@ -68,6 +68,10 @@ export interface ClusterStatus {
   readonly lineage: Lineage
   /** Whether clients are refused until the cluster is reachable again. */
   readonly isPaused: boolean
+  /** Whether the cluster has declared this node down or unreachable, as far as this node can know. */
+  readonly isDeclaredDown: boolean
+  /** Why this node's disk takes no writes although it is not full, as on a read-only volume. */
+  readonly diskFailure: string | undefined
   /** The forced promotions of the lineage. */
   readonly promotions: number
   /** Whether the node serves clients although neither a majority nor another lineage is reachable (`ignore`). */

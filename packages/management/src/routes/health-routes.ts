@@ -231,7 +231,10 @@ function probe(summary: string, failureOf: Check): Resource {
   }
 }
 
-/** Stopped, starting, waiting for its definitions, paused by a partition or a switchover, in maintenance mode, degraded, or a standby. */
+/**
+ * Stopped, starting, waiting for its definitions, paused by a partition or a switchover, in maintenance mode, degraded,
+ * unable to write, declared down, or a standby.
+ */
 function notInService(node: NodeControl): JsonObject | undefined {
   if (node.appState === 'running' && node.awaited !== undefined) return { reason: `this node is ${node.awaited}` }
   if (node.groupProblem !== undefined) return { reason: node.groupProblem }

@@ -10,7 +10,7 @@ import { defineAction, seesVhost } from '../registry/action.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { type StandbyFacts, standbyFacts } from '../standby/standby-status.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
-import { type Degradation, degradationOf } from './degraded-nodes.ts'
+import { type Degradation, degradationOf, unusableNodes } from './degraded-nodes.ts'
 import { type FailureDomains, failureDomains } from './failure-domains.ts'
 
 export type ClusterMember = {
@@ -73,11 +73,12 @@ interface QueueCounts {
 export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => boolean): Promise<ClusterFacts> {
   const { metadata } = place.app
   const members = [...metadata.members()]
+  const unusable = unusableNodes(place.app)
   const warnings: string[] = []
   const [snapshots, { answers }, counts, report] = await Promise.all([
     snapshotsOf(place, warnings),
     runOnAllNodes(place, nodeView, {}),
-    countQueues(place.app, members),
+    countQueues(place.app, members, unusable),
     failureDomains(metadata, sees),
   ])
   const views = new Map(answers.map(({ member, value }) => [member.id, memberView(value)]))
@@ -95,7 +96,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
       const total = (key: keyof QueueCounts): number => group.reduce((sum, id) => sum + (counts.get(id)?.[key] ?? 0), 0)
       const [stopping, sessions] = [total('stopping'), total('sessions')]
       // Without a majority no node is declared down, so only those that respond count as running.
-      const remaining = disc.filter(({ id }) => !group.includes(id) && views.has(id)).length
+      const remaining = disc.filter(({ id }) => !group.includes(id) && views.has(id) && !unusable.includes(id)).length
       const isNeeded = disc.some(({ id, running }) => running && group.includes(id)) && remaining < majority
       return {
         name: member.name,
@@ -131,6 +132,7 @@ export const nodeView = defineAction({
 async function countQueues(
   { metadata }: AppControl,
   members: readonly MemberRecord[],
+  unusable: readonly NodeId[],
 ): Promise<ReadonlyMap<NodeId, QueueCounts>> {
   const counts = new Map(members.map(({ id }) => [id, { led: 0, mirrors: 0, inSync: 0, stopping: 0, sessions: 0 }]))
   await eachQueue(metadata, (queue) => {
@@ -148,8 +150,9 @@ async function countQueues(
     if (state !== 'running' || isBelowMinimum(queue) || queue.exclusiveOwner !== undefined) return
     if (ofLeader !== undefined && isUnreplicatedSession(queue) && syncSet.length <= 1) ofLeader.sessions += 1
     // A queue depends on a node that is its only in-sync replica, or without which too few replicas remain to confirm.
+    const usable = unusable.length === 0 ? syncSet : syncSet.filter((node) => !unusable.includes(node))
     for (const node of syncSet.length === 0 ? [leader] : syncSet) {
-      const left = syncSet.length - 1
+      const left = usable.length - (usable.includes(node) ? 1 : 0)
       const stops = (node === leader && left < 1) || left < replicasMin(queue)
       const ofNode = counts.get(node)
       if (stops && ofNode !== undefined) ofNode.stopping += 1

@@ -28,3 +28,12 @@ test.each([
   const { app, node } = withHealth(health)
   expect(degradationRefusal(app, node.id)).toEqual(refusal)
 })
+
+test.each([
+  ['has a read-only volume', { diskFailure: 'EROFS' }, 'cannot write'],
+  ['was declared down', { isDeclaredDown: true }, 'declared it down'],
+])('a node that %s is not ready', (_, faults, reason) => {
+  const { app, node } = new OperatorCluster()
+  app.ownFaults = () => faults
+  expect(degradationRefusal(app, node.id)).toContain(reason)
+})

@@ -22,6 +22,14 @@ export function degradationOf(app: App, id: NodeId): Degradation | undefined {
   return { state, part, demoted: isDemoted, sync_ms: Math.round(syncMs), oldest_write_ms: Math.round(oldestWriteMs) }
 }
 
+/** The running members that cannot store a message now. They stay in sync sets until a queue or the cluster notices. */
+export function unusableNodes(app: App & Pick<AppControl, 'view'>): readonly NodeId[] {
+  const { reaches } = app.view()
+  return [...app.metadata.members()]
+    .filter(({ id, name, running }) => running && (!reaches.includes(name) || app.health(id).state === 'hung'))
+    .map(({ id }) => id)
+}
+
 export function degradedNodes(app: App): readonly (readonly [MemberRecord['name'], Degradation])[] {
   return [...app.metadata.allMembers()].flatMap(({ id, name }) => {
     const degradation = degradationOf(app, id)
@@ -30,10 +38,14 @@ export function degradedNodes(app: App): readonly (readonly [MemberRecord['name'
 }
 
 /**
- * Why new clients should use another node, or undefined. Only a demotion proves that healthy nodes can serve instead. A
- * node that has recovered is ready at once, although its demotion lasts longer.
+ * Why new clients should use another node, or undefined. For a slow or hung node, only a demotion proves that healthy
+ * nodes can serve instead. A node that has recovered is ready at once, although its demotion lasts longer.
  */
-export function degradationRefusal(app: App, self: NodeId): string | undefined {
+export function degradationRefusal(app: App & Pick<AppControl, 'ownFaults'>, self: NodeId): string | undefined {
+  const { isDeclaredDown, diskFailure } = app.ownFaults()
+  if (diskFailure !== undefined) return 'this node cannot write to its data directory: see its log'
+  if (isDeclaredDown) return 'the other nodes cannot reach this node, and have declared it down'
+
   const degradation = groupNodes(app.metadata, self)
     .map((id) => degradationOf(app, id))
     .find((each) => each?.demoted === true)

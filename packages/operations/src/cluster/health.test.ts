@@ -1,11 +1,13 @@
-import { fail } from '@warren/kernel'
-import { expect, test } from 'vitest'
+import { fail, ok } from '@warren/kernel'
+import { describe, expect, test } from 'vitest'
 import { NO_QUORUM, namesOf, OperatorCluster, QUORUM } from '../../test-support/operator-cluster.ts'
+import { clusterFacts } from './cluster-view.ts'
 import {
   certifiedListeners,
   checkZones,
   criticalQueues,
   expiringListeners,
+  hasCriticalQueue,
   listLeaderlessQueues,
   protocolName,
 } from './health.ts'
@@ -30,31 +32,114 @@ test('only the certificates that expire within the period are reported', () => {
 
 test('critical queues beyond 10,000 are only counted', async () => {
   const queue = new OperatorCluster('a').declare('q', QUORUM)
-  const metadata = { allMembers: () => [], queueCount: 10_002, queues: () => Array(10_002).fill(queue) }
+  const metadata = {
+    members: () => [],
+    allMembers: () => [],
+    queueCount: 10_002,
+    queues: () => Array(10_002).fill(queue),
+  }
 
-  expect((await criticalQueues({ app: { metadata }, node: { id: 'a' } }, 'quorum')).omittedCount).toBe(2)
+  expect(
+    (await criticalQueues({ app: { metadata, view: () => ({ reaches: [] }) }, node: { id: 'a' } }, 'quorum'))
+      .omittedCount,
+  ).toBe(2)
+})
+
+/** The queue `q`, whose replica on c has left the sync set. Its leader reports each of `reports` once, and then the last. */
+function withPartedReplica(health, reports, table = QUORUM) {
+  const cluster = new OperatorCluster()
+  const { uid, epoch } = cluster.declare('q', table)
+  cluster.apply({ kind: 'shrinkSyncSet', uid, epoch, node: 'c' })
+  cluster.app.health = (node) => (node === 'c' ? health : { state: 'healthy' })
+  reportProgress(cluster, 'c', reports)
+  return cluster
+}
+
+function reportProgress(cluster, node, reports) {
+  const left = [...reports]
+  const next = () => (left.length > 1 ? left.shift() : left[0])
+  cluster.app.queueStatistics = async () => {
+    const [last, reached, messageBytesReady = 1e8] = next() ?? []
+    const replication = { last, reached: { [node]: reached } }
+    return last && { messageBytesReady, messageBytesUnacknowledged: 0, replication }
+  }
+  const status = (done) => {
+    const [endOffset, syncedOffset] = next() ?? []
+    const replicas = [{ node, log: { syncedOffset } }]
+    done(endOffset === undefined ? fail({ kind: 'timeout' }) : ok({ endOffset, replicas }))
+  }
+  cluster.app.streams = { queue: () => ({ kind: 'stream', status }) }
+}
+
+const SLOW = { state: 'slow' }
+const STREAM = { 'x-queue-type': 'stream' }
+/** Each report has the leader's end, and the replica's position. */
+const LEVEL = [[100, 100]]
+const SLIGHTLY_LATE = [
+  [100, 90],
+  [110, 95],
+  [120, 105],
+]
+const FAR_BEHIND = [
+  [100, 10],
+  [110, 11],
+]
+
+describe.each([
+  ['quorum queue', QUORUM],
+  ['stream', STREAM],
+])('a %s whose third replica is out of sync (SAFESTOP-1, SAFESTOP-2)', (_, table) => {
+  test.each([
+    ['slow, but up to date', SLOW, LEVEL, false],
+    ['slow, and always slightly late', SLOW, SLIGHTLY_LATE, false],
+    ['slow, and far behind', SLOW, FAR_BEHIND, true],
+    ['slow, and its leader does not respond', SLOW, [], true],
+    ['still demoted, and up to date', { state: 'healthy', isDemoted: true }, LEVEL, false],
+    ['still demoted, and far behind', { state: 'healthy', isDemoted: true }, FAR_BEHIND, true],
+    ['hung', { state: 'hung', isDemoted: true }, LEVEL, true],
+    ['healthy, and has yet to rejoin', { state: 'healthy' }, LEVEL, true],
+  ])('that replica is %s', async (_, health, reports, isCritical) => {
+    const cluster = () => withPartedReplica(health, reports, table)
+    expect(namesOf((await criticalQueues(cluster(), 'quorum')).queues)).toEqual(isCritical ? ['q'] : [])
+    expect(await hasCriticalQueue(cluster(), 'quorum')).toBe(isCritical)
+  })
 })
 
 test.each([
-  ['slow', []],
-  ['hung', ['q']],
-  ['healthy', ['q']],
-])('with a %s node out of sync, the critical queues of another node are %j', async (state, names) => {
-  const cluster = new OperatorCluster()
-  const { uid, epoch } = cluster.declare('q', QUORUM)
-  cluster.apply({ kind: 'shrinkSyncSet', uid, epoch, node: 'c' })
-  cluster.app.health = (node) => ({ state: node === 'c' ? state : 'healthy' })
-
-  expect(namesOf((await criticalQueues(cluster, 'quorum')).queues)).toEqual(names)
+  [1_000, false],
+  [100_000_000, true],
+])('a dormant queue of %i bytes that a slow replica lacks is critical: %s (SAFESTOP-3)', async (bytes, isCritical) => {
+  expect(await hasCriticalQueue(withPartedReplica(SLOW, [[100, 0, bytes]]), 'quorum')).toBe(isCritical)
 })
 
-test('a node that has recovered counts as online for the rest of its demotion', async () => {
+test.each([
+  ['slightly late', SLIGHTLY_LATE, false],
+  ['far behind', FAR_BEHIND, true],
+])('the slow mirror of a classic queue is in sync, but %s (SAFESTOP-1)', async (_, reports, isCritical) => {
   const cluster = new OperatorCluster()
-  const { uid, epoch } = cluster.declare('q', QUORUM)
-  cluster.apply({ kind: 'shrinkSyncSet', uid, epoch, node: 'c' })
-  cluster.app.health = (node) => ({ state: 'healthy', isDemoted: node === 'c' })
+  cluster.mirror('q', 2)
+  const [mirror] = cluster.declare('q').mirrors
+  cluster.app.health = (node) => (node === mirror ? SLOW : { state: 'healthy' })
+  reportProgress(cluster, mirror, reports)
 
-  expect((await criticalQueues(cluster, 'quorum')).queues).toEqual([])
+  expect(await hasCriticalQueue(cluster, 'mirrored')).toBe(isCritical)
+})
+
+test('an unreachable replica does not count, although it has not been declared down yet', async () => {
+  const cluster = new OperatorCluster()
+  cluster.declare('q', QUORUM)
+  cluster.unreachable.add('c')
+
+  expect(await hasCriticalQueue(cluster, 'quorum')).toBe(true)
+})
+
+test('the cluster page does not call a node safe to stop while the disk of another one hangs', async () => {
+  const cluster = new OperatorCluster()
+  cluster.declare('q', QUORUM)
+  cluster.app.health = (node) => ({ state: node === 'c' ? 'hung' : 'healthy' })
+
+  const { members } = await clusterFacts(cluster)
+  expect(members.map(({ may_be_stopped }) => may_be_stopped)).toEqual([false, false, true])
 })
 
 test.each([

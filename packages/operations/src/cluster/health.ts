@@ -11,8 +11,10 @@ import { defineAction, unavailable } from '../registry/action.ts'
 import { VHOSTS } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
+import { unusableNodes } from './degraded-nodes.ts'
 import { criticalDomains, failureDomains } from './failure-domains.ts'
 import { siblingSnapshots } from './group-snapshots.ts'
+import { lateReplicas } from './late-replicas.ts'
 
 export interface NodeAlarm {
   readonly node: string
@@ -62,9 +64,9 @@ export function expiringListeners(
 }
 
 /** True for a mirrored queue whose only usable in-sync replica is on `node`. */
-function isMirrorCritical(queue: QueueRecord, node: NodeId, { hung }: DegradedNodes): boolean {
+function isMirrorCritical(queue: QueueRecord, node: NodeId, { unusable }: DegradedNodes): boolean {
   if (queue.leader !== node || queue.state !== 'running' || !isMirrored(queue)) return false
-  return queue.syncSet.every((member) => member === node || hung.includes(member))
+  return queue.syncSet.every((member) => member === node || unusable.includes(member))
 }
 
 const IS_CRITICAL = { mirrored: isMirrorCritical, quorum: isQuorumCritical } as const
@@ -79,35 +81,73 @@ export interface CriticalQueues {
   readonly omittedCount: number
 }
 
-/** A node stops together with its node group. */
-function criticalTest({ app, node }: Place, type: CriticalType): (queue: QueueRecord) => boolean {
-  const nodes = groupNodes(app.metadata, node.id)
-  const members = Array.from(app.metadata.allMembers())
-    .filter(({ running }) => running)
-    .map(({ id }) => ({ id, ...app.health(id) }))
-  const degraded = {
-    slow: members.filter(({ state, isDemoted }) => state === 'slow' || isDemoted).map(({ id }) => id),
-    hung: members.filter(({ state }) => state === 'hung').map(({ id }) => id),
+/** Sorts the queues by the metadata and the health of the nodes. Only the doubtful ones need a request to their leaders. */
+class StopCheck {
+  readonly #place: Place
+  readonly #type: CriticalType
+  /** A node stops together with its node group. */
+  readonly #stopping: readonly NodeId[]
+  readonly #degraded: DegradedNodes
+  readonly #withoutSlow: DegradedNodes
+  /** The queues that survive the stop only if their replicas on slow nodes keep up. */
+  readonly #doubtful: QueueRecord[] = []
+
+  constructor(place: Place, type: CriticalType) {
+    const { app, node } = place
+    const isSlow = (id: NodeId): boolean => app.health(id).state === 'slow' || app.health(id).isDemoted
+    const slow = [...app.metadata.members()].filter(({ id, running }) => running && isSlow(id)).map(({ id }) => id)
+    const unusable = unusableNodes(app)
+    this.#place = place
+    this.#type = type
+    this.#stopping = groupNodes(app.metadata, node.id)
+    this.#degraded = { slow, unusable }
+    this.#withoutSlow = { slow, unusable: [...unusable, ...slow] }
   }
-  return (queue) => nodes.some((id) => IS_CRITICAL[type](queue, id, degraded))
+
+  /** Returns whether the queue is certainly critical, and remembers it for `criticalByLag` if that is in doubt. */
+  examine(queue: QueueRecord): boolean {
+    if (this.#isCritical(queue, this.#degraded)) return true
+    if (this.#degraded.slow.length > 0 && this.#isCritical(queue, this.#withoutSlow)) this.#doubtful.push(queue)
+    return false
+  }
+
+  /** SAFESTOP-1. It can take a few seconds. */
+  async criticalByLag(): Promise<readonly QueueRecord[]> {
+    if (this.#doubtful.length === 0) return []
+    const { slow, unusable } = this.#degraded
+    const late = await lateReplicas(this.#place, this.#doubtful, slow)
+    return this.#doubtful.filter((queue) =>
+      this.#isCritical(queue, { slow, unusable: [...unusable, ...(late.get(queue.uid) ?? [])] }),
+    )
+  }
+
+  #isCritical(queue: QueueRecord, degraded: DegradedNodes): boolean {
+    return this.#stopping.some((id) => IS_CRITICAL[this.#type](queue, id, degraded))
+  }
 }
 
 /** The queues that would lose their quorum, or their only in-sync replica, if this node stopped. */
 export async function criticalQueues(place: Place, type: CriticalType): Promise<CriticalQueues> {
   const queues: QueueRecord[] = []
   let omittedCount = 0
-  const isCritical = criticalTest(place, type)
-  await eachQueue(place.app.metadata, (queue) => {
-    if (!isCritical(queue)) return
+  const add = (queue: QueueRecord): void => {
     if (queues.length < CRITICAL_QUEUES_MAX) queues.push(queue)
     else omittedCount += 1
+  }
+
+  const check = new StopCheck(place, type)
+  await eachQueue(place.app.metadata, (queue) => {
+    if (check.examine(queue)) add(queue)
   })
+  for (const queue of await check.criticalByLag()) add(queue)
   return { queues, omittedCount }
 }
 
 /** Whether `criticalQueues` would find any. */
 export async function hasCriticalQueue(place: Place, type: CriticalType): Promise<boolean> {
-  return (await findQueue(place.app.metadata, criticalTest(place, type))) !== undefined
+  const check = new StopCheck(place, type)
+  const critical = await findQueue(place.app.metadata, (queue) => check.examine(queue))
+  return critical !== undefined || (await check.criticalByLag()).length > 0
 }
 
 /** A resource alarm that blocks publishers. */

@@ -17,6 +17,7 @@ import type {
   StreamDamageFacts,
 } from '@warren/broker'
 import type {
+  ClusterStatus,
   ForgetError,
   MemberHealth,
   PartitionHandling,
@@ -196,6 +197,8 @@ export interface AppControl {
   view(): NodeView
   /** Advice for the operator while there is no metadata quorum. */
   readonly quorumAdvice: string | undefined
+  /** The faults of this node that its `health` does not show. */
+  ownFaults(): Pick<ClusterStatus, 'isDeclaredDown' | 'diskFailure'>
   health(member: NodeId): MemberHealth
   peerLateness(): readonly PeerLatenessFacts[]
   /** The transport of `run-action.ts`: the other node responds with `answerPeer`. Fails after `timeoutMs`. */

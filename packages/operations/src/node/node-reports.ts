@@ -53,7 +53,7 @@ export interface LeaderQueueState {
   readonly blockingQueues?: readonly string[]
 }
 
-/** A quorum queue's last assigned index, its last confirmed index, and the index that each replica has reached. */
+/** A replicated queue's last assigned index, its last confirmed index, and the index that each replica has reached. */
 export type ReplicationFacts = {
   readonly last: number
   readonly safe: number
@@ -62,7 +62,7 @@ export type ReplicationFacts = {
 }
 
 /**
- * `replication` is set for a quorum queue, and `syncing` counts the messages sent to mirrors that are synchronising. The
+ * `replication` is set for a quorum or mirrored queue, and `syncing` counts the messages sent to mirrors that are synchronising. The
  * content statistics are computed only on request, and not by older nodes.
  */
 export type LeaderStatistics = QueueStatistics &

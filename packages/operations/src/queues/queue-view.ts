@@ -147,20 +147,20 @@ export function quorumMembers(queue: QueueRecord): readonly NodeId[] | undefined
 
 /** The running nodes for which a sync set does not show whether a queue can rely on them. */
 export interface DegradedNodes {
-  /** A queue readmits them as soon as it needs them (LATE-5). */
+  /** A queue readmits them as soon as it needs them (LATE-5), but they may be far behind (SAFESTOP-1). */
   readonly slow: readonly NodeId[]
-  /** They cannot store a message, but stay in the sync sets of idle queues. */
-  readonly hung: readonly NodeId[]
+  /** They could not confirm a message within seconds, even if they are in the sync set. */
+  readonly unusable: readonly NodeId[]
 }
 
-const NONE_DEGRADED: DegradedNodes = { slow: [], hung: [] }
+const NONE_DEGRADED: DegradedNodes = { slow: [], unusable: [] }
 
 /** True for a quorum queue or stream that could not confirm without `node`. */
-export function isQuorumCritical(queue: QueueRecord, node: NodeId, { slow, hung } = NONE_DEGRADED): boolean {
+export function isQuorumCritical(queue: QueueRecord, node: NodeId, { slow, unusable } = NONE_DEGRADED): boolean {
   if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false
   const demoted = slow.filter((each) => queue.mirrors.includes(each) && queue.parted.includes(each))
   const available = isBelowMinimum(queue) ? queue.syncSet : [...new Set([...queue.syncSet, ...demoted])]
-  return available.filter((member) => member !== node && !hung.includes(member)).length < replicasMin(queue)
+  return available.filter((member) => member !== node && !unusable.includes(member)).length < replicasMin(queue)
 }
 
 /** Per request: about 10 KiB of query and 400 KiB of response. */

@@ -207,6 +207,10 @@ export class RunningApp implements AppControl {
     }
   }
 
+  ownFaults(): ReturnType<AppControl['ownFaults']> {
+    return this.#application.metadata.status()
+  }
+
   health(member: NodeId): ReturnType<AppControl['health']> {
     return this.#application.metadata.health(member)
   }
@@ -331,6 +335,7 @@ export class RunningApp implements AppControl {
     const queue = directory.observe(uid)
     const syncing = queue?.mirrors?.syncedCount
     const recent = directory.counts.trends.recent(uid)
+    const isReplicated = record.settings.type === 'quorum' || record.mirrors.length > 0
     // A list may cover ten thousand queues, and a spread costs several times as much as `Object.assign`.
     return Object.assign(
       Object.assign({}, statistics.value, queue?.waits.facts(), queue?.deduplicationFacts),
@@ -339,7 +344,7 @@ export class RunningApp implements AppControl {
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
       recent === undefined ? undefined : { recent },
-      record.settings.type === 'quorum' && queue !== undefined ? { replication: queue.replication() } : undefined,
+      isReplicated && queue !== undefined ? { replication: queue.replication() } : undefined,
     )
   }
 

@@ -11,6 +11,7 @@ import {
   hasCriticalQueue,
   listCriticalQueues,
   moveSessionsAway,
+  unusableNodes,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { resultOf } from '../../adapter/action-command.ts'
@@ -133,7 +134,8 @@ function isMetadataCritical({ app, node }: AppContext): boolean {
   const disc = [...app.metadata.members()].filter(({ role }) => role === 'disc')
   const group = groupNodes(app.metadata, node.id)
   if (disc.length < 3 || !disc.some(({ id }) => group.includes(id))) return false
-  return disc.filter(({ id, running }) => running && !group.includes(id)).length <= disc.length / 2
+  const missing = [...group, ...unusableNodes(app)]
+  return disc.filter(({ id, running }) => running && !missing.includes(id)).length <= disc.length / 2
 }
 
 async function zonesReply(context: AppContext): Promise<ControlReply> {

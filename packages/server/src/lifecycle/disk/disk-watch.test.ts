@@ -35,3 +35,18 @@ test('a hung disk gets only one probe', () => {
   watch.probe()
   expect(open).toHaveBeenCalledOnce()
 })
+
+test.each([
+  ['EROFS', 'probe: EROFS'],
+  ['ENOSPC', undefined],
+  ['EMFILE', undefined],
+])('after a probe has failed with %s, the write failure is %s until a write succeeds', async (code, expected) => {
+  const error = new Error(`probe: ${code}`, { cause: Object.assign(new Error(code), { code }) })
+  const { watch } = watched({ open: () => Promise.reject(error) })
+  watch.probe()
+  await watch.close()
+  expect(watch.sample(0).writeFailure).toBe(expected)
+
+  watch.begin('write', 1, () => {})(undefined)
+  expect(watch.sample(0).writeFailure).toBeUndefined()
+})

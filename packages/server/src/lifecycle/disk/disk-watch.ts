@@ -8,6 +8,9 @@ const PROBE_BYTES = 512
 /** 50 MB/s. A large write that is at least this fast shows no fault, however long it takes. */
 const HEALTHY_BYTES_PER_MS = 50_000
 
+/** The errors with which a disk refuses all writes. Others, such as a lack of file descriptors, say nothing about it. */
+const UNWRITABLE_CODES: ReadonlySet<unknown> = new Set(['EROFS', 'EIO', 'EACCES', 'EPERM'])
+
 type OperationKind = 'write' | 'sync' | 'read'
 
 /** Reused, so that timing a write allocates nothing. */
@@ -48,6 +51,7 @@ export class DiskWatch implements DiskActivity {
   #otherCount = 0
   #probeFile: DiskFile | undefined = undefined
   #probing: Promise<void> | undefined = undefined
+  #writeFailure: string | undefined = undefined
 
   constructor(disk: Disk, clock: Clock, log: Log) {
     this.#disk = disk
@@ -97,13 +101,20 @@ export class DiskWatch implements DiskActivity {
     this.#finishedCount = 0
     this.#finishedMs = 0
     this.#syncMs = 0
-    return { pendingMs, finishedMs, syncMs, writtenAtMs: this.#writtenAtMs, hasOtherWork: this.#otherCount > 0 }
+    return {
+      pendingMs,
+      finishedMs,
+      syncMs,
+      writtenAtMs: this.#writtenAtMs,
+      hasOtherWork: this.#otherCount > 0,
+      writeFailure: this.#writeFailure,
+    }
   }
 
   probe(): void {
     // The file has no data to lose, so its failure does not stop the node.
     this.#probing ??= this.time('write', 0, this.#writeProbe())
-      .catch((error: unknown) => this.#log.debug('disk probe failed', { reason: errorMessage(error) }))
+      .catch((error: unknown) => this.#probeFailed(error))
       .finally(() => {
         this.#probing = undefined
       })
@@ -126,6 +137,19 @@ export class DiskWatch implements DiskActivity {
     await whenDone((done) => file.sync(done))
   }
 
+  #probeFailed(error: unknown): void {
+    const reason = errorMessage(error)
+    if (!isUnwritable(error)) {
+      this.#log.debug('disk probe failed', { reason })
+      return
+    }
+    if (this.#writeFailure === undefined)
+      this.#log.error('data directory is not writable: readiness checks fail, and the next write stops the node', {
+        reason,
+      })
+    this.#writeFailure = reason
+  }
+
   #newOperation(): Operation {
     const operation = new Operation((finished, hasFailed) => this.#finished(finished, hasFailed))
     this.#operations.push(operation)
@@ -138,9 +162,17 @@ export class DiskWatch implements DiskActivity {
     this.#finishedCount += 1
     this.#finishedMs = Math.max(this.#finishedMs, operation.delayMs(nowMs))
     if (kind !== 'read') this.#syncMs = Math.max(this.#syncMs, nowMs - startedMs)
-    if (kind === 'write' && !hasFailed) this.#writtenAtMs = Math.max(this.#writtenAtMs, startedMs)
+    if (kind === 'write' && !hasFailed) {
+      this.#writtenAtMs = Math.max(this.#writtenAtMs, startedMs)
+      this.#writeFailure = undefined
+    }
     this.#unused.push(operation)
   }
+}
+
+function isUnwritable(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  return ('code' in error && UNWRITABLE_CODES.has(error.code)) || isUnwritable(error.cause)
 }
 
 function whenDone(start: (done: DiskDone) => void): Promise<void> {
