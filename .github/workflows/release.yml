@@ -1,5 +1,5 @@
 # Publishes the newest commit with the subject "Release VERSION" in this repository, unless it is already published.
-# That commit need not be the last one of the push. The tag and the release come last, so a failed run can be repeated.
+# That commit need not be the last one of the push. Every job can be repeated: see scripts/release/publication.ts.
 name: Release
 
 on:
@@ -37,17 +37,37 @@ jobs:
       - id: newest
         run: node scripts/release/newest.ts >>"$GITHUB_OUTPUT"
       - id: repository
+        if: steps.newest.outputs.version != ''
         env:
           GH_TOKEN: ${{ github.token }}
           VERSION: ${{ steps.newest.outputs.version }}
-        run: |
-          published=$(gh release list --exclude-drafts --json tagName --jq "any(.tagName == \"v$VERSION\")")
-          echo "published=$published" >>"$GITHUB_OUTPUT"
-          echo "image=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_OUTPUT"
+          COMMIT: ${{ steps.newest.outputs.commit }}
+        run: node scripts/release/publish.ts status >>"$GITHUB_OUTPUT"
+
+  # The tag comes first, because GitHub refuses to create it once a workflow file has changed after the commit.
+  tag:
+    needs: find
+    if: needs.find.outputs.published == 'false'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+      VERSION: ${{ needs.find.outputs.version }}
+      COMMIT: ${{ needs.find.outputs.commit }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: node scripts/release/publish.ts tag
 
   build:
-    needs: find
-    if: needs.find.outputs.version != '' && needs.find.outputs.published != 'true'
+    needs: [find, tag]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
@@ -71,6 +91,7 @@ jobs:
           path: ${{ runner.temp }}/files
           compression-level: 0
           if-no-files-found: error
+          overwrite: true
 
   # The CI run of the push does not count, because it tests only the last commit.
   ci:
@@ -150,19 +171,45 @@ jobs:
       GH_REPO: ${{ github.repository }}
       VERSION: ${{ needs.find.outputs.version }}
       COMMIT: ${{ needs.find.outputs.commit }}
-      IMAGE: ${{ needs.find.outputs.image }}
     steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
       - uses: actions/download-artifact@v6
         with:
           name: files
+          path: .warren/release
       - run: sha256sum --check SHA256SUMS
-      - name: Publish the image for both architectures
+        working-directory: .warren/release
+      - name: Publish the image for both architectures, and the files
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          docker buildx imagetools create -t "$IMAGE:$VERSION" -t "$IMAGE:latest" "$IMAGE:$VERSION"-{amd64,arm64}
-      - name: Tag the commit, and publish the files
-        run: |
-          manual=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/v$VERSION/packages/docs
-          gh release create "v$VERSION" --target "$COMMIT" --title "Warren $VERSION" \
-            --notes "See the [changelog]($manual/changelog.md) and [Installation]($manual/install.md). The image is \`$IMAGE:$VERSION\`." \
-            ./*
+          node scripts/release/publish.ts release .warren/release/*
+
+  # This job also runs for a release that is already published, so a later run completes one that has failed here.
+  latest:
+    needs: [find, publish]
+    if: ${{ !cancelled() && (needs.publish.result == 'success' || needs.find.outputs.published == 'true') }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+      VERSION: ${{ needs.find.outputs.version }}
+      COMMIT: ${{ needs.find.outputs.commit }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          node scripts/release/publish.ts latest
