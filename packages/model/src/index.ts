@@ -64,7 +64,15 @@ export {
   parsePolicyDefinition,
   policyDefinitionText,
 } from './policies/policy-definition.ts'
-export { isApplicableTo, isAtLeast, keyExcludingClassic, listedNodes, policyOrigin } from './policies/policy-origin.ts'
+export {
+  isApplicableTo,
+  isAtLeast,
+  keyExcludingClassic,
+  limitsClassicDeliveries,
+  listedNodes,
+  losesClassicQueues,
+  policyOrigin,
+} from './policies/policy-origin.ts'
 export { compilePolicyPattern } from './policies/policy-table.ts'
 export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export { type PossibleSplits, possibleSplitRecord, possibleSplits } from './possible-splits.ts'

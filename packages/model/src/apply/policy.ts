@@ -83,7 +83,8 @@ export function checkedPolicy(
   const tables = command.kind === 'setPolicy' ? state.policies : state.operatorPolicies
   const known = isMerged ? undefined : tables.get(vhost)?.get(name)?.record
   const isMember = (node: string): boolean => [...state.members.values()].some((member) => member.name === node)
-  const origin = command.origin ?? originAfterRewrite(known, definition.value, isMember)
+  const written = { applyTo, definition: definition.value }
+  const origin = command.origin ?? originAfterRewrite(known, written, isMember, state.featureFlags)
   return ok({ vhost, name, pattern, applyTo, definition: definition.value, priority, ...(origin && { origin }) })
 }
 
@@ -212,6 +213,7 @@ function isSame(left: PolicyRecord, right: PolicyRecord): boolean {
     left.priority === right.priority &&
     left.origin?.rabbitmqVersion === right.origin?.rabbitmqVersion &&
     left.origin?.hasForeignNodes === right.origin?.hasForeignNodes &&
+    left.origin?.keepsClassicQueues === right.origin?.keepsClassicQueues &&
     policyDefinitionText(left.definition) === policyDefinitionText(right.definition)
   )
 }

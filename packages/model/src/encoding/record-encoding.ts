@@ -264,8 +264,8 @@ export function writePolicy(policy: PolicyRecord): Written<'Policy'> {
 
 export function readPolicyOrigin(message: Read<'Policy'>): Pick<PolicyRecord, 'origin'> {
   if (message.origin == null) return {}
-  const { rabbitmqVersion, hasForeignNodes } = embedded<'PolicyOrigin'>(message.origin)
-  const origin = policyOrigin(rabbitmqVersion === '' ? undefined : rabbitmqVersion, hasForeignNodes)
+  const { rabbitmqVersion, hasForeignNodes, keepsClassicQueues } = embedded<'PolicyOrigin'>(message.origin)
+  const origin = policyOrigin(rabbitmqVersion === '' ? undefined : rabbitmqVersion, hasForeignNodes, keepsClassicQueues)
   return origin === undefined ? {} : { origin }
 }
 

@@ -3,7 +3,7 @@ import { clusterAfter, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
 import { Partition } from '../merge/partition.arbitrary.ts'
 import { allFlagsExcept, currentCluster, hare, mole, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { WARREN_0_6 } from '../schema/feature-flags.ts'
+import { WARREN_0_6, WARREN_0_7 } from '../schema/feature-flags.ts'
 import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import { validateCommand } from '../validation/validate-command.ts'
 import { clearPolicy, setPolicy } from './policy.arbitrary.ts'
@@ -66,6 +66,69 @@ test('a policy keeps its origin until it is deleted', () => {
   replica.do(clearPolicy('p'))
   replica.do(written(LIMITS))
   expect(settingsOf(replica).deliveryLimit).toBe(3)
+})
+
+describe('a key that is added to an imported policy (ORIGIN-1)', () => {
+  const MIRRORED = { 'ha-mode': 'all', 'dead-letter-exchange': 'failed' }
+  const KEPT = { deadLetterExchange: 'failed', mirroring: { mode: 'all' } }
+
+  test.each([
+    ['3.12', { 'delivery-limit': 3 }, 3],
+    ['3.12', { 'max-in-memory-length': 1 }, undefined],
+    ['3.13', { 'queue-leader-locator': 'balanced' }, undefined],
+  ])('of RabbitMQ %s, such as %j, leaves its other keys in effect', (version, added, deliveryLimit) => {
+    const replica = clusterAfter([...QUEUES, written(MIRRORED, from(version)), written({ ...MIRRORED, ...added })])
+    replica.do(written({ ...MIRRORED, ...added, 'max-length': 7 }))
+    replica.do(queueWith('later', {}))
+    const restored = Metadata.restore(replica.metadata.snapshot())
+
+    for (const name of ['classic', 'later']) {
+      expect(settingsOf(replica, name)).toMatchObject({ ...KEPT, messagesMax: 7, deliveryLimit })
+      expect(restored.queue(vhost, name).settings).toEqual(settingsOf(replica, name))
+    }
+    expect(originOf({ metadata: restored })).toEqual({ rabbitmqVersion: version, keepsClassicQueues: true })
+  })
+
+  test('leaves no trace once it is removed again', () => {
+    const replica = clusterAfter([written(MIRRORED, from('3.12')), written({ ...MIRRORED, ...LIMITS })])
+    replica.do(written(MIRRORED))
+
+    expect(originOf(replica)).toEqual({ rabbitmqVersion: '3.12' })
+  })
+
+  test('does not extend the policy to classic queues that it has excluded', () => {
+    const replica = clusterAfter([...QUEUES, written(LIMITS, from('4.2'))])
+    replica.do(written({ 'max-length': 7, 'max-in-memory-length': 1 }))
+
+    expect(settingsOf(replica).messagesMax).toBeUndefined()
+  })
+
+  test('does not activate a delivery limit that RabbitMQ 3.9 has ignored', () => {
+    const replica = clusterAfter([...QUEUES, written(LIMITS, from('3.9'))])
+    replica.do(written({ ...LIMITS, 'queue-leader-locator': 'balanced' }))
+
+    expect(settingsOf(replica)).toMatchObject({ messagesMax: 7, deliveryLimit: undefined })
+  })
+
+  test('has the effect that it has on a node of 0.6 until the feature flag is enabled', () => {
+    const history = [...QUEUES, written({ 'max-length': 7 }, from('4.2')), written(LIMITS)]
+    const replica = clusterAfter(history, allFlagsExcept(WARREN_0_7))
+    expect(originOf(replica)).toEqual({ rabbitmqVersion: '4.2' })
+
+    replica.do({ kind: 'enableFeatureFlag', name: WARREN_0_7.name })
+    replica.do(written(LIMITS))
+
+    expect(settingsOf(replica).messagesMax).toBeUndefined()
+  })
+
+  test('on the losing side of a partition has the same effect after the merge', () => {
+    const partition = Partition.after(...QUEUES, written({ 'max-length': 7 }, from('4.2')))
+    partition.lost.do(written(LIMITS))
+
+    partition.merge()
+
+    expect(settingsOf(partition.won)).toMatchObject({ messagesMax: 7, deliveryLimit: 3 })
+  })
 })
 
 test('nodes stay foreign until a changed list names a member', () => {

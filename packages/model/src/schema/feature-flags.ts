@@ -395,6 +395,7 @@ export function disabledFlagOfFields(command: Command, enabled: ReadonlySet<stri
   if (inner.kind === 'removeMember' && inner.isReplaced && !enabled.has(WARREN_0_5.name)) return WARREN_0_5.name
   const hasOrigin = (inner.kind === 'setPolicy' || inner.kind === 'setOperatorPolicy') && inner.origin !== undefined
   if (hasOrigin && !enabled.has(WARREN_0_6.name)) return WARREN_0_6.name
+  if (hasOrigin && inner.origin?.keepsClassicQueues && !enabled.has(WARREN_0_7.name)) return WARREN_0_7.name
   if (inner.kind === 'setQueuePaused' && !enabled.has(QUEUE_MAINTENANCE.name)) return QUEUE_MAINTENANCE.name
   const flag = FLAG_OF_COMMAND.get(command.kind)
   return flag === undefined || enabled.has(flag) ? undefined : flag

@@ -366,6 +366,8 @@ export interface PolicyOrigin {
   readonly rabbitmqVersion?: string
   /** `ha-params` lists nodes of another cluster, so only their number counts. */
   readonly hasForeignNodes?: true
+  /** The keys for which that release excludes classic queues were added after the import (ORIGIN-1). Needs `WARREN_0_7`. */
+  readonly keepsClassicQueues?: true
 }
 
 /** A runtime parameter. `value` is JSON. */

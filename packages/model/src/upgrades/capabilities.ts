@@ -41,6 +41,7 @@ import {
   WARREN_0_4,
   WARREN_0_5,
   WARREN_0_6,
+  WARREN_0_7,
 } from '../schema/feature-flags.ts'
 
 interface CapabilityRow {
@@ -50,6 +51,12 @@ interface CapabilityRow {
 }
 
 const CAPABILITIES = {
+  // 0.7.0
+  extendsImportedPolicies: {
+    flag: WARREN_0_7,
+    without: 'A change is refused if it would remove an imported policy from its classic queues.',
+  },
+
   // 0.6.0
   reportsLogBacklog: {
     flag: WARREN_0_6,

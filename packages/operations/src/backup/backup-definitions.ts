@@ -93,7 +93,7 @@ export function forMembers({ app }: Place, policy: JsonObject, warn: (text: stri
   warn(
     `policy '${policy['name']}' in vhost '${policy['vhost']}' names nodes that are not members: its ha-mode acts as exactly ${nodes.length}`,
   )
-  const foreign = { ...policy, ...originField(policyOrigin(origin?.rabbitmqVersion, true)) }
+  const foreign = { ...policy, ...originField(policyOrigin(origin?.rabbitmqVersion, true, origin?.keepsClassicQueues)) }
   if (origin !== undefined) return foreign
   const source = { version: undefined, isOperatorPolicy: false, featureFlags, isMember }
   return importedPolicy(foreign, source).policies[0] ?? foreign

@@ -37,7 +37,14 @@ import {
   withDefaultType,
 } from '@warren/model'
 import { hashingAlgorithm } from '../access/users.ts'
-import { keepingMeaning, ORIGIN_FORM, parseOrigin, storedPolicy } from '../imported-policies/imported-policy.ts'
+import {
+  extendedOrigin,
+  keepingMeaning,
+  ORIGIN_FORM,
+  parseOrigin,
+  removesFromClassicQueues,
+  storedPolicy,
+} from '../imported-policies/imported-policy.ts'
 import { componentCommand } from '../parameters/components.ts'
 import { checkLimits, type LimitOwner, limitsCommand } from '../parameters/limits.ts'
 import { deliveryLimitWarning } from '../previews/policy-preview.ts'
@@ -268,9 +275,11 @@ function policyCommand(
   })
   const warning = deliveryLimitWarning({
     ...command,
-    origin: command.origin ?? storedPolicy(metadata, command)?.origin,
+    origin: command.origin ?? extendedOrigin(metadata, command) ?? storedPolicy(metadata, command)?.origin,
   })
   if (warning !== undefined) context.warn(warning)
+  if (removesFromClassicQueues(metadata, command))
+    context.warn(`the policy no longer applies to classic queues, as in RabbitMQ ${command.origin?.rabbitmqVersion}`)
   return command
 }
 

@@ -126,8 +126,12 @@ export function policyFindings(queue: QueueRecord, metadata: Metadata): readonly
     operatorPolicy && metadata.operatorPolicy(vhost, operatorPolicy),
   ]
   for (const [at, record] of policies.entries()) {
-    if (!record || record.origin?.rabbitmqVersion !== undefined) continue
-    const key = queue.settings.type === 'classic' ? keyOnlyWarrenApplies(queue, record) : ignoredOverflow(queue, record)
+    if (!record) continue
+    const { rabbitmqVersion, keepsClassicQueues = false } = record.origin ?? {}
+    const isClassic = queue.settings.type === 'classic'
+    const hasRabbitmqMeaning = rabbitmqVersion !== undefined && !(isClassic && keepsClassicQueues)
+    if (hasRabbitmqMeaning) continue
+    const key = isClassic ? keyOnlyWarrenApplies(queue, record) : ignoredOverflow(queue, record)
     if (key === undefined) continue
     const facts = { [at === 0 ? 'policy' : 'operator_policy']: record.name, key, queue_type: queue.settings.type }
     return [findingOf('policy_discards_messages', { kind: 'queue', vhost, name }, facts)]

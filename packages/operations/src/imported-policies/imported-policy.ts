@@ -11,6 +11,7 @@ import {
   type Json,
   keyExcludingClassic,
   listedNodes,
+  losesClassicQueues,
   type Metadata,
   type PolicyDefinition,
   type PolicyOrigin,
@@ -43,23 +44,42 @@ const LATE_3 = '3.13'
 const CLASSIC_TARGETS: readonly Json[] = ['all', 'queues', 'classic_queues']
 const QUORUM_TARGETS: readonly Json[] = ['all', 'queues', 'quorum_queues']
 
-export const ORIGIN_FORM = 'an object with "rabbitmq_version", such as "4.2", or "foreign_nodes", true or false'
+export const ORIGIN_FORM =
+  'an object with "rabbitmq_version", such as "4.2", or with "foreign_nodes" or "classic_queues", true or false'
 
 /** Reads the field `origin`. Undefined if it is absent, empty or `invalid`. */
 export function parseOrigin(field: Json | undefined): PolicyOrigin | undefined | 'invalid' {
   if (field === undefined || field === null) return undefined
   if (!isJsonObject(field)) return 'invalid'
-  const { rabbitmq_version: version, foreign_nodes: hasForeignNodes = false, ...unknown } = field
+  const {
+    rabbitmq_version: version,
+    foreign_nodes: hasForeignNodes = false,
+    classic_queues: keepsClassicQueues = false,
+    ...unknown
+  } = field
   const release = typeof version === 'string' ? RELEASE.exec(version)?.[0] : undefined
   // An ignored field could let the policy discard messages.
-  if (Object.keys(unknown).length > 0 || typeof hasForeignNodes !== 'boolean') return 'invalid'
-  return version !== undefined && release === undefined ? 'invalid' : policyOrigin(release, hasForeignNodes)
+  if (
+    Object.keys(unknown).length > 0 ||
+    typeof hasForeignNodes !== 'boolean' ||
+    typeof keepsClassicQueues !== 'boolean'
+  )
+    return 'invalid'
+  return version !== undefined && release === undefined
+    ? 'invalid'
+    : policyOrigin(release, hasForeignNodes, keepsClassicQueues)
 }
 
 export function originField(origin: PolicyOrigin | undefined): { readonly origin?: JsonObject } {
   if (origin === undefined) return {}
-  const { rabbitmqVersion: version, hasForeignNodes } = origin
-  return { origin: { ...(version && { rabbitmq_version: version }), ...(hasForeignNodes && { foreign_nodes: true }) } }
+  const { rabbitmqVersion: version, hasForeignNodes, keepsClassicQueues } = origin
+  return {
+    origin: {
+      ...(version && { rabbitmq_version: version }),
+      ...(hasForeignNodes && { foreign_nodes: true }),
+      ...(keepsClassicQueues && { classic_queues: true }),
+    },
+  }
 }
 
 /** Adds the origin to a policy of a file, or translates the policy if older nodes could not read an origin. */
@@ -73,11 +93,15 @@ export function importedPolicy(given: JsonObject, source: PolicySource): Transla
   if (origin === undefined) return { policies: [given], changes: [] }
 
   const isForeign = origin.hasForeignNodes === true && nodes !== undefined
-  if (!hasCapability(source.featureFlags, 'storesPolicyOrigins')) return withoutOrigin(policy, origin, source)
+  // A translation would exclude the classic queues. Without one, the import names the missing feature flag.
+  const isTranslated = !hasCapability(source.featureFlags, 'storesPolicyOrigins') && !origin.keepsClassicQueues
+  if (isTranslated) return withoutOrigin(policy, origin, source)
   const placed = isForeign ? [`ha-mode nodes names nodes of another cluster, and acts as exactly ${nodes.length}`] : []
   const applyTo = String(policy['apply-to'] ?? 'all') as PolicyTarget // Only compared.
   return {
-    policies: [{ ...policy, ...originField(policyOrigin(origin.rabbitmqVersion, isForeign)) }],
+    policies: [
+      { ...policy, ...originField(policyOrigin(origin.rabbitmqVersion, isForeign, origin.keepsClassicQueues)) },
+    ],
     // A policy that states its origin was reported when it got it.
     changes: stated === undefined ? [...placed, ...meaningNotes({ applyTo, definition, origin })] : [],
   }
@@ -118,7 +142,7 @@ export function meaningNotes(policy: Pick<PolicyRecord, 'applyTo' | 'definition'
     const key = keyExcludingClassic(policy)
     if (key !== undefined)
       notes.push(`as in RabbitMQ ${version}, ${key} keeps the policy from applying to classic queues`)
-    else if ('delivery-limit' in definition)
+    else if ('delivery-limit' in definition && !isAtLeast(version, 3, 10))
       notes.push(`as in RabbitMQ ${version}, classic queues ignore delivery-limit`)
   }
 
@@ -135,10 +159,35 @@ export function storedPolicy(metadata: Metadata, { kind, vhost, name }: PolicyCo
 }
 
 /**
+ * The origin that the policy gets because it gains a key that would exclude its classic queues (ORIGIN-1). Undefined for
+ * any other command.
+ */
+export function extendedOrigin(metadata: Metadata, command: PolicyCommand): PolicyOrigin | undefined {
+  const origin = command.origin === undefined ? storedPolicy(metadata, command)?.origin : undefined
+  const imported = policyOrigin(origin?.rabbitmqVersion, false)
+  const isExtended = imported !== undefined && removesFromClassicQueues(metadata, { ...command, origin: imported })
+  return isExtended ? { ...origin, keepsClassicQueues: true } : undefined
+}
+
+/** Whether the origin that the command states takes the policy away from classic queues that it applies to now. */
+export function removesFromClassicQueues(metadata: Metadata, command: PolicyCommand): boolean {
+  const known = storedPolicy(metadata, command)
+  const parsed = parsePolicyDefinition(command.definition)
+  const applyTo = command.applyTo as PolicyTarget // Only compared.
+  if (known === undefined || !parsed.ok) return false
+  return losesClassicQueues(known, { applyTo, definition: parsed.value, origin: command.origin })
+}
+
+/**
  * A tool that owns a policy writes its original back over the result of `translatePolicy`. That must not change the
  * policy's meaning, so the original gets an origin. Until the cluster can store one, the translation stays.
  */
 export function keepingMeaning<Written extends PolicyCommand>(metadata: Metadata, command: Written): Written {
+  // Older nodes would remove the policy from its classic queues. With the origin stated, the command is refused instead.
+  const mayExtend = hasCapability(metadata.featureFlags, 'extendsImportedPolicies')
+  const extended = mayExtend ? undefined : extendedOrigin(metadata, command)
+  if (extended !== undefined) return { ...command, origin: extended }
+
   const known =
     command.kind === 'setPolicy' && command.origin === undefined ? storedPolicy(metadata, command) : undefined
   if (known === undefined || known.origin !== undefined) return command

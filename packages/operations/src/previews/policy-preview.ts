@@ -8,6 +8,7 @@ import {
   type DomainError,
   isForQueueType,
   type Json,
+  limitsClassicDeliveries,
   type PolicyDefinition,
   type PolicyPreview,
   type PreviewedQueue,
@@ -190,7 +191,7 @@ const KEEPING_KEYS = ['dead-letter-exchange', 'retain-dropped', 'retain-dropped-
  * not depend on which queues exist, because the policy also covers those that are declared later.
  */
 export function deliveryLimitWarning(policy: Pick<SetPolicy, 'applyTo' | 'definition' | 'origin'>): string | undefined {
-  if (policy.origin?.rabbitmqVersion !== undefined) return undefined
+  if (!limitsClassicDeliveries(policy.origin)) return undefined
   const parsed = parseJson(policy.definition)
   const definition: PolicyDefinition = Object(parsed.ok ? parsed.value : {})
   const limit = definition['delivery-limit']

@@ -1,6 +1,6 @@
 // A tool imports a policy of RabbitMQ, reads it back, and writes it again.
-import { stringifyJson } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, WARREN_0_6 } from '@warren/model'
+import { fail, stringifyJson } from '@warren/kernel'
+import { disabledFlagOf, FEATURE_FLAG_NAMES, WARREN_0_6, WARREN_0_7 } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { foundCluster, startMember } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
@@ -84,6 +84,66 @@ describe.each(CASES)('a policy with %s', (_, definition, meaning) => {
     await write(definition)
     expect(stored()).toEqual(definition)
     expect(settings()).toMatchObject(meaning)
+  })
+})
+
+describe('delivery-limit, added to an imported policy (ORIGIN-1)', () => {
+  const LENGTH = { 'max-length': 7 }
+  const BOTH = { ...LIMIT, ...LENGTH }
+  const APPLIED = { messagesMax: 7, deliveryLimit: 3 }
+  const parameter = { vhost: '/', name: 'p', component: 'operator_policy', value: { ...RULE, definition: LENGTH } }
+  const file = { rabbit_version: '3.13.7', policies: [policy(LENGTH)] }
+
+  test.each([
+    ['set_policy', file],
+    ['set_operator_policy', { rabbit_version: '3.13.7', parameters: [parameter] }],
+  ])('by %s, applies with a warning, also after an export and import', async (command, document) => {
+    const [source, target] = [cluster(), cluster()]
+    await source.load(document)
+
+    expect(await source.write(BOTH, command)).toEqual([expect.stringContaining('also applies to classic queues')])
+    await target.load({ ...(await source.exported()), users: [] })
+
+    expect(source.settings()).toMatchObject(APPLIED)
+    expect(target.settings()).toMatchObject(APPLIED)
+    expect(await source.findings()).toHaveLength(1)
+  })
+
+  test('by a file without a release, applies', async () => {
+    const { load, settings } = cluster()
+    await load(file)
+
+    expect(await load({ policies: [policy(BOTH)] })).toEqual([expect.stringContaining('also applies to classic')])
+
+    expect(settings()).toMatchObject(APPLIED)
+  })
+
+  test('by a file that states the origin, has the meaning of that release and is reported', async () => {
+    const { load, settings } = cluster()
+    await load(file)
+
+    const warnings = await load({ policies: [{ ...policy(BOTH), origin: { rabbitmq_version: '3.13' } }] })
+
+    expect(warnings).toEqual([expect.stringContaining('no longer applies to classic queues')])
+    expect(settings().messagesMax).toBeUndefined()
+  })
+
+  test('is refused until the feature flag is enabled, unlike other keys', async () => {
+    const { node, load, write, settings } = cluster(FEATURE_FLAG_NAMES.filter((name) => name !== WARREN_0_7.name))
+    // A real node checks the flags of a command before it proposes it.
+    const app = node.running
+    app.propose = async (command) => {
+      const flag = disabledFlagOf(command, app.metadata.featureFlags)
+      return flag === undefined ? app.do(command) : fail({ kind: 'featureFlagDisabled', flag })
+    }
+    await load(file)
+    await write({ ...LENGTH, 'message-ttl': 5 })
+
+    const options = { 'apply-to': 'queues' }
+    const { reply } = await run(node, 'set_policy', ['p', '^q', JSON.stringify(BOTH)], { options })
+
+    expect(JSON.stringify(reply)).toContain(WARREN_0_7.name)
+    expect(settings()).toMatchObject({ messagesMax: 7, messageTtlMs: 5 })
   })
 })
 

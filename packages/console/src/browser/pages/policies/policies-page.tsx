@@ -139,6 +139,8 @@ function originFacts({ origin }: Policy): (readonly [string, string])[] {
   const version = origin?.['rabbitmq_version']
   const facts: (readonly [string, string])[] = []
   if (version !== undefined) facts.push(['Origin', `Imported from RabbitMQ ${version}, and keeps its meaning there`])
+  if (origin?.['classic_queues'] === true)
+    facts.push(['Classic queues', 'Included, because the keys that would exclude them were added after the import'])
   if (origin?.['foreign_nodes'] === true)
     facts.push(['Mirrors', 'ha-params names nodes of another cluster, so only their number counts'])
   return facts
