@@ -762,7 +762,7 @@ async function unreleasedCommit() {
   const source = await site({ in: {}, out: {}, s: STREAM })
   await source.publish('in', ['order'])
   vi.spyOn(streamOf(source.cluster, 's'), 'publishAs').mockImplementation((_name, _id, _message, tracker, seqNo = 0) =>
-    tracker.partFailed(seqNo),
+    tracker.partFailed(seqNo, { cause: 'leaderUnreachable' }),
   )
   const client = await beginTransaction(source.cluster, 'in', [
     ['s', `1${PADDING}`],

@@ -1,3 +1,13 @@
+import type { Cause, Refusals, RefusedClient, RefusedQueue } from '@warren/kernel'
+
+/** Why a part of a publish has failed. */
+export interface PartFailure {
+  readonly cause: Cause
+  readonly queue?: RefusedQueue | undefined
+  /** The text of the limit that has caused the refusal, which the client is sent. */
+  readonly limit?: string | undefined
+}
+
 /**
  * The part of a channel's confirm tracker that queues use. A publish is confirmed in parts: one for the local log, one
  * for each local mirrored queue, one for each remote mirrored queue, and one for each other node that leads targets.
@@ -10,13 +20,21 @@ export interface ConfirmParts {
   expect(seqNo: number, parts: number): void
   /** One part is safe: synced if the message is persistent and the queue durable, and enqueued otherwise. */
   partDone(seqNo: number): void
-  /**
-   * One part was refused, or its outcome is unknown. The publish must be nacked. `limit` is the text of the limit that
-   * has caused the refusal, if that is known.
-   */
-  partFailed(seqNo: number, limit?: string): void
+  /** One part was refused, or its outcome is unknown. A client's tracker nacks the publish, and records the nack. */
+  partFailed(seqNo: number, failure: PartFailure): void
   /** Defined if the client may ask later for the outcome of its publishes that `mayWait`. See `deferPart`. */
   readonly deferred?: DeferredParts | undefined
+}
+
+/** Fails one part of a publish. Without a tracker no client is told, so the message is recorded as dropped. */
+export function failPart(
+  refusals: Refusals,
+  tracker: ConfirmParts | undefined,
+  seqNo: number,
+  failure: PartFailure,
+): void {
+  if (tracker !== undefined) tracker.partFailed(seqNo, failure)
+  else refusals.record({ cause: failure.cause, outcome: 'drop', queue: failure.queue, detail: failure.limit })
 }
 
 /**
@@ -26,19 +44,31 @@ export interface ConfirmParts {
 export function deferPart(tracker: ConfirmParts | undefined, seqNo: number): DeferredParts | undefined {
   const deferred = tracker?.deferred
   deferred?.expect(seqNo, 1)
-  if (deferred === undefined) tracker?.partFailed(seqNo)
+  if (deferred === undefined) tracker?.partFailed(seqNo, { cause: 'leaderUnreachable' })
   else tracker?.partDone(seqNo)
   return deferred
 }
 
+/** Chooses the failure to report for a publish with several: the first, unless only the later one names a limit. */
+export function moreSpecific(first: PartFailure | undefined, later: PartFailure): PartFailure {
+  return first === undefined || (first.limit === undefined && later.limit !== undefined) ? later : first
+}
+
 /** The combined outcome of one client's deferred parts. It may outlast the client's connection. */
 export class DeferredParts implements ConfirmParts {
-  hasFailed = false
-  /** As in `partFailed`. */
-  limit: string | undefined = undefined
+  /** The first failure that names a limit, or else the first of all. */
+  failure: PartFailure | undefined = undefined
   /** Called whenever no part is left. A connection clears it when it closes. */
   onSettled: (() => void) | undefined = undefined
   #left = 0
+  #refusals: Refusals | undefined = undefined
+  #client: RefusedClient | undefined = undefined
+
+  /** The client may never ask for the outcome, so each failure is recorded as a drop. */
+  recordIn(refusals: Refusals, client: RefusedClient): void {
+    this.#refusals = refusals
+    this.#client = client
+  }
 
   /** A part can be deferred again. */
   get deferred(): DeferredParts {
@@ -58,9 +88,10 @@ export class DeferredParts implements ConfirmParts {
     if (this.#left === 0) this.onSettled?.()
   }
 
-  partFailed(_seqNo?: number, limit?: string): void {
-    this.hasFailed = true
-    this.limit ??= limit
+  partFailed(_seqNo: number, failure: PartFailure): void {
+    const { cause, queue, limit } = failure
+    this.#refusals?.record({ cause, outcome: 'drop', queue, client: this.#client, detail: limit })
+    this.failure = moreSpecific(this.failure, failure)
     this.partDone()
   }
 }
@@ -82,8 +113,8 @@ export class RepeatedPublish implements ConfirmParts {
     this.#tracker.partDone(seqNo)
   }
 
-  partFailed(seqNo: number): void {
-    this.#tracker.partFailed(seqNo)
+  partFailed(seqNo: number, failure: PartFailure): void {
+    this.#tracker.partFailed(seqNo, failure)
   }
 }
 
@@ -92,8 +123,7 @@ export class SplitPublish implements ConfirmParts {
   readonly #tracker: ConfirmParts
   readonly #seqNo: number
   readonly #left: number[] = []
-  readonly #hasFailed: boolean[] = []
-  #limit: string | undefined = undefined
+  readonly #failures: (PartFailure | undefined)[] = []
 
   constructor(tracker: ConfirmParts, seqNo: number, pieces: number) {
     this.#tracker = tracker
@@ -114,24 +144,24 @@ export class SplitPublish implements ConfirmParts {
     const left = (this.#left[piece] as number) - 1 // `expect` has set it.
     this.#left[piece] = left
     if (left > 0) return
-    if (this.#hasFailed[piece] === true) this.#tracker.partFailed(this.#seqNo, this.#limit)
+    const failure = this.#failures[piece]
+    if (failure !== undefined) this.#tracker.partFailed(this.#seqNo, failure)
     else this.#tracker.partDone(this.#seqNo)
   }
 
-  partFailed(piece: number, limit?: string): void {
-    this.#limit ??= limit
-    this.#hasFailed[piece] = true
+  partFailed(piece: number, failure: PartFailure): void {
+    this.#failures[piece] = moreSpecific(this.#failures[piece], failure)
     this.partDone(piece)
   }
 }
 
 /** Tracks a single publish, and calls `done` once, when all its parts have settled. */
 export class SinglePublish implements ConfirmParts {
-  readonly #done: (isSafe: boolean) => void
+  readonly #done: (isSafe: boolean, failure?: PartFailure) => void
   #left = 0
-  #isSafe = true
+  #failure: PartFailure | undefined = undefined
 
-  constructor(done: (isSafe: boolean) => void) {
+  constructor(done: (isSafe: boolean, failure?: PartFailure) => void) {
     this.#done = done
   }
 
@@ -142,11 +172,11 @@ export class SinglePublish implements ConfirmParts {
 
   partDone(): void {
     this.#left -= 1
-    if (this.#left === 0) this.#done(this.#isSafe)
+    if (this.#left === 0) this.#done(this.#failure === undefined, this.#failure)
   }
 
-  partFailed(): void {
-    this.#isSafe = false
+  partFailed(_seqNo: number, failure: PartFailure): void {
+    this.#failure ??= failure
     this.partDone()
   }
 }

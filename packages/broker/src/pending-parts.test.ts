@@ -60,14 +60,14 @@ test('publishes settle once, in any order, and those left fail with their peer',
             open.set(publishes.add(tracker, seqNo), seqNo)
           }
         } else if (each.kind === 'settle') {
-          publishes.settle(each.first, each.count, each.isFailed)
+          publishes.settle(each.first, each.count, each.isFailed ? { cause: 'leaderUnreachable' } : undefined)
           for (const [sequence, number] of [...open].sort(([a], [b]) => a - b)) {
             if (sequence < each.first || sequence >= each.first + each.count) continue
             open.delete(sequence)
             model.push(each.isFailed ? `-${number}` : `${number}`)
           }
         } else {
-          publishes.failAll()
+          publishes.failAll({ cause: 'leaderUnreachable' })
           for (const number of open.values()) model.push(`-${number}`)
           open = new Map()
           expect(publishes.span).toBe(0)
@@ -108,7 +108,7 @@ test('each remaining part fails at its own tracker, also after the ring has wrap
   for (const [seqNo, { tracker }] of recorders.entries()) {
     parts.add(seqNo, tracker, seqNo)
     if (seqNo === 2) parts.settle(1)
-    if (seqNo === 7) parts.failAll()
+    if (seqNo === 7) parts.failAll({ cause: 'leaderUnreachable' })
   }
   parts.settle(8)
   expect(recorders.map(({ log }) => log.join())).toEqual(['0', '1', '-2', '-3', '-4', '-5', '-6', '-7', '8'])
@@ -129,7 +129,7 @@ test.each([
 ])('a tracker is answered when its index is safe, or when the index closes as done: %s', (isDone, answers) => {
   const { safe, log } = safeUpToFive()
   expect([safe.value, log.splice(0)]).toEqual([5, ['4', '5']])
-  safe.close(isDone)
+  safe.close(isDone ? undefined : { cause: 'leaderUnreachable' })
   expect(log).toEqual(answers)
 })
 
@@ -137,7 +137,7 @@ test('the waiting trackers can be taken over without being answered', () => {
   const { safe, log } = safeUpToFive()
   const taken: number[][] = []
   safe.takeWaiting((index, _tracker, seqNo) => taken.push([index, seqNo]))
-  safe.close(false)
+  safe.close({ cause: 'leaderUnreachable' })
   expect([taken.flat(), log]).toEqual([
     [6, 6, 7, 7],
     ['4', '5'],

@@ -4,7 +4,7 @@
  * The oldest part has fields of its own. Most queues have only one, and a ring would cost each of them cache misses.
  */
 import { asSmallInteger, NumberRing, present } from '@warren/kernel'
-import type { ConfirmParts } from './confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from './confirm-parts.ts'
 
 const SLOTS_INITIAL = 4
 
@@ -95,8 +95,8 @@ export class PendingParts {
   }
 
   /** Fails all parts, because their outcome will never be known. */
-  failAll(): void {
-    this.takeAll((_sequence, tracker, seqNo) => tracker.partFailed(seqNo))
+  failAll(failure: PartFailure): void {
+    this.takeAll((_sequence, tracker, seqNo) => tracker.partFailed(seqNo, failure))
   }
 
   /** Hands all parts to the caller, which must answer them. */
@@ -153,9 +153,9 @@ export class SafeIndex {
     this.#pending.takeAll(take)
   }
 
-  /** Answers all waiting trackers: as done if `isDone`, and as failed otherwise. */
-  close(isDone: boolean): void {
-    if (isDone) this.#pending.settle(Number.POSITIVE_INFINITY)
-    else this.#pending.failAll()
+  /** Answers all waiting trackers: as done without a `failure`. */
+  close(failure: PartFailure | undefined): void {
+    if (failure === undefined) this.#pending.settle(Number.POSITIVE_INFINITY)
+    else this.#pending.failAll(failure)
   }
 }

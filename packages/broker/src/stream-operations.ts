@@ -1,7 +1,7 @@
 /** The operations on a stream, on any node, with or without a replica. Implemented in `streams/`. */
 
 import type { ChunkCrc32, TrackingEntry } from '@warren/codec'
-import type { MessageRef, NodeId, QueueUid, Result } from '@warren/kernel'
+import type { Cause, MessageRef, NodeId, QueueUid, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { ChunkBatch, StreamDamage, StreamTracking } from '@warren/storage'
 import type { ConfirmParts } from './confirm-parts.ts'
@@ -20,6 +20,8 @@ export type StreamDone<Value> = (result: Result<Value, QueueError>) => void
  * has had no leader or no majority for 15 seconds. No `done` is called before its method returns.
  */
 export interface Stream extends QueueOperations {
+  /** Why the stream takes no publishes, or has just refused one. */
+  readonly refusalCause: Cause
   readonly kind: 'stream'
   readonly isDeleted: boolean
   /** The latest commit point that this node knows of. It is current while the node has a replica or a reader. */
@@ -58,7 +60,7 @@ export interface Stream extends QueueOperations {
     filterEnd: number,
   ): boolean
   /**
-   * Calls `partDone(seqNo)` once everything appended so far is committed, or `partFailed(seqNo)` if its outcome is
+   * Calls `partDone(seqNo)` once everything appended so far is committed, or `partFailed` if its outcome is
    * unknown. Call it in the turn of the append. Answers come in order. `expect` is not called. With `isCumulative`,
    * an answer also stands for the tracker's earlier calls, which may get none of their own.
    */

@@ -1,5 +1,6 @@
 /** The services of a node for tests of one `DormantQueue`, without a cluster. */
 
+import { RefusalRecorder } from '@warren/kernel'
 import type { Fake } from '@warren/testkit/fakes'
 import type { DormantDependencies } from '../src/queues/local/dormant-queue.ts'
 import type { Note } from '../src/queues/notes/note-kinds.ts'
@@ -26,6 +27,7 @@ export function dormantServices() {
     counts: new NodeCounts(),
     dormantTotals: { messages: 0, bytes: 0, idBytes: 0 },
     standby: { copiesAll: false, note: (_record: unknown, note: Note) => standbyNotes.push(note) },
+    refusals: new RefusalRecorder(),
     lengthLimits: { isOn: false, takes: () => false },
     extensionHook: { discards: () => false },
     deduplicating: { isOn: false },

@@ -13,7 +13,7 @@ export function scriptedQueue(uid: number, epoch: number) {
     isDurable: true,
     isClosed: false,
     takesUnfenced: true,
-    admission: { reachedLimit: undefined as string | undefined },
+    admission: { failure: { cause: 'maxLength' } },
     notes: { producers: new ProducerTable(2) },
     verdict: { isNacked: false } as { readonly isNacked: boolean } | string,
     /** For each publish, whether its publisher waits for a confirm. */
@@ -51,7 +51,7 @@ export function scriptedPublisher(events: string[]) {
     },
     /** Reports the oldest `count` waiting parts. */
     report(outcome: 'partDone' | 'partFailed' = 'partDone', count = waiting.length): void {
-      for (const [tracker, seqNo] of waiting.splice(0, count)) tracker[outcome](seqNo)
+      for (const [tracker, seqNo] of waiting.splice(0, count)) tracker[outcome](seqNo, { cause: 'leaderChanged' })
     },
   }
   return publisher

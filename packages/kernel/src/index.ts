@@ -40,6 +40,15 @@ export {
 } from './message/message-head.ts'
 export { MessageRef } from './message/message-ref.ts'
 export { type Random, type Secrets, SeededRandom } from './random.ts'
+export { CAUSES, type Cause, type CauseGroup, isCause } from './refusals/causes.ts'
+export {
+  type RefusalEvent,
+  type RefusalOutcome,
+  RefusalRecorder,
+  type Refusals,
+  type RefusedClient,
+  type RefusedQueue,
+} from './refusals/refusal-recorder.ts'
 export { errorMessage, type Failure, fail, ok, type Result } from './result.ts'
 export { ASYNC_SLICE_US, AsyncSlices, ITEM_US, itemsPerSlice } from './scheduling/async-slices.ts'
 export { FairQueue } from './scheduling/fair-queue.ts'

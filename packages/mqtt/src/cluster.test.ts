@@ -45,7 +45,7 @@ describe('clean sessions', () => {
   test('leave no queue on a drained node, whose stop would make publishes wait', async () => {
     const world = await open()
     const client = await world.subscriber('t')
-    world.cluster.node('a').broker.closeConnections('maintenance')
+    world.cluster.node('a').broker.closeConnections('maintenance', 'closedByOperator')
     await client.expectClosed(0x98)
     expect(queueNames(world)).toEqual([])
     const late = await world.subscriber('t')

@@ -92,7 +92,7 @@ class KeepingNode extends SalvageNode {
         const body = source.toString('latin1', contentStart, contentEnd)
         tracker.expect(seqNo, 1)
         this.taken.push(body)
-        if (this.refuses(body)) tracker.partFailed(seqNo)
+        if (this.refuses(body)) tracker.partFailed(seqNo, { cause: 'leaderUnreachable' })
         else if (!this.answersNothing) tracker.partDone(seqNo)
       },
     }

@@ -30,7 +30,10 @@ class Attempt extends SalvageNode {
       this.sent += 1
       tracker.expect(seqNo, 1)
       if (this.isConfirming) tracker.partDone(seqNo)
-      else this.unanswered.push((isSafe) => (isSafe ? tracker.partDone(seqNo) : tracker.partFailed(seqNo)))
+      else
+        this.unanswered.push((isSafe) =>
+          isSafe ? tracker.partDone(seqNo) : tracker.partFailed(seqNo, { cause: 'leaderUnreachable' }),
+        )
       return this.port.gate
     },
   }

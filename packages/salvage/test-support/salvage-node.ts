@@ -188,7 +188,7 @@ export class SalvageNode {
     tracker.expect(seqNo, 1)
     if (this.answersNothing) return
     this.time.soon(() => {
-      if (this.refuses(body)) return tracker.partFailed(seqNo)
+      if (this.refuses(body)) return tracker.partFailed(seqNo, { cause: 'maxLength' })
       this.taken.push(body)
       tracker.partDone(seqNo)
     })

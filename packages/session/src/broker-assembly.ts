@@ -32,6 +32,7 @@ import {
   type NodeId,
   type NodeName,
   type Random,
+  RefusalRecorder,
   Scheduler,
   type Secrets,
   type Timers,
@@ -115,12 +116,14 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
   const { metadata, clock, timers, random, secrets, config, nodeId, decompress } = options
   const turn = new Turn(timers, options.scheduler ?? new Scheduler(timers, clock))
   const limits = new LimitTable(metadata)
+  const refusals = new RefusalRecorder()
   const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
   const { directory, streamGroups, streamConsumers, transactions, commits } = createQueues(
     options,
     turn,
     limits,
     tracer,
+    refusals,
   )
   const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
   const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
@@ -153,8 +156,9 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     streamGroups,
     streamConsumers,
     alarms: new Alarms(),
-    replies: new DirectReplies({ nodeId, metadata, secrets, log: channelLog }),
+    replies: new DirectReplies({ nodeId, metadata, secrets, log: channelLog, refusals }),
     counters: new BrokerCounters(),
+    refusals,
     exchangeCounts: new ExchangeCounts(metadata),
     writer: new ByteWriter(),
     nextSerial: () => ++serial,
@@ -173,6 +177,7 @@ function createQueues(
   turn: Turn,
   limits: LimitTable,
   tracer: Tracer | undefined,
+  refusals: RefusalRecorder,
 ): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> &
   Pick<BrokerParts, 'transactions' | 'commits'> {
   const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
@@ -186,6 +191,7 @@ function createQueues(
     settle: (stream, index, outcome) => streamConsumers.settle(stream, index, outcome),
   }
   const directory: QueueDirectory = new QueueDirectory({
+    refusals,
     limits,
     tracer,
     nodeId,

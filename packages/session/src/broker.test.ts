@@ -181,8 +181,8 @@ describe('connections', () => {
     const { name } = connect().open().connection
     connect()
     expect([broker.closeConnection(name, 'one'), broker.closeConnection('other', 'none')]).toEqual([true, false])
-    expect(broker.closeConnections('some', ({ user }) => user === 'guest')).toBe(1)
-    expect(broker.closeConnections('all')).toBe(2)
+    expect(broker.closeConnections('some', 'closedByOperator', ({ user }) => user === 'guest')).toBe(1)
+    expect(broker.closeConnections('all', 'closedByOperator')).toBe(2)
     expect(run()).toEqual(['closed: one', 'closed: some', 'closed: all', 'closed: all', 'extension: closing all'])
   })
 

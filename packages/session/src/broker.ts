@@ -21,7 +21,16 @@ import {
 } from '@warren/broker'
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Decompress } from '@warren/codec'
-import { type NodeId, present, type QueueUid, type Result, type Timers, type WorkSource } from '@warren/kernel'
+import {
+  type Cause,
+  type NodeId,
+  present,
+  type QueueUid,
+  type RefusalRecorder,
+  type Result,
+  type Timers,
+  type WorkSource,
+} from '@warren/kernel'
 import {
   type Capability,
   hasCapability,
@@ -77,6 +86,7 @@ type ConfirmRefusal = 'noDiscNode' | 'switchover'
 
 export class Broker {
   readonly counters: BrokerCounters
+  readonly refusals: RefusalRecorder
   readonly turn: Turn
   readonly memory: NodeMemory
   readonly directory: QueueDirectory
@@ -126,6 +136,7 @@ export class Broker {
     )
     this.#routeSweeper = new RouteSweeper({ sharedRoutes, connections: this.#connections }, timers)
     this.counters = context.counters
+    this.refusals = context.refusals
     this.turn = context.turn
     this.memory = context.account.node
     this.directory = context.directory
@@ -207,7 +218,7 @@ export class Broker {
     const refusal = this.isStopped ? 'stopped' : this.#connectionRefusal
     if (refusal !== undefined || isOverLimit) {
       log.warn('connection refused', { connection: connection.name, reason: refusal ?? 'limit' })
-      connection.destroy()
+      connection.destroy(refusal === undefined ? 'countLimit' : 'maintenance', refusal ?? 'connection_max is reached')
     }
     this.#connectionTimer.begin()
     return connection
@@ -344,18 +355,18 @@ export class Broker {
   closeConnection(serialOrName: number | string, reason: string): boolean {
     for (const connection of this.#connections.values()) {
       if (connection.serial !== serialOrName && connection.name !== serialOrName) continue
-      connection.sink.forceClose(reason)
+      connection.sink.forceClose(reason, 'closedByOperator')
       return true
     }
     return false
   }
 
   /** Closes the matching connections, by default all, and returns their number. */
-  closeConnections(reason: string, matches?: (facts: ConnectionFacts) => boolean): number {
+  closeConnections(reason: string, cause: Cause, matches?: (facts: ConnectionFacts) => boolean): number {
     let closed = 0
     for (const connection of Array.from(this.#connections.values())) {
       if (matches?.(connection.facts()) === false) continue
-      connection.sink.forceClose(reason)
+      connection.sink.forceClose(reason, cause)
       closed += 1
     }
     if (matches === undefined) for (const extension of this.#extensions) extension.closingAllConnections()
@@ -408,7 +419,9 @@ export class Broker {
   refuseConfirms(isRefusing: boolean, cause: ConfirmRefusal = 'noDiscNode'): void {
     if (isRefusing) this.#confirmRefusals.add(cause)
     else this.#confirmRefusals.delete(cause)
-    this.directory.dispatcher.refusesConfirms = this.#confirmRefusals.size > 0
+    const { dispatcher } = this.directory
+    dispatcher.refusesConfirms = this.#confirmRefusals.size > 0
+    dispatcher.confirmRefusalCause = this.#confirmRefusals.has('switchover') ? 'maintenance' : 'noMetadataQuorum'
   }
 
   /** Refuses new connections, including those of HTTP requests and shovels, until it is called with undefined. */
@@ -422,7 +435,7 @@ export class Broker {
 
   /** Ends all connections without waiting for their clients. */
   destroyConnections(): void {
-    for (const connection of this.#connections.values()) connection.destroy()
+    for (const connection of this.#connections.values()) connection.destroy('maintenance')
   }
 
   /** Closes the clients, and then the queues. The caller closes the message log. */
@@ -455,7 +468,7 @@ export class Broker {
       giveUp.cancel()
       done()
     }
-    this.closeConnections("broker forced connection closure with reason 'shutdown'")
+    this.closeConnections("broker forced connection closure with reason 'shutdown'", 'maintenance')
     this.turn.run()
     this.#finishStopIfClosed()
   }
@@ -496,11 +509,11 @@ export class Broker {
       this.#context.exchangeCounts.forgetVhost(name)
       this.counters.vhostBytes.delete(name)
       this.turn.scheduler.forgetVhost(name)
-      this.closeConnections(`vhost '${name}' is deleted`, (facts) => facts.vhost === name)
+      this.closeConnections(`vhost '${name}' is deleted`, 'closedByOperator', (facts) => facts.vhost === name)
     } else if (event.kind === 'userDeleted') {
       const { name } = event.user
       for (const extension of this.#extensions) extension.userDeleted(name)
-      this.closeConnections(`user '${name}' is deleted`, (facts) => facts.user === name)
+      this.closeConnections(`user '${name}' is deleted`, 'closedByOperator', (facts) => facts.user === name)
     }
   }
 

@@ -15,7 +15,17 @@ import {
   readCredentials,
 } from '@warren/auth'
 import type { Account, ConnectionFacts, Lease, LimitSlot, ReachedLimit } from '@warren/broker'
-import { inputUnits, present, type Result, type VhostName, WorkSource } from '@warren/kernel'
+import {
+  type Cause,
+  inputUnits,
+  present,
+  type RefusalOutcome,
+  type RefusedClient,
+  type RefusedQueue,
+  type Result,
+  type VhostName,
+  WorkSource,
+} from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
@@ -96,6 +106,8 @@ export class OpenConnection implements SessionHost {
   #claimedUser = ''
   /** If set before `openSession`, no other connection to the vhost may have the same one, on any node. */
   uniqueId: string | undefined = undefined
+  /** For the protocols that can report a nack only by closing the connection. */
+  lastNackCause: Cause = 'leaderUnreachable'
   #slot: LimitSlot | undefined = undefined
   #isClosed = false
   #isAnnounced = false
@@ -104,6 +116,8 @@ export class OpenConnection implements SessionHost {
   /** Reading is paused until the scheduler gives the connection a turn. */
   #awaitsTurn = false
   #finishedWaits = 0
+  #identity: RefusedClient | undefined = undefined
+  #hasRecordedClose = false
 
   constructor(
     broker: BrokerContext,
@@ -334,8 +348,31 @@ export class OpenConnection implements SessionHost {
     this.#released()
   }
 
-  destroy(): void {
+  destroy(cause: Cause, detail?: string): void {
+    this.recordClose(cause, detail)
     this.#transport.destroy()
+  }
+
+  /** The same object is returned until the user or the vhost changes. */
+  get identity(): RefusedClient {
+    const user = this.#principal?.name ?? ''
+    const vhost = this.session?.vhost ?? ''
+    if (this.#identity?.user !== user || this.#identity.vhost !== vhost)
+      this.#identity = { connection: this.name, protocol: this.#protocol.metricsLabel, vhost, user }
+    return this.#identity
+  }
+
+  /** Records that the node has refused a message, or has ended a channel or consumer, of this client. */
+  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void {
+    if (outcome === 'nack') this.lastNackCause = cause
+    this.#broker.refusals.record({ cause, outcome, queue, client: this.identity, detail })
+  }
+
+  /** Records that the node ends this connection. Only the first call counts, and none after `close`. */
+  recordClose(cause: Cause, detail?: string): void {
+    if (this.#isClosed || this.#hasRecordedClose) return
+    this.#hasRecordedClose = true
+    this.#broker.refusals.record({ cause, outcome: 'close', client: this.identity, detail })
   }
 
   facts(): ConnectionFacts {

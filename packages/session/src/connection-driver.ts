@@ -131,14 +131,20 @@ export class ConnectionDriver {
       this.#extendDeadline(this.#finishing, nowMs)
       if (this.#isTransportClosed) this.client.chargeAsInput()
       const input = this.#finishing.end === 'orderly' ? this.#resolveAlarm(this.#finishing, nowMs) : 'kept'
-      if (input === 'discarded') return 'deadlinePassed'
+      if (input === 'discarded') {
+        this.client.recordClose('resourceAlarm')
+        return 'deadlinePassed'
+      }
     }
 
     const { hasSent } = this.output
     const outcome = this.#liveness.check({ nowMs, stallMs, hasReceived: this.#hasReceived, hasSent, isReadingPaused })
     this.#hasReceived = false
     this.output.hasSent = false
+    if (outcome === 'peerDead') this.client.recordClose('missedHeartbeats')
     const refuse = this.#refuse
+    if (outcome === 'deadlinePassed' && refuse === undefined)
+      this.client.recordClose(this.#finishing === undefined ? 'handshakeTimeout' : 'closeTimeout')
     if (outcome !== 'deadlinePassed' || refuse === undefined) return outcome
     this.#refuse = undefined
     refuse()

@@ -1,5 +1,7 @@
 /** The contract between a wire protocol and the node's connections. */
+
 import type { ConnectionFacts } from '@warren/broker'
+import type { Cause } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import type { SessionError } from './node/session-error.ts'
 import type { Backpressure } from './transport/outbox.ts'
@@ -39,7 +41,7 @@ export interface ConnectionSink {
   /** The sessions of an AMQP 1.0 connection, with the fields of RabbitMQ's HTTP API. */
   sessionFacts?(): readonly Json[]
   /** An operator, a deleted user or vhost, or the node's shutdown ends the connection. */
-  forceClose(reason: string): void
+  forceClose(reason: string, cause: Cause): void
   /** Called twice a second, for heartbeats and deadlines. Returns true if it has closed the connection. */
   tick(nowMs: number, stallMs: number): boolean
   facts(): ProtocolFacts

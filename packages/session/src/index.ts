@@ -35,6 +35,7 @@ export { PLAIN_PUBLISH, type PublishMode } from './publishing/special-message.ts
 export type { Transaction } from './publishing/transaction.ts'
 export { toAmqpError } from './requests/amqp-errors.ts'
 export type { ChannelHost, ChannelSink } from './requests/channel-scope.ts'
+export { causeOf } from './requests/error-causes.ts'
 export { type Grant, Grants } from './requests/grants.ts'
 export type { CreateChannel, Session } from './session.ts'
 export type { SessionChannel } from './session-channel.ts'

@@ -60,8 +60,8 @@ export class OwnAbsence {
 
     if (hasBegun) for (const extension of extensions) extension.declaredUnreachable()
     for (const connection of lost) {
-      connection.sink.forceClose(REASON)
-      connection.destroy()
+      connection.sink.forceClose(REASON, 'nodeIsolated')
+      connection.destroy('nodeIsolated', REASON)
     }
     this.#recheckPermissions()
   }

@@ -395,7 +395,8 @@ export class OpenChannel {
     const hasConsumers = this.#scope.isOpen && this.consumerCount > 0
     this.#abortWith({ kind: 'groupsReassigned', queue })
     // RESUME-3
-    if (hasConsumers) this.#scope.host.closeConnection(`the message groups of queue '${queue.name}' are reassigned`)
+    if (hasConsumers)
+      this.#scope.host.closeConnection(`the message groups of queue '${queue.name}' are reassigned`, 'nodeIsolated')
   }
 
   checkShortTimeout(nowMs: number): void {

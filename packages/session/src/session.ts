@@ -14,7 +14,18 @@
 import type { Principal } from '@warren/auth'
 import type { Account, ConnectionFacts, FlowGate, Lease, LimitSlot, MemoryRefusal, RouteCache } from '@warren/broker'
 import { type BasicProperties, tableLookup } from '@warren/codec'
-import { type ExchangeName, type Result, type UserName, type VhostName, WORK, type WorkSource } from '@warren/kernel'
+import {
+  type Cause,
+  type ExchangeName,
+  type RefusalOutcome,
+  type RefusedClient,
+  type RefusedQueue,
+  type Result,
+  type UserName,
+  type VhostName,
+  WORK,
+  type WorkSource,
+} from '@warren/kernel'
 import { FORWARDER_PROPERTY, type QueueRecord } from '@warren/model'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
@@ -60,6 +71,7 @@ export type Session = Pick<
   | 'hasQueue'
   | 'reachesMoreQueues'
   | 'hasExchange'
+  | 'record'
 >
 
 /** Creates the admitted channel; the protocol calls it once, immediately. `number` appears in the channel's name. */
@@ -76,6 +88,8 @@ export interface SessionHost {
   readonly hasChannelRules: boolean
   readonly mayExceedNodeChannelLimit: boolean
   readonly countsTowardsLimits: boolean
+  readonly identity: RefusedClient
+  record: ChannelHost['record']
   /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void
 }
@@ -360,8 +374,16 @@ export class OpenSession implements ChannelHost {
     this.#ownsQueues = true
   }
 
-  closeConnection(reason: string): void {
-    if (!this.isClosed) this.#host.sink.forceClose(reason)
+  closeConnection(reason: string, cause: Cause): void {
+    if (!this.isClosed) this.#host.sink.forceClose(reason, cause)
+  }
+
+  get identity(): RefusedClient {
+    return this.#host.identity
+  }
+
+  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void {
+    this.#host.record(cause, outcome, detail, queue)
   }
 
   /**

@@ -218,7 +218,7 @@ function limits(driver: ScenarioDriver): void {
     const { broker } = cluster.node(a)
     const channels = driver.hasSessions ? 0 : 1
     expect(broker.listConnections()).toMatchObject([{ user: 'guest', vhost, state: 'running', channels }])
-    expect(broker.closeConnections('maintenance')).toBe(1)
+    expect(broker.closeConnections('maintenance', 'maintenance')).toBe(1)
     expect(await client.events()).toEqual(['closed'])
   })
 }

@@ -22,6 +22,7 @@ import {
   type NodeId,
   present,
   type QueueName,
+  RefusalRecorder,
   SeededRandom,
   type VhostName,
 } from '@warren/kernel'
@@ -184,6 +185,7 @@ export class ScriptedNode {
     const [nodeId, secrets] = ['a' as NodeId, new SeededRandom(1)]
     const log = fake<Log>({ warn: (text, fields) => events.push({ warning: text, ...fields }) })
     let serial = 0
+    const refusals = new RefusalRecorder()
     this.context = fake<BrokerContext>({
       nodeId,
       incarnation: 1,
@@ -237,7 +239,8 @@ export class ScriptedNode {
         settlementsOf: () => new Map(),
       },
       alarms: new Alarms(),
-      replies: new DirectReplies({ nodeId, metadata, secrets, log }),
+      replies: new DirectReplies({ nodeId, metadata, secrets, log, refusals }),
+      refusals,
       counters: new BrokerCounters(),
       exchangeCounts: new ExchangeCounts(metadata),
       writer: new ByteWriter(),
@@ -323,7 +326,7 @@ export class ScriptedNode {
     const queues = targets.map(({ record }) => record.name)
     const { headers = [], ...properties } = propertiesOf(message.source, message.contentStart)
     const settle = (isDone = true) => {
-      for (const _ of targets) tracker?.[isDone ? 'partDone' : 'partFailed'](seqNo)
+      for (const _ of targets) tracker?.[isDone ? 'partDone' : 'partFailed'](seqNo, { cause: 'leaderUnreachable' })
     }
     tracker?.expect(seqNo, targets.length)
     this.effects.push(`published to ${queues}`)

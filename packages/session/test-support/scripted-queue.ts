@@ -137,7 +137,10 @@ export class ScriptedQueue {
   }
 
   confirm(parts: ConfirmParts, seqNo: number): void {
-    this.batches.push({ commit: () => parts.partDone(seqNo), fail: () => parts.partFailed(seqNo) })
+    this.batches.push({
+      commit: () => parts.partDone(seqNo),
+      fail: () => parts.partFailed(seqNo, { cause: 'leaderUnreachable' }),
+    })
   }
 
   #note(call: string): void {

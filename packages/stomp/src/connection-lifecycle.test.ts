@@ -30,7 +30,7 @@ test('a forced close sends no frame to a client that has not logged in', async (
   const cluster = await BrokerCluster.open()
   const client = new StompClient(cluster)
 
-  cluster.node().broker.closeConnections('maintenance')
+  cluster.node().broker.closeConnections('maintenance', 'closedByOperator')
 
   expect(await client.summary()).toEqual([])
   expect(cluster.node().broker.connectionCount).toBe(0)

@@ -118,7 +118,7 @@ test('a forced close discards the backlog and reads the socket again', async () 
   client.send('SEND', { destination: 'q' }).send('SEND', { destination: 'q' }, 'x'.repeat(200))
   expect(client.transport.isPaused).toBe(true)
 
-  broker.closeConnections('maintenance')
+  broker.closeConnections('maintenance', 'closedByOperator')
   expect(client.transport.isPaused).toBe(false)
 
   client.send('SEND', { destination: 'q' })

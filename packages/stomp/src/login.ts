@@ -70,7 +70,8 @@ export function authenticate(
   else if (defaultLogin !== undefined && (user === undefined || user === defaultLogin.user))
     client.authenticate('PLAIN', { user: defaultLogin.user, password: password ?? defaultLogin.password }, done)
   else if (user !== undefined) client.authenticate('PLAIN', { user, password: password ?? '' }, done)
-  else throw new StompError('Bad CONNECT', 'Access refused: login and passcode are required', true)
+  else
+    throw new StompError('Bad CONNECT', 'Access refused: login and passcode are required', true, 'authenticationFailed')
 }
 
 /**

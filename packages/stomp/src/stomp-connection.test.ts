@@ -29,7 +29,7 @@ test('a client that ignores the end of its connection is closed soon after its E
   await client.send('CONNECT', {}).frames()
   transport.end = () => {}
   transport.isStuck = true
-  cluster.node().broker.closeConnections('maintenance')
+  cluster.node().broker.closeConnections('maintenance', 'closedByOperator')
   await cluster.pass(10_000)
   expect(transport.isDestroyed, 'while the output waits').toBe(false)
 

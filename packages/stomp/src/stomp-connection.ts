@@ -8,13 +8,14 @@
  */
 
 import { ByteWriter } from '@warren/codec'
-import { type Clock, InvariantError } from '@warren/kernel'
-import type { DeferredParts } from '@warren/session'
+import { type Cause, type Clock, InvariantError } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
   ConnectionDriver,
   type CreateChannel,
+  causeOf,
+  type DeferredParts,
   type DrivenSink,
   type Lease,
   type Outbox,
@@ -191,9 +192,10 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
       this.#authenticate(headers)
       return
     }
-    const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, true)
+    const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, true, causeOf(error))
     if (error.kind === 'loginRefused') this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
     if (error.kind === 'loginRefused' && error.delaysClose) {
+      this.#client.recordClose('authenticationFailed', error.reason)
       this.#close()
       this.#driver.delayRefusal(() => {
         this.frames.error(refusal, undefined)
@@ -219,10 +221,11 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
   /** STOMP cannot report an alarm. */
   blocked(): void {}
 
-  forceClose(reason: string): void {
+  forceClose(reason: string, cause: Cause): void {
+    this.#client.recordClose(cause, reason)
     if (this.#session === undefined) this.#close()
     if (this.#state === 'closed') this.#transport.destroy()
-    else this.fail(new StompError('connection_forced', `CONNECTION_FORCED - ${reason}`, true), undefined)
+    else this.fail(new StompError('connection_forced', `CONNECTION_FORCED - ${reason}`, true, cause), undefined)
   }
 
   fail(error: StompError, receiptId: string | undefined): void {
@@ -230,19 +233,27 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     const fields = { ...this.#names(), reason: `${error.summary}: ${error.message}` }
     if (error.isFatal) {
       this.#services.log.error('STOMP connection error', fields)
+      this.#client.recordClose(error.refusalCause, fields.reason)
       this.#close()
-    } else this.#services.log.debug('STOMP frame refused', fields)
+    } else {
+      this.#services.log.debug('STOMP frame refused', fields)
+      this.#client.record(error.refusalCause, 'nack', fields.reason)
+    }
     this.#session?.abandonFrame()
     this.frames.error(error, receiptId)
     if (error.isFatal) this.#end()
+  }
+
+  get lastNackCause(): Cause {
+    return this.#client.lastNackCause
   }
 
   /** STOMP-6. The session closes first, so that the wait for the `deferred` messages holds nothing but the socket. */
   disconnected(receiptId: string | undefined, deferred: DeferredParts): void {
     const respond = (): void => {
       if (this.#state === 'closed') return
-      if (receiptId !== undefined && deferred.hasFailed) {
-        this.fail(rejection('an earlier message', deferred.limit), receiptId)
+      if (receiptId !== undefined && deferred.failure !== undefined) {
+        this.fail(rejection('an earlier message', deferred.failure.limit, deferred.failure.cause), receiptId)
         return
       }
       if (receiptId !== undefined) this.frames.receipt(receiptId)

@@ -23,9 +23,9 @@ import type {
   StreamDone,
   StreamStatus,
 } from '@warren/broker'
-import { deletionResult, readConsumerFacts } from '@warren/broker'
+import { deletionResult, failPart, readConsumerFacts } from '@warren/broker'
 import { ByteReader, type ChunkCrc32, type TrackingEntry } from '@warren/codec'
-import { fail, type LogIndex, type MessageRef, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { type Cause, fail, type LogIndex, type MessageRef, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStandbyOf, type QueueRecord } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
 import { LeaderLink } from './access/leader-link.ts'
@@ -90,6 +90,10 @@ export class StreamHandle implements Stream, ReaderSource {
   get takesPublishes(): boolean {
     return this.#isDeleted || (this.#producer.takesWrites && !this.#node.dispatcher.refusesConfirms)
   }
+  get refusalCause(): Cause {
+    const { dispatcher } = this.#node
+    return dispatcher.refusesConfirms ? dispatcher.confirmRefusalCause : this.#producer.refusalCause
+  }
   get shutGate(): FlowGate | undefined {
     const { gate } = this.#producer
     return gate.isShut ? gate : undefined
@@ -101,14 +105,16 @@ export class StreamHandle implements Stream, ReaderSource {
 
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (this.#isDeleted) tracker?.partDone(seqNo)
-    else if (!this.#producer.publish(message)) tracker?.partFailed(seqNo)
+    else if (!this.#producer.publish(message))
+      failPart(this.#node.refusals, tracker, seqNo, { cause: this.#producer.refusalCause, queue: this.record })
     else if (tracker !== undefined) this.#producer.confirm(tracker, seqNo)
+    else this.#producer.countUnconfirmed()
   }
 
   publishAs(publisher: string, id: number, message: MessageRef, tracker: ConfirmParts): void {
     if (this.#isDeleted) tracker.partDone(0)
     else if (this.takesPublishes && this.#producer.publishAs(publisher, id, message)) this.#producer.confirm(tracker, 0)
-    else tracker.partFailed(0)
+    else tracker.partFailed(0, { cause: this.refusalCause, queue: this.record })
   }
 
   append(

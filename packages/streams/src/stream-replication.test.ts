@@ -473,7 +473,7 @@ test('saved chunks stay on disk if their republishing fails (DIVERGED-3)', async
   const cluster = await withLostMessage()
   await cluster.restart('a')
   const confirm = vi.spyOn(cluster.stream('a'), 'confirm')
-  confirm.mockImplementation((tracker, seqNo) => tracker.partFailed(seqNo))
+  confirm.mockImplementation((tracker, seqNo) => tracker.partFailed(seqNo, { cause: 'leaderUnreachable' }))
   await cluster.seconds(2)
   const { diverged } = cluster.queues.node('a').streams
   expect([confirm.mock.calls.length > 0, diverged.files().length]).toEqual([true, 1])

@@ -1,6 +1,6 @@
 /** The streams of node a, with real logs. The test plays the metadata and the other nodes. */
 import { Turn } from '@warren/broker'
-import { type NodeId, present } from '@warren/kernel'
+import { type NodeId, present, RefusalRecorder } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { fake, MemoryDisk } from '@warren/testkit/fakes'
 import { type Envelope, readEnvelope, writeEnvelope } from '../src/protocol/stream-messages.ts'
@@ -56,6 +56,7 @@ export async function directoryNode(placement: object | undefined, options = {})
     turn: new Turn(time),
     random: { below: () => 1 },
     dispatcher: {},
+    refusals: new RefusalRecorder(),
     lengthLimits: {},
     openLane: (peer: string) => (closedLanes.has(peer) ? undefined : { writer, mark() {} }),
   }

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import { type MarkReport, NodeMemory, StandbySyncRate, type StreamPluginHost, Turn } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
-import { type Log, present, SILENT_LOG } from '@warren/kernel'
+import { type Log, present, RefusalRecorder, SILENT_LOG } from '@warren/kernel'
 import { INITIAL_SITES } from '@warren/model'
 import { type Fake, fake, ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
 import { StreamGroups } from '../src/groups/stream-groups.ts'
@@ -122,6 +122,7 @@ export class StreamSites {
       turn: new Turn(time),
       random: { below: () => 1 },
       dispatcher: {},
+      refusals: new RefusalRecorder(),
       lengthLimits: {},
       slowPeers: healthyPeers(time),
       standbySyncRate: new StandbySyncRate(time, this.syncBytesPerSecond),

@@ -87,7 +87,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/resend/resend-buffer.ts',
     original: 'if (this.#target !== undefined) {\n      this.#stopWaiting()',
     faulty:
-      'if (this.#record.exclusiveOwner !== undefined) this.#settleAll(false)\n    if (this.#target !== undefined) {\n      this.#stopWaiting()',
+      'if (this.#record.exclusiveOwner !== undefined) this.#settleAll(undefined)\n    if (this.#target !== undefined) {\n      this.#stopWaiting()',
     test: 'packages/mqtt/src/routing.test.ts',
   },
   {

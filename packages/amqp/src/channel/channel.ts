@@ -30,6 +30,7 @@ import {
   settlementTag,
   undecodableMethod,
 } from '@warren/codec'
+import type { Cause } from '@warren/kernel'
 import type {
   Broker,
   ChannelSink,
@@ -39,11 +40,12 @@ import type {
   SessionChannel,
   SessionError,
 } from '@warren/session'
-import { toAmqpError } from '@warren/session'
+import { causeOf, toAmqpError } from '@warren/session'
 import { Backlog } from './backlog.ts'
 import { ChannelWriter, type FrameOutput } from './channel-writer.ts'
 import { Methods } from './methods.ts'
 import { PublishReader } from './publish-reader.ts'
+import { causeOfThrown } from './thrown-cause.ts'
 
 type ChannelState = 'open' | 'closing' | 'awaitingCloseOk' | 'closed'
 
@@ -52,7 +54,7 @@ export interface ChannelHost extends FrameOutput {
   readonly client: ClientConnection
   readonly session: Session
   /** Ends the channel or the connection, depending on the error. */
-  raise(error: unknown, channelNumber: number): void
+  raise(error: unknown, channelNumber: number, cause: Cause): void
   /** Receives a frame that arrived after the channel closed. */
   receive(scanner: FrameScanner): void
   /** Frees the channel's number. */
@@ -111,7 +113,7 @@ export class Channel implements ChannelSink {
   }
 
   refused(error: SessionError): void {
-    this.#host.raise(error.kind === 'internal' ? error.cause : toAmqpError(error), this.number)
+    this.#host.raise(error.kind === 'internal' ? error.cause : toAmqpError(error), this.number, causeOf(error))
   }
 
   aborted(error: SessionError): void {
@@ -135,10 +137,11 @@ export class Channel implements ChannelSink {
   }
 
   /** Ends the channel with channel.close. */
-  fail(error: AmqpError): void {
+  fail(error: AmqpError, cause: Cause): void {
     const { code, text, classId, methodId } = this.withCurrentMethod(error)
     const { services, client } = this.#host
     services.channelLog.error('channel error', { connection: client.name, channel: this.number, reason: text })
+    client.record(cause, 'closeChannel', text)
     this.#leave('awaitingCloseOk')
     this.#channel.abort()
     this.#writer.method({ kind: 'channel.close', replyCode: code, replyText: text, classId, methodId })
@@ -225,7 +228,7 @@ export class Channel implements ChannelSink {
       (resume) => this.whenIdle(resume),
       () => {
         if (this.#state === 'closed') this.#host.reopen(this.number)
-        else this.#host.raise(secondChannelOpen(), this.number) // The channel has failed before its close.
+        else this.#host.raise(secondChannelOpen(), this.number, 'protocolError') // The channel has failed before its close.
       },
     )
   }
@@ -263,7 +266,7 @@ export class Channel implements ChannelSink {
         if (this.#state !== 'closed') this.#frame(scanner)
         else this.#host.receive(scanner) // The frame follows close-ok and belongs to the next channel of this number.
       } catch (error) {
-        this.#host.raise(error, this.number)
+        this.#host.raise(error, this.number, causeOfThrown(error))
       }
     }
     this.#isDraining = false

@@ -111,7 +111,7 @@ test('a connection that is blocked can be closed from here', async () => {
   broker.setAlarm('memory', true)
   client.publish(1, 'q', 'a')
   await client.all()
-  broker.closeConnections('bye')
+  broker.closeConnections('bye', 'closedByOperator')
   expect(await client.kinds()).toEqual(['connection.close'])
   client.send(0, { kind: 'connection.close-ok' })
   await client.all()

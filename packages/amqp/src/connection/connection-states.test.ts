@@ -76,7 +76,7 @@ describe('the handshake', () => {
   test('a forced close during the handshake drops the socket at once', async () => {
     const { broker, transport } = await afterHandshakeSteps(1)
 
-    broker.closeConnections('maintenance')
+    broker.closeConnections('maintenance', 'closedByOperator')
 
     expect(transport.isDestroyed).toBe(true)
   })
@@ -153,7 +153,7 @@ describe('after the broker has sent connection.close (AMQP-2)', () => {
     ['another method', methodFrame(0, OPEN)],
   ])('%s is ignored', async (_, bytes) => {
     const { client, broker } = await openScriptedChannel()
-    broker.closeConnections('maintenance')
+    broker.closeConnections('maintenance', 'closedByOperator')
 
     client.bytes(bytes)
 
@@ -163,7 +163,7 @@ describe('after the broker has sent connection.close (AMQP-2)', () => {
 
   test('a client without heartbeats has the close timeout for its close-ok', async () => {
     const { broker, run, transport, logged } = await openScriptedChannel({ closeTimeoutMs: 5_000 }, { heartbeat: 0 })
-    broker.closeConnections('maintenance')
+    broker.closeConnections('maintenance', 'closedByOperator')
 
     run(4_000)
     expect(transport.isDestroyed).toBe(false)
@@ -179,7 +179,7 @@ describe('after the broker has sent connection.close (AMQP-2)', () => {
     client.publish(1, 'q', 'first')
     client.publish(1, 'q', 'second')
 
-    broker.closeConnections('maintenance')
+    broker.closeConnections('maintenance', 'closedByOperator')
     expect(transport.isPaused).toBe(false)
     expect(inputBytes()).toBe(0)
 
@@ -193,7 +193,7 @@ describe('after the broker has sent connection.close (AMQP-2)', () => {
     client.bytes(publishFrames(1, 'q', 'body').subarray(0, -BODY_FRAME_BYTES))
     client.send(2, queueDeclare('new'), QOS)
 
-    broker.closeConnections('maintenance')
+    broker.closeConnections('maintenance', 'closedByOperator')
 
     expect(inputBytes()).toBe(0)
   })

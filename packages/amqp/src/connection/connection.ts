@@ -10,6 +10,7 @@
  * AMQP-4 While the broker does not read, missed heartbeats do not close the connection.
  * AMQP-5 After close-ok the client closes the socket, so that its data in flight causes no reset. That wait is bounded.
  */
+
 import {
   AmqpError,
   CONNECTION_OPEN,
@@ -28,11 +29,12 @@ import {
   unexpectedConnectionMethod,
   unexpectedFrame,
 } from '@warren/codec'
-import { InvariantError } from '@warren/kernel'
+import { type Cause, InvariantError } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
   ConnectionDriver,
+  causeOf,
   type DrivenSink,
   type InputEnd,
   type Outbox,
@@ -44,6 +46,7 @@ import {
   type Transport,
   toAmqpError,
 } from '@warren/session'
+import { causeOfThrown } from '../channel/thrown-cause.ts'
 import { Channels } from './channels.ts'
 import { ConnectionJournal } from './connection-journal.ts'
 import { FrameIntake } from './frame-intake.ts'
@@ -104,7 +107,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     this.#driver.received(length)
     this.#intake.receive(chunk, length)
     const { error } = this.#intake
-    if (error !== undefined) this.#raise(error.amqpError, 0)
+    if (error !== undefined) this.#raise(error.amqpError, 0, 'protocolError')
     this.#client.inputHandled(length)
   }
 
@@ -124,10 +127,10 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   }
 
   /** Ends the connection with 320 `CONNECTION_FORCED - <reason>`. */
-  forceClose(reason: string): void {
-    if (this.#channels === undefined) this.#transport.destroy()
+  forceClose(reason: string, cause: Cause): void {
+    if (this.#channels === undefined) this.#client.destroy(cause, reason)
     else if (this.#state === 'closed') this.#transport.end()
-    else this.#raise(new AmqpError(ReplyCode.connectionForced, reason), 0)
+    else this.#raise(new AmqpError(ReplyCode.connectionForced, reason), 0, cause)
   }
 
   tick(nowMs: number, stallMs: number): boolean {
@@ -158,7 +161,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   refused(error: SessionError): void {
     if (error.kind === 'loginRefused') {
       if (error.delaysClose || !this.#handshake.isCapable('authentication_failure_close')) {
-        this.#refuseSilently(error.reason)
+        this.#refuseSilently(error.reason, 'authenticationFailed')
         return
       }
       this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
@@ -167,6 +170,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     this.#raise(
       error.kind === 'internal' ? error.cause : toAmqpError(error).withMethod(methodId >>> 16, methodId & 0xffff),
       0,
+      causeOf(error),
     )
   }
 
@@ -211,7 +215,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
         frameBytesMax: this.#intake.frameBytesMax,
         supportsConsumerCancel: this.#handshake.isCapable('consumer_cancel_notify'),
         write: (channelNumber, method) => this.write(channelNumber, method),
-        raise: (error, channelNumber) => this.#raise(error, channelNumber),
+        raise: (error, channelNumber, cause) => this.#raise(error, channelNumber, cause),
       },
       this.#handshake.tuning.channelMax,
     )
@@ -219,7 +223,8 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   }
 
   /** Closes after a delay and without a response, which slows down password guessing. */
-  #refuseSilently(reason: string): void {
+  #refuseSilently(reason: string, cause: Cause): void {
+    this.#client.recordClose(cause, reason)
     this.#client.close()
     this.#journal.handshakeFailed(reason)
     this.#state = 'closed'
@@ -232,6 +237,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
       this.#handshake.begin()
     } else {
       this.#journal.foreignProtocol(bytes)
+      this.#client.recordClose('protocolError', 'unsupported protocol')
       // The response is the header of the supported version (AMQP 0-9-1 §2.2.4).
       this.output.append(PROTOCOL_HEADER)
       this.#end()
@@ -246,7 +252,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
       else if (this.#state === 'running' || this.#state === 'handshake') this.#connectionFrame(scanner)
       else if (this.#state === 'closing' && number === 0) this.#frameWhileClosing(scanner)
     } catch (error) {
-      this.#raise(error, number)
+      this.#raise(error, number, causeOfThrown(error))
     }
   }
 
@@ -323,30 +329,31 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     this.#client.close(done)
   }
 
-  #raise(error: unknown, channelNumber: number): void {
+  #raise(error: unknown, channelNumber: number, cause: Cause): void {
     if (error instanceof InvariantError) throw error // A failed assertion stops the node.
     if (this.#state === 'closing' || this.#state === 'closed') return
     if (!(error instanceof AmqpError)) {
       this.#journal.crashed(error)
-      this.#fail(new AmqpError(ReplyCode.internalError))
+      this.#fail(new AmqpError(ReplyCode.internalError), 'internalError')
       return
     }
     const channel = channelNumber === 0 ? undefined : this.#channels?.get(channelNumber)
-    if (channel === undefined) this.#fail(error.asConnectionError())
-    else if (error.scope === 'channel') channel.fail(error)
-    else this.#fail(channel.withCurrentMethod(error))
+    if (channel === undefined) this.#fail(error.asConnectionError(), cause)
+    else if (error.scope === 'channel') channel.fail(error, cause)
+    else this.#fail(channel.withCurrentMethod(error), cause)
   }
 
   /** Sends connection.close. As in RabbitMQ, most errors before the login close without a response. */
-  #fail(error: AmqpError): void {
+  #fail(error: AmqpError, cause: Cause): void {
     const { code, text, classId, methodId } = error
     const { state } = this.#handshake
     const hasResponse = code === ReplyCode.accessRefused || code === ReplyCode.notAllowed
     if ((state === 'starting' || state === 'tuning') && !hasResponse) {
-      this.#refuseSilently(text)
+      this.#refuseSilently(text, cause)
       return
     }
     this.#journal.failed(text)
+    this.#client.recordClose(cause, text)
     this.#beginClosing(this.#intake.error === undefined ? this.#closeWaitMs : UNREADABLE_CLOSE_MS)
     if (this.#driver.isTransportClosed) {
       this.#leave()

@@ -79,7 +79,16 @@ test.each([
   const partFailed = vi.spyOn(dispatch.mock.lastCall[3], 'partFailed')
   client.publish(1, 'q', Buffer.alloc(6_000), PERSISTENT)
   expect(await client.kinds()).toEqual(['basic.nack'])
-  expect(partFailed.mock.calls).toEqual([[2, "the limit max-length-bytes (10000) of vhost '/' is reached"]])
+  expect(partFailed.mock.calls).toEqual([
+    [
+      2,
+      {
+        cause: 'storageLimit',
+        queue: expect.objectContaining({ vhost: '/', name: 'q' }),
+        limit: "the limit max-length-bytes (10000) of vhost '/' is reached",
+      },
+    ],
+  ])
 })
 
 test('a deleted queue frees its space', async () => {

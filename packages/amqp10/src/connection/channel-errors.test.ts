@@ -20,7 +20,7 @@ function start() {
     config: { linksMax: 1 },
     workspace: new Workspace(),
     broker: { services: { config, timers: { soon: (run) => scheduled.push(run) }, channelLog: { error() {} } } },
-    client: { reading: { hold: vi.fn(), release: vi.fn() } },
+    client: { record() {}, recordClose() {}, reading: { hold: vi.fn(), release: vi.fn() } },
     session: { account, lease: (use) => account.lease(use) },
     frames: { performative: (_channel, code) => sent.push(code), flow: () => sent.push(Code.flow) },
     raise: vi.fn(),

@@ -9,12 +9,13 @@
  * and a client that sends too many is not read.
  */
 
-import { InvariantError } from '@warren/kernel'
+import { type Cause, InvariantError } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import {
   type Broker,
   type ClientConnection,
   ConnectionDriver,
+  causeOf,
   type DrivenSink,
   type InputEnd,
   type Outbox,
@@ -24,7 +25,7 @@ import {
   type SessionError,
   type Transport,
 } from '@warren/session'
-import { ConnectionError, type Failure, failureOf } from '../frames/errors.ts'
+import { ConnectionError, causeOfFailure, type Failure, failureOf } from '../frames/errors.ts'
 import { Amqp10FrameReader, FRAME_AMQP, FRAME_HEADER_BYTES, type FrameHandler } from '../frames/frame-reader.ts'
 import { Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { Code, errorValue, readFields } from '../frames/performatives.ts'
@@ -139,6 +140,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
   refuseHeader(): void {
     const reason = 'AMQP 1.0 clients must authenticate with SASL: set a user name, or enable the mechanism ANONYMOUS'
     this.broker.services.log.error('handshake failed', { connection: this.client.name, reason })
+    this.client.recordClose('protocolError', reason)
     this.#end()
   }
 
@@ -172,12 +174,14 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     if (error.kind === 'internal') this.failed(error.cause)
     else if (error.kind === 'loginRefused') {
       log.error(error.reason, { peer: this.#transport.facts.peerHost })
+      this.client.recordClose('authenticationFailed', error.reason)
       this.#state = 'refusing'
       // The outcome is delayed only for an address with many failed logins, to slow down password guessing.
       if (error.delaysClose) this.#driver.delayRefusal(() => this.#refuseLogin())
       else this.#refuseLogin()
     } else if (this.#handshake.isRefusedSilently(error)) {
       log.error('connection error', { ...this.#names(), reason: failureOf(error).description })
+      this.client.recordClose(causeOf(error), failureOf(error).description)
       this.#end()
     } else if (this.#sessions === undefined) this.#fail(failureOf(error))
     else this.#sessions.refused(error)
@@ -197,9 +201,10 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
 
   blocked(): void {}
 
-  forceClose(reason: string): void {
-    if (this.#sessions === undefined) this.#transport.destroy()
-    else this.#fail({ condition: 'connection:forced', description: `Connection forced: ${reason}` })
+  forceClose(reason: string, cause: Cause): void {
+    if (this.#sessions === undefined) this.client.destroy(cause, reason)
+    else
+      this.#fail({ condition: 'connection:forced', description: `Connection forced: ${reason}`, refusalCause: cause })
   }
 
   tick(nowMs: number, stallMs: number): boolean {
@@ -214,7 +219,11 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     }
     // As in RabbitMQ, whose clients then reconnect with a new token.
     if (this.client.hasExpiredToken) {
-      this.#fail({ condition: 'unauthorized-access', description: 'credential expired' })
+      this.#fail({
+        condition: 'unauthorized-access',
+        description: 'credential expired',
+        refusalCause: 'authenticationFailed',
+      })
       return true
     }
     this.#sendHeartbeatIfDue(nowMs)
@@ -297,6 +306,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
   #fail(failure: Failure): void {
     if (this.#state === 'closing' || this.#state === 'closed' || this.#state === 'refusing') return
     this.broker.services.log.error('connection error', { ...this.#names(), reason: failure.description })
+    this.client.recordClose(causeOfFailure(failure), failure.description)
     const { state } = this.#handshake
     this.#wait('closing', CLOSE_WAIT_MS)
     this.#sessions?.terminate()

@@ -67,7 +67,7 @@ describe('a user with a token', () => {
     const { cluster, client } = await start()
     await client.manage('PUT', '/auth/tokens', 'token')
 
-    cluster.node().broker.closeConnections('maintenance')
+    cluster.node().broker.closeConnections('maintenance', 'closedByOperator')
     client.frame('close', [])
 
     expect(client.transport.isEnded).toBe(true)

@@ -86,7 +86,7 @@ test.each([
 test('an operator disconnects a client that has not logged in', async () => {
   const { cluster, client } = await afterInput([])
 
-  cluster.node().broker.closeConnections('maintenance')
+  cluster.node().broker.closeConnections('maintenance', 'closedByOperator')
 
   expect(client.transport.isDestroyed).toBe(true)
 })

@@ -174,7 +174,7 @@ describe('a connection error', () => {
   test('is sent once, and disconnects a client that does not answer', async () => {
     const { cluster, client, broker } = await singleNode({ login: { open: { 4: 1_000 } } })
 
-    broker.closeConnections('maintenance')
+    broker.closeConnections('maintenance', 'closedByOperator')
     client.bytes(Buffer.alloc(8))
     await cluster.pass(4_000)
 

@@ -19,7 +19,7 @@ import { TaskQueue } from '../deliveries/task-queue.ts'
 import { Transactions } from '../deliveries/transactions.ts'
 import { UnsettledDeliveries } from '../deliveries/unsettled-deliveries.ts'
 import { ABSENT, type Disposition, type Flow } from '../frames/delivery-frames.ts'
-import { ConnectionError, type Failure, failureOf, LinkError } from '../frames/errors.ts'
+import { ConnectionError, causeOfFailure, type Failure, failureOf, LinkError } from '../frames/errors.ts'
 import type { LinkFlow } from '../frames/frame-writer.ts'
 import { type Begin, Code, errorValue, type Fields, readFields, required, uint } from '../frames/performatives.ts'
 import { readAttach } from '../links/attach.ts'
@@ -151,7 +151,9 @@ export class LinkSession implements LinkHost, ChannelSink {
     }
     if (error.kind === 'commitUnknown') {
       // A rejected discharge means a rollback (AMQP 1.0 §4.3), so the discharge stays unanswered.
-      this.connection.raise(new ConnectionError('internal-error', failureOf(error).description))
+      const { description } = failureOf(error)
+      this.connection.client.recordClose(error.cause, description)
+      this.connection.raise(new ConnectionError('internal-error', description))
       return
     }
     try {
@@ -384,6 +386,7 @@ export class LinkSession implements LinkHost, ChannelSink {
     const { broker, client, frames } = this.connection
     const fields = { connection: client.name, channel: this.number, reason: failure.description }
     broker.services.channelLog.error('AMQP 1.0 session ended with an error', fields)
+    client.record(causeOfFailure(failure), 'closeChannel', failure.description)
     this.#state = 'ending'
     this.#release()
     this.publishes.close()

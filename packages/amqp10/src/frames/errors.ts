@@ -1,6 +1,8 @@
 /** The errors that a client is sent (AMQP 1.0 §2.8.14), and their conditions for the session's errors. */
+
 import { ReplyCode } from '@warren/codec'
-import { type SessionError, toAmqpError } from '@warren/session'
+import type { Cause } from '@warren/kernel'
+import { causeOf, type SessionError, toAmqpError } from '@warren/session'
 
 /** Without the prefix `amqp:`. */
 export type Condition =
@@ -30,6 +32,35 @@ export interface Failure {
   readonly description: string
   /** The field that an `invalid-field` error is about. */
   readonly field?: string
+  /** If absent, the condition implies the cause. */
+  readonly refusalCause?: Cause
+}
+
+const CAUSES_BY_CONDITION: Readonly<Record<Condition, Cause>> = {
+  'internal-error': 'internalError',
+  'not-found': 'notFound',
+  'unauthorized-access': 'accessRefused',
+  'resource-limit-exceeded': 'countLimit',
+  'resource-deleted': 'queueDeleted',
+  'connection:forced': 'closedByOperator',
+  'transaction:rollback': 'transactionRefused',
+  'frame-size-too-small': 'messageTooLarge',
+  'link:message-size-exceeded': 'messageTooLarge',
+  'not-allowed': 'invalidRequest',
+  'invalid-field': 'invalidRequest',
+  'not-implemented': 'invalidRequest',
+  'resource-locked': 'invalidRequest',
+  'precondition-failed': 'invalidRequest',
+  'transaction:unknown-id': 'invalidRequest',
+  'decode-error': 'protocolError',
+  'illegal-state': 'protocolError',
+  'connection:framing-error': 'protocolError',
+  'session:handle-in-use': 'protocolError',
+  'session:unattached-handle': 'protocolError',
+}
+
+export function causeOfFailure({ refusalCause, condition }: Failure): Cause {
+  return refusalCause ?? CAUSES_BY_CONDITION[condition]
 }
 
 /** Ends the message or link that is being processed. A `ConnectionError` ends the connection instead. */
@@ -88,12 +119,15 @@ const BY_CODE = new Map<number, Condition>([
 export function failureOf(error: SessionError): Failure {
   // The session reports whatever a request's callback throws as an internal error.
   if (error.kind === 'internal' && error.cause instanceof LinkError) return error.cause
-  if (error.kind === 'commitRolledBack') return { condition: 'transaction:rollback', description: error.reason }
+  const refusalCause = causeOf(error)
+  if (error.kind === 'commitRolledBack')
+    return { condition: 'transaction:rollback', description: error.reason, refusalCause }
   const { code, explanation } = toAmqpError(error)
   if (error.kind === 'clientIdInUse')
-    return { condition: 'invalid-field', description: explanation ?? '', field: 'container-id' }
+    return { condition: 'invalid-field', description: explanation ?? '', field: 'container-id', refusalCause }
   return {
     condition: BY_KIND[error.kind] ?? BY_CODE.get(code) ?? 'precondition-failed',
     description: explanation ?? 'internal error',
+    refusalCause,
   }
 }

@@ -13,7 +13,7 @@ import type { Json } from '@warren/model'
 import type { SessionError } from '@warren/session'
 import type { Blame } from '../deliveries/unsettled-deliveries.ts'
 import type { Flow, Transfer } from '../frames/delivery-frames.ts'
-import { type Failure, failureOf } from '../frames/errors.ts'
+import { causeOfFailure, type Failure, failureOf } from '../frames/errors.ts'
 import { boolean, Code, errorValue, uint } from '../frames/performatives.ts'
 import type { Attach } from './attach.ts'
 import type { LinkHost } from './link-host.ts'
@@ -92,6 +92,14 @@ export class Link {
 
   /** Refuses or ends the link. It may be called from any callback. */
   fail(failure: Failure): void {
+    if (this.#isDetached || !this.host.isRunning) return
+    const outcome = this.attach.isFromReceiver ? 'cancel' : 'closeChannel'
+    this.host.connection.client.record(causeOfFailure(failure), outcome, failure.description)
+    this.detach(failure)
+  }
+
+  /** As `fail`, for a consumer whose cancellation the session has recorded. */
+  detach(failure: Failure): void {
     if (this.#isDetached || !this.host.isRunning) return
     const { broker, client } = this.host.connection
     const fields = { connection: client.name, link: this.attach.name, reason: failure.description }

@@ -12,7 +12,7 @@ function start(receive = (receiver) => receiver.published()) {
   const account = new NodeMemory().open()
   const session = { lease: (use) => account.lease(use), holdMessage: (lease, bytes) => void lease.grow(bytes) }
   const host = {
-    connection: { session, broker: { services: { config: { messageBytesMax: 1_000 } } } },
+    connection: { session, client: { record() {} }, broker: { services: { config: { messageBytesMax: 1_000 } } } },
     publishes: { register: () => 1, settle() {} },
     transactions: { fail() {} },
     sendFlow: ({ credit }) => grants.push(credit),

@@ -8,7 +8,7 @@ import type { LargeBody } from '../deliveries/large-body.ts'
 import type { PublishingLink } from '../deliveries/publishes.ts'
 import { transactionIdValue } from '../deliveries/transactions.ts'
 import { ABSENT, type Flow, type Transfer } from '../frames/delivery-frames.ts'
-import { ConnectionError, type Failure, failureOf, LinkError } from '../frames/errors.ts'
+import { ConnectionError, causeOfFailure, type Failure, failureOf, LinkError } from '../frames/errors.ts'
 import { Code, described, errorValue } from '../frames/performatives.ts'
 import { SettleMode } from './attach.ts'
 import type { Endpoint, Link } from './link.ts'
@@ -122,6 +122,11 @@ export class ReceivingLink implements Endpoint, PublishingLink {
 
   /** A client learns of a refused message that it has settled only through the end of the link. */
   reject(failure: Failure, endsLink = false): void {
+    this.link.host.connection.client.record(
+      causeOfFailure(failure),
+      this.isSettled ? 'drop' : 'nack',
+      failure.description,
+    )
     this.link.host.transactions.fail(this.transactionId, failure)
     this.settle(described(Code.rejected, [errorValue(failure)]))
     if (endsLink || this.isSettled) this.link.fail(failure)

@@ -140,7 +140,7 @@ class QueueSource implements MessageSource, DeliverySink {
   }
 
   cancelled(): void {
-    this.#link.fail({
+    this.#link.detach({
       condition: 'resource-deleted',
       description: `queue '${this.queue}' was deleted or is unavailable`,
     })

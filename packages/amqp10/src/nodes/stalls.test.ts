@@ -51,7 +51,7 @@ test('no end follows the close by an operator while the session waits for its qu
   client.send(sender, { value: 'row' }, SETTLED)
   client.frame('end', [])
   await client.read()
-  cluster.node('a').broker.closeConnections('by an operator')
+  cluster.node('a').broker.closeConnections('by an operator', 'closedByOperator')
   await client.read()
   expect(client.frames.at(-1).name).toBe('close')
 

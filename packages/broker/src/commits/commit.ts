@@ -1,6 +1,6 @@
 /** The work of one transaction of a client, in any protocol, and the possible outcomes of its commit. */
 
-import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
+import { type Cause, type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
 import { admittanceOf, isRefusal, isTransactionQueue, type QueueRecord, readTransactionHeaders } from '@warren/model'
 import type { FlowGate } from '../flow-gate.ts'
 import type { GroupSettlement } from '../groups/group-messages.ts'
@@ -40,12 +40,16 @@ export interface Commit {
 /** `rolledBack`: nothing has taken effect, and nothing will. `unknown`: the commit may have taken effect, or may still. */
 export type CommitOutcome =
   | { readonly kind: 'committed' }
-  | { readonly kind: 'rolledBack' | 'unknown'; readonly reason: string }
+  | { readonly kind: 'rolledBack' | 'unknown'; readonly reason: string; readonly cause: Cause }
 
 export type CommitDone = (outcome: CommitOutcome) => void
 
 export const COMMITTED: CommitOutcome = { kind: 'committed' }
-export const UNANSWERED: CommitOutcome = { kind: 'unknown', reason: 'the leader of a queue did not respond' }
+export const UNANSWERED: CommitOutcome = {
+  kind: 'unknown',
+  reason: 'the leader of a queue did not respond',
+  cause: 'leaderUnreachable',
+}
 
 const OBSTACLES = {
   refused: 'is full, or refuses a message',
@@ -63,8 +67,21 @@ const OBSTACLES = {
 /** Why a queue cannot take part in a commit. */
 export type Obstacle = keyof typeof OBSTACLES
 
+const OBSTACLE_CAUSES: Readonly<Record<Obstacle, Cause>> = {
+  refused: 'maxLength',
+  unsafe: 'tooFewReplicas',
+  unavailable: 'leaderUnreachable',
+  expired: 'queueDeleted',
+  diskFull: 'diskFull',
+  removed: 'leaderChanged',
+  repeated: 'leaderChanged',
+  busy: 'leaderChanged',
+  reassigned: 'transactionRefused',
+  scattered: 'transactionRefused',
+}
+
 export function rolledBack({ name }: Pick<QueueRecord, 'name'>, obstacle: Obstacle): CommitOutcome {
-  return { kind: 'rolledBack', reason: `queue '${name}' ${OBSTACLES[obstacle]}` }
+  return { kind: 'rolledBack', reason: `queue '${name}' ${OBSTACLES[obstacle]}`, cause: OBSTACLE_CAUSES[obstacle] }
 }
 
 export function readPublish({ buffered, isReplacement }: CommitPublish, message: MessageRef): void {

@@ -7,7 +7,7 @@ import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import { COMMITTED, type Commit, type CommitOutcome } from './commit.ts'
 import { Committer } from './committer.ts'
 
-const UNCONFIRMED = { kind: 'unknown', reason: 'a queue did not confirm a message' }
+const UNCONFIRMED = { kind: 'unknown', reason: 'a queue did not confirm a message', cause: expect.any(String) }
 const MIRRORED = { mirrors: ['b'] }
 const BELOW_MINIMUM = { settings: { type: 'classic', overflow: 'drop-head', mirroring: { minInSync: 2 } } }
 const TWO_PHASE_BYTES_MAX = 16 * 1024 ** 2

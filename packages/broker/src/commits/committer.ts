@@ -24,7 +24,7 @@ import {
   QUEUE_TYPES,
   type QueueRecord,
 } from '@warren/model'
-import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
+import { type ConfirmParts, type PartFailure, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { AdmittedDemand, Demand } from '../queues/local/admission.ts'
@@ -57,14 +57,15 @@ const TARGET_BYTES = 32
 const ENTRY_BYTES = 10
 const FULL_DISK_CHECK_MS = 500
 
-const UNCONFIRMED: CommitOutcome = { kind: 'unknown', reason: 'a queue did not confirm a message' }
 const TOO_LARGE: CommitOutcome = {
   kind: 'rolledBack',
+  cause: 'transactionRefused',
   reason:
     'its transaction ids and decisions for transactional exchanges exceed 16 MiB; commit fewer messages at a time',
 }
 const TOO_MANY: CommitOutcome = {
   kind: 'rolledBack',
+  cause: 'transactionRefused',
   reason: `it publishes more than ${COPIES_MAX} messages, counted once for each queue; commit fewer messages at a time`,
 }
 
@@ -217,7 +218,8 @@ export class Committer {
 
   #obstacleTo(targets: readonly QueueHandle[], isAnyLogged: boolean): CommitOutcome | undefined {
     const { dispatcher, messageLog } = this.#directory
-    if (isAnyLogged && dispatcher.refusesConfirms) return { kind: 'rolledBack', reason: 'no disc node is reachable' }
+    if (isAnyLogged && dispatcher.refusesConfirms)
+      return { kind: 'rolledBack', reason: 'no disc node is reachable', cause: dispatcher.confirmRefusalCause }
     for (const { kind, record, takesPublishes } of targets) {
       if (!takesPublishes) return rolledBack(record, 'unavailable')
       if (isAnyLogged && kind === 'local' && messageLog.isDiskFull) return rolledBack(record, 'diskFull')
@@ -276,7 +278,12 @@ export class Committer {
   #commitByPublishing(commit: Commit, demands: Demands, done: CommitDone): void {
     const admitted = this.#admit(demands)
     if (!Array.isArray(admitted)) done(admitted)
-    else this.#publish(commit, admitted, new SinglePublish((isSafe) => done(isSafe ? COMMITTED : UNCONFIRMED)))
+    else
+      this.#publish(
+        commit,
+        admitted,
+        new SinglePublish((isSafe, failure) => done(isSafe ? COMMITTED : unconfirmed(failure))),
+      )
   }
 
   /** COMMIT-3 */
@@ -311,13 +318,13 @@ export class Committer {
     const { messageLog } = this.#directory
     const holds = withheld.map((queue) => queue.withholdFrom(queue.nextIndex))
     let written: { readonly sequence: number; readonly lastIndexes: readonly number[] } | undefined
-    const ended = (isSafe: boolean): void => {
+    const ended = (isSafe: boolean, failure?: PartFailure): void => {
       const { sequence, lastIndexes } = present(written, 'the outcome waits for piece 1, which follows the block')
       // A commit of transient messages can end before earlier commits are synced.
       const isLogSynced = isSafe && messageLog.durableSequence >= sequence
       if (isLogSynced) for (const [at, queue] of withheld.entries()) queue.safeUpTo(lastIndexes[at] ?? 0)
       for (const hold of holds) hold.release()
-      done(isSafe ? COMMITTED : UNCONFIRMED)
+      done(isSafe ? COMMITTED : unconfirmed(failure))
     }
 
     // The messages are piece 0 of the outcome, and the acknowledgements piece 1.
@@ -378,6 +385,10 @@ function isLogged({ record }: QueueHandle, message: MessageRef): boolean {
 }
 
 /** One message to one queue is atomic by itself. */
+function unconfirmed(failure: PartFailure | undefined): CommitOutcome {
+  return { kind: 'unknown', reason: 'a queue did not confirm a message', cause: failure?.cause ?? 'leaderChanged' }
+}
+
 function isSinglePublish({ publishes, removals, staged, groups }: Commit): boolean {
   const others = removals.size + (staged?.size ?? 0) + (groups?.size ?? 0)
   return others === 0 && publishes.length === 1 && publishes[0]?.targets.length === 1

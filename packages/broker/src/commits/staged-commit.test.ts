@@ -16,7 +16,11 @@ import {
 import { ADVANCING, DEADLINE_MS, DELETED, DONE, RETRY_MS, UNKNOWN } from './commit-protocol.ts'
 import { StagedCommit } from './staged-commit.ts'
 
-const UNRELEASED = { kind: 'unknown', reason: 'a queue or stream has yet to accept its messages' }
+const UNRELEASED = {
+  kind: 'unknown',
+  reason: 'a queue or stream has yet to accept its messages',
+  cause: 'leaderUnreachable',
+}
 
 /** Queue 1 is the commit queue, 2 a stream, and 3 an ordinary queue. Every queue but 4 may refuse messages. */
 class Staging {
@@ -118,7 +122,10 @@ test("nothing is staged if a stream's messages exceed the limit of its vhost", (
   staging.node.freeBytes = 1
   staging.begin([publishOf('a', [staging.stream]), publishOf('b', [staging.stream])])
   const reason = "queue 'q2' is full, or refuses a message"
-  expect([staging.outcomes, staging.confirm()]).toEqual([[{ kind: 'rolledBack', reason }], []])
+  expect([staging.outcomes, staging.confirm()]).toEqual([
+    [{ kind: 'rolledBack', reason, cause: expect.any(String) }],
+    [],
+  ])
 })
 
 test('a commit without a message to stage is committed directly', () => {
@@ -131,7 +138,7 @@ test('a commit without a message to stage is committed directly', () => {
 
 test.each([
   [true, ['m to q2'], []],
-  [false, [], [{ kind: 'rolledBack', reason: `queue '${COMMIT_QUEUE}' is unavailable` }]],
+  [false, [], [{ kind: 'rolledBack', reason: `queue '${COMMIT_QUEUE}' is unavailable`, cause: 'leaderUnreachable' }]],
 ])('the commit queue is declared on first use (succeeds: %s)', (isDeclared, entries, outcomes) => {
   const staging = new Staging()
   staging.commitQueue.delete()
@@ -152,7 +159,7 @@ test.each([
     const staging = new Staging().begin()
     staging.commitQueue.takesPublishes = takesPublishes
     staging.confirm(false)
-    const outcome = { kind: 'rolledBack', reason: `queue '${COMMIT_QUEUE}' ${text}` }
+    const outcome = { kind: 'rolledBack', reason: `queue '${COMMIT_QUEUE}' ${text}`, cause: expect.any(String) }
     expect(staging.confirm()).toEqual(['rollback'])
     expect(staging.outcomes).toEqual([outcome])
     expect(staging.rests).toEqual([])

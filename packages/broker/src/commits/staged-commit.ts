@@ -45,7 +45,11 @@ import { type Ask, type CommitDependencies, DEADLINE_MS, RETRY_MS } from './comm
 /** The messages are staged in batches of this size. Each is confirmed before the next begins. */
 const BATCH_BYTES = 4 * 1024 ** 2
 
-const UNRELEASED: CommitOutcome = { kind: 'unknown', reason: 'a queue or stream has yet to accept its messages' }
+const UNRELEASED: CommitOutcome = {
+  kind: 'unknown',
+  reason: 'a queue or stream has yet to accept its messages',
+  cause: 'leaderUnreachable',
+}
 
 export interface StagingHost extends CommitDependencies {
   readonly ask: Ask

@@ -23,7 +23,7 @@ import {
 } from './commit-protocol.ts'
 import { TwoPhaseCommit } from './two-phase-commit.ts'
 
-const IN_DOUBT = { kind: 'unknown', reason: 'the leader of a queue did not respond' }
+const IN_DOUBT = { kind: 'unknown', reason: 'the leader of a queue did not respond', cause: 'leaderUnreachable' }
 
 function send(node: CommitNode, commit: Commit) {
   const outcomes: CommitOutcome[] = []

@@ -42,10 +42,12 @@ const TEMPORARY: ReadonlySet<Refused['obstacle']> = new Set(['unavailable', 'bus
 const REASSIGNED: CommitOutcome = {
   kind: 'unknown',
   reason: 'its stream has been reassigned to another member of the consumer group',
+  cause: 'transactionRefused',
 }
 const INCOMPLETE: CommitOutcome = {
   kind: 'unknown',
   reason: 'a queue may have discarded its part, after a network partition or the loss of another queue',
+  cause: 'nodeIsolated',
 }
 /** As much as a connection may always use for transactions. */
 const ADMITTED_BYTES_MAX = 65_536
@@ -104,7 +106,7 @@ export class TwoPhaseCommit {
   send(): void {
     if (this.#done === undefined) return
     if (this.#memoryRefusal !== undefined) {
-      this.#end({ kind: 'rolledBack', reason: memoryRefusalText(this.#memoryRefusal) })
+      this.#end({ kind: 'rolledBack', reason: memoryRefusalText(this.#memoryRefusal), cause: 'memoryLimit' })
       return
     }
 
@@ -129,7 +131,7 @@ export class TwoPhaseCommit {
     const record = metadata.queueByUid(uid)
     const canDecide = record === undefined || !isStream(record) || others.length === 0 // COMMIT-6
     if (!canDecide) {
-      this.#end({ kind: 'rolledBack', reason: 'its queues were deleted' })
+      this.#end({ kind: 'rolledBack', reason: 'its queues were deleted', cause: 'queueDeleted' })
       return
     }
 
@@ -221,7 +223,8 @@ export class TwoPhaseCommit {
     const { uid = this.#parts[0]?.[0], obstacle = 'unavailable' } = this.#refusal ?? {}
     const record = uid === undefined ? undefined : this.#dependencies.metadata.metadata.queueByUid(uid)
     if (this.#isInDoubt) this.#end(UNANSWERED)
-    else if (record === undefined) this.#end({ kind: 'rolledBack', reason: 'a queue is unavailable' })
+    else if (record === undefined)
+      this.#end({ kind: 'rolledBack', reason: 'a queue is unavailable', cause: 'leaderUnreachable' })
     else this.#end(rolledBack(record, obstacle))
   }
 

@@ -424,7 +424,11 @@ export class DeadLetterWriter {
     else if (this.#needsTarget(dead)) this.#postpone(dead)
     else if (this.#keepDropped.settings !== undefined) this.#retain(dead)
     else if (this.#source.record.settings.keepsUnroutable) this.#postpone(dead)
-    else this.#leave(dead)
+    else {
+      const detail = 'the dead-lettered message reached no queue'
+      this.#dependencies.refusals.record({ cause: 'unroutable', outcome: 'drop', queue: this.#source.record, detail })
+      this.#leave(dead)
+    }
   }
 
   /** EXPIRY-5. The retention queue is no such target, because it is deleted with this queue. */

@@ -16,6 +16,7 @@ import {
   MessageRef,
   present,
   type QueueUid,
+  type Refusals,
   type Scheduler,
   type Timers,
   type VhostName,
@@ -54,7 +55,7 @@ export interface Publication extends Partial<Forwarded> {
   choose?(queues: readonly QueueRecord[]): readonly QueueRecord[]
   /**
    * A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. `limit` is as in
-   * `ConfirmParts.partFailed`.
+   * `PartFailure`.
    */
   refused?(queue: QueueUid, limit?: string): void
   /** Called once for each queue, before `ended`. */
@@ -77,6 +78,7 @@ export interface OutgoingMessage extends Publication, Address {}
 
 /** The dependencies of every component that publishes on behalf of the broker. */
 export interface PublishingDependencies {
+  readonly refusals: Refusals
   readonly metadata: MetadataAccess
   /** The node's account. A holder takes its lease from the account of the message's vhost. */
   readonly account: Account

@@ -26,7 +26,7 @@ test('a publish has its outcome with its last part, and fails if any part has fa
   send('a', { parts: 2 })
   send('b', { parts: 2 })
   window.partDone(1)
-  window.partFailed(2)
+  window.partFailed(2, { cause: 'leaderUnreachable' })
   expect([events, window.items()]).toEqual([['b refused'], ['a', 'b']])
   window.partDone(2)
   window.partDone(1)
@@ -36,7 +36,7 @@ test('a publish has its outcome with its last part, and fails if any part has fa
 test('a publish without parts is safe at once, and repeated or unknown answers change nothing', () => {
   const { window, events, send } = open()
   send('a', { parts: 0 })
-  window.partFailed(1)
+  window.partFailed(1, { cause: 'leaderUnreachable' })
   window.expect(1, 1)
   window.partDone(50)
   expect([events, window.size]).toEqual([['a safe'], 0])

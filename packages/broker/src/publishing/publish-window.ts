@@ -3,7 +3,7 @@
  * outcome once, and has no capacity while a limit is reached or a target's gate is shut.
  */
 import type { MessageRef } from '@warren/kernel'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from '../confirm-parts.ts'
 import type { FlowGate, GateWaiter } from '../flow-gate.ts'
 
 /** `MessageDispatcher.publish` for given targets. */
@@ -12,7 +12,7 @@ export type Dispatch = (message: MessageRef, tracker: ConfirmParts | undefined, 
 interface PublishWindowOptions<Item> {
   readonly publishesMax: number
   readonly bytesMax: number
-  /** One part of the publish has failed. Other parts may have yet to settle. `limit` is as in `partFailed`. */
+  /** One part of the publish has failed. Other parts may have yet to settle. `limit` is that of `PartFailure`. */
   readonly onRefusal?: (item: Item, limit?: string) => void
   /** Called once for each publish, possibly during `send`. */
   readonly onOutcome: (item: Item, isSafe: boolean) => void
@@ -121,7 +121,7 @@ export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
     this.#settle(seqNo, true)
   }
 
-  partFailed(seqNo: number, limit?: string): void {
+  partFailed(seqNo: number, { limit }: PartFailure): void {
     this.#settle(seqNo, false, limit)
   }
 

@@ -162,7 +162,7 @@ describe("the broker's own publishers", () => {
     const { publishing, tracker } = node()
     const publishAs = vi.fn()
     publishing.streamPublisherTo({ ...stream(), publishAs }, 'name', 5)(messageOf(), tracker, 1)
-    publishAs.mock.calls[0][3][outcome](0)
+    publishAs.mock.calls[0][3][outcome](0, { cause: 'leaderUnreachable' })
 
     expect(tracker.state).toBe(state)
   })

@@ -1,8 +1,8 @@
 /** Passes a routed message to its queues, and has each part of the publish reported to the publisher's tracker. */
 import type { FieldTable } from '@warren/codec'
-import { copyUnits, type MessageRef, WORK } from '@warren/kernel'
+import { type Cause, copyUnits, type MessageRef, type Refusals, WORK } from '@warren/kernel'
 import { delayOf, QUEUE_TYPES, type QueueRecord } from '@warren/model'
-import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
+import { type ConfirmParts, failPart, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import { PublishPacer } from '../publishing/publish-pacer.ts'
@@ -48,6 +48,7 @@ class SortedTargets {
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
   readonly #waiting: WaitingPublishes
+  readonly #refusals: Refusals
   /** Undefined while in use: a full queue makes its deliveries when it is asked, and these may cause another publish. */
   #spareTargets: SortedTargets | undefined = new SortedTargets()
   /** The other leaders of the current publish. Reused, because this is the hot path. */
@@ -59,9 +60,12 @@ export class MessageDispatcher {
    * metadata.
    */
   refusesConfirms = false
+  /** Why `refusesConfirms` is set. */
+  confirmRefusalCause: Cause = 'noMetadataQuorum'
   #refused = 0
 
-  constructor(publisher: LocalPublisher, waiting: WaitingPublishes) {
+  constructor(publisher: LocalPublisher, waiting: WaitingPublishes, refusals: Refusals) {
+    this.#refusals = refusals
     this.#waiting = waiting
     this.#publisher = publisher
   }
@@ -133,9 +137,11 @@ export class MessageDispatcher {
 
     // Write the local copy.
     const { local, awaited, clientCount, resendCount } = sorted
-    if (awaited !== undefined && tracker?.deferred === undefined) local.addRefusal() // As in `deferPart`.
+    // As in `deferPart`. Without a tracker the message only waits.
+    if (awaited !== undefined && tracker !== undefined && tracker.deferred === undefined)
+      local.addRefusal({ cause: 'leaderUnreachable', queue: awaited[0]?.record })
     const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message, tracker?.deferred)
-    const { isRefused, reachedLimit, memoryGate, wakeGate } = local
+    const { failure, memoryGate, wakeGate } = local
     const publisher = this.#publisher
     const parts = publisher.publishTo(local, message)
     if (local.admittedCount < targetCount) {
@@ -146,10 +152,10 @@ export class MessageDispatcher {
     // The tracker must know the number of parts before any of them is settled, which forwarding can do at once.
     const localCount = parts.count
     if (tracker !== undefined) {
-      tracker.expect(seqNo, localCount + clientCount + resendCount + (isRefused ? 1 : 0))
+      tracker.expect(seqNo, localCount + clientCount + resendCount + (failure === undefined ? 0 : 1))
       if (localCount > 0) parts.reportTo(tracker, seqNo)
-      if (isRefused) tracker.partFailed(seqNo, reachedLimit)
     }
+    if (failure !== undefined) failPart(this.#refusals, tracker, seqNo, failure)
 
     const localGate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
     const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate)
@@ -168,7 +174,7 @@ export class MessageDispatcher {
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind !== 'local') hasOthers = true
-      else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted)
+      else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
       else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
       else target.admitTo(sorted.local, message, isConfirmed)
     }
@@ -186,7 +192,7 @@ export class MessageDispatcher {
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind === 'local') continue
-      if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted)
+      if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
       else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
       else this.#collect(sorted, target, message)
     }
@@ -201,7 +207,7 @@ export class MessageDispatcher {
 
     if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
       if (message.mayWait && this.#waiting.mayReturn(target.record)) sorted.addAwaited(target)
-      else this.#refuse(sorted)
+      else this.#refuse(sorted, target, target.kind === 'stream' ? target.refusalCause : 'leaderUnreachable')
       return
     }
 
@@ -219,8 +225,8 @@ export class MessageDispatcher {
     return message.mayWait && !this.#waiting.isEmpty && this.#waiting.has(target.record.uid)
   }
 
-  #refuse(sorted: SortedTargets): void {
-    sorted.local.addRefusal()
+  #refuse(sorted: SortedTargets, { record }: QueueHandle, cause: Cause): void {
+    sorted.local.addRefusal({ cause, queue: record })
     this.#refused += 1
   }
 
@@ -291,7 +297,7 @@ export function publishingThrough(
     handleOf(queue: QueueRecord): QueueHandle
   },
 ): PublishingDependencies {
-  const { metadata, account, messageLog, clock, timers, log, handleOf, isStopped } = node
+  const { metadata, account, messageLog, clock, timers, log, refusals, handleOf, isStopped } = node
   const { scheduler } = node.turn
   const pacer = new PublishPacer(scheduler)
   return {
@@ -301,6 +307,7 @@ export function publishingThrough(
     clock,
     timers,
     log,
+    refusals,
     scheduler,
     isStopped,
     keepsCopy: (queue) => {
@@ -311,7 +318,7 @@ export function publishingThrough(
     delayFor: (headers) => dispatcher.delayFor(headers),
     selectors: new TargetSelectors((units) => scheduler.charge(units)),
     publisherTo: (queues) => {
-      if (isStopped()) return refusePublish
+      if (isStopped()) return (_message, tracker, seqNo) => refusePublish(refusals, tracker, seqNo)
       const targets = queues.map(handleOf)
       return (message, tracker, seqNo) => {
         const unitsBefore = scheduler.units
@@ -325,7 +332,9 @@ export function publishingThrough(
       const target = handleOf(queue)
       if (target.kind !== 'stream') return undefined
       return (message, tracker, seqNo) => {
-        const outcome = new SinglePublish((isSafe) => (isSafe ? tracker?.partDone(seqNo) : tracker?.partFailed(seqNo)))
+        const outcome = new SinglePublish((_isSafe, failure) =>
+          failure === undefined ? tracker?.partDone(seqNo) : failPart(refusals, tracker, seqNo, failure),
+        )
         tracker?.expect(seqNo, 1)
         outcome.expect(0, 1)
         target.publishAs(publisher, id, message, outcome)
@@ -335,9 +344,9 @@ export function publishingThrough(
   }
 }
 
-function refusePublish(_message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): undefined {
+function refusePublish(refusals: Refusals, tracker: ConfirmParts | undefined, seqNo: number): undefined {
   tracker?.expect(seqNo, 1)
-  tracker?.partFailed(seqNo)
+  failPart(refusals, tracker, seqNo, { cause: 'maintenance' })
 }
 
 /** Hot. */

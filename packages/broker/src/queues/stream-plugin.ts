@@ -1,6 +1,6 @@
 /** The interfaces between `QueueDirectory` and `streams/`, which shares its lanes, metadata events and timer. */
 import type { MetadataAccess } from '@warren/cluster'
-import { assert, type Clock, type Log, type NodeId, type Random, type Timers } from '@warren/kernel'
+import { assert, type Clock, type Log, type NodeId, type Random, type Refusals, type Timers } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import type { Account } from '../memory/account.ts'
 import type { StandbySyncRate } from '../standby/sync-rate.ts'
@@ -18,7 +18,8 @@ export interface StreamPluginHost {
   readonly incarnation: number
   readonly metadata: MetadataAccess
   readonly leadership: OwnLeadership
-  readonly dispatcher: Pick<MessageDispatcher, 'refusesConfirms'>
+  readonly dispatcher: Pick<MessageDispatcher, 'refusesConfirms' | 'confirmRefusalCause'>
+  readonly refusals: Refusals
   readonly lengthLimits: LengthLimiter
   readonly account: Account
   readonly turn: Turn

@@ -4,7 +4,7 @@
  */
 
 import type { FieldTable } from '@warren/codec'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from '../confirm-parts.ts'
 import type { QueueOperations } from '../queue-operations.ts'
 import { messageAttributes, publishName } from './message-facts.ts'
 import type { Attributes } from './span.ts'
@@ -82,9 +82,9 @@ export class TracedPublish implements ConfirmParts {
     this.#partEnded()
   }
 
-  partFailed(seqNo: number, limit?: string): void {
+  partFailed(seqNo: number, failure: PartFailure): void {
     this.#hasFailed = true
-    this.#tracker?.partFailed(seqNo, limit)
+    this.#tracker?.partFailed(seqNo, failure)
     this.#partEnded()
   }
 

@@ -1,8 +1,19 @@
 /** One node as the commit code sees it. The test decides when a write is safe, and what other nodes answer. */
 
-import { fail, type LogIndex, MessageRef, NO_TTL, ok, present, type QueueUid, type Result } from '@warren/kernel'
+import {
+  fail,
+  type LogIndex,
+  MessageRef,
+  NO_TTL,
+  ok,
+  present,
+  type QueueUid,
+  RefusalRecorder,
+  type Result,
+} from '@warren/kernel'
 import { ATOMIC_COMMITS, type Command, type QueueRecord } from '@warren/model'
 import { fake, ManualTime } from '@warren/testkit/fakes'
+import { expect } from 'vitest'
 import type { Commit, CommitOutcome, CommitPublish } from '../../src/commits/commit.ts'
 import type { Answer, Ask, CommitDependencies, Part, Request } from '../../src/commits/commit-protocol.ts'
 import type { ConfirmParts } from '../../src/confirm-parts.ts'
@@ -57,7 +68,7 @@ export class FakeQueue {
     this.uid = record.uid
     this.#admission = new Admission(
       fake({ record }),
-      fake({ isStored: () => true, lengthLimits: { isOn: true, takes: () => false } }),
+      fake({ refusals: new RefusalRecorder(), isStored: () => true, lengthLimits: { isOn: true, takes: () => false } }),
     )
   }
 
@@ -217,6 +228,7 @@ export class CommitNode {
   }
   readonly dispatcher = {
     refusesConfirms: false,
+    confirmRefusalCause: 'noMetadataQuorum' as const,
     gate: undefined as object | undefined,
     publish: (
       handles: readonly object[],
@@ -231,7 +243,8 @@ export class CommitNode {
       for (const target of targets) if (target.kind === 'local') target.write(message, false)
       if (message.isPersistent) this.messageLog.appendedSequence += 1
       tracker.expect(seqNo, 1)
-      const answer = (isSafe: boolean) => (isSafe ? tracker.partDone(seqNo) : tracker.partFailed(seqNo))
+      const answer = (isSafe: boolean) =>
+        isSafe ? tracker.partDone(seqNo) : tracker.partFailed(seqNo, { cause: 'leaderUnreachable' })
       this.published.push({ uids: targets.map(({ uid }) => uid), message, answer })
       return this.dispatcher.gate
     },
@@ -313,7 +326,7 @@ export function refused(uid: number, obstacle: (Answer & { kind: 'refused' })['o
 }
 
 export function rolledBack(reason: string): CommitOutcome {
-  return { kind: 'rolledBack', reason }
+  return { kind: 'rolledBack', reason, cause: expect.any(String) }
 }
 
 /** The text of a `Part` that publishes these messages. */

@@ -111,7 +111,8 @@ export class PublishingNode {
       message.read(record, 0, record.length)
       const text = `${queues.map(({ name }) => name)}:${bodyOf(message).slice(0, 20)}`
       const isRefused = queues.some(({ name }) => this.refusing.has(name))
-      const answer = (isSafe: boolean) => (isSafe ? tracker?.partDone(seqNo) : tracker?.partFailed(seqNo))
+      const answer = (isSafe: boolean) =>
+        isSafe ? tracker?.partDone(seqNo) : tracker?.partFailed(seqNo, { cause: 'leaderUnreachable' })
       this.sent.push({
         text,
         message,

@@ -93,7 +93,7 @@ export class TransactionNode extends PublishingNode {
       dispatcher: {
         publish: (_targets: unknown, _count: number, message: MessageRef, tracker: ConfirmParts, seqNo: number) => {
           tracker.expect(seqNo, 1)
-          if (this.publish(message)[0] === 'refused') tracker.partFailed(seqNo)
+          if (this.publish(message)[0] === 'refused') tracker.partFailed(seqNo, { cause: 'maxLength' })
           else tracker.partDone(seqNo)
           return undefined
         },

@@ -124,7 +124,8 @@ test.each(['refused', 'lost'])(
       })
       return how === 'lost'
     }
-    stream.confirm = (tracker, seqNo) => (hasFailed ? tracker.partFailed(seqNo) : confirm.call(stream, tracker, seqNo))
+    stream.confirm = (tracker, seqNo) =>
+      hasFailed ? tracker.partFailed(seqNo, { cause: 'leaderUnreachable' }) : confirm.call(stream, tracker, seqNo)
     await expect(round()).rejects.toThrow('the stream on Warren')
     Object.assign(stream, { append, confirm })
     expect(await round({ c: chunkEndOffset(source.stored[2]) - 1 })).toEqual({ c: 7, pending: [] })

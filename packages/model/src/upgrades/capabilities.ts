@@ -56,6 +56,7 @@ const CAPABILITIES = {
     flag: WARREN_0_7,
     without: 'A change is refused if it would remove an imported policy from its classic queues.',
   },
+  namesRefusalCauses: { flag: WARREN_0_7, without: 'The cause of a nack by another node is `unreported`.' },
 
   // 0.6.0
   reportsLogBacklog: {

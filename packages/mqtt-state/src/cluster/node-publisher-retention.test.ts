@@ -58,7 +58,8 @@ test.each([
 test('a refused retained message is reported with the limit that its queue names', () => {
   const node = new FakeNode()
   node.broker.random = new SeededRandom(1)
-  const refuse = (_message, tracker, seqNo) => tracker.partFailed(seqNo, 'vhost is full')
+  const refuse = (_message, tracker, seqNo) =>
+    tracker.partFailed(seqNo, { cause: 'storageLimit', limit: 'vhost is full' })
   node.broker.directory.publishing = {
     ...node.broker,
     scheduler: node.broker.turn.scheduler,

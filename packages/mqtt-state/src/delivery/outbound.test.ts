@@ -42,6 +42,7 @@ function open({ isPersistent = false, ...limits } = {}) {
     node: { totals, waiting },
     space: { vhost: '/' },
     isOpen: true,
+    session: { record: vi.fn() },
     end: (reason) => events.push(reason),
     capacityReturned: vi.fn(),
     countBacklog: vi.fn(),

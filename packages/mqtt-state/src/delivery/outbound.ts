@@ -10,6 +10,7 @@ import { type Backpressure, type BrokerCounters, type ChannelTotals, sizeEstimat
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { SessionState } from '../leader/session-notes.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
+import type { HostSession } from '../rules/host-session.ts'
 import { Flights, IN_FLIGHT_MAX, type Origin } from './flights.ts'
 import type { OfferedMessage, Terms } from './offered-message.ts'
 import type { RetainedSnapshots } from './retained-snapshots.ts'
@@ -65,6 +66,7 @@ interface Receiver {
   readonly node: { readonly totals: DeliveryTotals; readonly waiting: NodeWaitingMessages }
   readonly space: { readonly vhost: VhostName }
   readonly isOpen: boolean
+  readonly session: Pick<HostSession, 'record'>
   end(reason: MqttEnd): void
   /** Counts the waiting messages that no queue holds against the quotas. `bytes` is negative when one leaves. */
   countBacklog(bytes: number): void
@@ -139,6 +141,7 @@ export class Outbound {
     const { content, ttlLeftMs } = message
     const snapshots = content.retain && !isRedelivered ? this.snapshots : undefined
     if (snapshots?.skips(message, terms) === true) {
+      this.#receiver.session.record('superseded', 'drop')
       origin?.queue.settle(origin.index, 'ack')
       return
     }
@@ -204,6 +207,7 @@ export class Outbound {
       else {
         this.#countBacklog(message, -1)
         this.#waiting.release(message)
+        if (outcome === 'ack') this.#receiver.session.record('superseded', 'drop')
         message.origin?.queue.settle(message.origin.index, outcome)
       }
     }
@@ -258,8 +262,10 @@ export class Outbound {
     const userMax = this.#backlogBytes >= SMALL_BACKLOG_BYTES ? this.#receiver.exhaustedUserLimit : undefined
     if (this.#backlogBytes < max && !isNodeFull && !hasTooMany && userMax === undefined) return true
 
-    if (qos === 0) this.#totals.dropped += 1
-    else {
+    if (qos === 0) {
+      this.#totals.dropped += 1
+      this.#receiver.session.record('slowSubscriber', 'drop')
+    } else {
       this.#totals.slowClientsClosed += 1
       this.#receiver.end(
         (isNodeFull ? this.#waiting.refusal : undefined) ?? { kind: 'backlogLimit', max: userMax ?? max },
@@ -379,6 +385,9 @@ export class Outbound {
       if (qos === 0) counts.deliveredNoAck += 1
       else counts.delivered += 1
       if (isDuplicate) counts.redelivered += 1
+    } else if (origin === undefined) {
+      // A queue records the messages that are discarded to it.
+      this.#receiver.session.record(isExpired ? 'messageExpired' : 'messageTooLarge', 'drop')
     }
     if (qos === 0) origin?.queue.settle(origin.index, isSent ? 'ack' : 'discard')
     else if (isSent) return

@@ -73,7 +73,11 @@ function readFilters<Filter>(reader: MqttFieldReader, complete: (filter: string)
     const filter = reader.text()
     checkTopicFilter(filter)
     if (filters.push(complete(filter)) > FILTERS_PER_PACKET_MAX)
-      throw new MqttError(Reason.quotaExceeded, `the packet has more than ${FILTERS_PER_PACKET_MAX} topic filters`)
+      throw new MqttError(
+        Reason.quotaExceeded,
+        `the packet has more than ${FILTERS_PER_PACKET_MAX} topic filters`,
+        'countLimit',
+      )
   }
   return filters
 }

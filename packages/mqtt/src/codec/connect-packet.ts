@@ -40,7 +40,7 @@ export function readProtocolLevel(reader: MqttFieldReader): ProtocolLevel {
   const isBridge = version !== level
   if (name === 'MQIsdp' && version === 3) return { version, isBridge }
   if (name === 'MQTT' && (version === 4 || (version === 5 && !isBridge))) return { version, isBridge }
-  throw new MqttError(Reason.unsupportedProtocolVersion, `${name} has no protocol level ${level}`)
+  throw new MqttError(Reason.unsupportedProtocolVersion, `${name} has no protocol level ${level}`, 'protocolError')
 }
 
 /** Reads the fields after the protocol level. */

@@ -1,4 +1,5 @@
 /** The reason codes that the server uses (MQTT 5.0 §2.4), and the error that ends a connection with one. */
+import type { Cause } from '@warren/kernel'
 
 export const Reason = {
   success: 0x00,
@@ -44,17 +45,19 @@ export function reasonStringOf(text: string): string {
 export class MqttError extends Error {
   override readonly name = 'MqttError'
   readonly reason: Reason
+  readonly refusalCause: Cause
 
-  constructor(reason: Reason, message: string, options?: ErrorOptions) {
+  constructor(reason: Reason, message: string, cause: Cause, options?: ErrorOptions) {
     super(message, options)
+    this.refusalCause = cause
     this.reason = reason
   }
 }
 
 export function malformed(message: string): MqttError {
-  return new MqttError(Reason.malformedPacket, message)
+  return new MqttError(Reason.malformedPacket, message, 'protocolError')
 }
 
 export function protocolError(message: string): MqttError {
-  return new MqttError(Reason.protocolError, message)
+  return new MqttError(Reason.protocolError, message, 'protocolError')
 }

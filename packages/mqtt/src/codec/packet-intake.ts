@@ -156,7 +156,11 @@ export class PacketIntake {
     }
     const bytes = body - start + bodyBytes
     if (bytes > this.packetBytesMax)
-      throw new MqttError(Reason.packetTooLarge, `the packet has ${bytes} bytes; the limit is ${this.packetBytesMax}`)
+      throw new MqttError(
+        Reason.packetTooLarge,
+        `the packet has ${bytes} bytes; the limit is ${this.packetBytesMax}`,
+        'messageTooLarge',
+      )
     if (bytes > end - start) return INCOMPLETE
     if (this.#scannedBytes > 0) {
       this.#scannedBytes -= bytes

@@ -26,8 +26,13 @@ export function checkTopicName(buffer: Buffer, start: number, end: number): void
   const bytes = end - start
   if (bytes === 0) throw protocolError('the topic name is empty')
   if (bytes > SEPARATORS_MAX && !isWithinLimits(buffer.toString('latin1', start, end)))
-    throw new MqttError(Reason.topicNameInvalid, `the topic name has more than ${SEPARATORS_MAX} slashes and dots`)
-  if (hasWildcard(buffer, start, end)) throw new MqttError(Reason.topicNameInvalid, 'the topic name has a wildcard')
+    throw new MqttError(
+      Reason.topicNameInvalid,
+      `the topic name has more than ${SEPARATORS_MAX} slashes and dots`,
+      'invalidRequest',
+    )
+  if (hasWildcard(buffer, start, end))
+    throw new MqttError(Reason.topicNameInvalid, 'the topic name has a wildcard', 'invalidRequest')
 }
 
 export function isSharedFilter(filter: string): boolean {
@@ -44,5 +49,5 @@ export function checkTopicFilter(text: string): void {
 }
 
 function invalidFilter(message: string): MqttError {
-  return new MqttError(Reason.topicFilterInvalid, message)
+  return new MqttError(Reason.topicFilterInvalid, message, 'invalidRequest')
 }

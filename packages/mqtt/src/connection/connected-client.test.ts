@@ -34,7 +34,13 @@ function open(given = {}) {
     close: vi.fn(),
   }
   const account = new NodeMemory().open()
-  const client = new ConnectedClient(shared, host, terms, { extension: () => ({ open: () => session }) }, { account })
+  const client = new ConnectedClient(
+    shared,
+    host,
+    terms,
+    { extension: () => ({ open: () => session }) },
+    { account, record() {} },
+  )
   const receive = (first: number, ...fields) => reasonOf(() => client.receive(first, readerOf(fields)))
   return { client, session, account, output, failures, contents, receive }
 }

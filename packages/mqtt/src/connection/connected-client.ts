@@ -1,4 +1,5 @@
 /** The packets of one client after its CONNECT, in both directions. The node owns the session state (`MqttSession`). */
+import type { Cause } from '@warren/kernel'
 import {
   type MqttDelivery,
   type MqttEnd,
@@ -55,6 +56,7 @@ const FILTER_REASONS: Readonly<Record<SubscribeOutcome | UnsubscribeOutcome, num
 /** The connection, as its client sees it. */
 export interface ClientHost extends Pick<MqttSink, 'finishBeforeTakeover' | 'openingDelayed'> {
   readonly output: Output
+  readonly lastNackCause: Cause
   /** Sends CONNACK. */
   accepted(isSessionPresent: boolean): void
   /** DISCONNECT waits for an alarm. Reading continues, so that the end of the socket is noticed (FINISH-3). */
@@ -145,7 +147,10 @@ export class ConnectedClient implements MqttSink, Recipient {
     else if (outcome === 'unroutable')
       this.#responses?.answer(packetId, this.version === 5 ? Reason.noMatchingSubscribers : Reason.success)
     else if (outcome === 'rejected')
-      this.#refuse(packetId, new MqttError(Reason.implementationSpecificError, 'a queue rejected the message'))
+      this.#refuse(
+        packetId,
+        new MqttError(Reason.implementationSpecificError, 'a queue rejected the message', this.#host.lastNackCause),
+      )
     else this.#refuseAtLimit(packetId, outcome.limit)
   }
 
@@ -153,7 +158,10 @@ export class ConnectedClient implements MqttSink, Recipient {
     const refusal = toMqttError(error)
     if (refusal.reason !== Reason.notAuthorized || this.#shared.config.disconnectOnUnauthorized)
       this.#host.failed(refusal)
-    else if (packetId !== 0) this.#refuse(packetId, refusal)
+    else {
+      this.#connectionSession.record(refusal.refusalCause, packetId === 0 ? 'drop' : 'nack', refusal.message)
+      if (packetId !== 0) this.#refuse(packetId, refusal)
+    }
   }
 
   deliver(delivery: MqttDelivery, source: Buffer, start: number, end: number): boolean {
@@ -174,7 +182,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     const reason = Reason.quotaExceeded
     const acceptsText = this.version === 5 && this.#terms.wantsProblemInformation
     if (acceptsText) this.#responses?.answer(packetId, { reason, text })
-    else this.#refuse(packetId, new MqttError(reason, text))
+    else this.#refuse(packetId, new MqttError(reason, text, this.#host.lastNackCause))
   }
 
   #publish(first: number, reader: MqttFieldReader): void {
@@ -193,7 +201,11 @@ export class ConnectedClient implements MqttSink, Recipient {
   #applyAlias(alias: number, message: MessageView): void {
     const { topicAliasMax } = this.#shared.config
     if (alias === 0 || alias > topicAliasMax)
-      throw new MqttError(Reason.topicAliasInvalid, `the topic alias ${alias} is not from 1 to ${topicAliasMax}`)
+      throw new MqttError(
+        Reason.topicAliasInvalid,
+        `the topic alias ${alias} is not from 1 to ${topicAliasMax}`,
+        'protocolError',
+      )
     this.#receivedAliases ??= new Map()
     if (message.topicEnd > message.topicStart) {
       // A slice of Node's buffer pool would keep the whole pool alive for as long as the connection.
@@ -242,7 +254,13 @@ export class ConnectedClient implements MqttSink, Recipient {
       this.#answerFilters(SUBACK, packetId, reasonsOf(texts, outcomes, Reason.topicFilterInvalid))
       const refused = accepted[outcomes.indexOf('notAuthorized')]
       if (refused !== undefined && this.#shared.config.disconnectOnUnauthorized)
-        this.#host.failed(new MqttError(Reason.notAuthorized, `access to the topic filter '${refused.filter}' refused`))
+        this.#host.failed(
+          new MqttError(
+            Reason.notAuthorized,
+            `access to the topic filter '${refused.filter}' refused`,
+            'accessRefused',
+          ),
+        )
     })
   }
 
@@ -251,7 +269,9 @@ export class ConnectedClient implements MqttSink, Recipient {
     this.session.unsubscribe(filters.filter(isWithinLimits), (outcomes) => {
       // The UNSUBACK of MQTT 3 cannot report a failure.
       if (this.version !== 5 && outcomes.includes('failed'))
-        this.#host.failed(new MqttError(Reason.unspecifiedError, 'a subscription could not be removed'))
+        this.#host.failed(
+          new MqttError(Reason.unspecifiedError, 'a subscription could not be removed', 'noMetadataQuorum'),
+        )
       else this.#answerFilters(UNSUBACK, packetId, reasonsOf(filters, outcomes, Reason.noSubscriptionExisted))
     })
   }
@@ -260,7 +280,13 @@ export class ConnectedClient implements MqttSink, Recipient {
     const packet = encodeFilterAck(first, this.version, packetId, reasons)
     if (packet.length <= this.packetBytesMax) this.output.append(packet)
     else
-      this.#host.failed(new MqttError(Reason.packetTooLarge, "the response exceeds the client's Maximum Packet Size"))
+      this.#host.failed(
+        new MqttError(
+          Reason.packetTooLarge,
+          "the response exceeds the client's Maximum Packet Size",
+          'messageTooLarge',
+        ),
+      )
   }
 
   #disconnect(reader: MqttFieldReader): void {

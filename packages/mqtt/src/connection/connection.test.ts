@@ -249,7 +249,7 @@ test('an operator sees the client, and a close or a shutdown has its reason code
       details: { client_id: 'one', clean_sess: true, will_msg: false, messages_unacknowledged: 1 },
     },
   ])
-  broker.closeConnections('maintenance')
+  broker.closeConnections('maintenance', 'closedByOperator')
   await first.expectClosed(0x98)
   const second = await world.connect()
   broker.stop(() => {})

@@ -14,7 +14,7 @@
  * MQTTCONN-8 The answer to DISCONNECT is the close of the socket, so that waits as in CLOSE-1.
  */
 import { EMPTY_TABLE } from '@warren/codec'
-import { InvariantError, type LogFields } from '@warren/kernel'
+import { type Cause, InvariantError, type LogFields } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
@@ -172,6 +172,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     })
   }
 
+  get lastNackCause(): Cause {
+    return this.#connection.lastNackCause
+  }
+
   get hasSuccessor(): boolean {
     return this.#takeover !== undefined
   }
@@ -199,7 +203,13 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     this.#endDelay()
     if (this.#reportedPresent === true && !isSessionPresent && !this.#hasDisconnect()) {
       // Only another CONNACK makes the client subscribe again.
-      this.failed(new MqttError(Reason.unspecifiedError, "the session has ended with the client's earlier connection"))
+      this.failed(
+        new MqttError(
+          Reason.unspecifiedError,
+          "the session has ended with the client's earlier connection",
+          'queueDeleted',
+        ),
+      )
     }
     this.#sendConnack(isSessionPresent)
     if (this.#state !== 'opening') return
@@ -228,6 +238,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const fields = { ...this.#names(), reason: error.message }
     if (error.cause !== undefined) log.error('connection crashed', { ...fields, error: error.cause })
     else log.warn(this.#state === 'running' ? 'connection closed by the broker' : 'connection refused', fields)
+    this.#connection.recordClose(error.refusalCause, error.message)
     this.#client?.session.disconnected(`closed by the broker: ${error.message}`)
     this.#report(error)
     this.#end()
@@ -243,15 +254,16 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       this.failed(toMqttError(error))
       return
     }
+    this.#connection.recordClose('authenticationFailed', error.reason)
     this.#intake.stop()
     this.#driver.delayRefusal(() => this.failed(toMqttError(error)))
   }
 
-  forceClose(reason: string): void {
-    if (this.#state === 'starting' || this.#state === 'closing') this.#transport.destroy()
+  forceClose(reason: string, cause: Cause): void {
+    if (this.#state === 'starting' || this.#state === 'closing') this.#connection.destroy(cause, reason)
     else
       this.failed(
-        new MqttError(this.#broker.isStopped ? Reason.serverShuttingDown : Reason.administrativeAction, reason),
+        new MqttError(this.#broker.isStopped ? Reason.serverShuttingDown : Reason.administrativeAction, reason, cause),
       )
   }
 
@@ -285,14 +297,24 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
 
     if (this.#hasSendTimedOut(nowMs)) {
       this.failed(
-        new MqttError(Reason.unspecifiedError, 'the client does not read (mqtt.tcp_listen_options.send_timeout)'),
+        new MqttError(
+          Reason.unspecifiedError,
+          'the client does not read (mqtt.tcp_listen_options.send_timeout)',
+          'stalledReader',
+        ),
       )
       this.#transport.destroy()
       return true
     }
     const outcome = this.#driver.check(nowMs, stallMs, isPaused || this.awaitsPredecessor)
     if (outcome === 'peerDead')
-      this.failed(new MqttError(Reason.keepAliveTimeout, 'no packet within one and a half keep-alive periods'))
+      this.failed(
+        new MqttError(
+          Reason.keepAliveTimeout,
+          'no packet within one and a half keep-alive periods',
+          'missedHeartbeats',
+        ),
+      )
     else if (outcome !== 'deadlinePassed') return outcome === 'refused'
     else if (this.#driver.isTransportClosed) this.#leave(undefined)
     else if (this.#state === 'closing') this.#transport.destroy()
@@ -368,7 +390,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const properties = connackProperties(this.#terms, this.#shared.config)
     const isSent = this.#send(encodeConnack(this.#version, Reason.success, isSessionPresent, properties))
     if (isSent) this.#reportedPresent = isSessionPresent
-    else this.failed(new MqttError(Reason.packetTooLarge, "CONNACK exceeds the client's Maximum Packet Size"))
+    else
+      this.failed(
+        new MqttError(Reason.packetTooLarge, "CONNACK exceeds the client's Maximum Packet Size", 'messageTooLarge'),
+      )
   }
 
   #hasSendTimedOut(nowMs: number): boolean {
@@ -387,7 +412,11 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const packet = readConnect(reader, level.version)
     this.#packetBytesMax = packetBytesMaxOf(packet)
     if (packet.properties.authenticationMethod !== undefined)
-      throw new MqttError(Reason.badAuthenticationMethod, 'enhanced authentication is not supported')
+      throw new MqttError(
+        Reason.badAuthenticationMethod,
+        'enhanced authentication is not supported',
+        'authenticationFailed',
+      )
     const clientId = chooseClientId(this.#broker, shared.config, facts, packet, level.version)
     const terms = agreeTerms(shared, level, packet, clientId)
     this.#terms = terms

@@ -52,12 +52,20 @@ export function chooseClientId(
   version: Version,
 ): string {
   if (config.sslCertClientId && tls?.peer !== undefined && tls.peer.clientId !== clientId)
-    throw new MqttError(Reason.clientIdNotValid, 'the client id is not the one in the certificate')
+    throw new MqttError(
+      Reason.clientIdNotValid,
+      'the client id is not the one in the certificate',
+      'authenticationFailed',
+    )
   if (Buffer.byteLength(clientId) > MQTT_CLIENT_ID_BYTES_MAX)
-    throw new MqttError(Reason.clientIdNotValid, `the client id has more than ${MQTT_CLIENT_ID_BYTES_MAX} bytes`)
+    throw new MqttError(
+      Reason.clientIdNotValid,
+      `the client id has more than ${MQTT_CLIENT_ID_BYTES_MAX} bytes`,
+      'invalidRequest',
+    )
   if (clientId !== '') return clientId
   if (version !== 5 && !cleanStart)
-    throw new MqttError(Reason.clientIdNotValid, 'a persistent session needs a client id')
+    throw new MqttError(Reason.clientIdNotValid, 'a persistent session needs a client id', 'invalidRequest')
   return randomName('mqtt-', broker.services.secrets)
 }
 
@@ -85,8 +93,12 @@ function credentialsOf(
   if (user !== undefined && password !== undefined && password.length > 0)
     return { user, password: password.toString() }
   if (user !== undefined || password !== undefined)
-    throw new MqttError(Reason.badUserNameOrPassword, 'CONNECT must have both a user name and a password, or neither')
+    throw new MqttError(
+      Reason.badUserNameOrPassword,
+      'CONNECT must have both a user name and a password, or neither',
+      'authenticationFailed',
+    )
   if (config.sslCertLogin && hasCertificate) return undefined
   if (config.allowAnonymous && config.anonymousLogin !== undefined) return config.anonymousLogin
-  throw new MqttError(Reason.badUserNameOrPassword, 'anonymous login is disabled')
+  throw new MqttError(Reason.badUserNameOrPassword, 'anonymous login is disabled', 'authenticationFailed')
 }

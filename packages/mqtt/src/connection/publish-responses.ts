@@ -26,7 +26,11 @@ export class PublishResponses {
 
   expect(packetId: number, qos: number): void {
     if (this.#unanswered.size === UNANSWERED_MAX)
-      throw new MqttError(Reason.receiveMaximumExceeded, `more than ${UNANSWERED_MAX} publishes are unacknowledged`)
+      throw new MqttError(
+        Reason.receiveMaximumExceeded,
+        `more than ${UNANSWERED_MAX} publishes are unacknowledged`,
+        'countLimit',
+      )
     this.#unanswered.push(((qos === 1 ? PUBACK : PUBREC) << 16) | packetId)
   }
 

@@ -1,6 +1,6 @@
 /** The table from the node's errors to reason codes. The texts are the same in all protocols. */
 import type { MqttEnd } from '@warren/mqtt-state'
-import { toAmqpError } from '@warren/session'
+import { causeOf, toAmqpError } from '@warren/session'
 import { MqttError, Reason } from '../codec/mqtt-error.ts'
 
 /** Any other error is implementation specific. */
@@ -27,28 +27,46 @@ const REASONS: { readonly [Kind in MqttEnd['kind']]?: Reason } = {
 export function toMqttError(end: MqttEnd): MqttError {
   switch (end.kind) {
     case 'takenOver':
-      return new MqttError(Reason.sessionTakenOver, 'another connection uses the client id')
+      return new MqttError(Reason.sessionTakenOver, 'another connection uses the client id', 'takenOver')
     case 'sessionDeleted':
-      return new MqttError(Reason.administrativeAction, 'the session was deleted')
+      return new MqttError(Reason.administrativeAction, 'the session was deleted', 'queueDeleted')
     case 'backlogLimit':
       return new MqttError(
         Reason.quotaExceeded,
         `more than ${end.max} bytes wait for the client (mqtt.max_backlog_size)`,
+        'slowSubscriber',
       )
     case 'retainedBacklogLimit':
-      return new MqttError(Reason.quotaExceeded, `more than ${end.max} subscriptions wait for their retained messages`)
+      return new MqttError(
+        Reason.quotaExceeded,
+        `more than ${end.max} subscriptions wait for their retained messages`,
+        'countLimit',
+      )
     case 'willRateLimit':
-      return new MqttError(Reason.connectionRateExceeded, `too many wills were published: ${end.limit}; retry later`)
+      return new MqttError(
+        Reason.connectionRateExceeded,
+        `too many wills were published: ${end.limit}; retry later`,
+        'countLimit',
+      )
     case 'longTopic':
-      return new MqttError(Reason.topicNameInvalid, `a topic above 255 bytes needs the feature flag ${end.flag}`)
+      return new MqttError(
+        Reason.topicNameInvalid,
+        `a topic above 255 bytes needs the feature flag ${end.flag}`,
+        'invalidRequest',
+      )
     case 'damagedMessage':
-      return new MqttError(Reason.unspecifiedError, 'a message for the client cannot be read from disk')
+      return new MqttError(
+        Reason.unspecifiedError,
+        'a message for the client cannot be read from disk',
+        'messageDamaged',
+      )
     case 'internal':
-      return new MqttError(Reason.unspecifiedError, 'internal error', { cause: end.cause })
+      return new MqttError(Reason.unspecifiedError, 'internal error', 'internalError', { cause: end.cause })
     default:
       return new MqttError(
         REASONS[end.kind] ?? Reason.implementationSpecificError,
         toAmqpError(end).explanation ?? end.kind,
+        causeOf(end),
       )
   }
 }

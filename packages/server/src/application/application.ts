@@ -291,6 +291,7 @@ function createListeners(options: ApplicationOptions, broker: Broker, fence: Fen
     const { enabled } = plugins
     broker.closeConnections(
       'plugin disabled',
+      'closedByOperator',
       ({ transport: { plugin } }) => plugin !== undefined && !enabled.includes(plugin),
     )
   }

@@ -64,7 +64,7 @@ export class PartitionHandler {
     this.#retry?.cancel()
     clientListeners.close('paused')
     fence.dropAll()
-    broker.closeConnections("broker forced connection closure with reason 'shutdown'")
+    broker.closeConnections("broker forced connection closure with reason 'shutdown'", 'nodeIsolated')
   }
 
   async #resume(): Promise<void> {

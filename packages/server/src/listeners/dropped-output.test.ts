@@ -61,7 +61,7 @@ test.each(['stop', 'dropAll'] as const)(
     // The node stops or pauses while the next chunk is in the outbox, which the close then flushes.
     vi.spyOn(output, 'flush').mockImplementationOnce(() => {
       fence[ending]()
-      cluster.node().broker.closeConnections('shutdown')
+      cluster.node().broker.closeConnections('shutdown', 'closedByOperator')
     })
     publisher.write(publishFrame(0, entries(2)))
     await cluster.quiet()

@@ -198,7 +198,7 @@ test('draining closes the connections and the listeners', async () => {
   const { broker, listeners, port } = await start()
   const client = await logIn(connect(port, '127.0.0.1'))
   listeners.close('drained')
-  expect(broker.closeConnections('maintenance')).toBe(1)
+  expect(broker.closeConnections('maintenance', 'closedByOperator')).toBe(1)
   await client.receives('hello;welcome;maintenance;')
   await vi.waitFor(() => expect(broker.connectionCount).toBe(0), 20_000)
   expect(await once(connect(port, '127.0.0.1'), 'error')).toMatchObject([{ code: 'ECONNREFUSED' }])

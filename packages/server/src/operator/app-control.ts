@@ -304,7 +304,7 @@ export class RunningApp implements AppControl {
 
   closeToClients(): number {
     this.#application.clientListeners.close('drained')
-    return this.#application.broker.closeConnections('Node was put into maintenance mode')
+    return this.#application.broker.closeConnections('Node was put into maintenance mode', 'maintenance')
   }
 
   openToClients(): Promise<Result<void, Unavailable>> {

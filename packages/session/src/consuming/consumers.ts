@@ -220,6 +220,7 @@ export class Consumers implements Holding {
     for (const consumer of active) {
       consumer.stop()
       this.#remove(consumer)
+      host.record('consumerTimeout', 'cancel', undefined, consumer.options.record)
       consumer.sink.cancelled(true)
     }
     broker.log.warn('consumer timeout: consumers cancelled and their deliveries requeued', {
@@ -291,8 +292,8 @@ export class Consumers implements Holding {
     const { broker, host } = this.#scope
     const name = broker.replies.open((source, start, end) => {
       // Replies do not wait for credit, so a client that does not read loses them.
-      if (!host.output.isFull())
-        sink.deliver(this.deliveries.nextTag(undefined, NO_INDEX), false, source, start, end, NO_TTL)
+      if (host.output.isFull()) host.record('slowSubscriber', 'drop')
+      else sink.deliver(this.deliveries.nextTag(undefined, NO_INDEX), false, source, start, end, NO_TTL)
     })
     this.replyConsumer = { tag, name }
     host.grants.hold(this.replyConsumer, [], this.#abort)
@@ -338,18 +339,19 @@ export class Consumers implements Holding {
         const grants = host.grants.renew(consumer) // RESUME-2
         if (grants !== undefined) this.#consume(consumer, queue, grants, done)
       },
-      cancel: () => {
+      cancel: (cause) => {
+        host.record(cause, 'cancel', undefined, consumer.options.record)
         this.#remove(consumer)
         consumer.sink.cancelled()
       },
-      closeConnection: (text) => host.closeConnection(text),
+      closeConnection: (text, cause) => host.closeConnection(text, cause),
     }
     if (!subscription.isSubscribed()) return
 
     const { record } = consumer.source.queue
     const isReplacedInAbsence = mayMemberReturn(metadata.member(record.leader)) && isReplaced(metadata, record)
     if (reason === 'leaderDown' || isReplacedInAbsence) followQueue(broker, consumer, subscription)
-    else subscription.cancel()
+    else subscription.cancel('queueDeleted')
   }
 
   #remove(consumer: Consumer): void {

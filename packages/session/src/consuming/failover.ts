@@ -10,7 +10,7 @@
 
 import { DISCONNECTED_MS_MAX, type QueueError, type QueueHandle } from '@warren/broker'
 import { tableLookup } from '@warren/codec'
-import { assertNever } from '@warren/kernel'
+import { assertNever, type Cause } from '@warren/kernel'
 import { awaitsReturn, isMemberLive, type Metadata, mayMemberReturn } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { isReplaced } from '../requests/access.ts'
@@ -29,12 +29,13 @@ export interface SuspendedSubscription {
   isSubscribed(): boolean
   /** Ends the subscription instead, without calling `done`, if one of its permissions has been revoked. */
   consume(queue: QueueHandle, done: Parameters<QueueHandle['consume']>[1]): void
-  cancel(): void
-  closeConnection(reason: string): void
+  cancel(cause: Cause): void
+  closeConnection(reason: string, cause: Cause): void
 }
 
 type Step =
-  | { readonly kind: 'cancel' | 'awaitReturn' | 'retry' }
+  | { readonly kind: 'awaitReturn' | 'retry' }
+  | { readonly kind: 'cancel'; readonly cause: Cause }
   | { readonly kind: 'close'; readonly problem: string }
   | { readonly kind: 'consume'; readonly queue: QueueHandle }
 
@@ -50,16 +51,19 @@ export function followQueue(broker: BrokerContext, consumer: Consumer, subscript
   let waitedMs = 0
   let exclusiveRefusals = 0
 
-  const close = (problem: string): void =>
-    subscription.closeConnection(`the consumer of queue '${consumer.options.record.name}' cannot resume: ${problem}`)
+  const close = (problem: string, cause: Cause): void =>
+    subscription.closeConnection(
+      `the consumer of queue '${consumer.options.record.name}' cannot resume: ${problem}`,
+      cause,
+    )
   const retry = (error?: QueueError): void => {
     if (!isWanted()) return
     if (error?.kind === 'exclusiveUse') exclusiveRefusals += 1
     const delayMs = waitedMs < FAILOVER_MS ? RETRY_MS : SLOW_RETRY_MS
     waitedMs += delayMs
 
-    if (exclusiveRefusals > EXCLUSIVE_REFUSALS_MAX) close('another consumer has taken the queue')
-    else if (waitedMs > DISCONNECTED_MS_MAX) close("the queue's leader is unavailable")
+    if (exclusiveRefusals > EXCLUSIVE_REFUSALS_MAX) close('another consumer has taken the queue', 'leaderChanged')
+    else if (waitedMs > DISCONNECTED_MS_MAX) close("the queue's leader is unavailable", 'leaderUnreachable')
     else timers.after(delayMs, proceed)
   }
   const consume = (queue: QueueHandle): void => {
@@ -75,10 +79,10 @@ export function followQueue(broker: BrokerContext, consumer: Consumer, subscript
     const step = nextStep(broker, consumer)
     switch (step.kind) {
       case 'cancel':
-        subscription.cancel()
+        subscription.cancel(step.cause)
         break
       case 'close':
-        close(step.problem)
+        close(step.problem, 'leaderUnreachable')
         break
       case 'awaitReturn':
         waitedMs = 0
@@ -104,12 +108,12 @@ function nextStep({ metadata: service, directory, clock, nodeId }: BrokerContext
 
   // Without a quorum, no node returns or is declared down.
   if (awaitsReturn(metadata, record)) return { kind: servesAlone ? 'retry' : 'awaitReturn' }
-  if (record.state === 'down') return { kind: 'cancel' }
+  if (record.state === 'down') return { kind: 'cancel', cause: 'leaderUnreachable' }
 
   const hasMoved = record.leader !== consumer.leader?.id
   const hasExited = isLeaderGone(metadata, consumer) || (servesAlone && service.hasExited(record.leader))
-  if (hasExited && !hasMoved && record.mirrors.length === 0) return { kind: 'cancel' }
-  if ((hasExited || hasMoved) && cancelsOnFailover(consumer)) return { kind: 'cancel' }
+  if (hasExited && !hasMoved && record.mirrors.length === 0) return { kind: 'cancel', cause: 'leaderUnreachable' }
+  if ((hasExited || hasMoved) && cancelsOnFailover(consumer)) return { kind: 'cancel', cause: 'leaderChanged' }
 
   const isCurrent = service.isCurrent(clock.nowMs()) && !mayMemberReturn(metadata.member(nodeId))
   if (!isCurrent && !servesAlone) return { kind: 'retry' } // RESUME-2
@@ -120,12 +124,14 @@ function nextStep({ metadata: service, directory, clock, nodeId }: BrokerContext
 /** A client that recovers declares its queue again, which is right unless the queue was deleted on request. */
 function stepWithoutQueue(metadata: Metadata, consumer: Consumer): Step {
   const { record } = consumer.source.queue
-  if (isLeaderGone(metadata, consumer)) return { kind: 'cancel' }
+  if (isLeaderGone(metadata, consumer)) return { kind: 'cancel', cause: 'leaderUnreachable' }
   if (isReplaced(metadata, record)) return { kind: 'close', problem: 'another client has replaced the queue' }
 
   // A leader older than 0.5.0 does not wait for suspended consumers.
   const endsWhenUnused = record.autoDelete || record.settings.expiresMs !== undefined
-  return endsWhenUnused ? { kind: 'close', problem: 'the queue was deleted meanwhile' } : { kind: 'cancel' }
+  return endsWhenUnused
+    ? { kind: 'close', problem: 'the queue was deleted meanwhile' }
+    : { kind: 'cancel', cause: 'queueDeleted' }
 }
 
 function isLeaderGone(metadata: Metadata, { leader }: Consumer): boolean {

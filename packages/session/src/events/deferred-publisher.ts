@@ -109,10 +109,19 @@ export class DeferredPublisher {
   #flush(): void {
     const waiting = this.#waiting
     this.#waiting = []
-    const { log } = this.#options
+    const { log, directory } = this.#options
     const exchange = this.#exchange
     for (const send of waiting) send()
-    if (this.#dropped > 0) log.warn('notifications dropped: buffer limit reached', { exchange, count: this.#dropped })
+    const count = this.#dropped
+    if (count > 0) {
+      log.warn('notifications dropped: buffer limit reached', { exchange, count })
+      directory.publishing.refusals.record({
+        cause: 'notificationBufferFull',
+        outcome: 'drop',
+        detail: exchange,
+        count,
+      })
+    }
     this.#dropped = 0
   }
 

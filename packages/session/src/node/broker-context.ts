@@ -14,7 +14,7 @@ import type {
 } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import type { ByteWriter, Decompress } from '@warren/codec'
-import type { Clock, Log, NodeId, Random, Secrets, Timers, VhostName } from '@warren/kernel'
+import type { Clock, Log, NodeId, Random, RefusalRecorder, Secrets, Timers, VhostName } from '@warren/kernel'
 import type { StreamConsumers, StreamGroups } from '@warren/streams'
 import type { EventExchange } from '../events/event-exchange.ts'
 import type { Firehose } from '../events/firehose.ts'
@@ -60,6 +60,7 @@ export interface BrokerContext {
   readonly alarms: Alarms
   readonly replies: DirectReplies
   readonly counters: BrokerCounters
+  readonly refusals: RefusalRecorder
   readonly exchangeCounts: ExchangeCounts
   /** Scratch space for encoding one frame, which is copied out immediately. */
   readonly writer: ByteWriter

@@ -1,5 +1,5 @@
 import { REPLY_NAME_PREFIX } from '@warren/broker'
-import { SeededRandom } from '@warren/kernel'
+import { RefusalRecorder, SeededRandom } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { DirectReplies } from './direct-replies.ts'
@@ -24,7 +24,13 @@ function start() {
         })
       },
     }
-    return new DirectReplies({ nodeId, metadata, secrets: new SeededRandom(1), log: { warn } })
+    return new DirectReplies({
+      refusals: new RefusalRecorder(),
+      nodeId,
+      metadata,
+      secrets: new SeededRandom(1),
+      log: { warn },
+    })
   })
   const sizes: number[] = []
   return { a, b, requests, warn, sizes, address: a.open((_source, from, to) => sizes.push(to - from)) }

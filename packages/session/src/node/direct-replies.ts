@@ -6,7 +6,17 @@
 
 import { REPLY_NAME_PREFIX } from '@warren/broker'
 import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, NO_PAYLOAD, type RequestType } from '@warren/cluster'
-import { type Brand, fail, type Log, type MessageRef, type NodeId, ok, type Secrets } from '@warren/kernel'
+import {
+  type Brand,
+  fail,
+  type Log,
+  type MessageRef,
+  type NodeId,
+  ok,
+  type RefusalEvent,
+  type Refusals,
+  type Secrets,
+} from '@warren/kernel'
 import { copyContent, STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { randomName } from './random-name.ts'
 
@@ -29,11 +39,18 @@ export type CheckedMessage = Brand<MessageRef, 'CheckedMessage'>
 /** Receives a reply for the requesting channel. See `STABLE_CONTENT_BYTES_MIN` for how long `source` is valid. */
 export type ReplySink = (source: Buffer, contentStart: number, contentEnd: number) => void
 
+const REQUESTER_GONE: RefusalEvent = {
+  cause: 'unroutable',
+  outcome: 'drop',
+  detail: 'the requester of a direct reply has gone',
+}
+
 export class DirectReplies {
   readonly #nodeId: NodeId
   readonly #metadata: MetadataAccess
   readonly #secrets: Secrets
   readonly #log: Log
+  readonly #refusals: Refusals
   readonly #sinks = new Map<string, ReplySink>()
 
   constructor(options: {
@@ -41,16 +58,20 @@ export class DirectReplies {
     readonly metadata: MetadataAccess
     readonly secrets: Secrets
     readonly log: Log
+    readonly refusals: Refusals
   }) {
     this.#nodeId = options.nodeId
     this.#metadata = options.metadata
     this.#secrets = options.secrets
     this.#log = options.log
+    this.#refusals = options.refusals
     answerPeers(this.#metadata, DELIVER, (payload, answer) => {
       const contentStart = 1 + (payload[0] ?? 0)
       const name = payload.toString('utf8', 1, contentStart)
       const content = copyContent(payload, contentStart, payload.length)
-      this.#sinks.get(name)?.(content, 0, content.length)
+      const sink = this.#sinks.get(name)
+      if (sink === undefined) this.#refusals.record(REQUESTER_GONE)
+      else sink(content, 0, content.length)
       answer(ok(undefined))
     })
     answerPeers(this.#metadata, EXISTS, (name, answer) =>
@@ -86,9 +107,13 @@ export class DirectReplies {
       return
     }
     const node = nodeOf(name)
-    if (node === undefined || node === this.#nodeId) return
+    if (node === undefined || node === this.#nodeId) {
+      this.#refusals.record(REQUESTER_GONE)
+      return
+    }
     if (contentEnd - contentStart > REMOTE_BYTES_MAX) {
       this.#log.warn('direct reply dropped', { reason: 'too large for another node', bytes: contentEnd - contentStart })
+      this.#refusals.record({ cause: 'messageTooLarge', outcome: 'drop', detail: 'a direct reply to another node' })
       return
     }
     const payload = Buffer.concat([
@@ -96,7 +121,10 @@ export class DirectReplies {
       Buffer.from(name),
       source.subarray(contentStart, contentEnd),
     ])
-    askPeer(this.#metadata, node, DELIVER, payload, () => {}) // At most once: a lost reply is not reported.
+    // A reply is sent at most once.
+    askPeer(this.#metadata, node, DELIVER, payload, (response) => {
+      if (!response.ok) this.#refusals.record({ cause: 'leaderUnreachable', outcome: 'drop', detail: 'a direct reply' })
+    })
   }
 
   /** Whether the requester with that name is still connected. */

@@ -3,7 +3,7 @@
 import type { Permission } from '@warren/auth'
 import type { MemoryRefusal } from '@warren/broker'
 import type { DecodeError, FieldValue } from '@warren/codec'
-import { InvariantError } from '@warren/kernel'
+import { type Cause, InvariantError } from '@warren/kernel'
 import type { DomainError, QueueRecord } from '@warren/model'
 
 export type SessionError = DomainError | ConnectionError | QueueRequestError | PublishError | ConsumeError
@@ -55,11 +55,12 @@ type PublishError =
   | {
       readonly kind: 'commitRolledBack'
       readonly reason: string
+      readonly cause: Cause
       /** The storage limit that the commit has exceeded. `reason` names it too. */
       readonly limit?: string
     }
   /** The transaction may have been committed. Clients take any refusal for a rollback, so the connection must close. */
-  | { readonly kind: 'commitUnknown'; readonly reason: string }
+  | { readonly kind: 'commitUnknown'; readonly reason: string; readonly cause: Cause }
 
 type ConsumeError =
   | { readonly kind: 'consumerTagInUse'; readonly tag: string }

@@ -13,7 +13,7 @@ function start(count = 0) {
     confirmed: (seqNo: number, isMultiple: boolean) => announced.push(`ack ${isMultiple ? 'up to ' : ''}${seqNo}`),
     rejected: (seqNo: number, limit?: string) => announced.push(`nack ${seqNo}${limit ? `: ${limit}` : ''}`),
   }
-  const tracker = new ConfirmTracker(turn, sink, { waitAtGate: (gate) => gates.push(gate) })
+  const tracker = new ConfirmTracker(turn, sink, { waitAtGate: (gate) => gates.push(gate), record() {} })
   let seqNo = 0
   const publish = (more: number) => {
     for (let n = 0; n < more; n += 1) tracker.expect(++seqNo, 1)
@@ -40,7 +40,7 @@ test('a publish counts as unconfirmed until it is announced', () => {
 test('a nacked publish does not count as confirmed', () => {
   const { tracker, endTurn } = start(3)
   tracker.partDone(1)
-  tracker.partFailed(2)
+  tracker.partFailed(2, { cause: 'leaderUnreachable' })
   tracker.partDone(3)
   endTurn()
   expect(tracker.confirmedCount).toBe(2)
@@ -49,7 +49,7 @@ test('a nacked publish does not count as confirmed', () => {
 
 test('a failure is not attributed to a later publish (CONFIRM-1)', () => {
   const { tracker, publish, endTurn } = start(1)
-  tracker.partFailed(1)
+  tracker.partFailed(1, { cause: 'leaderUnreachable' })
   for (let seqNo = 2; seqNo <= 40; seqNo += 1) {
     publish(1)
     tracker.partDone(seqNo)
@@ -59,14 +59,14 @@ test('a failure is not attributed to a later publish (CONFIRM-1)', () => {
 
 test('publishes that were announced early are not announced again after many more (CONFIRM-2)', () => {
   const { tracker, publish, endTurn } = start(3)
-  tracker.partFailed(2)
+  tracker.partFailed(2, { cause: 'leaderUnreachable' })
   tracker.partDone(3)
   expect(endTurn()).toEqual(['nack 2', 'ack 3'])
   publish(100)
   tracker.partDone(1)
   expect([endTurn(), tracker.unconfirmedCount]).toEqual([['ack 1'], 100])
   for (let seqNo = 4; seqNo < 103; seqNo += 1) tracker.partDone(seqNo)
-  tracker.partFailed(103)
+  tracker.partFailed(103, { cause: 'leaderUnreachable' })
   expect(endTurn()).toEqual(['nack 103', 'ack up to 102'])
 })
 
@@ -83,7 +83,7 @@ test('closing announces what has settled, and nothing after that', () => {
   tracker.partDone(1)
   tracker.close()
   tracker.partDone(2)
-  tracker.partFailed(3)
+  tracker.partFailed(3, { cause: 'leaderUnreachable' })
   expect([endTurn(), tracker.confirmedCount]).toEqual([['ack 1'], 1])
 })
 
@@ -138,11 +138,11 @@ test.each([
   const rejected = (seqNo: number, limit?: string) => {
     limits[seqNo - 1] = limit
   }
-  const tracker = new ConfirmTracker(new Turn(new ManualTime()), { rejected }, {})
+  const tracker = new ConfirmTracker(new Turn(new ManualTime()), { rejected }, { record() {} })
   for (let seqNo = 1; seqNo <= 5; seqNo += 1) tracker.expect(seqNo, 1)
 
   for (const failures of turns) {
-    for (const [seqNo, limit] of failures) tracker.partFailed(seqNo, limit)
+    for (const [seqNo, limit] of failures) tracker.partFailed(seqNo, { cause: 'storageLimit', limit })
     tracker.flush()
   }
 
@@ -153,10 +153,10 @@ test('each nack of a turn has the limit that its queue has named, or else the pr
   const { tracker, endTurn } = start(4)
   for (const seqNo of [3, 4]) tracker.explain(seqNo, 'predicted')
 
-  tracker.partFailed(1, 'vhost')
-  tracker.partFailed(2)
-  tracker.partFailed(3, 'user')
-  tracker.partFailed(4)
+  tracker.partFailed(1, { cause: 'storageLimit', limit: 'vhost' })
+  tracker.partFailed(2, { cause: 'leaderUnreachable' })
+  tracker.partFailed(3, { cause: 'storageLimit', limit: 'user' })
+  tracker.partFailed(4, { cause: 'leaderUnreachable' })
 
   expect(endTurn()).toEqual(['nack 1: vhost', 'nack 2', 'nack 3: user', 'nack 4: predicted'])
 })

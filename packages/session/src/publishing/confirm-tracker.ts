@@ -11,7 +11,7 @@
  * only: after a crash, the client republishes its unconfirmed messages.
  */
 
-import { type ConfirmParts, FlowGate, type Turn, type TurnMember } from '@warren/broker'
+import { type ConfirmParts, FlowGate, type PartFailure, type Turn, type TurnMember } from '@warren/broker'
 import { assert } from '@warren/kernel'
 import type { ChannelHost } from '../requests/channel-scope.ts'
 
@@ -38,7 +38,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   marked = false
   readonly #turn: Turn
   readonly #sink: ConfirmSink
-  readonly #publisher: Pick<ChannelHost, 'waitAtGate'>
+  readonly #publisher: Pick<ChannelHost, 'waitAtGate' | 'record'>
   readonly #nacked: ((seqNo: number) => void) | undefined
   #gate: FlowGate | undefined = undefined
   /** Parts outstanding, by `seqNo` modulo the length (a power of two). */
@@ -59,15 +59,15 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   #announcedUpTo = 0
   /** The limit that the publishes from `first` to `last` have exceeded, if they fail. */
   #exceeded: { readonly limit: string; first: number; last: number } | undefined = undefined
-  /** The limits that queues have named, by sequence number, until each nack is sent. They override `#exceeded`. */
-  #namedLimits: Map<number, string> | undefined = undefined
+  /** The failures by sequence number, until each nack is sent. A limit that one names overrides `#exceeded`. */
+  #failures: Map<number, PartFailure> | undefined = undefined
   #isClosed = false
 
   /** `nacked` is for statistics, and is called before each `sink.rejected`. */
   constructor(
     turn: Turn,
     sink: ConfirmSink,
-    publisher: Pick<ChannelHost, 'waitAtGate'>,
+    publisher: Pick<ChannelHost, 'waitAtGate' | 'record'>,
     nacked?: (seqNo: number) => void,
   ) {
     this.#nacked = nacked
@@ -139,12 +139,22 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     if (parts === 0) this.#settled(seqNo)
   }
 
-  partFailed(seqNo: number, limit?: string): void {
-    if (this.#isClosed) return
-    if (limit !== undefined) {
-      this.#namedLimits ??= new Map()
-      this.#namedLimits.set(seqNo, limit)
+  partFailed(seqNo: number, failure: PartFailure): void {
+    const { cause, limit, queue } = failure
+    if (this.#isClosed) {
+      this.#publisher.record(cause, 'drop', limit, queue) // The client can no longer be told.
+      return
     }
+
+    // A publish that many queues refuse for the same cause is one nack.
+    this.#failures ??= new Map()
+    const earlier = this.#failures.get(seqNo)
+    if (earlier?.cause !== cause) this.#publisher.record(cause, 'nack', limit, queue)
+    this.#failures.set(
+      seqNo,
+      limit === undefined && earlier?.limit !== undefined ? { cause, limit: earlier.limit } : failure,
+    )
+
     const slot = seqNo & (this.#parts.length - 1)
     this.#flags[slot] = FAILED
     this.partDone(seqNo)
@@ -186,8 +196,8 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     this.#nackedCount += 1
     this.#nacked?.(seqNo)
 
-    const named = this.#namedLimits?.get(seqNo)
-    this.#namedLimits?.delete(seqNo)
+    const named = this.#failures?.get(seqNo)?.limit
+    this.#failures?.delete(seqNo)
 
     const exceeded = this.#exceeded
     const isOverLimit = exceeded !== undefined && seqNo >= exceeded.first && seqNo <= exceeded.last

@@ -6,6 +6,7 @@
 
 import {
   type ConfirmParts,
+  failPart,
   isHistoryOnly,
   type Lease,
   publishDelayed,
@@ -176,6 +177,7 @@ export class ChannelPublisher implements Publisher {
 
   enableConfirms(sink: ConfirmSink): void {
     if (this.transaction !== undefined) throw new Refusal({ kind: 'alreadyTransactional' })
+    sink.deferred?.recordIn(this.#scope.broker.refusals, this.#scope.host.identity)
     this.#confirms ??= new ConfirmTracker(this.#scope.broker.turn, sink, this.#scope.host, (seqNo) =>
       this.#countNack(seqNo),
     )
@@ -416,11 +418,9 @@ export class ChannelPublisher implements Publisher {
     if (isDropped && !isReturned) this.dropped += 1
 
     if (targets.length === 0) {
+      if (!isReturned && !isReply) host.record('unroutable', 'drop')
       confirms?.expect(this.#lastSeqNo, 0)
-      message.dropSource()
-      return
-    }
-    if (held === undefined) this.#dispatch(message, targets, delayMs, confirms, this.#lastSeqNo)
+    } else if (held === undefined) this.#dispatch(message, targets, delayMs, confirms, this.#lastSeqNo)
     else this.#dispatchHeld(held, message, delayMs, confirms)
     message.dropSource()
   }
@@ -506,8 +506,9 @@ export class ChannelPublisher implements Publisher {
   }
 
   /** The message may have a queue that this node cannot know of, so it must not be confirmed. */
+
   #refuse(source: Buffer, start: number, bits: number, end: number): void {
-    const { sink, host } = this.#scope
+    const { sink, host, broker } = this.#scope
     this.published += 1
     host.counters.messageBytes.add(this.#properties.bodyBytes)
     if (this.transaction !== undefined) {
@@ -520,10 +521,9 @@ export class ChannelPublisher implements Publisher {
       sink.returned(this.#confirms === undefined ? 0 : this.#lastSeqNo + 1, source, start, end)
     } else if (this.#confirms === undefined) this.dropped += 1
 
-    if (this.#confirms === undefined) return
-    this.#lastSeqNo += 1
-    this.#confirms.expect(this.#lastSeqNo, 1)
-    this.#confirms.partFailed(this.#lastSeqNo)
+    if (this.#confirms !== undefined) this.#lastSeqNo += 1
+    this.#confirms?.expect(this.#lastSeqNo, 1)
+    failPart(broker.refusals, this.#confirms, this.#lastSeqNo, { cause: 'noMetadataQuorum' })
   }
 
   /** The exchange or the queue may be newer than the local metadata. */

@@ -16,7 +16,11 @@ function start() {
   return { ...opened, commit, permitTopics }
 }
 
-const rolledBack = (resource: string) => ({ kind: 'commitRolledBack', reason: expect.stringContaining(resource) })
+const rolledBack = (resource: string) => ({
+  kind: 'commitRolledBack',
+  reason: expect.stringContaining(resource),
+  cause: 'accessRefused',
+})
 
 test('a commit is rolled back if the write permission has ended, and the next one is unaffected', () => {
   const { node, client, commit } = start()

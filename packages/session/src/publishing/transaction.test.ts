@@ -122,7 +122,16 @@ describe('publishes', () => {
     channel.publisher.transaction = channel.createTransaction()
     client.publish({ mandatory: true })
     queue.takesPublishes = false
-    expect([commit(), bytes()]).toEqual([[{ kind: 'commitRolledBack', reason: 'a message has no available queue' }], 0])
+    expect([commit(), bytes()]).toEqual([
+      [
+        {
+          kind: 'commitRolledBack',
+          reason: 'a message has no available queue',
+          cause: expect.stringMatching(/unroutable|leaderUnreachable/),
+        },
+      ],
+      0,
+    ])
   })
 
   test('a message above the memory limit frees the others and fails the commit, but not the next one', () => {
@@ -133,7 +142,7 @@ describe('publishes', () => {
       0,
       0,
     ])
-    expect(commit()).toEqual([{ kind: 'commitRolledBack', reason: 'a message was refused' }])
+    expect(commit()).toEqual([{ kind: 'commitRolledBack', reason: 'a message was refused', cause: 'noMetadataQuorum' }])
     client.publish()
     expect([commit(), commits]).toEqual([['done'], [{ publishes: ['q'], removals: [] }]])
   })

@@ -29,6 +29,7 @@ import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { toAmqpError } from '../requests/amqp-errors.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import { causeOf } from '../requests/error-causes.ts'
 import { currentPartitions, mayHaveMoved, type RoutedPublish } from './moved-keys.ts'
 import { bufferedMessage, type HeldCopy } from './special-message.ts'
 import { TransactionPermissions } from './transaction-permissions.ts'
@@ -211,22 +212,31 @@ export class Transaction {
     const revocation = this.#permissions.revocation()
     if (revocation !== undefined) {
       this.rollback()
-      throw new Refusal({ kind: 'commitRolledBack', reason: toAmqpError(revocation).text })
+      throw new Refusal({ kind: 'commitRolledBack', reason: toAmqpError(revocation).text, cause: causeOf(revocation) })
     }
 
     // REVOKE-3
     const isRevoked = ({ tag, outcome }: BufferedSettlement) => isRemoval(outcome) && this.#deliveries.isRevoked(tag)
     if (this.#mayCoverRevoked || (this.#deliveries.hasRevoked && this.#settlements.some(isRevoked))) {
       this.rollback()
-      throw new Refusal({ kind: 'commitRolledBack', reason: 'a delivery has timed out and was requeued' })
+      throw new Refusal({
+        kind: 'commitRolledBack',
+        reason: 'a delivery has timed out and was requeued',
+        cause: 'consumerTimeout',
+      })
     }
 
     const publishes = this.#withCurrentTargets(this.#withReplacements(this.#withMovedKeys()))
     const returned = publishes.filter(({ isMandatory, targets }) => isMandatory && isNoneUp(targets))
     if (this.#isRefused || (this.#failsOnReturn && returned.length > 0)) {
       const reason = this.#isRefused ? 'a message was refused' : 'a message has no available queue'
+      const cause = this.#isRefused
+        ? 'noMetadataQuorum'
+        : returned.some(({ targets }) => targets.length > 0)
+          ? 'leaderUnreachable'
+          : 'unroutable'
       this.rollback()
-      throw new Refusal({ kind: 'commitRolledBack', reason })
+      throw new Refusal({ kind: 'commitRolledBack', reason, cause })
     }
     for (const publish of returned) {
       const { source, contentStart, contentEnd } = bufferedMessage(publish)
@@ -312,12 +322,20 @@ export class Transaction {
     const [settlements, annotated] = [this.#settlements, this.#annotations]
     this.rollback()
     if (outcome.kind === 'rolledBack' && limit !== undefined)
-      throw new Refusal({ kind: 'commitRolledBack', reason: `${outcome.reason}: ${limit}`, limit })
-    if (outcome.kind !== 'committed')
       throw new Refusal({
-        kind: outcome.kind === 'unknown' ? 'commitUnknown' : 'commitRolledBack',
-        reason: outcome.reason,
+        kind: 'commitRolledBack',
+        reason: `${outcome.reason}: ${limit}`,
+        cause: 'storageLimit',
+        limit,
       })
+    if (outcome.kind !== 'committed') {
+      const { reason, cause } = outcome
+      throw new Refusal(
+        outcome.kind === 'unknown'
+          ? { kind: 'commitUnknown', reason, cause }
+          : { kind: 'commitRolledBack', reason, cause },
+      )
+    }
     for (const [tag, annotations] of annotated ?? []) this.#deliveries.annotate(tag, annotations)
     for (const settlement of settlements) this.#deliveries.settle(settlement.tag, false, settlement.outcome)
   }

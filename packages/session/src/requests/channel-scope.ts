@@ -17,6 +17,10 @@ import type { Account, FlowGate, Lease, RouteCache } from '@warren/broker'
 import type { ProposeOutcome } from '@warren/cluster'
 import {
   assert,
+  type Cause,
+  type RefusalOutcome,
+  type RefusedClient,
+  type RefusedQueue,
   type Result,
   type Scheduler,
   type UserName,
@@ -101,7 +105,10 @@ export interface ChannelHost {
   waitAtGate(gate: FlowGate): void
   ownsQueue(): void
   /** For a client that cannot be served any more, because only a closed connection starts its recovery. */
-  closeConnection(reason: string): void
+  closeConnection(reason: string, cause: Cause): void
+  /** As in `ClientConnection`. */
+  readonly identity: RefusedClient
+  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void
 }
 
 export class ChannelScope {

@@ -5,9 +5,9 @@
  * then drop the failed entries when the client sends them again.
  */
 
-import type { ConfirmParts, Stream, StreamPublisherFacts } from '@warren/broker'
+import type { ConfirmParts, PartFailure, Stream, StreamPublisherFacts } from '@warren/broker'
 import { entryRecords } from '@warren/codec'
-import { WORK } from '@warren/kernel'
+import { type Cause, WORK } from '@warren/kernel'
 import type { ChannelTotals } from '../node/broker-counters.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { EntryChecker, type EntryProblem } from './entry-checker.ts'
@@ -98,8 +98,9 @@ export class OpenPublisher implements ConfirmParts {
     if (followsBatch || host.grants.has({ access: 'write', kind: 'queue', name: this.spec.stream })) {
       this.#isRefreshed = false
       if (this.stream.takesPublishes && !broker.dispatcher.refusesConfirms) return true
-      this.sink.ended('unavailable')
-    } else if (this.#isRefreshed && host.principal.permissions?.isUnsettled !== true) this.sink.ended('accessRefused')
+      this.end('unavailable', this.stream.refusalCause)
+    } else if (this.#isRefreshed && host.principal.permissions?.isUnsettled !== true)
+      this.end('accessRefused', 'accessRefused')
     else {
       this.#isRefreshed = true
       scope.refresh(() => {})
@@ -172,8 +173,13 @@ export class OpenPublisher implements ConfirmParts {
     this.sink.confirmed(entries)
   }
 
-  partFailed(): void {
-    if (!this.#isClosed) this.sink.ended(this.stream.isDeleted ? 'deleted' : 'unavailable')
+  partFailed(_batchEnd: number, { cause }: PartFailure): void {
+    if (!this.#isClosed) this.end(this.stream.isDeleted ? 'deleted' : 'unavailable', cause)
+  }
+
+  end(reason: StreamEnd, cause: Cause): void {
+    this.#scope.host.record(cause, 'closeChannel', undefined, this.stream.record)
+    this.sink.ended(reason)
   }
 
   facts(): StreamPublisherFacts {

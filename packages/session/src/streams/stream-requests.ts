@@ -355,7 +355,7 @@ export class OpenStreams {
       else stream.tracked('sequence', name, finish)
     }
     const fenced = (): void => {
-      if (state instanceof OpenPublisher) state.sink.ended('unavailable')
+      if (state instanceof OpenPublisher) state.end('unavailable', 'takenOver')
       else finish(fail({ kind: 'unavailable', text: 'another publisher has taken the name' }))
     }
     scope.begin()
@@ -374,7 +374,7 @@ export class OpenStreams {
     grant: QueueGrant<'read' | 'write'>,
   ): void {
     users.add(user)
-    this.scope.host.grants.hold(user, [grant], () => user.sink.ended('accessRefused'))
+    this.scope.host.grants.hold(user, [grant], () => user.end('accessRefused', 'accessRefused'))
   }
 
   #release<User>(users: Set<User>, user: User, lease: Lease): void {
@@ -397,7 +397,7 @@ export class OpenStreams {
   /** Ending one user of a stream closes the others too, which removes them from the sets. */
   #endDeleted(): void {
     for (const users of [this.#publishers, this.#subscriptions])
-      for (const { stream, sink } of users) if (stream.isDeleted) sink.ended('deleted')
+      for (const user of users) if (user.stream.isDeleted) user.end('deleted', 'queueDeleted')
   }
 }
 

@@ -2,9 +2,11 @@
  * Delivers a stream's committed chunks to one client, while it has credit and its connection has room. It continues
  * across leader changes. In a group it delivers only between its activation and its deactivation.
  */
+
 import type { ChunkListener, OffsetSpec, QueueConsumerFacts, Stream, StreamConsumerFacts } from '@warren/broker'
 import { countOffsets } from '@warren/broker'
 import { chunkFirstOffset, chunkRecords, longstr } from '@warren/codec'
+import type { Cause } from '@warren/kernel'
 import type { ChannelTotals } from '../node/broker-counters.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { type ChunkFilter, type ChunkMemory, ChunkSource } from './chunk-source.ts'
@@ -96,7 +98,8 @@ export class OpenSubscription implements ChunkListener {
       this.stream.resolve(from, (offset) => {
         if (term !== this.#term) return
         if (offset.ok) this.readFrom(offset.value)
-        else this.sink.ended(this.stream.isDeleted ? 'deleted' : 'unavailable')
+        else if (this.stream.isDeleted) this.end('deleted', 'queueDeleted')
+        else this.end('unavailable', 'leaderUnreachable')
       })
     })
   }
@@ -134,7 +137,12 @@ export class OpenSubscription implements ChunkListener {
   }
 
   deleted(): void {
-    this.sink.ended('deleted')
+    this.end('deleted', 'queueDeleted')
+  }
+
+  end(reason: StreamEnd, cause: Cause): void {
+    this.#scope.host.record(cause, 'cancel', undefined, this.stream.record)
+    this.sink.ended(reason)
   }
 
   close(): void {

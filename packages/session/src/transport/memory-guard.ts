@@ -17,7 +17,7 @@
  * keeps no turn from them.
  */
 import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
-import type { Clock, Log, Timer, Timers } from '@warren/kernel'
+import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
 import type { Alarms } from '../node/alarms.ts'
 import type { Backpressure } from './outbox.ts'
 import type { OutboxPool } from './outbox-pool.ts'
@@ -38,10 +38,10 @@ export interface GuardedConnection {
   readonly account: Account
   readonly reading: Reading
   readonly session: { readonly isBlocked: boolean } | undefined
-  readonly sink: { readonly output: Backpressure; forceClose(reason: string): void }
+  readonly sink: { readonly output: Backpressure; forceClose(reason: string, cause: Cause): void }
   readonly hasOrderlyEnd: boolean
   passAlarm(): boolean
-  destroy(): void
+  destroy(cause: Cause, detail: string): void
 }
 
 interface GuardDependencies {
@@ -135,7 +135,7 @@ export class MemoryGuard {
     const { turn, waiting } = line
     if (turn?.connection === connection) {
       if (bytes > Math.max(limitBytes, this.#dependencies.messageBytesMax + MESSAGE_OVERHEAD_BYTES))
-        this.#refuseInput(connection, 'its incomplete messages exceed the limit')
+        this.#refuseInput(connection, 'memoryLimit', 'its incomplete messages exceed the limit')
       if (bytes >= turn.bytes) return
       line.turn = undefined
     }
@@ -203,7 +203,7 @@ export class MemoryGuard {
       if (excessBytes <= 0) return
       excessBytes -= bytesOf(connection)
       if (connection.hasOrderlyEnd && connection.passAlarm()) continue // FINISH-3
-      this.#refuseInput(connection, 'its incomplete message prolongs a memory alarm')
+      this.#refuseInput(connection, 'memoryLimit', 'its incomplete message prolongs a memory alarm')
     }
   }
 
@@ -221,17 +221,17 @@ export class MemoryGuard {
       if (turn?.connection === connection && !isContended) turn.sinceMs = nowMs
       if (connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
       else if (turn?.connection === connection && nowMs - turn.sinceMs >= TURN_MS)
-        this.#refuseInput(connection, `it has not completed a message in ${TURN_MS / 1000} s`)
+        this.#refuseInput(connection, 'stalledSender', `it has not completed a message in ${TURN_MS / 1000} s`)
       else if (isClosing || connection.reading.isPaused) this.#holders.set(connection, nowMs)
       else if (isContended && nowMs - readAtMs >= STALL_MS)
-        this.#refuseInput(connection, `it has sent no more of its message for ${STALL_MS / 1000} s`)
+        this.#refuseInput(connection, 'stalledSender', `it has sent no more of its message for ${STALL_MS / 1000} s`)
     }
     this.#admit()
   }
 
-  #refuseInput(connection: GuardedConnection, cause: string): void {
+  #refuseInput(connection: GuardedConnection, cause: Cause, problem: string): void {
     this.#forget(connection)
-    connection.sink.forceClose(`${cause}, and ${this.#refusalText('input')}`)
+    connection.sink.forceClose(`${problem}, and ${this.#refusalText('input')}`, cause)
   }
 
   #checkOutput(nowMs: number, prolongsAlarm: Culprits | undefined): void {
@@ -273,7 +273,7 @@ export class MemoryGuard {
       freedBytes += bytesOf(connection)
       this.#dependencies.log.warn('slow client disconnected', { connection: connection.name, reason })
       this.#connections.delete(connection)
-      connection.destroy()
+      connection.destroy('stalledReader', reason)
     }
     return count
   }

@@ -103,7 +103,9 @@ test.each([
   const { application, metadata } = scenario.node(id)
   const refusing = vi
     .spyOn(application.directory.streams.get(metadata.queue('/', 's')), 'publishAs')
-    .mockImplementation((_name, _id, _message, tracker, seqNo = 0) => tracker.partFailed(seqNo))
+    .mockImplementation((_name, _id, _message, tracker, seqNo = 0) =>
+      tracker.partFailed(seqNo, { cause: 'leaderUnreachable' }),
+    )
   const isConfirmed = scenario.commit(id, 'third')
   await cluster.pass(3_000)
   const staged = application.directory.localQueue(metadata.queue('/', COMMIT_QUEUE).uid).readyCount

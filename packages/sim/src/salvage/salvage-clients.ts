@@ -142,9 +142,9 @@ export function watchRepublishing({ directory: { dispatcher } }: SimBroker, ledg
     const watched: ConfirmParts = {
       expect: (offset, parts) => tracker.expect(offset, parts),
       partDone: (offset) => tracker.partDone(offset),
-      partFailed: (offset) => {
+      partFailed: (offset, failure) => {
         ledger.refused(queue, id)
-        tracker.partFailed(offset)
+        tracker.partFailed(offset, failure)
       },
     }
     return publish(targets, count, message, watched, seqNo)

@@ -7,7 +7,7 @@
  * closes.
  * STOMP-6 A message without a receipt that waits for a stalled node delays only the receipt of DISCONNECT.
  */
-import { NumberRing } from '@warren/kernel'
+import { type Cause, NumberRing } from '@warren/kernel'
 import { type ConfirmSink, DeferredParts } from '@warren/session'
 import { StompError } from '../frames/frame.ts'
 import type { StompFrameWriter } from '../frames/frame-writer.ts'
@@ -23,14 +23,15 @@ const EARLY_MAX = 65_536
 export interface ReceiptHost {
   readonly frames: StompFrameWriter
   fail(error: StompError, receiptId: string | undefined): void
+  readonly lastNackCause: Cause
   /** Publishes have been confirmed or rejected. */
   publishesSettled(): void
 }
 
-export function rejection(subject: string, limit: string | undefined): StompError {
-  const cause = limit ?? 'it is full and rejects publishes, or its leader is unavailable'
-  const text = `a queue did not accept ${subject}: ${cause}. Other queues may have a copy`
-  return new StompError('Message rejected', text, true)
+export function rejection(subject: string, limit: string | undefined, cause: Cause): StompError {
+  const problem = limit ?? 'it is full and rejects publishes, or its leader is unavailable'
+  const text = `a queue did not accept ${subject}: ${problem}. Other queues may have a copy`
+  return new StompError('Message rejected', text, true, cause)
 }
 
 export class Receipts implements ConfirmSink {
@@ -127,7 +128,7 @@ export class Receipts implements ConfirmSink {
       this.#waitingLength -= id.length
       if (publishes.shift() < 0 && isRejected) {
         publishes.clear()
-        this.#host.fail(rejection('the message', this.exceededLimit), id)
+        this.#host.fail(rejection('the message', this.exceededLimit, this.#host.lastNackCause), id)
         return false
       }
       this.#host.frames.receipt(id)

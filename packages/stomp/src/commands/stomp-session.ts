@@ -9,6 +9,7 @@ import type { Clock } from '@warren/kernel'
 import {
   type ChannelSink,
   type CreateChannel,
+  causeOf,
   type DeferredParts,
   type Lease,
   PLAIN_PUBLISH,
@@ -67,9 +68,9 @@ interface Transaction {
 
 export function stompErrorOf(error: SessionError): StompError {
   if (error.kind === 'commitRolledBack')
-    return new StompError('Message rejected', `the transaction was rolled back: ${error.reason}`, true)
+    return new StompError('Message rejected', `the transaction was rolled back: ${error.reason}`, true, error.cause)
   const { text } = toAmqpError(error)
-  return new StompError(text.split(' ', 1).join().toLowerCase(), text, true)
+  return new StompError(text.split(' ', 1).join().toLowerCase(), text, true, causeOf(error))
 }
 
 export class StompSession implements ChannelSink {
@@ -412,7 +413,7 @@ export class StompSession implements ChannelSink {
     const { receiptId } = this
     const close = (): void => {
       if (receiptId !== undefined && this.#receipts.hasRejected)
-        throw rejection('an earlier message', this.#receipts.exceededLimit)
+        throw rejection('an earlier message', this.#receipts.exceededLimit, this.#host.lastNackCause)
       this.#isClosing = true
       this.#channel.close(() => this.#host.disconnected(receiptId, this.#receipts.deferred))
     }

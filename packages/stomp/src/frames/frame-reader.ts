@@ -201,5 +201,5 @@ function malformed(detail: string): StompError {
 }
 
 function tooLarge(detail: string): StompError {
-  return new StompError('Frame too large', detail, true)
+  return new StompError('Frame too large', detail, true, 'messageTooLarge')
 }

@@ -1,4 +1,5 @@
 /** A STOMP frame, its errors, and the escaping of its headers (STOMP 1.2, Value Encoding). */
+import type { Cause } from '@warren/kernel'
 
 export type Version = '1.0' | '1.1' | '1.2'
 export type Headers = ReadonlyMap<string, string>
@@ -18,11 +19,18 @@ export class StompError extends Error {
   readonly summary: string
   /** As in RabbitMQ, the connection survives a frame that was understood and had no effect. */
   readonly isFatal: boolean
+  readonly refusalCause: Cause
 
-  constructor(summary: string, detail: string, isFatal = false) {
+  constructor(
+    summary: string,
+    detail: string,
+    isFatal = false,
+    cause: Cause = isFatal ? 'protocolError' : 'invalidRequest',
+  ) {
     super(detail)
     this.summary = summary
     this.isFatal = isFatal
+    this.refusalCause = cause
   }
 }
 

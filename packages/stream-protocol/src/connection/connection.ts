@@ -6,12 +6,13 @@
  * that preceded the end of the transport are still processed (FINISH-1 to FINISH-3).
  */
 import { readU16 } from '@warren/codec'
-import { InvariantError, type LogFields } from '@warren/kernel'
+import { type Cause, InvariantError, type LogFields } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
   ConnectionDriver,
   type CreateChannel,
+  causeOf,
   type DrivenSink,
   type Outbox,
   type Protocol,
@@ -138,7 +139,8 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   }
 
   /** As in RabbitMQ, no Close frame is sent: the JavaScript client throws an uncaught exception when it receives one. */
-  forceClose(reason: string): void {
+  forceClose(reason: string, cause: Cause): void {
+    this.client.recordClose(cause, reason)
     if (this.#commands === undefined) this.#transport.destroy()
     else if (!this.#isClosed) {
       this.#log('error', 'connection error', { reason })
@@ -181,19 +183,27 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     else if (error.kind === 'loginRefused' && error.delaysClose) {
       // The close is delayed and has no response, which slows down password guessing.
       this.#log('error', 'handshake failed', { reason: error.reason })
+      this.client.recordClose('authenticationFailed', error.reason)
       this.#stop(this.broker.services.config.silentCloseDelayMs)
-    } else this.refuse(responseCode(error), error.kind === 'loginRefused' ? error.reason : toAmqpError(error).text)
+    } else
+      this.refuse(
+        responseCode(error),
+        error.kind === 'loginRefused' ? error.reason : toAmqpError(error).text,
+        causeOf(error),
+      )
   }
 
-  refuse(code: number, reason: string): void {
+  refuse(code: number, reason: string, cause: Cause): void {
+    this.client.recordClose(cause, reason)
     this.#log('error', 'connection refused', { reason })
     this.responder.code(code)
     this.#end()
   }
 
   /** Sends Close and ends the connection. Not every client responds to Close, so the response is not awaited. */
-  fail(code: number, reason: string): void {
+  fail(code: number, reason: string, cause: Cause): void {
     if (this.#isClosed) return
+    this.client.recordClose(cause, reason)
     this.#log('error', 'connection error', { reason })
     this.responder.count(code)
     this.frames.command(Key.close).u32(1).u16(code).string(reason.slice(0, REASON_LENGTH_MAX)).send()
@@ -282,10 +292,11 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
 
   #raise(error: unknown): void {
     if (error instanceof InvariantError) throw error // A failed assertion stops the node.
-    if (error instanceof ProtocolError) this.fail(error.code, error.message)
+    if (error instanceof ProtocolError)
+      this.fail(error.code, error.message, error.code === Code.frameTooLarge ? 'messageTooLarge' : 'protocolError')
     else {
       this.#log('error', 'connection crashed', { error })
-      this.fail(Code.internalError, 'internal error')
+      this.fail(Code.internalError, 'internal error', 'internalError')
     }
   }
 

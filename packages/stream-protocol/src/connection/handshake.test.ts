@@ -126,7 +126,7 @@ test('a client that keeps its socket open after Close is disconnected without an
   client.transport.end = () => {}
 
   await client.request('close', u16(Code.ok), 'done')
-  broker.closeConnections('maintenance')
+  broker.closeConnections('maintenance', 'closedByOperator')
   await cluster.pass(4_000)
 
   expect(log()).toMatch(/connection opened.*connection closed/s)
@@ -139,7 +139,7 @@ test.each([
 ])('a forced close sends no frame to a connection that is %s', async (state, flag) => {
   const { client, broker } = await inState(state)
 
-  broker.closeConnections('maintenance')
+  broker.closeConnections('maintenance', 'closedByOperator')
 
   expect(await client.drain()).toEqual([])
   expect(client.transport[flag]).toBe(true)

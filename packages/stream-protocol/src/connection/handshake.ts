@@ -1,5 +1,7 @@
 /** The commands from PeerProperties to Open, and the later replacement of the secret. The session authenticates. */
+
 import { EMPTY_TABLE, type FieldTable, longstr } from '@warren/codec'
+import type { Cause } from '@warren/kernel'
 import type { Broker, ClientConnection, CreateChannel, Session } from '@warren/session'
 import type { StreamProtocolConfig } from '../config.ts'
 import type { AdvertisedAddress } from '../wire/advertised-address.ts'
@@ -17,7 +19,7 @@ export interface HandshakeHost {
   tuned(): void
   opened(session: Session, createChannel: CreateChannel): void
   /** Responds to the current request with `code`, and closes. */
-  refuse(code: number, reason: string): void
+  refuse(code: number, reason: string, cause: Cause): void
 }
 
 export class Handshake {
@@ -54,12 +56,12 @@ export class Handshake {
   renewSecret(mechanism: string, response: Buffer): void {
     const host = this.#host
     if (mechanism !== this.#mechanism) {
-      host.refuse(Code.saslCannotChangeMechanism, 'the new secret is for another mechanism')
+      host.refuse(Code.saslCannotChangeMechanism, 'the new secret is for another mechanism', 'authenticationFailed')
       return
     }
     host.client.reauthenticate(response, (isSameUser) => {
       if (isSameUser) host.responder.code(Code.ok)
-      else host.refuse(Code.saslCannotChangeUsername, 'the new secret is for another user')
+      else host.refuse(Code.saslCannotChangeUsername, 'the new secret is for another user', 'authenticationFailed')
     })
   }
 
@@ -75,7 +77,11 @@ export class Handshake {
   #authenticate(mechanism: string, response: Buffer): void {
     const { client, responder, frames } = this.#host
     if (!client.mechanisms.includes(mechanism)) {
-      this.#host.refuse(Code.saslMechanismNotSupported, `unsupported SASL mechanism '${mechanism}'`)
+      this.#host.refuse(
+        Code.saslMechanismNotSupported,
+        `unsupported SASL mechanism '${mechanism}'`,
+        'authenticationFailed',
+      )
       return
     }
     client.authenticateSasl(mechanism, response, () => {

@@ -1,4 +1,5 @@
 /** What the commands of an open connection use of that connection. */
+import type { Cause } from '@warren/kernel'
 import type { Broker, ClientConnection, Outbox } from '@warren/session'
 import type { StreamProtocolConfig } from '../config.ts'
 import type { AdvertisedAddress } from '../wire/advertised-address.ts'
@@ -17,7 +18,7 @@ export interface CommandHost {
   pause(): void
   resume(): void
   /** Sends Close and ends the connection. */
-  fail(code: number, reason: string): void
+  fail(code: number, reason: string, cause: Cause): void
 }
 
 /** Ends the connection's publishers and subscriptions of a stream. `code` answers their further Publish frames. */

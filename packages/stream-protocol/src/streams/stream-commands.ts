@@ -3,6 +3,7 @@ import type { FieldTable } from '@warren/codec'
 import {
   type ChannelSink,
   type CreateChannel,
+  causeOf,
   type SessionChannel,
   type SessionError,
   type StreamRequests,
@@ -105,7 +106,7 @@ export class StreamCommands implements ChannelSink {
   }
 
   aborted(error: SessionError): void {
-    this.#host.fail(responseCode(error), toAmqpError(error).text)
+    this.#host.fail(responseCode(error), toAmqpError(error).text, causeOf(error))
   }
 
   /** Streams return no messages. */

@@ -108,6 +108,7 @@ export class Subscriptions {
       this.#host.fail(
         Code.preconditionFailed,
         `no response to ConsumerUpdate for subscription ${oldest.subscriptionId}`,
+        'consumerTimeout',
       )
   }
 

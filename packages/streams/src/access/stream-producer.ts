@@ -17,7 +17,7 @@
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
 
-import type { ConfirmParts, Lease, PublisherClaimant, QueueError, StreamDone } from '@warren/broker'
+import type { ConfirmParts, Lease, PartFailure, PublisherClaimant, QueueError, StreamDone } from '@warren/broker'
 import { deferPart, FlowGate, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import {
   ByteWriter,
@@ -29,7 +29,7 @@ import {
   readU64,
   type TrackingEntry,
 } from '@warren/codec'
-import { fail, type MessageRef, ok } from '@warren/kernel'
+import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { awaitsReturn, hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Batch } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
@@ -64,6 +64,8 @@ interface SentBatch {
   readonly pooled: Buffer | undefined
   readonly done: StreamDone<void> | undefined
   readonly mayWait: boolean
+  /** The entries whose failure no tracker would report. */
+  readonly unconfirmedEntries: number
 }
 
 interface Claim {
@@ -104,11 +106,14 @@ export class StreamProducer {
   #stalledSinceMs: number | undefined = undefined
   /** `refusing`: writes fail until the stream has a leader and a majority again (PRODUCER-2). */
   #state: 'accepting' | 'refusing' | 'closed' = 'accepting'
-  /** An entry was refused since the last `confirm`, and so are those that follow it. */
-  #hasDropped = false
+  /** Defined if an entry was refused since the last `confirm`. Those that follow it are refused too. */
+  #dropCause: Cause | undefined = undefined
+  #closeCause: Cause = 'maintenance'
   #isSealDue = false
   /** The entries of the open batch that `mayWait`. */
   #waitingEntries = 0
+  /** As in `SentBatch`, for the open batch. */
+  #unconfirmedEntries = 0
 
   constructor(node: StreamNode, link: LeaderLink, pool: ProducerPool) {
     this.#node = node
@@ -119,6 +124,18 @@ export class StreamProducer {
 
   get takesWrites(): boolean {
     return this.#state === 'accepting' && this.#unansweredBytes < STREAM_BYTES_MAX
+  }
+
+  /** As in `Stream`. */
+  get refusalCause(): Cause {
+    if (this.#state === 'closed') return this.#closeCause
+    if (this.#state === 'refusing') return this.#link.isConnected ? 'tooFewReplicas' : 'leaderUnreachable'
+    return this.takesWrites ? 'storageLimit' : 'streamBufferFull'
+  }
+
+  /** Hot. The last published message has no tracker. */
+  countUnconfirmed(): void {
+    this.#unconfirmedEntries += 1
   }
 
   /** Hot. Returns false if the message is refused. */
@@ -159,8 +176,11 @@ export class StreamProducer {
   ): boolean {
     const isAlone = isSubBatch(source, start)
     if (isAlone || (publisher !== '' && !this.#isAscending(source, idAt))) this.seal()
-    this.#hasDropped ||= !this.#begin(publisher, end - start)
-    if (this.#hasDropped) return false
+    if (this.#dropCause !== undefined) return false
+    if (!this.#begin(publisher, end - start)) {
+      this.#dropCause = this.refusalCause
+      return false
+    }
     this.#builder.addEntry(source, start, end)
     if (filterStart >= 0) this.#builder.setFilter(source, filterStart, filterEnd)
     if (publisher !== '') {
@@ -173,9 +193,10 @@ export class StreamProducer {
 
   /** Hot. */
   confirm(tracker: ConfirmParts, seqNo: number, isCumulative = false): void {
-    const answered = this.#hasDropped ? failing(tracker) : tracker
+    const cause = this.#dropCause
+    const answered = cause === undefined ? tracker : failing(tracker, { cause, queue: this.#link.record })
     const sequence = this.#builder.entries > 0 ? this.#sequence + 1 : this.#lastWithEntries
-    this.#hasDropped = false
+    this.#dropCause = undefined
     if (sequence <= this.#answered) answered.partDone(seqNo)
     else if (isCumulative) this.#confirms.addCumulative(sequence, answered, seqNo)
     else this.#confirms.add(sequence, answered, seqNo)
@@ -245,7 +266,7 @@ export class StreamProducer {
     const { vhost, name } = this.#link.record
     if (batch.done === undefined) this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
     // A confirm stands for all earlier entries, so refused entries make everything after them fail too.
-    if (chunkEntries(batch.chunk) > 0) this.#answerAll({ kind: 'unavailable', text })
+    if (chunkEntries(batch.chunk) > 0) this.#answerAll({ kind: 'unavailable', text }, 'countLimit')
     else this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
   }
 
@@ -271,14 +292,15 @@ export class StreamProducer {
       const fields = { vhost: record.vhost, stream: record.name }
       this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)
     }
-    this.#answerAll({ kind: 'leaderDown' }, keepsWaiting)
+    this.#answerAll({ kind: 'leaderDown' }, this.refusalCause, keepsWaiting)
   }
 
   /** If the stream was deleted on request, pending publishes are confirmed, as for a queue. */
   close(error: QueueError, confirmsAll: boolean): void {
     this.#state = 'closed'
+    if (error.kind === 'notFound') this.#closeCause = confirmsAll ? 'queueDeleted' : 'leaderUnreachable'
     if (confirmsAll) this.#confirms.settle(Number.POSITIVE_INFINITY)
-    this.#answerAll(error)
+    this.#answerAll(error, this.#closeCause)
   }
 
   #fenceAll(ids: readonly string[]): void {
@@ -369,7 +391,8 @@ export class StreamProducer {
     const mayWait = this.#waitingEntries > 0 && this.#waitingEntries === this.#builder.entries
     this.#waitingEntries = 0
     const chunk = this.#builder.seal(UNASSIGNED, NO_CHECKSUM)
-    const batch = { message, chunk, pooled: this.#pooled, done, mayWait }
+    const batch = { message, chunk, pooled: this.#pooled, done, mayWait, unconfirmedEntries: this.#unconfirmedEntries }
+    this.#unconfirmedEntries = 0
     this.#pooled = undefined
     this.#turnBytes += chunk.length
     // One frame can make tens of thousands of small batches, which must not take a pooled buffer each.
@@ -379,7 +402,7 @@ export class StreamProducer {
     this.#link.send(message, chunk)
   }
 
-  #answerAll(error: QueueError, keepsWaiting = false): void {
+  #answerAll(error: QueueError, cause: Cause, keepsWaiting = false): void {
     this.#waitingEntries = 0
     this.#builder.reset()
     this.#pooled = undefined
@@ -387,17 +410,21 @@ export class StreamProducer {
     const batches = this.#unanswered.filter(({ mayWait }) => !(keepsWaiting && mayWait))
     this.#unanswered = this.#unanswered.filter(({ mayWait }) => keepsWaiting && mayWait)
     this.#answered = this.#sequence
-    this.#failOrDeferConfirms()
+    const queue = this.#link.record
+    const count = batches.reduce((sum, batch) => sum + batch.unconfirmedEntries, this.#unconfirmedEntries)
+    this.#unconfirmedEntries = 0
+    if (count > 0) this.#node.refusals.record({ cause, outcome: 'drop', queue, count })
+    this.#failOrDeferConfirms({ cause, queue })
     this.#release(batches, error)
   }
 
   /** PRODUCER-6. The outcome of a batch that stays is still open. */
-  #failOrDeferConfirms(): void {
+  #failOrDeferConfirms(failure: PartFailure): void {
     const staying = new Set(this.#unanswered.map(({ message }) => message.sequence))
     const open: (readonly [sequence: number, tracker: ConfirmParts])[] = []
     this.#confirms.takeAll((sequence, tracker, seqNo) => {
       if (!staying.has(sequence)) {
-        tracker.partFailed(seqNo)
+        tracker.partFailed(seqNo, failure)
         return
       }
       const deferred = deferPart(tracker, seqNo)
@@ -429,7 +456,7 @@ function memoryOf({ chunk, pooled }: SentBatch): number {
 }
 
 /** Reports a failure in place of the confirm, so that the answers stay in order. */
-function failing(tracker: ConfirmParts): ConfirmParts {
-  const failed = (seqNo: number): void => tracker.partFailed(seqNo)
+function failing(tracker: ConfirmParts, failure: PartFailure): ConfirmParts {
+  const failed = (seqNo: number): void => tracker.partFailed(seqNo, failure)
   return { expect() {}, partDone: failed, partFailed: failed }
 }

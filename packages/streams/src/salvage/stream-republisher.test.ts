@@ -116,13 +116,18 @@ describe('entries', () => {
 
 describe('a file stays on disk (DIVERGED-3)', () => {
   test.each([
-    ['its first confirm fails', ({ confirm }) => confirm.mockImplementationOnce((tracker) => tracker.partFailed()), 1],
+    [
+      'its first confirm fails',
+      ({ confirm }) =>
+        confirm.mockImplementationOnce((tracker) => tracker.partFailed(0, { cause: 'leaderUnreachable' })),
+      1,
+    ],
     [
       'its second confirm fails',
       ({ confirm }) =>
         confirm
           .mockImplementationOnce((tracker) => tracker.partDone())
-          .mockImplementationOnce((tracker) => tracker.partFailed()),
+          .mockImplementationOnce((tracker) => tracker.partFailed(0, { cause: 'leaderUnreachable' })),
       2,
     ],
     ['the stream is deleted', (stream) => Object.assign(stream, { isDeleted: true }), 2],
@@ -195,7 +200,11 @@ describe('the gate', () => {
 
   test.each([
     [['the stream does not exist or has no leader'], ({ stream }) => Object.assign(stream, { takesPublishes: false })],
-    [['the stream refuses them'], ({ stream }) => Object.assign(stream, { confirm: (parts) => parts.partFailed() })],
+    [
+      ['the stream refuses them'],
+      ({ stream }) =>
+        Object.assign(stream, { confirm: (parts) => parts.partFailed(0, { cause: 'leaderUnreachable' }) }),
+    ],
     [['EIO', 'damaged'], ({ diverged }) => diverged.read.mockRejectedValue(new Error('EIO'))],
   ])('receives the reason %j', async (report, prepare) => {
     const gate = gateOf('all')

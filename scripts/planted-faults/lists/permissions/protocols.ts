@@ -100,7 +100,7 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'queries-any-offset': ['this.#authorizeRead(reference.stream)', '{ name: reference.stream }'],
     'shows-any-stream-statistics': ['this.#authorizeRead(name)', '{ name }'],
     'never-rechecks-a-stream-client': [
-      "this.scope.host.grants.hold(user, [grant], () => user.sink.ended('accessRefused'))",
+      "this.scope.host.grants.hold(user, [grant], () => user.end('accessRefused', 'accessRefused'))",
       '',
     ],
   }),

@@ -71,8 +71,8 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'selectors/subscription-stores-excluded-messages',
     file: 'packages/broker/src/queues/local/admission.ts',
-    original: 'this.#filter === undefined || this.#filter.accepts(message)',
-    faulty: 'true',
+    original: 'this.#filter !== undefined && !this.#filter.accepts(message)',
+    faulty: 'false',
     test: FRAMES_TEST,
   },
   {

@@ -15,7 +15,10 @@ function open() {
   const outbox = new Outbox(transport, turn, new OutboxPool(new BufferPool(), new NodeMemory().open()), () => {})
   const output = { outbox, frameBytesMax: 4_096, supportsConsumerCancel: false, write() {} }
   const gates = []
-  const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1), { waitAtGate: (gate) => gates.push(gate) })
+  const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1), {
+    waitAtGate: (gate) => gates.push(gate),
+    record() {},
+  })
   /** The announcements of a turn: `ack 3+` is multiple. */
   const announced = (): string[] => {
     turn.run()
@@ -71,14 +74,14 @@ test('a slow publish does not hold back the later ones, and is covered once it s
 test('a refused publish is nacked by itself, before an acknowledgement that would cover it (CONFIRM-3)', () => {
   const { tracker, announced } = open()
   for (let seqNo = 1; seqNo <= 6; seqNo += 1) tracker.expect(seqNo, seqNo === 2 ? 2 : 1)
-  tracker.partFailed(2)
+  tracker.partFailed(2, { cause: 'leaderUnreachable' })
   tracker.partDone(1)
   tracker.partDone(3)
   tracker.partDone(2)
-  tracker.partFailed(5)
+  tracker.partFailed(5, { cause: 'leaderUnreachable' })
   expect(announced()).toEqual(['nack 2', 'nack 5', 'ack 3+'])
-  tracker.partFailed(4)
-  tracker.partFailed(6)
+  tracker.partFailed(4, { cause: 'leaderUnreachable' })
+  tracker.partFailed(6, { cause: 'leaderUnreachable' })
   expect(announced()).toEqual(['nack 4', 'nack 6'])
 })
 
@@ -119,7 +122,7 @@ test('random orders tell each publish exactly once, as it ended (CONFIRM-2)', ()
         expected.set(seqNo, publish.failed ? 'nack' : 'ack')
         open_.delete(seqNo)
       }
-      if (failed) tracker.partFailed(seqNo)
+      if (failed) tracker.partFailed(seqNo, { cause: 'leaderUnreachable' })
       else tracker.partDone(seqNo)
     }
     for (const line of announced()) {

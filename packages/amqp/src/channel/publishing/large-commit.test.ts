@@ -97,7 +97,7 @@ async function commitUnreleased(cluster: BrokerCluster, client: TestClient, isSt
     if (!message.isCommitted) return original(targets, count, message, tracker, seqNo)
     if (isStored) original(targets, count, message, undefined, 0)
     tracker.expect(seqNo, 1)
-    tracker.partFailed(seqNo)
+    tracker.partFailed(seqNo, { cause: 'leaderUnreachable' })
     return undefined
   }
   client.send(1, COMMIT)

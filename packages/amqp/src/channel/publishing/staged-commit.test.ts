@@ -94,7 +94,9 @@ test('a commit succeeds only when its stream has the messages (STAGED-4)', async
   const client = await begin(['s', 'out'])
   const refusing = vi
     .spyOn(streamOf(cluster, 's'), 'publishAs')
-    .mockImplementation((_publisher, _id, _message, tracker, seqNo = 0) => tracker.partFailed(seqNo))
+    .mockImplementation((_publisher, _id, _message, tracker, seqNo = 0) =>
+      tracker.partFailed(seqNo, { cause: 'leaderUnreachable' }),
+    )
   client.send(1, COMMIT)
   await cluster.pass(500)
   expect(await client.kinds()).toEqual([])
@@ -186,7 +188,7 @@ test('a committed message that is still staged survives a crash', async () => {
   const { cluster, begin, read, drain } = await open(['a'])
   const client = await begin(['s', 'out'])
   vi.spyOn(streamOf(cluster, 's'), 'publishAs').mockImplementation((_name, _id, _message, tracker) =>
-    tracker.partFailed(0),
+    tracker.partFailed(0, { cause: 'leaderUnreachable' }),
   )
   client.send(1, COMMIT)
   await cluster.pass(500)

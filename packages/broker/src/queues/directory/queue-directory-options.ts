@@ -1,7 +1,7 @@
 /** The dependencies and settings of a node's queues. */
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
-import type { Clock, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
+import type { Clock, Log, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import type { LimitTable } from '../../limits/limit-table.ts'
 import type { Account } from '../../memory/account.ts'
@@ -30,6 +30,7 @@ export interface QueueDirectoryOptions {
   readonly timers: Timers
   readonly random: Random
   readonly log: Log
+  readonly refusals: Refusals
   /** Publishers wait while the message log has more unsynced bytes than this. */
   readonly unsyncedBytesMax: number
   /** An idle queue falls asleep within this time. With Infinity, no queue is ever dormant. */

@@ -113,7 +113,7 @@ export class QueueParts {
     this.leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
     this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
     this.#waiting = this.#createWaiting(settings)
-    this.dispatcher = new MessageDispatcher(this.publisher, this.#waiting)
+    this.dispatcher = new MessageDispatcher(this.publisher, this.#waiting, options.refusals)
     const limits = options.limits ?? new LimitTable(metadata)
     this.stored = this.#createTotals()
     this.lengthLimits = new StorageQuotas({ ...settings, limits, stored: this.stored })

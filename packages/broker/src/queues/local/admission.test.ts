@@ -1,5 +1,5 @@
 import type { PlainTable } from '@warren/codec'
-import type { ExchangeName, LogIndex, MessageRef } from '@warren/kernel'
+import { type ExchangeName, type LogIndex, type MessageRef, RefusalRecorder } from '@warren/kernel'
 import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
 import { noCounts } from '@warren/queue'
 import { ManualTime } from '@warren/testkit/fakes'
@@ -70,6 +70,7 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     isStored: () => state.isStored,
     isDeleted: () => false,
     withholdUntilSafe: () => (state.withheld += 1),
+    refusals: new RefusalRecorder(),
     lengthLimits: { isOn: true, takes, exceededLimit: () => 'vhost is full' },
     stored: { addOutsideQueues() {} },
     extensionHook: { discards: () => state.hookDiscards },
@@ -163,10 +164,10 @@ test("a storage limit is named only for the client's publish that it has just re
   const { admission, publish, state } = open({})
   state.ownerAllows = false
   expect(publish()).toBe('refused')
-  expect(admission.reachedLimit).toBe('vhost is full')
+  expect(admission.failure).toMatchObject({ cause: 'storageLimit', limit: 'vhost is full' })
 
   expect(publish(deadLettered())).toBe('refused')
-  expect(admission.reachedLimit).toBeUndefined()
+  expect(admission.failure.limit).toBeUndefined()
 })
 
 test('a message counts towards the limits of its vhost and of the user who declared the queue', () => {

@@ -1,6 +1,6 @@
 /** Decides whether a queue accepts a message. Every publish comes through here before anything is written. */
 
-import type { Brand, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
+import type { Brand, Cause, LogIndex, MessageRef, QueueUid, Refusals } from '@warren/kernel'
 import {
   acceptsTombstones,
   admittanceAtLength,
@@ -14,6 +14,7 @@ import {
   type TransactionHeaders,
 } from '@warren/model'
 import { countRefusal, type QueueCounts } from '@warren/queue'
+import type { PartFailure } from '../../confirm-parts.ts'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import type { StoredTotals } from '../../limits/stored-totals.ts'
 import { CommittedSequences } from '../deduplication/committed-sequences.ts'
@@ -114,6 +115,7 @@ export interface TransactionAdmission {
 }
 
 export interface AdmissionDependencies extends DeduplicationDependencies, SelectorDependencies {
+  readonly refusals: Refusals
   readonly lengthLimits: LengthLimiter
   readonly stored: StoredTotals
   readonly extensionHook: ExtensionHook
@@ -149,10 +151,12 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   readonly isTransactional: boolean
   /** A further condition of a deduplicating queue. The queue of retained MQTT messages has one. */
   guard: ((message: MessageRef) => boolean) | undefined = undefined
-  /** The text of the storage limit that caused the last `ask` to refuse a client's publish. */
-  reachedLimit: string | undefined = undefined
+
   /** RESERVE-2, RANGE-3. Set by `IndexReservations`. */
   isOutOfIndexes = false
+  /** The cause of the last refusal by `ask`, and the text of the storage limit that it has reached. */
+  #cause: Cause = 'maxLength'
+  #reachedLimit: string | undefined = undefined
   /** Set during `writeAdmitted`. */
   #isAdmitted = false
   readonly #admitted: AdmittedFields<Queue>
@@ -248,9 +252,11 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admitted<Queue> | NotAdmitted {
-    this.reachedLimit = undefined
-    const matchesFilter = this.#filter === undefined || this.#filter.accepts(message)
-    if (!matchesFilter || this.#dependencies.extensionHook.discards(this.#vhost, message)) return 'discarded'
+    if (this.#filter !== undefined && !this.#filter.accepts(message)) return 'discarded'
+    if (this.#dependencies.extensionHook.discards(this.#vhost, message)) {
+      this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: this.#queue.record })
+      return 'discarded'
+    }
 
     const admittance = message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
     if (admittance !== 'taken' && admittance !== 'duplicate') countRefusal(this.#queue.machine.counts, message)
@@ -260,6 +266,17 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     // This queue dead-letters such a message in turn, so its source must not retry.
     const isNacked = isOverflow && !message.isDeadLetter && !message.isCommitted
     return this.#admit(isOverflow, isNacked, this.isTransactional || this.#deduplication?.hasId === true)
+  }
+
+  /** Why the last `ask` has answered `refused` or `unsafe`. */
+  get failure(): PartFailure {
+    return { cause: this.#cause, queue: this.#queue.record, limit: this.#reachedLimit }
+  }
+
+  #refuse(admittance: 'refused' | 'unsafe', cause: Cause, limit?: string): Admittance {
+    this.#cause = cause
+    this.#reachedLimit = limit
+    return admittance
   }
 
   /** Admits a message of a backup without any check, because the queue has accepted it once. */
@@ -279,7 +296,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
     if (this.#queue.isSealed) return 'refused' // EXPIRY-2
-    if (this.#lacksReplicas || (this.isOutOfIndexes && (count > 0 || entries !== undefined))) return 'unsafe'
+    if (this.#confirmObstacle !== undefined || (this.isOutOfIndexes && (count > 0 || entries !== undefined)))
+      return 'unsafe'
     if (
       entries !== undefined &&
       this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)?.acceptsAll(entries) !== true
@@ -343,7 +361,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   #askInOrder(message: MessageRef, isConfirmed: boolean): Admittance {
     const { nowMs } = this.#dependencies.time
-    if (this.#refusedSources?.isOvertaking(message, nowMs) === true) return 'refused'
+    if (this.#refusedSources?.isOvertaking(message, nowMs) === true) return this.#refuse('refused', this.#cause)
     const admittance = this.#ask(message, isConfirmed)
     if (admittance === 'refused' || admittance === 'unsafe') {
       this.#refusedSources ??= new RefusedSources()
@@ -352,18 +370,19 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return admittance
   }
 
-  get #lacksReplicas(): boolean {
+  get #confirmObstacle(): Cause | undefined {
     const { mirrors } = this.#queue
-    if (this.#isBelowMinimum && mirrors?.expectsMajority !== true) return true
-    if (mirrors?.cannotForm === true) return true
+    if (this.#isBelowMinimum && mirrors?.expectsMajority !== true) return 'tooFewReplicas'
+    if (mirrors?.cannotForm === true) return 'tooFewReplicas'
     const { uid, durable } = this.#queue.record
-    return durable && !this.#dependencies.isStored(uid)
+    return durable && !this.#dependencies.isStored(uid) ? 'queueNotReady' : undefined
   }
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
-    if (this.#queue.isSealed && !this.#isAdmitted) return 'refused' // EXPIRY-2
-    if (this.isOutOfIndexes && !this.#isAdmitted) return 'unsafe'
-    if (isConfirmed && this.#lacksReplicas) return 'unsafe'
+    if (this.#queue.isSealed && !this.#isAdmitted) return this.#refuse('refused', 'queueDeleted') // EXPIRY-2
+    if (this.isOutOfIndexes && !this.#isAdmitted) return this.#refuse('unsafe', 'queueNotReady')
+    const obstacle = isConfirmed ? this.#confirmObstacle : undefined
+    if (obstacle !== undefined) return this.#refuse('unsafe', obstacle)
     if (message.isCommitted) return this.#askOnce(message)
     if (this.isTransactional) return this.#askTransactions(message)
     if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#checkLimits(message)
@@ -374,13 +393,16 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #askTransactions(message: MessageRef): Admittance {
     const transactions = this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)
     const admittance = transactions?.admit(message, this.#isAdmitted) ?? 'unsafe'
+    if (admittance === 'unsafe') return this.#refuse(admittance, 'queueNotReady')
+    if (admittance === 'refused') return this.#refuse(admittance, 'transactionRefused')
     if (admittance !== 'taken') return admittance
     const decision = transactions?.decision
-    if (decision !== undefined && this.#isContraryToReserved(decision)) return 'refused'
+    if (decision !== undefined && this.#isContraryToReserved(decision))
+      return this.#refuse('refused', 'transactionRefused')
     if (decision !== undefined) return 'taken'
 
     const isStaged = this.#queue.record.name === COMMIT_QUEUE // No policy limits the commit queue.
-    if (isStaged) return this.#fitsQuota(message.recordBytes, false) ? 'taken' : 'refused'
+    if (isStaged) return this.#fitsQuota(message.recordBytes, false) ? 'taken' : this.#refuse('refused', 'storageLimit')
     return this.#checkLimits(message)
   }
 
@@ -402,10 +424,12 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) {
       this.#queue.machine.counts.duplicates += 1
+      this.#dependencies.refusals.record({ cause: 'duplicate', outcome: 'drop', queue: this.#queue.record })
       return 'duplicate'
     }
 
-    const admittance = this.guard?.(message) === false ? 'refused' : this.#checkLimits(message)
+    const admittance =
+      this.guard?.(message) === false ? this.#refuse('refused', 'storageLimit') : this.#checkLimits(message)
     if (admittance !== 'taken') this.#deduplication.refused()
     return admittance
   }
@@ -422,14 +446,15 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   /** Hot. Applies the queue's own limits, and then those of its vhost and user. */
   #checkLimits(message: MessageRef): Admittance {
     const admittance = this.#mayRefuse && !this.#isAdmitted ? this.#checkSettings(message) : 'taken'
-    if (!this.#lengthLimits.isOn || admittance === 'refused') return admittance
+    if (admittance === 'refused') return this.#refuse(admittance, 'maxLength')
+    if (!this.#lengthLimits.isOn) return admittance
 
     const freesSpace = message.bodyBytes === 0 && acceptsTombstones(this.#queue.record)
     const isInTransit = message.isDeadLetter || message.isCommitted
     if (freesSpace || this.#fitsQuota(message.recordBytes, isInTransit)) return admittance
 
-    if (!isInTransit) this.reachedLimit = this.#lengthLimits.exceededLimit(this.#queue.record, message.recordBytes)
-    return 'refused'
+    const limit = isInTransit ? undefined : this.#lengthLimits.exceededLimit(this.#queue.record, message.recordBytes)
+    return this.#refuse('refused', 'storageLimit', limit)
   }
 
   #fitsQuota(recordBytes: number, isInTransit: boolean): boolean {

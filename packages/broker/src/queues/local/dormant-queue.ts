@@ -24,6 +24,7 @@ import {
   type QueueCounts,
 } from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
+import type { PartFailure } from '../../confirm-parts.ts'
 import type { NodeCounts } from '../../statistics/node-counts.ts'
 import type { Turn } from '../../turn.ts'
 import type { FormerMembers } from '../mirror/former-members.ts'
@@ -54,7 +55,10 @@ export interface DormantTotals {
 }
 
 export interface DormantDependencies
-  extends Pick<AdmissionDependencies, 'lengthLimits' | 'extensionHook' | 'deduplicating' | 'time' | 'isStored'> {
+  extends Pick<
+    AdmissionDependencies,
+    'lengthLimits' | 'extensionHook' | 'deduplicating' | 'time' | 'isStored' | 'refusals'
+  > {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly times: QueueTimes
@@ -265,7 +269,10 @@ export class DormantQueue {
     const { extensionHook, lengthLimits } = this.#dependencies
     if (!message.isPersistent && QUEUE_TYPES[record.settings.type].isAlwaysDurable) message.persist()
     if (this.wakesFor(message, publish)) return 'mustWake'
-    if (extensionHook.discards(record.vhost, message)) return 'discarded'
+    if (extensionHook.discards(record.vhost, message)) {
+      this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: record })
+      return 'discarded'
+    }
 
     const isUnsafe = isConfirmed && this.#cannotConfirm
     const isTaken =
@@ -279,12 +286,16 @@ export class DormantQueue {
     return isBelowMinimum(record) || (record.durable && !this.#dependencies.isStored(this.uid))
   }
 
-  /** The text of the storage limit, if that has caused `admit` to refuse a client's publish. */
-  exceededLimit(message: MessageRef, isConfirmed: boolean): string | undefined {
-    const { lengthLimits } = this.#dependencies
-    if (!lengthLimits.isOn || message.isDeadLetter || message.isCommitted) return undefined
-    if (isConfirmed && this.#cannotConfirm) return undefined
-    return lengthLimits.exceededLimit(this.record, message.recordBytes)
+  /** Why `admit` has refused a client's publish. */
+  refusalOf(message: MessageRef, isConfirmed: boolean): PartFailure {
+    const { record: queue } = this
+    if (isConfirmed && this.#cannotConfirm)
+      return { cause: isBelowMinimum(queue) ? 'tooFewReplicas' : 'queueNotReady', queue }
+    return {
+      cause: 'storageLimit',
+      queue,
+      limit: this.#dependencies.lengthLimits.exceededLimit(queue, message.recordBytes),
+    }
   }
 
   countRefusal(message: MessageRef): void {

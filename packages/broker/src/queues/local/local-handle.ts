@@ -134,8 +134,9 @@ export class LocalHandle implements QueueOperations {
       return
     }
     this.dormant?.countRefusal(message)
-    const isRefusedByQueue = answer === 'refused' && !this.isDemoted
-    targets.addRefusal(isRefusedByQueue ? this.dormant?.exceededLimit(message, isConfirmed) : undefined)
+    if (answer === 'mustWake') return // `#wakeForPublish` has added the refusal.
+    const refusal = this.isDemoted ? undefined : this.dormant?.refusalOf(message, isConfirmed)
+    targets.addRefusal(refusal ?? { cause: this.isDemoted ? 'leaderChanged' : 'queueDeleted', queue: this.record })
   }
 
   /** OPENING-2 to OPENING-5. Undefined if the publish is refused. */
@@ -144,7 +145,8 @@ export class LocalHandle implements QueueOperations {
     if (woken.ok) return woken.value
     const isBrokerWork = message.isDeadLetter || message.isCommitted
     if (isConfirmed && !isBrokerWork) {
-      if (woken.error.kind === 'unavailable') targets.reachedLimit = woken.error.text
+      const limit = woken.error.kind === 'unavailable' ? woken.error.text : undefined
+      targets.addRefusal({ cause: 'memoryLimit', queue: this.record, limit })
       return undefined
     }
 

@@ -50,7 +50,7 @@ function open() {
       lastIndex: 4,
       nextIndex: 5,
       mirrors: isMirrored ? mirrors : undefined,
-      admission: { noteId: () => events.push(`${uid}: id`) },
+      admission: { failure: { cause: 'maxLength' }, noteId: () => events.push(`${uid}: id`) },
       enqueue: (_position: number, _message: unknown, flags: number) => events.push(`${uid}: enqueue ${flags}`),
       note: (key: string) => events.push(`${uid}: note ${key}`),
       notes: { mark() {} },
@@ -82,7 +82,7 @@ test.each([
 ] as const)('after the answers %j, whether a publish is refused is %s', (answers, isRefused) => {
   const targets = new AdmittedTargets()
   for (const answer of answers) targets.add(open().queue('q').local, answer)
-  expect(targets.isRefused).toBe(isRefused)
+  expect(targets.failure !== undefined).toBe(isRefused)
 })
 
 test('a persistent message has one record, which follows its ids and names the durable queues (DEDUP-1)', () => {
@@ -173,7 +173,7 @@ test.each([
   const { fake, local, mirrors } = queue('q', { isDurable: row.isDurable, isMirrored: true })
   publisher.whenSafe(local, (isSafe) => events.push(String(isSafe)))
   Object.assign(fake, { isClosed: row.isClosed, lastIndex: 9 })
-  present(mirrors.trackers[0])[row.part](0)
+  present(mirrors.trackers[0])[row.part](0, { cause: 'leaderChanged' })
   expect(events).toEqual(row.expected)
 })
 

@@ -18,8 +18,8 @@ import {
 import type { Demotion, QueueRecord } from '@warren/model'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { ConfirmParts } from '../../confirm-parts.ts'
-import { RepeatedPublish, SinglePublish } from '../../confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from '../../confirm-parts.ts'
+import { moreSpecific, RepeatedPublish, SinglePublish } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Turn } from '../../turn.ts'
 import { TurnTime } from '../../turn.ts'
@@ -43,10 +43,8 @@ export class AdmittedTargets {
   /** The first `duplicateCount` are the queues that confirm it without a write: they have it, or discard it. */
   readonly duplicates: LocalQueue[] = []
   duplicateCount = 0
-  /** A target is full or unavailable, so the publisher gets a nack. The admitted queues still get the message. */
-  isRefused = false
-  /** The text of the limit that has caused a refusal: a storage limit, or the memory for waking a queue (OPENING-2). */
-  reachedLimit: string | undefined = undefined
+  /** Defined if a target is full or unavailable, so that the publish fails. The admitted queues still get the message. */
+  failure: PartFailure | undefined = undefined
   /** The queues that have taken the message while they were dormant. */
   readonly dormant: LocalHandle[] = []
   /** OPENING-4. The caller can block its publisher at `memoryGate` without blocking other clients. */
@@ -65,8 +63,7 @@ export class AdmittedTargets {
   emptied(): this {
     this.admittedCount = 0
     this.duplicateCount = 0
-    this.isRefused = false
-    this.reachedLimit = undefined
+    this.failure = undefined
     this.memoryGate = undefined
     this.wakeGate = undefined
     this.#hasId = undefined
@@ -104,18 +101,17 @@ export class AdmittedTargets {
   add(queue: LocalQueue, answer: AdmittedMessage | NotAdmitted): void {
     if (typeof answer === 'object') {
       this.admitted[this.admittedCount++] = answer
-      if (answer.isNacked) this.addRefusal()
+      if (answer.isNacked) this.addRefusal({ cause: 'maxLength', queue: queue.record })
     } else if (answer === 'duplicate' || answer === 'discarded') {
       this.duplicates[this.duplicateCount++] = queue
     } else {
-      this.addRefusal(answer === 'refused' ? queue.admission.reachedLimit : undefined)
+      this.addRefusal(queue.admission.failure)
     }
   }
 
   /** A target, on this node or another, does not take the message. */
-  addRefusal(limit?: string): void {
-    this.isRefused = true
-    this.reachedLimit ??= limit
+  addRefusal(failure: PartFailure): void {
+    this.failure = moreSpecific(this.failure, failure)
   }
 }
 

@@ -2,7 +2,17 @@
 
 import { ContentMatcher } from '@warren/amqp10-codec'
 import type { MetadataAccess } from '@warren/cluster'
-import { type Clock, fail, type Log, type NodeId, type QueueUid, type Result, type Timers, WORK } from '@warren/kernel'
+import {
+  type Clock,
+  fail,
+  type Log,
+  type NodeId,
+  type QueueUid,
+  type Refusals,
+  type Result,
+  type Timers,
+  WORK,
+} from '@warren/kernel'
 import { awaitsEmptying, hasCapability, isExpiryLossless, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
@@ -62,6 +72,7 @@ interface LocalQueuesOptions {
   readonly extensionHook: ExtensionHook
   readonly standby: StandbyWriter
   readonly stored: StoredTotals
+  readonly refusals: Refusals
   readonly lengthLimits: LengthLimiter
   readonly metadata: MetadataAccess
   readonly messageLog: MessageLog
@@ -108,6 +119,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   readonly watchEndings: WatchEndings | undefined
   readonly tracer: Tracer | undefined
   readonly stored: StoredTotals
+  readonly refusals: Refusals
   readonly lengthLimits: LengthLimiter
   readonly deduplicating: DeduplicatingExchanges
   readonly idBudget: IdBudget
@@ -144,6 +156,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.reservations = new IndexReservations(options.metadata, options.log)
     this.suspended = new SuspendedConsumers(options)
     this.stored = options.stored
+    this.refusals = options.refusals
     this.lengthLimits = options.lengthLimits
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
       for (const queue of this.all()) queue.admission.prune()

@@ -274,7 +274,7 @@ export class MirrorLeader implements TimedLeader {
   /** MIRROR-7. Each tick calls this too, because the record does not change when a mirror that lags goes down. */
   #checkForming(): void {
     this.cannotForm = cannotForm(this.#queue.record, this.#host.isRunning)
-    if (this.cannotForm) this.#safe.close(false)
+    if (this.cannotForm) this.#safe.close({ cause: 'tooFewReplicas', queue: this.#queue.record })
   }
 
   /** The lane to the node has opened. Starts a replication session: first a comparison, then new messages. */
@@ -342,7 +342,7 @@ export class MirrorLeader implements TimedLeader {
 
   /** Reports to `tracker` once the message at `index`, and every earlier one, is safe (MIRROR-2). */
   await(index: LogIndex, tracker: ConfirmParts, seqNo: number): void {
-    if (this.#isClosed) tracker.partFailed(seqNo)
+    if (this.#isClosed) tracker.partFailed(seqNo, { cause: 'leaderChanged', queue: this.#queue.record })
     else this.#safe.await(index, tracker, seqNo)
   }
 
@@ -472,7 +472,7 @@ export class MirrorLeader implements TimedLeader {
     this.#changes.close()
     for (const node of this.#mirrors.keys()) this.#sessions.endFill(node)
     this.#host.slowPeers.lateness.check(this)
-    this.#safe.close(isDeleted) // MIRROR-2
+    this.#safe.close(isDeleted ? undefined : { cause: 'leaderChanged', queue: this.#queue.record }) // MIRROR-2
   }
 
   /** Confirms the publishes that have become safe. */

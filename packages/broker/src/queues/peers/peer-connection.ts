@@ -2,12 +2,13 @@
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { readU64 } from '@warren/codec'
-import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
+import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
 import { type Capability, hasCapability } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
+import type { FailureFormat } from '../wire/failure-codec.ts'
 import { isMirrorKind } from '../wire/mirror-codec.ts'
 import {
   isForLeader,
@@ -32,6 +33,7 @@ import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
 import type { SlabPool } from './unconfirmed-publishes.ts'
 
 export interface PeerConnectionOptions {
+  readonly refusals: Refusals
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly peer: NodeId
@@ -124,6 +126,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     )
     this.#replayReceiver = new ReplayReceiver(replay)
     this.client = new PeerClient({
+      refusals: options.refusals,
       replay: this.#replaySender,
       lane: this.lane,
       clock,
@@ -160,10 +163,10 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   opened(): void {
-    const { served, publisher, changed, log } = this.#options
-    const namesLimits = (): boolean => this.#has('namesExceededLimits')
-    this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
-    this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
+    const { served, publisher, changed, log, refusals } = this.#options
+    const failureFormat: FailureFormat = (capability) => this.#has(capability)
+    this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, failureFormat, refusals })
+    this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark, failureFormat })
     log.info('peer session for queues opened', { peer: this.lane.peer })
     this.#replaySender.opened()
     changed()

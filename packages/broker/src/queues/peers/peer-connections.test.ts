@@ -126,26 +126,26 @@ test('the answer to a resent publish reaches the resend buffers', () => {
 })
 
 test.each([
-  [true, 'limit'],
+  [true, '\0["storageLimit","limit",null,null]'],
   [false, ''],
-])('a nack names its limit only with the feature flag: %s', (hasFlag, text) => {
+])('a nack names its cause and limit only with the feature flag: %s', (hasFlag, text) => {
   const { served, state, receive, sent } = connected()
   state.hasFlag = hasFlag
   served.localHandle = () => ({
-    admitTo: (targets) => Object.assign(targets, { isRefused: true, reachedLimit: 'limit' }),
+    admitTo: (targets) => targets.addRefusal({ cause: 'storageLimit', limit: 'limit' }),
   })
   receive(record(KIND_PUBLISH, u64(1), u16(1), u64(7), MESSAGE))
 
   expect(sent()).toEqual([record(KIND_SETTLED, u8(1), ranges([1, 1]), Buffer.from(text))])
 })
 
-test.each(['limit', undefined])('the publisher gets the limit of a nack: %s', (limit) => {
+test.each(['limit', undefined])("the publisher gets the limit of an older node's nack: %s", (limit) => {
   const { links, receive } = connected()
   const partFailed = vi.fn()
   links.get(B).client.publish(messageOf(), { partFailed }, 9)
   receive(record(KIND_SETTLED, u8(1), ranges([1, 1]), Buffer.from(limit ?? '')))
 
-  expect(partFailed).toHaveBeenCalledWith(9, limit)
+  expect(partFailed).toHaveBeenCalledWith(9, { cause: 'unreported', limit })
 })
 
 test.each([

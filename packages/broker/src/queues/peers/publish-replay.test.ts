@@ -33,7 +33,7 @@ function behindUnansweredPublish() {
 
 test.each([
   ['a confirm', (sender) => sender.partDone(1), false],
-  ['a refusal', (sender) => sender.partFailed(1), true],
+  ['a refusal', (sender) => sender.partFailed(1, { cause: 'leaderUnreachable' }), true],
   ['the end of the session', (sender) => sender.closed(), true],
 ])('REPLAY-4: the copies behind an unanswered publish are limited, and %s still settles it', (_, end, hasFailed) => {
   const { sender, slabs, outcome } = behindUnansweredPublish()
@@ -42,5 +42,6 @@ test.each([
 
   end(sender)
 
-  expect(outcome).toMatchObject({ isSettled: true, hasFailed })
+  expect(outcome.isSettled).toBe(true)
+  expect(outcome.failure !== undefined).toBe(hasFailed)
 })

@@ -15,9 +15,9 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
-import { type MessageRef, type NodeId, NumberRing, type QueueUid } from '@warren/kernel'
+import { type Cause, type MessageRef, type NodeId, NumberRing, type QueueUid, type Refusals } from '@warren/kernel'
 import { hasCapability, mayMemberReturn } from '@warren/model'
-import type { ConfirmParts } from '../../confirm-parts.ts'
+import { type ConfirmParts, failPart, type PartFailure } from '../../confirm-parts.ts'
 import { type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../wait.ts'
 import {
   KIND_NUMBERED_PUBLISH,
@@ -48,6 +48,7 @@ interface ReplayOptions {
 }
 
 interface SenderOptions extends ReplayOptions {
+  readonly refusals: Refusals
   /** Returns the sequence under which the peer will answer in this session. */
   readonly track: RemotePublishes['add']
 }
@@ -71,9 +72,9 @@ export class ReplaySender implements ConfirmParts {
   #wait: Wait<UnconfirmedPublishes, NodeWaitEnd> | undefined = undefined
   readonly #endings: WaitEndings<UnconfirmedPublishes, NodeWaitEnd> = {
     fulfilled: (copies) => this.#resend(copies),
-    nodeGone: (copies) => this.#discard(copies),
-    timedOut: (copies) => this.#discard(copies),
-    stopped: (copies) => this.#discard(copies),
+    nodeGone: (copies) => this.#discard(copies, 'leaderUnreachable'),
+    timedOut: (copies) => this.#discard(copies, 'leaderUnreachable'),
+    stopped: (copies) => this.#discard(copies, 'maintenance'),
   }
 
   constructor(options: SenderOptions, slabs: SlabPool, time: { readonly nowMs: number }) {
@@ -122,12 +123,12 @@ export class ReplaySender implements ConfirmParts {
     this.received(this.#reported)
   }
 
-  partFailed(number: number, limit?: string): void {
+  partFailed(number: number, failure: PartFailure): void {
     if (!this.#isNumbering) return // The session has ended, and the copy waits for the next one.
     const released = this.#withoutCopy.get(number)
     this.#withoutCopy.delete(number)
-    if (released !== undefined) released.tracker.partFailed(released.seqNo, limit)
-    else this.#copies.takeTracker(number)?.partFailed(this.#copies.takenSeqNo, limit)
+    if (released !== undefined) released.tracker.partFailed(released.seqNo, failure)
+    else this.#copies.takeTracker(number)?.partFailed(this.#copies.takenSeqNo, failure)
     this.received(this.#reported)
   }
 
@@ -136,7 +137,8 @@ export class ReplaySender implements ConfirmParts {
     const copies = this.#copies
     this.#isNumbering = false
     this.#reported = 0
-    for (const { tracker, seqNo } of this.#withoutCopy.values()) tracker.partFailed(seqNo)
+    for (const { tracker, seqNo } of this.#withoutCopy.values())
+      tracker.partFailed(seqNo, { cause: 'leaderUnreachable' })
     this.#withoutCopy.clear()
     for (let number = copies.oldest; number < copies.next; number += 1) copies.deferTracker(number)
     this.#wait = copies.isEmpty ? undefined : new Wait(copies, this.#endings)
@@ -186,9 +188,10 @@ export class ReplaySender implements ConfirmParts {
     this.#wait?.end('stopped')
   }
 
-  #discard(copies: UnconfirmedPublishes): void {
+  /** The peer may have received some of the copies, but has not reported them. */
+  #discard(copies: UnconfirmedPublishes, cause: Cause): void {
     for (let number = copies.oldest; number < copies.next; number += 1)
-      copies.takeTracker(number)?.partFailed(copies.takenSeqNo)
+      failPart(this.#options.refusals, copies.takeTracker(number), copies.takenSeqNo, { cause })
     this.received(copies.next - 1)
   }
 

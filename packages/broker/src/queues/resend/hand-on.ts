@@ -21,8 +21,8 @@ import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { MESSAGE_REDELIVERED, metaBytes } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { ConfirmParts } from '../../confirm-parts.ts'
-import { RepeatedPublish } from '../../confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from '../../confirm-parts.ts'
+import { failPart, RepeatedPublish } from '../../confirm-parts.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import { remembersIds } from '../local/views/cluster-views.ts'
 import { unsafelyCommitted } from '../notes/commit-notes.ts'
@@ -42,11 +42,12 @@ export function handOn(
 ): void {
   const { mirrors, epoch } = queue
   if (mirrors === undefined || record.epoch !== epoch + 1) return
+  const leaderChanged: PartFailure = { cause: 'leaderChanged', queue: record }
   const waiting = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
   mirrors.takeWaiting((index, tracker, seqNo) => {
     // The first waiter for an index is its publisher. Later ones only want to know whether it is safe on this leader.
     const isOther = tracker instanceof ProducerIntake || tracker instanceof RepeatedPublish
-    if (waiting.has(index) || isOther) tracker.partFailed(seqNo)
+    if (waiting.has(index) || isOther) tracker.partFailed(seqNo, leaderChanged)
     else waiting.set(index, { tracker, seqNo })
   })
   const resendBuffer = resendBuffers.of(record)
@@ -60,7 +61,7 @@ export function handOn(
     const { tracker, seqNo = 0 } = waiting.get(index) ?? {}
     waiting.delete(index)
     if (messageLog.damage.has(position)) {
-      tracker?.partFailed(seqNo)
+      failPart(resendBuffers.refusals, tracker, seqNo, { cause: 'messageDamaged', queue: record })
       return
     }
     const redelivered = (meta & MESSAGE_REDELIVERED) === 0 ? 0 : PRODUCE_REDELIVERED
@@ -89,6 +90,6 @@ export function handOn(
   const isSafe = !remembersIds(queue)
   for (const { tracker, seqNo } of waiting.values()) {
     if (isSafe) tracker.partDone(seqNo)
-    else tracker.partFailed(seqNo)
+    else tracker.partFailed(seqNo, leaderChanged)
   }
 }

@@ -1,5 +1,5 @@
 import { readU32, readU64 } from '@warren/codec'
-import { MessageRef } from '@warren/kernel'
+import { MessageRef, RefusalRecorder } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '@warren/model'
 import { BufferPool } from '@warren/storage'
 import { ManualTime } from '@warren/testkit/fakes'
@@ -64,6 +64,7 @@ function open(declared: object = {}) {
     ...declared,
   }
   const all = new ResendBuffers({
+    refusals: new RefusalRecorder(),
     nodeId: 'a',
     incarnation: 1,
     publisher,
@@ -122,12 +123,12 @@ test('the slots of a burst are freed at the first tick at which the buffer is em
   all.tick()
   expect(all.slabs.grownRings.size).toBe(1)
 
-  buffer.settle(3, 1, 3, false)
+  buffer.settle(3, 1, 3)
   all.tick()
   expect(all.slabs.grownRings.size).toBe(0)
 
   publish(4)
-  buffer.settle(3, 4, 1, false)
+  buffer.settle(3, 4, 1)
   expect(take()).toEqual(['ack 1', 'ack 2', 'ack 3', 'ack 4'])
 })
 
@@ -142,8 +143,8 @@ describe('with a remote leader', () => {
       { epoch: 3, sequence: 2, firstEpoch: 3, flags: 0, content: 'unconfirmed' },
     ])
     expect(buffer.shutGate).toBeUndefined()
-    buffer.settle(3, 3, 1, true)
-    buffer.settle(3, 0, 2 ** 32, false)
+    buffer.settle(3, 3, 1, { cause: 'leaderUnreachable' })
+    buffer.settle(3, 0, 2 ** 32)
     expect([take(), isEmpty()]).toEqual([['nack 13', 'ack 11', 'ack 14'], true])
   })
 
@@ -159,7 +160,7 @@ describe('with a remote leader', () => {
   ])('%s gets the unanswered publishes again, in order (RESEND-2)', (_, change, node, epoch) => {
     const opened = open()
     opened.publish(1, 2, 3)
-    opened.buffer.settle(3, 2, 1, false)
+    opened.buffer.settle(3, 2, 1)
     opened.sent()
     change(opened)
     const resent = { epoch, firstEpoch: 3, flags: PRODUCE_CONFIRMED }
@@ -178,7 +179,7 @@ describe('with a remote leader', () => {
     const { buffer, publish, update, take } = open()
     publish(1)
     update({ epoch: 4 })
-    buffer.settle(3, 1, 1, false)
+    buffer.settle(3, 1, 1)
     expect(take()).toEqual([])
   })
 
@@ -295,7 +296,7 @@ describe('when this node becomes the leader (RESEND-4)', () => {
   test('the unanswered publishes are enqueued once, ahead of later ones', () => {
     const { buffer, publisher, publish, update, lead, take } = open()
     publish(1, 2, 3)
-    buffer.settle(3, 2, 1, false)
+    buffer.settle(3, 2, 1)
     lead()
     update({})
     publish(4)
@@ -343,7 +344,7 @@ describe('the shared limit', () => {
     const { buffer, all, publish, sent } = open()
     all.reserve(all.partOf('/'), 32 * MIB)
     publish(1)
-    buffer.settle(3, 1, 1, false)
+    buffer.settle(3, 1, 1)
     expect([sent(), buffer.gate.isShut]).toEqual([['m1'], true])
     all.release(all.partOf('/'), 16 * MIB)
     expect(buffer.gate.isShut).toBe(false)
@@ -357,7 +358,7 @@ describe('the shared limit', () => {
 
     all.reserve(all.partOf('/'), MIB) // Another queue of the vhost has this much in transit.
     publish(2)
-    buffer.settle(3, 1, 2, false)
+    buffer.settle(3, 1, 2)
     expect(buffer.gate.isShut).toBe(true)
 
     all.release(all.partOf('/'), MIB)
@@ -387,7 +388,7 @@ describe('forwarded messages', () => {
     expect(records()).toEqual([{ epoch: 3, sequence: 1, firstEpoch: 2, flags, origin: 51, content: 'm1' }])
     buffer.handOnLater(500, PRODUCE_REDELIVERED, 52, 2, wanted, 2)(messageOf('m2'))
     expect(records()).toEqual([{ epoch: 3, sequence: 2, firstEpoch: 2, flags, origin: 52, content: 'm2' }])
-    buffer.settle(3, 1, 2, false)
+    buffer.settle(3, 1, 2)
     expect([take(), isEmpty()]).toEqual([isConfirmed ? ['ack 1', 'ack 2'] : [], true])
   })
 
@@ -476,7 +477,7 @@ describe("the queue of a node's clean MQTT sessions (RESEND-5)", () => {
       setLane(true)
       publish(seqNo + 2)
       expect([take(), sent(), time.pendingTimers]).toEqual([[], [`m${seqNo + 2}`], 0])
-      buffer.settle(3, 1, 9, false)
+      buffer.settle(3, 1, 9)
       take()
     }
   })
@@ -518,7 +519,7 @@ describe('an idle buffer among many (RESEND-6)', () => {
   function suspended() {
     const opened = open()
     opened.publish(1)
-    opened.buffer.settle(3, 1, 1, false)
+    opened.buffer.settle(3, 1, 1)
     opened.sent()
     opened.take()
     suspendIdle(opened)

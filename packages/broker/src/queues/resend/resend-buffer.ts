@@ -30,9 +30,9 @@
  * publishes was confirmed.
  */
 
-import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
+import type { Cause, MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
 import { isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
-import type { ConfirmParts } from '../../confirm-parts.ts'
+import { type ConfirmParts, failPart, type PartFailure } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Lease } from '../../memory/lease.ts'
 import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../wait.ts'
@@ -73,7 +73,7 @@ export class ResendBuffer implements GateWaiter {
     fulfilled: (buffer) => buffer.pump(),
     nodeGone: (buffer) => buffer.#giveUpPublishes(),
     timedOut: (buffer) => buffer.#giveUpPublishes(),
-    stopped: (buffer) => buffer.#settleAll(true),
+    stopped: (buffer) => buffer.#settleAll('maintenance'),
   }
 
   readonly uid: QueueUid
@@ -174,7 +174,7 @@ export class ResendBuffer implements GateWaiter {
       return
     }
     if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
-      tracker?.partFailed(seqNo)
+      this.#refuse(tracker, seqNo)
       return
     }
 
@@ -216,7 +216,7 @@ export class ResendBuffer implements GateWaiter {
   ): void {
     if (this.#isSuspended) this.retarget()
     if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
-      tracker?.partFailed(seqNo)
+      this.#refuse(tracker, seqNo)
       return
     }
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
@@ -242,7 +242,7 @@ export class ResendBuffer implements GateWaiter {
   ): (message: MessageRef | undefined) => void {
     if (this.#isSuspended) this.retarget()
     if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
-      tracker?.partFailed(seqNo)
+      this.#refuse(tracker, seqNo)
       return () => {}
     }
     const unconfirmed = this.#unconfirmed
@@ -255,7 +255,7 @@ export class ResendBuffer implements GateWaiter {
     )
     unconfirmed.setOrigin(origin, epoch)
     return (message) => {
-      if (message === undefined) this.#settle(sequence, sequence + 1, true)
+      if (message === undefined) this.#settle(sequence, sequence + 1, this.#failure('messageDamaged'))
       else this.#resendBuffers.reserve(this.#vhostPart, unconfirmed.fill(sequence, message))
       if (this.#cursor === sequence) this.pump()
     }
@@ -316,10 +316,10 @@ export class ResendBuffer implements GateWaiter {
   }
 
   /** Applies a leader's answer to `count` sequences. */
-  settle(epoch: number, first: number, count: number, isFailed: boolean, limit?: string): void {
+  settle(epoch: number, first: number, count: number, failure?: PartFailure): void {
     if (this.#target?.epoch !== epoch) return // RESEND-3
     this.#isKnownOpen = true
-    this.#settle(first, first + count, isFailed, limit)
+    this.#settle(first, first + count, failure && { ...failure, queue: this.#record })
   }
 
   /** WINDOW-4. The leader reports that the queue has fallen asleep. */
@@ -332,12 +332,14 @@ export class ResendBuffer implements GateWaiter {
    * node (`isLost`), and under EXPIRY-3.
    */
   deleted(isLost: boolean): void {
-    this.#close((isLost || isExpiryLossless(this.#record)) && !this.#isOfCleanSessions) // RESEND-5
+    const isFailed = (isLost || isExpiryLossless(this.#record)) && !this.#isOfCleanSessions // RESEND-5
+    const cause = isLost ? 'leaderUnreachable' : 'queueDeleted'
+    this.#close(isFailed ? cause : undefined)
   }
 
   /** The application stops. */
   close(): void {
-    this.#close(true)
+    this.#close('maintenance')
   }
 
   considerGate(): void {
@@ -360,7 +362,7 @@ export class ResendBuffer implements GateWaiter {
 
   #giveUpPublishes(): void {
     this.#returnWait = undefined
-    this.#settleAll(!this.#areSessionsGone)
+    this.#settleAll(this.#areSessionsGone ? undefined : 'leaderUnreachable')
   }
 
   #awaitReturn(): void {
@@ -374,11 +376,12 @@ export class ResendBuffer implements GateWaiter {
 
     const unconfirmed = this.#unconfirmed
     for (let sequence = unconfirmed.oldest; sequence < unconfirmed.next; sequence += 1) {
-      if ((unconfirmed.flagsOf(sequence) & MAY_WAIT) === 0) this.#settle(sequence, sequence + 1, true)
+      if ((unconfirmed.flagsOf(sequence) & MAY_WAIT) === 0)
+        this.#settle(sequence, sequence + 1, this.#failure('leaderUnreachable'))
       else unconfirmed.deferTracker(sequence)
     }
     this.#cursor = unconfirmed.next // No publish counts as unsent until `retarget` starts again with the oldest.
-    this.#settle(0, 0, true) // Opens the gates.
+    this.#settle(0, 0, undefined) // Opens the gates.
     if (unconfirmed.isEmpty) return
     this.#exitCheck = this.#resendBuffers.timers.after(RETURN_CHECK_MS, () => this.retarget())
   }
@@ -397,7 +400,7 @@ export class ResendBuffer implements GateWaiter {
   #checkExitLater(): void {
     this.#exitCheck = this.#resendBuffers.timers.after(EXIT_CHECK_MS, () => {
       this.#checkExitLater()
-      if (this.#areSessionsGone) this.#settleAll(false)
+      if (this.#areSessionsGone) this.#settleAll(undefined)
     })
   }
 
@@ -427,7 +430,7 @@ export class ResendBuffer implements GateWaiter {
 
   #intakeOf(queue: LocalQueue): ProducerIntake {
     const { nodeId, incarnation, publisher } = this.#resendBuffers
-    const answer: IntakeAnswer = (sequence, isFailed, limit) => this.#settle(sequence, sequence + 1, isFailed, limit)
+    const answer: IntakeAnswer = (sequence, failure) => this.#settle(sequence, sequence + 1, failure)
     const producer = admitProducer(queue, nodeId, incarnation)
     return new ProducerIntake({ queue, producer, publisher, answer })
   }
@@ -474,7 +477,17 @@ export class ResendBuffer implements GateWaiter {
     }
   }
 
-  #settle(from: number, to: number, isFailed: boolean, limit?: string): void {
+  #failure(cause: Cause): PartFailure {
+    return { cause, queue: this.#record }
+  }
+
+  #refuse(tracker: ConfirmParts | undefined, seqNo: number): void {
+    const cause = this.takesPublishes ? 'resendBufferFull' : 'leaderUnreachable'
+    failPart(this.#resendBuffers.refusals, tracker, seqNo, this.#failure(cause))
+  }
+
+  /** Without a `failure`, the publishes are confirmed. */
+  #settle(from: number, to: number, failure: PartFailure | undefined): void {
     const unconfirmed = this.#unconfirmed
     const window = this.#window
     const answerGate = this.#answerGate
@@ -487,7 +500,7 @@ export class ResendBuffer implements GateWaiter {
       const { takenTracker, takenSeqNo } = unconfirmed
       unconfirmed.takenTracker = undefined // It would keep a closed connection in memory.
       this.#resendBuffers.release(this.#vhostPart, unconfirmed.takenBytes)
-      if (isFailed) takenTracker?.partFailed(takenSeqNo, limit)
+      if (failure !== undefined) failPart(this.#resendBuffers.refusals, takenTracker, takenSeqNo, failure)
       else takenTracker?.partDone(takenSeqNo)
     }
     window?.leave()
@@ -495,9 +508,9 @@ export class ResendBuffer implements GateWaiter {
     this.considerGate()
   }
 
-  #settleAll(isFailed: boolean): void {
+  #settleAll(cause: Cause | undefined): void {
     this.#cursor = this.#unconfirmed.next
-    this.#settle(this.#unconfirmed.oldest, this.#unconfirmed.next, isFailed)
+    this.#settle(this.#unconfirmed.oldest, this.#unconfirmed.next, cause && this.#failure(cause))
   }
 
   #runWaitingActions(): void {
@@ -516,7 +529,7 @@ export class ResendBuffer implements GateWaiter {
     const fields = { uid: this.uid, leader: this.leader }
     if (isGone) log.warn('node unreachable without a metadata quorum: its clean MQTT sessions miss messages', fields)
     else log.warn('queue has no leader: rejecting pending publishes', fields)
-    this.#settleAll(!isGone)
+    this.#settleAll(isGone ? undefined : 'leaderUnreachable')
   }
 
   #stopWaiting(): void {
@@ -527,14 +540,14 @@ export class ResendBuffer implements GateWaiter {
     if (this.#target !== undefined) this.#hasGivenUp = false
   }
 
-  #close(isFailed: boolean): void {
+  #close(cause: Cause | undefined): void {
     if (this.#target?.kind === 'local') this.#target.intake.close()
     this.#target = undefined
     this.#isSuspended = false // A later publish must not find a new target.
     this.#stopWaiting()
     this.#hasGivenUp = true
-    if (isFailed) this.#returnWait?.end('stopped')
-    this.#settleAll(isFailed)
+    this.#settleAll(cause)
+    if (cause !== undefined) this.#returnWait?.end('stopped')
     this.#lease.release()
     this.#vhostPart.waiting.delete(this)
     this.gate.open() // Even if the other buffers are full, because nothing would open this gate later.

@@ -1,3 +1,4 @@
+import { RefusalRecorder } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '@warren/model'
 import { BufferPool } from '@warren/storage'
 import { ManualTime } from '@warren/testkit/fakes'
@@ -58,6 +59,7 @@ function open({ isConnected = true, isCongested = false } = {}) {
   const lane = Object.assign(new RecordedLane(), { peer: B, isCongested })
   const peer = { lane, client: { gate: new FlowGate(), sessionCount: 0 }, mark: lane.mark }
   const all = new ResendBuffers({
+    refusals: new RefusalRecorder(),
     nodeId: A,
     incarnation: 1,
     publisher: scriptedPublisher([]),
@@ -84,7 +86,7 @@ function open({ isConnected = true, isCongested = false } = {}) {
 
 describe('at a full wake window', () => {
   test.each([
-    ['its own queue answers (WINDOW-5)', (buffer) => buffer.settle(1, 1, 1, false)],
+    ['its own queue answers (WINDOW-5)', (buffer) => buffer.settle(1, 1, 1)],
     [
       'the window is replaced (WINDOW-3)',
       (_, all) => {
@@ -109,7 +111,7 @@ describe('at a full wake window', () => {
   ])('a queue that has answered counts again once it %s', (_, change) => {
     const { all, publishTo } = open()
     const buffer = publishTo(1)
-    buffer.settle(1, 1, 1, false)
+    buffer.settle(1, 1, 1)
 
     change(buffer, all)
 
@@ -135,7 +137,7 @@ test.each([
   const buffer = open().publishTo(1, { name })
   expect(buffer.canSuspend).toBe(false)
 
-  buffer.settle(1, 1, 1, false)
+  buffer.settle(1, 1, 1)
   expect(buffer.canSuspend).toBe(canSuspend)
 })
 

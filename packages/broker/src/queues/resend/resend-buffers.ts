@@ -1,7 +1,7 @@
 /** The resend buffers of this node, one for each remote mirrored queue, and their shared memory limit. */
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
-import type { Log, NodeId, QueueUid, Timers, VhostName } from '@warren/kernel'
+import type { Log, NodeId, QueueUid, Refusals, Timers, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Account } from '../../memory/account.ts'
@@ -10,7 +10,7 @@ import type { LocalHandle } from '../local/local-handle.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { SlabPool } from '../peers/unconfirmed-publishes.ts'
-import { readProduced, readProducedLimit, reportsDormancy } from '../wire/resend-codec.ts'
+import { readProduced, readProducedFailure, reportsDormancy } from '../wire/resend-codec.ts'
 import { ResendBuffer } from './resend-buffer.ts'
 import { WakeWindows } from './wake-windows.ts'
 
@@ -39,6 +39,7 @@ interface ResendBuffersOptions {
   readonly turn: Pick<Turn, 'sliceMessages'>
   readonly timers: Timers
   readonly log: Log
+  readonly refusals: Refusals
   readonly metadata: Pick<MetadataAccess, 'metadata' | 'servesAlone' | 'hasExited'>
   readonly localHandle: (uid: QueueUid) => LocalHandle | undefined
   /** The connection to a peer, if its session is open. */
@@ -52,6 +53,7 @@ export class ResendBuffers {
   readonly timers: Timers
   readonly time: TurnTime
   readonly log: Log
+  readonly refusals: Refusals
   readonly metadata: ResendBuffersOptions['metadata']
   readonly account: Account
   readonly slabs: SlabPool
@@ -79,6 +81,7 @@ export class ResendBuffers {
     this.time = options.publisher.time
     this.timers = options.timers
     this.log = options.log
+    this.refusals = options.refusals
     this.metadata = options.metadata
   }
 
@@ -202,10 +205,8 @@ export class ResendBuffers {
     const epoch = readU32(buffer, start + 8)
     if (resendBuffer === undefined) return
     if (reportsDormancy(buffer, start + 12)) resendBuffer.fellAsleep()
-    const limit = readProducedLimit(buffer, start + 12, end)
-    readProduced(buffer, start + 12, (first, count, isFailed) =>
-      resendBuffer.settle(epoch, first, count, isFailed, limit),
-    )
+    const failure = readProducedFailure(buffer, start + 12, end)
+    readProduced(buffer, start + 12, (first, count) => resendBuffer.settle(epoch, first, count, failure))
   }
 
   /** Counts bytes that a buffer has stored. */

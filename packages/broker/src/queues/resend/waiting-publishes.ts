@@ -10,9 +10,20 @@
  * The messages are in memory only: if this node crashes, none of them was confirmed.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { type Clock, copyUnits, Fifo, type Log, MessageRef, type QueueUid, type Timers, WORK } from '@warren/kernel'
+import {
+  type Cause,
+  type Clock,
+  copyUnits,
+  Fifo,
+  type Log,
+  MessageRef,
+  type QueueUid,
+  type Refusals,
+  type Timers,
+  WORK,
+} from '@warren/kernel'
 import { awaitsReturn, isStream, type QueueRecord } from '@warren/model'
-import type { DeferredParts } from '../../confirm-parts.ts'
+import { type DeferredParts, failPart, type PartFailure } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import type { Account } from '../../memory/account.ts'
 import type { Lease } from '../../memory/lease.ts'
@@ -60,6 +71,7 @@ interface WaitingPublishesOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
+  readonly refusals: Refusals
   readonly handleOf: (queue: QueueRecord) => Target
   readonly publish: (
     queue: QueueRecord,
@@ -73,10 +85,10 @@ export class WaitingPublishes {
   readonly #backlogs = new Map<QueueUid, BacklogWait>()
   readonly #endings: WaitEndings<Backlog, BacklogEnd> = {
     fulfilled: (backlog) => this.#remove(backlog),
-    queueDeleted: (backlog) => this.#drop(backlog, 'the queue was deleted'),
-    nodeGone: (backlog) => this.#drop(backlog, 'the node is gone'),
-    timedOut: (backlog) => this.#drop(backlog, 'the node stays unreachable'),
-    stopped: (backlog) => this.#drop(backlog, 'this node stops'),
+    queueDeleted: (backlog) => this.#drop(backlog, 'queueDeleted', 'the queue was deleted'),
+    nodeGone: (backlog) => this.#drop(backlog, 'leaderUnreachable', 'the node is gone'),
+    timedOut: (backlog) => this.#drop(backlog, 'leaderUnreachable', 'the node stays unreachable'),
+    stopped: (backlog) => this.#drop(backlog, 'maintenance', 'this node stops'),
   }
   /** The queue whose oldest message is being passed to the dispatcher. */
   #sendingUid: QueueUid | undefined = undefined
@@ -123,7 +135,8 @@ export class WaitingPublishes {
     const { pendingReturn } = message
     deferred?.expect(0, targets.length)
     if (pendingReturn !== undefined) pendingReturn.queueCount += targets.length
-    for (let i = admitted.length; i < targets.length; i += 1) reportMiss(message, { pendingReturn, deferred })
+    for (let i = admitted.length; i < targets.length; i += 1)
+      this.#reportMiss(message, { pendingReturn, deferred }, { cause: 'outageBufferFull', queue })
     if (admitted.length === 0) return undefined
 
     const record = Buffer.allocUnsafeSlow(message.recordBytes)
@@ -230,16 +243,28 @@ export class WaitingPublishes {
     return gate
   }
 
-  #drop(backlog: Backlog, reason: string): void {
+  #drop(backlog: Backlog, cause: Cause, reason: string): void {
     const { turn } = this.#options
     this.#warn(backlog.queue, reason)
     this.#remove(backlog)
     turn.inSlices(() => {
       const oldest = takeOldest(backlog)
       if (oldest === undefined) return undefined
-      reportMiss(messageOf(oldest), oldest)
+      this.#reportMiss(messageOf(oldest), oldest, { cause, queue: backlog.queue })
       return turn.costOf(WORK.record + (oldest.pendingReturn === undefined ? 0 : copyUnits(oldest.record.length)))
     })
+  }
+
+  /** One of the message's queues will not get it. */
+  #reportMiss(
+    message: MessageRef,
+    { pendingReturn, deferred }: Pick<WaitingMessage, 'pendingReturn' | 'deferred'>,
+    failure: PartFailure,
+  ): void {
+    failPart(this.#options.refusals, deferred, 0, failure)
+    if (pendingReturn === undefined) return
+    pendingReturn.queueCount -= 1
+    if (pendingReturn.queueCount === 0) pendingReturn.channel.returned?.(message) // WAITING-4
   }
 
   #remove({ queue, gate }: Backlog): void {
@@ -267,15 +292,4 @@ function messageOf({ record }: WaitingMessage): MessageRef {
   const message = new MessageRef()
   message.read(record, 0, record.length)
   return message
-}
-
-/** One of the message's queues will not get it. */
-function reportMiss(
-  message: MessageRef,
-  { pendingReturn, deferred }: Pick<WaitingMessage, 'pendingReturn' | 'deferred'>,
-): void {
-  deferred?.partFailed()
-  if (pendingReturn === undefined) return
-  pendingReturn.queueCount -= 1
-  if (pendingReturn.queueCount === 0) pendingReturn.channel.returned?.(message) // WAITING-4
 }

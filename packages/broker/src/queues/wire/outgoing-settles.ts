@@ -77,16 +77,16 @@ export class OutgoingSettles {
   }
 }
 
-/** Writes the confirmed or failed publish sequences of a peer, and clears `ranges`. `limit` has caused the failures. */
-export function writeSettled(ranges: SettleRanges, isFailed: boolean, writer: BatchWriter, limit = ''): void {
-  const limitBytes = limit === '' ? 0 : Buffer.byteLength(limit)
+/** Writes the confirmed or failed publish sequences of a peer, and clears `ranges`. `text` is from `encodeFailure`. */
+export function writeSettled(ranges: SettleRanges, isFailed: boolean, writer: BatchWriter, text = ''): void {
+  const textBytes = text === '' ? 0 : Buffer.byteLength(text)
   for (let from = 0; from < ranges.size; from += RANGES_PER_RECORD_MAX) {
     const to = Math.min(from + RANGES_PER_RECORD_MAX, ranges.size)
     const rangesEnd = 1 + RANGES_HEADER_BYTES + (to - from) * RANGE_BYTES
-    writer.begin(KIND_SETTLED, rangesEnd + limitBytes)
+    writer.begin(KIND_SETTLED, rangesEnd + textBytes)
     writer.buffer[writer.offset] = isFailed ? 1 : 0
     writeRanges(ranges, from, to, writer.buffer, writer.offset + 1)
-    if (limitBytes > 0) writer.buffer.write(limit, writer.offset + rangesEnd)
+    if (textBytes > 0) writer.buffer.write(text, writer.offset + rangesEnd)
     writer.end()
   }
   ranges.clear()

@@ -115,8 +115,8 @@ describe('a reader', () => {
     const settle = vi.fn()
     readProduced(Buffer.concat([u8(1), RANGES]), 0, settle)
     expect(settle.mock.calls).toEqual([
-      [3, 2, true],
-      [9, 1, true],
+      [3, 2],
+      [9, 1],
     ])
   })
 

@@ -23,6 +23,7 @@ import {
   PRODUCE_HAD,
   PRODUCE_HEADER_BYTES,
   readProduced,
+  readProducedFailure,
   writeProduce,
   writeProduced,
 } from './resend-codec.ts'
@@ -89,8 +90,8 @@ test('answers read as they were written', () => {
       const record = written((writer) => writeProduced(ranges, { uid: UID, epoch: 9 }, isFailed, writer))
       expect([readU64(record, 0), readU32(record, 8), ranges.size]).toEqual([UID, 9, 0])
       const read: number[] = []
-      readProduced(record, 12, (first, count, failed) => {
-        expect(failed).toBe(isFailed)
+      expect(readProducedFailure(record, 12, record.length) !== undefined).toBe(isFailed)
+      readProduced(record, 12, (first, count) => {
         for (let i = 0; i < count; i += 1) read.push(first + i)
       })
       expect(read.sort((a, b) => a - b)).toEqual(all.sort((a, b) => a - b))

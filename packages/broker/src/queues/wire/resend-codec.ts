@@ -9,13 +9,16 @@
  *              bit 3 the sender has delivered the message, bit 4 too late to be enqueued (hand-on.ts, FORWARD-3).
  * From the leader:
  *   produced   u64 uid | u32 epoch | u8 failed | u32 count | count x (u64 first, u32 length) of sequences
- *              | optional, with `warren_0.4.0`: the UTF-8 text of the limit that has caused the failure
+ *              | optional: the UTF-8 text of the failure (failure-codec.ts)
  *              A count of 0 reports that the queue has fallen asleep, which needs `warren_0.4.0`.
  */
+
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { QueueUid } from '@warren/kernel'
 import type { SettleRanges } from '@warren/queue'
+import type { PartFailure } from '../../confirm-parts.ts'
 import type { BatchWriter } from './batch-writer.ts'
+import { decodeFailure } from './failure-codec.ts'
 import { writeRanges } from './outgoing-settles.ts'
 import { RANGE_BYTES, RANGES_HEADER_BYTES, RANGES_PER_RECORD_MAX } from './peer-codec.ts'
 
@@ -64,19 +67,19 @@ export function writeProduced(
   header: { readonly uid: QueueUid; readonly epoch: number },
   isFailed: boolean,
   writer: BatchWriter,
-  limit = '',
+  text = '',
 ): void {
-  const limitBytes = limit === '' ? 0 : Buffer.byteLength(limit)
+  const textBytes = text === '' ? 0 : Buffer.byteLength(text)
   for (let from = 0; from < ranges.size; from += RANGES_PER_RECORD_MAX) {
     const to = Math.min(from + RANGES_PER_RECORD_MAX, ranges.size)
     const rangesEnd = PRODUCED_HEADER_BYTES + RANGES_HEADER_BYTES + (to - from) * RANGE_BYTES
-    writer.begin(KIND_PRODUCED, rangesEnd + limitBytes)
+    writer.begin(KIND_PRODUCED, rangesEnd + textBytes)
     const { buffer, offset } = writer
     writeU64(buffer, offset, header.uid)
     writeU32(buffer, offset + 8, header.epoch)
     buffer[offset + 12] = isFailed ? 1 : 0
     writeRanges(ranges, from, to, buffer, offset + PRODUCED_HEADER_BYTES)
-    if (limitBytes > 0) buffer.write(limit, offset + rangesEnd)
+    if (textBytes > 0) buffer.write(text, offset + rangesEnd)
     writer.end()
   }
   ranges.clear()
@@ -98,23 +101,19 @@ export function reportsDormancy(buffer: Buffer, start: number): boolean {
   return readU32(buffer, start + 1) === 0
 }
 
-/** The text of the limit that a produced record names, if any. `start` is as in `readProduced`. */
-export function readProducedLimit(buffer: Buffer, start: number, end: number): string | undefined {
+/** Undefined if the record confirms its publishes. `start` is as in `readProduced`. */
+export function readProducedFailure(buffer: Buffer, start: number, end: number): PartFailure | undefined {
+  if (buffer[start] !== 1) return undefined
   const rangesEnd = start + 1 + RANGES_HEADER_BYTES + readU32(buffer, start + 1) * RANGE_BYTES
-  return rangesEnd < end ? buffer.toString('utf8', rangesEnd, end) : undefined
+  return decodeFailure(buffer.toString('utf8', rangesEnd, end))
 }
 
 /** Calls `settle` for each range of a produced record. `start` is the offset after the uid and the epoch. */
-export function readProduced(
-  buffer: Buffer,
-  start: number,
-  settle: (first: number, count: number, isFailed: boolean) => void,
-): void {
-  const isFailed = buffer[start] === 1
+export function readProduced(buffer: Buffer, start: number, settle: (first: number, count: number) => void): void {
   const count = readU32(buffer, start + 1)
   let at = start + 1 + RANGES_HEADER_BYTES
   for (let i = 0; i < count; i += 1) {
-    settle(readU64(buffer, at), readU32(buffer, at + 8), isFailed)
+    settle(readU64(buffer, at), readU32(buffer, at + 8))
     at += RANGE_BYTES
   }
 }

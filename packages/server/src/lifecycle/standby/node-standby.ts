@@ -109,7 +109,7 @@ class NodeClients implements PausableClients {
 
   close(): void {
     const { broker, fence } = this.#options
-    broker.closeConnections(CLOSE_TEXT)
+    broker.closeConnections(CLOSE_TEXT, 'maintenance')
     fence.isInputHeld = false // A closing connection reads only its client's response.
   }
 

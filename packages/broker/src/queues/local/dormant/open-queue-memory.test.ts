@@ -72,11 +72,11 @@ describe('without memory for an open queue', () => {
     fill(directory.account, 'queue')
 
     handle.admitTo(targets, withId('one'), true)
-    expect(targets.isRefused).toBe(true)
+    expect(targets.failure?.cause).toBe('memoryLimit')
     expect(observe().numbers().refused).toBe(1)
 
     handle.admitTo(targets.emptied(), messageOf(), true)
-    expect(targets).toMatchObject({ isRefused: false, reachedLimit: undefined })
+    expect(targets).toMatchObject({ failure: undefined })
     expect(targets.dormant.length).toBe(1)
     expect(targets.emptied().dormant.length).toBe(0)
   })

@@ -3,7 +3,15 @@
  * and removes a finished message from the log and the mirrors. `QueuePump` decides when the machine runs.
  */
 import { ByteWriter, contentFrontEnd } from '@warren/codec'
-import { type Clock, copyUnits, type LogIndex, type Position, type Scheduler, WORK } from '@warren/kernel'
+import {
+  type Clock,
+  copyUnits,
+  type LogIndex,
+  type Position,
+  type Refusals,
+  type Scheduler,
+  WORK,
+} from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
 import {
   type Ending,
@@ -31,6 +39,7 @@ export interface HostDependencies extends WaitDependencies {
   readonly turn: Turn
   readonly clock: Clock
   readonly stored: StoredTotals
+  readonly refusals: Refusals
   /** The running backups. They also learn of the messages that leave with a closed queue. */
   readonly departureListeners: readonly DepartureListener[]
   readonly watchEndings?: WatchEndings | undefined
@@ -67,6 +76,14 @@ type ClientContent = Content & { readonly front?: Buffer }
 
 /** The body of a smaller message is copied behind its new headers. */
 const SEPARATE_FRONT_BYTES_MIN = 65_536
+
+const DROP_CAUSES = {
+  rejected: 'consumerRejected',
+  expired: 'messageExpired',
+  overflow: 'maxLength',
+  deliveryLimit: 'deliveryLimit',
+  damaged: 'messageDamaged',
+} as const
 
 export class MachineHost implements QueueHost<LocalRequest> {
   readonly machine: QueueMachine<LocalRequest>
@@ -179,10 +196,10 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   /** Hot. */
   gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void {
-    const { counts, messageLog, watchEndings, departureListeners } = this.#dependencies
+    const { messageLog, watchEndings, departureListeners } = this.#dependencies
     for (let i = 0; i < departureListeners.length; i += 1)
       departureListeners[i]?.(this.#queue, index, position, ending, this.machine.endings.isDeadLettering)
-    if (ending !== 'acknowledged') counts.ended(this.record.settings.type, ending, this.machine.endings.isDeadLettering)
+    if (ending !== 'acknowledged') this.#countEnding(ending)
     if (this.end === undefined || this.end === 'deleted') {
       this.traces?.ended(index, position, ending)
       watchEndings?.(this.#queue, index, position, ending)
@@ -195,6 +212,15 @@ export class MachineHost implements QueueHost<LocalRequest> {
     }
     if (this.end !== 'demoted') messageLog.releaseFrom(this.#queue.uid, position)
     if (this.#hasCountedDeadLetters) this.countDeadLetters()
+  }
+
+  #countEnding(ending: Exclude<Ending, 'acknowledged'>): void {
+    const { counts, refusals } = this.#dependencies
+    const { isDeadLettering } = this.machine.endings
+    counts.ended(this.record.settings.type, ending, isDeadLettering)
+
+    const isDropped = ending === 'damaged' || (ending !== 'purged' && ending !== 'deleted' && !isDeadLettering)
+    if (isDropped) refusals.record({ cause: DROP_CAUSES[ending], outcome: 'drop', queue: this.record })
   }
 
   /** Reports the part of the queue's stored bytes that waits for a dead-letter target. */

@@ -83,6 +83,6 @@ export class LogWaits {
 
     // A tracker may publish again, so the answers follow the sorting.
     done.settle(Number.POSITIVE_INFINITY)
-    failed.failAll()
+    failed.failAll({ cause: 'diskHung' })
   }
 }

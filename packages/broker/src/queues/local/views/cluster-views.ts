@@ -2,6 +2,7 @@
 
 import type { LogIndex, NodeId, Result } from '@warren/kernel'
 import type { Producer } from '@warren/queue'
+import type { PartFailure } from '../../../confirm-parts.ts'
 import type { Claim, ConsumeOptions, QueueError } from '../../../queue-operations.ts'
 import type { Note } from '../../notes/note-kinds.ts'
 import { noteOf } from '../../notes/queue-notes.ts'
@@ -99,7 +100,7 @@ export function loseMessage(queue: LocalQueue, index: LogIndex): boolean {
   return true
 }
 
-/** The text of the storage limit, if any, for which the queue has refused a publish. Valid until the next `admit`. */
-export function reachedLimitOf(queue: LocalQueue): string | undefined {
-  return queue.admission.reachedLimit
+/** Why the queue has refused a publish. Valid until the next `admit`. */
+export function refusalOf(queue: LocalQueue): PartFailure {
+  return queue.admission.failure
 }

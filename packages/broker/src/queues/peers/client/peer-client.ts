@@ -27,6 +27,7 @@
  * Publishers wait at `gate` while the lane is congested or the peer has stopped them. Requests and settlements never
  * wait: they are small, and bounded by what clients have outstanding.
  */
+
 import { ByteWriter, readU32, readU64, writeU32 } from '@warren/codec'
 import {
   type Clock,
@@ -37,13 +38,15 @@ import {
   type NodeId,
   ok,
   type QueueUid,
+  type Refusals,
   type Timers,
 } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
-import type { ConfirmParts } from '../../../confirm-parts.ts'
+import { type ConfirmParts, failPart } from '../../../confirm-parts.ts'
 import { FlowGate } from '../../../flow-gate.ts'
 import { BodyCopies } from '../../../memory/body-copies.ts'
 import type { ConsumeOptions, QueueError } from '../../../queue-operations.ts'
+import { decodeFailure } from '../../wire/failure-codec.ts'
 import { type OutgoingSettles, PeerSettles, writeRecord } from '../../wire/outgoing-settles.ts'
 import {
   KIND_ANNOTATE,
@@ -103,6 +106,7 @@ interface PeerClientOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
+  readonly refusals: Refusals
   readonly replicas: LocatesReplicated
   readonly canRewind: () => boolean
   readonly isPeerStalled?: () => boolean
@@ -141,6 +145,7 @@ export class PeerClient implements ConsumerPeer {
   #annotationBytes = 0
   #hasDroppedAnnotations = false
   readonly #log: Log
+  readonly #refusals: Refusals
 
   constructor(options: PeerClientOptions) {
     this.#lane = options.lane
@@ -154,6 +159,7 @@ export class PeerClient implements ConsumerPeer {
     this.#requests = new QueueRequests(options.clock, options.timers, options.lastId, options.isPeerStalled)
     this.#consumers = new RemoteConsumers(options.lastId)
     this.#log = options.log
+    this.#refusals = options.refusals
   }
 
   get peer(): NodeId {
@@ -190,7 +196,7 @@ export class PeerClient implements ConsumerPeer {
     const count = this.#targetCount
     this.#targetCount = 0
     if (!this.#lane.isOpen || this.#lane.waitingBytes > WAITING_BYTES_MAX) {
-      tracker?.partFailed(seqNo)
+      failPart(this.#refusals, tracker, seqNo, { cause: this.#lane.isOpen ? 'peerBufferFull' : 'leaderUnreachable' })
       return
     }
     if (message.mayWait && this.#replay.isEnabled) this.#replay.publish(this.#targets, count, message, tracker, seqNo)
@@ -444,7 +450,7 @@ export class PeerClient implements ConsumerPeer {
     this.#settles.clear()
     const consumers = this.#consumers.takeAll()
     onChange()
-    this.#publishes.failAll()
+    this.#publishes.failAll({ cause: 'leaderUnreachable' })
     this.#requests.failAll(LEADER_DOWN)
     for (const consumer of consumers) consumer.ended('leaderDown')
     this.gate.open()
@@ -459,9 +465,9 @@ export class PeerClient implements ConsumerPeer {
     const count = readU32(buffer, start + 1)
     let at = start + 1 + RANGES_HEADER_BYTES
     const rangesEnd = at + count * RANGE_BYTES
-    const limit = isFailed && rangesEnd < end ? buffer.toString('utf8', rangesEnd, end) : undefined
+    const failure = isFailed ? decodeFailure(buffer.toString('utf8', rangesEnd, end)) : undefined
     for (let i = 0; i < count; i += 1) {
-      this.#publishes.settle(readU64(buffer, at), readU32(buffer, at + 8), isFailed, limit)
+      this.#publishes.settle(readU64(buffer, at), readU32(buffer, at + 8), failure)
       at += RANGE_BYTES
     }
   }

@@ -8,19 +8,19 @@ test.each([2, 16, 40])(
     const events = []
     const tracker = trackerOf(events)
     const publishes = new RemotePublishes()
-    publishes.settle(publishes.add(tracker, 100), 1, false)
+    publishes.settle(publishes.add(tracker, 100), 1)
     const sequences = Array.from({ length: count }, (_, seqNo) => publishes.add(tracker, seqNo))
-    publishes.settle(sequences[1], 1, false)
-    publishes.settle(sequences[1], 1, true)
+    publishes.settle(sequences[1], 1)
+    publishes.settle(sequences[1], 1, { cause: 'leaderUnreachable' })
     expect(events.splice(0)).toEqual(['ack 100', 'ack 1'])
     expect(publishes.span).toBe(count)
 
-    publishes.failAll()
+    publishes.failAll({ cause: 'leaderUnreachable' })
     expect(events.splice(0)).toEqual(
       [...sequences.keys()].filter((seqNo) => seqNo !== 1).map((seqNo) => `nack ${seqNo}`),
     )
 
-    publishes.settle(publishes.add(tracker, 200), 1, false)
+    publishes.settle(publishes.add(tracker, 200), 1)
     expect(events).toEqual(['ack 200'])
   },
 )

@@ -2,7 +2,7 @@
  * The publishes that a peer has not answered yet: a ring of trackers and their numbers, by sequence. Sequences have no
  * gaps and settle in any order; the head of the ring advances past settled ones.
  */
-import type { ConfirmParts } from '../../../confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from '../../../confirm-parts.ts'
 
 const SLOTS_INITIAL = 16
 
@@ -30,8 +30,8 @@ export class RemotePublishes {
     return sequence
   }
 
-  /** The peer has settled `count` sequences from `first` on. Unknown ones are ignored. `limit` is as in `partFailed`. */
-  settle(first: number, count: number, isFailed: boolean, limit?: string): void {
+  /** The peer has settled `count` sequences from `first` on. Unknown ones are ignored. */
+  settle(first: number, count: number, failure?: PartFailure): void {
     const from = Math.max(first, this.#oldest)
     const to = Math.min(first + count, this.#next)
     for (let sequence = from; sequence < to; sequence += 1) {
@@ -40,14 +40,14 @@ export class RemotePublishes {
       if (tracker === undefined) continue
       this.#trackers[slot] = undefined
       const seqNo = this.#seqNos[slot] as number // Within bounds by the mask.
-      if (isFailed) tracker.partFailed(seqNo, limit)
+      if (failure !== undefined) tracker.partFailed(seqNo, failure)
       else tracker.partDone(seqNo)
     }
     this.#trim()
   }
 
   /** The session has ended. Fails all unsettled publishes, whose outcome is unknown, and restarts the sequences. */
-  failAll(): void {
+  failAll(failure: PartFailure): void {
     const from = this.#oldest
     const to = this.#next
     const trackers = this.#trackers
@@ -58,7 +58,7 @@ export class RemotePublishes {
     this.#oldest = 1
     this.#next = 1
     for (let sequence = from; sequence < to; sequence += 1) {
-      trackers[sequence & mask]?.partFailed(seqNos[sequence & mask] as number) // Within bounds by the mask.
+      trackers[sequence & mask]?.partFailed(seqNos[sequence & mask] as number, failure) // Within bounds by the mask.
     }
   }
 

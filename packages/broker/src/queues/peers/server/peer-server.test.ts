@@ -1,5 +1,5 @@
 import { ByteWriter } from '@warren/codec'
-import { fail, type NodeId, ok, present } from '@warren/kernel'
+import { fail, type NodeId, ok, present, RefusalRecorder } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../test-support/queue-cluster.ts'
 import { scriptedPublisher, scriptedQueue } from '../../../../test-support/scripted-leader.ts'
@@ -101,7 +101,14 @@ function serve() {
     isKnown: (uid) => uid === Q || uid === MOVED,
     isNotAppliedYet: (uid) => uid === FUTURE,
   }
-  const server = new PeerServer({ lane, served, publisher, mark: lane.mark })
+  const server = new PeerServer({
+    refusals: new RefusalRecorder(),
+    lane,
+    served,
+    publisher,
+    mark: lane.mark,
+    failureFormat: () => false,
+  })
   const receive = (received: WireRecord) => server.record(received.kind, ...placed(received))
   const sent = () => lane.sent(() => server.flush())
   /** Adds a consumer, and returns the sink that the queue has for it. */

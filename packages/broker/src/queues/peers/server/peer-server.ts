@@ -26,10 +26,11 @@
  *
  * While this node's log or a mirror is behind, a flow record stops the peer's publishers.
  */
+
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
-import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Result } from '@warren/kernel'
+import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Refusals, type Result } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
-import type { ConfirmParts } from '../../../confirm-parts.ts'
+import { type ConfirmParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
 import type { GateWaiter } from '../../../flow-gate.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue-operations.ts'
 import type { CommitQueue } from '../../local/commit-queue.ts'
@@ -39,6 +40,7 @@ import type { LocalHandle } from '../../local/local-handle.ts'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import { addPeerConsumer } from '../../local/views/cluster-views.ts'
+import { encodeFailure, type FailureFormat } from '../../wire/failure-codec.ts'
 import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
@@ -109,8 +111,8 @@ interface PeerServerOptions {
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
-  /** Whether a nack may name the limit that has caused it. */
-  readonly namesLimits: () => boolean
+  readonly failureFormat: FailureFormat
+  readonly refusals: Refusals
 }
 
 export class PeerServer implements ConfirmParts, GateWaiter {
@@ -118,7 +120,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #served: ServedQueues
   readonly #publisher: LocalPublisher
   readonly #mark: () => void
-  readonly #namesLimits: () => boolean
+  readonly #failureFormat: FailureFormat
+  readonly #refusals: Refusals
   readonly #consumers = new Map<number, PeerConsumer>()
   /** The ids of the consumers that wait for SUSPENDED-4, and that the peer has not cancelled. */
   readonly #undecided = new Set<number>()
@@ -127,7 +130,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #handingOver = new Map<number, LocalConsumer>()
   readonly #unacked = new Map<QueueUid, UnackedMessages>()
   readonly #done = new SettleRanges()
-  readonly #failed = new SettleRanges()
+
   readonly #refused = new RefusedSequences()
   readonly #answers: PeerReplies
   readonly #parts = new PublishParts()
@@ -140,7 +143,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#served = options.served
     this.#publisher = options.publisher
     this.#mark = options.mark
-    this.#namesLimits = options.namesLimits
+    this.#failureFormat = options.failureFormat
+    this.#refusals = options.refusals
     this.#answers = new PeerReplies(options.lane, options.mark)
   }
 
@@ -176,9 +180,9 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#mark()
   }
 
-  partFailed(sequence: number): void {
+  partFailed(sequence: number, failure: PartFailure): void {
     if (this.#isClosed || !this.#parts.failed(sequence)) return
-    this.#failed.add(sequence)
+    this.#refused.add(sequence, encodeFailure(failure, this.#failureFormat))
     this.#mark()
   }
 
@@ -191,9 +195,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   /** At the end of the turn: writes the confirms and nacks. The caller flushes the lane. */
   flush(): void {
     if (this.#done.size > 0) writeSettled(this.#done, false, this.#lane.writer)
-    if (this.#failed.size > 0) writeSettled(this.#failed, true, this.#lane.writer)
     if (this.#refused.isEmpty) return
-    for (const [limit, ranges] of this.#refused.takeAll()) writeSettled(ranges, true, this.#lane.writer, limit)
+    for (const [text, ranges] of this.#refused.takeAll()) writeSettled(ranges, true, this.#lane.writer, text)
   }
 
   /** The lane is writable again. */
@@ -239,20 +242,21 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       const queue = handle?.dormant?.isReplicated === true ? handle.awakeForPeer() : handle?.queue
       if (queue !== undefined) {
         const isInOrder = queue.takesUnfenced && !(isAnswered && this.#served.hasProducer(queue, this.#lane.peer))
-        targets.add(queue, isInOrder ? queue.admit(message, isAnswered) : 'unsafe') // PEERSERVER-6
+        if (isInOrder) targets.add(queue, queue.admit(message, isAnswered))
+        else targets.addRefusal({ cause: 'leaderChanged', queue: queue.record }) // PEERSERVER-6
       } else if (handle !== undefined) handle.admitTo(targets, message, isAnswered)
       else if (this.#served.isNotAppliedYet(uid)) return 'parked'
       else if (this.#served.isSealed(uid))
-        targets.addRefusal() // EXPIRY-3
-      else if (this.#served.isKnown(uid)) targets.addRefusal() // The queue has another leader.
+        targets.addRefusal({ cause: 'queueDeleted' }) // EXPIRY-3
+      else if (this.#served.isKnown(uid)) targets.addRefusal({ cause: 'leaderChanged' })
     }
-    const { isRefused, reachedLimit } = targets
+    const { failure } = targets
     const parts = this.#publisher.publishTo(targets, message)
     message.dropSource()
-    if (isAnswered && isRefused) this.#refuse(sequence, reachedLimit)
+    if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure)
     else if (isAnswered) this.#parts.await(this, sequence, parts)
     this.considerFlow()
-    return isRefused ? 'refused' : 'accepted'
+    return failure === undefined ? 'accepted' : 'refused'
   }
 
   /** REPLAY-4. Answers a publish that an earlier session has handled, without enqueuing it again. */
@@ -267,17 +271,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       isStored &&= this.#served.localHandle(uid)?.record.mirrors.length === 0
     }
     if (isStored) this.#parts.await(this, sequence, this.#publisher.logParts())
-    else this.#refuse(sequence, undefined)
-  }
-
-  #refuse(sequence: number, limit: string | undefined): void {
-    if (limit === undefined || this.#isClosed || !this.#namesLimits()) {
-      this.partFailed(sequence)
-      return
-    }
-
-    this.#refused.add(sequence, limit)
-    this.#mark()
+    else this.partFailed(sequence, { cause: 'leaderUnreachable' })
   }
 
   /** Stops the peer's publishers if the log or a mirror has fallen behind. */

@@ -29,7 +29,13 @@ function open(epochState = 'over', namesLimits = true) {
     epochState: () => epochState,
     isOver: (_node: string, incarnation: number) => incarnation < 5,
   }
-  const queues = new ProducedQueues({ lane, served, publisher, mark: lane.mark, namesLimits: () => namesLimits })
+  const queues = new ProducedQueues({
+    lane,
+    served,
+    publisher,
+    mark: lane.mark,
+    failureFormat: (capability) => namesLimits && capability === 'namesExceededLimits',
+  })
   /** With `origin`, the peer forwards a message that it had as the leader of epoch 2. */
   function receive(sequence: number, { epoch = 3, incarnation = 5, origin = 0 } = {}): boolean {
     const sent = origin === 0 ? [u32(epoch), u8(0)] : [u32(2), u8(PRODUCE_HAD), u64(origin)]
@@ -57,11 +63,11 @@ test.each([
 ])('a nack %s the feature flag, and the next nack has no text', (_, hasFlag, text) => {
   const { served, receive, sent } = open('over', hasFlag)
   served.queue.verdict = 'refused'
-  served.queue.admission.reachedLimit = 'vhost is full'
+  served.queue.admission.failure = { cause: 'storageLimit', limit: 'vhost is full' }
   receive(1)
   expect(sent()).toEqual([record(KIND_PRODUCED, u64(7), u32(3), u8(1), ranges([1, 1]), Buffer.from(text))])
 
-  served.queue.admission.reachedLimit = undefined
+  served.queue.admission.failure = { cause: 'maxLength' }
   receive(2)
   expect(sent()).toEqual([answer(true, 2)])
 })
@@ -70,7 +76,7 @@ test('nacks for one limit share a record, which no other nack of the turn joins'
   const { served, receive, sent } = open()
   served.queue.verdict = 'refused'
   receive(1)
-  served.queue.admission.reachedLimit = 'full'
+  served.queue.admission.failure = { cause: 'storageLimit', limit: 'full' }
   receive(2)
   receive(3)
   const named = record(KIND_PRODUCED, u64(7), u32(3), u8(1), ranges([2, 2]), Buffer.from('full'))

@@ -7,12 +7,14 @@
  * message is enqueued after a gap. A delayed record from an earlier incarnation of the peer is dropped too: no
  * publisher waits for it, and its producer has been forgotten.
  */
+
 import { readU32, readU64 } from '@warren/codec'
 import { MessageRef, type NodeId, type QueueUid } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue, Visit } from '../../local/local-queue.ts'
 import { admitProducer } from '../../local/views/cluster-views.ts'
+import { encodeFailure, type FailureFormat } from '../../wire/failure-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import {
   PRODUCE_HAD,
@@ -42,8 +44,7 @@ interface ProducedQueuesOptions {
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
-  /** Whether a nack may name the limit that has caused it. */
-  readonly namesLimits: () => boolean
+  readonly failureFormat: FailureFormat
 }
 
 interface ProducedQueue {
@@ -96,9 +97,8 @@ export class ProducedQueues {
     for (const answers of toWrite) {
       answers.isListed = false
       writeProduced(answers.done, answers, false, writer)
-      writeProduced(answers.failed, answers, true, writer)
       if (answers.refused.isEmpty) continue
-      for (const [limit, ranges] of answers.refused.takeAll()) writeProduced(ranges, answers, true, writer, limit)
+      for (const [text, ranges] of answers.refused.takeAll()) writeProduced(ranges, answers, true, writer, text)
     }
   }
 
@@ -130,20 +130,19 @@ export class ProducedQueues {
     if (turn !== 'deleted') return turn === 'over'
     const gone = new ProducedAnswers(uid, epoch) // A publish to a deleted queue is confirmed, as in RabbitMQ.
     const isSealed = (flags & PRODUCE_NEEDS_QUEUE) !== 0 || this.#options.served.isSealed(uid) // EXPIRY-3
-    if (isSealed) gone.failed.add(sequence)
+    if (isSealed) gone.refused.add(sequence, encodeFailure({ cause: 'queueDeleted' }, this.#options.failureFormat))
     else gone.done.add(sequence)
     this.#list(gone)
     return true
   }
 
   #open(queue: LocalQueue, incarnation: number): ProducedQueue {
-    const { lane, publisher, namesLimits } = this.#options
+    const { lane, publisher, failureFormat } = this.#options
     this.queueClosed(queue.uid)
     const answers = new ProducedAnswers(queue.uid, queue.epoch)
-    const answer: IntakeAnswer = (sequence, isFailed, limit) => {
-      if (limit !== undefined && namesLimits()) answers.refused.add(sequence, limit)
-      else if (isFailed) answers.failed.add(sequence)
-      else answers.done.add(sequence)
+    const answer: IntakeAnswer = (sequence, failure) => {
+      if (failure === undefined) answers.done.add(sequence)
+      else answers.refused.add(sequence, encodeFailure(failure, failureFormat))
       if (queue.visit === undefined) this.#list(answers)
       else this.#listDuringVisit(answers, queue, queue.visit)
     }
@@ -182,7 +181,7 @@ class ProducedAnswers {
   readonly uid: QueueUid
   readonly epoch: number
   readonly done = new SettleRanges()
-  readonly failed = new SettleRanges()
+
   readonly refused = new RefusedSequences()
   isListed = false
   /** VISIT-7. The end of the queue's visit lists the answers. An open queue has only one visit. */

@@ -12,7 +12,8 @@ function open() {
   const producer = queue.notes.producers.admit('b', 1)
   for (const sequence of [1, 3]) producer.take(sequence, false)
   const publisher = scriptedPublisher(events)
-  const answer = (sequence: number, isFailed: boolean) => events.push(`${isFailed ? 'nack' : 'ack'} ${sequence}`)
+  const answer = (sequence: number, failure?: object) =>
+    events.push(`${failure === undefined ? 'ack' : 'nack'} ${sequence}`)
   const intake = new ProducerIntake({ queue, producer, publisher, answer })
   function take({ sequence = 4, firstEpoch = 3, flags = 0, origin = 0, isPersistent = true } = {}): void {
     intake.take(sequence, firstEpoch, flags, origin, messageOf('m', isPersistent))

@@ -6,15 +6,15 @@
 import type { MessageRef } from '@warren/kernel'
 import { endOfEpoch } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
-import type { ConfirmParts } from '../../../confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from '../../../confirm-parts.ts'
 import type { LocalParts, LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
-import { reachedLimitOf } from '../../local/views/cluster-views.ts'
+import { refusalOf } from '../../local/views/cluster-views.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_LATE, PRODUCE_REDELIVERED } from '../../wire/resend-codec.ts'
 import { PublishParts } from './publish-parts.ts'
 
-/** `isFailed`: the publish was refused, or its outcome is unknown. `limit` is as in `ConfirmParts.partFailed`. */
-export type IntakeAnswer = (sequence: number, isFailed: boolean, limit?: string) => void
+/** Without a `failure`, the publish is confirmed. */
+export type IntakeAnswer = (sequence: number, failure?: PartFailure) => void
 
 interface ProducerIntakeOptions {
   readonly queue: LocalQueue
@@ -54,7 +54,7 @@ export class ProducerIntake implements ConfirmParts {
     }
     const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, FORWARD-3
     if (fate === 'unknown' || isLate) {
-      this.#answer(sequence, true)
+      this.#answer(sequence, { cause: 'leaderChanged', queue: queue.record })
       return
     }
 
@@ -65,7 +65,7 @@ export class ProducerIntake implements ConfirmParts {
       return
     }
     if (typeof admitted !== 'object') {
-      this.#answer(sequence, true, reachedLimitOf(queue))
+      this.#answer(sequence, refusalOf(queue))
       return
     }
     const { isNacked } = admitted
@@ -76,7 +76,7 @@ export class ProducerIntake implements ConfirmParts {
     const producer = this.#producer
     const parts = this.#publisher.produce(admitted, producer, sequence, message, wasDelivered)
     // The answer comes after the message is written, because a local producer then reuses the message's memory.
-    if (isNacked) this.#answer(sequence, true)
+    if (isNacked) this.#answer(sequence, { cause: 'maxLength', queue: queue.record })
     else this.#await(sequence, parts)
   }
 
@@ -113,15 +113,15 @@ export class ProducerIntake implements ConfirmParts {
     const isSafe = this.#parts.done(sequence)
     if (!isSafe) return
     this.queue.pins -= 1
-    if (!this.#isClosed) this.#answer(sequence, false)
+    if (!this.#isClosed) this.#answer(sequence)
   }
 
   /** Unless MIRROR-7 has failed the part, the leader was replaced, and the next leader answers the publish. */
-  partFailed(sequence: number): void {
+  partFailed(sequence: number, failure: PartFailure): void {
     if (this.queue.mirrors?.cannotForm !== true) return
     const isFirstFailure = this.#parts.failed(sequence)
     if (!isFirstFailure) return
     this.queue.pins -= 1
-    if (!this.#isClosed) this.#answer(sequence, true)
+    if (!this.#isClosed) this.#answer(sequence, failure)
   }
 }

@@ -1,23 +1,23 @@
 import { SettleRanges } from '@warren/queue'
 
-/** The publish sequences that limits have refused, by the text of the limit, so that each text is sent once per turn. */
+/** The publish sequences that have failed, by the text from `encodeFailure`, so that each text is sent once per turn. */
 export class RefusedSequences {
-  #byLimit: Map<string, SettleRanges> | undefined = undefined
+  #byText: Map<string, SettleRanges> | undefined = undefined
 
   get isEmpty(): boolean {
-    return this.#byLimit === undefined
+    return this.#byText === undefined
   }
 
-  add(sequence: number, limit: string): void {
-    this.#byLimit ??= new Map()
-    const ranges = this.#byLimit.get(limit) ?? new SettleRanges()
-    this.#byLimit.set(limit, ranges)
+  add(sequence: number, text: string): void {
+    this.#byText ??= new Map()
+    const ranges = this.#byText.get(text) ?? new SettleRanges()
+    this.#byText.set(text, ranges)
     ranges.add(sequence)
   }
 
-  takeAll(): Iterable<[limit: string, ranges: SettleRanges]> {
-    const byLimit = this.#byLimit ?? []
-    this.#byLimit = undefined
-    return byLimit
+  takeAll(): Iterable<[text: string, ranges: SettleRanges]> {
+    const byText = this.#byText ?? []
+    this.#byText = undefined
+    return byText
   }
 }
