@@ -44,8 +44,8 @@ const ESSENTIAL = [
   'test/cluster/classic.test.ts',
   ...['clients', 'http/http'].map((name) => `test/conformance/${name}.test.ts`),
 ]
-/** The longest files must not start last, so they have a project whose name sorts before `processes`. */
-const MANUAL = ['test/cluster/docs.test.ts', 'test/cluster/recovery-page.test.ts']
+/** This long file must not start last, so it has a project whose name sorts before `processes`. */
+const MANUAL = ['test/cluster/docs.test.ts']
 
 /** Node loads the files itself, with its compile cache. That is several times faster than Vite's transform. */
 const NATIVE: TestOptions = { experimental: { viteModuleRunner: false }, execArgv: heapFlags() }

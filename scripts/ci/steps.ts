@@ -121,7 +121,7 @@ function processSteps(): JobStep[] {
     when: GROUP_FILES,
     env: { WARREN_TEST_GROUP: '4' },
   })
-  return [...shards, onGroup, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 300 })]
+  return [...shards, onGroup, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 70, cores: 1 })]
 }
 
 function packageSteps(): JobStep[] {
@@ -158,7 +158,10 @@ function packageSteps(): JobStep[] {
 function deploymentSteps(): JobStep[] {
   return [
     soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
-    soak('service', { seconds: 700, when: SERVICE_FILES, needs: ['debian'], usesPackageBundle: false }),
+    onMachines('packages', { name: 'service', seconds: 650, when: SERVICE_FILES }),
+    onMachines('moves', { seconds: 240, when: ['deploy/debian/'] }),
+    onMachines('operation', { seconds: 360 }),
+    onMachines('failures', { seconds: 300, when: ['packages/docs/recovery.md'] }),
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
     soak('zones', { seconds: 120, needs: ['debian'] }),
@@ -194,6 +197,11 @@ function soakSteps(): JobStep[] {
 
 function slowTests(name: string, args: string, details: Details): JobStep {
   return { name, command: ['npm', 'run', 'slow-tests', '--', ...args.split(' ')], cores: 2, ...details }
+}
+
+/** One group of test/service/parts.ts. */
+function onMachines(group: string, details: Details): JobStep {
+  return soak(`service ${group}`, { name: `service-${group}`, needs: ['debian'], usesPackageBundle: false, ...details })
 }
 
 function soak(run: string, details: Details): JobStep {

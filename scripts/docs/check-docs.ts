@@ -2,8 +2,9 @@
 // keys, commands, options, arguments and paths in the manual exist.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { CLONE_PAGES, OPERATOR_REASONS } from '@warren/testkit/manual'
 import { type CodeBlock, type Markdown, readMarkdown, reasonNotRun } from '@warren/testkit/markdown'
 import { brokenLinks, linksOutOfManual } from './links.ts'
 import {
@@ -112,7 +113,10 @@ function checkBlock(file: string, block: CodeBlock): void {
   if (!LANGUAGES.has(block.language)) report(file, block.line - 1, [`a fence says nothing of ${block.language}`])
   if (block.language === 'ini') report(file, block.line, configProblems(block.lines))
   if (block.language !== 'sh' && block.language !== 'console') return
-  if (reasonNotRun(block) === '') report(file, block.line - 1, ['a fence gives the reason why it is not run'])
+  const reason = reasonNotRun(block)
+  const isForOperators = file !== 'README.md' && !CLONE_PAGES.includes(basename(file))
+  if (isForOperators && reason !== undefined && !OPERATOR_REASONS.includes(reason))
+    report(file, block.line - 1, ["an operator's page must run this block on the service: see scripts/docs/README.md"])
   for (const [index, line] of block.lines.entries()) {
     if (block.language === 'console' && !line.startsWith('$ ')) continue
     const commands = [...line.matchAll(CTL)].map(([, words = '']) => ctlProblem(wordsOf(words)))

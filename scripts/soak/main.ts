@@ -184,7 +184,7 @@ const RUNS: Readonly<Record<string, Run>> = {
     '[VERSION...]',
   ),
   docker: program('test/containers/docker/main.ts', 'the image in a Docker Engine; needs Debian and root', ''),
-  service: program('test/service/main.ts', "a release's files under a real systemd (Debian, root)", '[PART...]'),
+  service: program('test/service/main.ts', 'the packages and the manual under systemd (Debian, root)', '[PART...]'),
   containers: program('test/containers/main.ts', 'the files for Docker, Compose and Kubernetes', ''),
   kubernetes: program('test/containers/pods/main.ts', 'the Helm chart on a real kubelet', '[IMAGE_FILE...]'),
 }

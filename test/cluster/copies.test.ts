@@ -7,7 +7,7 @@ import { clusterStatus, freePort, freePortRange, LocalNode, startCluster, until 
 import { expect, onTestFinished, test } from 'vitest'
 
 const PAGE = readFileSync(join(import.meta.dirname, '../../packages/docs/recovery.md'), 'utf8')
-const STEPS = readMarkdown(PAGE).blocks.filter(({ remark }) => remark.includes('needs three more machines'))
+const STEPS = readMarkdown(PAGE).blocks.filter(({ remark }) => remark.startsWith('on stage-'))
 const TYPES = ['classic', 'quorum', 'stream']
 
 const idOf = (node) => JSON.parse(readFileSync(join(node.options.folder, 'node.json'), 'utf8')).id
@@ -71,7 +71,7 @@ test('DETACH-1, DETACH-3: copies are refused until they are detached, and then f
       .replaceAll('\\\n', '')
       .replaceAll('/var/lib/warren', node.options.folder)
       .replaceAll('/root/staging.cookie', staging[0].options.cookieFile)
-      .replace(/rabbit@prod-(\d)/g, (_, number) => production.node(number).name)
+      .replace(/rabbit@node-(\d)/g, (_, number) => production.node(number).name)
       .replace(
         /rabbit@stage-(\d)/g,
         (_, number) => `stage${number}@localhost:${staging[number - 1].options.clusterPort}`,

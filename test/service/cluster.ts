@@ -4,7 +4,7 @@ import { until } from '@warren/testkit/nodes'
 import { passed } from '../containers/programs.ts'
 import { Machine, type Site, WAIT_MS } from './machine.ts'
 import { example } from './manual.ts'
-import { NEXT_MARK, nextVersion } from './release.ts'
+import { NEXT_MARK, nextVersion } from './releases/release.ts'
 import { bodiesOf, consolePage, get, PASSWORD, publish, upgrade, withChannel } from './service.ts'
 
 type Three = readonly [Machine, Machine, Machine]
@@ -24,7 +24,6 @@ export async function checkCluster(site: Site): Promise<void> {
   ])
   await form([first, second, third])
   await declareQueues([first, second, third])
-  await backUp(first)
   await upgradeAll([first, second, third], next)
 
   await third.destroy()
@@ -32,10 +31,9 @@ export async function checkCluster(site: Site): Promise<void> {
   replacement.catch(() => undefined) // `replace` reports the failure.
   const machines = [first, second, await replace(first, replacement)] as const
   await replaceByDiscovery(machines)
-  await restoreDirectories(machines)
 
   for (const queue of REPLICATED) {
-    const expected = ['before the backup', ...machines.map(({ host }) => `${host} upgraded`), 'node-3 lost']
+    const expected = ['before the upgrade', ...machines.map(({ host }) => `${host} upgraded`), 'node-3 lost']
     assert.deepEqual(await bodiesOf(machines[2].address, queue), expected, queue)
   }
   passed('every replicated queue has every confirmed message')
@@ -76,22 +74,14 @@ async function form(machines: Three): Promise<void> {
 async function declareQueues([first, , third]: Three): Promise<void> {
   await first.run(`ctl set_policy two ^mirrored '{"ha-mode":"exactly","ha-params":2,"ha-sync-mode":"automatic"}'`)
   await withChannel(first.address, async (channel) => {
-    for (const queue of ['hello', ...MIRRORED]) await channel.assertQueue(queue)
+    for (const queue of MIRRORED) await channel.assertQueue(queue)
     for (const queue of QUORUM) await channel.assertQueue(queue, { arguments: { 'x-queue-type': 'quorum' } })
   })
   await withChannel(third.address, async (channel) => {
     await channel.assertQueue('unreplicated')
     await channel.bindQueue('unreplicated', 'amq.direct', 'key')
   })
-  await publish(first.address, ['hello', ...REPLICATED], 'before the backup')
-}
-
-async function backUp(machine: Machine): Promise<void> {
-  // The example's first command publishes a message, with a client that the service does not install.
-  await machine.run(example('backup.md', 'Backing up a running cluster').replace(/^node .*$/m, ''))
-  await machine.run(example('backup.md', 'Restoring'))
-  assert.deepEqual(await bodiesOf(machine.address, 'hello'), ['before the backup'])
-  passed('backup.md saves a backup in /var/backups and restores a queue from it')
+  await publish(first.address, REPLICATED, 'before the upgrade')
 }
 
 async function upgradeAll(machines: Three, version: string): Promise<void> {
@@ -109,9 +99,8 @@ async function upgradeAll(machines: Three, version: string): Promise<void> {
   passed('a newer package upgrades the code, the console and the unit, node by node')
 }
 
-/** The manual names the nodes as `npm start` does. */
 function lostMachineStep(index: number): string {
-  return example('recovery.md', 'A machine is lost', index).replaceAll('rabbit3@localhost', 'rabbit@node-3')
+  return example('recovery.md', 'A machine is lost', index)
 }
 
 /** Node 3 and its zone have been lost. */
@@ -141,15 +130,6 @@ async function replaceByDiscovery([member, , machine]: Three): Promise<void> {
   await member.run(lostMachineStep(3))
   await expectBalanced(member)
   passed('a node that finds its peers by itself is replaced without join_cluster')
-}
-
-/** The commands run on one machine after the other, as an operator would type them. */
-async function restoreDirectories(machines: Three): Promise<void> {
-  const block = (index: number): string => example('backup.md', 'Copying the data directories', index)
-  for (const index of [0, 1, 2]) for (const machine of machines) await machine.run(block(index))
-  for (const machine of machines) await machine.run(block(3))
-  assert.equal(await machines[0].run('stat --format %a /var/backups/warren.tar'), '600\n')
-  passed('backup.md stops the cluster, and restores its data directories')
 }
 
 async function awaitRunning(member: Machine, count: number): Promise<void> {

@@ -14,10 +14,16 @@ export interface Site {
   readonly npmCache: string
   readonly cgroup: string
   readonly version: string
+  /** The words of the command line, and the parts that they select. */
+  readonly names: readonly string[]
   readonly parts: readonly string[]
 }
 
-const HOSTS = ['node-1', 'node-2', 'node-3', 'single', 'balancer', 'package', 'archive', 'neighbour'] as const
+const HOSTS = [
+  ...(['node-1', 'node-2', 'node-3', 'single', 'balancer', 'package', 'archive', 'neighbour', 'upgraded'] as const),
+  // The manual's further machines.
+  ...(['stage-1', 'stage-2', 'stage-3', 'east-1', 'east-3', 'west-1', 'old-1', 'new-1', 'new-2'] as const),
+] as const
 type Host = (typeof HOSTS)[number]
 
 const BRIDGE = 'machines'
@@ -113,17 +119,22 @@ export class Machine {
 
   /** Runs a script as root in /root. Resolves with its standard output, and rejects when one of its commands fails. */
   run(script: string, variables: Readonly<Record<string, string>> = {}, input = ''): Promise<string> {
-    const enter = ['--target', this.#systemdPid, '--mount', '--pid', '--net', '--uts', '--ipc']
-    const shell = ['env', '--chdir=/root', 'bash', '--norc', '-e', '-u', '-o', 'pipefail', '-c', script]
     const options = { env: { ...ENVIRONMENT, ...this.#variables, ...variables }, timeout: WAIT_MS }
     return new Promise((resolve, reject) => {
-      const child = execFile('nsenter', [...enter, ...shell], options, (error, stdout, stderr) => {
+      const child = execFile('nsenter', this.#enter(script), options, (error, stdout, stderr) => {
         if (error === null) resolve(stdout)
         else reject(new Error(`${this.host}: ended with ${error.code ?? error.signal}:\n${script}\n${stdout}${stderr}`))
       })
       // A script that exits without reading its input is checked by its exit code.
       child.stdin?.on('error', () => undefined).end(input)
     })
+  }
+
+  /** Starts a script like `run`, as the leader of a process group. */
+  start(script: string, input: string): ChildProcess {
+    const child = spawn('nsenter', this.#enter(script), { env: { ...ENVIRONMENT, ...this.#variables }, detached: true })
+    child.stdin.on('error', () => undefined).end(input)
+    return child
   }
 
   async write(file: string, text: string): Promise<void> {
@@ -143,6 +154,12 @@ export class Machine {
     const exited = once(this.#process, 'exit')
     this.#process.kill('SIGKILL')
     await exited
+  }
+
+  /** The arguments of nsenter. */
+  #enter(script: string): readonly string[] {
+    const namespaces = ['--target', this.#systemdPid, '--mount', '--pid', '--net', '--uts', '--ipc']
+    return [...namespaces, 'env', '--chdir=/root', 'bash', '--norc', '-e', '-u', '-o', 'pipefail', '-c', script]
   }
 
   async #awaitSystemd(): Promise<void> {

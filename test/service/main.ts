@@ -1,5 +1,6 @@
-// `npm run soak -- service [PART...]`: installs a release's files with the manual's commands on Debian machines, each of
-// which has systemd as its process 1 and no Node.js. It needs root, and reaches only the package registries.
+// `npm run soak -- service [NAME...]`: installs a release's files and runs the manual's commands on Debian machines, each
+// of which has systemd as its process 1 and no Node.js. It needs root, and reaches only the package registries.
+// A name is a group or a part of parts.ts, a page such as `backup.md`, or `recovery.md#ANCHOR` for one of its sections.
 // WARREN_RELEASE_FILES names a folder with the output of `npm run package`. Otherwise the run builds the files.
 // WARREN_DEBIAN_ROOT names a folder that keeps the machines' root file system for later runs.
 import { execFileSync, spawn } from 'node:child_process'
@@ -10,9 +11,9 @@ import { join } from 'node:path'
 import { installDebianPackages } from '@warren/testkit/install'
 import { namespacesRefusal } from '@warren/testkit/network'
 import { addNodeJs, makeDebianRoot } from '../containers/debian.ts'
-import { PARTS } from './parts.ts'
-import { makeNextPackage, provideRelease } from './release.ts'
-import { makeRepository } from './repository.ts'
+import { GROUPS, partsNamed } from './parts.ts'
+import { makeNextPackage, provideRelease, provideReleasedPackages } from './releases/release.ts'
+import { makeRepository } from './releases/repository.ts'
 
 /**
  * Its arguments are the run's folder, the name of its cgroup, and the command. The command gets a network without a
@@ -27,9 +28,11 @@ wait $!; status=$?
 for attempt in 1 2 3 4 5 6 7 8 9 10; do find "$cgroup" -depth -type d -delete 2>/dev/null && break; sleep 1; done
 exit $status`
 
-const parts = process.argv.length > 2 ? [...new Set(process.argv.slice(2))] : Object.keys(PARTS)
-if (!parts.every((part) => Object.hasOwn(PARTS, part))) {
-  console.error(`Usage: npm run soak -- service [${Object.keys(PARTS).join('] [')}]`)
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(GROUPS)
+const parts = [...new Set(names.flatMap(partsNamed))]
+if (names.some((name) => partsNamed(name).length === 0)) {
+  console.error('Usage: npm run soak -- service [GROUP | PART | PAGE.md | recovery.md#ANCHOR]...')
+  for (const group of Object.keys(GROUPS)) console.error(`  ${group}: ${partsNamed(group).join(', ')}`)
   process.exit(64)
 }
 if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new Error('this run needs Debian and root')
@@ -55,6 +58,7 @@ async function run(): Promise<number> {
   mkdirSync(shared)
   const version = provideRelease(shared)
   if (parts.includes('cluster')) makeNextPackage(shared, version)
+  if (parts.includes('upgrade')) provideReleasedPackages(shared)
   if (parts.includes('single')) {
     addNodeJs(join(shared, 'node'))
     makeRepository(join(shared, 'warren.git'))
@@ -62,7 +66,7 @@ async function run(): Promise<number> {
   const npmCache = execFileSync('npm', ['config', 'get', 'cache'], { encoding: 'utf8' }).trim()
   console.log(`${(performance.now() / 1000).toFixed(0)} s to prepare Debian and the files`)
 
-  const site = { folder, debianRoot, shared, npmCache, version, parts }
+  const site = { folder, debianRoot, shared, npmCache, version, names, parts }
   const command = [process.execPath, join(import.meta.dirname, 'isolated.ts'), JSON.stringify(site)]
   const args = ['--mount', 'sh', '-c', ISOLATE, 'sh', folder, `warren-service-${process.pid}`, ...command]
   const child = spawn('unshare', args, { stdio: 'inherit' })

@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { MANUAL } from '@warren/testkit/manual'
 import { type CodeBlock, readMarkdown, reasonNotRun } from '@warren/testkit/markdown'
-import { ROOT } from '../containers/programs.ts'
 
-const MANUAL = join(ROOT, 'packages/docs')
 /** The places of the blocks that have been taken, as `page:line`. */
 const taken = new Set<string>()
 
@@ -29,6 +28,16 @@ export function example(page: string, heading: string, index = 0): string {
   assert(block !== undefined, `'${heading}' in ${page} has no block ${index}`)
   taken.add(`${page}:${block.line}`)
   return block.script
+}
+
+/** Returns the text of the first block of a section that contains `text`. */
+export function exampleWith(page: string, heading: string, text: string): string {
+  const blocks = blocksOf(readFileSync(join(MANUAL, page), 'utf8'), heading)
+  return example(
+    page,
+    heading,
+    blocks.findIndex(({ script }) => script.includes(text)),
+  )
 }
 
 /** The places of the blocks that other tests skip because they need systemd, and that this run has not taken either. */

@@ -1,3 +1,5 @@
+export * from './clone-shell.ts'
 export * from './deployed-queries.ts'
-export * from './manual-shell.ts'
+export * from './examples.ts'
 export * from './shown-output.ts'
+export * from './terminal.ts'

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { missingLine } from '../manual/index.ts'
-import { readMarkdown, reasonNotRun } from '../markdown/index.ts'
+import { readMarkdown } from '../markdown/index.ts'
 import { type LocalNode, until } from '../nodes/index.ts'
 import { WAIT_MS } from './drill-load.ts'
 
 const PAGE = join(import.meta.dirname, '../../../docs/standby-site.md')
-/** The test of the manual's examples skips the blocks with this reason, and leaves them to the drill. */
-const REASON = 'needs a second site'
+/** The drill runs the blocks whose fence names a machine of either site. */
+const ON_A_SITE = /^on (?:east|west)-/
 const PROMPT = '$ '
 /** ctl's exit code for a refusal. */
 const REFUSED = 69
@@ -26,7 +26,7 @@ export class PageOperator {
   constructor(hosts: Readonly<Record<string, string>>, log: (line: string) => void) {
     this.#hosts = hosts
     this.#log = log
-    for (const { language, lines } of this.#blocks.filter((block) => reasonNotRun(block) === REASON)) {
+    for (const { language, lines } of this.#blocks.filter(({ remark }) => ON_A_SITE.test(remark))) {
       if (language === 'console') this.#commands.set(lines[0]?.slice(PROMPT.length) ?? '', lines.slice(1))
       else for (const line of lines) this.#commands.set(line, [])
     }

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
 import { commitOf } from '@warren/testkit/stored-data'
-import { ROOT } from '../containers/programs.ts'
+import { ROOT } from '../../containers/programs.ts'
 
 /** Version 0.3.0, the last one whose service had no console and no sandbox. */
 const RELEASED_COMMIT = commitOf('0.3.0')

@@ -1,0 +1,96 @@
+// The pages for the operator of a RabbitMQ. Debian's RabbitMQ runs on one machine, and Warren on a clean one.
+import assert from 'node:assert/strict'
+import { connect } from 'amqplib'
+import { Machine, type Site } from '../machine.ts'
+import { ADD_ADMIN, bodiesOf, PASSWORD, publish } from '../service.ts'
+import { declare, expectOutput } from './expectations.ts'
+import type { Scenario, Stage } from './scenario.ts'
+import { bootWithService } from './three-nodes.ts'
+
+const MOVER_PASSWORD = 'a good password\n'
+const EVERYTHING = { vhost: '/', configure: '.*', write: '.*', read: '.*' }
+const DEFINITIONS = {
+  vhosts: [{ name: '/' }],
+  users: [
+    { name: 'admin', password: PASSWORD, tags: 'administrator' },
+    { name: 'till', password: 'the-password-of-till', tags: '' },
+  ],
+  permissions: ['admin', 'till'].map((user) => ({ user, ...EVERYTHING })),
+  queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }],
+}
+/** Each kind of file has a setting that shows in the listeners or the users. */
+const RABBITMQ_FILES = {
+  'rabbitmq.conf': 'listeners.tcp.default = 5672\nmanagement.tcp.port = 15672\nmqtt.listeners.tcp.1 = 1883\n',
+  'conf.d/10-definitions.conf': 'load_definitions = /etc/rabbitmq/definitions.json\n',
+  'conf.d/20-listeners.conf': 'listeners.tcp.local = 127.0.0.1:5673\nmqtt.listeners.tcp.1 = 127.0.0.1:1884\n',
+  'advanced.config': '[{rabbitmq_stomp, [{tcp_listeners, [{"127.0.0.1", 61614}]}]}].\n',
+  enabled_plugins: '[rabbitmq_management,rabbitmq_mqtt,rabbitmq_prometheus,rabbitmq_stomp].\n',
+  'definitions.json': JSON.stringify(DEFINITIONS),
+}
+/** Prints the sockets on which a user listens, as the kernel has them. All interfaces are `*`, in IPv4 and IPv6. */
+const listenersOf = (user: string): string =>
+  `awk -v uid="$(id -u ${user})" '$4 == "0A" && $8 == uid { sub(/^0+:/, "*:", $2); print $2 }' /proc/net/tcp* | sort -u`
+/** Only Erlang has a port mapper, on port 4369. */
+const PORT_MAPPER = /^.*:1111\n/gm
+
+/** The pages share the RabbitMQ, which takes long to install. */
+let rabbitmq: Promise<Machine> | undefined
+
+export const FROM_RABBITMQ: readonly Scenario[] = [
+  { page: 'compatibility.md', play: copyConfiguration },
+  { page: 'migration.md', play: migrate },
+]
+
+async function installRabbitmq(site: Site): Promise<Machine> {
+  const machine = await Machine.boot(site, 'old-1')
+  await machine.run(`apt-get update -qq && apt-get install -qq --no-install-recommends rabbitmq-server
+    mkdir -p /etc/rabbitmq/conf.d`)
+  for (const [name, text] of Object.entries(RABBITMQ_FILES)) await machine.write(`/etc/rabbitmq/${name}`, text)
+  await machine.run(`chown -R rabbitmq: /etc/rabbitmq && chmod -R go= /etc/rabbitmq
+    systemctl start rabbitmq-server
+    rabbitmqctl add_user late 'added after the start' && rabbitmqctl set_permissions late '.*' '.*' '.*'`)
+  return machine
+}
+
+async function copyConfiguration({ site, reader }: Stage): Promise<void> {
+  rabbitmq ??= installRabbitmq(site)
+  const [old, machine] = await Promise.all([rabbitmq, Machine.boot(site, 'new-1')])
+  reader.machines = [machine, old]
+
+  await reader.type(1)
+  await old.run('cp -p rabbitmq.tar exported.json /srv/shared/')
+  await machine.run('mv /srv/shared/{rabbitmq.tar,exported.json} .')
+  await reader.type()
+
+  const listeners = (await old.run(listenersOf('rabbitmq'))).replace(PORT_MAPPER, '')
+  assert.equal(listeners.match(/^0100007F:/gm)?.length, 3, `three listeners are bound to 127.0.0.1:\n${listeners}`)
+  assert.equal(await machine.run(listenersOf('warren')), listeners)
+  for (const list of ['list_users', 'list_permissions'])
+    assert.equal(await machine.run(`ctl ${list} -s | sort`), await old.run(`rabbitmqctl ${list} -s | sort`))
+  for (const login of ['till:the-password-of-till', 'late:added%20after%20the%20start'])
+    await (await connect(`amqp://${login}@${machine.address}`)).close()
+  await assert.rejects(machine.run('ctl authenticate_user guest guest'))
+  assert.deepEqual(await bodiesOf(machine.address, 'orders'), [])
+  await machine.destroy()
+}
+
+async function migrate({ site, reader }: Stage): Promise<void> {
+  rabbitmq ??= installRabbitmq(site)
+  const [old, machine] = await Promise.all([rabbitmq, bootWithService(site, 'new-2')])
+  reader.machines = [machine, old]
+  await machine.run(ADD_ADMIN)
+  await declare(old, 'jobs')
+  await publish(old.address, ['orders'], 'from RabbitMQ')
+  const typing = { input: MOVER_PASSWORD }
+
+  await reader.type(3, typing)
+  await expectOutput(machine, 'ctl migrate status', /Nothing is left/)
+  await reader.type(1)
+  assert.deepEqual(await bodiesOf(machine.address, 'orders'), ['from RabbitMQ'])
+
+  await reader.type(1, typing)
+  const awaitEnd = "until ctl migrate status | grep 'Nothing is left'; do sleep 1; done"
+  await reader.type(1, { replace: { '# Point the clients at RabbitMQ again, then:': awaitEnd } })
+  assert.deepEqual(await bodiesOf(old.address, 'orders'), ['from RabbitMQ'])
+  await machine.destroy()
+}
