@@ -382,7 +382,7 @@ export class MqttClient implements MqttSession, ClientContext {
   /** Replaces the parts of a session that lacked its queue, which are still unused. */
   #createParts(claimed: ClaimedSession | undefined, done: () => void): void {
     const store = claimed && new SessionStore(this.broker, this.node.notes, claimed.queue.uid, this)
-    const subscriptions = new MqttSubscriptions(this, claimed?.queue)
+    const subscriptions = new MqttSubscriptions(this, claimed && store && { ...claimed, store })
     this.#outbound = new Outbound(this, store)
     this.#subscriptions = subscriptions
     this.#queue = claimed?.queue

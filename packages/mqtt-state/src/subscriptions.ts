@@ -27,6 +27,7 @@ import {
 import { type SessionError, whenAll } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { SessionBindings } from './cluster/session-bindings.ts'
+import type { SessionStore } from './cluster/session-store.ts'
 import { groupCommand } from './cluster/shared-groups.ts'
 import type { Hub } from './delivery/hub.ts'
 import { type OfferedMessage, type Terms, termsOf } from './delivery/offered-message.ts'
@@ -59,10 +60,20 @@ const UNSUBSCRIBED: Terms = { qos: 1, retainAsPublished: false, subscriptionIds:
 
 type Done = (error: SessionError | undefined) => void
 
+interface PersistentSession {
+  readonly queue: QueueRecord
+  readonly store: SessionStore
+  /** The session existed before this connection. */
+  readonly isPresent: boolean
+}
+
 export class MqttSubscriptions {
   readonly #client: ClientContext
   /** The queue of a persistent session. */
   readonly #queue: QueueRecord | undefined
+  readonly #store: SessionStore | undefined
+  /** The queue may hold messages of a subscription that has ended (RETAINED-9). */
+  #mayHaveFormerFilters: boolean
   readonly #byFilter = new Map<string, MqttSubscription>()
   /** These two exist only for a persistent session. The index has its subscriptions that are not shared. */
   readonly #index: FilterIndex<MqttSubscription> | undefined
@@ -79,8 +90,11 @@ export class MqttSubscriptions {
   /** MQTT has no packet that ends a single subscription. */
   readonly #revoked = (error: SessionError): void => this.#client.end(error)
 
-  constructor(client: ClientContext, queue: QueueRecord | undefined) {
+  constructor(client: ClientContext, persistent: PersistentSession | undefined) {
+    const queue = persistent?.queue
     this.#client = client
+    this.#store = persistent?.store
+    this.#mayHaveFormerFilters = persistent?.isPresent === true
     this.#lease = client.session.account.lease('subscription')
     this.#queue = queue
     this.#index = queue && new FilterIndex()
@@ -146,10 +160,11 @@ export class MqttSubscriptions {
       const replayed = granted.filter((subscription) => this.#receivesRetained(subscription))
       // A message may be routed as soon as one node has applied its binding.
       const added = granted.filter(({ filter }) => !this.#byFilter.has(filter))
-      this.#beginSnapshot(added.filter((subscription) => this.#receivesRetained(subscription)))
+      const addedWithRetained = added.filter((subscription) => this.#receivesRetained(subscription))
+      this.#beginSnapshot(addedWithRetained)
       for (const subscription of added) this.#activate(subscription)
       this.#reserve(added.reduce((sum, { filter }) => sum + subscriptionBindingBytes(filter), 0))
-      this.#route(granted, (error) => {
+      const routed: Done = (error) => {
         this.#reserve(0)
         if (!this.#client.isOpen) return
         if (error === undefined) this.#subscribed(granted, replayed, () => done(outcomes))
@@ -159,7 +174,9 @@ export class MqttSubscriptions {
           const failure = this.#failure(error)
           done(outcomes.map((outcome) => (typeof outcome === 'number' ? failure : outcome)))
         }
-      })
+      }
+      if (addedWithRetained.length === 0) this.#route(granted, routed)
+      else this.#findBacklogEnd(() => this.#route(granted, routed))
     })
   }
 
@@ -176,6 +193,17 @@ export class MqttSubscriptions {
     outbound.snapshots.begin(added.map(({ filter }) => filter))
   }
 
+  /** RETAINED-9. Call it before the new filters are bound. `done` is not called if the connection ends. */
+  #findBacklogEnd(done: () => void): void {
+    const found = (lastIndex: number | undefined): void => {
+      if (lastIndex !== undefined) this.#client.outbound.snapshots?.backlogEndsAt(lastIndex)
+      done()
+    }
+    // Otherwise every queued message matches a current subscription, so RETAINED-7 and RETAINED-10 protect it.
+    if (this.#store !== undefined && this.#mayHaveFormerFilters) this.#store.write([], (_missing, last) => found(last))
+    else found(0)
+  }
+
   unsubscribe(requested: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void {
     // The binding of an imported subscription does not show which separators were dots.
     const named = requested.map((filter) => {
@@ -184,6 +212,7 @@ export class MqttSubscriptions {
     })
     const known = named.map((filters) => filters.some((filter) => this.#byFilter.has(filter)))
     const filters = named.flat()
+    for (const filter of filters) if (this.#byFilter.has(filter) && !isShared(filter)) this.#keepMessagesOf(filter)
     this.#changeBindings(filters, [], (error) => {
       const answer = (): void =>
         done(known.map((isKnown) => (isKnown ? (error === undefined ? 'removed' : 'failed') : 'notSubscribed')))
@@ -191,6 +220,13 @@ export class MqttSubscriptions {
       if (this.#hub === undefined) answer()
       else this.#hub.bindings.whenUnbound(answer)
     })
+  }
+
+  /** RETAINED-9, RETAINED-10. The subscription is about to end. */
+  #keepMessagesOf(filter: string): void {
+    this.#mayHaveFormerFilters = true
+    // An imported subscription matches by routing key, and so more topics than its filter names.
+    this.#client.outbound.snapshots?.endOverlapping(this.#bindings?.matchesByKey(filter) === true ? '#' : filter)
   }
 
   capacityReturned(): void {

@@ -1,10 +1,16 @@
 /** Faults in MQTT sessions and retained messages. */
-import type { PlantedFault } from '../planted-fault.ts'
+import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
 const SIMULATION = 'test/sim/mqtt.test.ts'
 const MERGE_SIMULATION = 'test/sim/mqtt-merge.test.ts'
+const RETAINED_RACES = 'packages/mqtt/src/retained-races.test.ts'
 
 export const MQTT_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('mqtt', 'packages/mqtt-state/src/delivery/retained-snapshots.ts', RETAINED_RACES, {
+    'a-new-filter-skips-the-backlog': ['index <= subscribe.backlogEnd', 'false', 'RETAINED-9'],
+    'an-unsubscribe-loses-a-late-message': ["overlap(levels, filter.split('/'))", 'false', 'RETAINED-10'],
+    'an-unsubscribe-repeats-a-retained-value': ["overlap(levels, filter.split('/'))", 'true', 'RETAINED-7'],
+  }),
   {
     name: 'mqtt/routes-a-repeated-publish-under-a-new-id',
     rules: ['INBOUND-2'],

@@ -13,8 +13,8 @@ import { awaitsNode, retry } from '../rules/retry.ts'
 /** The connection is not read while this many callers wait for the next write, because each PUBREL adds one. */
 const WAITING_MAX = 256
 
-/** Receives the indexes of `sent` changes whose messages are gone. */
-type Written = (missing: readonly number[]) => void
+/** Receives the indexes of `sent` changes whose messages are gone, and the queue's last index if its leader reports it. */
+type Written = (missing: readonly number[], lastIndex?: number) => void
 
 interface StoreOwner {
   readonly ownerId: string
@@ -74,7 +74,7 @@ export class SessionStore {
       isFirstAttempt = false
       this.#notes.askLeader(question, (answer) => {
         if (answer?.kind === 'written') {
-          for (const done of waiting) if (owner.isOpen) done(answer.missing)
+          for (const done of waiting) if (owner.isOpen) done(answer.missing, answer.lastIndex)
           this.#writeNext()
         } else if (answer !== undefined) owner.end({ kind: 'takenOver' })
         else if (this.#broker.metadata.metadata.queueByUid(uid) === undefined) owner.end({ kind: 'sessionDeleted' })

@@ -140,7 +140,7 @@ export class Outbound {
   offer(message: OfferedMessage, terms: Terms, origin: Origin | undefined, isRedelivered: boolean): void {
     const { content, ttlLeftMs } = message
     const snapshots = content.retain && !isRedelivered ? this.snapshots : undefined
-    if (snapshots?.skips(message, terms) === true) {
+    if (snapshots?.skips(message, terms, origin) === true) {
       this.#receiver.session.record('superseded', 'drop')
       origin?.queue.settle(origin.index, 'ack')
       return
@@ -162,7 +162,7 @@ export class Outbound {
     } else if (origin !== undefined || this.#admits(qos, content.qos)) {
       const waiting = this.#waiting.holdOffered(message, qos, retain, terms.subscriptionIds, origin, isDuplicate)
       this.#backlog.push(waiting)
-      snapshots?.held(waiting, message, terms)
+      snapshots?.held(waiting, message, terms, origin)
       this.#countBacklog(waiting, 1)
       if (isClear && this.#needsRecord(qos)) this.#sendWaiting()
     }

@@ -47,8 +47,8 @@ export interface SessionState {
 type SessionAnswer =
   | { readonly kind: 'otherOwner'; readonly generation: number }
   | { readonly kind: 'claimed'; readonly state: SessionState }
-  /** `missing` has the indexes of the `sent` changes that were not recorded (SESSION-4). */
-  | { readonly kind: 'written'; readonly missing: readonly number[] }
+  /** `missing` has the indexes of the `sent` changes that were not recorded (SESSION-4). A node before 0.7.0 omits `lastIndex`. */
+  | { readonly kind: 'written'; readonly missing: readonly number[]; readonly lastIndex?: number }
 
 export type SessionNotes = BatchedRequest<SessionQuestion, SessionAnswer>
 
@@ -82,7 +82,7 @@ export function sessionOwner(queue: NotingQueue): string | undefined {
 
 function answer(
   directory: QueueSafety,
-  queue: NotingQueue,
+  queue: NotingQueue & { readonly lastIndex: LogIndex },
   question: SessionQuestion,
   currentSplits: () => PossibleSplits,
   done: Answered<SessionAnswer>,
@@ -110,7 +110,7 @@ function answer(
     done(undefined) // SESSION-2
   } else {
     const missing = question.changes.flatMap((change) => apply(queue, change) ?? [])
-    record(`${generation} ${question.sequence}`, { kind: 'written', missing })
+    record(`${generation} ${question.sequence}`, { kind: 'written', missing, lastIndex: queue.lastIndex })
   }
 }
 
