@@ -138,6 +138,8 @@ export { KIND_STREAM, readConsumerFacts, writeConsumerFacts } from './queues/wir
 export { isAnyDelaying, publishDelayed } from './routing/delayed-publish.ts'
 export { isReplyName, REPLY_NAME_PREFIX } from './routing/reply-names.ts'
 export { isHistoryOnly, isNoneUp, type Route, RouteCache, UnopenedQueues } from './routing/route-cache.ts'
+export { AnnouncedPublish } from './schedule/announced-publish.ts'
+export { ScheduleRequests } from './schedule/schedule-requests.ts'
 export type { Mark, MarkReport, StandbySource, StandbyStore } from './standby/standby-source.ts'
 export { StandbySyncRate } from './standby/sync-rate.ts'
 export { Histogram } from './statistics/histogram.ts'

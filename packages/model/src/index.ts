@@ -94,7 +94,13 @@ export {
   headersAfterDelay,
   routedHeaders,
 } from './routing/delay/delay-headers.ts'
-export { heldMessage, releasedMessage, withoutHoldingHeaders } from './routing/delay/held-message.ts'
+export {
+  addressedQueueUids,
+  heldMessage,
+  queueUidsHeader,
+  releasedMessage,
+  withoutHoldingHeaders,
+} from './routing/delay/held-message.ts'
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
 export { isSameBinding } from './routing/graph/binding-identity.ts'
 export { routingProperties } from './routing/graph/node.ts'

@@ -19,6 +19,7 @@ import {
   PublishMeters,
   QueueDirectory,
   RouteCache,
+  ScheduleRequests,
   type SpanSink,
   Tracer,
   Turn,
@@ -118,7 +119,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
   const limits = new LimitTable(metadata)
   const refusals = new RefusalRecorder()
   const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
-  const { directory, streamGroups, streamConsumers, transactions, commits } = createQueues(
+  const { directory, streamGroups, streamConsumers, transactions, commits, schedule } = createQueues(
     options,
     turn,
     limits,
@@ -143,6 +144,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     directory,
     dispatcher: directory.dispatcher,
     committer: new Committer({ directory, metadata, timers }, limits, commits.ask, `${nodeId}.${options.incarnation}`),
+    schedule,
     turn,
     account: directory.account,
     authenticator,
@@ -178,7 +180,7 @@ function createQueues(
   limits: LimitTable,
   tracer: Tracer | undefined,
   refusals: RefusalRecorder,
-): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> &
+): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers' | 'schedule'> &
   Pick<BrokerParts, 'transactions' | 'commits'> {
   const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
   const streamGroups: StreamGroups = new StreamGroups({
@@ -217,12 +219,14 @@ function createQueues(
       answer: (queue, request, done) => commits.answer(queue, request, done),
       opened: (queue) => commits.opened(queue),
       askStaged: (target, done) => commits.askStaged(target, done),
+      askSchedule: (target, done) => schedule.askSchedule(target, done),
       parts: () => commits.parts(),
       tick: () => commits.tick(),
     },
     createStreams: streams && ((host) => new StreamDirectory(host, streams)),
   })
   const commits = new CommitServer({ directory, metadata, timers }, streamGroups)
+  const schedule = new ScheduleRequests({ metadata, timers }, directory)
   const transactions = new NodeTransactions({ ...directory.publishing, directory })
   const streamConsumers = new StreamConsumers({
     ...directory.publishing,
@@ -233,7 +237,7 @@ function createQueues(
     frameBytesMax: options.config.frameMax,
     streamOf: (record) => directory.streams.get(record),
   })
-  return { directory, streamGroups, streamConsumers, transactions, commits }
+  return { directory, streamGroups, streamConsumers, transactions, commits, schedule }
 }
 
 function sharedRoutes(

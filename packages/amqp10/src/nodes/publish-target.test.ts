@@ -257,6 +257,21 @@ test.each([
   expect(client.messages[0].annotations).toMatchObject({ 'x-exchange': '', 'x-routing-key': 'q' })
 })
 
+test('a delayed message keeps its queue from expiring, and follows a rename (EXPIRY-11, HELD-1)', async () => {
+  const queueArguments = { 'x-expires': 1_000, 'x-expires-strategy': 'when-empty' }
+  const { cluster, client } = await singleNode({ queueArguments })
+  const annotations = { 'x-opt-delivery-time': typed('timestamp', cluster.time.wallMs() + 4_000) }
+  expect(await publish(client, Q, { annotations, data: 'm' })).toEqual(['accepted 0'])
+
+  const { uid, arguments: declared } = cluster.shared.committed.queue('/', 'q')
+  await cluster.commit({ kind: 'changeQueue', uid, name: 'renamed', arguments: declared, forgets: true })
+  for (let passedMs = 0; passedMs < 4_500; passedMs += 100) await cluster.pass(100)
+
+  expect(await client.events(), "the sender's link to the old name").toEqual(['detached amqp:resource-deleted'])
+  client.flow(client.receiver('/queues/renamed'), 1)
+  expect(await client.events()).toEqual(['attached', 'message m'])
+})
+
 test.each([
   ['has a ttl of its own', 'q', { header: [true, null, 60_000] }],
   ["has an address of RabbitMQ's", Q, {}],

@@ -3,9 +3,17 @@
  * `DeadLetterWriter` decides when they are published.
  */
 
-import { ByteWriter, contentExchange, contentFrontEnd, type FieldValue, tableLookup } from '@warren/codec'
+import {
+  ByteWriter,
+  contentExchange,
+  contentFrontEnd,
+  type FieldTable,
+  type FieldValue,
+  tableLookup,
+} from '@warren/codec'
 import { assert, type ExchangeName, headRecentDeaths, type QueueName } from '@warren/kernel'
 import {
+  addressedQueueUids,
   droppedQueueName,
   isDelayQueue,
   isTransactionQueue,
@@ -73,15 +81,26 @@ export class DeadLetterBuilder {
     }
 
     this.#writer.reset()
-    const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
     // Annotating an AMQP 1.0 message may change what follows its body.
     const body = buffer === stored.buffer ? bodyCopy : undefined
     const end = body === undefined ? contentEnd : contentFrontEnd(buffer, contentStart)
-    const deadLetter = write(buffer, contentStart, end, facts, this.#writer)
+    const deadLetter = isDelayQueue(name)
+      ? writeDueMessage(buffer, contentStart, end, facts, this.#writer, (headers) => this.#currentNames(headers))
+      : writeDeadLetter(buffer, contentStart, end, facts, this.#writer)
     this.#content = body?.withFront(this.#writer.view()) ?? this.#writer.view()
 
     if (facts.exchange === undefined) return routeToDroppedQueue(deadLetter, name, keepDropped?.ms)
     return { ...deadLetter, exchange: facts.exchange }
+  }
+
+  /** HELD-1. The present names of the queues that a scheduled message waits for, with undefined for a deleted one. */
+  #currentNames(headers: FieldTable): readonly (string | undefined)[] {
+    const { uid: schedule, name, vhost } = this.#source.record
+    if (name !== SCHEDULE_QUEUE) return []
+    return addressedQueueUids(headers, schedule).map((uid) => {
+      const queue = this.#dependencies.metadata.metadata.queueByUid(uid)
+      return queue?.vhost === vhost ? queue.name : undefined
+    })
   }
 
   /** The content of the message just built. It is valid until `build`, `trim` or the release of its body copy. */

@@ -13,7 +13,14 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { ExchangeName, LogIndex, QueueName, RoutingKey } from '@warren/kernel'
-import { headersAfterDelay, type QueueRecord, releasedMessage, routedHeaders, SCHEDULE_QUEUE } from '@warren/model'
+import {
+  headersAfterDelay,
+  type QueueRecord,
+  releasedMessage,
+  routedHeaders,
+  SCHEDULE_QUEUE,
+  withoutHoldingHeaders,
+} from '@warren/model'
 import type { DeadEnding } from '@warren/queue'
 import type { LocatedMessage } from '@warren/storage'
 import type { Forwarded } from '../publishing/forwarded-message.ts'
@@ -122,23 +129,29 @@ export function writeWithDeliveryCount(
   rewriteContent(source, start, end, { headers: counted }, writer)
 }
 
-/** Writes the content from `start` to `end` of `source` as a delayed exchange releases it. */
+/**
+ * Writes the content from `start` to `end` of `source` as a delayed exchange releases it. `currentNames` returns the names
+ * that replace its first routing keys, with undefined for a key that stays.
+ */
 export function writeDueMessage(
   source: Buffer,
   start: number,
   end: number,
   { queue, hiddenKeys, isPersistent, recentDeaths }: Forwarded & Pick<DeadLetterFacts, 'queue' | 'recentDeaths'>,
   writer: ByteWriter,
+  currentNames: (stored: FieldTable) => readonly (string | undefined)[] = () => [],
 ): DeadLetter {
   const read = readContentHeaders(source, start, readAcceptedHeaders)
   const stored = read.ok ? read.value : []
   // A held message is routed by its stored address, and arrives with the one under which it was published.
   const released = queue === SCHEDULE_QUEUE ? releasedMessage(stored) : undefined
-  const headers = released?.headers ?? headersAfterDelay(stored)
+  const headers =
+    released?.headers ?? headersAfterDelay(queue === SCHEDULE_QUEUE ? withoutHoldingHeaders(stored) : stored)
   rewriteContent(source, start, end, released ?? { headers }, writer)
-  const extraKeys = [...keysOf(stored, 'CC'), ...hiddenKeys]
+  const [firstName, ...otherNames] = currentNames(stored)
+  const extraKeys = [...keysOf(stored, 'CC').map((key, at) => otherNames[at] ?? key), ...hiddenKeys]
   return {
-    routingKey: contentRoutingKey(source, start),
+    routingKey: firstName ?? contentRoutingKey(source, start),
     extraKeys,
     hiddenKeys: released?.hiddenKeys ?? hiddenKeys,
     isPersistent,

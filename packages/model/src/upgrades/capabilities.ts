@@ -52,6 +52,10 @@ interface CapabilityRow {
 
 const CAPABILITIES = {
   // 0.7.0
+  tracksDelayedMessages: {
+    flag: WARREN_0_7,
+    without: 'A scheduled message of AMQP 1.0 or STOMP does not follow a rename of its queue.',
+  },
   extendsImportedPolicies: {
     flag: WARREN_0_7,
     without: 'A change is refused if it would remove an imported policy from its classic queues.',

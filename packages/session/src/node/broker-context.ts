@@ -9,6 +9,7 @@ import type {
   PublishMeters,
   QueueDirectory,
   RouteCache,
+  ScheduleRequests,
   Tracer,
   Turn,
 } from '@warren/broker'
@@ -55,6 +56,7 @@ export interface BrokerContext {
   readonly tracer: Tracer | undefined
   readonly decompress: Decompress | undefined
   readonly committer: Committer
+  readonly schedule: ScheduleRequests
   readonly streamGroups: StreamGroups
   readonly streamConsumers: StreamConsumers
   readonly alarms: Alarms

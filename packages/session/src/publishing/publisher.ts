@@ -40,7 +40,7 @@ import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
 import { ExchangeTally } from './exchange-tally.ts'
 import { type RefusedRoute, routeError } from './message-checks.ts'
 import { interceptIncoming } from './message-interceptors.ts'
-import { hasSchedule, prepareSchedule } from './schedule.ts'
+import { announcing, hasSchedule, prepareSchedule } from './schedule.ts'
 import {
   awaitsDeliveryTime,
   examinedMessage,
@@ -349,11 +349,11 @@ export class ChannelPublisher implements Publisher {
     const isScheduled = this.#mode.isScheduling && (targets.length > 0 || mayBeRoutedLater)
     const deferred = isScheduled ? scheduled(this.#scope, message) : undefined
     const { trace, delayMs } = deferred ?? message
-    const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
+    const traced = trace === undefined ? this.#confirms : trace.before(this.#confirms)
 
     const checked = examinedMessage(this.#scope, this.#message, deferred ?? message, scan)
-    const { hiddenKeys, deliveryTimeMs: dueMs = 0 } = message
-    const held = isHeld ? heldCopy(this.#scope, checked, { targets, hiddenKeys, dueMs }) : undefined
+    const held = isHeld ? heldCopy(this.#scope, checked, { ...message, targets }) : undefined
+    const confirms = announcing(this.#scope, (held ?? deferred)?.queues, this.transaction, traced)
     if (isKeyReply) this.#reply(route.routingKey, checked)
     for (const name of message.replyNames) this.#reply(name, checked)
     this.transaction?.routed(route, message.extraKeys)

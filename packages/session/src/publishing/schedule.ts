@@ -1,6 +1,6 @@
 /** Delays messages for any exchange or queue, in the queue of the vhost's `SCHEDULE_EXCHANGE`. */
-import type { QueueHandle } from '@warren/broker'
-import { entityText, SCHEDULE_EXCHANGE, SCHEDULE_QUEUE } from '@warren/model'
+import { AnnouncedPublish, type ConfirmParts, type QueueHandle } from '@warren/broker'
+import { entityText, isExpiryLossless, type QueueRecord, SCHEDULE_EXCHANGE, SCHEDULE_QUEUE } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
@@ -35,4 +35,18 @@ export function scheduleQueue({ broker, host: { vhost } }: ChannelScope): QueueH
   const record = broker.metadata.metadata.queue(vhost, SCHEDULE_QUEUE)
   if (record === undefined) throw new Refusal({ kind: 'notFound', entity: 'queue', name: SCHEDULE_QUEUE, vhost })
   return broker.directory.get(record)
+}
+
+/** EXPIRY-12. Returns the tracker for a publish that reaches `queues` later. A transaction announces its messages at the commit. */
+export function announcing(
+  { broker }: ChannelScope,
+  queues: readonly QueueRecord[] | undefined,
+  transaction: { announceTo(queues: readonly QueueRecord[]): void } | undefined,
+  confirms: ConfirmParts | undefined,
+): ConfirmParts | undefined {
+  if (queues === undefined) return confirms
+  const expiring = queues.filter((queue) => isExpiryLossless(queue))
+  transaction?.announceTo(expiring)
+  if (expiring.length === 0 || confirms === undefined) return confirms
+  return new AnnouncedPublish(broker.schedule, expiring, confirms)
 }

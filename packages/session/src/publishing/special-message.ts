@@ -49,6 +49,8 @@ import {
   isStream,
   isTransactionQueue,
   neverTakes,
+  type QueueRecord,
+  queueUidsHeader,
   REPLY_QUEUE,
   readTransactionHeaders,
   roleOf,
@@ -108,6 +110,8 @@ interface ExaminedMessage {
 export interface HeldCopy {
   readonly message: CheckedMessage
   readonly schedule: readonly [QueueHandle]
+  /** The targets that get the message when it is due. */
+  readonly queues: readonly QueueRecord[]
   readonly delayMs: number
   /** The targets that get the message at once. */
   readonly others: readonly QueueHandle[]
@@ -258,22 +262,26 @@ export function awaitsDeliveryTime({ record: { name, settings } }: QueueHandle, 
   return settings.type === 'quorum' && !roleOf(name).isInternal && !neverTakes(settings, bodyBytes)
 }
 
-/** Copies `message` for those of its `targets` that get it at `dueMs`. */
+/** Copies `message` for those of its `targets` that get it at its delivery time. */
 export function heldCopy(
   scope: ChannelScope,
   { source, contentStart: start, contentEnd: end, isPersistent, bodyBytes, priority }: CheckedMessage,
-  { targets, hiddenKeys, dueMs }: Pick<ExaminedMessage, 'targets' | 'hiddenKeys'> & { readonly dueMs: number },
+  { targets, hiddenKeys, deliveryTimeMs: dueMs = 0 }: ExaminedMessage,
 ): HeldCopy {
   const address = { exchange: contentExchange(source, start), routingKey: contentRoutingKey(source, start) }
-  const queues = targets.filter((target) => awaitsDeliveryTime(target, bodyBytes)).map(({ record }) => record.name)
-  const held = heldMessage({ ...address, headers: headersOf(source, start), hiddenKeys }, queues, dueMs)
-  const writer = rewritten(source, start, end, held)
+  const queues = targets.filter((target) => awaitsDeliveryTime(target, bodyBytes)).map(({ record }) => record)
+  const names = queues.map(({ name }) => name)
+  const held = heldMessage({ ...address, headers: headersOf(source, start), hiddenKeys }, names, dueMs)
+  const schedule = scheduleQueue(scope)
+  const headers = [...held.headers, queueUidsHeader(schedule.record.uid, queues)] // An older node removes it too.
+  const writer = rewritten(source, start, end, { ...held, headers })
 
   const message = new MessageRef()
   message.begin(writer.buffer, 0, writer.length, isPersistent, bodyBytes, priority, NO_TTL)
   return {
     message: message as CheckedMessage,
-    schedule: [scheduleQueue(scope)],
+    schedule: [schedule],
+    queues,
     delayMs: scope.broker.dispatcher.delayFor(held.headers),
     others: targets.filter((target) => !awaitsDeliveryTime(target, bodyBytes)),
   }
@@ -310,17 +318,29 @@ export function publisherTags({ host, broker }: ChannelScope): readonly string[]
   return (host.principal.permissions === undefined ? broker.metadata.metadata.user(host.user) : host.principal)?.tags
 }
 
-/** Replaces the targets of a routable message with the queue that holds it until the time in `x-deliver-at`. */
-export function scheduled(scope: ChannelScope, message: ExaminedMessage): ExaminedMessage {
+/**
+ * Replaces the targets of a routable message with the queue that holds it until the time in `x-deliver-at`.
+ * `queues` are the targets that the message names. They are unknown unless it is for the default exchange.
+ */
+export function scheduled(scope: ChannelScope, message: ExaminedMessage): ExaminedMessage & Pick<HeldCopy, 'queues'> {
+  const { metadata } = scope.broker.metadata
+  const schedule = scheduleQueue(scope)
+  const isDirect = contentExchange(message.source, message.start) === ''
+  const queues = isDirect ? message.targets.map(({ record }) => record) : []
+  const routingKey = contentRoutingKey(message.source, message.start)
+  const named = queues.find(({ name, former }) => [name, ...(former?.names ?? [])].some((each) => each === routingKey))
+  // HELD-1. An older node would pass the header on to consumers.
+  const hasUid = named !== undefined && hasCapability(metadata.featureFlags, 'tracksDelayedMessages')
+
   const given = message.changes?.headers ?? headersOf(message.source, message.start)
-  const headers = withoutHoldingHeaders(given)
-  const changes = headers.length === given.length ? message.changes : { ...message.changes, headers }
+  const headers = [...withoutHoldingHeaders(given), ...(hasUid ? [queueUidsHeader(schedule.record.uid, [named])] : [])]
+  const changes = !hasUid && headers.length === given.length ? message.changes : { ...message.changes, headers }
   // `x-delay` would take precedence, although it is meant for a delayed-message exchange.
   const delayMs = checkedDelay(
     scope,
     headers.filter(({ name }) => name !== 'x-delay'),
   )
-  return { ...message, changes, targets: [scheduleQueue(scope)], delayMs, deliveryTimeMs: undefined }
+  return { ...message, changes, targets: [schedule], queues, delayMs, deliveryTimeMs: undefined }
 }
 
 /** The queues that a delayed message would reach if it were due now. Their sampling rates decide whether it is traced. */

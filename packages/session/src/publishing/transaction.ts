@@ -77,6 +77,8 @@ export class Transaction {
   readonly #lease: Lease
   /** Exists during a commit. It takes over from `#lease` if the channel closes, because the commit continues. */
   #commitLease: Lease | undefined = undefined
+  /** EXPIRY-12. The queues with lossless expiry for which the commit schedules a message. */
+  #awaiting: Map<QueueUid, QueueRecord> | undefined = undefined
   #isRefused = false
   /** A cumulative acknowledgement or rejection may have been meant for a delivery that has timed out. */
   #mayCoverRevoked = false
@@ -143,6 +145,14 @@ export class Transaction {
     if (!isHeldOnly || this.#replyNames !== undefined) this.publish(held.others, false, message, delayMs)
     this.#route = route
     this.publish(held.schedule, isMandatory && isHeldOnly, held.message, held.delayMs)
+  }
+
+  /** EXPIRY-12. The next publish reaches these queues through the schedule. */
+  announceTo(queues: readonly QueueRecord[]): void {
+    for (const queue of queues) {
+      this.#awaiting ??= new Map()
+      this.#awaiting.set(queue.uid, queue)
+    }
   }
 
   /** Charges the outcomes that a protocol holds until the commit. They are never refused, like settlements. */
@@ -251,7 +261,7 @@ export class Transaction {
     const predictedLimit = this.#predictedLimit(publishes)
     scope.begin()
     this.#deliveries.isCommitting = true
-    scope.broker.committer.commit({ publishes, removals, groups, client: scope }, (outcome) => {
+    this.#commitAndAnnounce({ publishes, removals, groups, client: scope }, (outcome) => {
       this.#deliveries.isCommitting = false
       for (const end of announcements) end()
       if (outcome.kind === 'committed') this.#sendReplies(pinned)
@@ -264,6 +274,29 @@ export class Transaction {
         done()
       })
     })
+  }
+
+  /** EXPIRY-12. The schedule would accept a message for a queue that has expired since the publish, so the commit fails. */
+  #commitAndAnnounce(commit: Commit, done: (outcome: CommitOutcome) => void): void {
+    const { committer, schedule, metadata } = this.#scope.broker
+    if (this.#awaiting === undefined) {
+      committer.commit(commit, done)
+      return
+    }
+
+    const queues = [...this.#awaiting.values()]
+    const deleted = queues.find(({ uid }) => metadata.metadata.queueByUid(uid) === undefined)
+    if (deleted !== undefined) {
+      done({ kind: 'rolledBack', reason: `queue '${deleted.name}' has expired or was deleted`, cause: 'queueDeleted' })
+      return
+    }
+
+    committer.commit(commit, (outcome) =>
+      schedule.announce(outcome.kind === 'committed' ? queues : [], (failure) => {
+        const reason = `queue '${failure?.queue?.name}' may expire before its delayed message arrives`
+        done(failure === undefined ? outcome : { kind: 'unknown', reason, cause: failure.cause })
+      }),
+    )
   }
 
   /** The other nodes' totals arrive late. The prediction also counts the commits that this node has sent them since. */
@@ -415,6 +448,7 @@ export class Transaction {
     this.#annotations = undefined
     this.#settledTags.clear()
     this.#settledUpTo = 0
+    this.#awaiting = undefined
     this.#isRefused = false
     this.#mayCoverRevoked = false
     this.#permissions.clear()

@@ -1,5 +1,5 @@
 /** The AMQP clients of an `ExpiryRun`. */
-import type { Method } from '@warren/codec'
+import { type Method, plainToTable } from '@warren/codec'
 import { AmqpClient, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 
@@ -42,13 +42,17 @@ export class MandatoryPublisher {
     })
   }
 
-  /** Publishes one message to each queue, unless the client has to wait. */
-  publish(queues: readonly string[]): void {
+  /** Publishes one message to each queue, unless the client has to wait. Quorum queues get it at `dueMs`. */
+  publish(queues: readonly string[], dueMs?: number): void {
     if (!this.#isReady || this.#client.isPaused) return
+    const delay = dueMs === undefined ? {} : { headers: plainToTable({ 'x-opt-delivery-time': dueMs }) }
     for (const routingKey of queues) {
       this.#sequence += 1
       this.#unanswered.add(this.#sequence)
-      const content = { properties: { deliveryMode: 2 }, body: Buffer.from(`${this.#name}:${this.#sequence}`) }
+      const content = {
+        properties: { deliveryMode: 2, ...delay },
+        body: Buffer.from(`${this.#name}:${this.#sequence}`),
+      }
       this.#client.send(
         1,
         { kind: 'basic.publish', exchange: '', routingKey, mandatory: true, immediate: false },

@@ -2,6 +2,7 @@
  * One seed of queues with a lossless `x-expires-strategy`. Classic, mirrored and quorum queues expire and are declared
  * again all the time, while clients publish to them, leaders move and nodes fail. In some runs the dead-letter target
  * exists only after the faults. An operator policy switches half of the queues between the two strategies.
+ * Some messages have an `x-opt-delivery-time`, which may be later than the expiry of their quorum queue.
  *
  * SIM-EXPIRY-1 A mandatory message that was confirmed or committed, and not returned, is received from its queue or from
  * the dead-letter target.
@@ -22,6 +23,7 @@ const FAULT_MS = 3_000
 const RECOVERY_MS_MAX = 180_000
 const EXPIRES_MS_MAX = 300
 const PUBLISH_GAP_MS_MAX = 80
+const DELAY_MS_MAX = 2 * EXPIRES_MS_MAX
 const OPERATOR_GAP_MS_MAX = 60
 /** Longer than any period, because fetching renews the lease. */
 const DRAIN_GAP_MS = 2_000
@@ -86,7 +88,10 @@ export class ExpiryRun {
       host.repeat(PUBLISH_GAP_MS_MAX * (isTransactional ? 4 : 1), () => {
         if (!this.#isRunning) return
         if (publisher?.isClosed !== false) publisher = new MandatoryPublisher(host, this.#ledger, isTransactional)
-        publisher.publish(Array.from({ length: 1 + world.random.below(3) }, anyQueue))
+        const dueMs = world.chance(0.05)
+          ? Math.ceil(host.broker.services.clock.wallMs()) + world.random.below(DELAY_MS_MAX)
+          : undefined
+        publisher.publish(Array.from({ length: 1 + world.random.below(3) }, anyQueue), dueMs)
       })
     }
     host.repeat(DRAIN_GAP_MS / 2, () => {

@@ -490,6 +490,11 @@ export class LocalQueue {
     this.#expiry?.clientReturned()
   }
 
+  /** EXPIRY-12. A scheduled message will arrive. Returns false if the queue will not wait for it. */
+  expectMessage(): boolean {
+    return !this.isClosed && this.#expiry?.expectMessage() !== false
+  }
+
   leaseRenewed(): void {
     this.#expiry?.interrupt()
   }

@@ -91,7 +91,9 @@ interface LocalQueuesOptions {
   /** Opens the queue, if this node leads it. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly transactions?: { transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined }
-  readonly commits?: { opened(queue: CommitQueue): void; askStaged?: CheckDependencies['askStaged'] } | undefined
+  readonly commits?:
+    | ({ opened(queue: CommitQueue): void } & Partial<Pick<CheckDependencies, 'askStaged' | 'askSchedule'>>)
+    | undefined
   readonly watchRelease: StandbyProgress['watchRelease']
   /** Not called during construction. */
   readonly dormancy: () => Dormancy
@@ -318,6 +320,10 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   askStaged(target: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {
     return this.#options.commits?.askStaged?.(target, done) ?? false
+  }
+
+  askSchedule(target: QueueRecord, done: (isAwaited: boolean) => void): boolean {
+    return this.#options.commits?.askSchedule?.(target, done) ?? false
   }
 
   renew({ uid, settings }: QueueRecord): void {

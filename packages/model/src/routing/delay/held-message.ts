@@ -1,14 +1,21 @@
 /**
  * A message that waits in `SCHEDULE_QUEUE` for queues that were chosen when it was published (decision 0086). It is
  * addressed to those queues through the default exchange, and headers keep its own address until it is due.
+ *
+ * HELD-1 A message that waits for a queue follows it through a rename, even if the old name is forgotten or reused. Only
+ * if that queue has been deleted does the message go to the queue that has the name then.
  */
-import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
+import { type FieldTable, type FieldValue, fieldInteger, longstr, tableLookup } from '@warren/codec'
+import type { QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '../../schema/record.ts'
 import { DELAY, DELIVER_AT } from './delay-headers.ts'
 
 const PREFIX = `${DELIVER_AT}.`
 const EXCHANGE = `${PREFIX}exchange`
 const ROUTING_KEY = `${PREFIX}routing-key`
 const HIDDEN_KEYS = `${PREFIX}hidden-keys`
+/** The uid of the schedule, and then those of the queues that the routing key and the keys of CC name, in that order. */
+const QUEUE_UIDS = `${PREFIX}queues`
 const OWN_HEADER = `${PREFIX}header.`
 /** These would change the targets or the delay, so they are renamed while the message waits. */
 const ACTIVE_HEADERS: readonly string[] = ['CC', DELAY, DELIVER_AT]
@@ -37,6 +44,22 @@ export function heldMessage(message: AddressedMessage, queues: readonly string[]
     { name: DELIVER_AT, value: { type: 'long', value: dueMs } },
   ]
   return { exchange: '', routingKey: first, headers, hiddenKeys: [] }
+}
+
+/** HELD-1. The header for a message in `schedule` whose first routing keys name `queues`. */
+export function queueUidsHeader(schedule: QueueUid, queues: readonly QueueRecord[]): FieldTable[number] {
+  const uids = [schedule, ...queues.map(({ uid }) => uid)]
+  return { name: QUEUE_UIDS, value: { type: 'array', value: uids.map((uid) => ({ type: 'long', value: uid })) } }
+}
+
+/**
+ * The queues of a `queueUidsHeader`. A message that was restored from a backup is in another schedule, and has none,
+ * because its uids may stand for other queues in this cluster.
+ */
+export function addressedQueueUids(headers: FieldTable, schedule: QueueUid): readonly QueueUid[] {
+  const header = tableLookup(headers, QUEUE_UIDS)
+  const [first, ...uids] = header?.type === 'array' ? header.value.map((uid) => Number(fieldInteger(uid))) : []
+  return first === schedule ? (uids as QueueUid[]) : [] // Only the broker sets this header.
 }
 
 /** The message as it was published. Undefined unless the headers are those of a `heldMessage`. */

@@ -1,5 +1,6 @@
 /** Finds out whether anything outside an empty queue still depends on it (EXPIRY-6 and EXPIRY-7 in lossless-expiry.ts). */
 import type { QueueRecord } from '@warren/model'
+import type { AskSchedule } from './schedule-watch.ts'
 
 /** The indexes in the vhost's commit queue, as its leader reports them for one target. */
 export interface StagedRange {
@@ -33,6 +34,7 @@ export interface CheckDependencies {
   readonly standbyProgress: StandbyProgress
   /** Returns false if the vhost has no commit queue to ask. `done` gets undefined if its leader does not answer. */
   askStaged(target: QueueRecord, done: (range: StagedRange | undefined) => void): boolean
+  readonly askSchedule: AskSchedule
 }
 
 export class DeletionCheck {

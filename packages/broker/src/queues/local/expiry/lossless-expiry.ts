@@ -19,6 +19,10 @@
  * EXPIRY-9 Such messages also become ready again when a client subscribes, gets or declares. Deliveries wait briefly for
  * the attempts that are under way, so that the order is kept.
  * EXPIRY-10 They are not sent to a retry queue, which would return them after the deletion and so drop them.
+ * EXPIRY-11 A message that waits for the queue in the vhost's schedule counts as one of its messages. The queue is neither
+ * sealed nor deleted until the schedule's leader has reported that it has none.
+ * EXPIRY-12 Such a message is confirmed only after it has been stored and then announced to the queue, which voids an
+ * earlier report. The announcement fails once the deletion has been proposed.
  *
  * Each step sets a short lease for the next one, so a use of the queue ends the expiry by renewing the lease. Nothing is
  * stored: after a restart or a failover, the period starts again, and DELETE-1 voids the earlier leader's proposal.
@@ -32,6 +36,7 @@ import { Wait, type WaitEndings } from '../../../wait.ts'
 import type { QueuePump } from '../pump/queue-pump.ts'
 import type { QueueTimes } from '../pump/queue-times.ts'
 import { type CheckDependencies, DeletionCheck } from './deletion-check.ts'
+import { ScheduleWatch } from './schedule-watch.ts'
 
 /** The most messages that wait for the dead-letter targets. The others stay available to a consumer that returns. */
 const BATCH_MESSAGES = 1_024
@@ -80,6 +85,7 @@ export class LosslessExpiry {
   readonly #dependencies: CheckDependencies
   readonly #queue: ExpiringQueue
   readonly #deletion: Deletion
+  readonly #schedule: ScheduleWatch
   readonly #times: QueueTimes
   readonly #timers: Timers
   /** EXPIRY-9. Attempts from before the client's return are under way. */
@@ -95,6 +101,7 @@ export class LosslessExpiry {
     this.#dependencies = dependencies
     this.#queue = queue
     this.#deletion = deletion
+    this.#schedule = new ScheduleWatch(dependencies)
     this.#times = dependencies.times
     this.#timers = dependencies.timers
   }
@@ -106,13 +113,20 @@ export class LosslessExpiry {
 
   /** The queue must not fall asleep, because it would forget the check. */
   get isChecking(): boolean {
-    return this.#check !== undefined
+    return this.#check !== undefined || this.#schedule.isActive
   }
 
   /** The lease has been renewed. A proposed deletion cannot be withdrawn. */
   interrupt(): void {
     this.#check = undefined
+    this.#schedule.forget()
     this.#unseal()
+  }
+
+  /** EXPIRY-12. Returns false if it is too late. The lease stays, so that publishers cannot delay the dead-lettering. */
+  expectMessage(): boolean {
+    this.interrupt()
+    return this.#phase !== 'proposed'
   }
 
   /** EXPIRY-9 */
@@ -149,10 +163,15 @@ export class LosslessExpiry {
     this.#unseal()
     if (!this.#queue.hasCommits) this.#commitSteps = 0
 
+    // EXPIRY-11. A report is not kept through a long wait, because a publish without confirms is not announced.
+    const isWaiting = step === 'awaitEmptying' || step === 'wait'
+    if (isWaiting) this.#schedule.forget()
+    const schedule = isWaiting ? 'pending' : this.#schedule.poll(record)
+    const maySeal = schedule === 'clear'
+
     switch (step) {
       case 'awaitEmptying':
-        this.#check = undefined
-        this.#times.setLease(record.uid, emptyingCheckMs(record))
+        this.#checkAgainLater()
         break
       case 'wait':
         this.#times.setLease(record.uid, WAIT_MS)
@@ -162,28 +181,37 @@ export class LosslessExpiry {
         machine.expireBacklog(BATCH_MESSAGES - machine.endings.table.size)
         this.#hasBatch = true
         pump.mark()
-        if (this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch' // EXPIRY-2
+        if (maySeal && this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch' // EXPIRY-2
         this.#times.setLease(record.uid, STEP_MS)
         break
       case 'awaitCommits':
         this.#commitSteps += 1
-        this.#phase = 'lastBatch' // EXPIRY-2
+        if (maySeal) this.#phase = 'lastBatch' // EXPIRY-2
         this.#times.setLease(record.uid, STEP_MS)
         break
       case 'delete':
-        this.#deleteAfterCheck()
+        if (schedule === 'clear') this.#deleteAfterCheck()
+        else if (schedule === 'awaited') this.#checkAgainLater()
+        else this.#times.setLease(record.uid, CHECK_STEP_MS)
         break
       default:
         assertNever(step)
     }
   }
 
+  /** The queue may fall asleep meanwhile. */
+  #checkAgainLater(): void {
+    const { record } = this.#queue
+    this.#check = undefined
+    this.#schedule.forget()
+    this.#times.setLease(record.uid, emptyingCheckMs(record))
+  }
+
   /** EXPIRY-6, EXPIRY-7. A check that a message has outdated runs to its end, so that an outage seals the queue only once. */
   #deleteAfterCheck(): void {
     const { record, machine } = this.#queue
     if (this.#dependencies.standbyProgress.isStalledFor(record)) {
-      this.#check = undefined
-      this.#times.setLease(record.uid, emptyingCheckMs(record))
+      this.#checkAgainLater()
       return
     }
 
@@ -208,6 +236,7 @@ export class LosslessExpiry {
 
   #proposeDeletion(): void {
     this.#check = undefined
+    this.#schedule.forget()
     this.#phase = 'proposed'
     const failed = (): void => {
       const { uid, settings } = this.#queue.record

@@ -83,6 +83,7 @@ export interface CommitService {
   /** The queue has opened with the notes of an earlier leader or run, and has delivered nothing yet. */
   opened(queue: CommitQueue): void
   readonly askStaged?: CheckDependencies['askStaged']
+  readonly askSchedule?: CheckDependencies['askSchedule']
   /** The prepared parts of this node's queues. */
   parts?(): readonly { readonly isPending: boolean; readonly queue: CommitQueue }[]
   /** Called every second. */
