@@ -17,6 +17,7 @@ export const LONG: readonly string[] = [
   'packages/amqp/src/channel/methods/queue-methods.test.ts',
   'packages/amqp/src/channel/order-of-effects.test.ts',
   'packages/amqp/src/channel/publishing/atomic-commit.test.ts',
+  'packages/amqp/src/channel/publishing/awaited-queues.test.ts',
   'packages/amqp/src/channel/publishing/commit-cost.test.ts',
   'packages/amqp/src/channel/publishing/delayed.test.ts',
   'packages/amqp/src/channel/publishing/group-commit.test.ts',
