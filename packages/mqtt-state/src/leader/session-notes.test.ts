@@ -23,7 +23,7 @@ test('a delayed write does not undo a later one, and a repeated write is answere
   const { ask } = await open()
   const write = (sequence, text) => ask({ kind: 'write', sequence, changes: [{ kind: 'incoming', packetId: 7, text }] })
   await ask({ kind: 'claim', generation: 0 })
-  const written = { kind: 'written', missing: [] }
+  const written = { kind: 'written', missing: [], lastIndex: expect.any(Number) }
   expect([await write(2, 'new'), await write(2, 'new'), await write(1, 'old')]).toEqual([written, written, undefined])
   expect((await ask({ kind: 'claim', generation: 1 })).state.incoming).toEqual([[7, 'new']])
 })
@@ -51,7 +51,11 @@ test('an outgoing id is recorded only for a queued message, and ids are resumed 
   await ask({ kind: 'claim', generation: 0 })
   const sent = [c, b, a, c + 9, 0].map((index, i) => ({ kind: 'sent', packetId: i + 1, index }))
   const changes = [...sent, { kind: 'received', index: b }]
-  expect(await ask({ kind: 'write', sequence: 1, changes })).toEqual({ kind: 'written', missing: [c + 9] })
+  expect(await ask({ kind: 'write', sequence: 1, changes })).toEqual({
+    kind: 'written',
+    missing: [c + 9],
+    lastIndex: c,
+  })
   expect((await ask({ kind: 'claim', generation: 1 })).state.outgoing).toEqual([
     [5, 0],
     [3, a],
