@@ -272,8 +272,8 @@ export class SegmentedLog implements StreamLog {
     return state !== undefined
   }
 
-  reader(from: ReadFrom, onReadable: () => void): StreamReader {
-    const reader = new LogReader(this.#core, from, onReadable)
+  reader(from: ReadFrom, onReadable: () => void, mayLoad?: (bytes: number) => boolean): StreamReader {
+    const reader = new LogReader(this.#core, from, onReadable, mayLoad)
     this.#core.readerOpened(reader)
     return reader
   }

@@ -403,7 +403,7 @@ test.each([
 })
 
 test('large chunks count towards the memory of readers, which stop reading ahead at its limit', async () => {
-  const store = await new TestStore().open({ cacheBytes: 0 })
+  const store = await new TestStore().open({ cacheBytes: 0, readBytes: 1_000_200 })
   const log = await store.openLog('s', { segmentBytes: 1e9 })
   for (let i = 0; i < 3; i += 1) append(log, ['x'.repeat(1_000_000)])
   await commit(log)

@@ -26,13 +26,15 @@ export function isDamage(run: Run): boolean {
 
 /**
  * Reads the valid chunks from `start` up to the position `limit`, as many as fit into `target`, or one larger chunk.
- * Returns an empty run that ends at `start` if the first chunk is invalid. Rejects if the disk cannot read.
+ * Returns an empty run that ends at `start` if the first chunk is invalid, and the same with `nextBytes` if it is larger
+ * than `chunkBytesMax`. Rejects if the disk cannot read.
  */
 export async function readValid(
   directory: LogDirectory,
   segment: StreamSegment,
   { start, limit }: { readonly start: Mark; readonly limit: number },
   target: Buffer,
+  chunkBytesMax = Number.POSITIVE_INFINITY,
 ): Promise<Run> {
   const available = Math.max(0, limit - start.position)
   const length = await directory.read(segment, target.subarray(0, available), start.position)
@@ -48,20 +50,30 @@ export async function readValid(
   const nextBytes = length - at >= CHUNK_HEADER_BYTES ? chunkBytes(target, at) : 0
   if (last >= 0) return { bytes, start, end: markAfter(target, last, start.position + last), nextBytes }
   if (nextBytes <= target.length || nextBytes > available) return { bytes, start, end: start }
+  if (nextBytes > chunkBytesMax) return { bytes, start, end: start, nextBytes }
   return readValid(directory, segment, { start, limit }, Buffer.allocUnsafeSlow(nextBytes))
 }
 
-/** Reads the chunks or the damaged range that follows `start`, which is before the segment's end. */
+/** Whether a read has stopped before its first chunk, because that is larger than the caller has allowed. */
+export function isTooLarge(run: Run): boolean {
+  return run.bytes.length === 0 && run.nextBytes !== undefined
+}
+
+/**
+ * Reads the chunks or the damaged range that follows `start`, which is before the segment's end. A caller that sets
+ * `chunkBytesMax` must ask `isTooLarge` before `isDamage`.
+ */
 export async function readRun(
   directory: LogDirectory,
   segment: StreamSegment,
   start: Mark,
   target: Buffer,
+  chunkBytesMax?: number,
 ): Promise<Run> {
   const range = { start, limit: segment.end.position }
   // After a read error the first chunk is tried alone, because the unreadable sector may lie beyond it.
-  const run = await readValid(directory, segment, range, target).catch(() => readOne(directory, segment, start))
-  if (run !== undefined && !isDamage(run)) return run
+  const run = await readValid(directory, segment, range, target, chunkBytesMax).catch(() => readOne(directory, segment, start))
+  if (run !== undefined && (!isDamage(run) || isTooLarge(run))) return run
   return { bytes: target.subarray(0, 0), start, end: await damageEnd(directory, segment, start) }
 }
 

@@ -371,3 +371,37 @@ describe('changes during a read', () => {
     expect(reader.damage).toBeUndefined()
   })
 })
+
+describe('a chunk that is larger than a read buffer', () => {
+  async function start() {
+    const stream = await TestStream.of(0, ONE_SEGMENT, { cacheBytes: 0 })
+    for (let count = 0; count < 2; count += 1) append(stream.log, ['x'.repeat(5_000)])
+    await commit(stream.log)
+    const mayLoad = vi.fn(() => true)
+    return { stream, mayLoad, reader: stream.log.reader({ offset: 0 }, () => {}, mayLoad) }
+  }
+
+  test('is loaded only with permission', async () => {
+    const { mayLoad, reader } = await start()
+    mayLoad.mockReturnValue(false)
+    expect(await drain(reader)).toEqual([])
+    expect(mayLoad.mock.lastCall[0]).toBeGreaterThan(5_000)
+
+    mayLoad.mockReturnValue(true)
+    expect(await drain(reader)).toEqual([0, 1])
+  })
+
+  test('is not read ahead, is kept only by its batch, and is freed with that', async () => {
+    const { reader } = await start()
+    let batch
+    while (batch === undefined) {
+      batch = reader.read(ALL)
+      await settled()
+    }
+    expect(reader.bufferedBytes).toBe(0)
+    expect(batch.bytes.length).toBeGreaterThan(5_000)
+
+    batch.release()
+    expect(batch.bytes.length).toBe(0)
+  })
+})

@@ -10,7 +10,7 @@ import {
 import type { LogDirectory } from '../files/log-directory.ts'
 import type { Boundary, Mark } from '../files/mark.ts'
 import type { StreamSegment } from '../files/segment.ts'
-import { isDamage, type Run, readRun } from '../files/segment-scan.ts'
+import { isDamage, isTooLarge, type Run, readRun } from '../files/segment-scan.ts'
 import type { ReadBuffers } from '../shared/read-buffers.ts'
 import type { ChunkBatch, ReadFrom, StreamDamage, StreamReader } from '../shared/stream-types.ts'
 import type { DamageList } from './damage-list.ts'
@@ -71,18 +71,30 @@ class LoadedRun {
 
 const KEEP = (): void => undefined
 
-/** Reads from the tail in memory where it can, and otherwise from disk, one run ahead of the caller. */
+/** The location of a disk read. */
+interface Cursor {
+  readonly segment: StreamSegment
+  readonly mark: Mark
+  /** The size of the chunk at the mark, if that is known to be larger than a read buffer. */
+  readonly largeBytes?: number | undefined
+}
+
+/**
+ * Reads from the tail in memory where it can, and otherwise from disk, one run ahead of the caller. A chunk that is larger
+ * than a read buffer is loaded only when the caller needs it, and is kept only by the caller.
+ */
 export class LogReader implements StreamReader {
   nextIndex: number
   damage: StreamDamage | undefined = undefined
   readonly #log: ReadableLog
   readonly #onReadable: () => void
+  readonly #mayLoad: (bytes: number) => boolean
   readonly #isReplication: boolean
   /** Chunks that end at or before this offset are skipped. It is -1 for replication. */
   #offset: number
   #runs: LoadedRun[] = []
   /** The location of the next disk read. */
-  #cursor: { readonly segment: StreamSegment; readonly mark: Mark } | undefined = undefined
+  #cursor: Cursor | undefined = undefined
   #readBytes = 0
   #nextChunkBytes = 0
   #truncations: number
@@ -92,8 +104,9 @@ export class LogReader implements StreamReader {
   #isWaiting = false
   #isClosed = false
 
-  constructor(log: ReadableLog, from: ReadFrom, onReadable: () => void) {
+  constructor(log: ReadableLog, from: ReadFrom, onReadable: () => void, mayLoad = (_bytes: number): boolean => true) {
     this.#log = log
+    this.#mayLoad = mayLoad
     this.#onReadable = onReadable
     this.#isReplication = 'index' in from
     this.nextIndex = 'index' in from ? from.index : 0
@@ -120,6 +133,8 @@ export class LogReader implements StreamReader {
     const [loaded] = this.#runs
     if (loaded !== undefined) return this.#take(loaded, limitIndex, bytesMax)
     if (this.#isWanted(log.tail.start)) {
+      const largeBytes = this.#cursor?.largeBytes
+      if (largeBytes !== undefined && !this.#mayLoad(largeBytes)) return undefined
       this.#isWaiting = true
       this.#load()
       return undefined
@@ -170,7 +185,8 @@ export class LogReader implements StreamReader {
       this.damage = this.#log.damage.report(run)
       return undefined
     }
-    const mayReadAhead = this.#runs.length === 1 && !this.#log.directory.shared.buffers.isExhausted
+    const { buffers } = this.#log.directory.shared
+    const mayReadAhead = this.#runs.length === 1 && !buffers.isExhausted && this.#cursor?.largeBytes === undefined
     if (mayReadAhead && this.#cursor !== undefined && this.#cursor.mark.index < limitIndex) this.#load()
     const { bytes } = run
     let start = loaded.at
@@ -185,7 +201,10 @@ export class LogReader implements StreamReader {
       end += chunkBytes(bytes, end)
     }
     loaded.at = end
-    return end === start ? undefined : (cut ?? loaded.batch(start, end))
+    if (end === start) return undefined
+    const batch = cut ?? loaded.batch(start, end)
+    if (end === bytes.length && loaded.bufferedBytes > buffers.fullBytes) this.#runs.shift()?.drop()
+    return batch
   }
 
   /** Returns the rest of a chunk whose first messages a head truncation has removed. */
@@ -217,26 +236,31 @@ export class LogReader implements StreamReader {
     await directory.shared.paceRead(Math.max(this.#readBytes, this.#nextChunkBytes))
     const cursor = await this.#nextLocation()
     if (cursor === undefined) return
-    const { segment, mark } = cursor
+    const { segment, mark, largeBytes } = cursor
     // The reader may have jumped to the end meanwhile. A read of nothing would report the next chunk as damaged.
     if (mark.index >= segment.end.index) return
     this.#readBytes = buffers.sizeAfter(this.#readBytes)
-    const target = buffers.take(this.#readBytes)
+    const target = buffers.take(largeBytes === undefined ? this.#readBytes : largeBytes + CHUNK_HEADER_BYTES)
     // A large chunk is read with only the next header, because the chunk after it would probably not fit.
     const isLarge = cursor === this.#cursor && this.#nextChunkBytes > target.length / 4
     const used = isLarge ? target.subarray(0, this.#nextChunkBytes + CHUNK_HEADER_BYTES) : target
-    const run = await readRun(directory, segment, mark, used)
+    const run = await readRun(directory, segment, mark, used, buffers.fullBytes)
     this.#nextChunkBytes = run.nextBytes ?? 0
     if (segment.isGone || resets !== this.#resets || this.#truncations !== directory.truncations) {
       this.#cursor = undefined
       return buffers.give(target)
     }
-    this.#cursor = { segment, mark: run.end }
-    this.#runs.push(new LoadedRun(run, target, buffers))
+
+    // The length in a damaged header can be anything, so it must at least fit the segment.
+    const nextBytes = this.#nextChunkBytes
+    const isNextLarge = nextBytes > buffers.fullBytes && nextBytes <= segment.end.position - run.end.position
+    this.#cursor = { segment, mark: run.end, largeBytes: isNextLarge ? nextBytes : undefined }
+    if (isTooLarge(run)) buffers.give(target)
+    else this.#runs.push(new LoadedRun(run, target, buffers))
   }
 
   /** Continues at the cursor, or seeks. A read-ahead never seeks, because `nextIndex` is still before its buffered run. */
-  async #nextLocation(): Promise<{ readonly segment: StreamSegment; readonly mark: Mark } | undefined> {
+  async #nextLocation(): Promise<Cursor | undefined> {
     const { directory } = this.#log
     const cursor = this.#cursor
     if (cursor !== undefined && !cursor.segment.isGone) {

@@ -35,8 +35,11 @@ export class ReadBuffers {
     return (bytes === this.fullBytes ? this.#spares.pop() : undefined) ?? Buffer.allocUnsafeSlow(bytes)
   }
 
+  /** The buffer of a large chunk is freed at once, because a few of them as garbage would fill a small node. */
   give(buffer: Buffer): void {
-    if (buffer.length === this.fullBytes && this.#spares.length < SPARE_BUFFERS_MAX) this.#spares.push(buffer)
+    const memory = buffer.buffer as ArrayBuffer // `take` has allocated it.
+    if (buffer.length > this.fullBytes) memory.transfer?.(0) // Node 20 has no `transfer`.
+    else if (buffer.length === this.fullBytes && this.#spares.length < SPARE_BUFFERS_MAX) this.#spares.push(buffer)
   }
 
   /** Frees one spare buffer, so that the memory is returned some time after a replay. */

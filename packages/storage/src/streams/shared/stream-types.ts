@@ -191,7 +191,11 @@ export interface StreamLog {
    */
   reset(base?: Buffer): Promise<boolean>
   /** `onReadable` is called when a `read` that returned undefined is worth repeating. */
-  reader(from: ReadFrom, onReadable: () => void): StreamReader
+  /**
+   * `mayLoad` is asked during `read`, before a chunk that is larger than a read buffer is loaded from disk. If it returns
+   * false, so that `read` returns undefined, no callback follows.
+   */
+  reader(from: ReadFrom, onReadable: () => void, mayLoad?: (bytes: number) => boolean): StreamReader
   /** The first offset of the first chunk written at or after `timeMs`, from `firstOffset` to `endOffset`. */
   offsetAt(timeMs: number): Promise<number>
   /** The time of the first message at or after `offset`, if there is one. */
