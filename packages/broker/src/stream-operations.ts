@@ -131,6 +131,10 @@ export interface ChunkReader {
    * compaction or unrepairable damage has removed messages. After undefined, `readable` is called when there may be more.
    */
   read(bytesMax?: number): ChunkBatch | undefined
+  /** The size of the large chunk that the last `read` has returned, or that the next one needs. Otherwise 0. */
+  readonly largeBytes: number
+  /** The user has passed on all of the last batch. Readers take turns at large chunks, and this ends the turn. */
+  finishBatch(): void
   close(): void
 }
 

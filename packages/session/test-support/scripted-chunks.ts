@@ -14,6 +14,7 @@ export function chunkOf(firstOffset: number, filterValues: readonly (string | un
 export function readerOf(batches: Buffer[]) {
   const reader = {
     nextOffset: 0,
+    largeBytes: 0,
     isClosed: false,
     releasedCount: 0,
     read() {

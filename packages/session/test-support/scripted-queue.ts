@@ -129,7 +129,13 @@ export class ScriptedQueue {
   status = (done: Done) => this.#ask('status', done)
   addConsumer = () => () => this.#note('consumer removed')
   committed = { endOffset: 0 }
-  openReader = (offset: number) => ({ nextOffset: offset, read: () => void this.#note(`read ${offset}`), close() {} })
+  openReader = (offset: number) => ({
+    nextOffset: offset,
+    largeBytes: 0,
+    finishBatch() {},
+    read: () => void this.#note(`read ${offset}`),
+    close() {},
+  })
 
   append(): boolean {
     this.#note('append')

@@ -25,6 +25,7 @@ import {
 } from '@warren/model'
 import { type QueueIdentity, salvageTarget } from '@warren/salvage'
 import type { LogVerification } from '@warren/storage'
+import { LargeReads } from './access/large-reads.ts'
 import { ProducerPool } from './access/producer-pool.ts'
 import { HostedStream, type HostingOptions, isFollower } from './hosted-stream.ts'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
@@ -83,7 +84,8 @@ export class StreamDirectory implements StreamPlugin {
     this.#node = { ...host, store, diverged, released, crc32, network, limits: this.limits }
     this.#hosting = { turns: new CatchUpTurns(), marks: this.standby, coordinator }
     this.#handleOptions = {
-      pool: new ProducerPool(),
+      pool: new ProducerPool(this.#node),
+      largeReads: new LargeReads(host.account, host.timers),
       settle,
       replicaOf: (uid) => this.#hosted.get(uid)?.replica,
     }
@@ -210,6 +212,7 @@ export class StreamDirectory implements StreamPlugin {
     released.tick()
     network.tick(nowMs)
     this.#handleOptions.pool.tick()
+    this.#handleOptions.largeReads.tick()
     this.#chargeStore(store.cacheBytes)
     for (const hosted of this.#hosted.values()) {
       hosted.tick(nowMs, stalledMs)

@@ -24,10 +24,11 @@ import type {
   StreamStatus,
 } from '@warren/broker'
 import { deletionResult, failPart, readConsumerFacts } from '@warren/broker'
-import { ByteReader, type ChunkCrc32, type TrackingEntry } from '@warren/codec'
+import { ByteReader, type ChunkCrc32, chunkEntries, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type LogIndex, type MessageRef, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStandbyOf, type QueueRecord } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
+import type { LargeReads } from './access/large-reads.ts'
 import { LeaderLink } from './access/leader-link.ts'
 import type { ProducerPool } from './access/producer-pool.ts'
 import { StreamProducer } from './access/stream-producer.ts'
@@ -43,6 +44,7 @@ const COMPACT_TIMEOUT_MS = 3_600_000
 
 export interface HandleOptions {
   readonly pool: ProducerPool
+  readonly largeReads: LargeReads
   replicaOf(uid: QueueUid): LocalReplica | undefined
   /** Receives the settlements of the deliveries that `StreamConsumers` has made. */
   readonly settle?: ((stream: Stream, index: number, outcome: SettleOutcome) => void) | undefined
@@ -71,6 +73,8 @@ export class StreamHandle implements Stream, ReaderSource {
     this.#options = options
     this.link = new LeaderLink(node, record, {
       connected: () => this.#connected(),
+      afterWrites: (send) => this.#producer.sender.after(send),
+      earliestTimeoutMs: () => this.#producer.sender.earliestTimeoutMs,
       disconnected: () => {
         for (const listener of [...this.#coordinatorLinks]) listener.disconnected()
       },
@@ -80,6 +84,9 @@ export class StreamHandle implements Stream, ReaderSource {
 
   get record(): QueueRecord {
     return this.link.record
+  }
+  get largeReads(): LargeReads {
+    return this.#options.largeReads
   }
   get isDeleted(): boolean {
     return this.#isDeleted
@@ -281,7 +288,8 @@ export class StreamHandle implements Stream, ReaderSource {
         this.#producer.seal() // A consumer's last stored offset must not be overtaken by its leaving.
         const returns = ownReturns(this.#node)
         const sender = returns > 0 && { sender: { incarnation: this.#node.incarnation, returns } }
-        if (links.has(listener)) link.send({ kind: 'toCoordinator', message, ...sender })
+        const send = (): void => link.send({ kind: 'toCoordinator', message, ...sender })
+        if (links.has(listener)) this.#producer.sender.after(send, ({ chunk }) => chunkEntries(chunk) === 0)
       },
       relay: (message) => link.relay(message),
       close: () => void links.delete(listener),

@@ -189,6 +189,8 @@ export class FakeStream implements Fake<Stream> {
     this.listeners.add(listener)
     const reader = {
       nextOffset: offset,
+      largeBytes: 0,
+      finishBatch() {},
       close: () => this.listeners.delete(listener),
       read: () => {
         if (this.isStalled) return undefined

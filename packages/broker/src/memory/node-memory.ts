@@ -70,6 +70,8 @@ export class NodeMemory {
   /** The watermark is below the size of an idle node, so freeing memory cannot end its alarm. */
   onlyBlocksPublishers = false
   hasVhostUnderPressure = false
+  /** Multiplies the fixed budgets at which clients wait. The simulator lowers it, so that small messages reach them. */
+  budgetScale = 1
   #commonBytes = 0
   readonly #timers: Pick<Timers, 'soon'>
   /** In the order of their last use, oldest first. */

@@ -33,6 +33,8 @@ import {
 } from './message-head.ts'
 
 const NO_HEAD = -1
+/** Keeps the serial a small integer. A receiver remembers one for far fewer messages than this. */
+const SERIAL_MASK = 0x3fffffff
 const NO_SOURCE = Buffer.alloc(0)
 
 /** A mandatory message goes back to its publisher when the last of its queues has missed it. */
@@ -57,6 +59,8 @@ export class MessageRef {
   mayWait = false
   /** Set with `mayWait`, for a mandatory message that reaches its queues only by waiting. */
   pendingReturn: PendingReturn | undefined = undefined
+  /** Changes whenever the object is refilled, so that a receiver can recognise a message that it gets again. */
+  serial = 0
   /** The offset of the head in `source`, or `NO_HEAD` if a new head must be written. */
   #headStart = NO_HEAD
   #flags = 0
@@ -74,6 +78,7 @@ export class MessageRef {
     priority: number,
     ttlMs: number,
   ): void {
+    this.serial = (this.serial + 1) & SERIAL_MASK
     this.source = source
     this.contentStart = contentStart
     this.contentEnd = contentEnd
@@ -89,6 +94,7 @@ export class MessageRef {
 
   /** Hot. Refers to the record from `start` to `end`, which must satisfy `isRecord`. */
   read(source: Buffer, start: number, end: number): void {
+    this.serial = (this.serial + 1) & SERIAL_MASK
     this.source = source
     this.contentStart = contentStartOf(source, start)
     this.contentEnd = end

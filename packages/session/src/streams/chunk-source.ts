@@ -70,10 +70,17 @@ export class ChunkSource {
     }
   }
 
-  /** A chunk that is sent keeps its whole batch in memory. It may read the next batch, as `next` does. */
+  /** A chunk that is sent keeps its whole batch in memory. It may read the next batch, unless that is large. */
   estimateNextBytes(): number {
-    if (this.#nextAt === this.memory.bytes.length) this.#read()
-    return this.memory.bytes.length
+    if (this.#nextAt === this.memory.bytes.length && this.#reader.largeBytes === 0) this.#read()
+    return Math.max(this.memory.bytes.length, this.#reader.largeBytes)
+  }
+
+  /** Call it after each delivery. A large chunk then counts only as output, and the next reader gets its turn. */
+  delivered(): void {
+    if (this.#reader.largeBytes === 0 || this.#nextAt < this.memory.bytes.length) return
+    this.#replace(undefined)
+    this.#reader.finishBatch()
   }
 
   /** As in `ChunkListener`. */

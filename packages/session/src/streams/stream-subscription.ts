@@ -129,6 +129,7 @@ export class OpenSubscription implements ChunkListener {
       this.#lastChunkOffset = chunkFirstOffset(buffer, at)
       const committedOffset = Math.max(this.stream.committed.chunkOffset, this.#lastChunkOffset)
       this.sink.deliver(buffer, at, committedOffset, source.memory)
+      source.delivered()
     }
   }
 

@@ -18,7 +18,12 @@ function setUp() {
     },
     forget: (id) => pending.delete(id),
   })
-  const listener = { connected: vi.fn(), disconnected: vi.fn() }
+  const listener = {
+    connected: vi.fn(),
+    disconnected: vi.fn(),
+    afterWrites: (send) => send(),
+    earliestTimeoutMs: () => 0,
+  }
   const link = new LeaderLink(node, streamRecord(), listener)
   const update = (more = {}) => link.update(streamRecord({ leader: 'b', ...more }))
   const results = []

@@ -18,8 +18,8 @@ interface Connection extends StreamAddress {
 interface OpenQuestion {
   readonly question: LeaderQuestion
   readonly done: Reply
-  readonly deadlineMs: number
-  /** Its id on the current connection. */
+  deadlineMs: number
+  /** Its id on the current connection, or 0 until it has been sent. */
   id: number
 }
 
@@ -27,7 +27,14 @@ export interface LinkListener {
   /** Called before the questions are asked again. */
   connected(): void
   disconnected(): void
+  /** Calls `send`, possibly at once, when this node's earlier writes have been sent on the current connection. */
+  afterWrites(send: () => void): void
+  /** As in `BatchSender`. */
+  earliestTimeoutMs(): number
 }
+
+/** The answers to these questions need not reflect this node's uncommitted writes. */
+const OVERTAKING: ReadonlySet<LeaderQuestion['kind']> = new Set(['fetch', 'statistics', 'status', 'timeAt'])
 
 export class LeaderLink {
   record: QueueRecord
@@ -105,6 +112,9 @@ export class LeaderLink {
 
   tick(nowMs: number): void {
     if (this.#questions.size === 0) return
+    for (const open of this.#questions) {
+      if (open.id === 0) open.deadlineMs = Math.max(open.deadlineMs, this.#listener.earliestTimeoutMs())
+    }
     this.#failWhere(({ deadlineMs }) => deadlineMs <= nowMs, { kind: this.isConnected ? 'timeout' : 'leaderDown' })
   }
 
@@ -117,10 +127,15 @@ export class LeaderLink {
   #send(open: OpenQuestion): void {
     const connection = this.#connection
     if (connection === undefined) return
-    open.id = this.#node.network.askLeader(connection.leader, connection, open.question, (result, bytes) => {
-      this.#questions.delete(open)
-      open.done(result, bytes)
-    })
+    const send = (): void => {
+      if (open.id !== 0 || this.#connection !== connection || !this.#questions.has(open)) return
+      open.id = this.#node.network.askLeader(connection.leader, connection, open.question, (result, bytes) => {
+        this.#questions.delete(open)
+        open.done(result, bytes)
+      })
+    }
+    if (OVERTAKING.has(open.question.kind)) send()
+    else this.#listener.afterWrites(send)
   }
 
   #disconnect(): void {

@@ -20,7 +20,10 @@ function messageOf(headers = {}): MessageRef {
   return message
 }
 
-function setUp(node = { ...fakeNode(), lengthLimits: { isOn: false, takes: () => false } }, pool = new ProducerPool()) {
+function setUp(
+  node = { ...fakeNode(), lengthLimits: { isOn: false, takes: () => false } },
+  pool = new ProducerPool(node),
+) {
   const sent = []
   const link = { record: streamRecord(), isConnected: true, send: (batch, chunk) => sent.push({ ...batch, chunk }) }
   const producer = new StreamProducer(node, link, pool)
@@ -279,12 +282,15 @@ describe('memory', () => {
     expect([one.producer.gate.isShut, other.producer.gate.isShut]).toEqual([true, false])
   })
 
-  test('writes are refused at 256 MiB of unanswered batches', () => {
-    for (const [bytes, takesWrites] of [
-      [256 * MIB - 1, true],
-      [256 * MIB, false],
+  test('writes are refused at 256 MiB of unanswered batches, but only without a leader (PRODUCER-7)', () => {
+    for (const [bytes, isConnected, takesWrites] of [
+      [256 * MIB - 1, false, true],
+      [256 * MIB, false, false],
+      [256 * MIB, true, true],
     ]) {
-      const { pool, producer, append, sent } = setUp()
+      const { pool, producer, append, sent, link } = setUp()
+      link.isConnected = isConnected
+      producer.check(0)
       const buffer = Buffer.allocUnsafeSlow(bytes - 256) // Its pages are never touched.
       pool.buffers.take = () => buffer
       for (const text of 'xy') append(text)

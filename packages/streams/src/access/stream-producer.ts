@@ -13,53 +13,49 @@
  * before an absence stays refused after its node has returned.
  * PRODUCER-5 A publisher learns that it is fenced (`PublisherFence`) before any confirm of a batch that was not stored.
  * PRODUCER-6 A batch whose messages all `mayWait` stays while the stream `awaitsReturn`, unless it blocks publishers.
+ * PRODUCER-7 A full window refuses no write while the stream has a leader and a majority: the gate makes publishers wait.
+ * PRODUCER-8 A large message is converted and held once for all its streams, and so is any but a tiny one while the node's
+ * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
 
-import type { ConfirmParts, Lease, PartFailure, PublisherClaimant, QueueError, StreamDone } from '@warren/broker'
+import type {
+  Account,
+  ConfirmParts,
+  Lease,
+  PartFailure,
+  PublisherClaimant,
+  QueueError,
+  StreamDone,
+} from '@warren/broker'
 import { deferPart, FlowGate, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
-import {
-  ByteWriter,
-  ChunkBuilder,
-  chunkEntries,
-  FILTER_VALUE_BYTES_MAX,
-  isSubBatch,
-  readU32,
-  readU64,
-  type TrackingEntry,
-} from '@warren/codec'
+import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { awaitsReturn, hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Batch } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
+import { BatchSender, type OutgoingBatch } from './batch-sender.ts'
 import type { LeaderLink } from './leader-link.ts'
-import type { ProducerPool } from './producer-pool.ts'
+import { type ProducerPool, type SharedMessage, sealUnassigned } from './producer-pool.ts'
 
 /** Four batches fit a chunk. */
 const BATCH_BYTES = 250_000
 /** After a turn whose batches had this size on average, each batch gets a buffer that fits a full one. */
 const BUSY_BATCH_BYTES = 65_536
-/** Publishers wait while one stream, or all together, have more unanswered bytes. It covers a slow sync at full speed. */
+/** Publishers wait while one stream has more unanswered bytes. It covers a slow sync at full speed. */
 const STREAM_WINDOW_BYTES = 16_777_216
-const NODE_WINDOW_BYTES = 67_108_864
-/** The unanswered bytes count as input. They get only a part of its share, so that a stalled stream stops nobody else. */
-const INPUT_SHARE_MAX = 0.5
-/** Writes that ignore the gate are refused beyond this. */
+/** A smaller message takes less memory than a batch of its own would. */
+const SHARED_BYTES_MIN = 1_024
+/** While the stream has no leader or no majority, writes are refused beyond this. */
 const STREAM_BYTES_MAX = 268_435_456
 /** The memory of a batch besides its chunk. */
 const BATCH_OVERHEAD_BYTES = 256
 /** The stream protocol allows 255 bytes, and a consumer group adds a prefix. */
 const TRACKING_NAME_BYTES_MAX = 1024
 
-const FILTER_HEADER = Buffer.from('x-stream-filter-value')
-/** The leader gives the entries their location and checksum. */
-const UNASSIGNED = { epoch: 0, firstIndex: 0, firstOffset: 0, timeMs: 0 }
-const NO_CHECKSUM = (): number => 0
-
-interface SentBatch {
-  readonly message: Batch
-  readonly chunk: Buffer
+interface SentBatch extends OutgoingBatch {
+  readonly shared: SharedMessage | undefined
   /** The pooled buffer that the chunk was built in, if any. */
   readonly pooled: Buffer | undefined
   readonly done: StreamDone<void> | undefined
@@ -77,10 +73,12 @@ interface Claim {
 
 export class StreamProducer {
   readonly gate = new FlowGate()
+  readonly sender: BatchSender
   readonly #node: StreamNode
   readonly #link: LeaderLink
   readonly #pool: ProducerPool
-  /** Pays for the unanswered batches. */
+  readonly #account: Account
+  /** Pays for the unanswered batches, without their shared messages. */
   readonly #lease: Lease
   readonly #builder = new ChunkBuilder()
   readonly #ids = new ByteWriter(0)
@@ -92,10 +90,15 @@ export class StreamProducer {
   #claimCount = 0
   #publisher = ''
   #pooled: Buffer | undefined = undefined
+  /** If defined, it is the open batch, and the builder is empty. */
+  #shared: SharedMessage | undefined = undefined
+  /** This stream's part of `ProducerPool.openBytes`. */
+  #openBytes = 0
   #turnBytes = 0
   /** The size of the pooled buffer for the next batch. Small batches get none. */
   #expectedBytes = 0
   #unanswered: SentBatch[] = []
+  /** Includes the shared messages. */
   #unansweredBytes = 0
   /** The number of the last sealed batch. */
   #sequence = 0
@@ -118,12 +121,20 @@ export class StreamProducer {
   constructor(node: StreamNode, link: LeaderLink, pool: ProducerPool) {
     this.#node = node
     this.#link = link
-    this.#lease = node.account.ofVhost(link.record.vhost).lease('input')
+    this.#account = node.account.ofVhost(link.record.vhost)
+    this.#lease = this.#account.lease('input')
+    this.sender = new BatchSender(link, pool.copies)
     this.#pool = pool
   }
 
   get takesWrites(): boolean {
-    return this.#state === 'accepting' && this.#unansweredBytes < STREAM_BYTES_MAX
+    if (this.#state !== 'accepting') return false
+    if (this.#stalledSinceMs === undefined) return true // PRODUCER-7
+    return this.#unansweredBytes < STREAM_BYTES_MAX * this.#account.node.budgetScale
+  }
+
+  get #openEntries(): number {
+    return this.#shared === undefined ? this.#builder.entries : 1
   }
 
   /** As in `Stream`. */
@@ -141,17 +152,21 @@ export class StreamProducer {
   /** Hot. Returns false if the message is refused. */
   publish(message: MessageRef, publisher = ''): boolean {
     const isInTransit = message.isDeadLetter || message.isCommitted
-    if (!this.#begin(publisher, message.contentEnd - message.contentStart, isInTransit)) return false
-    const { source } = message
-    const { converter } = this.#pool
-    const builder = this.#builder
-    converter.convert(source, message.contentStart, message.contentEnd, builder.beginMessage())
-    builder.endMessage()
-    if (message.mayWait) this.#waitingEntries += 1
-    const value = converter.textHeader(source, FILTER_HEADER)
-    if (value >= 0 && readU32(source, value) <= FILTER_VALUE_BYTES_MAX) {
-      builder.setFilter(source, value + 4, value + 4 + readU32(source, value))
+    const pool = this.#pool
+    const bytes = message.contentEnd - message.contentStart
+    const isShared = bytes > BATCH_BYTES || (bytes >= SHARED_BYTES_MIN && pool.isFull) // PRODUCER-8
+    if (!this.#begin(publisher, bytes, isInTransit, isShared)) return false
+
+    if (isShared) this.#shared = pool.share(message, this.#account)
+    else {
+      pool.convert(message, this.#builder)
+      this.#openBytes += bytes
+      pool.openBytes += bytes
     }
+    if (message.mayWait) this.#waitingEntries += 1
+
+    // A wide fan-out can fill the window within one turn, before any of its batches is sealed.
+    if (pool.isFull) this.gate.shut()
     return true
   }
 
@@ -195,7 +210,7 @@ export class StreamProducer {
   confirm(tracker: ConfirmParts, seqNo: number, isCumulative = false): void {
     const cause = this.#dropCause
     const answered = cause === undefined ? tracker : failing(tracker, { cause, queue: this.#link.record })
-    const sequence = this.#builder.entries > 0 ? this.#sequence + 1 : this.#lastWithEntries
+    const sequence = this.#openEntries > 0 ? this.#sequence + 1 : this.#lastWithEntries
     this.#dropCause = undefined
     if (sequence <= this.#answered) answered.partDone(seqNo)
     else if (isCumulative) this.#confirms.addCumulative(sequence, answered, seqNo)
@@ -239,14 +254,14 @@ export class StreamProducer {
 
   /** Sends the open batch. */
   seal(): void {
-    if (this.#builder.entries === 0) return
+    if (this.#openEntries === 0) return
     this.#lastWithEntries = this.#sequence + 1
     this.#send(undefined)
   }
 
   /** PRODUCER-1 */
   connected(): void {
-    for (const { message, chunk } of this.#unanswered) this.#link.send(message, chunk)
+    this.sender.restart(this.#unanswered)
   }
 
   committed(sequence: number, fenced?: readonly string[]): void {
@@ -274,6 +289,7 @@ export class StreamProducer {
   check(nowMs: number): void {
     const { record, isConnected } = this.#link
     if (this.#state === 'closed') return
+    this.sender.check()
     this.#expireClaims(nowMs)
     if (isConnected && !isBelowMinimum(record)) {
       this.#stalledSinceMs = undefined
@@ -325,20 +341,23 @@ export class StreamProducer {
   /** A leader with a full disk answers nothing, and the claimant's connection is not read meanwhile. */
   #expireClaims(nowMs: number): void {
     for (const [claim, deadlineMs] of this.#claimDeadlinesMs) {
-      if (deadlineMs > nowMs) return
+      const { earliestTimeoutMs } = this.sender
+      if (earliestTimeoutMs > deadlineMs) this.#claimDeadlinesMs.set(claim, earliestTimeoutMs)
+      if (Math.max(deadlineMs, earliestTimeoutMs) > nowMs) continue
       this.#claimDeadlinesMs.delete(claim)
       claim.claimant.claimed(fail({ kind: 'timeout' }))
     }
   }
 
   /** Hot. Makes room for an entry, and returns false if it must be dropped. */
-  #begin(publisher: string, bytes: number, isInTransit = false): boolean {
+  #begin(publisher: string, bytes: number, isInTransit = false, isShared = false): boolean {
     const builder = this.#builder
     const { lengthLimits } = this.#node
     if (this.#state !== 'accepting') return false
     if (lengthLimits.isOn && !lengthLimits.takes(this.#link.record, bytes, isInTransit)) return false
-    if (publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
-    if (builder.entries === 0) {
+    const isAlone = isShared || this.#shared !== undefined
+    if (isAlone || publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
+    if (builder.entries === 0 && !isShared) {
       this.#pooled = this.#pool.buffers.take(this.#expectedBytes)
       if (this.#pooled !== undefined) builder.useBuffer(this.#pooled)
     }
@@ -388,24 +407,42 @@ export class StreamProducer {
       ids,
       user,
     }
-    const mayWait = this.#waitingEntries > 0 && this.#waitingEntries === this.#builder.entries
+    const mayWait = this.#waitingEntries > 0 && this.#waitingEntries === this.#openEntries
     this.#waitingEntries = 0
-    const chunk = this.#builder.seal(UNASSIGNED, NO_CHECKSUM)
-    const batch = { message, chunk, pooled: this.#pooled, done, mayWait, unconfirmedEntries: this.#unconfirmedEntries }
+    const shared = this.#shared
+    const chunk = shared?.chunk ?? sealUnassigned(this.#builder)
+    const batch = {
+      message,
+      chunk,
+      shared,
+      pooled: this.#pooled,
+      done,
+      mayWait,
+      unconfirmedEntries: this.#unconfirmedEntries,
+    }
     this.#unconfirmedEntries = 0
-    this.#pooled = undefined
-    this.#turnBytes += chunk.length
+    this.#forgetOpenBatch()
+    if (shared === undefined) this.#turnBytes += chunk.length
     // One frame can make tens of thousands of small batches, which must not take a pooled buffer each.
     if (chunk.length * 4 < this.#expectedBytes) this.#expectedBytes = 0
     this.#unanswered.push(batch)
-    this.#count(memoryOf(batch))
-    this.#link.send(message, chunk)
+    this.#count(batch, 1)
+    if (this.#isOverWindow) this.gate.shut()
+    this.sender.send(batch)
+  }
+
+  #forgetOpenBatch(): void {
+    this.#pooled = undefined
+    this.#shared = undefined
+    this.#pool.openBytes -= this.#openBytes
+    this.#openBytes = 0
   }
 
   #answerAll(error: QueueError, cause: Cause, keepsWaiting = false): void {
     this.#waitingEntries = 0
     this.#builder.reset()
-    this.#pooled = undefined
+    if (this.#shared !== undefined) this.#pool.unshare(this.#shared)
+    this.#forgetOpenBatch()
     this.#ids.reset()
     const batches = this.#unanswered.filter(({ mayWait }) => !(keepsWaiting && mayWait))
     this.#unanswered = this.#unanswered.filter(({ mayWait }) => keepsWaiting && mayWait)
@@ -434,25 +471,28 @@ export class StreamProducer {
   }
 
   #release(batches: readonly SentBatch[], error: QueueError | undefined): void {
+    this.sender.answered(batches)
     for (const { done } of batches) done?.(error === undefined ? ok(undefined) : fail(error))
-    this.#count(-batches.reduce((sum, batch) => sum + memoryOf(batch), 0))
+    for (const batch of batches) {
+      this.#count(batch, -1)
+      if (batch.shared !== undefined) this.#pool.unshare(batch.shared)
+    }
+    if (this.#isOverWindow) this.gate.shut()
+    else this.gate.open()
   }
 
-  /** The gate is shut only while this stream has unanswered batches, so an answer will open it. */
-  #count(bytes: number): void {
-    this.#unansweredBytes += bytes
-    this.#pool.unansweredBytes += bytes
-    const { account } = this.#node
-    this.#lease.resize(this.#unansweredBytes)
-    const nodeWindowBytes = Math.min(NODE_WINDOW_BYTES, account.node.shares.input.limitBytes * INPUT_SHARE_MAX)
-    const limit = this.#pool.unansweredBytes > nodeWindowBytes ? 0 : STREAM_WINDOW_BYTES
-    if (this.#unansweredBytes > limit) this.gate.shut()
-    else if (bytes <= 0) this.gate.open()
+  #count({ chunk, pooled, shared }: SentBatch, sign: 1 | -1): void {
+    const chunkBytes = Math.max(chunk.length, pooled?.length ?? 0)
+    const ownBytes = (shared === undefined ? chunkBytes : 0) + BATCH_OVERHEAD_BYTES
+    this.#unansweredBytes += sign * (chunkBytes + BATCH_OVERHEAD_BYTES)
+    this.#pool.unansweredBytes += sign * ownBytes
+    this.#lease.resize(this.#lease.bytes + sign * ownBytes)
   }
-}
 
-function memoryOf({ chunk, pooled }: SentBatch): number {
-  return Math.max(chunk.length, pooled?.length ?? 0) + BATCH_OVERHEAD_BYTES
+  /** The gate is shut only while this stream has batches of its own, so an answer will open it. */
+  get #isOverWindow(): boolean {
+    return this.#unansweredBytes > (this.#pool.isFull ? 0 : STREAM_WINDOW_BYTES * this.#account.node.budgetScale)
+  }
 }
 
 /** Reports a failure in place of the confirm, so that the answers stay in order. */

@@ -2,17 +2,19 @@ import { ok } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { scriptedReplica } from '../../test-support/scripted-replica.ts'
 import { chunkOf, fakeNode, textsOf } from '../../test-support/stream-fakes.ts'
+import { LargeReads } from './large-reads.ts'
 import { StreamChunkReader } from './stream-reader.ts'
 
 const FIRST = chunkOf(0, ['w', 'x'])
 const SECOND = chunkOf(2, ['y', 'z'])
 
 function setUp(replica = undefined, offset = 0) {
-  const { account, crc32 } = fakeNode()
+  const { account, crc32, timers } = fakeNode()
   const fetches = []
   const source = {
     replica,
     crc32,
+    largeReads: new LargeReads(account, timers),
     link: { ask: (question, done) => fetches.push({ ...question, done }) },
     readableReplica: () => source.replica,
     learnCommit() {},

@@ -1,29 +1,35 @@
 /**
  * Reads a stream on any node. Each read uses the local replica if it is in sync, and otherwise fetches from the leader.
  * The reader's only lasting state is an offset, and a committed offset names the same message on every replica, so it can
- * change its source at any time, or give up its chunks and read them again.
+ * change its source at any time, or give up its chunks and read them again. It loads or fetches a large chunk only in its
+ * turn (`LargeReads`), and never ahead.
  */
 
 import type { Account, CacheHolder, ChunkListener, ChunkReader, CommitPoint } from '@warren/broker'
 import { type ChunkCrc32, chunkBytes, chunkFirstOffset, cutChunk, type EntryCursor } from '@warren/codec'
 import type { ChunkBatch } from '@warren/storage'
+import type { Fetched } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import { endOfMessages, LogCursor } from '../replica/log-cursor.ts'
+import type { LargeReader, LargeReads } from './large-reads.ts'
 import type { LeaderLink } from './leader-link.ts'
 
 /** A reader that has not read for this many ticks gives up its chunks, also those that it shares with the log's tail. */
 const IDLE_TICKS_MAX = 5
+/** The size of a read buffer. Only a chunk with a single message or sub-batch is larger. */
+const BATCH_BYTES_MAX = 1_048_576
 
 export interface ReaderSource {
   readonly link: LeaderLink
   readonly crc32: ChunkCrc32
+  readonly largeReads: LargeReads
   /** The replica to read from, if there is a suitable one. */
   readableReplica(): LocalReplica | undefined
   learnCommit(point: CommitPoint): void
   readerClosed(reader: StreamChunkReader): void
 }
 
-export class StreamChunkReader implements ChunkReader, CacheHolder {
+export class StreamChunkReader implements ChunkReader, CacheHolder, LargeReader {
   readonly #source: ReaderSource
   readonly #listener: ChunkListener
   readonly #account: Account
@@ -36,6 +42,10 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
   #hasRead = false
   /** The offsets of the unanswered fetches. After `reclaim`, the fetch ahead may wait at the leader for seconds. */
   readonly #fetching = new Set<number>()
+  /** The size of the chunk at `nextOffset`, if that is known to be large. */
+  #nextLargeBytes = 0
+  /** The size of the last batch, if that is large and the user has not finished it. */
+  #heldLargeBytes = 0
   #isWaiting = false
   #isClosed = false
 
@@ -50,8 +60,17 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
     return this.#nextOffset
   }
 
+  get largeBytes(): number {
+    return this.#heldLargeBytes || this.#nextLargeBytes
+  }
+
+  get isLoading(): boolean {
+    return this.#cursor?.isLoading ?? (this.#fetching.has(this.#nextOffset) && this.#source.link.isConnected)
+  }
+
   read(bytesMax?: number): ChunkBatch | undefined {
     if (this.#isClosed) return undefined
+    this.finishBatch()
     const offset = this.#nextOffset
     const replica = this.#source.readableReplica()
     const batch = replica === undefined ? this.#readFetched() : this.#readLocal(replica, bytesMax)
@@ -60,11 +79,22 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
       this.#forget()
       return undefined
     }
+    const { length } = batch.bytes
+    if (this.#nextLargeBytes > 0 || length > BATCH_BYTES_MAX) this.#heldLargeBytes = length
+    this.#nextLargeBytes = 0
+    if (replica === undefined) this.#fetch()
     // A fetched batch is followed by another of about its size.
-    this.#hold(this.#cursor?.bufferedBytes ?? 2 * batch.bytes.length)
+    this.#hold(this.#heldLargeBytes || (this.#cursor?.bufferedBytes ?? 2 * length))
     const isRepeated = this.#hasRead && chunkFirstOffset(batch.bytes) < offset
     this.#hasRead = true
     return isRepeated ? this.#from(offset, batch) : batch
+  }
+
+  finishBatch(): void {
+    if (this.#heldLargeBytes === 0) return
+    this.#heldLargeBytes = 0
+    this.#source.largeReads.release(this)
+    this.#hold(this.#cursor?.bufferedBytes ?? this.#fetched?.length ?? 0)
   }
 
   /** Lets a waiting user try again, because there are new messages or the source may have changed. */
@@ -78,7 +108,11 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
 
   reclaim(): void {
     this.#forget()
-    this.#nextOffset = this.#listener.releaseBatch?.() ?? this.#nextOffset
+    const { nextOffset } = this
+    this.#nextOffset = this.#listener.releaseBatch?.() ?? nextOffset
+    if (this.#nextOffset < nextOffset) this.#nextLargeBytes = this.#heldLargeBytes
+    this.#heldLargeBytes = 0
+    this.#source.largeReads.release(this)
     this.#fetched = undefined
     this.#closeCursor()
   }
@@ -93,6 +127,7 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
     this.#isClosed = true
     this.#forget()
     this.#closeCursor()
+    this.#source.largeReads.release(this)
     this.#source.readerClosed(this)
   }
 
@@ -108,30 +143,40 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
   #readLocal(replica: LocalReplica, bytesMax: number | undefined): ChunkBatch | undefined {
     this.#fetched = undefined
     if (this.#cursor?.replica !== replica) this.#closeCursor()
-    this.#cursor ??= new LogCursor(replica, this.#nextOffset, this.wake)
+    this.#cursor ??= new LogCursor(replica, this.#nextOffset, this.wake, this.#mayLoad)
     const batch = this.#cursor.read(bytesMax)
     this.#nextOffset = this.#cursor.nextOffset
     return batch
+  }
+
+  readonly #mayLoad = (bytes: number): boolean => {
+    this.#nextLargeBytes = bytes
+    return this.#source.largeReads.take(this, bytes)
   }
 
   #readFetched(): ChunkBatch | undefined {
     const bytes = this.#fetched
     this.#closeCursor()
     this.#fetched = undefined
-    if (bytes !== undefined) this.#nextOffset = endOfMessages(bytes)
-    this.#fetch()
+    if (bytes === undefined) this.#fetch()
+    else this.#nextOffset = endOfMessages(bytes)
     return bytes && { bytes, release() {} }
   }
 
   #fetch(): void {
     const offset = this.#nextOffset
     if (this.#fetching.has(offset)) return
+    if (this.#nextLargeBytes > 0 && !this.#mayLoad(this.#nextLargeBytes)) return
     this.#fetching.add(offset)
-    this.#source.link.ask<CommitPoint>({ kind: 'fetch', offset }, (result, chunks) => {
+    const bytesMax = Math.max(BATCH_BYTES_MAX, this.#nextLargeBytes)
+    this.#source.link.ask<Fetched>({ kind: 'fetch', offset, bytesMax }, (result, chunks) => {
       this.#fetching.delete(offset)
       if (!result.ok) return // The next tick wakes the reader.
       this.#source.learnCommit(result.value)
-      if (offset === this.#nextOffset && chunks !== undefined && chunks.length > 0) this.#fetched = chunks
+      if (offset === this.#nextOffset) {
+        this.#nextLargeBytes = result.value.largeBytes ?? this.#nextLargeBytes
+        if (chunks !== undefined && chunks.length > 0) this.#fetched = chunks
+      }
       this.wake()
     })
   }

@@ -5,6 +5,7 @@ import {
   ByteWriter,
   chunkBytes,
   chunkEndOffset,
+  chunkEntries,
   chunkFirstOffset,
   EntryCursor,
   readU32,
@@ -64,6 +65,8 @@ export class MessageCursor implements StreamMessage {
   #batch: ChunkBatch | undefined = undefined
   #nextChunk = 0
   #isInChunk = false
+  /** The average size of the entries in the last chunk. */
+  #entryBytes = 0
   /** The sub-batch at the entry cursor, if it is compressed. Otherwise its messages are read from the chunk. */
   #unpacked: UnpackedSubBatch | undefined = undefined
   /** The bounds of the rest of the sub-batch. */
@@ -85,6 +88,11 @@ export class MessageCursor implements StreamMessage {
     const passes = options.filters.reduce((sum, filter) => sum + filter.passes, 0)
     this.#filteredHeaderBytesMax = Math.max(FILTERED_HEADER_BYTES_MIN, Math.floor(FILTER_WORK_BYTES_MAX / passes))
     this.#reader = stream.openReader(position, listener)
+  }
+
+  /** The probable size of the next message. */
+  get nextBytes(): number {
+    return Math.max(this.#entryBytes, this.#reader.largeBytes)
   }
 
   /** After `message`, the fields describe the message until the next step. */
@@ -111,6 +119,11 @@ export class MessageCursor implements StreamMessage {
   /** Call it after each step, so that a waiting consumer does not keep a sub-batch that the node has reclaimed. */
   forgetMessage(): void {
     this.source = NO_BYTES
+    if (this.#reader.largeBytes === 0 || this.#batch === undefined || this.position < this.#reader.nextOffset) return
+
+    // A consumer may now wait for its client for any length of time, while other readers wait for their turns.
+    this.#dropBatch()
+    this.#reader.finishBatch()
   }
 
   /** Continues at `offset`. Returns false if that is outside the chunks that the cursor has. */
@@ -155,6 +168,7 @@ export class MessageCursor implements StreamMessage {
     const at = this.#nextChunk
     this.#nextChunk += chunkBytes(bytes, at)
     this.#isInChunk = chunkEndOffset(bytes, at) > this.position
+    this.#entryBytes = (this.#nextChunk - at) / (chunkEntries(bytes, at) || Number.POSITIVE_INFINITY)
     this.#entries.open(bytes, at)
     return 'skipped'
   }

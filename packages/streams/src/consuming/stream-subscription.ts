@@ -17,7 +17,7 @@ import type { CursorFilters } from './message-cursor.ts'
 export interface Feed {
   /** Checked once per turn. A feed that says no calls `wake` when that changes. */
   readonly mayDeliver: boolean
-  readonly cursor: { readonly stream: Stream; readonly position: number }
+  readonly cursor: { readonly stream: Stream; readonly position: number; readonly nextBytes: number }
   /** Delivers at most one message, and returns the work in bytes. After -1, it calls `wake` when there may be more. */
   step(): number
 }
@@ -48,6 +48,8 @@ export class StreamSubscription implements ConsumerHandle, TurnMember {
   readonly #feeds = new Set<Feed>()
   /** A drain ends when each feed has reached the end that its stream had when the drain began. */
   #drain: { readonly ends: Map<Feed, number>; readonly done: () => void } | undefined = undefined
+  /** The feed whose next message the sink is asked about. */
+  #current: Feed | undefined = undefined
   #isStopped = false
 
   constructor(options: ConsumeOptions, streamOptions: StreamConsumeOptions, turn: Turn, contents: ContentCache) {
@@ -82,6 +84,7 @@ export class StreamSubscription implements ConsumerHandle, TurnMember {
   remove(feed: Feed): void {
     this.#awake.delete(feed)
     this.#feeds.delete(feed)
+    if (this.#current === feed) this.#current = undefined
     if (this.#drain !== undefined) this.creditAvailable()
   }
 
@@ -103,6 +106,7 @@ export class StreamSubscription implements ConsumerHandle, TurnMember {
     const { sink } = this.options
     let bytesLeft = TURN_BYTES_MAX
     for (const feed of this.#awake) {
+      this.#current = feed
       let bytes = feed.mayDeliver ? 0 : -1
       while (bytes >= 0 && bytesLeft > 0 && !this.#isStopped && sink.hasCredit()) {
         bytes = feed.step()
@@ -115,6 +119,10 @@ export class StreamSubscription implements ConsumerHandle, TurnMember {
       break
     }
     if (this.#drain !== undefined) this.#checkDrain(this.#drain.ends, this.#drain.done)
+  }
+
+  estimateNextBytes(): number {
+    return this.#current?.cursor.nextBytes ?? 0
   }
 
   /** Cancels the consumer from the broker's side. */

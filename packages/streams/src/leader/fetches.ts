@@ -1,5 +1,6 @@
 /** Serves the readers of nodes without a usable replica. A fetch waits at the leader until there are messages for it. */
 import { type NodeId, ok } from '@warren/kernel'
+import type { Fetched } from '../protocol/stream-messages.ts'
 import type { Reply, StreamNetwork } from '../protocol/stream-network.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import { LogCursor } from '../replica/log-cursor.ts'
@@ -23,16 +24,26 @@ export class Fetches {
     this.#network = network
   }
 
-  /** The reply has the commit point, and chunks as its bytes. */
-  add(from: NodeId, offset: number, reply: Reply, nowMs: number): void {
+  /** The reply is `Fetched`, with chunks as its bytes. The reader's node limits the large chunks that it asks for. */
+  add(from: NodeId, offset: number, reply: Reply, nowMs: number, bytesMax = Number.POSITIVE_INFINITY): void {
+    let largeBytes: number | undefined
+    const fits = (bytes: number): boolean => {
+      if (bytes > bytesMax) largeBytes = bytes
+      return bytes <= bytesMax
+    }
     const serve = (): void => {
       if (!this.#waiting.has(fetch) || this.#network.mustWait(from, serve)) return
       const batch = fetch.cursor.read()
-      if (batch === undefined) return
-      this.#answer(fetch, batch.bytes)
-      if (!this.#network.isSelf(from)) batch.release()
+      const chunks = batch !== undefined && fits(batch.bytes.length) ? batch.bytes : undefined
+      if (chunks === undefined && largeBytes === undefined) return
+      this.#answer(fetch, chunks, largeBytes)
+      if (chunks === undefined || !this.#network.isSelf(from)) batch?.release()
     }
-    const fetch = { cursor: new LogCursor(this.#replica, offset, serve), reply, deadlineMs: nowMs + FETCH_WAIT_MS }
+    const fetch = {
+      cursor: new LogCursor(this.#replica, offset, serve, fits),
+      reply,
+      deadlineMs: nowMs + FETCH_WAIT_MS,
+    }
     this.#waiting.add(fetch)
     serve()
   }
@@ -46,9 +57,10 @@ export class Fetches {
     this.#waiting.clear()
   }
 
-  #answer(fetch: Fetch, chunks: Buffer | undefined): void {
+  #answer(fetch: Fetch, chunks: Buffer | undefined, largeBytes?: number): void {
     this.#waiting.delete(fetch)
     fetch.cursor.close()
-    fetch.reply(ok(this.#replica.committed), chunks)
+    const { committed } = this.#replica
+    fetch.reply(ok<Fetched>(largeBytes === undefined ? committed : { ...committed, largeBytes }), chunks)
   }
 }

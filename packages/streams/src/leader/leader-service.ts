@@ -124,7 +124,7 @@ export class LeaderService {
 
   #answer(from: NodeId, question: LeaderQuestion, reply: Reply): void {
     if (question.kind === 'fetch') {
-      this.#fetches.add(from, question.offset, reply, this.#node.clock.nowMs())
+      this.#fetches.add(from, question.offset, reply, this.#node.clock.nowMs(), question.bytesMax)
       return
     }
     const answered = (value: unknown): void => {

@@ -59,7 +59,20 @@ export type LeaderQuestion =
   | { readonly kind: 'endKeyWatch' }
   | { readonly kind: 'tracked'; readonly of: 'sequence' | 'offset'; readonly name: string }
   | { readonly kind: 'resolve'; readonly spec: OffsetSpec }
-  | { readonly kind: 'timeAt' | 'truncate' | 'fetch'; readonly offset: number }
+  | { readonly kind: 'timeAt' | 'truncate'; readonly offset: number }
+  | Fetch
+
+/** An older leader ignores `bytesMax`, and an older node omits it. */
+export interface Fetch {
+  readonly kind: 'fetch'
+  readonly offset: number
+  readonly bytesMax?: number
+}
+
+/** The answer to a fetch. If the next chunk is larger than the fetch has allowed, it has that size instead of chunks. */
+export interface Fetched extends CommitPoint {
+  readonly largeBytes?: number
+}
 
 /** Any node answers these, in any epoch. */
 export type NodeQuestion =

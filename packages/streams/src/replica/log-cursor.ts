@@ -6,19 +6,25 @@ import type { LocalReplica } from './local-replica.ts'
 export class LogCursor {
   readonly replica: LocalReplica
   readonly #wake: () => void
+  readonly #mayLoad: ((bytes: number) => boolean) | undefined
   #nextOffset: number
   #reader: StreamReader | undefined = undefined
   #generation = 0
 
-  /** `wake` is called when a `read` that returned undefined is worth repeating. */
-  constructor(replica: LocalReplica, offset: number, wake: () => void) {
+  /** `wake` is called when a `read` that returned undefined is worth repeating. `mayLoad` is as in `StreamLog.reader`. */
+  constructor(replica: LocalReplica, offset: number, wake: () => void, mayLoad?: (bytes: number) => boolean) {
     this.replica = replica
     this.#nextOffset = offset
     this.#wake = wake
+    this.#mayLoad = mayLoad
   }
 
   get nextOffset(): number {
     return this.#nextOffset
+  }
+
+  get isLoading(): boolean {
+    return this.#reader?.isLoading === true
   }
 
   get bufferedBytes(): number {
@@ -32,7 +38,7 @@ export class LogCursor {
     if (log === undefined) return undefined
     if (this.#generation !== replica.generation) this.close()
     this.#generation = replica.generation
-    this.#reader ??= log.reader({ offset: this.#nextOffset }, this.#wake)
+    this.#reader ??= log.reader({ offset: this.#nextOffset }, this.#wake, this.#mayLoad)
     for (;;) {
       const batch = replica.read(this.#reader, log.commitIndex, bytesMax, this.#wake)
       if (batch === undefined) return undefined

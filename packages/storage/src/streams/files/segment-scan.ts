@@ -72,7 +72,9 @@ export async function readRun(
 ): Promise<Run> {
   const range = { start, limit: segment.end.position }
   // After a read error the first chunk is tried alone, because the unreadable sector may lie beyond it.
-  const run = await readValid(directory, segment, range, target, chunkBytesMax).catch(() => readOne(directory, segment, start))
+  const run = await readValid(directory, segment, range, target, chunkBytesMax).catch(() =>
+    readOne(directory, segment, start),
+  )
   if (run !== undefined && (!isDamage(run) || isTooLarge(run))) return run
   return { bytes: target.subarray(0, 0), start, end: await damageEnd(directory, segment, start) }
 }

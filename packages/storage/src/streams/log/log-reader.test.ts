@@ -393,11 +393,12 @@ describe('a chunk that is larger than a read buffer', () => {
 
   test('is not read ahead, is kept only by its batch, and is freed with that', async () => {
     const { reader } = await start()
-    let batch
+    let batch = reader.read(ALL)
     while (batch === undefined) {
-      batch = reader.read(ALL)
       await settled()
+      batch = reader.read(ALL)
     }
+    await settled()
     expect(reader.bufferedBytes).toBe(0)
     expect(batch.bytes.length).toBeGreaterThan(5_000)
 

@@ -18,9 +18,19 @@ test.each([
   [4096, undefined],
   [4097, 8192],
   [2 ** 20, 2 ** 20],
-  [2 ** 20 + 1, undefined],
+  [2 ** 20 + 1, 2 ** 20 + 1],
 ])('a chunk of %i bytes gets a pooled buffer of size %s', (bytes, expected) => {
   expect(new ChunkBuffers().take(bytes)?.length).toBe(expected)
+})
+
+test('the buffer of a large message is freed with its last user', () => {
+  const buffers = new ChunkBuffers()
+  const chunk = buffers.take(2 ** 21)
+  const release = buffers.retain(chunk)
+  buffers.release(chunk)
+  expect(chunk.length).toBe(2 ** 21)
+  release()
+  expect([chunk.length, buffers.spareBytes]).toEqual([0, 0])
 })
 
 test('a buffer that is released twice becomes a spare once, until it is taken again', () => {

@@ -8,7 +8,8 @@ const FREED_BYTES_PER_SHRINK = 2 * 1024 * 1024
 /**
  * Buffers for building chunks. They are reused, because a new one costs a page fault per OS page, and V8 starts a full
  * collection for every few dozen megabytes of them. A buffer returns when all its users have released its chunk. One
- * that is never released is collected as usual.
+ * that is never released is collected as usual. The buffer of a large message is freed instead, because a few of them as
+ * garbage would fill a small node.
  */
 export class ChunkBuffers {
   spareBytes = 0
@@ -16,10 +17,10 @@ export class ChunkBuffers {
   readonly #spares = new Map<number, Buffer[]>()
   readonly #inUse = new WeakMap<ArrayBufferLike, { readonly buffer: Buffer; users: number }>()
 
-  /** Returns a buffer of less than twice this size, whose first user is the caller. Undefined for other sizes. */
+  /** Returns a buffer of less than twice this size, whose first user is the caller. Undefined for a small size. */
   take(bytes: number): Buffer | undefined {
-    if (bytes <= BYTES_MIN || bytes > BYTES_MAX) return undefined
-    const size = 2 ** Math.ceil(Math.log2(bytes))
+    if (bytes <= BYTES_MIN) return undefined
+    const size = bytes > BYTES_MAX ? bytes : 2 ** Math.ceil(Math.log2(bytes))
     const spare = this.#spares.get(size)?.pop()
     const buffer = spare ?? Buffer.allocUnsafeSlow(size)
     if (spare !== undefined) this.spareBytes -= size
@@ -46,7 +47,8 @@ export class ChunkBuffers {
     if (use.users > 0) return
     this.#inUse.delete(chunk.buffer)
     const { length } = use.buffer
-    if (this.spareBytes + length > SPARE_BYTES_MAX) return
+    if (length > BYTES_MAX) (chunk.buffer as ArrayBuffer).transfer?.(0) // Node 20 has no `transfer`.
+    if (length > BYTES_MAX || this.spareBytes + length > SPARE_BYTES_MAX) return
     const spares = this.#spares.get(length) ?? []
     this.#spares.set(length, spares)
     spares.push(use.buffer)

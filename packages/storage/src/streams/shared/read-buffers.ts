@@ -38,7 +38,8 @@ export class ReadBuffers {
   /** The buffer of a large chunk is freed at once, because a few of them as garbage would fill a small node. */
   give(buffer: Buffer): void {
     const memory = buffer.buffer as ArrayBuffer // `take` has allocated it.
-    if (buffer.length > this.fullBytes) memory.transfer?.(0) // Node 20 has no `transfer`.
+    if (buffer.length > this.fullBytes)
+      memory.transfer?.(0) // Node 20 has no `transfer`.
     else if (buffer.length === this.fullBytes && this.#spares.length < SPARE_BUFFERS_MAX) this.#spares.push(buffer)
   }
 

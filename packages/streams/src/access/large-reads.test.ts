@@ -1,0 +1,76 @@
+import { NodeMemory } from '@warren/broker'
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test } from 'vitest'
+import { LargeReads } from './large-reads.ts'
+
+/** The share has 100 bytes. A reader that is woken asks again, unless it has lost its credit. */
+function start() {
+  const time = new ManualTime({ soonIsTimer: true })
+  const memory = new NodeMemory(time)
+  memory.setLimit('cache', 100)
+  const reads = new LargeReads(memory.open(), time)
+  const events: string[] = []
+  const open = (name: string, bytes: number) => {
+    const reader = {
+      isLoading: false,
+      hasCredit: true,
+      wake() {
+        if (reader.hasCredit && reads.take(reader, bytes)) events.push(`${name} loads`)
+      },
+      reclaim() {
+        events.push(`${name} gives up`)
+        reads.release(reader)
+      },
+    }
+    reader.wake()
+    return reader
+  }
+  const taken = () => {
+    time.advance(1)
+    return events.splice(0)
+  }
+  return { reads, open, taken }
+}
+
+test('readers load as many chunks as fit the share, and the others follow in order (LARGEREAD-1)', () => {
+  const { reads, open, taken } = start()
+  const [a, b] = [open('a', 50), open('b', 50), open('c', 60), open('d', 10)]
+  expect(taken()).toEqual(['a loads', 'b loads'])
+  reads.release(a)
+  a.wake()
+  expect(taken(), 'nobody overtakes c').toEqual([])
+  reads.release(b)
+  expect(taken()).toEqual(['c loads', 'd loads'])
+})
+
+test('a chunk that is larger than the share is loaded alone', () => {
+  const { reads, open, taken } = start()
+  const [a] = [open('a', 1_000), open('b', 1_000)]
+  expect(taken()).toEqual(['a loads'])
+  reads.release(a)
+  expect(taken()).toEqual(['b loads'])
+})
+
+test('a reader that has lost its credit loses its turn (LARGEREAD-2)', () => {
+  const { reads, open, taken } = start()
+  const [a, b] = [open('a', 100), open('b', 100), open('c', 100)]
+  b.hasCredit = false
+  reads.release(a)
+  expect(taken()).toEqual(['a loads', 'c loads'])
+})
+
+test('a reader gives up a chunk that it does not pass on, but not while it loads or nobody waits (LARGEREAD-2)', () => {
+  const { reads, open, taken } = start()
+  const a = open('a', 100)
+  const ticks = (count: number) => {
+    for (let n = 0; n < count; n += 1) reads.tick()
+    return taken()
+  }
+  expect(ticks(10)).toEqual(['a loads'])
+  a.isLoading = true
+  open('b', 100)
+  expect(ticks(10)).toEqual([])
+  a.isLoading = false
+  expect(ticks(1)).toEqual([])
+  expect(ticks(1)).toEqual(['a gives up', 'b loads'])
+})
