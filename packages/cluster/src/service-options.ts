@@ -29,8 +29,11 @@ export interface MetadataServiceOptions {
   readonly recovery: RaftRecovery
   /** The last known members, which are dialled until the replica has caught up. Empty for a founding node. */
   readonly contacts: readonly Peer[]
-  /** In a detached copy: returns a member's new address, while the metadata has that of the original. */
-  readonly relocate?: ((peer: Peer) => Peer) | undefined
+  /**
+   * In a detached copy: returns a member's new address, while the metadata has that of the original. Returns undefined
+   * for a member that must not be dialled.
+   */
+  readonly relocate?: ((peer: Peer) => Peer | undefined) | undefined
   readonly lanes: ControlLanes
   readonly clock: Clock
   readonly timers: Timers

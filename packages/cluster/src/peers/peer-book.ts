@@ -28,7 +28,7 @@ export class PeerBook {
   readonly #self: NodeId
   /** The first node of this node's group has given it its present address. Both move at once, so no heartbeat could. */
   readonly #firstNode: Peer | undefined
-  readonly #relocate: (peer: Peer) => Peer
+  readonly #relocate: (peer: Peer) => Peer | undefined
   readonly #contacts = new Map<NodeId, Contact>()
   readonly #connected = new Set<NodeId>()
   #peers = new Map<NodeId, Peer>()
@@ -37,7 +37,12 @@ export class PeerBook {
   #addresses: ReadonlyMap<NodeId, PeerAddress> = new Map()
   #isSettled = false
 
-  constructor(self: NodeId, contacts: readonly Peer[], firstNode?: NodeName, relocate = (peer: Peer) => peer) {
+  constructor(
+    self: NodeId,
+    contacts: readonly Peer[],
+    firstNode?: NodeName,
+    relocate = (peer: Peer): Peer | undefined => peer,
+  ) {
     this.#relocate = relocate
     this.#self = self
     this.#firstNode = contacts.find(({ name }) => name === firstNode)
@@ -122,7 +127,11 @@ export class PeerBook {
     }
     if (this.#firstNode !== undefined && !this.#isSettled) wanted.set(this.#firstNode.id, this.#firstNode)
     wanted.delete(this.#self)
-    for (const [id, peer] of wanted) wanted.set(id, this.#relocate(peer))
+    for (const [id, peer] of wanted) {
+      const relocated = this.#relocate(peer)
+      if (relocated === undefined) wanted.delete(id)
+      else wanted.set(id, relocated)
+    }
     return wanted
   }
 }

@@ -41,7 +41,7 @@ import { PeerSettings } from './peer-settings.ts'
 interface PeerWatchOptions {
   readonly self: LocalMember
   readonly contacts: readonly Peer[]
-  readonly relocate?: ((peer: Peer) => Peer) | undefined
+  readonly relocate?: ((peer: Peer) => Peer | undefined) | undefined
   readonly metadata: () => Metadata
   readonly lanes: ControlLanes
   readonly clock: Clock

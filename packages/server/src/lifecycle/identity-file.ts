@@ -50,7 +50,12 @@ export interface Identity {
   /** The name before any rename, until the next start is counted. The directory may be a copy of that node's. */
   readonly renamedFrom?: NodeName | undefined
   /** Set by `detach_copy`. `names`: the old and new names of the members, until the metadata has only the new ones. */
-  readonly detached?: { readonly copyId: string; readonly names: readonly (readonly [from: string, to: string])[] }
+  readonly detached?: {
+    readonly copyId: string
+    readonly names: readonly (readonly [from: string, to: string])[]
+    /** The members that `--alone` has removed. Their addresses are those of the original cluster. */
+    readonly removed?: readonly NodeId[]
+  }
   /** The id in the headers of the message log, if the node was detached. All checksums of the log depend on it. */
   readonly messageLogId?: NodeId
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
@@ -75,7 +80,7 @@ export async function readIdentity(disk: Disk, name: NodeName): Promise<Identity
   const stored = await readAnyIdentity(disk)
   if (stored !== undefined && stored.name !== name) {
     throw new IdentityError(
-      `the data directory belongs to node ${stored.name}, not to ${name}; give --name ${stored.name} or another --data-dir (WARREN_DATA_DIR)`,
+      `the data directory belongs to node ${stored.name}, not to ${name}; give --name ${stored.name} (RABBITMQ_NODENAME) or another --data-dir (WARREN_DATA_DIR), or rename the node with "ctl rename_cluster_node ${stored.name} ${name}"`,
     )
   }
   return stored

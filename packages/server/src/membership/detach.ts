@@ -26,7 +26,7 @@ export async function applyDetach(
   const name = intent.rename.find(([from]) => from === identity?.name)?.[1] ?? nodeName
   if (name !== nodeName) return fail(`this data directory is a detached copy with a new name: use --name ${name}`)
 
-  await detachData(disk, detach, fastCrc32)
+  await detachData(disk, detach, fastCrc32, intent.isForced)
   await writeBootIntent(dataDirectory, intent)
   log.info('copied data directory detached: the node belongs to a separate cluster', { node: nodeName })
   return ok(undefined)

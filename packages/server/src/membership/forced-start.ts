@@ -6,6 +6,7 @@
 import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { addBootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
 import type { ForceRefusal } from '@warren/operations'
+import { isRemovedFromCopy } from '../lifecycle/detach/detached-copy.ts'
 import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
 import type { Identity } from '../lifecycle/identity-file.ts'
 
@@ -66,7 +67,8 @@ function needsPromotion({ isStandby, promotions = 0, knownPromotions = 0 }: Iden
   return isStandby === true || knownPromotions > promotions
 }
 
-async function runningContacts({ contacts }: Identity, probe: Probe): Promise<readonly NodeName[]> {
+async function runningContacts(identity: Identity, probe: Probe): Promise<readonly NodeName[]> {
+  const contacts = identity.contacts.filter((contact) => !isRemovedFromCopy(contact, identity.detached))
   const states = await Promise.all(
     // A node name may include a port.
     contacts.map(({ name, clusterPort }) => probe(`${name}:${clusterPort}` as NodeName)),

@@ -42,7 +42,7 @@ import {
 import type { Json } from '@warren/rpc/client'
 import { type Application, type ApplicationOptions, startApplication } from '../application/application.ts'
 import { ApplicationRunner, type Booting, type Running, type StartOptions } from '../lifecycle/application-runner.ts'
-import { completeDetach, relocated } from '../lifecycle/detach/detached-copy.ts'
+import { completeDetach, isRemovedFromCopy, relocated } from '../lifecycle/detach/detached-copy.ts'
 import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
 import { takeOwnName } from '../lifecycle/formation/own-name.ts'
 import { CopiedNode } from '../lifecycle/history/copied-node.ts'
@@ -361,7 +361,7 @@ export class NodeRuntime implements NodeControl {
       disk,
       log,
       self: localMember(identity, this.#options),
-      relocate: (peer) => relocated(peer, identity.detached),
+      relocate: (peer) => (isRemovedFromCopy(peer, identity.detached) ? undefined : relocated(peer, identity.detached)),
       control: interNode.control,
       data: interNode.data,
       onMetadata: (service) => {

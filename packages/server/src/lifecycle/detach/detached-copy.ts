@@ -6,6 +6,7 @@
  * DETACH-2 Every step replaces one file atomically and can be repeated, so the next start continues after a crash.
  * DETACH-3 No node serves before the metadata records that the links are suspended. That also holds for nodes that join
  * later, and a node that starts late does not undo `resume_links`.
+ * DETACH-4 A copy that runs alone opens no connection to the members that it removes, or to its own former address.
  */
 import type { MetadataService, Peer, ProposeOutcome } from '@warren/cluster'
 import { type Disk, GROUP_FOLDER, type Log, type NodeId, type NodeName, nodeHost, withoutPort } from '@warren/kernel'
@@ -24,7 +25,7 @@ const SMALL_FILE = /\.json$|^decisions$|^led\.queues$/
 const DOT = 0x2e
 
 /** Must be called before any log is open. Includes the additional nodes of a node group. */
-export async function detachData(disk: Disk, detached: Detached, crc32: Crc32): Promise<void> {
+export async function detachData(disk: Disk, detached: Detached, crc32: Crc32, isAlone = false): Promise<void> {
   const identity = await readAnyIdentity(disk)
   if (identity === undefined) return
   for (const name of await listGroupFolders(disk))
@@ -44,7 +45,8 @@ export async function detachData(disk: Disk, detached: Detached, crc32: Crc32): 
   const next = JSON.parse(replace(Buffer.from(JSON.stringify(identity))).toString()) as Identity // Only ids differ.
   const contacts = next.contacts.map((contact) => relocated(contact, detached))
   const messageLogId: NodeId = identity.messageLogId ?? identity.id
-  await writeIdentity(disk, { ...next, contacts, messageLogId, detached })
+  const removed = isAlone ? { removed: contacts.map(({ id }) => id) } : {}
+  await writeIdentity(disk, { ...next, contacts, messageLogId, detached: { ...detached, ...removed } })
 }
 
 /** DETACH-3. Must be called in each start, before the node serves. Rejects if the cluster is unavailable. */
@@ -71,6 +73,11 @@ export async function completeDetach(service: MetadataService, identity: Identit
   }
   if ([...service.metadata.allMembers()].some(isOutdated)) return
   await identity.keep({ ...identity.now, detached: { ...detached, names: [] } })
+}
+
+/** DETACH-4 */
+export function isRemovedFromCopy({ id }: Peer, detached: Detached | undefined): boolean {
+  return detached?.removed?.includes(id) === true
 }
 
 /** The metadata has the original's names and addresses until each member has started. */

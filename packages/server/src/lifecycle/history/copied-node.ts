@@ -43,6 +43,7 @@ interface CopiedNodeDependencies {
       readonly id: NodeId
       readonly contacts: readonly Peer[]
       readonly renamedFrom?: NodeName | undefined
+      readonly detached?: { readonly copyId: string; readonly removed?: readonly NodeId[] }
     }
   }
   readonly process: string
@@ -99,8 +100,9 @@ export class CopiedNode {
   /** DUPLICATE-6. Returns the reason for a refusal. */
   async #findOriginal(): Promise<string | undefined> {
     const { identity, probe, process, clusterPort } = this.#dependencies
-    const { id, contacts, renamedFrom } = identity.now
-    if (renamedFrom === undefined || contacts.length === 0) return undefined
+    const { id, contacts, renamedFrom, detached } = identity.now
+    const isAlone = contacts.every((contact) => detached?.removed?.includes(contact.id)) // DETACH-4
+    if (renamedFrom === undefined || isAlone) return undefined
     const former = { id, host: nodeHost(renamedFrom), clusterPort }
     const result = await new Promise<ProbeResult>((resolve) => probe(former, BRIEF_CONNECT_MS, resolve))
     const isOther = result.kind === 'answered' && result.peer.process !== process
