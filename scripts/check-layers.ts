@@ -16,6 +16,7 @@ const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
 const SECOND_ENTRY_POINTS = new Set([
   '@warren/backup/contents',
   '@warren/config/plugins',
+  '@warren/config/service',
   '@warren/rpc/client',
   '@warren/operations/types',
   '@warren/server/lifecycle',

@@ -20,7 +20,19 @@ export interface Site {
 }
 
 const HOSTS = [
-  ...(['node-1', 'node-2', 'node-3', 'single', 'balancer', 'package', 'archive', 'neighbour', 'upgraded'] as const),
+  ...([
+    'node-1',
+    'node-2',
+    'node-3',
+    'single',
+    'balancer',
+    'package',
+    'archive',
+    'neighbour',
+    'own-package',
+    'own-archive',
+    'upgraded',
+  ] as const),
   // The manual's further machines.
   ...(['stage-1', 'stage-2', 'stage-3', 'east-1', 'east-3', 'west-1', 'old-1', 'new-1', 'new-2'] as const),
 ] as const

@@ -2,6 +2,7 @@
 // they run at the same time.
 import { checkCluster } from './cluster.ts'
 import { checkFiles } from './files.ts'
+import { checkInstallation } from './installation.ts'
 import type { Site } from './machine.ts'
 import { checkNeighbours } from './neighbours.ts'
 import { FROM_RABBITMQ } from './pages/from-rabbitmq.ts'
@@ -18,6 +19,7 @@ type Part = ((site: Site) => Promise<void>) | readonly Scenario[]
 export const GROUPS: Readonly<Record<string, Readonly<Record<string, Part>>>> = {
   packages: {
     files: checkFiles,
+    installation: checkInstallation,
     neighbours: checkNeighbours,
     single: checkSingleMachine,
     cluster: checkCluster,

@@ -3,6 +3,8 @@
 import { fail, ok, type Result } from '@warren/kernel'
 import { Command, CommanderError, Option } from 'commander'
 import type { SettingsTable } from './schema.ts'
+import { SERVICE_FLAG } from './service/installation.ts'
+import type { ServiceCommand } from './service/service-description.ts'
 import type { Family, Setting } from './values/setting.ts'
 
 /** The node is not started. Its configuration and definitions are only checked. */
@@ -17,8 +19,7 @@ export interface CheckRequest {
 type CommandLine =
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
-  /** The text of each flag that was given, by the setting's field. */
-  | { readonly kind: 'flags'; readonly flags: ReadonlyMap<string, string>; readonly check: CheckRequest | undefined }
+  | (ServiceCommand & { readonly kind: 'flags'; readonly check: CheckRequest | undefined })
 
 /** Fails with one sentence for the user. */
 export function parseCommandLine(argv: readonly string[], table: SettingsTable): Result<CommandLine, string> {
@@ -42,6 +43,7 @@ export function parseCommandLine(argv: readonly string[], table: SettingsTable):
     'Runs the node in the background and logs to warren.log in the data directory. Also: -detached.',
   )
   program
+    .option(SERVICE_FLAG, 'For the systemd unit: uses /etc/warren, /var/lib/warren and /var/log/warren by default.')
     .option('--check', 'Checks the configuration and the definitions that it loads, and exits. Starts no node.')
     .option('--check-definitions <path>', 'Like --check, and also checks this definitions file or folder.')
     .option('--check-vhost <vhost>', 'With --check-definitions: the file is imported into this virtual host.')
@@ -66,7 +68,8 @@ export function parseCommandLine(argv: readonly string[], table: SettingsTable):
   const failsOnWarnings = given['failOnWarnings'] === true
   if (vhost !== undefined && definitions === undefined) return fail('--check-vhost needs --check-definitions')
   if (failsOnWarnings && !isCheck) return fail('--fail-on-warnings needs --check or --check-definitions')
-  return ok({ kind: 'flags', flags, check: isCheck ? { definitions, vhost, failsOnWarnings } : undefined })
+  const check = isCheck ? { definitions, vhost, failsOnWarnings } : undefined
+  return ok({ kind: 'flags', flags, hasServiceFlag: given['service'] === true, check })
 }
 
 const FOOTER = `

@@ -37,6 +37,7 @@ import {
 } from './protocols/protocol-settings.ts'
 import { type SocketOptions, socketOptionsOf } from './protocols/socket-settings.ts'
 import { settingsTable } from './schema.ts'
+import type { IgnoredSettings } from './service/ignored-settings.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
 import { type LINK_TLS_SETTINGS, linkTlsOf } from './settings/link-settings.ts'
@@ -84,12 +85,16 @@ type Derived =
   | Exclude<keyof typeof LOG_SETTINGS, 'logFormat' | 'auditDirectory'>
   | Exclude<keyof typeof PARTITION_SETTINGS, 'salvage'>
 
-export interface Config extends Omit<SettingValues, Derived>, ResourceLimits, TlsPorts, LogConfig, PluginState {
+export interface Config
+  extends Omit<SettingValues, Derived>,
+    ResourceLimits,
+    TlsPorts,
+    LogConfig,
+    PluginState,
+    ServiceState {
   readonly nodeName: NodeName
   /** Set only for an additional node of a node group. */
   readonly firstNode?: NodeName
-  /** The operator gave the name; it was not derived from the host name. */
-  readonly isNodeNamed: boolean
   /** Absolute, like every path in the configuration. */
   readonly dataDirectory: string
   /** The directories of a container in which RabbitMQ may have left data. */
@@ -157,8 +162,18 @@ interface PluginState {
   readonly pluginRefusals: ReadonlyMap<string, string>
 }
 
+/** The parts in which the systemd service differs from a node that was started by hand. */
+interface ServiceState {
+  /** The operator has fixed the name, so a standalone node with another name in its data does not take it. */
+  readonly isNodeNamed: boolean
+  /** Every user of the machine may connect to a Unix domain socket in this directory. */
+  readonly openSocketDirectory: string | undefined
+  readonly ignoredSettings: IgnoredSettings | undefined
+}
+
 /** The inputs of a configuration that are not values of settings. */
 interface Dependencies extends PluginState {
+  readonly serviceState: ServiceState
   /** The host part of node names on this machine. */
   readonly ownHost: string
   /** Undefined if the user has no home directory. */
@@ -173,8 +188,8 @@ interface Dependencies extends PluginState {
   /** The given keys that match no setting, or whose values are ignored. */
   readonly ignoredKeys: readonly string[]
   readonly readText: NonNullable<TlsDependencies['readText']>
-  /** The default of `log.dir`. Undefined outside the image. */
-  readonly imageLogDirectory: string | undefined
+  /** The default of `log.dir`. Undefined outside the image and the service. */
+  readonly defaultLogDirectory: string | undefined
   /** The AMQP TLS port that environment variables ask for. It replaces the default plain listener. */
   readonly tlsPort: number | undefined
   /** The HTTPS port that environment variables ask for. */
@@ -191,7 +206,7 @@ const GUEST = 'guest'
 
 /** Adds conflicts between settings to `findings`. */
 export function assembleConfig(values: SettingValues, dependencies: Dependencies, findings: Findings): Config {
-  const { workingDirectory, ownHost, configFiles, ignoredKeys, readText, imageLogDirectory } = dependencies
+  const { workingDirectory, ownHost, configFiles, ignoredKeys, readText, defaultLogDirectory } = dependencies
   const { problems, warnings } = findings
   const nodeName = nodeNameOf(values, ownHost)
   const amqpListeners = listeners(values, dependencies)
@@ -208,7 +223,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     ...values,
     ...resourceLimitsOf(values, dependencies.memoryBytes, values.nodesPerMachine),
     nodeName,
-    isNodeNamed: values.nodeName !== undefined,
+    ...dependencies.serviceState,
     dataDirectory,
     ...dependencies.volume,
     configFiles: Object.freeze(configFiles.map(absolute)),
@@ -242,7 +257,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),
     partitionHandling: partitionHandlingOf(values, problems),
-    ...logConfigOf(values, { ...findings, absolute, nodeName, ignoredKeys, dataDirectory, imageLogDirectory }),
+    ...logConfigOf(values, { ...findings, absolute, nodeName, ignoredKeys, dataDirectory, defaultLogDirectory }),
     motd: readText('motd_file', values.motdFile)?.trim(),
     zone: zoneOf(values, warnings),
     tracing: tracingOf(values, { absolute, problems, warnings }),

@@ -8,12 +8,26 @@ import { readErlangArguments } from './advanced/erlang-arguments.ts'
 import { staticShovelsOf } from './advanced/static-shovels.ts'
 import { type CheckRequest, parseCommandLine } from './command-line.ts'
 import { assembleConfig, type Config, dataDirectoryOf, nodeNameOf } from './config.ts'
-import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
+import {
+  type ConfigEntry,
+  type FileSources,
+  matchingFiles,
+  readConfigFiles,
+  readOptionalFile,
+} from './file/config-files.ts'
 import { nodeGroupProblems } from './node-group.ts'
 import { bitnamiRefusalOf } from './rabbitmq/bitnami.ts'
 import { findConfigFiles, inReadingOrder, readEnabledPlugins } from './rabbitmq/config-locations.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
 import { settingsTable } from './schema.ts'
+import { installationOf, PLUGINS_FILE } from './service/installation.ts'
+import { serviceMainFiles, serviceWarnings, withServiceVariables } from './service/service-config.ts'
+import {
+  describeService,
+  type ServiceCommand,
+  type ServiceDescription,
+  shortHost,
+} from './service/service-description.ts'
 import { SettingReader, type SettingValues } from './setting-source.ts'
 import { withMetricsListener } from './settings/management-settings.ts'
 import { reportUnsupported } from './unsupported-keys.ts'
@@ -44,7 +58,6 @@ interface ConfigRefusal {
   readonly problems: readonly string[]
 }
 
-const PLUGINS_FILE = 'enabled_plugins'
 const IMAGE_LOG_DIRECTORY = '/var/log/rabbitmq'
 
 const EXIT_USAGE = 64
@@ -57,44 +70,79 @@ export function loadConfig(sources: ConfigSources): Result<Loaded, ConfigRefusal
   if (!commandLine.ok) return fail({ exitCode: EXIT_USAGE, problems: [`${commandLine.error} (see --help)`] })
   if (commandLine.value.kind !== 'flags') return ok(commandLine.value)
   const findings: Findings = { problems: [], warnings: [] }
-  const config = readConfig(commandLine.value.flags, sources, findings)
+  const config = readConfig(commandLine.value, sources, findings)
   if (findings.problems.length === 0) return ok({ kind: 'config', config, check: commandLine.value.check })
   const problems = findings.problems.slice(0, PROBLEMS_SHOWN_MAX)
   const more = findings.problems.length - problems.length
   return fail({ exitCode: EXIT_CONFIG, problems: more > 0 ? [...problems, `and ${more} more problems`] : problems })
 }
 
-/** The host name up to the first dot. */
-function shortHost(hostName: string): string {
-  return hostName.split('.')[0] ?? hostName
+/** Reads `rabbitmq-env.conf`, which can name the other files, and then locates those. */
+function locateFiles(
+  command: ServiceCommand,
+  service: ServiceDescription | undefined,
+  given: ConfigSources,
+  findings: Findings,
+) {
+  const configFlag = command.flags.get('configFile')
+  const initial = { ...given, environment: service?.environment ?? given.environment }
+  const variablesFile = findConfigFiles(configFlag, initial).variables
+  const variables = rabbitmqVariables(initial, variablesFile, findings)
+  const environment = service ? withServiceVariables(variables.environment, service, command) : variables.environment
+  const sources = { ...given, environment }
+  const located = findConfigFiles(configFlag, sources)
+  findings.warnings.push(...located.warnings)
+
+  const additional = located.additional.flatMap((pattern) => matchingFiles(pattern, sources, findings.problems))
+  const hasServiceFiles = service !== undefined && command.hasServiceFlag && configFlag === undefined
+  const configFiles = hasServiceFiles
+    ? [...serviceMainFiles(service, located.main, sources, findings), ...additional]
+    : inReadingOrder(located.main, additional)
+  return { variables, variablesFile, environment, located, configFiles }
 }
 
-function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, findings: Findings): Config {
-  const { problems, warnings } = findings
-  // `rabbitmq-env.conf` can name the other files, so it is located and read first.
-  const variables = rabbitmqVariables(given, findConfigFiles(flags.get('configFile'), given).variables, findings)
-  const sources = { ...given, environment: variables.environment }
-  const located = findConfigFiles(flags.get('configFile'), sources)
-  warnings.push(...located.warnings)
-  const additional = located.additional.flatMap((pattern) => matchingFiles(pattern, sources, problems))
-  const configFiles = inReadingOrder(located.main, additional)
+/** Merges the keys of the files with the Erlang terms of files and variables. */
+function readEntries(
+  configFiles: readonly string[],
+  advancedFile: string | undefined,
+  fromVariables: readonly ConfigEntry[],
+  sources: ConfigSources,
+  findings: Findings,
+) {
+  const { problems } = findings
   const { entries, erlangFiles } = readConfigFiles(configFiles, sources, problems)
-  const advanced = readOptionalFile(located.advanced, sources, problems)
+  const advanced = readOptionalFile(advancedFile, sources, problems)
   const fromFiles = [...erlangFiles, ...(advanced === undefined ? [] : [advanced])].flatMap((file) =>
     readErlangFile(file, problems),
   )
   const fromArguments = readErlangArguments(sources.environment, findings)
   const merged = mergeErlangSettings(
-    [...variables.entries, ...entries],
+    [...fromVariables, ...entries],
     [...fromFiles, ...fromArguments.settings],
     sources,
     problems,
   )
+  return { merged, cookie: fromArguments.cookie }
+}
+
+function readConfig(command: ServiceCommand, given: ConfigSources, findings: Findings): Config {
+  const { problems, warnings } = findings
+  const { flags } = command
+  const installation = installationOf(given.environment, command.hasServiceFlag)
+  const service = installation && describeService(installation, command, given)
+  const { variables, variablesFile, environment, located, configFiles } = locateFiles(command, service, given, findings)
+  const read = new Set(variablesFile === undefined ? [] : [resolve(given.workingDirectory, variablesFile)])
+  const readFile: FileSources['readFile'] = (file) => {
+    read.add(file)
+    return given.readFile(file)
+  }
+  const sources = { ...given, environment, readFile }
+  const { merged, cookie } = readEntries(configFiles, located.advanced, variables.entries, sources, findings)
 
   const ownHost = variables.usesLongNames ? sources.hostName : shortHost(sources.hostName)
   const reader = new SettingReader(settingsTable(ownHost), findings, (value) => merged.decrypter.decryptSecret(value))
   reader.fromFile(merged.entries)
-  reader.fromEnvironment({ RABBITMQ_ERLANG_COOKIE: fromArguments.cookie })
+  reader.fromEnvironment({ RABBITMQ_ERLANG_COOKIE: cookie })
   reader.fromEnvironment(sources.environment)
   reader.fromFlags(flags)
   const { homeDirectory, workingDirectory, memoryBytes = 0 } = sources
@@ -103,6 +151,7 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   const givenValues = withMetricsListener(reader.values())
   const volume = findDataVolume(sources.environment, nodeNameOf(givenValues, ownHost))
   const values = volume === undefined ? givenValues : inVolume(givenValues, volume, problems)
+  const pluginsVariable = service === undefined ? environment['RABBITMQ_ENABLED_PLUGINS'] : service.plugins
   const pluginRefusals = new Map<string, string>()
   const dependencies = {
     ownHost,
@@ -113,8 +162,14 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
     staticShovels,
     ignoredKeys: [...reader.ignored.map(({ key }) => key), ...reader.unusableKeys],
     readText: textReader(sources, warnings),
-    imageLogDirectory: volume && IMAGE_LOG_DIRECTORY,
-    ...findPlugins(variables.plugins, located.plugins, dataDirectoryOf(values, ownHost), sources, findings),
+    defaultLogDirectory: volume === undefined ? service?.installation.logDirectory : IMAGE_LOG_DIRECTORY,
+    serviceState: {
+      // The service's data directory can belong to no other node, so only a flag fixes the name.
+      isNodeNamed: service === undefined ? values.nodeName !== undefined : flags.has('nodeName'),
+      openSocketDirectory: installation?.socketDirectory,
+      ignoredSettings: service?.ignored,
+    },
+    ...findPlugins(pluginsVariable, located.plugins, dataDirectoryOf(values, ownHost), sources, findings),
     pluginRefusals,
     volume: {
       rabbitmqDirectories: volume?.rabbitmqDirectories ?? [],
@@ -127,6 +182,11 @@ function readConfig(flags: ReadonlyMap<string, string>, given: ConfigSources, fi
   const config = assembleConfig(values, dependencies, findings)
   reportUnsupported(reader.ignored, config, findings, pluginRefusals)
   problems.push(...nodeGroupProblems(config, sources))
+  if (service !== undefined) {
+    const named = [...merged.entries.map(({ value }) => value), ...flags.values(), JSON.stringify(staticShovels)]
+    const used = { read, values: [...named, ...Object.values(environment).map(String)] }
+    warnings.push(...serviceWarnings(service, used, given))
+  }
   Object.freeze(warnings)
   return config
 }
@@ -153,12 +213,13 @@ function inVolume(values: SettingValues, volume: DataVolume, problems: string[])
 
 /** A node without an `enabled_plugins` file in RabbitMQ's place keeps one in its data directory. */
 function findPlugins(
-  fromVariable: readonly string[] | undefined,
+  variable: string | undefined,
   located: string | undefined,
   dataDirectory: string,
   sources: ConfigSources,
   findings: Findings,
 ): Pick<Config, 'plugins' | 'pluginsFile'> {
+  const fromVariable = variable?.match(/\w+/g) ?? undefined
   if (fromVariable !== undefined) return { plugins: fromVariable, pluginsFile: undefined }
   const own = sources.environment['RABBITMQ_ENABLED_PLUGINS_FILE'] || join(dataDirectory, PLUGINS_FILE)
   // An unreadable data directory is reported when the node opens it.

@@ -69,6 +69,7 @@ export function additionalNodeConfig(first: Config, number: number): Config {
     metricsTls: undefined,
     singleSignOn: undefined,
     pluginsFile: undefined,
+    ignoredSettings: undefined,
     staticShovels: [],
   }
 }

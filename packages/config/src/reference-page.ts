@@ -29,7 +29,8 @@ If RabbitMQ accepts a number that is outside Warren's range, the node uses the n
 
 const OF_RABBITMQ = `## Using a RabbitMQ configuration
 
-Beside a main file named \`rabbitmq.conf\`, the node also reads these files if they exist:
+Beside a main file named \`rabbitmq.conf\`, and in [the service's](../docs/install.md#configuring-the-service) \`/etc/warren\`,
+the node also reads these files if they exist:
 
 ${table([
   ['File', 'Variable for another location', 'Content'],

@@ -95,7 +95,8 @@ function identitySettings(ownHost: string) {
     }),
     dataDirectory: optional({
       type: text('a directory', '/var/lib/warren/rabbit@localhost'),
-      defaultText: '.warren/ followed by the node name, in the working directory; in the image, a folder in its volume',
+      defaultText:
+        '.warren/ followed by the node name, in the working directory; for the service, /var/lib/warren; in the image, a folder in its volume',
       text: "Directory for messages, metadata and the node's identity. Each node needs its own.",
       flag: '--data-dir <directory>',
       environment: ['WARREN_DATA_DIR'],
@@ -161,7 +162,7 @@ const LISTENER_SETTINGS = {
     memberName: 'name',
     type: LISTENER_OR_SOCKET,
     defaultText: '5672 on all interfaces',
-    text: 'AMQP listeners, each a port or an address and a port: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp.local = unix:/run/warren/amqp.sock:0` opens a Unix domain socket, whose clients count as loopback clients. `listeners.tcp = none` disables them all.',
+    text: 'AMQP listeners, each a port or an address and a port: `listeners.tcp.default = 5672`, `listeners.tcp.1 = 127.0.0.1:5672`. `listeners.tcp.local = unix:/run/warren-sockets/amqp.sock:0` opens a Unix domain socket, whose clients count as loopback clients. `listeners.tcp = none` disables them all.',
   }),
   isProxied: single({
     key: 'proxy_protocol',

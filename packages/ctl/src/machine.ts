@@ -4,8 +4,16 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withNodeVariables } from '@warren/config/plugins'
-import { addBootIntent, homeDirectory, listRegisteredNodes, readBootIntent, readStoppedNode } from '@warren/node-files'
+import {
+  addBootIntent,
+  homeDirectory,
+  listRegisteredNodes,
+  readBootIntent,
+  readStoppedNode,
+  registryDirectory,
+} from '@warren/node-files'
 import { executeControl, findNode } from '@warren/rpc/client'
+import { findLocalService } from './local-service.ts'
 import type { CtlRun } from './run/ctl-run.ts'
 
 type Machine = Omit<CtlRun, 'program' | 'argv' | 'output' | 'password'>
@@ -14,7 +22,12 @@ const STANDARD_INPUT = 0
 
 /** `writeText` writes unformatted text to standard output. */
 export function thisMachine(writeText: (text: string) => void): Machine {
+  const service = findLocalService(process.env)
+  const ownRegistry = registryDirectory()
+  // Root reads another user's registry only if this variable names it.
+  if (service !== undefined) process.env['WARREN_REGISTRY_DIR'] ||= service.registryDirectory
   return {
+    service,
     environment: withNodeVariables(process.env, hostname()),
     hostName: hostname(),
     homeDirectory: homeDirectory(),
@@ -37,9 +50,18 @@ export function thisMachine(writeText: (text: string) => void): Machine {
       // Imported late, because it loads the code of a node.
       previewRemoval: async (...given) => (await import('@warren/server/stored-queues')).storedRemoval(...given),
     },
-    findNode,
+    findNode: (name) => findInEither(name, ownRegistry),
     executeControl,
   }
+}
+
+/** Beside the service, the caller may have started a node by hand. ctl finds that node by its name, and never by default. */
+async function findInEither(name: string, ownRegistry: string): ReturnType<typeof findNode> {
+  const found = await findNode(name)
+  const isRegistered = found.ok && found.value.cookieFile !== undefined
+  if (isRegistered || ownRegistry === registryDirectory()) return found
+  const own = await findNode(name, ownRegistry)
+  return own.ok && own.value.cookieFile !== undefined ? own : found
 }
 
 function ownVersion(): string {

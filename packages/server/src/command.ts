@@ -1,13 +1,15 @@
 /** The `warren` command: loads the configuration and runs one node. */
 import { statSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
-import { hostname } from 'node:os'
+import { hostname, userInfo } from 'node:os'
 import { FILES, loadConfig, VERSION } from '@warren/config'
 import { escapeControls, redact } from '@warren/kernel'
 import { homeDirectory } from '@warren/node-files'
 import { allocatorVariablesFor, enlargeThreadPool, heapFlagsFor, restartWithFlags } from '@warren/platform'
 import { memoryBytes, memoryLimitBytes } from './application/resource-monitor.ts'
+import { EXIT_UNAVAILABLE } from './node/start-error.ts'
 import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
+import { becomeServiceUser, findServiceCheck, logWarnings, serviceProblems } from './process/service-check.ts'
 import { usesStreams } from './process/uses-streams.ts'
 
 const EXIT_SOFTWARE = 70
@@ -22,6 +24,8 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 const argv = process.argv.slice(2).filter((word) => !DETACHED_FLAGS.includes(word))
 const isDetached = argv.length < process.argv.length - 2
 
+const service = await enterService()
+
 /** The files that the configuration came from, including those that hold a password or passphrase. */
 const readFiles = new Set<string>()
 const sources: Parameters<typeof loadConfig>[0] = {
@@ -32,6 +36,7 @@ const sources: Parameters<typeof loadConfig>[0] = {
   workingDirectory: process.cwd(),
   memoryBytes: memoryBytes(),
   platform: process.platform,
+  ...service?.sources,
   ...FILES,
   readFile(file) {
     const content = FILES.readFile(file)
@@ -53,7 +58,13 @@ if (!loaded.ok) {
   const { checkNode } = await import('./process/check-node.ts')
   // The timers of a node do not keep its process alive. Its ports do, and the check opens none.
   const keepAlive = setInterval(() => undefined, 60_000)
-  process.exitCode = await checkNode(loaded.value.config, loaded.value.check, console)
+  const { config, check } = loaded.value
+  const found = service && {
+    definitions: service.definitions,
+    problems: serviceProblems(config, service.unit, readFiles),
+    warnings: logWarnings(config, service.unit),
+  }
+  process.exitCode = await checkNode(config, check, console, found)
   clearInterval(keepAlive)
 } else if (isDetached) {
   const { config } = loaded.value
@@ -73,4 +84,34 @@ if (!loaded.ok) {
     const again = loadConfig(sources)
     return again.ok && again.value.kind === 'config' ? again.value.config : undefined
   })
+}
+
+/** For a check of the systemd service, continues as its user, and returns its flags and variables. */
+async function enterService() {
+  const found = findServiceCheck(argv, process.env)
+  if (found === undefined) return undefined
+  if (!found.ok) return exit(found.error.message, found.error.exitCode)
+
+  const { name, unit, definitionsPath } = found.value
+  await import('./process/check-node.ts') // The service's user may be unable to read a release that was just unpacked.
+  const { readFileOrFolder } = await import('./node/load-definitions.ts')
+  const definitions = definitionsPath === undefined ? undefined : readFileOrFolder(definitionsPath)
+  await Promise.allSettled([definitions]) // The check reports a file that cannot be read.
+  const changed = becomeServiceUser(unit)
+  if (!changed.ok) return exit(changed.error, EXIT_UNAVAILABLE)
+  console.log(`Checking ${name} as the user ${unit.user}.`)
+
+  const { homedir: HOME, username: USER } = userInfo()
+  const environment = { HOME, USER, LOGNAME: USER, ...unit.environment }
+  const { workingDirectory } = unit
+  return {
+    unit,
+    definitions,
+    sources: { argv: found.value.argv, environment, homeDirectory: environment.HOME, workingDirectory },
+  }
+}
+
+function exit(text: string, exitCode: number): never {
+  for (const line of text.split('\n')) console.error(`warren: ${escapeControls(line)}`)
+  process.exit(exitCode)
 }

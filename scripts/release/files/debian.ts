@@ -1,6 +1,17 @@
 // The two Debian packages. Their control files and maintainer scripts are in deploy/debian/.
-import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { NOTICES_FILE } from '../../package/notices.js'
 import { ARCHITECTURES, type Build, normaliseModes, ROOT, run, writeFile } from './build.ts'
 import type { Installation } from './installation.ts'
@@ -9,6 +20,7 @@ const HOME = '/usr/lib/warren'
 /** Where each of these deployment files is installed. They name the folder of a clone or an archive. */
 const RELOCATED = {
   ctl: 'usr/bin',
+  warren: 'usr/bin',
   'warren.service': 'usr/lib/systemd/system',
   'warren@.service': 'usr/lib/systemd/system',
 }
@@ -25,13 +37,37 @@ export function buildServicePackage(build: Build, { architecture, folder }: Inst
     writeFile(join(tree, target, name), text, text.startsWith('#!') ? 0o755 : 0o644)
     rmSync(file)
   }
-  for (const name of ['warren', 'warren-perf']) link(tree, `/usr/bin/${name}`, `../lib/warren/bin/${name}`)
+  link(tree, '/usr/bin/warren-perf', '../lib/warren/bin/warren-perf')
   mkdirSync(join(tree, ROOT_CACHE), { recursive: true })
   link(tree, `${HOME}/node_modules/.cache`, ROOT_CACHE)
 
   const licences = ['LICENSE', NOTICES_FILE].map((file) => readFileSync(join(folder, file), 'utf8'))
   writeFile(join(tree, 'usr/share/doc/warren/copyright'), licences.join('\n'))
+  const changelog = gzipSync(readFileSync(join(ROOT, 'packages/docs/changelog.md')))
+  writeFileSync(join(tree, 'usr/share/doc/warren/changelog.gz'), changelog)
+  addChecker(build, tree, folder)
   pack(build, tree, 'warren', ARCHITECTURES[architecture])
+}
+
+/**
+ * preinst checks the configuration with this release's code before dpkg unpacks the package, so the control archive has
+ * a copy of that code. It runs on the Node.js of the installed release.
+ */
+function addChecker({ epochSeconds, isFast }: Build, tree: string, folder: string): void {
+  mkdirSync(join(tree, 'DEBIAN'))
+  const fixed = [
+    '--sort=name',
+    '--owner=0',
+    '--group=0',
+    '--numeric-owner',
+    `--mtime=@${epochSeconds}`,
+    '--mode=a=rX,u+w',
+  ]
+  const unused = ['*.map', '*.d.ts', '*.md', 'dist/site', 'node_modules/node-linux-*', 'node_modules/.bin']
+  const options = [...fixed, ...unused.map((pattern) => `--exclude=${pattern}`), '--hard-dereference']
+  const gzip = `--use-compress-program=gzip ${isFast ? '-1' : '-6'}`
+  const parts = ['dist', 'scripts', 'node_modules', 'package.json']
+  run('tar', [...options, gzip, '-cf', join(tree, 'DEBIAN/checker'), '-C', folder, ...parts])
 }
 
 /** Its programs only call the service's, so the package works with every version and architecture. */

@@ -11,12 +11,20 @@ const DEPLOYMENT_FILES = [
   'ctl',
   'grafana-dashboard.json',
   'haproxy.cfg',
+  'install-service',
   'nodes.conf',
   'prometheus-alerts.yml',
+  'warren',
   'warren.conf',
   'warren.service',
   'warren@.service',
 ]
+
+/** Once the archive is installed as the service, its programs give root and the service's user the wrappers' defaults. */
+const SERVICE_DEFAULTS = `if grep -qsF "$programs/warren" /etc/systemd/system/warren.service; then
+  case $(id -un) in root | warren) export WARREN_UNIT="\${WARREN_UNIT:-warren.service}" ;; esac
+fi
+`
 
 export interface Installation {
   readonly architecture: Architecture
@@ -80,7 +88,7 @@ function addLaunchers(folder: string): void {
     rmSync(link)
     const script = `#!/bin/sh
 programs=$(dirname "$(dirname "$(readlink -f "$0")")")/node_modules/.bin
-exec "$programs/node" "$programs/${name}" "$@"
+${name === 'warren-perf' ? '' : SERVICE_DEFAULTS}exec "$programs/node" "$programs/${name}" "$@"
 `
     writeFile(join(folder, name.startsWith('rabbitmq') ? 'sbin' : 'bin', name), script, 0o755)
   }

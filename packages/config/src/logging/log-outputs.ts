@@ -35,8 +35,8 @@ export interface LogConfig {
 interface Dependencies extends TlsDependencies {
   readonly nodeName: string
   readonly dataDirectory: string
-  /** The default of `log.dir`. Undefined outside the image. */
-  readonly imageLogDirectory: string | undefined
+  /** The default of `log.dir`. Undefined outside the image and the service. */
+  readonly defaultLogDirectory: string | undefined
   readonly ignoredKeys: readonly string[]
 }
 
@@ -58,7 +58,7 @@ const DEFAULT_COUNT = 4
 export function logConfigOf(values: Values, dependencies: Dependencies): LogConfig {
   const { defaultLogLevel } = values
   const logLevel = values.logLevel ?? defaultLogLevel
-  const { dataDirectory, imageLogDirectory: defaultDirectory = resolve(dataDirectory, 'log') } = dependencies
+  const { dataDirectory, defaultLogDirectory: defaultDirectory = resolve(dataDirectory, 'log') } = dependencies
   const directory = dependencies.absolute(values.logDirectory ?? defaultDirectory)
   // The console takes the place of the journal.
   const hasConsoleLog = values.hasConsoleLog || dependencies.ignoredKeys.includes('log.journald')

@@ -102,6 +102,7 @@ export function changePluginsFile(
   file: string,
   enable: readonly string[],
   disable: readonly string[],
+  write: (file: string, text: string) => void = writePluginsFile,
 ): Result<readonly string[], string> {
   const names = readPluginsFile(file)
   if (!names.ok) return names
@@ -109,7 +110,7 @@ export function changePluginsFile(
   const removed = disable.filter((name) => names.value.includes(name))
   if (added.length + removed.length === 0) return ok([])
   try {
-    writePluginsFile(file, `[${[...names.value, ...added].filter((name) => !removed.includes(name)).join(',')}].\n`)
+    write(file, `[${[...names.value, ...added].filter((name) => !removed.includes(name)).join(',')}].\n`)
     return ok([...added, ...removed])
   } catch (error) {
     return fail(`${file} cannot be written: ${errorMessage(error)}`)

@@ -20,8 +20,6 @@ interface RabbitmqVariables {
   readonly tlsPort: number | undefined
   /** The TLS port for the HTTP API that the variables ask for. */
   readonly httpsPort: number | undefined
-  /** `RABBITMQ_ENABLED_PLUGINS`, which overrides the file `enabled_plugins`. */
-  readonly plugins: readonly string[] | undefined
   /** Node names contain the fully qualified host name. */
   readonly usesLongNames: boolean
 }
@@ -76,7 +74,6 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined, fi
       RABBITMQ_LOGS: logsElsewhere ? undefined : environment['RABBITMQ_LOGS'],
       RABBITMQ_NODE_PORT: isTls ? undefined : environment['RABBITMQ_NODE_PORT'],
     },
-    plugins: environment['RABBITMQ_ENABLED_PLUGINS']?.match(/\w+/g) ?? undefined,
     entries: watermarkEntries(environment),
     tlsPort: isTls ? (port.ok ? port.value : TLS_PORT) : undefined,
     httpsPort: isSet('RABBITMQ_MANAGEMENT_SSL_CERTFILE') ? HTTPS_PORT : undefined,

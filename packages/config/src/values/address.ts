@@ -42,7 +42,7 @@ export interface SocketPath {
   readonly path: string
 }
 
-/** Also `unix:/run/warren/amqp.sock:0`, or the same with `local:`. As in RabbitMQ, that port has no meaning. */
+/** Also `unix:/run/warren-sockets/amqp.sock:0`, or the same with `local:`. As in RabbitMQ, that port has no meaning. */
 export const LISTENER_OR_SOCKET: SettingType<Address | SocketPath> = {
   ...LISTENER,
   parse(value) {

@@ -35,6 +35,7 @@ export interface Dependencies {
   readonly hostName: string
   /** Default: `ctl`. */
   readonly program?: Program
+  readonly service?: { readonly nodeName: string; readonly usesLongNames: boolean } | undefined
 }
 
 const DEFAULT_VHOST = '/'
@@ -194,8 +195,13 @@ function toInvocation(
   const given = globals.node ?? NODE_VARIABLES.map((name) => dependencies.environment[name]).find(Boolean)
   const hasLongNames =
     globals.longnames === true ||
+    dependencies.service?.usesLongNames === true ||
     /^(?:1|yes|true)$/i.test(dependencies.environment['RABBITMQ_USE_LONGNAME']?.trim() ?? '')
-  const target = completeNodeName(given ?? 'rabbit', dependencies.hostName, hasLongNames)
+  const target = completeNodeName(
+    given ?? dependencies.service?.nodeName ?? 'rabbit',
+    dependencies.hostName,
+    hasLongNames,
+  )
   if (!target.ok) return fail({ kind: 'plain', exitCode: EXIT_BAD_DATA, text: target.error })
   const lists = spec.result.kind === 'list' ? spec.result : undefined
   const columnsAt = lists?.columns === undefined ? found.arguments.length : spec.arguments.length - 1

@@ -18,6 +18,7 @@ import { findDataVolume } from '@warren/node-files'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import { factList, factText, isFacts } from '../output/facts.ts'
 import type { Output } from '../output/terminal-safe.ts'
+import type { LocalService } from '../run/ctl-run.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_SOFTWARE, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 
@@ -25,6 +26,7 @@ interface PluginRun {
   readonly output: Output
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly version: string
+  readonly service?: LocalService | undefined
   /** Sends the `plugins` command, which returns the enabled plugins and the version of the node. */
   readonly ask: (
     options: Readonly<Record<string, string | boolean>>,
@@ -106,18 +108,27 @@ async function change(
   const builtIn = unlistedBuiltIn(invocation, installed)
   if (!installed.isRunning) {
     const changed =
-      enable.length + disable.length === 0 ? undefined : changeOffline({ enable, disable }, invocation.node, run)
-    if ((changed?.exitCode ?? 0) === 0) listOffline(builtIn, invocation.node, run)
+      enable.length + disable.length === 0 ? undefined : await changeOffline({ enable, disable }, invocation.node, run)
+    if ((changed?.exitCode ?? 0) === 0) await listOffline(builtIn, invocation.node, run)
     return changed ?? success(unchanged(invocation, installed))
   }
   if (enable.length + disable.length + builtIn.length === 0) return success(unchanged(invocation, installed))
   const events = EVENT_EXCHANGE_PLUGIN.name
+  // As in RabbitMQ, the command stores the list. The service cannot write a file that root has copied or replaced.
+  const service = serviceOf(invocation.node, run)
+  const stored = await service?.changePlugins([...enable, ...builtIn], disable)
   const answer = await run.ask({
     enable: [...enable, ...builtIn].join(','),
     disable: disable.join(','),
     ...([...enable, ...disable].includes(events) ? { 'event-exchange': enable.includes(events) } : {}),
   })
-  if (!answer.ok) return { failure: answer.error }
+  if (!answer.ok) {
+    const changed = stored?.ok === true ? stored.value : []
+    const removed = changed.filter((name) => disable.includes(name))
+    const added = changed.filter((name) => !disable.includes(name))
+    await service?.changePlugins(removed, added)
+    return { failure: answer.error }
+  }
   const before = installed.plugins.map(({ name }) => name)
   const after = installedBy(answer.value, invocation.node, run).plugins.map(({ name }) => name)
   // An older node ignores the options.
@@ -148,23 +159,33 @@ function unlistedBuiltIn({ spec, arguments: names }: Invocation, { listed }: Ins
  * These plugins work without the file, so a file that cannot be written is no error. No file is created for them,
  * because it could hide the one in the node's data directory.
  */
-function listOffline(names: readonly string[], node: string, { environment }: PluginRun): void {
-  const file = findPluginsFile(environment, node)
-  if (file !== undefined && existsSync(file)) changePluginsFile(file, names, [])
+async function listOffline(names: readonly string[], node: string, run: PluginRun): Promise<void> {
+  const file = findPluginsFile(run, node)
+  const service = serviceOf(node, run)
+  if (service !== undefined) await service.changePlugins(names, [])
+  else if (file !== undefined && existsSync(file)) changePluginsFile(file, names, [])
+}
+
+/** The service, if `node` is its node and ctl's own variables name no other list of plugins. */
+function serviceOf(node: string, { service, environment }: PluginRun): LocalService | undefined {
+  const isOverridden =
+    environment['RABBITMQ_ENABLED_PLUGINS'] !== undefined || environment['RABBITMQ_ENABLED_PLUGINS_FILE']
+  return service?.nodeName === node && service.pluginsFile !== undefined && !isOverridden ? service : undefined
 }
 
 /** Returns undefined if the `enabled_plugins` file needs no change. */
-function changeOffline(
+async function changeOffline(
   { enable, disable }: Change,
   node: string,
-  { environment }: PluginRun,
-): PluginOutcome | undefined {
-  const file = findPluginsFile(environment, node)
+  run: PluginRun,
+): Promise<PluginOutcome | undefined> {
+  const file = findPluginsFile(run, node)
   if (file === undefined) {
     const text = `Cannot change ${[...enable, ...disable].join(', ')}: no enabled_plugins file is in use. Run this command against a running node, or set RABBITMQ_ENABLED_PLUGINS_FILE (and not RABBITMQ_ENABLED_PLUGINS) for this command and for the node.`
     return refused(`Error:\n${text}`, EXIT_UNAVAILABLE)
   }
-  const changed = changePluginsFile(file, enable, disable)
+  const changed =
+    (await serviceOf(node, run)?.changePlugins(enable, disable)) ?? changePluginsFile(file, enable, disable)
   if (!changed.ok) return refused(`Error:\n${changed.error}`, EXIT_UNAVAILABLE)
   if (changed.value.length === 0) return undefined
   const removed = changed.value.filter((name) => disable.includes(name))
@@ -186,14 +207,14 @@ function section(verb: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`The following plugins have been ${verb}:`, ...names.map((name) => `  ${name}`)]
 }
 
-function installedBy(value: Json | undefined, node: string, { version, environment }: PluginRun): Installed {
+function installedBy(value: Json | undefined, node: string, run: PluginRun): Installed {
   if (!isFacts(value)) {
-    const file = findPluginsFile(environment, node)
+    const file = findPluginsFile(run, node)
     const read = file === undefined ? undefined : readPluginsFile(file)
     const listed = read?.ok === true ? read.value : []
     const names = [...listed, ...withDependencies(listed)]
     const plugins = ALL_PLUGINS.filter((plugin) => !OPTIONAL_PLUGINS.includes(plugin) || names.includes(plugin.name))
-    return { plugins, listed, version, isRunning: false }
+    return { plugins, listed, version: run.version, isRunning: false }
   }
   const names = factList(value, 'plugins')
   const plugins = ALL_PLUGINS.filter(({ name }) => names.includes(name))
@@ -298,7 +319,10 @@ function refused(text: string, exitCode: number): PluginOutcome {
  * The `enabled_plugins` file that a node with this environment reads when it starts; undefined if it reads none. Image
  * builds change it without a running node.
  */
-function findPluginsFile(environment: PluginRun['environment'], node: string): string | undefined {
+function findPluginsFile(run: PluginRun, node: string): string | undefined {
+  const { environment } = run
+  const service = serviceOf(node, run)
+  if (service !== undefined) return service.pluginsFile
   if (environment['RABBITMQ_ENABLED_PLUGINS'] !== undefined) return undefined // It overrides the file.
   if (environment['RABBITMQ_ENABLED_PLUGINS_FILE']) return environment['RABBITMQ_ENABLED_PLUGINS_FILE']
   const located = findConfigFile('enabled_plugins', environment)

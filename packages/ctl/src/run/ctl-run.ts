@@ -9,6 +9,18 @@ import type { DefinitionFiles } from './definitions-transfer.ts'
 import type { ProcessWatch } from './node-wait.ts'
 import type { StoppedNodes } from './stopped-node.ts'
 
+/** The node of this machine's systemd service. */
+export interface LocalService {
+  readonly nodeName: string
+  readonly usesLongNames: boolean
+  readonly dataDirectory: string
+  readonly cookieFile: string
+  /** Undefined if a variable overrides the file. */
+  readonly pluginsFile: string | undefined
+  /** Changes that file, and resolves to the names that were added or removed. */
+  changePlugins(enable: readonly string[], disable: readonly string[]): Promise<Result<readonly string[], string>>
+}
+
 export interface CtlRun {
   readonly argv: readonly string[]
   /** Default: `ctl`. */
@@ -16,6 +28,8 @@ export interface CtlRun {
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly hostName: string
   readonly homeDirectory: string | undefined
+  /** Present if ctl was started as a command of an installation. It supplies the defaults. */
+  readonly service?: LocalService | undefined
   readonly osProcessId: number
   readonly version: string
   readonly output: Output

@@ -38,7 +38,8 @@ export async function findContact(invocation: Invocation, run: CtlRun): Promise<
   const location = await run.findNode(invocation.target)
   if (!location.ok) return commandFailed(EXIT_BAD_DATA, `Unsupported node name: ${location.error.text}`)
   const { cookie: given, cookieFile } = invocation
-  const cookie = findCookie({ ...run, cookie: given, cookieFile, nodeCookieFile: location.value.cookieFile })
+  const nodeCookieFile = location.value.cookieFile ?? run.service?.cookieFile
+  const cookie = findCookie({ ...run, cookie: given, cookieFile, nodeCookieFile })
   if (!cookie.ok) return commandFailed(EXIT_CONFIG, `Error: ${cookie.error}`)
   const tls = findTls({ options: invocation.tls, environment: run.environment, location: location.value })
   if (!tls.ok) return commandFailed(EXIT_CONFIG, `Error: ${tls.error}`)

@@ -24,7 +24,7 @@ export interface StoppedNodes {
   ) => Promise<{ readonly refusal: string | undefined; readonly warnings: readonly string[] } | undefined>
 }
 
-interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes'> {
+interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes' | 'service'> {
   /** Whether the application of that member is running. */
   readonly isRunning: (node: string) => Promise<boolean>
   banner(): void
@@ -126,7 +126,7 @@ async function rename(
 
 function directoryOf(name: string, { options }: Invocation, run: DownRun): Result<string, string> {
   const { workingDirectory } = run.stoppedNodes
-  const given = options['data-dir'] ?? run.environment['WARREN_DATA_DIR'] ?? ''
+  const given = options['data-dir'] ?? (run.environment['WARREN_DATA_DIR'] || run.service?.dataDirectory) ?? ''
   if (given !== '') return ok(resolve(workingDirectory, String(given)))
   return findDataVolume(run.environment, name)?.dataDirectory ?? ok(resolve(workingDirectory, `.warren/${name}`))
 }

@@ -1,5 +1,7 @@
 /** The node's client listeners: which protocol each address serves, and over which transport. */
+
 import { createHash } from 'node:crypto'
+import { dirname } from 'node:path'
 import { AMQP_0_9_1 } from '@warren/amqp'
 import { amqp10Protocol } from '@warren/amqp10'
 import type { Config, PluginListener, ProtocolConfigs, TlsConfig, WebSocketConfig } from '@warren/config'
@@ -55,6 +57,7 @@ export class ListenerTable {
       ...config.amqpSocketPaths.map((path) => ({
         ...amqp,
         path,
+        isOpenToAll: dirname(path) === config.openSocketDirectory,
         address: { host: UNIX_PREFIX + path, port: 0 },
         setting: 'listeners.tcp',
         // These options exist only for TCP.

@@ -46,6 +46,8 @@ export interface ListenerSpec extends SocketOptions {
   readonly address: Address
   /** For a Unix domain socket. `address` then only describes both ends of its connections. */
   readonly path?: string | undefined
+  /** Every user may connect to the Unix domain socket, whatever the umask. */
+  readonly isOpenToAll?: boolean
   /** Undefined for plain TCP. */
   readonly tls?: ListenerTls | undefined
   /** The setting that chooses the port, for the error about a port in use. */
@@ -386,8 +388,12 @@ export class TcpListener {
   }
 }
 
-export function listenOptions({ path, address: { host, port } }: ListenerSpec, reusePort = false): ListenOptions {
-  return path === undefined ? { port, reusePort, ...(host === undefined ? {} : { host }) } : { path }
+export function listenOptions(
+  { path, isOpenToAll = false, address: { host, port } }: ListenerSpec,
+  reusePort = false,
+): ListenOptions {
+  if (path !== undefined) return { path, readableAll: isOpenToAll, writableAll: isOpenToAll }
+  return { port, reusePort, ...(host === undefined ? {} : { host }) }
 }
 
 /** Negative on Windows, and in runtimes that hide the handle. */

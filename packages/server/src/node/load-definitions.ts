@@ -112,15 +112,29 @@ export async function importPath(
   place: ImportPlace,
   path: string,
   options: LoadOptions & ImportOptions,
+  contents?: Promise<FileContents>,
 ): Promise<void> {
-  for (const file of (await readDefinitions(path, options.log)).files) await importFile(place, file, options)
+  const { files } = await readDefinitions(path, options.log, contents)
+  for (const file of files) await importFile(place, file, options)
 }
 
-async function readDefinitions(path: string, log: Log): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {
+/** The bytes of each file, by its path. */
+export type FileContents = ReadonlyMap<string, Buffer>
+
+export async function readFileOrFolder(path: string): Promise<FileContents> {
+  const contents = new Map<string, Buffer>()
+  for (const file of await filesOf(path)) contents.set(file, await readFile(file))
+  return contents
+}
+
+async function readDefinitions(
+  path: string,
+  log: Log,
+  contents = readFileOrFolder(path),
+): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {
   const hash = createHash('sha256')
   const files: DefinitionsFile[] = []
-  for (const file of await filesOf(path)) {
-    const bytes = await readFile(file)
+  for (const [file, bytes] of await contents) {
     hash.update(bytes)
     const document = parseDefinitions(bytes)
     if (document.ok) files.push({ file, document: document.value })

@@ -30,7 +30,7 @@ import { proposalFiltersOf } from '../application/application.ts'
 import { foundConfiguredCluster } from '../application/first-boot.ts'
 import { newIdentity } from '../membership/identity.ts'
 import { API_PURPOSE, METRICS_PURPOSE } from '../node/http-ports.ts'
-import { applyConfiguredTopology, importPath } from '../node/load-definitions.ts'
+import { applyConfiguredTopology, type FileContents, importPath } from '../node/load-definitions.ts'
 import { loadCertificates } from '../node/open-node.ts'
 import { EXIT_CONFIG } from '../node/start-error.ts'
 import { checkRabbitmqData, watchTls } from './run-node.ts'
@@ -43,23 +43,38 @@ interface CheckOutput {
   error(line: string): void
 }
 
+/** The additional inputs of a check of the systemd service. */
+interface ServiceInputs {
+  /** The files of `--check-definitions`, which were read with the caller's permissions. */
+  readonly definitions?: Promise<FileContents> | undefined
+  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
+}
+
 /** Resolves to the exit code. */
-export async function checkNode(config: Config, request: CheckRequest, terminal: CheckOutput): Promise<number> {
+export async function checkNode(
+  config: Config,
+  request: CheckRequest,
+  terminal: CheckOutput,
+  service: ServiceInputs = { problems: [], warnings: [] },
+): Promise<number> {
   const output: CheckOutput = {
     log: (line) => terminal.log(escapeControls(line)),
     error: (line) => terminal.error(escapeControls(line)),
   }
-  const counts = { errors: 0, warnings: 0 }
+  const counts = { errors: service.problems.length, warnings: 0 }
   const warn = (text: string): void => {
     counts.warnings += 1
     output.error(`warren: warning: ${redact(text)}`)
   }
   const log = warningLog(warn)
-  for (const warning of config.warnings) warn(warning)
+  for (const warning of [...config.warnings, ...service.warnings]) warn(warning)
+  for (const problem of service.problems) output.error(`warren: ${problem}`)
   if (config.formation === undefined && config.formationRefusal !== undefined)
     warn(`a node without data will not start: ${config.formationRefusal}`)
   output.log(`Configuration files: ${config.configFiles.join(', ') || '(none)'}`)
-  const checkImport = async (): Promise<void> => output.log(await checkDefinitions(config, request, log))
+  const checkImport = async (): Promise<void> =>
+    output.log(await checkDefinitions(config, request, log, service.definitions))
   for (const step of [...fileSteps(config, log), checkImport]) {
     try {
       await step()
@@ -95,7 +110,12 @@ function fileSteps(config: Config, log: Log): readonly (() => unknown)[] {
 }
 
 /** Resolves to a line that counts the objects of the resulting cluster. */
-async function checkDefinitions(config: Config, { definitions, vhost }: CheckRequest, log: Log): Promise<string> {
+async function checkDefinitions(
+  config: Config,
+  { definitions, vhost }: CheckRequest,
+  log: Log,
+  contents: ServiceInputs['definitions'],
+): Promise<string> {
   const { nodeName: name, vhostsMax, defaultQueueType } = config
   const { id, role } = newIdentity(name)
   const address = { host: nodeHost(name), clusterPort: config.clusterPort, amqpPort: 0 }
@@ -124,7 +144,7 @@ async function checkDefinitions(config: Config, { definitions, vhost }: CheckReq
   try {
     await applyConfiguredTopology(place, options)
     const into = vhost === undefined ? {} : { vhost: await withVhost(place, vhost as VhostName) } // Validated there.
-    if (definitions !== undefined) await importPath(place, definitions, { ...options, ...into })
+    if (definitions !== undefined) await importPath(place, definitions, { ...options, ...into }, contents)
     const counts = definitionSections(service.metadata).map(({ name, items }) => `${name}: ${[...items].length}`)
     return `A new cluster would have ${counts.join(', ').replaceAll('_', ' ')}.`
   } finally {

@@ -5,7 +5,8 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { type Config, readOrCreateCookie, useCookie, VERSION } from '@warren/config'
-import { escapeControls, type Log, nodeHost, type Result } from '@warren/kernel'
+import { storeIgnoredSettings } from '@warren/config/service'
+import { errorMessage, escapeControls, type Log, nodeHost, type Result } from '@warren/kernel'
 import {
   type DirectoryLock,
   directoryLockErrorText,
@@ -100,6 +101,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   if (config.pidFile !== undefined)
     writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, keepsFile: config.keepsPidFile, log })
   const disk = await openDisk(config, log, reserve)
+  await recordUpgrade(config, log)
   await updateIdentity(config, disk, cookie.value, log)
   logStart(config, log)
   const group = { config, disk, log, logControl, node: () => node, onSignal: () => void end(0) }
@@ -152,6 +154,14 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   await registration.close()
   await lock.release()
   throw new StartError(text, EXIT_UNAVAILABLE)
+}
+
+/** SERVICE-2. This precedes the first write of the identity. Without the file, the next start decides again. */
+async function recordUpgrade({ ignoredSettings }: Config, log: Log): Promise<void> {
+  if (ignoredSettings === undefined) return
+  await storeIgnoredSettings(ignoredSettings).catch((error: unknown) =>
+    log.warn('list of ignored settings not written', { path: ignoredSettings.file, reason: errorMessage(error) }),
+  )
 }
 
 async function updateIdentity(config: Config, disk: NodeDisk, cookie: Uint8Array, log: Log): Promise<void> {
