@@ -22,6 +22,11 @@ export interface ConsumerSink {
   availableCredit?(): number
   /** Is charged for the contents that a remote queue's consumer holds while the sink has no credit. */
   readonly bodies?: BodyHolder | undefined
+  /**
+   * The bytes that a remote queue may send ahead, if its next message has about `nextBytes`. After 0, the sink calls
+   * `creditAvailable` when it may have room. Without this method the window always has its full size.
+   */
+  windowBytes?(nextBytes: number): number
   /** Whether `deliver` may be given a `front` now. */
   readonly acceptsFront?: boolean
   /**
@@ -83,6 +88,8 @@ export interface ConsumerHandle {
   deliverNow(): void
   /** `hasCredit` may be true again, so the queue checks it in this turn or the next. Cheap enough to call freely. */
   creditAvailable(): void
+  /** The probable size of the next delivery. Only a stream's consumers, which each have a position, tell it. */
+  estimateNextBytes?(): number
   /** The sink's limit was raised to `prefetch` (0 for none), so a remote leader may send further ahead. */
   widen(prefetch: number): void
   /**

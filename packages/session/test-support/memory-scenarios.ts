@@ -29,12 +29,14 @@ async function start(driver: ScenarioDriver, queues: readonly string[], names = 
   }
   await publisher.events()
   /** Those of the subscribers that read nothing. */
-  const transports: { destroy(): void; isDestroyed?: boolean }[] = []
+  const transports: { destroy(): void; isDestroyed?: boolean; unstick?(): void }[] = []
   const subscribeSlowly = async (queue: string, topic?: string) => {
     createOutbox.mockClear()
-    ;(await connect()).subscribe(queue, 0, topic)
+    const client = await connect()
+    client.subscribe(queue, 0, topic)
     await cluster.quiet()
     for (const [transport] of createOutbox.mock.calls) transports.push(Object.assign(transport, { isStuck: true }))
+    return client
   }
   const end = async () => {
     for (const transport of transports) transport.destroy()
@@ -141,9 +143,37 @@ export function slowSubscribers(driver: ScenarioDriver): void {
     publisher.publish('small', 'm')
     expect(await consumer.events()).toEqual(['delivered m'])
     expect(memory.shares.output.bytes).toBeLessThan(3 * MIB)
-    await cluster.pass(6_000)
+    await cluster.pass(29_000)
+    expect(
+      transports.filter(({ isDestroyed }) => isDestroyed),
+      'before 30 s',
+    ).toEqual([])
+    await cluster.pass(3_000)
     expect(transports.some(({ isDestroyed }) => isDestroyed)).toBe(true)
     expect(node.logLines).toContainEqual(expect.stringMatching(/slow client disconnected.*memory for unsent output/))
+    await end()
+  })
+
+  test.each([
+    ['the same', ['a']],
+    ['another', ['a', 'b']],
+  ])('busy workers whose queues are on %s node get few deliveries in advance, and all later', async (_, names) => {
+    const busy = queues.slice(0, 4)
+    const { cluster, memory, publisher, subscribeSlowly, transports, end } = await start(driver, busy, names)
+    memory.setLimit('output', 4 * MIB)
+    const workers: ScenarioClient[] = []
+    for (const queue of busy) workers.push(await subscribeSlowly(queue))
+    for (let round = 0; round < 5; round += 1) {
+      for (const queue of busy) publisher.publish(queue, `${queue}.${round}`.padEnd(MIB / 2))
+      await publisher.events()
+    }
+    await cluster.pass(25_000)
+    expect(memory.shares.output.bytes, 'about one message each').toBeLessThan(5 * MIB)
+    expect(transports.filter(({ isDestroyed }) => isDestroyed)).toEqual([])
+
+    for (const transport of transports) Object.assign(transport, { isStuck: false }).unstick?.()
+    await cluster.pass(1_000)
+    for (const worker of workers) expect(await worker.events()).toHaveLength(5)
     await end()
   })
 }

@@ -51,10 +51,14 @@ export class OutgoingTransfers implements Backpressure {
     return this.#output
   }
 
-  hasCapacity(next?: SizeEstimate): boolean {
-    if (this.window > 0) return this.#output.hasCapacity(next)
+  hasCapacity(next?: SizeEstimate, isIdle?: boolean): boolean {
+    if (this.window > 0) return this.#output.hasCapacity(next, isIdle)
     this.#wasRefused = true
     return false
+  }
+
+  windowBytes(nextBytes: number, isIdle: boolean): number {
+    return this.#output.windowBytes(nextBytes, isIdle)
   }
 
   isFull(): boolean {

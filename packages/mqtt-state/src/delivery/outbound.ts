@@ -115,8 +115,18 @@ export class Outbound {
       pending < this.#inFlightMax &&
       this.#backlogBytes < QUEUED_BACKLOG_BYTES_MAX &&
       this.#numbered === undefined &&
-      this.#receiver.output.hasCapacity()
+      this.#receiver.output.hasCapacity(undefined, pending === 0)
     )
+  }
+
+  /** As in `ConsumerSink`. */
+  get bodies(): Receiver['output']['bodies'] {
+    return this.#receiver.output.bodies
+  }
+
+  /** As in `ConsumerSink`. */
+  windowBytes(nextBytes: number): number {
+    return this.#receiver.output.windowBytes?.(nextBytes, this.flights.count === 0) ?? Number.POSITIVE_INFINITY
   }
 
   /** Continues a persistent session. A client without QoS 2 may not implement PUBREL, so it gets none until it needs one. */
@@ -246,7 +256,8 @@ export class Outbound {
 
   #canSend(qos: Qos, bytes: number): boolean {
     const max = this.#needsRecord(qos) ? Math.min(this.#inFlightMax, RECORDED_IN_FLIGHT_MAX) : this.#inFlightMax
-    return (qos === 0 || this.flights.count < max) && this.#receiver.output.hasCapacity(sizeEstimateOf(bytes))
+    const isIdle = qos > 0 && this.flights.count === 0
+    return (qos === 0 || this.flights.count < max) && this.#receiver.output.hasCapacity(sizeEstimateOf(bytes), isIdle)
   }
 
   #needsRecord(qos: Qos): boolean {

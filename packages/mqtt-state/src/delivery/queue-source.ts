@@ -89,6 +89,16 @@ export class QueueSource implements ConsumerSink {
     return hasCredit
   }
 
+  get bodies(): ConsumerSink['bodies'] {
+    return this.#client.outbound.bodies
+  }
+
+  windowBytes(nextBytes: number): number {
+    const bytes = this.#client.outbound.windowBytes(nextBytes)
+    if (bytes === 0) this.#isStarved = true
+    return bytes
+  }
+
   deliver(
     index: LogIndex,
     redelivered: boolean,

@@ -106,6 +106,22 @@ export class Consumer implements ConsumerSink, EntrySink {
     return false
   }
 
+  /** Whether the client has acknowledged all deliveries, and so is not busy with one of them. */
+  get isIdle(): boolean {
+    return this.unacked === 0 && !this.options.noAck
+  }
+
+  /** For the consumer of a stream. */
+  estimateNextBytes(): number {
+    return this.#handle?.estimateNextBytes?.() ?? 0
+  }
+
+  windowBytes(nextBytes: number): number {
+    const bytes = this.#deliveries.windowFor(this, nextBytes)
+    if (bytes === 0) this.#isStarved = true
+    return bytes
+  }
+
   get bodies(): ConsumerSink['bodies'] {
     return this.#deliveries.bodies
   }

@@ -1,6 +1,7 @@
 import { NodeMemory } from '@warren/broker'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { openScripted, QUORUM, STREAM } from '../../test-support/scripted-node.ts'
+import { Consumer } from './consumer.ts'
 import { Deliveries } from './deliveries.ts'
 
 /** The smallest table has 16 slots of 40 bytes. */
@@ -188,13 +189,15 @@ describe('prefetch limits', () => {
   test.each([
     ['local', 70_000],
     ['remote', 0],
-    ['stream', undefined],
+    ['stream', 80_000],
   ])('the output is asked with the size of the next message from a %s queue', (kind, bytes) => {
     const { queue, client } = start(0)
     const asked: unknown[] = []
     Object.assign(queue, { kind, estimateNextBytes: () => 70_000 })
+    vi.spyOn(Consumer.prototype, 'estimateNextBytes').mockReturnValueOnce(80_000)
     client.output.hasCapacity = (next) => asked.push(next?.estimateNextBytes()) > 0
     queue.hasCredit()
+    vi.restoreAllMocks()
     expect(asked).toEqual([bytes])
   })
 })

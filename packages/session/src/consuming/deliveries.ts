@@ -224,7 +224,13 @@ export class Deliveries {
       return false
     }
     const { queue } = consumer.source
-    return this.#output.hasCapacity(queue.kind === 'local' ? queue : queue.kind === 'stream' ? undefined : ALREADY_HELD)
+    const next = queue.kind === 'local' ? queue : queue.kind === 'stream' ? consumer : ALREADY_HELD
+    return this.#output.hasCapacity(next, consumer.isIdle)
+  }
+
+  /** As in `ConsumerSink`. */
+  windowFor(consumer: Consumer, nextBytes: number): number {
+    return this.#output.windowBytes?.(nextBytes, consumer.isIdle) ?? Number.POSITIVE_INFINITY
   }
 
   /** Other connections may have released the memory that this channel waits for. */

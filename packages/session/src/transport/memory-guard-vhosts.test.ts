@@ -27,11 +27,11 @@ function start() {
     guard.inputHandled(connection)
     return connection
   }
-  return { node, connect, publishPart }
+  return { node, pool, connect, publishPart }
 }
 
-test("a vhost's lasting alarm closes the stalled clients of other vhosts only once the reserve is gone (GUARD-4)", () => {
-  const { node, connect } = start()
+test("a vhost's lasting alarm closes the stalled clients of other vhosts only once their memory is needed (GUARD-4)", () => {
+  const { node, pool, connect } = start()
   const output = node.memory.open().lease('output')
   output.resize(9 * MIB)
   for (const vhost of ['unaffected', 'alarmed'])
@@ -42,6 +42,8 @@ test("a vhost's lasting alarm closes the stalled clients of other vhosts only on
   expect(node.run(500)).toEqual(['alarmed'])
 
   output.resize(20 * MIB)
+  expect(node.run(500)).toEqual([])
+  pool.hasThrottled = true
   expect(node.run(500)).toEqual(['unaffected'])
 })
 

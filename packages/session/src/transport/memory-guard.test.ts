@@ -50,7 +50,7 @@ const bodiesOf = (...sizes: number[]) => sizes.map((mib) => Buffer.alloc(mib * M
 test('only as many stalled clients are closed as a waiting one needs, the largest first', () => {
   const { time, closed, connect } = start()
   for (const mib of [1, 2, 5, 3]) connect(`holds ${mib}`, bodiesOf(mib))
-  time.advance(10_000)
+  time.advance(40_000)
   expect(closed).toEqual([])
   const waiting = connect('waiting', bodiesOf(1))
   time.advance(10_000)
@@ -62,7 +62,7 @@ test('stalled clients that share a body are all closed within a few checks', () 
   const [shared] = bodiesOf(9)
   for (let n = 0; n < 100; n += 1) connect('stalled', [shared])
   pool.holdBody(Buffer.alloc(2 * MIB))
-  time.advance(10_000)
+  time.advance(40_000)
   for (let n = 0; n < 2; n += 1) connect('waiting', bodiesOf(1))
   time.advance(4_000)
   expect([closed, pool.pressure]).toEqual([Array(100).fill('stalled'), 'none'])
@@ -288,18 +288,21 @@ describe('output', () => {
     [20 * MIB, ['2']],
     [22 * MIB - 1, ['2']],
     [22 * MIB, ['2', '1']],
-  ])('with %i bytes of output and no waiter, the stalled clients %j are closed (GUARD-3)', (bytes, names) => {
-    const { connect, account, closedAfter } = startScripted()
-    for (const mib of [1, 2]) connect(String(mib), stalledFor(5_000, mib))
-    connect('reading', stalledFor(4_999, 9))
+  ])('with %i bytes of output and a throttled reader, the stalled clients %j are closed (GUARD-3)', (bytes, names) => {
+    const { connect, account, pool, closedAfter } = startScripted()
+    for (const mib of [1, 2]) connect(String(mib), stalledFor(30_000, mib))
+    connect('working', stalledFor(29_999, 9))
+    pool.hasThrottled = true
     account.take('output', bytes)
     expect(closedAfter(500)).toEqual(names)
   })
 
   test('while an excess remains, each check closes twice as many, and the count then begins again', () => {
-    const { connect, account, closedAfter } = startScripted()
-    for (let n = 0; n < 10; n += 1) connect(String(n), stalledFor(5_000, 1))
-    const output = account.take('output', 20 * MIB).value
+    const { connect, account, pool, closedAfter } = startScripted()
+    for (let n = 0; n < 10; n += 1) connect(String(n), stalledFor(30_000, 1))
+    const output = account.take('output', 10 * MIB).value
+    const waiter = { unsentBytes: 0, resume: () => pool.waiters.add(waiter) }
+    pool.waiters.add(waiter)
     expect([500, 500].map(closedAfter)).toEqual([['0'], ['1', '2']])
     output.shrink(1)
     expect(closedAfter(500)).toEqual([])

@@ -7,7 +7,8 @@
  * GUARD-2 Of the others, one at a time is read, until it holds less than before its turn. So partial messages that
  * together fill the share still complete. Connections that have completed a large message before take turns of their own,
  * so that stalled newcomers do not delay them. The share is thus exceeded by at most two messages.
- * GUARD-3 A connection is closed only while another one waits for the memory that it holds, or the reserve is gone.
+ * GUARD-3 A connection is closed only while another one waits for the memory that it holds. Except in a memory
+ * alarm, a client may read nothing for 30 s even then, as in RabbitMQ.
  * GUARD-4 Blocked publishers and stalled subscribers free nothing, so they could keep a memory alarm raised indefinitely.
  * Once it has lasted a while, they may keep only half of their shares. That cannot end another node's alarm, or one that
  * an operator has raised with a tiny watermark, so those close no connection. A vhost's own memory alarm on this node
@@ -15,12 +16,14 @@
  * GUARD-5 Clients that are known to read can keep the output's share full, so the others use its reserve one at a time.
  * GUARD-6 A vhost that holds little input does not wait for the others, and a connection that its vhost's alarm blocks
  * keeps no turn from them.
+ * GUARD-7 A worker that does not read during a job holds only a fair part of the share in advance, also of deliveries from
+ * another node. A consumer that has nothing to work on goes before those that have.
  */
 import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
 import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
 import type { Alarms } from '../node/alarms.ts'
 import type { Backpressure } from './outbox.ts'
-import type { OutboxPool } from './outbox-pool.ts'
+import { OUTPUT_BYTES_SMALL, type OutboxPool } from './outbox-pool.ts'
 import type { Reading } from './reading.ts'
 
 /** The size of one read from a socket. */
@@ -28,6 +31,10 @@ export const INPUT_ALLOWANCE_BYTES = 262_144
 const CHECK_MS = 500
 /** A client that has sent or read nothing for this long is not merely on a slow link. */
 const STALL_MS = 5_000
+/** RabbitMQ's `send_timeout`. A synchronous worker reads nothing during a job. */
+const READER_STALL_MS = 30_000
+/** Stalls are measured once this part of the share is in use, because that visits every connection. */
+const MEASURED_PART = 1 / 4
 /** The longest turn while others wait. It fits the largest message at 35 Mbit/s. */
 const TURN_MS = 30_000
 /** The properties of a message, and the frames that follow it in the same read. */
@@ -236,17 +243,23 @@ export class MemoryGuard {
 
   #checkOutput(nowMs: number, prolongsAlarm: Culprits | undefined): void {
     const { pool, account } = this.#dependencies
-    const hadWaiters = pool.waiters.size > 0
+    // A waiter with unsent output waits for its own client, and needs no memory of the others.
+    const hadWaiters = [...pool.waiters].some(({ unsentBytes }) => unsentBytes <= OUTPUT_BYTES_SMALL)
+    const isNeeded = hadWaiters || pool.hasThrottled
+    pool.hasThrottled = false
     this.#rotateProbed(nowMs)
     pool.resumeWaiters()
     const { bytes, limitBytes } = account.node.shares.output
-    const overShareBytes = pool.countedBytes + 1 - (hadWaiters ? limitBytes : 2 * limitBytes)
-    const excessBytes = Math.max(overShareBytes, prolongsAlarm === undefined ? 0 : bytes - limitBytes / 2)
-    const isMeasured = excessBytes > 0 || pool.pressure !== 'none'
-    const stalled = isMeasured
-      ? [...this.#connections].filter(({ sink }) => (sink.output.stalledMs?.(nowMs) ?? 0) >= STALL_MS)
-      : []
-    const closable = overShareBytes > 0 || prolongsAlarm === undefined ? stalled : stalled.filter(prolongsAlarm)
+    const neededBytes = isNeeded ? pool.countedBytes + 1 - (hadWaiters ? limitBytes : 2 * limitBytes) : 0
+    const excessBytes = Math.max(neededBytes, prolongsAlarm === undefined ? 0 : bytes - limitBytes / 2)
+
+    const closable = new Map<GuardedConnection, number>()
+    for (const connection of bytes >= limitBytes * MEASURED_PART ? this.#connections : []) {
+      const stalledMs = connection.sink.output.stalledMs?.(nowMs) ?? 0
+      if (stalledMs >= STALL_MS && prolongsAlarm?.(connection) === true)
+        closable.set(connection, STALL_MS) // GUARD-4
+      else if (stalledMs >= READER_STALL_MS && neededBytes > 0) closable.set(connection, READER_STALL_MS) // GUARD-3
+    }
     this.#closedCount = excessBytes > 0 ? this.#shedOutput(closable, excessBytes) : 0
   }
 
@@ -262,15 +275,15 @@ export class MemoryGuard {
    * Closes the largest holders until their output covers the excess, and returns their number. A shared body is freed
    * only with its last holder, so while an excess remains, each check closes at least twice as many as the previous one.
    */
-  #shedOutput(stalled: GuardedConnection[], excessBytes: number): number {
+  #shedOutput(stalledMs: ReadonlyMap<GuardedConnection, number>, excessBytes: number): number {
     const bytesOf = ({ sink }: GuardedConnection): number => sink.output.unsentBytes ?? 0
-    // The client does not read, so only the log can name the reason.
-    const reason = `it has read nothing for ${STALL_MS / 1000} s, and ${this.#refusalText('output')}`
     let [count, freedBytes] = [0, 0]
-    for (const connection of stalled.sort((left, right) => bytesOf(right) - bytesOf(left))) {
+    for (const [connection, ms] of [...stalledMs].sort(([left], [right]) => bytesOf(right) - bytesOf(left))) {
       if (freedBytes >= excessBytes && count >= 2 * this.#closedCount) break
       count += 1
       freedBytes += bytesOf(connection)
+      // The client does not read, so only the log can name the reason.
+      const reason = `it has read nothing for ${ms / 1000} s, and ${this.#refusalText('output')}`
       this.#dependencies.log.warn('slow client disconnected', { connection: connection.name, reason })
       this.#connections.delete(connection)
       connection.destroy('stalledReader', reason)

@@ -17,6 +17,14 @@ export const OUTPUT_BYTES_LARGE = 131_072
 export const OUTPUT_BYTES_BULK = 327_680
 /** A node has few consumers at full speed, because each takes a large part of its CPU. */
 const BULK_BUFFERS_MAX = 4
+/** A connection whose client has not read more than this gets no further delivery. */
+export const OUTBOX_BYTES_MAX = 1_048_576
+/** Every connection may collect this much for one write. */
+export const AHEAD_BYTES_MIN: number = OUTPUT_BYTES_LARGE / 2
+/** A connection's fair part of what is left of the share. It is `OUTBOX_BYTES_MAX` on the smallest idle node. */
+const AHEAD_PART = 1 / 16
+/** Consumers without work may use half of the reserve. */
+const IDLE_LIMIT_FACTOR = 1.5
 const POOLED_SMALL_MAX = 1_024
 const POOLED_LARGE_MAX = 64
 
@@ -38,6 +46,8 @@ export class OutboxPool {
   readonly waiters = new Set<OutputWaiter>()
   /** The one unproven outbox that may use the reserve. `MemoryGuard` chooses it. */
   probed: OutputWaiter | undefined = undefined
+  /** A client that reads got smaller writes, because the reserve is gone. `MemoryGuard` resets it. */
+  hasThrottled = false
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
   readonly #bulk: Buffer[] = []
@@ -63,6 +73,17 @@ export class OutboxPool {
     const bytes = this.countedBytes
     const { limitBytes } = this.account.node.shares.output
     return bytes < limitBytes ? 'none' : bytes < 2 * limitBytes ? 'full' : 'overdrawn'
+  }
+
+  /** The unsent bytes up to which a connection gets deliveries in advance. It falls as the share fills (GUARD-7). */
+  get aheadBytes(): number {
+    const freeBytes = this.account.node.shares.output.limitBytes - this.countedBytes
+    return Math.max(AHEAD_BYTES_MIN, Math.min(OUTBOX_BYTES_MAX, freeBytes * AHEAD_PART))
+  }
+
+  /** Whether a consumer that has nothing to work on may get a large delivery (GUARD-7). */
+  get hasIdleReserve(): boolean {
+    return this.countedBytes < this.account.node.shares.output.limitBytes * IDLE_LIMIT_FACTOR
   }
 
   /** Whether `take(OUTPUT_BYTES_BULK)` is allowed. Slow clients can therefore hold only a few such buffers. */

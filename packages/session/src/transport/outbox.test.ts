@@ -328,6 +328,19 @@ describe('the memory of large bodies', () => {
     expect(resumed).toEqual([0])
   })
 
+  test.each([
+    ['full', false],
+    ['overdrawn', true],
+  ])(
+    'under the pressure %s, a reader that gets smaller writes needs the memory of others: %s',
+    (pressure, isNeeded) => {
+      const { outbox, pool, setPressure } = start()
+      setPressure(pressure)
+      outbox.append(bytesOf(LARGE))
+      expect([outbox.hasCapacity(), pool.hasThrottled]).toEqual([false, isNeeded])
+    },
+  )
+
   test('releasing a held body frees its memory and counts as progress', () => {
     const { outbox, heldBytes } = start()
     const bodies = [bytesOf(LARGE), bytesOf(LARGE)]

@@ -4,9 +4,10 @@
  * Hot path: a writer calls `reserve(n)`, fills `buffer` from `offset` on, and calls `advance(n)`. It writes a whole
  * frame before any other writer runs, so frames never interleave.
  *
- * While the node's memory for output is used up (decision 0049), a connection gets deliveries only when it has nothing
+ * A connection gets deliveries in advance, behind unsent output, only within its fair part of the node's memory for output
+ * (decision 0049). While that memory is used up, a connection gets deliveries only when it has nothing
  * unsent. Small ones then always pass, so slow subscribers cannot starve other consumers. Large ones wait, unless the
- * reserve has room and the client has shown that it reads, or has its turn to show it. `MemoryGuard` closes the
+ * reserve has room and the client has shown that it reads, has its turn to show it, or has nothing to work on. `MemoryGuard` closes the
  * connections that hold the memory. None of this applies to a delivery that fits in its vhost's reserved minimum.
  */
 import type { Account, BodyHolder, Lease, Turn, TurnMember } from '@warren/broker'
@@ -14,6 +15,8 @@ import type { BufferPool } from '@warren/storage'
 import { STABLE_CONTENT_BYTES_MIN } from '../node/copy-content.ts'
 import { GatheredWrite } from './gathered-write.ts'
 import {
+  AHEAD_BYTES_MIN,
+  OUTBOX_BYTES_MAX,
   OUTPUT_BYTES_BULK,
   OUTPUT_BYTES_LARGE,
   OUTPUT_BYTES_SMALL,
@@ -22,14 +25,16 @@ import {
 } from './outbox-pool.ts'
 import type { Transport } from './transport.ts'
 
-/** While more than this is unsent, no consumer of the connection has credit. */
-const OUTBOX_BYTES_MAX = 1_048_576
-/** While more than this is unsent, the client's requests wait too. */
+/** While more than this is unsent, the client's requests wait. */
 const FULL_BYTES = 67_108_864
 /** The same limit while the node's output is overdrawn. */
 const OVERDRAWN_FULL_BYTES = 2 * OUTBOX_BYTES_MAX
 /** More than the socket buffers of both ends hold, so a client that has taken this much is known to read. */
 const PROVEN_BYTES = 16_777_216
+/** A client that has read nothing for this long works between its reads, and must show again that it keeps up. */
+const UNPROVEN_AFTER_MS = 1_000
+/** Another node may send this many times as much ahead as the socket gets, which covers the round trip of the credit. */
+const WINDOW_FACTOR = 4
 const NO_BUFFER = Buffer.alloc(0)
 
 /** The source of the next delivery. It is asked only while the node's memory for output is used up. */
@@ -49,8 +54,10 @@ export function sizeEstimateOf(bytes: number): SizeEstimate {
  * Whether a client keeps up with its output. When it has caught up, the protocol calls `outputDrained` on its channels.
  */
 export interface Backpressure {
-  /** Hot path. Whether one more delivery may be sent. */
-  hasCapacity(next?: SizeEstimate): boolean
+  /** Hot path. Whether one more delivery may be sent. `isIdle`: the consumer has acknowledged all that it has got. */
+  hasCapacity(next?: SizeEstimate, isIdle?: boolean): boolean
+  /** As in `ConsumerSink`, except that 0 is followed by `outputDrained`. */
+  windowBytes?(nextBytes: number, isIdle: boolean): number
   /** Whether so much is unsent that even responses have to wait. */
   isFull(): boolean
   /** For deliveries that wait on this node for `hasCapacity`. */
@@ -91,6 +98,8 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #releasedBytes = 0
   #progress = -1
   #progressAtMs = 0
+  /** `sentBytes` when the client was last found stalled. */
+  #stalledAtBytes = 0
   /** The output of this turn, once it includes a view. */
   #gathered: GatheredWrite | undefined = undefined
 
@@ -115,7 +124,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   }
 
   get isProven(): boolean {
-    return this.sentBytes >= PROVEN_BYTES
+    return this.sentBytes - this.#stalledAtBytes >= PROVEN_BYTES
   }
 
   get unsentBytes(): number {
@@ -130,12 +139,27 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     this.#lease.resize(bytes)
   }
 
-  hasCapacity(next?: SizeEstimate): boolean {
+  hasCapacity(next?: SizeEstimate, isIdle = false): boolean {
     if (!this.#takesDeliveries) return false
-    if (this.#pool.pressure !== 'none' && !this.#fitsVhostReserve(next)) return this.#hasCapacityUnderPressure(next)
-    if (this.inFlightBytes + this.offset <= OUTBOX_BYTES_MAX) return true
+    const isUnderPressure = this.#pool.pressure !== 'none'
+    if (isUnderPressure && !this.#fitsVhostReserve(next)) return this.#hasCapacityUnderPressure(next, isIdle)
+
+    const unsentBytes = this.inFlightBytes + this.offset
+    if (unsentBytes <= AHEAD_BYTES_MIN) return true
+    if (unsentBytes <= (isUnderPressure ? OUTBOX_BYTES_MAX : this.#pool.aheadBytes)) return true
     this.#wasCongested = true
     return false
+  }
+
+  /** GUARD-7. The window grows with what the client has read since its last stall. */
+  windowBytes(nextBytes: number, isIdle: boolean): number {
+    const keepsUp = this.isProven && this.#pool.pressure === 'none'
+    const isLarge = nextBytes >= STABLE_CONTENT_BYTES_MIN
+    if (isLarge && !keepsUp && !this.hasCapacity({ estimateNextBytes: () => nextBytes }, isIdle)) return 0
+
+    const provenPart = (this.sentBytes - this.#stalledAtBytes) / PROVEN_BYTES
+    const aheadBytes = Math.min(this.#pool.aheadBytes, Math.max(AHEAD_BYTES_MIN, provenPart * OUTBOX_BYTES_MAX))
+    return Math.floor(this.#pool.pressure === 'none' ? WINDOW_FACTOR * aheadBytes : aheadBytes)
   }
 
   /** The client is closing, and would discard further deliveries. Responses are still sent. */
@@ -162,7 +186,9 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     const progress = this.inFlightBytes > OUTPUT_BYTES_SMALL ? accepted : this.#viewBytes + this.#releasedBytes
     if (progress !== this.#progress) this.#progressAtMs = nowMs
     this.#progress = progress
-    return nowMs - this.#progressAtMs
+    const stalledMs = nowMs - this.#progressAtMs
+    if (stalledMs >= UNPROVEN_AFTER_MS) this.#stalledAtBytes = this.sentBytes
+    return stalledMs
   }
 
   resume(): void {
@@ -254,14 +280,16 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     return unusedBytes > 0 && unusedBytes > (next?.estimateNextBytes() ?? 0)
   }
 
-  #hasCapacityUnderPressure(next: SizeEstimate | undefined): boolean {
+  #hasCapacityUnderPressure(next: SizeEstimate | undefined, isIdle: boolean): boolean {
     const isOverdrawn = this.#pool.pressure === 'overdrawn'
-    if (this.inFlightBytes > 0 || this.offset > (isOverdrawn ? OUTPUT_BYTES_SMALL : OUTPUT_BYTES_LARGE) / 2) {
+    if (this.inFlightBytes > 0 || this.offset > (isOverdrawn ? OUTPUT_BYTES_SMALL / 2 : AHEAD_BYTES_MIN)) {
+      if (isOverdrawn && this.inFlightBytes === 0) this.#pool.hasThrottled = true
       this.#wasCongested = true
       return false
     }
     const isLarge = next === undefined ? this.#viewBytes > 0 : next.estimateNextBytes() >= STABLE_CONTENT_BYTES_MIN
     if (!isLarge || (!isOverdrawn && (this.isProven || this.#pool.probed === this))) return true
+    if (isIdle && this.#pool.hasIdleReserve) return true
     this.#pool.waiters.add(this)
     return false
   }

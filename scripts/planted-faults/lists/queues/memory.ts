@@ -6,6 +6,9 @@ const DEAD_LETTERS = 'packages/broker/src/dead-letters/dead-letter-contents.test
 const STOMP = 'packages/stomp/src/scenarios.test.ts'
 const AMQP_1_0 = 'packages/amqp10/src/scenarios.test.ts'
 const VHOST_ALARM = 'packages/amqp/src/connection/vhost-alarm.test.ts'
+const WORKERS = 'packages/session/src/transport/busy-workers.test.ts'
+const FAN_OUT = 'packages/streams/src/access/stream-fan-out.test.ts'
+const LARGE_MESSAGES = 'packages/stream-protocol/src/streams/large-messages.test.ts'
 const ALARM_SPREAD = 'packages/server/src/application/alarm-spread.test.ts'
 
 export const MEMORY_FAULTS: readonly PlantedFault[] = [
@@ -24,6 +27,39 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('memory', 'packages/session/src/transport/memory-guard.ts', LIMITS, {
     'reads-all-partial-messages': ["!connection.account.isFull('input') || waiting.has(connection)", 'true'],
     'gives-no-turn': ['isFull && line.turn !== undefined', 'isFull'],
+  }),
+  ...faultsIn('memory', 'packages/session/src/transport/memory-guard.ts', WORKERS, {
+    'worker-is-closed-during-a-short-job': ['stalledMs >= READER_STALL_MS', 'stalledMs >= STALL_MS', 'GUARD-3'],
+    'worker-is-closed-without-need': ['hadWaiters || pool.hasThrottled', 'true', 'GUARD-3'],
+  }),
+  ...faultsIn('memory', 'packages/session/src/transport/outbox.ts', WORKERS, {
+    'worker-gets-more-than-its-part': [
+      'OUTBOX_BYTES_MAX : this.#pool.aheadBytes',
+      'OUTBOX_BYTES_MAX : OUTBOX_BYTES_MAX',
+      'GUARD-7',
+    ],
+    'idle-worker-waits-for-busy-ones': ['isIdle && this.#pool.hasIdleReserve', 'false', 'GUARD-7'],
+  }),
+  ...faultsIn('memory', 'packages/broker/src/queues/peers/client/remote-consumer.ts', STOMP, {
+    'remote-queue-ignores-a-busy-worker': ['this.#sink.windowBytes?.(this.#lastBytes)', 'undefined', 'GUARD-7'],
+    'closed-window-never-opens': ['this.#stash.length > 0 || this.#windowBytes === 0', 'this.#stash.length > 0'],
+  }),
+  ...faultsIn('memory', 'packages/streams/src/access/copy-window.ts', FAN_OUT, {
+    'stream-copies-are-not-paced': ['this.#usedBytes + bytes > this.#sizeBytes()', 'false', 'COPIES-1'],
+    'first-stream-copy-needs-the-window': ['message.sentCopies === 0 ? 0 : ', '', 'COPIES-2'],
+  }),
+  ...faultsIn('memory', 'packages/streams/src/access/batch-sender.ts', FAN_OUT, {
+    'stalled-stream-keeps-the-window': ['else this.#leaveWindow()', '', 'COPIES-3'],
+    'small-batch-overtakes-a-copy': ['undefined && this.#waiting.length === 0)', 'undefined)', 'PRODUCER-1'],
+  }),
+  ...faultsIn('memory', 'packages/streams/src/access/producer-pool.ts', FAN_OUT, {
+    'stream-gets-the-previous-message': [' || this.#last.serial !== message.serial', '', 'PRODUCER-8'],
+  }),
+  ...faultsIn('memory', 'packages/streams/src/access/large-reads.ts', LARGE_MESSAGES, {
+    'all-readers-load-large-chunks': ['this.#turns.size === 0 ||', 'true ||', 'LARGEREAD-1'],
+  }),
+  ...faultsIn('memory', 'packages/streams/src/consuming/message-cursor.ts', LARGE_MESSAGES, {
+    'waiting-consumer-keeps-its-turn': ['this.#reader.finishBatch()', '', 'LARGEREAD-2'],
   }),
   ...faultsIn('memory', 'packages/session/src/session.ts', STOMP, {
     'transaction-ignores-the-alarm': [

@@ -97,11 +97,20 @@ test('large messages stay intact with fan-out, mirrors, requeues, small frames a
   for (const { acknowledged } of consumers) expect(acknowledged.toSorted()).toEqual(bodies.map((_, number) => number))
 })
 
+/** A client of node b that has shown that it keeps up, so that it gets the full byte window. */
+async function openFastClient(cluster: BrokerCluster) {
+  const createOutbox = vi.spyOn(cluster.node('b').broker, 'createOutbox')
+  const client = await cluster.open('b')
+  createOutbox.mock.results[0].value.sentBytes += 2 ** 24
+  createOutbox.mockRestore()
+  return client
+}
+
 test("a consumer on a mirror's node gets more large messages than the byte window before its credit returns", async () => {
   const cluster = await BrokerCluster.open(['a', 'b'])
   const facts = { durable: false, autoDelete: false, exclusive: false, serverNamed: false, arguments: plainToTable({}) }
   await cluster.commit({ kind: 'declareQueue', vhost: '/', name: 'q', leader: 'a', mirrors: ['b'], ...facts })
-  const [publisher, consumer] = [await cluster.open('a'), await cluster.open('b')]
+  const [publisher, consumer] = [await cluster.open('a'), await openFastClient(cluster)]
   for (const client of [publisher, consumer]) await client.channel(1)
   await consumer.call(1, consumeOf('q', 't'))
   consumer.transport.isStuck = true
@@ -125,7 +134,7 @@ test("stalled consumers on a mirror's node share one allowance above their byte 
   }
   const body = Buffer.alloc(2 ** 21)
   const stall = async (queue: string, publishes: number) => {
-    const consumer = await cluster.open('b')
+    const consumer = await openFastClient(cluster)
     await consumer.channel(1)
     consumer.transport.isStuck = true
     consumer.send(1, consumeOf(queue, 't'))

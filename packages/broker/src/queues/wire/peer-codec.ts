@@ -11,9 +11,10 @@
  *   numberedPublish   as publish
  *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | after a requeue, optionally
  *               u8 1 for a release, 2 for an unprocessed message. Older nodes read both as a release.
- *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken
+ *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken | optional u32 new size of the byte
+ *               window. Older nodes ignore it, and bit 5 of consume, and keep the full window.
  *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive, bit 2 reads TTLs, bit 3 link credit,
- *               bit 4 reads failures) | i32 priority | u32 prefetch | names | arguments
+ *               bit 4 reads failures, bit 5 starts with a small window) | i32 priority | u32 prefetch | names | arguments
  *   withdraw    request | u32 consumer | u32 message credit to take back | u8 1: reply after the possible deliveries
  *   (after a withdrawal of 0xffffffff, the consumer's redelivered messages are sent with their content)
  *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
@@ -94,6 +95,8 @@ export const KIND_LOG_BACKLOG = 52
 export const KIND_STREAM = 64
 
 export const PUBLISH_HEADER_BYTES = 10
+/** Without the size of the window. */
+export const CREDIT_RECORD_BYTES = 12
 export const NUMBERING_BYTES = 24
 export const RECEIVED_BYTES = 8
 export const UID_BYTES = 8
@@ -236,6 +239,8 @@ export interface ConsumeRecord {
   readonly readsTtl?: boolean
   /** The consumer's node reads `DELIVER_HAS_FAILURES`. */
   readonly readsFailures?: boolean
+  /** The byte window starts small, and the consumer's node sets its size. */
+  readonly setsWindow?: boolean
   readonly consumerTag: string
   readonly connectionId: string
   readonly channelName: string
@@ -248,6 +253,7 @@ const CONSUME_EXCLUSIVE = 2
 const CONSUME_READS_TTL = 4
 const CONSUME_USES_CREDIT = 8
 const CONSUME_READS_FAILURES = 16
+const CONSUME_SETS_WINDOW = 32
 
 export function writeConsume(record: ConsumeRecord, writer: ByteWriter): void {
   writer.u32(record.consumerId)
@@ -265,7 +271,8 @@ function writeConsumerFields(record: ConsumerFields, writer: ByteWriter): void {
   const added =
     (record.readsTtl ? CONSUME_READS_TTL : 0) |
     (record.usesCredit ? CONSUME_USES_CREDIT : 0) |
-    (record.readsFailures ? CONSUME_READS_FAILURES : 0)
+    (record.readsFailures ? CONSUME_READS_FAILURES : 0) |
+    (record.setsWindow ? CONSUME_SETS_WINDOW : 0)
   writer.u8((record.noAck ? CONSUME_NO_ACK : 0) | (record.exclusive ? CONSUME_EXCLUSIVE : 0) | added)
   writer.u32(record.priority >>> 0)
   writer.u32(record.prefetch)
@@ -284,6 +291,7 @@ function readConsumerFields(reader: ByteReader): ConsumerFields {
     ...((flags & CONSUME_READS_TTL) !== 0 && { readsTtl: true }),
     ...((flags & CONSUME_USES_CREDIT) !== 0 && { usesCredit: true }),
     ...((flags & CONSUME_READS_FAILURES) !== 0 && { readsFailures: true }),
+    ...((flags & CONSUME_SETS_WINDOW) !== 0 && { setsWindow: true }),
     priority: reader.i32(),
     prefetch: reader.u32(),
     consumerTag: reader.longstr(),

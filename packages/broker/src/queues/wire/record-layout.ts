@@ -89,7 +89,7 @@ function fixedBytes(kind: number): number {
     case peer.KIND_CLOCK:
       return peer.CLOCK_BYTES
     case peer.KIND_CREDIT:
-      return 12
+      return peer.CREDIT_RECORD_BYTES
     case standby.KIND_STANDBY_MARK:
       return standby.MARK_BYTES
     case standby.KIND_STANDBY_MARKED:

@@ -49,6 +49,7 @@ import type { ConsumeOptions, QueueError } from '../../../queue-operations.ts'
 import { decodeFailure } from '../../wire/failure-codec.ts'
 import { type OutgoingSettles, PeerSettles, writeRecord } from '../../wire/outgoing-settles.ts'
 import {
+  CREDIT_RECORD_BYTES,
   KIND_ANNOTATE,
   KIND_BROWSE,
   KIND_CANCEL,
@@ -270,7 +271,13 @@ export class PeerClient implements ConsumerPeer {
     )
     const body = this.#begin(request, uid, REQUEST_TIMEOUT_MS)
     writeConsume(
-      { ...options, consumerId: consumer.id, readsTtl: true, readsFailures: options.usesCredit === true },
+      {
+        ...options,
+        consumerId: consumer.id,
+        readsTtl: true,
+        readsFailures: options.usesCredit === true,
+        setsWindow: options.sink.windowBytes !== undefined,
+      },
       body,
     )
     this.#send(KIND_CONSUME)
@@ -337,13 +344,14 @@ export class PeerClient implements ConsumerPeer {
     this.#mark()
   }
 
-  sendCredit(consumerId: number, messages: number, bytes: number): void {
+  sendCredit(consumerId: number, messages: number, bytes: number, windowBytes?: number): void {
     if (!this.#lane.isOpen) return
     const writer = this.#lane.writer
-    writer.begin(KIND_CREDIT, 12)
+    writer.begin(KIND_CREDIT, CREDIT_RECORD_BYTES + (windowBytes === undefined ? 0 : 4))
     writeU32(writer.buffer, writer.offset, consumerId)
     writeU32(writer.buffer, writer.offset + 4, messages)
     writeU32(writer.buffer, writer.offset + 8, bytes)
+    if (windowBytes !== undefined) writeU32(writer.buffer, writer.offset + CREDIT_RECORD_BYTES, windowBytes)
     writer.end()
     this.#mark()
   }

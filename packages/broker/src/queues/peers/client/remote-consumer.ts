@@ -2,6 +2,8 @@
  * A consumer of a queue that another node leads. The leader sends ahead within a window, and deliveries wait in a stash
  * until the sink has credit. When the consumer ends, the stashed messages return to the leader.
  *
+ * The sink sets the size of the byte window whenever credit is returned, so a client that does not read holds little.
+ *
  * The leader treats no_ack deliveries as unacknowledged until this node reports that the sink has taken them. So a
  * broken lane loses none of them, although some may be delivered twice.
  *
@@ -40,9 +42,11 @@ import {
 export const WINDOW_MESSAGES = 2_000
 /** The most bytes in transit to any consumer. One message may exceed it. */
 export const WINDOW_BYTES = 4_194_304
+/** The byte window of a sink that sets its size, until it has done so. */
+export const FIRST_WINDOW_BYTES = 262_144
 /** Credit is returned to the leader in steps of a quarter of a window. */
-const CREDIT_MESSAGES = WINDOW_MESSAGES / 4
-const CREDIT_BYTES = WINDOW_BYTES / 4
+const CREDIT_STEPS = 4
+const CREDIT_MESSAGES = WINDOW_MESSAGES / CREDIT_STEPS
 /** The message credit of a consumer whose prefetch limit was removed. The byte window still applies. */
 const UNLIMITED_MESSAGES = 0x7fffffff
 /** No consumer has more message credit, so withdrawing this much stops the leader's deliveries. */
@@ -68,7 +72,7 @@ export interface ConsumerPeer {
   settle(settles: OutgoingSettles, index: LogIndex, outcome: 'ack' | 'return'): void
   /** Schedules `takeStash` for the end of the turn. */
   wakeLater(consumer: RemoteConsumer): void
-  sendCredit(consumerId: number, messages: number, bytes: number): void
+  sendCredit(consumerId: number, messages: number, bytes: number, windowBytes?: number): void
   /** False while the leader can be older than 0.4.0. It could refer to the missing message again after each rewind. */
   readonly canRewind: () => boolean
   /** `done` follows the deliveries that the leader sent before. */
@@ -110,6 +114,10 @@ export class RemoteConsumer implements ConsumerHandle {
   #stashHead = 0
   #takenMessages = 0
   #takenBytes = 0
+  /** The size of the last message that the sink has taken. */
+  #lastBytes = 0
+  /** The byte window as the leader was last told. */
+  #windowBytes: number
   /** `leaving`: a cancel is in transit. Deliveries that the leader sent before receiving it are still accepted. */
   #state: 'active' | 'leaving' | 'gone' = 'active'
   #isPaused = false
@@ -137,6 +145,7 @@ export class RemoteConsumer implements ConsumerHandle {
     this.settles = settles
     this.#client = client
     this.#sink = options.sink
+    this.#windowBytes = options.sink.windowBytes === undefined ? WINDOW_BYTES : FIRST_WINDOW_BYTES
     this.#noAck = options.noAck
     this.#usesCredit = options.usesCredit === true
     this.#isCreditedWhenTaken = !this.#usesCredit && isCreditedWhenTaken(options.noAck, options.prefetch)
@@ -223,7 +232,7 @@ export class RemoteConsumer implements ConsumerHandle {
   deliverNow(): void {}
 
   creditAvailable(): void {
-    if (this.#stash.length > 0) this.#client.wakeLater(this)
+    if (this.#stash.length > 0 || this.#windowBytes === 0) this.#client.wakeLater(this)
   }
 
   /** The queue's deliveries were paused or resumed. */
@@ -280,6 +289,7 @@ export class RemoteConsumer implements ConsumerHandle {
     }
     this.#stash = this.#stash.slice(this.#stashHead)
     this.#stashHead = 0
+    if (this.#windowBytes === 0 && this.#state === 'active') this.#returnCredit()
 
     const drain = this.#drain
     if (drain?.isAnswered !== true || this.#isRewinding || (this.#stash.length > 0 && this.#mayDeliver())) return
@@ -413,8 +423,17 @@ export class RemoteConsumer implements ConsumerHandle {
     if (this.#noAck) this.#client.settle(this.settles, index, 'ack')
     if (this.#isCreditedWhenTaken) this.#takenMessages += 1
     this.#takenBytes += end - start
-    if (this.#takenMessages < CREDIT_MESSAGES && this.#takenBytes < CREDIT_BYTES) return
-    this.#client.sendCredit(this.id, this.#takenMessages, this.#takenBytes)
+    this.#lastBytes = end - start
+    if (this.#takenMessages >= CREDIT_MESSAGES || this.#takenBytes * CREDIT_STEPS >= this.#windowBytes)
+      this.#returnCredit()
+  }
+
+  #returnCredit(): void {
+    const windowBytes = Math.min(WINDOW_BYTES, this.#sink.windowBytes?.(this.#lastBytes) ?? WINDOW_BYTES)
+    const isResized = windowBytes !== this.#windowBytes
+    if (!isResized && this.#takenBytes === 0) return
+    this.#client.sendCredit(this.id, this.#takenMessages, this.#takenBytes, isResized ? windowBytes : undefined)
+    this.#windowBytes = windowBytes
     this.#takenMessages = 0
     this.#takenBytes = 0
   }

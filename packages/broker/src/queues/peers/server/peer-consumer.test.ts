@@ -10,7 +10,7 @@ import {
   DELIVER_REDELIVERED,
   KIND_DELIVER,
 } from '../../wire/peer-codec.ts'
-import { ALL_CREDIT, WINDOW_BYTES } from '../client/remote-consumer.ts'
+import { ALL_CREDIT, FIRST_WINDOW_BYTES, WINDOW_BYTES } from '../client/remote-consumer.ts'
 import { PeerConsumer } from './peer-consumer.ts'
 import { UnackedMessages } from './unacked-messages.ts'
 
@@ -166,4 +166,21 @@ describe('a drain', () => {
     consumer.resume()
     expect(done).toHaveBeenCalledOnce()
   })
+})
+
+test('a peer that sets the window starts with a small one, can close it, and exceeds only a full one', () => {
+  const { consumer, excess, deliverFromReplica } = subscribe({ setsWindow: true })
+  deliverFromReplica(FIRST_WINDOW_BYTES)
+  expect(consumer.hasCredit(), 'at the first window').toBe(false)
+  consumer.credit(0, FIRST_WINDOW_BYTES, 0)
+  expect(consumer.hasCredit(), 'with a closed window').toBe(false)
+
+  consumer.credit(0, 0, WINDOW_BYTES)
+  deliverFromReplica(WINDOW_BYTES)
+  expect(consumer.hasCredit(), 'beyond the full window').toBe(true)
+  consumer.credit(0, 0, 1)
+  expect(consumer.hasCredit(), 'beyond a reduced window').toBe(false)
+
+  consumer.removed()
+  expect(excess.bytes).toBe(0)
 })

@@ -19,7 +19,13 @@ import {
   KIND_DELIVER,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
-import { ALL_CREDIT, isCreditedWhenTaken, WINDOW_BYTES, WINDOW_MESSAGES } from '../client/remote-consumer.ts'
+import {
+  ALL_CREDIT,
+  FIRST_WINDOW_BYTES,
+  isCreditedWhenTaken,
+  WINDOW_BYTES,
+  WINDOW_MESSAGES,
+} from '../client/remote-consumer.ts'
 import type { UnackedMessages } from './unacked-messages.ts'
 
 /** The peer stashes a message of this size from its replica without a copy. */
@@ -27,7 +33,8 @@ const LARGE_BYTES_MIN = 65_536
 /**
  * Such deliveries may exceed the byte windows of one peer's consumers by this much in total. They wait in the lane behind
  * the replicated messages, so with a smaller window than the publishers have in flight, a consumer would fall behind.
- * The total is limited because the peer cannot page out a message that a slow consumer has stashed.
+ * The total is limited because the peer cannot page out a message that a slow consumer has stashed. A consumer whose
+ * window the peer has reduced gets none of it.
  */
 const REPLICA_EXTRA_BYTES = 7 * WINDOW_BYTES
 
@@ -62,7 +69,9 @@ export class PeerConsumer implements ConsumerSink {
   #messages: number
   /** A drain that waits for byte credit or for the lane. */
   #drained: (() => void) | undefined = undefined
-  #bytes = WINDOW_BYTES
+  #windowBytes: number
+  /** The unused part of the window. Negative if the window is exceeded. */
+  #bytes: number
   /** The last delivery referred to a large message in the peer's replica. That adds little to the lane. */
   #isFromReplica = false
   /** The peer's replica has lacked a message, which the peer has returned (`RemoteConsumer`). */
@@ -76,6 +85,8 @@ export class PeerConsumer implements ConsumerSink {
     this.unacked = options.unacked
     this.isCreditedWhenSettled = !record.usesCredit && !isCreditedWhenTaken(record.noAck, record.prefetch)
     this.#messages = record.usesCredit ? 0 : record.prefetch || WINDOW_MESSAGES
+    this.#windowBytes = record.setsWindow === true ? FIRST_WINDOW_BYTES : WINDOW_BYTES
+    this.#bytes = this.#windowBytes
     this.#readsTtl = record.readsTtl === true
     this.#readsFailures = record.readsFailures === true
     this.#lane = options.lane
@@ -96,7 +107,7 @@ export class PeerConsumer implements ConsumerSink {
   }
 
   get #mayExceedWindow(): boolean {
-    return this.#isFromReplica && this.#excess.bytes < REPLICA_EXTRA_BYTES
+    return this.#isFromReplica && this.#windowBytes === WINDOW_BYTES && this.#excess.bytes < REPLICA_EXTRA_BYTES
   }
 
   availableCredit(): number {
@@ -118,8 +129,7 @@ export class PeerConsumer implements ConsumerSink {
     const restStart = front === undefined ? contentStart : contentFrontEnd(source, contentStart)
     const bytes = (front?.length ?? 0) + contentEnd - restStart
     this.#messages -= 1
-    this.#bytes -= bytes
-    if (this.#bytes < 0) this.#excess.bytes += Math.min(bytes, -this.#bytes)
+    this.#setBytes(this.#bytes - bytes)
     this.unacked.add(index, this.id)
     // If the peer mirrors the queue and has received the message on this lane, only the index is sent.
     const mayBeMissing = redelivered && this.#hasRewound
@@ -155,18 +165,17 @@ export class PeerConsumer implements ConsumerSink {
     this.#onCancelled(this, reason)
   }
 
-  /** Adds credit that the peer has returned. */
-  credit(messages: number, bytes: number): void {
+  /** Adds credit that the peer has returned, and resizes the byte window. */
+  credit(messages: number, bytes: number, windowBytes = this.#windowBytes): void {
     this.#messages += messages
-    if (this.#bytes < 0) this.#excess.bytes -= Math.min(bytes, -this.#bytes)
-    this.#bytes += bytes
+    this.#setBytes(this.#bytes + bytes + windowBytes - this.#windowBytes)
+    this.#windowBytes = windowBytes
     this.#wake()
   }
 
   /** The consumer has left its queue, so the peer returns no more credit. */
   removed(): void {
-    if (this.#bytes < 0) this.#excess.bytes += this.#bytes
-    this.#bytes = 0
+    this.#setBytes(0)
   }
 
   withdraw(messages: number): void {
@@ -189,6 +198,12 @@ export class PeerConsumer implements ConsumerSink {
     if (!this.isBlocked) return
     this.isBlocked = false
     this.#wake()
+  }
+
+  /** Hot. */
+  #setBytes(bytes: number): void {
+    this.#excess.bytes += Math.min(0, this.#bytes) - Math.min(0, bytes)
+    this.#bytes = bytes
   }
 
   #wake(): void {

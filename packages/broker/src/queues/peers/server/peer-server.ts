@@ -43,6 +43,7 @@ import { addPeerConsumer } from '../../local/views/cluster-views.ts'
 import { encodeFailure, type FailureFormat } from '../../wire/failure-codec.ts'
 import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
+  CREDIT_RECORD_BYTES,
   DELETE_IF_EMPTY,
   DELETE_IF_UNUSED,
   KIND_ANNOTATE,
@@ -165,7 +166,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         this.#settle(buffer, start, end)
         return true
       case KIND_CREDIT:
-        this.#consumers.get(readU32(buffer, start))?.credit(readU32(buffer, start + 4), readU32(buffer, start + 8))
+        this.#credited(buffer, start, end)
         return true
       default:
         return this.#request(kind, buffer, start, end)
@@ -286,6 +287,13 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   #settle(buffer: Buffer, start: number, end: number): void {
     const unacked = this.#unacked.get(readU64(buffer, start) as QueueUid)
     if (unacked !== undefined) takeSettles(unacked, buffer, start + UID_BYTES, end, this.#creditSettled)
+  }
+
+  #credited(buffer: Buffer, start: number, end: number): void {
+    const windowAt = start + CREDIT_RECORD_BYTES
+    const windowBytes = windowAt + 4 <= end ? readU32(buffer, windowAt) : undefined
+    const consumer = this.#consumers.get(readU32(buffer, start))
+    consumer?.credit(readU32(buffer, start + 4), readU32(buffer, start + 8), windowBytes)
   }
 
   readonly #creditSettled = (consumerId: number, messages: number): void => {
