@@ -29,7 +29,7 @@ export interface LinkListener {
   disconnected(): void
   /** Calls `send`, possibly at once, when this node's earlier writes have been sent on the current connection. */
   afterWrites(send: () => void): void
-  /** As in `BatchSender`. */
+  /** As in `PacedSender`. */
   earliestTimeoutMs(): number
 }
 

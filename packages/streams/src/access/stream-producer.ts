@@ -35,8 +35,8 @@ import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { awaitsReturn, hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Batch } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
-import { BatchSender, type OutgoingBatch } from './batch-sender.ts'
 import type { LeaderLink } from './leader-link.ts'
+import { type OutgoingBatch, PacedSender } from './paced-sender.ts'
 import { type ProducerPool, type SharedMessage, sealUnassigned } from './producer-pool.ts'
 
 /** Four batches fit a chunk. */
@@ -73,7 +73,7 @@ interface Claim {
 
 export class StreamProducer {
   readonly gate = new FlowGate()
-  readonly sender: BatchSender
+  readonly sender: PacedSender
   readonly #node: StreamNode
   readonly #link: LeaderLink
   readonly #pool: ProducerPool
@@ -123,7 +123,7 @@ export class StreamProducer {
     this.#link = link
     this.#account = node.account.ofVhost(link.record.vhost)
     this.#lease = this.#account.lease('input')
-    this.sender = new BatchSender(link, pool.copies)
+    this.sender = new PacedSender(link, pool.copies)
     this.#pool = pool
   }
 

@@ -48,7 +48,7 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
     'stream-copies-are-not-paced': ['this.#usedBytes + bytes > this.#sizeBytes()', 'false', 'COPIES-1'],
     'first-stream-copy-needs-the-window': ['message.sentCopies === 0 ? 0 : ', '', 'COPIES-2'],
   }),
-  ...faultsIn('memory', 'packages/streams/src/access/batch-sender.ts', FAN_OUT, {
+  ...faultsIn('memory', 'packages/streams/src/access/paced-sender.ts', FAN_OUT, {
     'stalled-stream-keeps-the-window': ['else this.#leaveWindow()', '', 'COPIES-3'],
     'small-batch-overtakes-a-copy': ['undefined && this.#waiting.length === 0)', 'undefined)', 'PRODUCER-1'],
   }),

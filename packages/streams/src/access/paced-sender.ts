@@ -23,7 +23,7 @@ interface WaitingBatch {
   readonly followers: (() => void)[]
 }
 
-export class BatchSender implements CopySender {
+export class PacedSender implements CopySender {
   readonly #link: LeaderLink
   readonly #window: CopyWindow
   #waiting: WaitingBatch[] = []
