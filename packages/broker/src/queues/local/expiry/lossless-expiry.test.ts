@@ -243,7 +243,9 @@ test.each([
   cluster.node('b').metadata.isLagging = false
   await pass(1000)
 
-  expect(outcomes).toEqual([{ kind: 'rolledBack', reason: "queue 'q' has expired or was deleted" }])
+  expect(outcomes).toEqual([
+    { kind: 'rolledBack', reason: "queue 'q' has expired or was deleted", cause: 'queueDeleted' },
+  ])
   expect(await drain('dead')).toEqual([])
 })
 
