@@ -29,7 +29,7 @@ test('large bodies in progress share the memory for HTTP, and a small or a singl
   const [first, second, refused, single] = [4, 4, 4, 16].map((count) => requestOf(Array(count).fill(mib)))
   const memory = new NodeMemory({ soon: () => {} })
   memory.setLimit('http', 10 * mib.length)
-  const bodies = new RequestBodies(16 * mib.length)
+  const bodies = new RequestBodies(16 * mib.length, 10)
   for (const request of [first, second]) await bodies.read(request, memory.open())
   expect(memory.totalBytes).toBe(8 * mib.length)
   await expect(bodies.read(refused, memory.open())).rejects.toMatchObject({ status: 503 })
@@ -38,3 +38,25 @@ test('large bodies in progress share the memory for HTTP, and a small or a singl
   expect(memory.totalBytes).toBe(0)
   expect((await bodies.read(single, memory.open())).length).toBe(16 * mib.length)
 })
+
+test.each([0, 10])(
+  'bodies beyond a share of %i MiB wait for earlier requests, and none is refused',
+  async (shareMib) => {
+    const mib = Buffer.alloc(1024 * 1024)
+    const memory = new NodeMemory({ soon: () => {} })
+    memory.setLimit('http', shareMib * mib.length)
+    const bodies = new RequestBodies(16 * mib.length)
+    let peakBytes = 0
+
+    const serve = async () => {
+      const request = Object.assign(Readable.from(Array(4).fill(mib)), { headers: {} })
+      const { length } = await bodies.read(request, memory.open())
+      peakBytes = Math.max(peakBytes, memory.totalBytes)
+      bodies.release(request)
+      return length
+    }
+
+    expect(await Promise.all(Array.from({ length: 10 }, serve))).toEqual(Array(10).fill(4 * mib.length))
+    expect(peakBytes).toBeLessThanOrEqual((shareMib + 4) * mib.length)
+  },
+)

@@ -17,25 +17,53 @@ const VALUES_BASE = 100_000
 
 /** A body of this size is always read, so that large ones cannot lock out ordinary requests. */
 const ALLOWANCE_BYTES = 65_536
+/** A body that waits for memory is refused if no other large request ends for this long, because their clients stall. */
+const STALL_MS = 30_000
 
 /** Charges the bodies of the requests in progress, and the messages that they fetch, to the account of their vhost. */
 export class RequestBodies {
   readonly #bodyBytesMax: number
   /** In the order of their first charge. */
   readonly #leases = new Map<IncomingMessage, Lease>()
+  readonly #stallMs: number
+  /** Each resumes a body that waits for memory. */
+  readonly #waiting = new Set<() => void>()
 
-  constructor(bodyBytesMax: number) {
+  constructor(bodyBytesMax: number, stallMs = STALL_MS) {
     this.#bodyBytesMax = bodyBytesMax
+    this.#stallMs = stallMs
   }
 
-  /** The oldest body may exceed the share, so that a body of any size can be read. The caller must call `release`. */
+  /**
+   * A body that does not fit the share is not read until it does. The oldest body may exceed the share, so that one of
+   * any size can be read, and the waiting ones always proceed. The caller must call `release`.
+   */
   read(request: IncomingMessage, account: Account): Promise<Buffer> {
-    return readBody(request, this.#bodyBytesMax, (bytes) => {
+    return readBody(request, this.#bodyBytesMax, async (bytes) => {
       if (bytes <= ALLOWANCE_BYTES) return undefined
       const lease = this.#leaseOf(request, account)
-      if (this.#isOldest(request)) lease.resizeAdmitted(bytes)
-      const refusal = lease.resize(bytes)
-      return refusal && new HttpError(503, { error: 'service_unavailable', reason: memoryRefusalText(refusal) })
+      for (;;) {
+        if (this.#isOldest(request)) lease.resizeAdmitted(bytes)
+        const refusal = lease.resize(bytes)
+        if (refusal === undefined) return undefined
+
+        const hasProgress = await this.#awaitRelease()
+        if (!hasProgress)
+          return new HttpError(503, { error: 'service_unavailable', reason: memoryRefusalText(refusal) })
+      }
+    })
+  }
+
+  /** Resolves to false if no request has released its memory in time. */
+  #awaitRelease(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const end = (isReleased = true): void => {
+        clearTimeout(timer)
+        this.#waiting.delete(end)
+        resolve(isReleased)
+      }
+      const timer = setTimeout(() => end(false), this.#stallMs).unref()
+      this.#waiting.add(end)
     })
   }
 
@@ -48,7 +76,8 @@ export class RequestBodies {
 
   release(request: IncomingMessage): void {
     this.#leases.get(request)?.release()
-    this.#leases.delete(request)
+    const hadLease = this.#leases.delete(request)
+    if (hadLease) for (const resume of this.#waiting) resume()
   }
 
   #leaseOf(request: IncomingMessage, account: Account): Lease {
@@ -63,11 +92,11 @@ export class RequestBodies {
   }
 }
 
-/** `admit` is called with the size so far, and may refuse the request. */
+/** `admit` is called with the size so far, and may delay or refuse the request. */
 export async function readBody(
   request: IncomingMessage,
   bytesMax: number,
-  admit?: (bytes: number) => HttpError | undefined,
+  admit?: (bytes: number) => Promise<HttpError | undefined>,
 ): Promise<Buffer> {
   const parts: Buffer[] = []
   let refusal: HttpError | undefined
@@ -78,7 +107,7 @@ export async function readBody(
       for await (const part of request.iterator({ destroyOnReturn: false })) {
         bytes += (part as Buffer).length // Streams without an encoding give buffers.
         if (bytes > bytesMax) break
-        refusal = admit?.(bytes)
+        refusal = await admit?.(bytes)
         if (refusal !== undefined) break
         parts.push(part as Buffer)
       }
