@@ -79,3 +79,23 @@ test.each(['resume', 'reset'])('parked records no longer count towards the limit
     time.advance(0)
   }
 })
+
+test('the window stops a peer whose records wait for metadata before they reach their limit', () => {
+  const { lane, time, held, listener, receive } = opened()
+  const receiveMib = (count: number) => {
+    for (let i = 0; i < 16 * count; i += 1) receive(record(KIND_HISTORY, Buffer.alloc(65_536)))
+    time.advance(0)
+  }
+  listener.record = () => false
+
+  receiveMib(7)
+  expect(held.get('b')).not.toBe(true)
+
+  receiveMib(2)
+  expect(held.get('b')).toBe(true)
+
+  listener.record = () => true
+  lane.resume()
+  time.advance(0)
+  expect([lane.hasParked, held.get('b')]).toEqual([false, false])
+})

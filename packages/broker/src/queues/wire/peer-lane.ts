@@ -16,11 +16,12 @@
  * PEERLANE-6 A record whose work continues in slices is complete before the next record, and before `closed`.
  *
  * Congestion: batches wait here while the lane's window is full. `isCongested` stops deliveries and shuts the
- * publishers' gate. That, and the callers' checks of `waitingBytes`, bound the waiting batches.
+ * publishers' gate. That, and the memory limit of the messages that pass the gate (TRANSIT-2), bound the waiting batches.
  *
  * Parking: the listener may refuse a record until this node has applied some metadata. That record and all later ones
- * then wait, in order, for `resume`. If too many wait, or for too long, the session is reset. Records are also parked
- * when the peer has used up its share of the turn. The lane's window then stops the peer until they are handled.
+ * then wait, in order, for `resume`. If they wait for too long, the session is reset. Records are also parked when the
+ * peer has used up its share of the turn. Then, and once many records wait, the lane's window stops the peer until they
+ * are handled.
  */
 
 import type { DataLanes } from '@warren/cluster'
@@ -56,7 +57,8 @@ import {
 } from './peer-codec.ts'
 import { KIND_PRODUCE } from './resend-codec.ts'
 
-/** About what a fast peer sends while the metadata is applied slowly. More than that indicates a fault. */
+/** From this size on the peer gets no further window, so only a peer that ignores its window reaches the limit. */
+const PARKED_BYTES_HELD = 8_388_608
 const PARKED_BYTES_MAX = 33_554_432
 const PARKED_MS_MAX = 10_000
 
@@ -114,6 +116,7 @@ export class PeerLane {
   #parkTimer: Timer | undefined = undefined
   /** A deferred task will call `resume`. */
   #awaitsTurn = false
+  #holdsWindow = false
   /** The remaining slices of the last record. See `continueRecord`. */
   #unfinished: (() => boolean) | undefined = undefined
 
@@ -216,6 +219,7 @@ export class PeerLane {
   /** Offers the parked records to the listener again, in order. */
   resume(): void {
     if (!this.#awaitsTurn) this.#readParked(true)
+    this.#considerWindow()
   }
 
   /** PEERLANE-6. For the listener, while it handles a record: `slice` is called once per turn until it returns false. */
@@ -257,14 +261,19 @@ export class PeerLane {
   #awaitTurn(): void {
     if (this.#awaitsTurn) return
     this.#awaitsTurn = true
-    this.#lanes.holdWindow?.(this.peer, true)
+    this.#considerWindow()
     this.#scheduler.defer(this.#work, () => {
       this.#awaitsTurn = false
       this.#advanceRecord()
       if (this.#unfinished === undefined) this.resume()
       else this.#awaitTurn()
-      if (!this.#awaitsTurn) this.#lanes.holdWindow?.(this.peer, false)
     })
+  }
+
+  #considerWindow(): void {
+    const isHeld = this.#awaitsTurn || this.#parkedBytes > PARKED_BYTES_HELD
+    if (isHeld || this.#holdsWindow) this.#lanes.holdWindow?.(this.peer, isHeld)
+    this.#holdsWindow = isHeld
   }
 
   /** Ends the session and starts another. Records in transit are lost, and both ends know that. */
@@ -313,6 +322,7 @@ export class PeerLane {
     this.#whole = undefined
     this.#parked = []
     this.#parkedBytes = 0
+    if (this.#holdsWindow) this.#considerWindow()
     this.#stopParkTimer()
     const before = this.#state
     if (before !== 'down') this.#state = next
@@ -435,6 +445,7 @@ export class PeerLane {
     const copy = Buffer.allocUnsafeSlow(records.length) // It shares no memory, so it can be freed.
     records.copy(copy)
     this.#parked.push(copy)
+    if (!this.#holdsWindow) this.#considerWindow()
   }
 
   #awaitMetadata(): void {
