@@ -8,6 +8,8 @@ export interface GateWaiter {
 type GateCause = 'overload' | 'outage'
 
 export class FlowGate {
+  /** For a gate that may open before its backlog has drained: a gate that stays shut until then (TRANSIT-1). */
+  backlogGate: FlowGate | undefined = undefined
   #isShut = false
   #cause: GateCause = 'overload'
   #waiters: Set<GateWaiter> | undefined = undefined

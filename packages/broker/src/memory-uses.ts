@@ -24,7 +24,9 @@ export const SCARCE_FACTOR = 0.25
 export const MEMORY_USES = {
   /** When it is used up, large messages are read one at a time. */
   input: { share: 0.1, text: 'partly received messages', isPaced: true },
-  /** A further large body is refused, and requests fetch fewer messages. */
+  /** Publishes to overloaded targets wait, and the vhost's large messages are not read. */
+  transit: { share: 0.05, text: 'messages that wait for a disk or another node', isPaced: true },
+  /** A further large body waits, and requests fetch fewer messages. */
   http: { share: 0.05, text: 'HTTP requests in progress' },
   /** A further publish is refused. */
   transaction: { share: 0.15, text: 'open transactions' },
@@ -65,6 +67,7 @@ export const MEMORY_USE_NAMES = Object.keys(MEMORY_USES) as readonly MemoryUse[]
 /** The uses that consist of messages in transit. Only these shrink when publishers are blocked and consumers continue. */
 export const TRAFFIC_USES: readonly MemoryUse[] = [
   'input',
+  'transit',
   'http',
   'output',
   'unacknowledged',
@@ -87,6 +90,7 @@ export function isLasting(use: MemoryUse): boolean {
 export function byUse<Value>(create: (use: MemoryUse) => Value): Record<MemoryUse, Value> {
   return {
     input: create('input'),
+    transit: create('transit'),
     http: create('http'),
     transaction: create('transaction'),
     output: create('output'),
@@ -114,6 +118,11 @@ export interface MemoryRefusal {
   readonly max: number
   /** The vhost that was refused, if the node has several. */
   readonly vhost?: string
+}
+
+/** For a message of at least `bytes`. `max` is `NodeMemory.messageBytesMax`. */
+export function neverFitsText(bytes: number, max: number): string {
+  return `a message of ${bytes} bytes can never fit the node's memory, which allows ${max} bytes; raise vm_memory_high_watermark or send smaller messages`
 }
 
 export function memoryRefusalText({ use, max, vhost }: MemoryRefusal): string {

@@ -32,7 +32,7 @@ import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
 import type { SessionError } from './node/session-error.ts'
 import { whenAll } from './node/when-all.ts'
-import { contentError } from './publishing/message-checks.ts'
+import { contentError, fitError, sizeError } from './publishing/message-checks.ts'
 import { declaredQueue } from './requests/access.ts'
 import { type ChannelHost, ChannelScope, type ChannelSink } from './requests/channel-scope.ts'
 import { Grants } from './requests/grants.ts'
@@ -68,6 +68,7 @@ export type Session = Pick<
   | 'holdBytes'
   | 'takeSubscription'
   | 'checkContent'
+  | 'checkFits'
   | 'hasQueue'
   | 'reachesMoreQueues'
   | 'hasExchange'
@@ -274,9 +275,14 @@ export class OpenSession implements ChannelHost {
     return route(otherKeys).some(({ uid }) => !reached.has(uid))
   }
 
+  /** The error if a message of this size can never fit the node's memory. A protocol asks before it reads the message. */
+  checkFits(bytes: number): SessionError | undefined {
+    return fitError(this.account, bytes)
+  }
+
   /** The error with which a publish of this content would be refused, so that a batch can be checked beforehand. */
   checkContent(properties: BasicProperties, bodyBytes: number): SessionError | undefined {
-    return contentError(this.#broker.config.messageBytesMax, this.principal, properties, bodyBytes)
+    return sizeError(this.#broker, bodyBytes) ?? contentError(this.principal, properties)
   }
 
   /**

@@ -212,6 +212,17 @@ function limits(driver: ScenarioDriver): void {
     expect(await client.events()).toEqual([driver.shown({ kind: 'messageTooLarge', bytes: 101, max: 100 })])
   })
 
+  test("a message that can never fit the node's memory is refused with an error that says so", async () => {
+    const { cluster, connect } = await start(driver)
+    const client = await connect(a)
+    cluster.node(a).broker.memory.messageBytesMax = 50
+
+    client.publish('q', 'x'.repeat(51))
+
+    const error = { kind: 'messageTooLarge', bytes: 51, max: 50, exceedsMemory: true } as const
+    expect(await client.events()).toEqual([driver.shown(error)])
+  })
+
   test('an operator sees the connection and can close it', async () => {
     const { cluster, connect } = await start(driver)
     const client = await connect(a)

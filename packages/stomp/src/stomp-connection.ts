@@ -346,6 +346,10 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     this.#state = 'running'
     this.#otherReading = undefined
     this.#reader.frameBytesMax = this.config.frameBytesMax
+    this.#reader.checkIncomplete = (bytes) => {
+      const error = session.checkFits(bytes)
+      if (error !== undefined) throw stompErrorOf(error)
+    }
     this.#services.log.info('STOMP connection opened', this.#names())
     this.#driver.loggedIn()
     this.#driver.setHeartbeats((receiveMs / 1000) * TIMEOUT_PER_INTERVAL, sendMs / 1000)

@@ -37,6 +37,8 @@ export interface LargeBodyOptions {
 export class IncomingMessage {
   /** The bytes that have been received. */
   length = 0
+  /** The size that the first section of a large body has announced, or 0. */
+  announcedBytes = 0
   /** All bytes, except for the payload of `#body`. */
   readonly #writer: ByteWriter
   /** Undefined once the body is known to stay in the message. */
@@ -83,6 +85,7 @@ export class IncomingMessage {
     if (options === undefined) return
     const joined = this.#writer.view()
     const extent = this.#extent ?? findBody(joined)
+    this.announcedBytes = extent?.bytes ?? 0
     if (extent === undefined || extent.bytes < LARGE_BYTES_MIN || extent.bytes > options.bytesMax) {
       this.#options = undefined
       return

@@ -163,7 +163,8 @@ export class ReceivingLink implements Endpoint, PublishingLink {
     this.#incomplete ??= new IncomingMessage(end - start, largeBodies)
     this.#incomplete.append(buffer, start, end)
     const bytes = this.#incomplete.length
-    const error = session.holdMessage(this.#lease, end - start)
+    const bodyBytes = Math.max(this.#incomplete.announcedBytes, bytes - SECTIONS_BYTES_MAX)
+    const error = session.holdMessage(this.#lease, end - start) ?? session.checkFits(bodyBytes)
     if (error !== undefined) this.reject(failureOf(error), true)
     else if (bytes > max + SECTIONS_BYTES_MAX) this.reject(failureOf({ kind: 'messageTooLarge', bytes, max }), true)
     else if (!hasMore) this.#receiveJoined(this.#incomplete)

@@ -25,6 +25,10 @@ const MIB = 1024 * 1024
 const DEFAULT_WATERMARK_BYTES = 4096 * MIB
 /** A lower watermark is below the size of an idle node. Operators set one to block publishers while consumers drain. */
 const WATERMARK_BYTES_MIN = 64 * MIB
+/** The process of an idle node takes at least this much of the watermark. */
+const IDLE_NODE_BYTES = 96 * MIB
+/** A lower watermark is unsupported, and is usually temporary, so it refuses no further messages. */
+const WORKING_WATERMARK_BYTES_MIN = 160 * MIB
 /** The most recent holders keep their caches whatever their size, so that huge messages make progress. */
 const HOLDERS_MIN = 4
 
@@ -72,6 +76,8 @@ export class NodeMemory {
   hasVhostUnderPressure = false
   /** Multiplies the fixed budgets at which clients wait. The simulator lowers it, so that small messages reach them. */
   budgetScale = 1
+  /** A larger message can never fit: it raises the memory alarm, which stops its reading, even on an idle node. */
+  messageBytesMax = 0
   #commonBytes = 0
   readonly #timers: Pick<Timers, 'soon'>
   /** In the order of their last use, oldest first. */
@@ -93,6 +99,7 @@ export class NodeMemory {
     this.onlyBlocksPublishers = bytes < WATERMARK_BYTES_MIN
     if (this.onlyBlocksPublishers) return
     this.#commonBytes = bytes * COMMON_SHARE
+    this.messageBytesMax = Math.max(bytes, WORKING_WATERMARK_BYTES_MIN) - IDLE_NODE_BYTES
     for (const use of MEMORY_USE_NAMES) this.setLimit(use, Math.floor(bytes * MEMORY_USES[use].share))
   }
 

@@ -24,6 +24,7 @@ import {
 } from '@warren/kernel'
 import { hasCapability, INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
+import type { FlowGate } from '../flow-gate.ts'
 import type { Account } from '../memory/account.ts'
 import { acceptedHeaders, routingSource, takeContent } from '../take-content.ts'
 import { COPY_STEP_BYTES } from './body-copy.ts'
@@ -336,7 +337,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     start: number,
     end: number,
     hasNumber = false,
-  ): void {
+  ): FlowGate | undefined {
     const { publisherTo, streamPublisherTo } = this.#options
     const { number } = publish.message
     const toStream =
@@ -348,9 +349,10 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
       this.#message.markAsCommitted() // QUOTA-2
     }
     if (publish.message.isDeadLetter === true && isPipelined) this.#message.markAsPipelined()
-    this.#window.send({ publish, queue: record.uid }, end - start, this.#message, dispatch)
+    const gate = this.#window.send({ publish, queue: record.uid }, end - start, this.#message, dispatch)
     this.#numbered?.trimSoon()
     this.#message.dropSource()
+    return gate
   }
 
   /** Points `#message` at the content, with the head that it needs in this queue. */

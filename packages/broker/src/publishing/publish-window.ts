@@ -58,15 +58,16 @@ export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
     return fits
   }
 
-  /** Sends the message, even if the window has no capacity. */
-  send(item: Item, bytes: number, message: MessageRef, dispatch: Dispatch): void {
+  /** Sends the message, even if the window has no capacity. Returns the shut gate that it has met, if any. */
+  send(item: Item, bytes: number, message: MessageRef, dispatch: Dispatch): FlowGate | undefined {
     this.#lastSeqNo += 1
     this.#unconfirmed.set(this.#lastSeqNo, { item, bytes, parts: 1, isSafe: true })
     this.#bytes += bytes
     const gate = dispatch(message, this, this.#lastSeqNo)
-    if (gate?.isShut !== true) return
+    if (gate?.isShut !== true) return undefined
     this.#gate = gate
     gate.wait(this)
+    return gate
   }
 
   /** Counts a message that cannot be sent yet, until the returned function is called. */

@@ -1,14 +1,17 @@
 /**
  * The publishes of one message to its further queues, if there are too many for one slice. They are sent a slice per
- * turn, in order. Each queue that keeps a copy of a large body gets one that was made in steps.
+ * turn, in order. Each queue that keeps a copy of a large body gets one that was made in steps. While the vhost's
+ * messages in transit have used up their memory, a slice waits at the gate that the previous one has met (TRANSIT-2).
  */
 
 import { contentFrontEnd } from '@warren/codec'
 import { copyUnits, type Scheduler, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
+import type { FlowGate } from '../flow-gate.ts'
 import type { Account } from '../memory/account.ts'
 import type { Lease } from '../memory/lease.ts'
+import { isTransitFull } from '../memory/transit-memory.ts'
 import { BodyCopy } from './body-copy.ts'
 
 export interface UnsentPart {
@@ -22,14 +25,14 @@ interface UnsentPartsOptions {
   /** From `BufferPool.hold`. It is unpinned at the end. */
   readonly content: Buffer
   readonly buffers: BufferPool
-  /** Of the message's vhost. The parts never wait for memory, because the content would stay in memory meanwhile. */
+  /** Of the message's vhost. The parts never wait for the memory of copies, because the content would stay in memory meanwhile. */
   readonly account: Account
   readonly scheduler: Scheduler
   readonly keepsCopy: (queue: QueueRecord) => boolean
   /** Replaces the content's own front in a copy that is made in steps. */
   readonly copyFront?: Buffer | undefined
-  /** `isCopy`: the content is such a copy. */
-  readonly send: (part: UnsentPart, content: Buffer, isCopy: boolean) => void
+  /** `isCopy`: the content is such a copy. Returns the shut gate that the part has met, if any. */
+  readonly send: (part: UnsentPart, content: Buffer, isCopy: boolean) => FlowGate | undefined
   /** Called once all parts are sent, unless they are abandoned. */
   readonly sent: () => void
 }
@@ -46,6 +49,7 @@ export class UnsentParts {
   #next = 0
   /** For the next part. */
   #copy: BodyCopy | undefined = undefined
+  #lastGate: FlowGate | undefined = undefined
   #isOver = false
 
   constructor(options: UnsentPartsOptions) {
@@ -69,9 +73,16 @@ export class UnsentParts {
   }
 
   #sendLater(): void {
-    const { scheduler, parts } = this.#options
+    const { scheduler, parts, account } = this.#options
     const part = parts[this.#next]
     if (part === undefined || this.#isOver) return
+
+    const gate = this.#lastGate
+    this.#lastGate = undefined
+    if (gate?.isShut === true && isTransitFull(account)) {
+      gate.wait({ gateOpened: () => this.#sendLater() })
+      return
+    }
     scheduler.defer(scheduler.ofVhost(part.record.vhost), () => {
       this.#sendSlice()
       this.#sendLater()
@@ -107,7 +118,7 @@ export class UnsentParts {
       const part = parts[this.#next]
       if (part === undefined) break
       this.#next += 1
-      send(part, content, isCopy)
+      this.#lastGate = send(part, content, isCopy) ?? this.#lastGate
     }
     buffers.unpin(content)
 

@@ -57,6 +57,8 @@ function node(isStopped = false) {
       }),
     },
     { isEmpty: true },
+    { record() {} },
+    { charge() {}, chargeForAll() {} },
   )
   const publishing = publishingThrough(dispatcher, {
     turn,

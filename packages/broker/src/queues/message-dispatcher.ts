@@ -4,6 +4,7 @@ import { type Cause, copyUnits, type MessageRef, type Refusals, WORK } from '@wa
 import { delayOf, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { type ConfirmParts, failPart, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
+import type { TransitMemory } from '../memory/transit-memory.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import { PublishPacer } from '../publishing/publish-pacer.ts'
 import { TargetSelectors } from '../publishing/target-selectors.ts'
@@ -12,6 +13,7 @@ import type { Turn } from '../turn.ts'
 import type { LocalHandle } from './local/local-handle.ts'
 import { AdmittedTargets, type LocalPublisher } from './local/local-publisher.ts'
 import type { PeerClient } from './peers/client/peer-client.ts'
+import { type SharedRecord, SLOT_BYTES } from './peers/unconfirmed-publishes.ts'
 import type { RemoteQueue } from './remote-queue.ts'
 import { ResendBuffer } from './resend/resend-buffer.ts'
 import type { WaitingPublishes } from './resend/waiting-publishes.ts'
@@ -21,6 +23,8 @@ export type QueueHandle = LocalHandle | RemoteQueue | Stream
 
 /** A log entry and a publish record both count their target queues in 16 bits. */
 const TARGETS_MAX = 65_535
+/** RESEND-9. Copies of up to this size in all are cheaper than the allocation of a shared record. */
+const UNSHARED_BYTES_MAX = 32_768
 
 /** The targets of one publish, by the way in which they get the message. Reused, because this is the hot path. */
 class SortedTargets {
@@ -46,6 +50,7 @@ class SortedTargets {
 }
 
 export class MessageDispatcher {
+  readonly transit: TransitMemory
   readonly #publisher: LocalPublisher
   readonly #waiting: WaitingPublishes
   readonly #refusals: Refusals
@@ -64,7 +69,8 @@ export class MessageDispatcher {
   confirmRefusalCause: Cause = 'noMetadataQuorum'
   #refused = 0
 
-  constructor(publisher: LocalPublisher, waiting: WaitingPublishes, refusals: Refusals) {
+  constructor(publisher: LocalPublisher, waiting: WaitingPublishes, refusals: Refusals, transit: TransitMemory) {
+    this.transit = transit
     this.#refusals = refusals
     this.#waiting = waiting
     this.#publisher = publisher
@@ -102,9 +108,20 @@ export class MessageDispatcher {
     return true
   }
 
+  /** TRANSIT-2. A shut gate of one of the targets, if there is one. O(targets). */
+  shutGateOf(targets: readonly QueueHandle[], isPersistent: boolean): FlowGate | undefined {
+    for (const target of targets) {
+      const { record } = target
+      const isLogged = isPersistent || QUEUE_TYPES[record.settings.type].isAlwaysDurable
+      const gate = target.kind === 'local' ? this.#publisher.shutGateFor(record, isLogged) : target.shutGate
+      if (gate !== undefined) return gate
+    }
+    return undefined
+  }
+
   /**
    * Enqueues the message in the first `targetCount` of `targets`, which must be distinct. The message is copied once
-   * for all local queues, once for each other leader, and once for each stream or remote mirrored queue.
+   * for all local queues, once for each other leader, once for all remote mirrored queues, and once for each stream.
    *
    * Calls `tracker.expect(seqNo, parts)` first, and then settles the parts, possibly during this call. A publish
    * without targets is confirmed. A target that is unavailable or full misses the message and fails the publish, but the
@@ -112,7 +129,7 @@ export class MessageDispatcher {
    * and that part is settled as in `deferPart`.
    *
    * Returns a shut gate if the publisher must stop reading until it opens (`FlowGate.wait`). The message was still
-   * accepted. The gate of an overload takes precedence over that of an outage.
+   * accepted (TRANSIT-1). The gate of an overload takes precedence over that of an outage.
    */
   publish(
     targets: readonly QueueHandle[],
@@ -158,8 +175,30 @@ export class MessageDispatcher {
     if (failure !== undefined) failPart(this.#refusals, tracker, seqNo, failure)
 
     const localGate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
-    const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate)
-    return memoryGate ?? gate ?? backlogGate
+    const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate) ?? backlogGate
+    if (gate === undefined) return memoryGate
+
+    // TRANSIT-1. The lanes to the mirrors of each local queue have copies of their own.
+    const { vhost } = (targets[0] as QueueHandle).record // A publish without targets meets no gate.
+    const bytes = message.recordBytes * Math.max(1, localCount) + resendCount * SLOT_BYTES
+    const hasOneGate = clientCount + resendCount + (localGate === undefined ? 0 : 1) <= 1
+    if (hasOneGate) this.transit.charge(gate, vhost, bytes)
+    else this.transit.chargeForAll(this.#gatesMet(clientCount, resendCount, localGate), vhost, bytes)
+    return memoryGate ?? gate
+  }
+
+  /** The shut gates of the collected peers and buffers. A publisher waits at only one, which may be the first to open. */
+  #gatesMet(clientCount: number, resendCount: number, localGate: FlowGate | undefined): FlowGate[] {
+    const gates = localGate === undefined ? [] : [localGate]
+    for (let i = 0; i < clientCount; i += 1) {
+      const { gate } = this.#clients[i] as PeerClient // i < clientCount.
+      if (gate.isShut) gates.push(gate)
+    }
+    for (let i = 0; i < resendCount; i += 1) {
+      const { shutGate } = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
+      if (shutGate !== undefined) gates.push(shutGate)
+    }
+    return gates
   }
 
   /** Hot. Returns whether any target is a stream or is led by another node. */
@@ -245,9 +284,13 @@ export class MessageDispatcher {
       client.publish(message, tracker, seqNo)
       if (client.gate.isShut) gate = client.gate
     }
+
+    const isShared = resendCount > 1 && resendCount * message.recordBytes > UNSHARED_BYTES_MAX
+    const shared: SharedRecord | undefined = isShared ? { slab: undefined } : undefined // RESEND-9
     for (let i = 0; i < resendCount; i += 1) {
       const resendBuffer = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
-      resendBuffer.publish(message, tracker, seqNo)
+      if (resendBuffer instanceof ResendBuffer) resendBuffer.publish(message, tracker, seqNo, shared)
+      else resendBuffer.publish(message, tracker, seqNo)
       const { shutGate } = resendBuffer
       if (shutGate === undefined) continue
 

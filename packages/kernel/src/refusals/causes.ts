@@ -188,16 +188,6 @@ export const CAUSES = {
   },
 
   // Defences
-  resendBufferFull: {
-    group: 'defence',
-    meaning: 'The buffer of publishes to replicated queues on other nodes was full.',
-    remedy: 'Limit the unconfirmed publishes of each client.',
-  },
-  peerBufferFull: {
-    group: 'defence',
-    meaning: 'The send buffer to another node was full.',
-    remedy: 'Limit the unconfirmed publishes, and check the network.',
-  },
   streamBufferFull: {
     group: 'defence',
     meaning: 'The buffer of uncommitted writes to a stream was full.',

@@ -22,6 +22,8 @@ const PINGREQ_BYTES = 2
 export class PacketIntake {
   /** The limit of a whole packet, fixed header included. */
   packetBytesMax: number
+  /** Gets the announced size of an incomplete packet, and throws to refuse it. */
+  checkIncomplete: ((bytes: number) => void) | undefined = undefined
   readonly #handler: PacketHandler
   readonly #pending: InputBuffer
   #holds = 0
@@ -161,7 +163,10 @@ export class PacketIntake {
         `the packet has ${bytes} bytes; the limit is ${this.packetBytesMax}`,
         'messageTooLarge',
       )
-    if (bytes > end - start) return INCOMPLETE
+    if (bytes > end - start) {
+      this.checkIncomplete?.(bytes)
+      return INCOMPLETE
+    }
     if (this.#scannedBytes > 0) {
       this.#scannedBytes -= bytes
       if (buffer[start] === PINGREQ && bytes === PINGREQ_BYTES) return start + bytes

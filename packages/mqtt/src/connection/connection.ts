@@ -430,6 +430,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   #open(session: Session, terms: Terms): void {
     this.#session = session
     this.#intake.packetBytesMax = this.#shared.config.packetBytesMax
+    this.#intake.checkIncomplete = (bytes) => {
+      const error = session.checkFits(bytes)
+      if (error !== undefined) throw toMqttError(error)
+    }
     this.#driver.loggedIn()
     this.#driver.setHeartbeats(terms.keepAliveSeconds * HEARTBEATS_PER_KEEP_ALIVE, 0)
     this.#client = new ConnectedClient(this.#shared, this, terms, this.#broker, session)

@@ -41,7 +41,8 @@ type QueueRequestError =
 
 type PublishError =
   | { readonly kind: 'internalExchange'; readonly exchange: string; readonly vhost: string }
-  | { readonly kind: 'messageTooLarge'; readonly bytes: number; readonly max: number }
+  /** `exceedsMemory`: `max` follows from the node's memory, and not from `max_message_size`. */
+  | { readonly kind: 'messageTooLarge'; readonly bytes: number; readonly max: number; readonly exceedsMemory?: true }
   | { readonly kind: 'malformedContent'; readonly error: DecodeError }
   | { readonly kind: 'userIdMismatch'; readonly userId: string; readonly user: string }
   | { readonly kind: 'invalidExpiration'; readonly expiration: string; readonly problem: string }

@@ -1,13 +1,29 @@
+import { NodeMemory } from '@warren/broker'
 import { plainToTable, TABLE_DEPTH_MAX } from '@warren/codec'
 import { REPLY_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
-import { contentError, senderSelectedKeys } from './message-checks.ts'
+import { contentError, senderSelectedKeys, sizeError } from './message-checks.ts'
 
-const errorOf = (properties: object, bytes = 1) => contentError(10, { name: 'ann', tags: [] }, properties, bytes)
+const errorOf = (properties: object) => contentError({ name: 'ann', tags: [] }, properties)
 
 test('a body may have exactly the maximum size', () => {
-  expect(errorOf({}, 10)).toBeUndefined()
-  expect(errorOf({}, 11)).toEqual({ kind: 'messageTooLarge', bytes: 11, max: 10 })
+  const broker = { config: { messageBytesMax: 10 }, account: new NodeMemory({}).open() }
+  expect(sizeError(broker, 10)).toBeUndefined()
+  expect(sizeError(broker, 11)).toEqual({ kind: 'messageTooLarge', bytes: 11, max: 10 })
+})
+
+test.each([
+  [192, 96],
+  [100, 64],
+  [0, 4000],
+])('after the watermark is set to %i MiB, a body of more than %i MiB can never fit', (watermark, maxMib) => {
+  const memory = new NodeMemory({})
+  memory.setWatermark(watermark * 1024 ** 2)
+  const broker = { config: { messageBytesMax: Number.POSITIVE_INFINITY }, account: memory.open() }
+  const max = maxMib * 1024 ** 2
+
+  expect(sizeError(broker, max)).toBeUndefined()
+  expect(sizeError(broker, max + 1)).toEqual({ kind: 'messageTooLarge', bytes: max + 1, max, exceedsMemory: true })
 })
 
 test.each([

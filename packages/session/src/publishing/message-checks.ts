@@ -1,7 +1,7 @@
 /** Checks on the address, size and properties of a published message. */
 
 import { disclosure, type Principal } from '@warren/auth'
-import type { Route } from '@warren/broker'
+import type { Account, Route } from '@warren/broker'
 import {
   type BasicProperties,
   erlangBinary,
@@ -12,20 +12,35 @@ import {
 } from '@warren/codec'
 import type { UserName } from '@warren/kernel'
 import { DEFAULT_EXCHANGE_RESOURCE, REPLY_QUEUE } from '@warren/model'
+import type { BrokerContext } from '../node/broker-context.ts'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
 const TTL_MS_MAX = 315_360_000_000 // RabbitMQ's ?MAX_EXPIRY_TIMER: ten years.
 const LEADING_INTEGER = /^[+-]?\d+/
 
-/** The error for this content on a channel without a direct reply-to consumer; undefined if it is accepted. */
+type SizeError = Extract<SessionError, { kind: 'messageTooLarge' }>
+
+/** Hot. The error for a body that exceeds `max_message_size`, or that can never fit the node's memory. */
+export function sizeError(
+  { config, account }: Pick<BrokerContext, 'config' | 'account'>,
+  bytes: number,
+): SizeError | undefined {
+  if (bytes > config.messageBytesMax) return { kind: 'messageTooLarge', bytes, max: config.messageBytesMax }
+  return fitError(account, bytes)
+}
+
+/** Hot. The error for a message that can never fit the node's memory. */
+export function fitError(account: Account, bytes: number): SizeError | undefined {
+  const max = account.node.messageBytesMax
+  return bytes > max ? { kind: 'messageTooLarge', bytes, max, exceedsMemory: true } : undefined
+}
+
+/** The error for these properties on a channel without a direct reply-to consumer; undefined if it is accepted. */
 export function contentError(
-  max: number,
   user: Principal,
   { userId, expiration, headers, replyTo }: BasicProperties,
-  bytes: number,
 ): SessionError | undefined {
-  if (bytes > max) return { kind: 'messageTooLarge', bytes, max }
   if (replyTo === REPLY_QUEUE) return { kind: 'noReplyConsumer' }
   if (headers?.some(({ value }) => isTooDeep(value, 1)))
     return { kind: 'malformedContent', error: { kind: 'tooDeep', depthMax: TABLE_DEPTH_MAX } }

@@ -8,6 +8,7 @@ import {
   type ConfirmParts,
   failPart,
   isHistoryOnly,
+  isTransitFull,
   type Lease,
   publishDelayed,
   type QueueHandle,
@@ -29,7 +30,7 @@ import {
   readU32,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, WORK } from '@warren/kernel'
-import { hasCapability, type QueueRecord } from '@warren/model'
+import { hasCapability } from '@warren/model'
 import type { Consumers } from '../consuming/consumers.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'
@@ -38,8 +39,11 @@ import { LateReturns } from '../requests/late-returns.ts'
 import { addGroups, findUngrouped } from '../topology/queue-order.ts'
 import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
 import { ExchangeTally } from './exchange-tally.ts'
-import { type RefusedRoute, routeError } from './message-checks.ts'
+import { retryAfterOpening } from './fan-out/retry-after-opening.ts'
+import { mayBeWide, pieceEndsOf, WidePublish } from './fan-out/wide-publish.ts'
+import { type RefusedRoute, routeError, sizeError } from './message-checks.ts'
 import { interceptIncoming } from './message-interceptors.ts'
+import type { Publisher } from './publisher-api.ts'
 import { announcing, hasSchedule, prepareSchedule } from './schedule.ts'
 import {
   awaitsDeliveryTime,
@@ -49,13 +53,11 @@ import {
   heldCopy,
   keepsExpired,
   PLAIN_PUBLISH,
-  type PublishMode,
   plainMessage,
   publisherTags,
   scheduled,
 } from './special-message.ts'
 import { Transaction } from './transaction.ts'
-import { mayBeWide, pieceEndsOf, WidePublish } from './wide-publish.ts'
 
 const NO_ADDRESS = Buffer.alloc(0)
 /** Longer than a read barrier takes, and shorter than a client needs to declare on one node and publish on another. */
@@ -64,31 +66,6 @@ const FRESH_MS = 2
 const DEFERRED_BYTES_MAX = 262_144
 /** Much longer than a proposal takes to time out, so that a publisher does not spend its time waiting for failures. */
 const GROUPS_PAUSE_MS = 30_000
-
-export interface Publisher {
-  /** Whether the configured message interceptors run. MQTT clears it, because it runs them when a message arrives. */
-  isIntercepting: boolean
-  /** Of an AMQP 1.0 connection. The header `x-opt-container-id` is removed from a message unless it has this value. */
-  containerId: string | undefined
-  /** While set, publishes and settlements belong to it. See `SessionChannel.createTransaction`. */
-  transaction: Transaction | undefined
-  /** The channel is busy with a publish that waits for the end of an alarm, and that will get a confirm. */
-  readonly isConfirmBlocked: boolean
-  /** False, after `ChannelSink.refused`, if a body of this size is too large. Lets a protocol refuse it before reading it. */
-  admitBody(bytes: number): boolean
-  /**
-   * Hot path. Publishes the content from `start` to `end` (see `encodeContent` in codec), which is needed only during the
-   * call, and is overwritten if it is from `BufferPool.takeAdoptable`.
-   * `bits` is the offset of its publish bits (`contentBitsOffset`). The channel may be busy afterwards. A refused
-   * publish gets no sequence number. An extension is dropped until the cluster has enabled `PROTOCOL_EXTENSIONS`.
-   * `isMetered`: the message has already passed the connection's `RateThrottle`.
-   */
-  publish(source: Buffer, start: number, bits: number, end: number, mode?: PublishMode, isMetered?: boolean): void
-  /** While set, publishes get neither a sequence number nor a confirm, although confirms are enabled. */
-  skipConfirms(isSkipping: boolean): void
-  /** The protocol tracks the confirm of the next publish, but its client has not asked for the outcome. */
-  isOutcomeIgnored: boolean
-}
 
 export class ChannelPublisher implements Publisher {
   published = 0
@@ -207,9 +184,9 @@ export class ChannelPublisher implements Publisher {
   }
 
   admitBody(bytes: number): boolean {
-    const max = this.#scope.broker.config.messageBytesMax
-    if (bytes > max) this.#scope.sink.refused({ kind: 'messageTooLarge', bytes, max })
-    return bytes <= max
+    const error = sizeError(this.#scope.broker, bytes)
+    if (error !== undefined) this.#scope.sink.refused(error)
+    return error === undefined
   }
 
   publish(source: Buffer, start: number, bits: number, end: number, mode = PLAIN_PUBLISH, isMetered = false): void {
@@ -265,6 +242,11 @@ export class ChannelPublisher implements Publisher {
         return
       }
 
+      if (isTransitFull(this.#scope.host.account) && this.#waitsForTargets(route.targets, source, start, end)) {
+        message.dropSource()
+        return
+      }
+
       const isReply = route.isReply && this.#scope.broker.replies.isAddress(route.routingKey)
       if (isReply) this.#reply(route.routingKey, message)
       else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end)) {
@@ -275,7 +257,8 @@ export class ChannelPublisher implements Publisher {
       this.#send(message, route.targets, bits, NO_TTL, this.#confirms, isReply)
     } catch (thrown) {
       this.#isFresh = false
-      if (thrown instanceof UnopenedQueues) this.#retryAfterOpening(thrown, this.#publishLater(source, start, end))
+      if (thrown instanceof UnopenedQueues)
+        retryAfterOpening(this.#scope, thrown, this.#publishLater(source, start, end))
       else this.#scope.failed(thrown)
     }
   }
@@ -291,6 +274,18 @@ export class ChannelPublisher implements Publisher {
     scope.begin()
     scope.host.throttle.wait(1, end - start, () => scope.finish(retry))
     return false
+  }
+
+  /** TRANSIT-2. If this returns true, the channel is busy until the targets' gates have opened, and then retries. */
+  #waitsForTargets(targets: readonly QueueHandle[], source: Buffer, start: number, end: number): boolean {
+    const scope = this.#scope
+    if (this.transaction !== undefined) return false // The message goes no further until its commit.
+    const gate = scope.broker.dispatcher.shutGateOf(targets, this.#properties.isPersistent)
+    if (gate === undefined) return false
+
+    scope.host.waitAtGate(gate)
+    scope.awaitTurn(this.#publishLater(source, start, end, 0), end - start, gate, 'transit') // TRANSIT-3
+    return true
   }
 
   #storedEnd(source: Buffer, end: number): number {
@@ -326,6 +321,8 @@ export class ChannelPublisher implements Publisher {
     if (message.targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
 
     const targets = this.#mode.isExpired ? message.targets.filter(keepsExpired) : message.targets
+    if (isTransitFull(this.#scope.host.account) && this.#waitsForTargets(targets, source, start, end)) return
+
     const isGrouping = this.#mode.isGrouping && this.#scope.broker.clock.nowMs() >= this.#groupsPausedUntilMs
     const ungrouped = isGrouping ? findUngrouped(this.#scope, route.exchange, targets) : undefined
     if (ungrouped !== undefined) {
@@ -451,7 +448,9 @@ export class ChannelPublisher implements Publisher {
     // Each channel of a connection may be a client that waits for every confirm.
     if (this.#confirms?.unconfirmedCount === 0) scope.scheduler.beginStep()
 
-    const pieceEnds = mayBeWide(targets, sliceUnits) ? pieceEndsOf(targets, message, sliceUnits) : undefined
+    const { budgetScale } = scope.host.account.node
+    const isCandidate = mayBeWide(targets, message, sliceUnits, budgetScale)
+    const pieceEnds = isCandidate ? pieceEndsOf(targets, message, sliceUnits, budgetScale) : undefined
     if (pieceEnds !== undefined && pieceEnds.length > 1) {
       new WidePublish(scope, { targets, pieceEnds, message, delayMs, confirms, seqNo }).proceed()
       return
@@ -553,23 +552,6 @@ export class ChannelPublisher implements Publisher {
     addGroups(this.#scope, queue, (hasFailed) => {
       if (hasFailed) this.#groupsPausedUntilMs = this.#scope.broker.clock.nowMs() + GROUPS_PAUSE_MS
       retry()
-    })
-  }
-
-  /** Opens the queues from `from` on in slices. The directory charges each opening. */
-  #retryAfterOpening(unopened: UnopenedQueues, retry: () => void, from = 0): void {
-    const { records, handles } = unopened
-    const scope = this.#scope
-    scope.awaitTurn(() => {
-      let next = from
-      do {
-        handles.push(scope.broker.directory.get(records[next] as QueueRecord)) // next < length.
-        scope.scheduler.charge(WORK.target)
-        next += 1
-      } while (next < records.length && scope.mayRun())
-
-      if (next < records.length) this.#retryAfterOpening(unopened, retry, next)
-      else scope.host.routes.retryWith(handles, retry)
     })
   }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Permission } from '@warren/auth'
-import { memoryRefusalText } from '@warren/broker'
+import { memoryRefusalText, neverFitsText } from '@warren/broker'
 import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
 import { type DomainError, domainErrorText, entityText, type QueueRecord, refusedText } from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
@@ -73,7 +73,8 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
   ],
   messageTooLarge: [
     preconditionFailed,
-    ({ bytes, max }) => `message size ${bytes} is larger than configured max size ${max}`,
+    ({ bytes, max, exceedsMemory }) =>
+      exceedsMemory ? neverFitsText(bytes, max) : `message size ${bytes} is larger than configured max size ${max}`,
   ],
   userIdMismatch: [
     preconditionFailed,

@@ -137,6 +137,8 @@ export class ChannelScope {
   #leaderDeadlineMs: number | undefined = undefined
   #settleRounds = 0
   #generatedName: string | undefined = undefined
+  /** Defined while `awaitTurn` waits at a gate, which would keep the message of a closed channel in memory. */
+  #leaveGate: (() => void) | undefined = undefined
 
   constructor(broker: BrokerContext, host: ChannelHost, number: number, sink: ChannelSink) {
     this.broker = broker
@@ -170,13 +172,13 @@ export class ChannelScope {
 
   /**
    * Makes the channel busy, and runs `action` in the connection's next turn after `gate` has opened. `action` holds
-   * `heldBytes` of input.
+   * `heldBytes` of `use`.
    */
-  awaitTurn(action: () => void, heldBytes = 0, gate?: FlowGate): void {
+  awaitTurn(action: () => void, heldBytes = 0, gate?: FlowGate, use: 'input' | 'transit' = 'input'): void {
     const { account, work } = this.host
     this.begin()
     this.awaitsTurn = true
-    const lease = account.lease('input')
+    const lease = account.lease(use)
     lease.resize(heldBytes)
     const task = (): void => {
       this.awaitsTurn = false
@@ -184,8 +186,22 @@ export class ChannelScope {
       this.finish(action)
     }
 
-    if (gate?.isShut === true) gate.wait({ gateOpened: () => this.scheduler.defer(work, task) })
-    else this.scheduler.defer(work, task)
+    if (gate?.isShut !== true) {
+      this.scheduler.defer(work, task)
+      return
+    }
+
+    const waiter = {
+      gateOpened: (): void => {
+        this.#leaveGate = undefined
+        this.scheduler.defer(work, task)
+      },
+    }
+    this.#leaveGate = () => {
+      gate.forget(waiter)
+      lease.release()
+    }
+    gate.wait(waiter)
   }
 
   #prepare(run: () => void): void {
@@ -297,6 +313,8 @@ export class ChannelScope {
     this.isOpen = false
     this.isBusy = false
     this.#run = undefined
+    this.#leaveGate?.()
+    this.#leaveGate = undefined
   }
 
   #attempt(action: () => void): void {

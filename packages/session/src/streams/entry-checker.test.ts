@@ -9,7 +9,10 @@ const ENTRY = sized(Buffer.from('005372c10e02a30178f000000005000003e840005375a00
 
 test('values without width are charged like bytes', () => {
   const charge = vi.fn()
-  const checker = new EntryChecker({ scheduler: { charge }, broker: { config: { messageBytesMax: 100 } } })
+  const checker = new EntryChecker({
+    scheduler: { charge },
+    broker: { account: { node: { messageBytesMax: 2 ** 30 } }, config: { messageBytesMax: 100 } },
+  })
   for (let i = 0; i < 1_000; i += 1) expect(checker.check(ENTRY, 0, ENTRY.length)).toBeUndefined()
   checker.endBatch()
   expect(charge.mock.calls[0][0]).toBeGreaterThan(scanUnits(900_000))
@@ -20,7 +23,7 @@ function start(config = {}) {
   const checker = new EntryChecker({
     host,
     scheduler: { charge() {} },
-    broker: { config: { messageBytesMax: 100, ...config } },
+    broker: { account: { node: { messageBytesMax: 2 ** 30 } }, config: { messageBytesMax: 100, ...config } },
   })
   return { checker, check: (entry: Buffer) => checker.check(entry, 0, entry.length) }
 }

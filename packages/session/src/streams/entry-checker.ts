@@ -4,6 +4,7 @@
  */
 
 import { Descriptor, mayHaveHeader, Sections, valueEnd } from '@warren/amqp10-codec'
+import { neverFitsText } from '@warren/broker'
 import {
   entryRecords,
   isSubBatch,
@@ -13,6 +14,7 @@ import {
   unpackSubBatch,
 } from '@warren/codec'
 import { scanUnits } from '@warren/kernel'
+import { sizeError } from '../publishing/message-checks.ts'
 import { CLIENT_ID } from '../publishing/message-interceptors.ts'
 import { publisherTags } from '../publishing/special-message.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
@@ -50,8 +52,9 @@ export class EntryChecker {
 
   /** As in RabbitMQ, an entry need not be an AMQP 1.0 message. One that is must have well-formed headers. */
   #checkMessage(source: Buffer, start: number, end: number): EntryProblem | undefined {
-    const max = this.#scope.broker.config.messageBytesMax
-    if (end - start > max) return tooLarge('message', end - start, max)
+    const error = sizeError(this.#scope.broker, end - start)
+    if (error?.exceedsMemory === true) return { isTooLarge: true, text: neverFitsText(error.bytes, error.max) }
+    if (error !== undefined) return tooLarge('message', error.bytes, error.max)
     if (this.#forgesClientId(source, start, end))
       return { isTooLarge: false, text: `invalid message: only a user with the tag impersonator may set ${CLIENT_ID}` }
     if (source[start] !== 0) return undefined

@@ -144,6 +144,13 @@ describe('input', () => {
     return { ...started, first, second, third, waiting: () => paused(first, second, third) }
   }
 
+  /** As `contend`, with so much input that a connection gets no time for a retransmission (GUARD-9). */
+  function overrun() {
+    const contended = contend()
+    contended.account.take('input', 20 * MIB)
+    return contended
+  }
+
   test('a connection waits only while the share is full and it holds more than one read (GUARD-1)', () => {
     const { connect } = startScripted()
     const [large, small] = [connect('large').read(9 * MIB), connect('small').read(MIB - 1)]
@@ -225,21 +232,34 @@ describe('input', () => {
   })
 
   test('a connection that stops sending is closed after 5 s, and the next one then has 5 s of its own (GUARD-3)', () => {
-    const { closedAfter } = contend()
+    const { closedAfter } = overrun()
     const stalled = (name: string) => [`${name}: it has sent no more of its message for 5 s`]
     expect([4_999, 1, 4_999, 1].map(closedAfter)).toEqual([[], stalled('first'), [], stalled('second')])
     expect(closedAfter(60_000)).toEqual([])
   })
 
+  test('a connection that has waited may be silent for as long, and the next one gets its turn (GUARD-9)', () => {
+    const { guard, first, second, third, account, closedAfter } = contend()
+    account.take('input', 10 * MIB)
+    first.reading.hold()
+    closedAfter(20_000)
+    first.hold(0)
+    guard.remove(first)
+
+    expect(closedAfter(1_000)).toEqual([])
+    expect(paused(second, third)).toEqual([])
+    expect(closedAfter(15_000)).toEqual([])
+  })
+
   test('the 5 s begin with the turn, not with the last check', () => {
-    const { guard, first, closedAfter } = contend()
+    const { guard, first, closedAfter } = overrun()
     closedAfter(600)
     guard.remove(first)
     expect([4_900, 500].map((ms) => closedAfter(ms).length)).toEqual([0, 1])
   })
 
   test('the time for which the broker itself does not read a connection is no stall', () => {
-    const { first, closedAfter } = contend()
+    const { first, closedAfter } = overrun()
     first.reading.hold()
     closedAfter(10_000)
     first.reading.release()

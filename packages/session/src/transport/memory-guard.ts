@@ -18,8 +18,20 @@
  * keeps no turn from them.
  * GUARD-7 A worker that does not read during a job holds only a fair part of the share in advance, also of deliveries from
  * another node. A consumer that has nothing to work on goes before those that have.
+ * GUARD-8 While a vhost's messages in transit have used up their memory, its connections with large partial messages are
+ * not read and take no turn. That memory drains without their input (TRANSIT-3). A turn that has begun continues.
+ * GUARD-9 A kernel that is short of socket memory drops the segments of paused connections, and their senders then wait
+ * up to as long again before they retransmit. So a connection may be silent for as long as it was paused, and gives
+ * up its turn meanwhile. That ends once the partial messages exceed their allowances by twice the share.
  */
-import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
+import {
+  type Account,
+  isTransitFull,
+  type MemoryRefusal,
+  type MemoryUse,
+  memoryRefusalText,
+  type Share,
+} from '@warren/broker'
 import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
 import type { Alarms } from '../node/alarms.ts'
 import type { Backpressure } from './outbox.ts'
@@ -37,6 +49,8 @@ const READER_STALL_MS = 30_000
 const MEASURED_PART = 1 / 4
 /** The longest turn while others wait. It fits the largest message at 35 Mbit/s. */
 const TURN_MS = 30_000
+/** GUARD-9. The longest retransmission timeout of Linux. */
+const RETRANSMISSION_MS_MAX = 120_000
 /** The properties of a message, and the frames that follow it in the same read. */
 const MESSAGE_OVERHEAD_BYTES = 1_048_576
 
@@ -82,10 +96,15 @@ export class MemoryGuard {
   readonly #connections = new Set<GuardedConnection>()
   /** The connections above the allowance, with the time of their last read. */
   readonly #holders = new Map<GuardedConnection, number>()
+  /** GUARD-9. The time for which each of them may still be silent. No entry for none. */
+  readonly #graceMs = new Map<GuardedConnection, number>()
   /** The connections that have completed a large message. */
   readonly #proven = new WeakSet<GuardedConnection>()
   readonly #newLine: Line = { waiting: new Set(), turn: undefined }
   readonly #provenLine: Line = { waiting: new Set(), turn: undefined }
+  /** GUARD-8. These connections have left their lines, and are not read either. */
+  readonly #awaitingTransit = new Set<GuardedConnection>()
+  readonly #transitWaiter = { gateOpened: (): void => this.#rejoinLines() }
   /** The last check that found no memory alarm. */
   #lastWithoutAlarmMs: number
   #lastWithoutVhostAlarmMs: number
@@ -146,7 +165,8 @@ export class MemoryGuard {
       if (bytes >= turn.bytes) return
       line.turn = undefined
     }
-    if (!connection.account.isFull('input') || waiting.has(connection)) return
+    const mustWait = connection.account.isFull('input') || isTransitFull(connection.account)
+    if (!mustWait || waiting.has(connection) || this.#awaitingTransit.has(connection)) return
     waiting.add(connection)
     connection.reading.hold()
   }
@@ -154,8 +174,10 @@ export class MemoryGuard {
   #forget(connection: GuardedConnection): void {
     const line = this.#lineOf(connection)
     this.#holders.delete(connection)
+    this.#graceMs.delete(connection)
     if (line.turn?.connection === connection) line.turn = undefined
-    if (line.waiting.delete(connection)) connection.reading.release()
+    const wasWaiting = line.waiting.delete(connection) || this.#awaitingTransit.delete(connection)
+    if (wasWaiting) connection.reading.release()
   }
 
   #admit(): void {
@@ -168,6 +190,11 @@ export class MemoryGuard {
     const isFull = this.#input.bytes >= this.#input.limitBytes
     for (const connection of line.waiting) {
       if (isFull && line.turn !== undefined) return
+      if (isTransitFull(connection.account)) {
+        this.#awaitTransit(connection, line)
+        continue
+      }
+
       const nowMs = this.#dependencies.clock.nowMs()
       if (isFull && !this.#isBlockedByVhost(connection))
         line.turn = { connection, bytes: connection.account.bytesOf('input'), sinceMs: nowMs }
@@ -175,6 +202,20 @@ export class MemoryGuard {
       this.#holders.set(connection, nowMs)
       connection.reading.release()
     }
+  }
+
+  /** GUARD-8 */
+  #awaitTransit(connection: GuardedConnection, line: Line): void {
+    line.waiting.delete(connection)
+    this.#awaitingTransit.add(connection)
+    connection.account.gateIfFull('transit')?.wait(this.#transitWaiter)
+  }
+
+  /** Each check calls this too, because the gate stays shut for a vhost that holds nothing of a share without capacity. */
+  #rejoinLines(): void {
+    for (const connection of this.#awaitingTransit) this.#lineOf(connection).waiting.add(connection)
+    this.#awaitingTransit.clear()
+    this.#admit()
   }
 
   #check(): void {
@@ -221,8 +262,10 @@ export class MemoryGuard {
       const line = this.#lineOf(connection)
       // The input of a closing connection waits for this node, not for its client (FINISH-1).
       const isClosing = connection.reading.isReleased
-      if (line.turn?.connection === connection && (isClosing || this.#isBlockedByVhost(connection)))
-        line.turn = undefined
+      const waitsForNode = isClosing || connection.reading.isInFlow || this.#isBlockedByVhost(connection)
+      if (line.turn?.connection === connection && waitsForNode) line.turn = undefined
+
+      this.#countGrace(connection, nowMs - readAtMs)
 
       const { turn } = line
       if (turn?.connection === connection && !isContended) turn.sinceMs = nowMs
@@ -230,10 +273,29 @@ export class MemoryGuard {
       else if (turn?.connection === connection && nowMs - turn.sinceMs >= TURN_MS)
         this.#refuseInput(connection, 'stalledSender', `it has not completed a message in ${TURN_MS / 1000} s`)
       else if (isClosing || connection.reading.isPaused) this.#holders.set(connection, nowMs)
-      else if (isContended && nowMs - readAtMs >= STALL_MS)
+      else if (isContended && nowMs - readAtMs >= STALL_MS && !this.#graceMs.has(connection))
         this.#refuseInput(connection, 'stalledSender', `it has sent no more of its message for ${STALL_MS / 1000} s`)
     }
-    this.#admit()
+    this.#rejoinLines()
+  }
+
+  /** GUARD-9. Called once in each check. */
+  #countGrace(connection: GuardedConnection, silentMs: number): void {
+    const graceMs = this.#graceMs.get(connection) ?? 0
+    if (connection.reading.isPaused) {
+      this.#graceMs.set(connection, Math.min(graceMs + CHECK_MS, RETRANSMISSION_MS_MAX))
+      return
+    }
+    if (graceMs === 0 || silentMs < CHECK_MS) return
+
+    // A connection is paused after the read that exceeds its allowance.
+    const excessBytes = this.#input.bytes - this.#holders.size * 2 * INPUT_ALLOWANCE_BYTES
+    const isAffordable = excessBytes < 2 * this.#input.limitBytes
+    if (isAffordable && graceMs > CHECK_MS) this.#graceMs.set(connection, graceMs - CHECK_MS)
+    else this.#graceMs.delete(connection)
+
+    const line = this.#lineOf(connection)
+    if (isAffordable && line.turn?.connection === connection) line.turn = undefined
   }
 
   #refuseInput(connection: GuardedConnection, cause: Cause, problem: string): void {

@@ -26,6 +26,8 @@ interface Head {
 
 export class StompFrameReader {
   frameBytesMax: number
+  /** Gets the announced or received size of an incomplete body, and throws to refuse it. */
+  checkIncomplete: ((bytes: number) => void) | undefined = undefined
   /** Decides how headers are unescaped. */
   version: Version = '1.0'
   /** The input, of which everything before `#start` has been read. */
@@ -94,6 +96,7 @@ export class StompFrameReader {
       head.bodyBytes === undefined ? input.indexOf(NUL, this.#start + this.#scanned) : bodyStart + head.bodyBytes
     if ((end < 0 ? input.length : end) - this.#start >= this.frameBytesMax) throw this.#tooLarge()
     if (end < 0 || end >= input.length) {
+      this.checkIncomplete?.(head.bodyBytes ?? input.length - bodyStart)
       this.#head = head
       this.#scanned = this.bufferedBytes
       return undefined

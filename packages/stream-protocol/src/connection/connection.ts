@@ -248,7 +248,11 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     this.#driver.loggedIn()
     // As in RabbitMQ, the negotiated frame size does not limit the client.
     const frameBytesMax = Math.max(this.config.frameMax, DEFAULT_STREAM_PROTOCOL_CONFIG.frameMax)
-    this.#splitter.open(frameBytesMax, new PublishItems(this.broker.services.config.messageBytesMax))
+    const items = new PublishItems(this.broker.services.config.messageBytesMax, (bytes) => {
+      const error = session.checkFits(bytes)
+      return error && toAmqpError(error).explanation
+    })
+    this.#splitter.open(frameBytesMax, items)
     this.#commands = new StreamCommands(this, createChannel)
     this.#log('info', 'connection opened')
   }

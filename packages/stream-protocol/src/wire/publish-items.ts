@@ -38,13 +38,16 @@ export class PublishItems implements PublishedEntry {
   /** The size of the next part, or 0 at the end of the frame. */
   partBytes = 0
   readonly #messageBytesMax: number
+  readonly #refusalOf: ((bytes: number) => string | undefined) | undefined
   /** The rest of the frame, including the current part. */
   #frameBytes = 0
   #partStart = 0
   #partEnd = 0
   #hasFilters = false
 
-  constructor(messageBytesMax: number) {
+  /** `refusalOf` may name another reason why an entry of that size, which exceeds its part, is not read. */
+  constructor(messageBytesMax: number, refusalOf?: (bytes: number) => string | undefined) {
+    this.#refusalOf = refusalOf
     this.#messageBytesMax = messageBytesMax
   }
 
@@ -122,6 +125,8 @@ export class PublishItems implements PublishedEntry {
       const what = isBatch ? 'sub-batch' : 'message'
       throw new ProtocolError(Code.frameTooLarge, `${what} of ${bytes} bytes exceeds the maximum of ${max}`)
     }
+    const refusal = this.#refusalOf?.(bytes)
+    if (refusal !== undefined) throw new ProtocolError(Code.frameTooLarge, refusal)
     this.partBytes = end - this.#partStart
     return false
   }

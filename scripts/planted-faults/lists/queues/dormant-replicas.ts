@@ -73,7 +73,7 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
     'a-broadcast-outruns-a-returning-mirror': ['mirrors?.hasLaggingMirror === true', 'false', 'VISIT-7'],
   }),
   ...faultsIn(AREA, `${QUEUES}/resend/resend-buffers.ts`, `${QUEUES}/resend/resend-buffer.test.ts`, {
-    'full-buffers-block-every-vhost': [' && part.bytes > VHOST_RESERVE_BYTES', '', 'RESEND-7'],
+    'full-buffers-block-every-vhost': [' && part.bytes > this.#reserveBytes', '', 'RESEND-7'],
   }),
   ...faultsIn(AREA, `${QUEUES}/local/local-handle.ts`, SCRIPTED, {
     'a-former-leader-discards-publishes': ["this.isDemoted ? 'refused' : ", '', 'VISIT-6'],

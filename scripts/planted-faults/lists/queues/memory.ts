@@ -25,7 +25,7 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
     'vhost-alarm-stays-on-its-node': ['({ vhostAlarms = [] }) => vhostAlarms', '() => []'],
   }),
   ...faultsIn('memory', 'packages/session/src/transport/memory-guard.ts', LIMITS, {
-    'reads-all-partial-messages': ["!connection.account.isFull('input') || waiting.has(connection)", 'true'],
+    'reads-all-partial-messages': ['!mustWait || waiting.has(connection)', 'true'],
     'gives-no-turn': ['isFull && line.turn !== undefined', 'isFull'],
   }),
   ...faultsIn('memory', 'packages/session/src/transport/memory-guard.ts', WORKERS, {

@@ -12,6 +12,7 @@ import { LimitTable } from '../../limits/limit-table.ts'
 import { StorageQuotas } from '../../limits/storage-quotas.ts'
 import { StoredTotals } from '../../limits/stored-totals.ts'
 import type { Account } from '../../memory/account.ts'
+import { TransitMemory } from '../../memory/transit-memory.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { Turn } from '../../turn.ts'
 import { DamageHandler } from '../damage-handler.ts'
@@ -113,7 +114,7 @@ export class QueueParts {
     this.leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
     this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
     this.#waiting = this.#createWaiting(settings)
-    this.dispatcher = new MessageDispatcher(this.publisher, this.#waiting, options.refusals)
+    this.dispatcher = this.#createDispatcher(settings)
     const limits = options.limits ?? new LimitTable(metadata)
     this.stored = this.#createTotals()
     this.lengthLimits = new StorageQuotas({ ...settings, limits, stored: this.stored })
@@ -297,6 +298,10 @@ export class QueueParts {
     if (unclaimed === undefined) return !this.#directory.isNotAppliedYet(uid)
     const slot = slotOf(unclaimed.indexes, index)
     return slot >= 0 && unclaimed.positions[slot] !== position
+  }
+
+  #createDispatcher({ refusals, account }: Omit<QueueDirectoryOptions, 'recovered'>): MessageDispatcher {
+    return new MessageDispatcher(this.publisher, this.#waiting, refusals, new TransitMemory(account))
   }
 
   #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>): WaitingPublishes {

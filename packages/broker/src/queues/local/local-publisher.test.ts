@@ -44,7 +44,7 @@ function open() {
     }
     const fake = {
       uid,
-      record: {},
+      record: { syncSet: [B] },
       isDurable,
       isClosed: false,
       lastIndex: 4,
@@ -222,4 +222,19 @@ describe('a publisher', () => {
     publisher.considerMirrors()
     expect([wakes, publisher.shutGate]).toEqual([0, undefined])
   })
+})
+
+test('the backlog of a congested mirror outlasts the periodic opening of its gate while it is awaited (TRANSIT-1)', () => {
+  const { publisher, queue, publish } = open()
+  const slow = queue('m', { isMirrored: true })
+  slow.mirrors.congested = B
+  publish([slow])
+  const gate = present(publisher.shutGate)
+
+  publisher.considerMirrors()
+  expect([gate.isShut, gate.backlogGate?.isShut]).toEqual([false, true])
+
+  slow.fake.record.syncSet = []
+  publisher.considerMirrors()
+  expect(gate.backlogGate?.isShut).toBe(false)
 })

@@ -155,6 +155,8 @@ export class LocalPublisher {
   readonly #logGate = new FlowGate()
   /** By node. Shut while the lane to an in-sync mirror on that node is congested. */
   readonly #mirrorGates = new Map<NodeId, FlowGate>()
+  /** By node, the last queue that has shut the gate of its mirror there. */
+  readonly #lastBlocked = new Map<NodeId, LocalQueue>()
   readonly #messageLog: MessageLog
   readonly #turn: Turn
   readonly #unsyncedBytesMax: number
@@ -291,7 +293,7 @@ export class LocalPublisher {
 
     const full = queue.mirrors?.append(queue.lastIndex, source, start, start + bytes, producer, sequence)
     this.scheduler.charge(WORK.replication + copyUnits(bytes))
-    if (full !== undefined) this.#shut(full)
+    if (full !== undefined) this.#shut(full, queue)
   }
 
   /** Hot. */
@@ -448,6 +450,13 @@ export class LocalPublisher {
     return this.#fullMirror?.isShut === true ? this.#fullMirror : undefined
   }
 
+  /** TRANSIT-2. A shut gate that the message would meet in this queue, if there is one. */
+  shutGateFor(record: QueueRecord, isPersistent: boolean): FlowGate | undefined {
+    if (this.#logGate.isShut && record.durable && isPersistent) return this.#logGate
+    if (record.mirrors.length === 0) return undefined
+    return record.syncSet.map((node) => this.#mirrorGates.get(node)).find((gate) => gate?.isShut)
+  }
+
   /** As `MessageDispatcher.forgetQueues`. */
   forgetQueues(): void {
     this.peerTargets.forgetQueues()
@@ -464,24 +473,37 @@ export class LocalPublisher {
 
   /** The lane to that node is writable again, or has closed. */
   mirrorWritable(node: NodeId): void {
+    this.#endBacklog(node)
     this.#mirrorGates.get(node)?.open()
+  }
+
+  #endBacklog(node: NodeId): void {
+    this.#lastBlocked.delete(node)
+    this.#mirrorGates.get(node)?.backlogGate?.open()
   }
 
   /** Opens all gates, because a mirror may have left the sync set. The next publish to a congested lane shuts its gate again. */
   considerMirrors(): void {
+    // TRANSIT-1. The messages for a mirror that is still awaited stay charged, or each call would admit another share.
+    for (const [node, queue] of this.#lastBlocked) {
+      if (queue.isClosed || !queue.record.syncSet.includes(node)) this.#endBacklog(node)
+    }
     for (const gate of this.#mirrorGates.values()) gate.open()
     if (this.#gateReleasesLeft === 0) return
     this.#gateReleasesLeft -= 1
     this.#logGate.open() // A node that did not know of the move yet may have been stopped again.
   }
 
-  #shut(mirror: NodeId): void {
+  #shut(mirror: NodeId, queue: LocalQueue): void {
     let gate = this.#mirrorGates.get(mirror)
     if (gate === undefined) {
       gate = new FlowGate()
+      gate.backlogGate = new FlowGate()
       this.#mirrorGates.set(mirror, gate)
     }
     gate.shut()
+    gate.backlogGate?.shut()
+    this.#lastBlocked.set(mirror, queue)
     this.#fullMirror = gate
   }
 }

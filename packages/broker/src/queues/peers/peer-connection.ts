@@ -13,6 +13,7 @@ import { isMirrorKind } from '../wire/mirror-codec.ts'
 import {
   isForLeader,
   KIND_CLOCK,
+  KIND_FLOW,
   KIND_LOG_BACKLOG,
   KIND_NUMBERED_PUBLISH,
   KIND_NUMBERING,
@@ -224,6 +225,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     else if (kind === KIND_CLOCK) this.#clock.receive(buffer, start)
     else if (kind === KIND_RECEIVED) this.#replaySender.received(readU64(buffer, start))
     else this.client.record(kind, buffer, start, end, isOwned)
+    if (kind === KIND_FLOW && !this.client.isStoppedByPeer) this.#options.resendBuffers.writable() // RESEND-10
     return true
   }
 

@@ -1,7 +1,7 @@
 /**
  * The unconfirmed publishes of one `ResendBuffer`: a ring of records and trackers, by sequence. Sequences have no gaps
  * and settle in any order; the head of the ring advances past settled ones. Records are stored in slabs, which return
- * to the pool when all their records have settled.
+ * to the pool when all their records have settled. The rings that get the same publish can refer to one record.
  */
 import { MessageRef } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
@@ -17,7 +17,7 @@ const SPARE_BYTES_MAX = 8_388_608
 const SLOTS_INITIAL = 1
 const IDLE_SLOTS_MAX = 1024
 /** The memory that a message takes in addition to its record. */
-const SLOT_BYTES = 72
+export const SLOT_BYTES = 72
 
 /** The numbers of a slot. They share one typed array, because each array costs 200 bytes. */
 const SEQ_NO = 0
@@ -35,10 +35,17 @@ export class ResendSlab {
   used = 0
   /** The number of unsettled messages in the slab. */
   live = 0
+  /** The size of the record if several rings share it, and otherwise 0. */
+  sharedBytes = 0
 
   constructor(buffer: Buffer) {
     this.buffer = buffer
   }
+}
+
+/** One publish to several rings. The first ring writes the record, and the others refer to it. */
+export interface SharedRecord {
+  slab: ResendSlab | undefined
 }
 
 /** The placeholder slab of messages that are still being read from disk. */
@@ -85,6 +92,24 @@ export class UnconfirmedPublishes {
     return this.#write(slot, message) + SLOT_BYTES
   }
 
+  /** As `add`. The record's bytes count for the first ring that adds it, and for the last one that settles it. */
+  addShared(
+    shared: SharedRecord,
+    message: MessageRef,
+    flags: number,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+    nowMs: number,
+  ): number {
+    // A local leader can settle the publish at once, which releases the record before the next ring gets it.
+    const written = shared.slab !== undefined && shared.slab.live > 0 ? shared.slab : undefined
+    const slab = written ?? this.#pool.share(message)
+    shared.slab = slab
+
+    this.#place(this.#addSlot(flags, tracker, seqNo, nowMs), slab, 0, slab.sharedBytes)
+    return (written === undefined ? slab.sharedBytes : 0) + SLOT_BYTES
+  }
+
   /** As `add`, for a message of about `bytes` whose content `fill` supplies later. */
   addPagedOut(bytes: number, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
     const slot = this.#addSlot(flags, tracker, seqNo, nowMs)
@@ -113,11 +138,15 @@ export class UnconfirmedPublishes {
     const at = slab.used
     message.write(slab.buffer, at)
     slab.used = at + bytes
+    this.#place(slot, slab, at, bytes)
+    return bytes
+  }
+
+  #place(slot: number, slab: ResendSlab, start: number, bytes: number): void {
     slab.live += 1
     this.#slabs[slot] = slab
-    this.#numbers[slot * FIELDS + START] = at
+    this.#numbers[slot * FIELDS + START] = start
     this.#numbers[slot * FIELDS + LENGTH] = bytes
-    return bytes
   }
 
   #addSlot(flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
@@ -173,7 +202,8 @@ export class UnconfirmedPublishes {
     if (slab === undefined) return false
     this.takenTracker = this.#trackers[slot]
     this.takenSeqNo = this.#numbers[slot * FIELDS + SEQ_NO] as number // Within bounds by the mask.
-    this.takenBytes = this.#integer(slot, LENGTH) + SLOT_BYTES
+    const staysForOthers = slab.sharedBytes > 0 && slab.live > 1
+    this.takenBytes = (staysForOthers ? 0 : this.#integer(slot, LENGTH)) + SLOT_BYTES
     this.#slabs[slot] = undefined
     slab.live -= 1
     if (slab.live === 0 && slab !== PAGED_OUT) this.#release(slab)
@@ -286,6 +316,15 @@ export class SlabPool {
   /** Returns a slab for the record of this message alone. */
   adopt({ source, contentEnd, recordBytes }: MessageRef): ResendSlab {
     return new ResendSlab(this.#buffers.adopt(source, contentEnd, recordBytes))
+  }
+
+  /** Returns a slab with the record of this message alone, for several rings. */
+  share(message: MessageRef): ResendSlab {
+    const bytes = message.recordBytes
+    const slab = bytes > SHARED_RECORD_BYTES_MAX ? this.adopt(message) : new ResendSlab(Buffer.allocUnsafeSlow(bytes))
+    message.write(slab.buffer, 0)
+    slab.sharedBytes = bytes
+    return slab
   }
 
   /** Takes back a slab that has no unsettled message. */

@@ -366,16 +366,59 @@ describe('the shared limit', () => {
   })
 
   test.each([
-    ['the buffers are over the limit', ({ all }) => all.reserve(all.partOf('/'), 128 * MIB + 1)],
-    ['the queue is down', ({ update }) => update({ state: 'down' })],
-  ])('publishes and forwarded messages fail if %s', (_, change) => {
+    ['are sent however full the buffers are (RESEND-9)', ({ all }) => all.reserve(all.partOf('/'), 1024 * MIB), true],
+    ['fail if the queue is down', ({ update }) => update({ state: 'down' }), false],
+  ])('publishes and forwarded messages %s', (_, change, areSent) => {
     const opened = open()
     const { buffer, tracker } = opened
     change(opened)
     opened.publish(1)
     buffer.handOn(messageOf('m2'), 0, 52, 2, tracker, 2)
     buffer.handOnLater(2, 0, 53, 2, tracker, 3)(messageOf('m3'))
-    expect([opened.take(), opened.sent()]).toEqual([['nack 1', 'nack 2', 'nack 3'], []])
+    expect(opened.take()).toEqual(areSent ? [] : ['nack 1', 'nack 2', 'nack 3'])
+    expect(opened.sent()).toEqual(areSent ? ['m1', 'm2', 'm3'] : [])
+  })
+
+  test('counts a shared record until its last buffer has been answered (RESEND-9)', () => {
+    const { buffer, all, tracker, sent } = open()
+    const other = all.of({ uid: 8, vhost: '/', name: 'r', leader: 'b', epoch: 3, settings: {}, mirrors: ['c'] })
+    const [body, shared] = ['x'.repeat(50_000), { slab: undefined }]
+
+    for (const each of [buffer, other]) each.publish(messageOf(body), tracker, 1, shared)
+    expect(sent()).toEqual([body, body])
+    expect(Math.round(buffer.vhostBytes / body.length)).toBe(1)
+
+    buffer.settle(3, 1, 1, false)
+    expect(Math.round(buffer.vhostBytes / body.length)).toBe(1)
+
+    other.settle(3, 1, 1, false)
+    expect(buffer.vhostBytes).toBe(0)
+  })
+
+  test('a shared record that was answered before the next buffer gets it is written again (RESEND-9)', () => {
+    const { buffer, tracker, sent } = open()
+    const [body, shared] = ['x'.repeat(50_000), { slab: undefined }]
+    buffer.publish(messageOf(body), tracker, 1, shared)
+    buffer.settle(3, 1, 1, true)
+
+    buffer.publish(messageOf(body), tracker, 2, shared)
+    expect(sent()).toEqual([body, body])
+
+    buffer.settle(3, 2, 1, false)
+    expect(buffer.vhostBytes).toBe(0)
+  })
+
+  test('a writable lane serves the vhost that holds least first (RESEND-7)', () => {
+    const { all, lane, tracker, publish, sent } = open()
+    const small = all.of({ uid: 8, vhost: 'small', name: 'r', leader: 'b', epoch: 3, settings: {}, mirrors: ['c'] })
+    lane.isCongested = true
+    publish(1, 2)
+    small.publish(messageOf('s'), tracker, 3)
+
+    lane.isCongested = false
+    all.writable()
+
+    expect(sent()).toEqual(['s', 'm1', 'm2'])
   })
 })
 

@@ -24,6 +24,9 @@
  * do not answer block no other vhost.
  * RESEND-8 A publish that `mayWait` stays while its queue `awaitsReturn`, or has lost its mirrors and its lane, unless
  * the buffers are filling. Its publisher does not wait, and later ones go to `WaitingPublishes`. WAITING-3 ends the wait.
+ * RESEND-9 The buffers of a fan-out share one copy of its message. Full buffers fail no publish (TRANSIT-1).
+ * RESEND-10 The leader stores a copy for each queue, so a fan-out pauses soon after the leader has stopped this node's
+ * publishers. The leader's memory then does not grow with the number of queues.
  *
  * Publishers wait at `gate` while a publish is unsent, or while the buffers are full for their vhost. They also wait
  * while too many queues may be waking (`WakeWindows`). The buffer is in memory only: if this node crashes, none of its
@@ -41,7 +44,7 @@ import { admitProducer } from '../local/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { type IntakeAnswer, ProducerIntake } from '../peers/server/producer-intake.ts'
-import { UnconfirmedPublishes } from '../peers/unconfirmed-publishes.ts'
+import { type SharedRecord, UnconfirmedPublishes } from '../peers/unconfirmed-publishes.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_NEEDS_QUEUE, writeProduce } from '../wire/resend-codec.ts'
 import type { ResendBuffers, VhostPart } from './resend-buffers.ts'
 import type { WakeWindow } from './wake-windows.ts'
@@ -120,6 +123,10 @@ export class ResendBuffer implements GateWaiter {
   get leader(): NodeId {
     return this.#record.leader
   }
+  /** The size of all buffers of the queue's vhost. */
+  get vhostBytes(): number {
+    return this.#vhostPart.bytes
+  }
   get isUnsent(): boolean {
     return this.#cursor < this.#unconfirmed.next
   }
@@ -166,14 +173,14 @@ export class ResendBuffer implements GateWaiter {
     this.#answerGate?.open()
   }
 
-  /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. */
-  publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
+  /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. `shared`: see RESEND-9. */
+  publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number, shared?: SharedRecord): void {
     if (this.#isSuspended) this.retarget() // RESEND-6
     if (this.discardsPublishes) {
       tracker?.partDone(seqNo)
       return
     }
-    if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
+    if (!this.takesPublishes) {
       this.#refuse(tracker, seqNo)
       return
     }
@@ -183,10 +190,12 @@ export class ResendBuffer implements GateWaiter {
     if (mayWakeQueue) this.#window ??= this.#resendBuffers.windows.enter(this.#record)
 
     const flags = (tracker === undefined ? 0 : PRODUCE_CONFIRMED) | (message.mayWait ? MAY_WAIT : 0)
-    this.#resendBuffers.reserve(
-      this.#vhostPart,
-      this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs),
-    )
+    const { nowMs } = this.#resendBuffers.time
+    const bytes =
+      shared === undefined
+        ? this.#unconfirmed.add(message, flags, tracker, seqNo, nowMs)
+        : this.#unconfirmed.addShared(shared, message, flags, tracker, seqNo, nowMs)
+    this.#resendBuffers.reserve(this.#vhostPart, bytes)
     if (this.#target?.kind === 'dormant') this.retarget()
     else this.pump()
     if (!this.#mustWait) return
@@ -215,7 +224,7 @@ export class ResendBuffer implements GateWaiter {
     seqNo: number,
   ): void {
     if (this.#isSuspended) this.retarget()
-    if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
+    if (!this.takesPublishes) {
       this.#refuse(tracker, seqNo)
       return
     }
@@ -241,7 +250,7 @@ export class ResendBuffer implements GateWaiter {
     seqNo: number,
   ): (message: MessageRef | undefined) => void {
     if (this.#isSuspended) this.retarget()
-    if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
+    if (!this.takesPublishes) {
       this.#refuse(tracker, seqNo)
       return () => {}
     }
@@ -303,7 +312,7 @@ export class ResendBuffer implements GateWaiter {
     }
   }
 
-  /** Sends the unsent publishes until the lane is congested. */
+  /** Sends the unsent publishes until the lane is congested, or until RESEND-10 applies. */
   pump(): void {
     if (this.#isPumping) return
     this.#isPumping = true
@@ -456,6 +465,7 @@ export class ResendBuffer implements GateWaiter {
     while (this.#cursor < unconfirmed.next && lane.isOpen && client.sessionCount === session && !lane.isCongested) {
       const sequence = this.#cursor
       if (unconfirmed.isPagedOut(sequence)) return
+      if (client.isStoppedByPeer && client.bytesSinceStop >= this.#resendBuffers.afterStopBytesMax) return // RESEND-10
       this.#cursor = sequence + 1
       if (!unconfirmed.find(sequence, nowMs)) continue
       const { found, foundFlags, foundOrigin } = unconfirmed
@@ -473,6 +483,7 @@ export class ResendBuffer implements GateWaiter {
         found.contentEnd - found.contentStart,
       )
       lane.writer.endWithMessage(found, at)
+      if (client.isStoppedByPeer) client.bytesSinceStop += found.recordBytes
       peer.mark()
     }
   }
@@ -482,8 +493,7 @@ export class ResendBuffer implements GateWaiter {
   }
 
   #refuse(tracker: ConfirmParts | undefined, seqNo: number): void {
-    const cause = this.takesPublishes ? 'resendBufferFull' : 'leaderUnreachable'
-    failPart(this.#resendBuffers.refusals, tracker, seqNo, this.#failure(cause))
+    failPart(this.#resendBuffers.refusals, tracker, seqNo, this.#failure('leaderUnreachable'))
   }
 
   /** Without a `failure`, the publishes are confirmed. */

@@ -1,4 +1,4 @@
-/** The resend buffers of this node, one for each remote mirrored queue, and their shared memory limit. */
+/** The resend buffers of this node, one for each remote mirrored queue, and their shared budget. */
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Refusals, Timers, VhostName } from '@warren/kernel'
@@ -16,11 +16,11 @@ import { WakeWindows } from './wake-windows.ts'
 
 /** Publishers wait while all buffers together store more than this. */
 const BUFFERED_BYTES_MAX = 33_554_432
-/** Publishes fail beyond this size. It is reached only if publishers ignore the gate, or if there are very many. */
-const BUFFERED_BYTES_LIMIT = 134_217_728
+/** RESEND-10. Ordinary publishers have less than this in their buffers when a leader stops them. */
+const AFTER_STOP_BYTES_MAX = 8_388_608
 /** Checking the target of a buffer takes about as long as loading this many messages. */
 const RETARGET_COST = 16
-/** RESEND-7. Hundreds of vhosts can have this much below the limit. */
+/** RESEND-7. Enough for the publishes that a busy vhost has in flight to a healthy leader. */
 const VHOST_RESERVE_BYTES = 262_144
 
 /** One vhost's part of all buffers. */
@@ -64,8 +64,8 @@ export class ResendBuffers {
   readonly #active = new Set<ResendBuffer>()
   /** The number of buffers that `#suspendIdle` has last left active. */
   #busyCount = 0
-  /** The buffers that wait for a congested lane. */
-  #unsent = new Set<ResendBuffer>()
+  /** The buffers that wait for a congested lane, or for a leader that has stopped this node. */
+  readonly #unsent = new Set<ResendBuffer>()
   /** By the vhost's account, so that a part ends with its vhost. */
   readonly #parts = new WeakMap<Account, VhostPart>()
   #bufferedBytes = 0
@@ -87,15 +87,22 @@ export class ResendBuffers {
 
   /** Whether the publishes for the clean sessions of an unreachable node must leave the remaining capacity to others. */
   get isFilling(): boolean {
-    return this.#bufferedBytes > BUFFERED_BYTES_MAX / 4
+    return this.#bufferedBytes > this.#bufferedBytesMax / 4
   }
-  get isOverLimit(): boolean {
-    return this.#bufferedBytes > BUFFERED_BYTES_LIMIT
+  /** RESEND-10 */
+  get afterStopBytesMax(): number {
+    return AFTER_STOP_BYTES_MAX * this.account.node.budgetScale
+  }
+  get #bufferedBytesMax(): number {
+    return BUFFERED_BYTES_MAX * this.account.node.budgetScale
+  }
+  get #reserveBytes(): number {
+    return VHOST_RESERVE_BYTES * this.account.node.budgetScale
   }
 
   /** Hot. Whether the vhost's publishers must wait (RESEND-7). */
   isFullFor(part: VhostPart): boolean {
-    return this.#isFull && part.bytes > VHOST_RESERVE_BYTES
+    return this.#isFull && part.bytes > this.#reserveBytes
   }
 
   partOf(vhost: VhostName): VhostPart {
@@ -191,11 +198,11 @@ export class ResendBuffers {
     this.#busyCount = this.#active.size
   }
 
-  /** A lane is writable again. */
+  /** A lane is writable again, or a leader takes publishes again. RESEND-7: the vhosts that hold least send first. */
   writable(): void {
     if (this.#unsent.size === 0) return
-    const unsent = this.#unsent
-    this.#unsent = new Set()
+    const unsent = [...this.#unsent].sort((left, right) => left.vhostBytes - right.vhostBytes)
+    this.#unsent.clear()
     for (const resendBuffer of unsent) resendBuffer.pump()
   }
 
@@ -213,19 +220,19 @@ export class ResendBuffers {
   reserve(part: VhostPart, bytes: number): void {
     part.bytes += bytes
     this.#bufferedBytes += bytes
-    if (this.#bufferedBytes > BUFFERED_BYTES_MAX) this.#isFull = true
+    if (this.#bufferedBytes > this.#bufferedBytesMax) this.#isFull = true
   }
 
   release(part: VhostPart, bytes: number): void {
     part.bytes -= bytes
     this.#bufferedBytes -= bytes
-    if (part.bytes <= VHOST_RESERVE_BYTES && part.waiting.size > 0) {
+    if (part.waiting.size > 0 && part.bytes <= this.#reserveBytes) {
       const waiting = [...part.waiting]
       part.waiting.clear()
       for (const resendBuffer of waiting) resendBuffer.considerGate()
     }
 
-    if (!this.#isFull || this.#bufferedBytes > BUFFERED_BYTES_MAX / 2) return
+    if (!this.#isFull || this.#bufferedBytes > this.#bufferedBytesMax / 2) return
     this.#isFull = false
     for (const resendBuffer of this.#active) resendBuffer.considerGate()
   }

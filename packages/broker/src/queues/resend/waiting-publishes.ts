@@ -31,7 +31,7 @@ import type { QueueOperations } from '../../queue-operations.ts'
 import type { Turn } from '../../turn.ts'
 import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../wait.ts'
 
-/** For each vhost. `flush` passes a backlog on at once, and a lane or a resend buffer accepts twice as much. */
+/** For each vhost. `flush` passes a backlog on at once, without waiting at a gate. */
 const WAITING_BYTES_MAX = 67_108_864
 /** The heap memory of a message besides its record, and for each of its queues. */
 const MESSAGE_BYTES = 384

@@ -118,8 +118,7 @@ describe('publishes', () => {
 
   test.each([
     [{ isOpen: false }, false],
-    [{ waitingBytes: 128 * MIB + 1 }, false],
-    [{ waitingBytes: 128 * MIB }, true],
+    [{ isCongested: true, waitingBytes: 1024 * MIB }, true],
   ])('a lane with %j takes a publish: %s', (state, isSent) => {
     const { client, lane, publish, sent, take } = open()
     Object.assign(lane, state)

@@ -82,8 +82,6 @@ import { type ConsumeDone, type ConsumerPeer, type LocatesReplicated, RemoteCons
 import { RemoteConsumers } from './remote-consumers.ts'
 import { RemotePublishes } from './remote-publishes.ts'
 
-/** Publishes fail beyond this backlog. It is reached only if publishers ignore the gate, or if there are very many. */
-const WAITING_BYTES_MAX = 134_217_728
 /** A small disposition can annotate thousands of deliveries. A queue stores less than this. */
 const ANNOTATION_BYTES_MAX = 33_554_432
 /** No consumer has this id, and no queue this uid. */
@@ -122,6 +120,8 @@ interface PeerClientOptions {
 export class PeerClient implements ConsumerPeer {
   /** Publishers to this peer wait here. */
   readonly gate = new FlowGate()
+  /** RESEND-10. The size of the publishes that resend buffers have sent while `isStoppedByPeer`. */
+  bytesSinceStop = 0
   readonly copies = new BodyCopies()
   readonly #lane: PeerLane
   readonly #replay: PeerClientOptions['replay']
@@ -173,6 +173,10 @@ export class PeerClient implements ConsumerPeer {
   get sessionCount(): number {
     return this.#sessionCount
   }
+  /** The peer's log or one of its mirrors is behind. */
+  get isStoppedByPeer(): boolean {
+    return this.#isStoppedByPeer
+  }
   get targetCount(): number {
     return this.#targetCount
   }
@@ -196,8 +200,8 @@ export class PeerClient implements ConsumerPeer {
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     const count = this.#targetCount
     this.#targetCount = 0
-    if (!this.#lane.isOpen || this.#lane.waitingBytes > WAITING_BYTES_MAX) {
-      failPart(this.#refusals, tracker, seqNo, { cause: this.#lane.isOpen ? 'peerBufferFull' : 'leaderUnreachable' })
+    if (!this.#lane.isOpen) {
+      failPart(this.#refusals, tracker, seqNo, { cause: 'leaderUnreachable' })
       return
     }
     if (message.mayWait && this.#replay.isEnabled) this.#replay.publish(this.#targets, count, message, tracker, seqNo)
@@ -422,6 +426,7 @@ export class PeerClient implements ConsumerPeer {
         return true
       case KIND_FLOW:
         this.#isStoppedByPeer = buffer[start] === 1
+        this.bytesSinceStop = 0
         if (this.#isStoppedByPeer) this.gate.shut()
         else this.#openGate()
         return true

@@ -2,8 +2,8 @@ import { BYTES_PER_TARGET_MAX, FlowGate } from '@warren/broker'
 import { contentBitsOffset } from '@warren/codec'
 import { WORK } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import { openScripted } from '../../test-support/scripted-node.ts'
-import { contentOf } from '../../test-support/scripted-queue.ts'
+import { openScripted } from '../../../test-support/scripted-node.ts'
+import { contentOf } from '../../../test-support/scripted-queue.ts'
 import { pieceEndsOf } from './wide-publish.ts'
 
 describe('pieces', () => {
@@ -16,6 +16,15 @@ describe('pieces', () => {
     ['dormant queues', { ...plain, dormant: { wakesFor: () => false } }, WORK.target + WORK.dormantTarget],
   ])('a piece has as many %s as fill a slice', (_, target, units) => {
     expect(pieceEndsOf(Array(5).fill(target), { bodyBytes: 1 }, 2 * units)).toEqual([2, 4, 5])
+  })
+
+  test.each([
+    ['local mirrored queues', 'local', ['b'], [3, 6, 7]],
+    ['remote mirrored queues, which share the body,', 'remote', ['b'], [7]],
+    ['local queues without mirrors', 'local', [], [7]],
+  ])('a body of 6 MiB for seven %s has pieces that end at', (_, kind, mirrors, ends) => {
+    const targets = Array(7).fill({ kind, record: { settings: {}, mirrors } })
+    expect(pieceEndsOf(targets, { bodyBytes: 6 * 1024 ** 2 }, 2048)).toEqual(ends)
   })
 
   test('a larger body has larger pieces, because each piece stores it', () => {
@@ -76,13 +85,13 @@ describe('a publish of three pieces', () => {
     expect(node.run()).toEqual(['confirmed 1'])
   })
 
-  test('it waits at an overload with a copy of the message, which is charged as input', () => {
+  test('it waits at an overload with a copy of the message, which is charged as in transit (TRANSIT-3)', () => {
     const { node, channel, account, publish } = start('overload')
 
     publish()
     expect(node.run()).toEqual(['published to a,b'])
     expect(channel.isBusy).toBe(true)
-    expect(account.bytesOf('input')).toBe(CONTENT.length)
+    expect(account.bytesOf('transit')).toBe(CONTENT.length)
 
     node.gate.open()
     node.gate = undefined
@@ -90,7 +99,7 @@ describe('a publish of three pieces', () => {
     const { source, contentStart, contentEnd } = node.published[2].message
     expect(contentEnd - contentStart).toBe(CONTENT.length)
     expect(source.subarray(contentStart, contentEnd)).toEqual(CONTENT)
-    expect(account.bytesOf('input')).toBe(0)
+    expect(account.bytesOf('transit')).toBe(0)
   })
 
   test('a queue without a leader delays only the later publishes of the connection', () => {

@@ -1,0 +1,41 @@
+/** Faults that each let a budget on the path of a publish drop a message, close a client, or fail to bound memory. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const AREA = 'backpressure'
+const QUEUES = 'packages/broker/src/queues'
+const TEST = 'packages/amqp/src/channel/publishing/backpressure.test.ts'
+
+export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn(AREA, `${QUEUES}/message-dispatcher.ts`, TEST, {
+    'passed-gate-is-free': [
+      'if (hasOneGate) this.transit.charge(gate, vhost, bytes)',
+      'if (hasOneGate) void 0',
+      'TRANSIT-1',
+    ],
+    'copies-for-each-queue': ['isShared ? { slab: undefined } : undefined', 'undefined', 'RESEND-9'],
+  }),
+  ...faultsIn(AREA, `${QUEUES}/resend/resend-buffer.ts`, TEST, {
+    'full-buffers-drop': [
+      '    // The queue of the clean sessions is never dormant.\n',
+      '    if (this.#resendBuffers.isFullFor(this.#vhostPart)) return this.#refuse(tracker, seqNo)\n',
+      'RESEND-9',
+    ],
+    'fan-out-ignores-the-leader': ['client.bytesSinceStop += found.recordBytes', 'void 0', 'RESEND-10'],
+  }),
+  ...faultsIn(AREA, `${QUEUES}/peers/peer-connection.ts`, TEST, {
+    'fan-out-never-resumes': ['kind === KIND_FLOW && !this.client.isStoppedByPeer', 'false', 'RESEND-10'],
+  }),
+  ...faultsIn(AREA, 'packages/broker/src/publishing/unsent-parts.ts', TEST, {
+    'dead-letters-ignore-the-gate': ['gate?.isShut === true && isTransitFull(account)', 'gate === null', 'TRANSIT-2'],
+  }),
+  ...faultsIn(AREA, 'packages/session/src/publishing/publisher.ts', TEST, {
+    'every-publisher-passes': ['if (gate === undefined) return false', 'if (gate !== null) return false', 'TRANSIT-2'],
+  }),
+  ...faultsIn(AREA, 'packages/session/src/publishing/fan-out/wide-publish.ts', TEST, {
+    'mirrors-get-all-copies-at-once': ['mirroredBytes += message.bodyBytes', 'mirroredBytes += 0'],
+  }),
+  ...faultsIn(AREA, 'packages/session/src/transport/memory-guard.ts', TEST, {
+    'reads-beyond-the-share': ['if (isTransitFull(connection.account)) {', 'if (false) {', 'GUARD-8'],
+    'paused-sender-counts-as-stalled': ['Math.min(graceMs + CHECK_MS, RETRANSMISSION_MS_MAX)', '0', 'GUARD-9'],
+  }),
+]
