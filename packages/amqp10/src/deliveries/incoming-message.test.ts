@@ -156,3 +156,7 @@ test('each buffer of a body that had to move is returned once', () => {
   expect(returnCounts, 'the first buffer and its replacement').toEqual([1, 1])
   expect(unpin).toHaveBeenCalledTimes(2)
 })
+
+test('the size of a large body is known before most of it has arrived', () => {
+  expect(joined(messageOf({ data: BODY }).subarray(0, 300_000), 100_000).announcedBytes).toBe(BODY.length)
+})

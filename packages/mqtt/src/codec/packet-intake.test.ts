@@ -63,3 +63,14 @@ test('a hold that ends during its packet does not repeat the packet', () => {
 
   expect(bodies).toEqual([7])
 })
+
+test('an incomplete packet can be refused by its announced size', () => {
+  const { intake, failed, receive } = open()
+  intake.checkIncomplete = (bytes) => {
+    throw new Error(`${bytes} bytes`)
+  }
+
+  receive(0x30, 90, 1)
+
+  expect(failed.mock.calls).toEqual([[new Error('92 bytes')]])
+})

@@ -128,3 +128,17 @@ test('clear discards an incomplete frame', () => {
   reader.feed(Buffer.from('ACK\n\n\0'))
   expect(reader.next().command).toBe('ACK')
 })
+
+test.each([
+  ['its announced size', 'SEND\ncontent-length:5000\n\nabc', 5000],
+  ['the size so far', 'SEND\n\nabc', 3],
+])('an incomplete body is checked by %s', (_, input, bytes) => {
+  const reader = new StompFrameReader(1e6, new InputBuffer(new NodeMemory().open()))
+  const sizes: number[] = []
+  reader.checkIncomplete = (size) => void sizes.push(size)
+
+  reader.feed(Buffer.from(input))
+
+  expect(reader.next()).toBeUndefined()
+  expect(sizes).toEqual([bytes])
+})

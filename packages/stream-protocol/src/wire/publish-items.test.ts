@@ -88,3 +88,11 @@ test.each([
   expect(items.next()).toBe(true)
   expect(items.next()).toBe(false)
 })
+
+test('an entry that exceeds its part can be refused by its announced size', () => {
+  const items = new PublishItems(MESSAGE_BYTES_MAX, (bytes) => `${bytes} bytes never fit`)
+
+  itemsOf([u64(1), u32(1_500_000)], { items, moreBytes: 1_500_000 })
+
+  expect(() => items.next()).toThrow('1500000 bytes never fit')
+})
