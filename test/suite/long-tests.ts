@@ -207,6 +207,7 @@ export const LONG: readonly string[] = [
   'packages/sim/src/cluster/copies/copied-disks.test.ts',
   'packages/sim/src/commits/staged-merge.test.ts',
   'packages/sim/src/disk/failed-write.test.ts',
+  'packages/sim/src/disk/disk-pause.test.ts',
   'packages/sim/src/disk/unstored-queue.test.ts',
   'packages/sim/src/formation/automatic-reset.test.ts',
   'packages/sim/src/formation/intact-majority.test.ts',

@@ -1,13 +1,20 @@
 import { expect, test } from 'vitest'
 import { TestCluster } from '../test-support/test-cluster.ts'
 
-test('a node whose own messages are lost knows that it is declared down, although it still receives heartbeats', () => {
+test.each([
+  ['its log', ['raft', 'heartbeat']],
+  ['the heartbeats', ['heartbeat']],
+])('a node whose own messages are lost learns from %s that it is declared down', (_, received) => {
   const cluster = new TestCluster()
   const [a, b, c] = cluster.running('a', 'b', 'c')
+  const { listener } = c.lanes
+  const onMessage = (peer, message) => received.includes(message.kind) && listener.onMessage(peer, message)
+  c.lanes.listener = { ...listener, onMessage }
   for (const other of [a, b]) cluster.network.cut(c.id, other.id)
   cluster.until(() => !a.service.metadata.member(c.id).running, 'c is declared down')
   cluster.run(500)
 
+  expect(c.service.metadata.member(c.id).running).toBe(!received.includes('raft'))
   expect(c.service.status()).toMatchObject({ isDeclaredDown: true, isPaused: false })
   expect(a.service.status().isDeclaredDown).toBe(false)
 })

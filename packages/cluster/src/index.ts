@@ -22,6 +22,7 @@ export type {
   VhostAlarm,
 } from './interfaces/control.ts'
 export type { DiskActivity, DiskSample, HealthReport, MemberHealth } from './interfaces/health.ts'
+export { type OwnDisk, PAUSE_MS_MAX } from './interfaces/health.ts'
 export { type DataLaneListener, type DataLanes, LANE_BATCH_BYTES_MAX, LANE_PREFIX_BYTES } from './interfaces/lane.ts'
 export {
   type ClusterStatus,

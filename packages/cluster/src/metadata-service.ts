@@ -360,6 +360,10 @@ export class MetadataService implements MetadataAccess {
     return this.isCurrent(nowMs) || this.#partition.isCutOff || this.#partition.isPaused
   }
 
+  get ownDisk(): MetadataAccess['ownDisk'] {
+    return this.#health
+  }
+
   isStored(uid: QueueUid): boolean {
     return this.#replica.isStored(uid)
   }

@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
 const DEMOTION_TEST = 'packages/sim/src/rules/demotion.test.ts'
 const PROBE_TEST = 'packages/sim/src/rules/degraded-probe.test.ts'
+const PAUSE_TEST = 'packages/sim/src/disk/disk-pause.test.ts'
 const HEALTH_TEST = 'packages/operations/src/cluster/health.test.ts'
 const START_TEST = 'packages/cluster/src/membership/start-up.test.ts'
 
@@ -39,6 +40,28 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
       'confirms-on-a-minority': ['isInherited && mayConfirm(after)', 'isInherited', 'LOGWAIT-1'],
     },
   ),
+  ...faultsIn('disk-pause', 'packages/broker/src/queues/local/local-publisher.ts', PAUSE_TEST, {
+    'nacks-at-the-demotion': [" && this.#metadata.ownDisk.diskStall === 'hang'", '', 'DISKPAUSE-1'],
+    'waits-for-a-hung-disk': ['if (this.#isHung) this.#releaseMoved()', '', 'LOGWAIT-2'],
+    'confirms-before-the-definition': ['if (target.isUnstored) this.#parts.awaitsDefinition = true', '', 'DRIVER-8'],
+    'confirms-a-duplicate-before-the-definition': ['&& !queue.admission.isStored)', '&& false)', 'DRIVER-8'],
+    'waits-for-a-definition-for-ever': ["this.#unstored.failAll({ cause: 'queueNotReady' })", 'void 0', 'DISKPAUSE-1'],
+    'nacks-duplicates': ['this.#keepDuplicate(message)', 'void 0', 'FORWARD-7'],
+  }),
+  ...faultsIn('disk-pause', 'packages/broker/src/queues/local/admission.ts', PAUSE_TEST, {
+    'refuses-for-a-new-queue': [
+      'message.isDeadLetter || message.isCommitted\n    return isRetried',
+      'true\n    return isRetried',
+      'DISKPAUSE-1',
+    ],
+    'delivers-unsafe-ids': ['this.#mayMoveWithIds(this.#deduplication)', 'false', 'FORWARD-7'],
+  }),
+  ...faultsIn('disk-pause', 'packages/broker/src/commits/prepared-part.ts', PAUSE_TEST, {
+    'commits-before-the-definition': ['addsMessages && !queue.isStored', 'false', 'DRIVER-8'],
+  }),
+  ...faultsIn('disk-pause', 'packages/broker/src/queues/mirror/sync-set-changes.ts', PAUSE_TEST, {
+    'falls-below-min-in-sync': ['isNeeded ? PAUSE_MS_MAX : TIMEOUT_MS', 'TIMEOUT_MS', 'DISKPAUSE-1'],
+  }),
   ...faultsIn('safe-stop', 'packages/operations/src/cluster/late-replicas.ts', HEALTH_TEST, {
     'counts-a-replica-far-behind': ['(latest.get(uid)?.reached[node] ?? -1) < target', 'false', 'SAFESTOP-1'],
     'follows-the-moving-end': [
@@ -276,8 +299,8 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     name: 'cluster/confirms-for-an-unstored-queue',
     rules: ['DRIVER-8'],
     file: 'packages/broker/src/queues/local/admission.ts',
-    original: 'durable && !this.#dependencies.isStored(uid)',
-    faulty: 'false',
+    original: '!durable || this.#dependencies.isStored(uid)',
+    faulty: 'true',
     test: 'packages/sim/src/disk/unstored-queue.test.ts',
   },
   {

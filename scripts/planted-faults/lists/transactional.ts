@@ -63,8 +63,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/delivers-an-unsafe-message',
     file: 'packages/broker/src/queues/local/admission.ts',
-    original: 'this.#dependencies.withholdUntilSafe(this.#queue.record.uid)',
-    faulty: '',
+    original: 'this.#sequences.note()\n    this.#dependencies.withholdUntilSafe(this.#queue.record.uid)',
+    faulty: 'this.#sequences.note()',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
   },
   {

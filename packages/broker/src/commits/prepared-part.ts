@@ -87,6 +87,7 @@ export class PreparedPart {
     const addsMessages = work.part.records.length + work.demand.count > 0
     const admitted = addsMessages ? queue.admitAll(work.demand) : undefined // COMMIT-1
     if (typeof admitted === 'string') return admitted
+    if (addsMessages && !queue.isStored) return 'unavailable' // DRIVER-8, DISKPAUSE-1. The client's node repeats the commit.
 
     const removed = [...removedBy(work.part)]
     if (removed.some((index) => queue.isLocked(index))) return 'busy'

@@ -69,6 +69,7 @@ function open(changes: RecordChanges = {}) {
     publisher: {
       setDemotion() {},
       considerMirrors: () => calls.push('wake publishers'),
+      reviewDisk() {},
       mirrorWritable: (node: NodeId) => calls.push(`wake publishers of ${node}`),
     } as unknown as LocalPublisher,
     extensionHook: { mirrored() {} },

@@ -309,6 +309,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#leaders.tick(stalledMs)
     this.#reportDemotion() // A metadata snapshot emits no event for a demotion.
     this.#options.publisher.considerMirrors()
+    this.#options.publisher.reviewDisk()
     this.parted.tick()
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
     for (const [uid, untilMs] of this.#leaving) if (untilMs <= nowMs) this.drop(uid)

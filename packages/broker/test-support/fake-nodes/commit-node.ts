@@ -133,6 +133,8 @@ export class FakeQueue {
     if (text === '') this.notes.delete(key)
     else this.notes.set(key, text)
   }
+  readonly isStored = true
+
   whenStored(done: (isSafe: boolean) => void): void {
     if (this.isClosed) done(false)
     else this.storing.push(done)

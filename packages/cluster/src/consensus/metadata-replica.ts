@@ -34,6 +34,7 @@ import {
 } from '@warren/model'
 import type { ConfigurationChange, Entry, Message, RaftNode, Ready } from '@warren/raft'
 import type { AppliedMessage, VisibleMessage } from '../interfaces/control.ts'
+import { PAUSE_MS_MAX, type StoreLag } from '../interfaces/health.ts'
 import type {
   BarrierDone,
   ClusterSettings,
@@ -109,6 +110,8 @@ export class MetadataReplica {
   readonly #slices: SliceTimer
   /** While the applied state is ahead of the store: the queues that this node leads or mirrors in the stored state. */
   #storedQueues: ReadonlySet<QueueUid> | undefined = undefined
+  /** When `#storedQueues` became defined. */
+  #aheadSinceMs = 0
   #isFlushScheduled = false
   #isStopped = false
 
@@ -186,6 +189,12 @@ export class MetadataReplica {
   /** See `MetadataAccess.isStored`. */
   isStored(uid: QueueUid): boolean {
     return this.#storedQueues === undefined || this.#storedQueues.has(uid)
+  }
+
+  get storeLag(): StoreLag {
+    if (this.#storedQueues === undefined) return 'none'
+    const { store, clock } = this.#options
+    return store.isBlocked === true || clock.nowMs() - this.#aheadSinceMs >= PAUSE_MS_MAX ? 'overdue' : 'brief'
   }
 
   /** A sole voter campaigns at once instead of waiting for the election timeout. */
@@ -385,6 +394,7 @@ export class MetadataReplica {
       storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
       mayWriteBehind: this.#options.mayWriteBehind,
       setAheadOfStore: (isAhead) => {
+        if (this.#storedQueues === undefined) this.#aheadSinceMs = this.#options.clock.nowMs()
         this.#storedQueues = isAhead ? (this.#storedQueues ?? this.#ownQueues()) : undefined
       },
       beginRestore: (snapshot) => this.#copy.beginRestore(snapshot, () => this.#restored()),

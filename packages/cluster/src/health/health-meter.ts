@@ -68,6 +68,11 @@ export class HealthMeter {
     return this.#sample.hasOtherWork
   }
 
+  /** As in `HealthReport`. */
+  get oldestWriteMs(): number {
+    return this.#sample.pendingMs ?? 0
+  }
+
   /** As in `DiskSample`. */
   get writeFailure(): string | undefined {
     return this.#sample.writeFailure
@@ -105,7 +110,7 @@ export class HealthMeter {
     const quotaMs = this.#options.clock.cpuQuotaMs?.() ?? 0
     return {
       syncMs,
-      oldestWriteMs: this.#sample.pendingMs ?? 0,
+      oldestWriteMs: this.oldestWriteMs,
       idleMs: nowMs - this.#sample.writtenAtMs,
       peakMs: Math.max(peakMs, this.#current.peakMs),
       diskDelayMs,

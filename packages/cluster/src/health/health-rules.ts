@@ -6,10 +6,11 @@
  * healthy, and several times faster. So single nodes, pairs and clusters that are slow as a whole only report.
  * HEALTH-2 A witness has finished a write that began after the hang. An idle node on stalled shared storage is none, and
  * neither is a node that has just come out of the same stall.
+ * DISKPAUSE-1 A disk that pauses for up to ten seconds only delays publishes, although its node is demoted much earlier.
  * HEALTH-8 A witness against a node that lacks CPU time may use several times the CPU time that this node gets. An idle node
  * with the same quota has no delay, but would be as slow with the same work.
  */
-import type { HealthReport, MemberHealth } from '../interfaces/health.ts'
+import { type DiskStall, type HealthReport, type MemberHealth, PAUSE_MS_MAX } from '../interfaces/health.ts'
 
 /** Shorter than the default lease, so that a Raft leader hands over before the other nodes stop serving. */
 export const HUNG_MS = 1_500
@@ -55,6 +56,12 @@ export function isSuspicious(report: HealthReport | undefined): boolean {
 /** Whether the disk hangs at this moment. */
 export function isHanging(report: HealthReport | undefined): boolean {
   return report !== undefined && report.oldestWriteMs >= HUNG_MS
+}
+
+/** `pendingMs` is the delay of the oldest unfinished operation. A pause is reported long before it causes a demotion. */
+export function stallOf(pendingMs: number): DiskStall {
+  if (pendingMs < SUSPICIOUS_MS) return 'none'
+  return pendingMs < PAUSE_MS_MAX ? 'pause' : 'hang'
 }
 
 /** HEALTH-1, HEALTH-2. `other` was received `ageMs` ago. */

@@ -8,7 +8,7 @@
 import type { NodeId } from '@warren/kernel'
 import { groupNodes, hasCapability } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
-import type { DiskActivity, HealthReport, MemberHealth } from '../interfaces/health.ts'
+import type { DiskActivity, DiskStall, HealthReport, MemberHealth, OwnDisk, StoreLag } from '../interfaces/health.ts'
 import { HealthMeter } from './health-meter.ts'
 import {
   areEnough,
@@ -19,6 +19,7 @@ import {
   isWitness,
   lacksCpuToo,
   NO_FAULT,
+  stallOf,
 } from './health-rules.ts'
 
 /** A probe and a heartbeat at this interval keep a witness's evidence fresh (HEALTH-2). */
@@ -33,7 +34,7 @@ interface HealthWatchOptions {
   readonly sendHeartbeats: () => void
 }
 
-export class HealthWatch {
+export class HealthWatch implements OwnDisk {
   readonly #host: ClusterHost
   readonly #meter: HealthMeter | undefined
   readonly #sendHeartbeats: () => void
@@ -54,6 +55,14 @@ export class HealthWatch {
     const { self, clock, canReach, vitals } = this.#host
     if (node === self.id) return this.#meter?.report(clock.nowMs())
     return canReach(node) ? vitals(node)?.health : undefined
+  }
+
+  get storeLag(): StoreLag {
+    return this.#host.storeLag()
+  }
+
+  get diskStall(): DiskStall {
+    return stallOf(this.#meter?.oldestWriteMs ?? 0)
   }
 
   /** As in `DiskSample`, for this node's disk. */

@@ -17,6 +17,25 @@ export interface DiskSample {
   readonly writeFailure?: string | undefined
 }
 
+/** DISKPAUSE-1, with a margin. It stays below the time after which the publishes to a queue without a leader fail. */
+export const PAUSE_MS_MAX = 12_000
+
+/** What a node's disk is doing at this moment. A `pause` that lasts too long becomes a `hang` (DISKPAUSE-1). */
+export type DiskStall = 'none' | 'pause' | 'hang'
+
+/**
+ * Whether the applied metadata is ahead of the stored one (DRIVER-7). A `brief` lag is worth waiting for (DISKPAUSE-1). An
+ * `overdue` one has lasted longer than a pause of the disk, or is caused by a full disk.
+ */
+export type StoreLag = 'none' | 'brief' | 'overdue'
+
+/** The present state of a node's own disk. Both fields are cheap to read. */
+export interface OwnDisk {
+  readonly diskStall: DiskStall
+  /** Unless this is `none`, `MetadataAccess.isStored` can be false. */
+  readonly storeLag: StoreLag
+}
+
 /** The port through which a node measures its data directory. */
 export interface DiskActivity {
   /** The event loop was `stalledMs` late for this sample, which does not count against the disk. */

@@ -1,7 +1,7 @@
 /** The cluster as the broker sees it. `MetadataService` implements it, and tests may use a simpler implementation. */
 import type { Incarnation, Lineage, NodeId, NodeName, QueueUid, Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, MemberRecord, MemberRole, Metadata, MetadataEvent } from '@warren/model'
-import type { MemberHealth } from './health.ts'
+import type { MemberHealth, OwnDisk } from './health.ts'
 import type { Unsubscribe } from './subscription.ts'
 
 /** The description of this node that it sends when it joins and at each start. */
@@ -122,6 +122,7 @@ export interface MetadataAccess {
    * it do so. Its copy of the queue must then count for no confirm (DRIVER-8). Cheap.
    */
   isStored(uid: QueueUid): boolean
+  readonly ownDisk: OwnDisk
   /**
    * Listeners are called once per command or slice (SLICED-2), in apply order, right after the replica has changed. Without
    * events, `onNoEvents` is called instead. A caller that waits for an `appliedIndex` needs both.

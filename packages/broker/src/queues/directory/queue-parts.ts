@@ -112,7 +112,7 @@ export class QueueParts {
     this.#commits = options.commits
 
     this.leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
-    this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
+    this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax, metadata)
     this.#waiting = this.#createWaiting(settings)
     this.dispatcher = this.#createDispatcher(settings)
     const limits = options.limits ?? new LimitTable(metadata)

@@ -53,7 +53,15 @@ class LimitedQueue extends NotedQueue {
 }
 
 function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(changes))) {
-  const state = { isStored: true, ownerAllows: true, acceptsAll: true, hookDiscards: false, withheld: 0 }
+  const state = {
+    storeLag: 'overdue',
+    diskStall: 'none',
+    isStored: true,
+    ownerAllows: true,
+    acceptsAll: true,
+    hookDiscards: false,
+    withheld: 0,
+  }
   const ownerAsked: unknown[] = []
   const transactions = {
     decision: undefined as TransactionHeaders | undefined,
@@ -68,6 +76,7 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     account,
     transactionAdmissionOf: () => transactions,
     isStored: () => state.isStored,
+    disk: state,
     isDeleted: () => false,
     withholdUntilSafe: () => (state.withheld += 1),
     refusals: new RefusalRecorder(),
@@ -187,6 +196,12 @@ test.each([
   const { publish, state } = open({ durable })
   state.isStored = false
   expect(publish()).toBe(answer)
+})
+
+test("while its definition waits for a paused disk, a queue takes a client's publish, but no dead letter (DISKPAUSE-1)", () => {
+  const { publish, state } = open({ durable: true })
+  Object.assign(state, { isStored: false, storeLag: 'brief' })
+  expect([messageOf(), deadLettered()].map(publish)).toEqual(['taken', 'unsafe'])
 })
 
 test.each([

@@ -1,5 +1,6 @@
 /** Decides whether a queue accepts a message. Every publish comes through here before anything is written. */
 
+import type { OwnDisk } from '@warren/cluster'
 import type { Brand, Cause, LogIndex, MessageRef, QueueUid, Refusals } from '@warren/kernel'
 import {
   acceptsTombstones,
@@ -11,6 +12,7 @@ import {
   isTransactionQueue,
   mayRefuse,
   type QueueRecord,
+  replicasMin,
   type TransactionHeaders,
 } from '@warren/model'
 import { countRefusal, type QueueCounts } from '@warren/queue'
@@ -30,7 +32,8 @@ import { PublishFilter, type SelectorDependencies } from './selectors.ts'
 
 /**
  * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync,
- * this node has not stored the queue (DRIVER-8), or the queue is out of indexes (RESERVE-2), so the publisher must retry.
+ * this node cannot store the queue's definition (DRIVER-8), or the queue is out of indexes (RESERVE-2), so the publisher
+ * must retry.
  * `duplicate`: the queue already had the message. `discarded`: the queue's `PublishFilter` or the `ExtensionHook` excludes
  * the message. A duplicate or discarded message is confirmed without being written.
  */
@@ -50,6 +53,8 @@ interface AdmittedFields<Queue> {
   isNacked: boolean
   /** The message has a deduplication id or belongs to a transaction, which `noteId` records before the write. */
   hasId: boolean
+  /** DRIVER-8. The confirm must wait until this node has stored the queue's definition. */
+  isUnstored: boolean
 }
 
 /** Why a message is not written. */
@@ -116,6 +121,7 @@ export interface TransactionAdmission {
 
 export interface AdmissionDependencies extends DeduplicationDependencies, SelectorDependencies {
   readonly refusals: Refusals
+  readonly disk: OwnDisk
   readonly lengthLimits: LengthLimiter
   readonly stored: StoredTotals
   readonly extensionHook: ExtensionHook
@@ -170,6 +176,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #deduplicates = false
   #vhost = ''
   #isBelowMinimum = false
+  /** As found for the last message that needs a confirm. */
+  #isUnstored = false
   /** The result of `mayRefuse`, so that most queues skip `admittanceOf`. */
   #mayRefuse = false
   /** The messages of prepared commits, which count against the length limits before they are written. */
@@ -180,7 +188,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #reservedDecisions: Map<string, { readonly outcome: string; count: number }> | undefined = undefined
 
   constructor(queue: Queue, dependencies: AdmissionDependencies) {
-    this.#admitted = { queue, isOverflow: false, isNacked: false, hasId: false }
+    this.#admitted = { queue, isOverflow: false, isNacked: false, hasId: false, isUnstored: false }
     this.#queue = queue
     this.#dependencies = dependencies
     this.#lengthLimits = dependencies.lengthLimits
@@ -265,7 +273,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     const isOverflow = admittance === 'refusedAndDeadLettered'
     // This queue dead-letters such a message in turn, so its source must not retry.
     const isNacked = isOverflow && !message.isDeadLetter && !message.isCommitted
-    return this.#admit(isOverflow, isNacked, this.isTransactional || this.#deduplication?.hasId === true)
+    const hasId = this.isTransactional || this.#deduplication?.hasId === true
+    return this.#admit(isOverflow, isNacked, hasId, isConfirmed && this.#isUnstored)
   }
 
   /** Why the last `ask` has answered `refused` or `unsafe`. */
@@ -281,23 +290,27 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   /** Admits a message of a backup without any check, because the queue has accepted it once. */
   waive(): Admitted<Queue> {
-    return this.#admit(false, false, false)
+    return this.#admit(false, false, false, false)
   }
 
-  #admit(isOverflow: boolean, isNacked: boolean, hasId: boolean): Admitted<Queue> {
+  #admit(isOverflow: boolean, isNacked: boolean, hasId: boolean, isUnstored: boolean): Admitted<Queue> {
     const admitted = this.#admitted
     admitted.isOverflow = isOverflow
     admitted.isNacked = isNacked
     admitted.hasId = hasId
+    admitted.isUnstored = isUnstored
     return admitted as Admitted<Queue>
   }
 
-  /** Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. */
+  /**
+   * Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. A caller that
+   * does not publish them with a confirm must also check `isStored`.
+   */
   askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
     if (this.#queue.isSealed) return 'refused' // EXPIRY-2
-    if (this.#confirmObstacle !== undefined || (this.isOutOfIndexes && (count > 0 || entries !== undefined)))
-      return 'unsafe'
+    if (this.#lacksReplicas || (this.isOutOfIndexes && (count > 0 || entries !== undefined))) return 'unsafe'
+    if (!this.isStored && this.#dependencies.disk.storeLag === 'overdue') return 'unsafe'
     if (
       entries !== undefined &&
       this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)?.acceptsAll(entries) !== true
@@ -370,18 +383,32 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return admittance
   }
 
-  get #confirmObstacle(): Cause | undefined {
+  get #lacksReplicas(): boolean {
     const { mirrors } = this.#queue
-    if (this.#isBelowMinimum && mirrors?.expectsMajority !== true) return 'tooFewReplicas'
-    if (mirrors?.cannotForm === true) return 'tooFewReplicas'
+    return (this.#isBelowMinimum && mirrors?.expectsMajority !== true) || mirrors?.cannotForm === true
+  }
+
+  /** DRIVER-8. Whether a restart of this node would keep the queue, if it is durable. */
+  get isStored(): boolean {
     const { uid, durable } = this.#queue.record
-    return durable && !this.#dependencies.isStored(uid) ? 'queueNotReady' : undefined
+    return !durable || this.#dependencies.isStored(uid)
+  }
+
+  /** Hot. Why the message could not be confirmed, even after a wait. */
+  #confirmObstacle(message: MessageRef): Cause | undefined {
+    if (this.#lacksReplicas) return 'tooFewReplicas'
+    this.#isUnstored = !this.isStored
+    if (!this.#isUnstored) return undefined
+
+    // DISKPAUSE-1. The broker's own publishers retry, and would write a message twice if its wait ended in a failure.
+    const isRetried = message.isDeadLetter || message.isCommitted
+    return isRetried || this.#dependencies.disk.storeLag === 'overdue' ? 'queueNotReady' : undefined
   }
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
     if (this.#queue.isSealed && !this.#isAdmitted) return this.#refuse('refused', 'queueDeleted') // EXPIRY-2
     if (this.isOutOfIndexes && !this.#isAdmitted) return this.#refuse('unsafe', 'queueNotReady')
-    const obstacle = isConfirmed ? this.#confirmObstacle : undefined
+    const obstacle = isConfirmed ? this.#confirmObstacle(message) : undefined
     if (obstacle !== undefined) return this.#refuse('unsafe', obstacle)
     if (message.isCommitted) return this.#askOnce(message)
     if (this.isTransactional) return this.#askTransactions(message)
@@ -431,7 +458,15 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     const admittance =
       this.guard?.(message) === false ? this.#refuse('refused', 'storageLimit') : this.#checkLimits(message)
     if (admittance !== 'taken') this.#deduplication.refused()
+    else if (this.#mayMoveWithIds(this.#deduplication)) this.#dependencies.withholdUntilSafe(this.#queue.record.uid)
     return admittance
+  }
+
+  /** FORWARD-7. Whether a pause of the disk may be about to move the queue, which has deduplication ids. */
+  #mayMoveWithIds({ hasId, idCount }: Deduplication): boolean {
+    if (this.#queue.mirrors === undefined || this.#dependencies.disk.diskStall !== 'pause') return false
+    const { record } = this.#queue
+    return (hasId || idCount > 0) && record.syncSet.length > Math.max(1, replicasMin(record)) // DEMOTION-2
   }
 
   /** Hot. `LocalPublisher` is about to write the admitted message, so its id is recorded. */

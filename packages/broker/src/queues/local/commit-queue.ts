@@ -66,6 +66,11 @@ export class CommitQueue {
     return this.#queue.admission.isReady
   }
 
+  /** See `Admission.isStored`. */
+  get isStored(): boolean {
+    return this.#queue.admission.isStored
+  }
+
   /** An empty text deletes the note. */
   note(key: string, text: string): void {
     this.#queue.note(key, text)

@@ -38,7 +38,7 @@ describe('DORMANT-3: a dormant queue', () => {
     ['taken', 'the message fits exactly', { settings: { messageBytesMax: 10 } }],
     ['taken', 'nothing deduplicates the id', { hasId: true }],
     ['taken', 'it deduplicates, and the message has no id', { settings: { deduplication: {} } }],
-    ['refused', 'its declaration is not stored', { services: UNSTORED }],
+    ['mustWake', 'its declaration is not stored', { services: UNSTORED }],
     ['taken', 'it is not stored, and no confirm is due', { isConfirmed: false, services: UNSTORED }],
     ['taken', 'it is transient, and so never stored', { record: { durable: false }, services: UNSTORED }],
     ['discarded', 'a protocol excludes the message', { services: { extensionHook: { discards: () => true } } }],

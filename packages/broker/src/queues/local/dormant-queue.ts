@@ -269,28 +269,23 @@ export class DormantQueue {
     const { extensionHook, lengthLimits } = this.#dependencies
     if (!message.isPersistent && QUEUE_TYPES[record.settings.type].isAlwaysDurable) message.persist()
     if (this.wakesFor(message, publish)) return 'mustWake'
+    if (isConfirmed && record.durable && !this.#dependencies.isStored(this.uid)) return 'mustWake' // DRIVER-8
     if (extensionHook.discards(record.vhost, message)) {
       this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: record })
       return 'discarded'
     }
 
-    const isUnsafe = isConfirmed && this.#cannotConfirm
+    const isUnsafe = isConfirmed && isBelowMinimum(record)
     const isTaken =
       !isUnsafe && (!lengthLimits.isOn || lengthLimits.takes(record, message.recordBytes, message.isDeadLetter))
     if (isTaken) return 'taken'
     return message.isDeadLetter ? 'mustWake' : 'refused' // The open queue keeps refused dead letters in order.
   }
 
-  get #cannotConfirm(): boolean {
-    const { record } = this
-    return isBelowMinimum(record) || (record.durable && !this.#dependencies.isStored(this.uid))
-  }
-
   /** Why `admit` has refused a client's publish. */
   refusalOf(message: MessageRef, isConfirmed: boolean): PartFailure {
     const { record: queue } = this
-    if (isConfirmed && this.#cannotConfirm)
-      return { cause: isBelowMinimum(queue) ? 'tooFewReplicas' : 'queueNotReady', queue }
+    if (isConfirmed && isBelowMinimum(queue)) return { cause: 'tooFewReplicas', queue }
     return {
       cause: 'storageLimit',
       queue,

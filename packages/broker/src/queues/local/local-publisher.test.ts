@@ -29,7 +29,8 @@ function open() {
   const time = new ManualTime()
   const turn = new Turn(time)
   turn.setLogStart(() => events.push('write log'))
-  const publisher = new LocalPublisher(log as unknown as MessageLog, turn, time, UNSYNCED_BYTES_MAX)
+  const metadata = { ownDisk: { storeLag: 'none', diskStall: 'none' }, isStored: () => true }
+  const publisher = new LocalPublisher(log as unknown as MessageLog, turn, time, UNSYNCED_BYTES_MAX, metadata)
   const targets = new AdmittedTargets()
 
   function queue(uid: string, { isDurable = true, isMirrored = false } = {}) {

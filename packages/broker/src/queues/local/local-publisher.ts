@@ -3,8 +3,10 @@
  * each. Local channels (through the dispatcher) and other nodes (through `PeerServer`) both publish here.
  *
  * A publish is safe when all its parts are: the log's sync, if it is needed, and the mirrors of each mirrored queue.
- * Each method that publishes returns the parts, and a caller that confirms has them reported to its tracker.
+ * Each method that publishes returns the parts, and a caller that confirms has them reported to its tracker. If this node
+ * has not stored the definition of a queue yet, the log's part waits for that too (DRIVER-8, DISKPAUSE-1).
  */
+import type { MetadataAccess } from '@warren/cluster'
 import {
   type Clock,
   copyUnits,
@@ -12,6 +14,7 @@ import {
   type MessageRef,
   type NodeId,
   type Position,
+  type QueueUid,
   type Scheduler,
   WORK,
 } from '@warren/kernel'
@@ -19,17 +22,21 @@ import type { Demotion, QueueRecord } from '@warren/model'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts, PartFailure } from '../../confirm-parts.ts'
-import { moreSpecific, RepeatedPublish, SinglePublish } from '../../confirm-parts.ts'
+import { moreSpecific, SinglePublish } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Turn } from '../../turn.ts'
 import { TurnTime } from '../../turn.ts'
 import { hasMessageId } from '../deduplication/message-id.ts'
 import type { NotAdmitted } from './admission.ts'
+import { asRepeated, type LocalParts, ReusedParts } from './confirms/local-parts.ts'
 import type { DormantQueue } from './dormant-queue.ts'
 import { markNextRedelivered } from './inheritance.ts'
 import type { LocalHandle } from './local-handle.ts'
 import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
-import { alsoLoggedFor, LogWaits, NO_QUEUE, UNREPLICATED } from './takeover/log-waits.ts'
+import { DuplicatePublish } from './takeover/duplicate-publish.ts'
+import { alsoLoggedFor, LogWaits, UNREPLICATED } from './takeover/log-waits.ts'
+
+type StoredMetadata = Pick<MetadataAccess, 'isStored' | 'ownDisk'>
 
 const NO_DORMANT: readonly DormantQueue[] = []
 /** Longer than a default lease, within which the other nodes learn of a new leader. */
@@ -115,41 +122,6 @@ export class AdmittedTargets {
   }
 }
 
-/** The parts of a publish. They are valid until the next publish, which reuses the object so that it allocates nothing. */
-export interface LocalParts {
-  readonly count: number
-  /** Hot. Reports each part to `tracker` once that part is safe. */
-  reportTo(tracker: ConfirmParts, seqNo: number): void
-}
-
-class ReusedParts implements LocalParts {
-  /** The log sequence that the publish waits for, or 0. */
-  logSequence = 0
-  loggedFor = NO_QUEUE
-  /** The first `mirroredCount` are the queues whose mirrors the publish waits for. */
-  readonly mirrored: LocalQueue[] = []
-  mirroredCount = 0
-  /** The queues from this position in `mirrored` on already had the message. */
-  joinedFrom = Number.POSITIVE_INFINITY
-  readonly #pending: LogWaits
-
-  constructor(pending: LogWaits) {
-    this.#pending = pending
-  }
-
-  get count(): number {
-    return this.mirroredCount + (this.logSequence > 0 ? 1 : 0)
-  }
-
-  reportTo(tracker: ConfirmParts, seqNo: number): void {
-    if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo, this.loggedFor)
-    for (let i = 0; i < this.mirroredCount; i += 1) {
-      const queue = this.mirrored[i] as LocalQueue // i < mirroredCount.
-      queue.mirrors?.await(queue.lastIndex, i < this.joinedFrom ? tracker : new RepeatedPublish(tracker), seqNo)
-    }
-  }
-}
-
 export class LocalPublisher {
   /** Shut while the log has too many unsynced bytes. */
   readonly #logGate = new FlowGate()
@@ -165,7 +137,10 @@ export class LocalPublisher {
   /** For the publishes of all other nodes, which arrive one at a time. */
   readonly peerTargets = new AdmittedTargets()
   readonly #pending = new LogWaits()
-  readonly #parts = new ReusedParts(this.#pending)
+  /** The publishes that also wait until the applied metadata is stored. */
+  readonly #unstored = new LogWaits()
+  readonly #parts = new ReusedParts(this.#pending, this.#unstored)
+  readonly #metadata: StoredMetadata
   #fullMirror: FlowGate | undefined = undefined
   #demotion: Demotion | undefined = undefined
   #isReleaseScheduled = false
@@ -173,7 +148,8 @@ export class LocalPublisher {
   readonly #onlyAdmitted: AdmittedMessage[] = []
   readonly #only: LocalQueue[] = []
 
-  constructor(messageLog: MessageLog, turn: Turn, clock: Clock, unsyncedBytesMax: number) {
+  constructor(messageLog: MessageLog, turn: Turn, clock: Clock, unsyncedBytesMax: number, metadata: StoredMetadata) {
+    this.#metadata = metadata
     this.#messageLog = messageLog
     this.#turn = turn
     this.scheduler = turn.scheduler
@@ -186,7 +162,18 @@ export class LocalPublisher {
     const dormant = targets.dormant.length === 0 ? NO_DORMANT : targets.takeDormant()
     const { admitted, admittedCount, duplicates, duplicateCount } = targets
     const parts = this.publish(admitted, admittedCount, message, undefined, 0, 0, dormant)
-    return duplicateCount === 0 ? parts : this.#join(duplicates, duplicateCount, message.isPersistent)
+    if (duplicateCount === 0) return parts
+
+    this.#join(duplicates, duplicateCount, message.isPersistent)
+    for (let i = 0; i < duplicateCount; i += 1) this.#awaitIfUnstored(duplicates[i] as LocalQueue) // i < count.
+    // FORWARD-3 does not let the next leader take another node's publish.
+    if (this.#metadata.ownDisk.diskStall === 'pause' && targets !== this.peerTargets) this.#keepDuplicate(message)
+    return parts
+  }
+
+  /** FORWARD-7 */
+  #keepDuplicate(message: MessageRef): void {
+    this.#parts.asDuplicate = (tracker) => new DuplicatePublish(tracker, message, this.#messageLog, this.time.wallMs)
   }
 
   /**
@@ -204,9 +191,7 @@ export class LocalPublisher {
     dormant: readonly DormantQueue[] = NO_DORMANT,
   ): LocalParts {
     const parts = this.#parts
-    parts.logSequence = 0
-    parts.loggedFor = NO_QUEUE
-    parts.mirroredCount = 0
+    parts.clear()
     const references = count + dormant.length
     if (references === 0) return parts
 
@@ -247,6 +232,7 @@ export class LocalPublisher {
         this.#sendToMirrors(queue, recordBuffer, recordOffset, recordBytes, producer, sequence)
     }
 
+    if (parts.awaitsDefinition) this.#awaitDefinition()
     if (durableCount === 0) return parts
     parts.logSequence = logSequence
     this.#turn.logDirty()
@@ -261,6 +247,7 @@ export class LocalPublisher {
       const target = admitted[i] as AdmittedMessage // i < count.
       const { queue } = target
       queue.admission.noteId(target) // DEDUP-1
+      if (target.isUnstored) this.#parts.awaitsDefinition = true
       if (isPersistent && queue.isDurable) durableCount += 1
     }
     return durableCount
@@ -352,21 +339,37 @@ export class LocalPublisher {
 
   /** A publish of a message that the queue already has. It is safe when everything in the queue is. */
   repeat(queue: LocalQueue, persistent: boolean): LocalParts {
-    this.#parts.logSequence = 0
-    this.#parts.loggedFor = NO_QUEUE
-    this.#parts.mirroredCount = 0
+    const parts = this.#partsOfContents(queue, persistent)
+    this.#awaitIfUnstored(queue)
+    return parts
+  }
+
+  #partsOfContents(queue: LocalQueue, persistent: boolean): LocalParts {
+    this.#parts.clear()
     this.#only[0] = queue
     return this.#join(this.#only, 1, persistent)
   }
 
-  /** The parts of a publish that is safe when the log has synced everything so far. */
-  logParts(): LocalParts {
+  #awaitIfUnstored(queue: LocalQueue): void {
+    if (this.#metadata.ownDisk.storeLag !== 'none' && !queue.admission.isStored) this.#awaitDefinition()
+  }
+
+  /** A transient message waits for the log too, because `LogWaits` needs ascending sequences. */
+  #awaitDefinition(): void {
+    this.#parts.awaitsDefinition = true
+    this.#parts.logSequence = this.#messageLog.appendedSequence
+    this.#turn.logDirty()
+  }
+
+  /** The parts of a publish to the `durable` queues that is safe when the log has synced everything so far. */
+  logParts(durable: readonly QueueUid[]): LocalParts {
     const { appendedSequence, durableSequence } = this.#messageLog
     const parts = this.#parts
-    parts.mirroredCount = 0
+    parts.clear()
     parts.loggedFor = UNREPLICATED // LOGWAIT-2
     parts.logSequence = appendedSequence > durableSequence ? appendedSequence : 0
     if (parts.logSequence > 0) this.#turn.logDirty()
+    if (durable.some((uid) => !this.#metadata.isStored(uid))) this.#awaitDefinition()
     return parts
   }
 
@@ -376,6 +379,7 @@ export class LocalPublisher {
     const { appendedSequence, durableSequence } = this.#messageLog
     let last = parts.logSequence
     parts.joinedFrom = parts.mirroredCount
+    parts.asDuplicate = asRepeated
     for (let i = 0; i < count; i += 1) {
       const queue = queues[i] as LocalQueue // i < count.
       if (persistent && queue.isDurable && appendedSequence > durableSequence) last = appendedSequence
@@ -397,7 +401,7 @@ export class LocalPublisher {
       if (isSafe && !queue.isClosed && queue.isDurable) queue.pump.notes.safeUpTo(lastIndex)
       done(isSafe && !queue.isClosed)
     })
-    const parts = this.repeat(queue, true)
+    const parts = this.#partsOfContents(queue, true)
     tracker.expect(0, parts.count + 1)
     parts.reportTo(tracker, 0)
     tracker.partDone()
@@ -411,12 +415,32 @@ export class LocalPublisher {
   /** The log has synced everything up to `upTo`. */
   durable(upTo: number): void {
     this.#pending.settle(upTo)
+    if (this.#metadata.ownDisk.storeLag === 'none') this.#unstored.settle(upTo)
     if (this.#logGate.isShut && this.#messageLog.unsyncedBytes <= this.#unsyncedBytesMax / 2) this.#logGate.open()
+  }
+
+  /** Called periodically. Ends the waits for a definition that has been stored, and those for a disk that stays away. */
+  reviewDisk(): void {
+    const { storeLag } = this.#metadata.ownDisk
+    if (storeLag === 'none') this.#unstored.settle(this.#messageLog.durableSequence)
+    else if (storeLag === 'overdue') this.#unstored.failAll({ cause: 'queueNotReady' })
+    if (this.#isHung) this.#releaseMoved()
+  }
+
+  /** LOGWAIT-2 */
+  get #isHung(): boolean {
+    return this.#demotion === 'hung' && this.#metadata.ownDisk.diskStall === 'hang'
+  }
+
+  #releaseMoved(): void {
+    this.#pending.releaseMoved(this.#isHung)
+    this.#unstored.releaseMoved(this.#isHung)
   }
 
   /** Another node has taken over a queue. `before` is the last record in which this node led it. */
   queueMoved(before: QueueRecord, after: QueueRecord): void {
     this.#pending.moved(before, after, this.#messageLog.appendedSequence)
+    this.#unstored.moved(before, after, this.#messageLog.appendedSequence)
     this.#releaseIfDemoted()
   }
 
@@ -439,7 +463,7 @@ export class LocalPublisher {
     this.#isReleaseScheduled = true
     this.#turn.continueWith(() => {
       this.#isReleaseScheduled = false
-      this.#pending.releaseMoved(this.#demotion === 'hung')
+      this.#releaseMoved()
       this.#logGate.open()
     })
   }

@@ -188,6 +188,10 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     return this.#options.metadata.metadata.unfinished !== undefined
   }
 
+  get disk(): LocalQueueDependencies['disk'] {
+    return this.#options.metadata.ownDisk
+  }
+
   isStored(uid: QueueUid): boolean {
     return this.#options.metadata.isStored(uid)
   }

@@ -82,7 +82,7 @@ class Mirror {
       clock: this.time,
       timers: this.time,
       log: SILENT_LOG,
-      publisher: { setDemotion() {}, considerMirrors() {}, mirrorWritable() {} },
+      publisher: { setDemotion() {}, considerMirrors() {}, reviewDisk() {}, mirrorWritable() {} },
       extensionHook: this,
       localQueue() {},
       dormantQueue() {},

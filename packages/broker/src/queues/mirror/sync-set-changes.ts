@@ -3,7 +3,7 @@
  * adding or removing one. Confirms wait for a replica that is being added as if it were a member already (MIRROR-1,
  * STREAM-2).
  */
-import type { MetadataAccess } from '@warren/cluster'
+import { type MetadataAccess, PAUSE_MS_MAX } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import { needsMajority, type QueueRecord, replicasMin } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
@@ -210,9 +210,12 @@ const QUORUM_TIMEOUT_MS = 1000
 
 /**
  * How long a mirror may owe an answer before it is removed from the sync set. Infinite if a quorum queue could not
- * confirm without that mirror anyway.
+ * confirm without that mirror anyway. A mirrored queue that would fall below `min-in-sync`, and then refuse publishes,
+ * outlasts a pause of the mirror's disk (DISKPAUSE-1).
  */
 export function ackTimeoutMs(queue: QueueRecord, mirror: NodeId): number {
-  if (!needsMajority(queue) || !queue.syncSet.includes(mirror)) return TIMEOUT_MS
-  return queue.syncSet.length > replicasMin(queue) ? QUORUM_TIMEOUT_MS : Number.POSITIVE_INFINITY
+  if (!queue.syncSet.includes(mirror)) return TIMEOUT_MS
+  const isNeeded = queue.syncSet.length <= replicasMin(queue)
+  if (needsMajority(queue)) return isNeeded ? Number.POSITIVE_INFINITY : QUORUM_TIMEOUT_MS
+  return isNeeded ? PAUSE_MS_MAX : TIMEOUT_MS
 }

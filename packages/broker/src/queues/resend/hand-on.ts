@@ -16,14 +16,18 @@
  * (decision 0080). It then does not show that the next leader has the message, so the publish is nacked.
  * FORWARD-6 A queue that has just woken has no safe index yet. Its earlier messages are not forwarded to a member of its
  * sync set, which has them (VISIT-1), because reading them from a hung disk would block all later publishes.
+ * FORWARD-7 The outcome of a duplicate, and of a consumed message with a deduplication id, depends on the ids that the next
+ * leader has. A pause of the disk precedes its demotion, and prepares for both (DISKPAUSE-1): a duplicate keeps its message,
+ * which is published again behind the originals, and a queue with ids delivers a message only once it is safe.
  */
-import { MessageRef } from '@warren/kernel'
+import { MessageRef, type Position } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { MESSAGE_REDELIVERED, metaBytes } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts, PartFailure } from '../../confirm-parts.ts'
 import { failPart, RepeatedPublish } from '../../confirm-parts.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import { DuplicatePublish } from '../local/takeover/duplicate-publish.ts'
 import { remembersIds } from '../local/views/cluster-views.ts'
 import { unsafelyCommitted } from '../notes/commit-notes.ts'
 import { unsafelyRestored } from '../notes/restore-notes.ts'
@@ -44,14 +48,22 @@ export function handOn(
   if (mirrors === undefined || record.epoch !== epoch + 1) return
   const leaderChanged: PartFailure = { cause: 'leaderChanged', queue: record }
   const waiting = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
+  const duplicates: (readonly [DuplicatePublish, seqNo: number])[] = []
   mirrors.takeWaiting((index, tracker, seqNo) => {
     // The first waiter for an index is its publisher. Later ones only want to know whether it is safe on this leader.
     const isOther = tracker instanceof ProducerIntake || tracker instanceof RepeatedPublish
-    if (waiting.has(index) || isOther) tracker.partFailed(seqNo, leaderChanged)
+    if (tracker instanceof DuplicatePublish) duplicates.push([tracker, seqNo])
+    else if (waiting.has(index) || isOther) tracker.partFailed(seqNo, leaderChanged)
     else waiting.set(index, { tracker, seqNo })
   })
   const resendBuffer = resendBuffers.of(record)
   const message = new MessageRef()
+  const take = (position: Position): void => {
+    messageLog.locate(position)
+    const { buffer, recordStart, contentEnd } = messageLog.located
+    message.read(buffer, recordStart, contentEnd)
+    message.depart(wallMs)
+  }
   const isRestored = unsafelyRestored(queue.notes)
   const committed = unsafelyCommitted(queue.notes)
   const sharedIndex = queue.record.syncSet.includes(record.leader) ? mirrors.dormantIndex : 0 // FORWARD-6
@@ -66,14 +78,8 @@ export function handOn(
     }
     const redelivered = (meta & MESSAGE_REDELIVERED) === 0 ? 0 : PRODUCE_REDELIVERED
     const flags = redelivered | (tracker instanceof PeerServer ? PRODUCE_LATE : 0)
-    const take = (): void => {
-      messageLog.locate(position)
-      const { buffer, recordStart, contentEnd } = messageLog.located
-      message.read(buffer, recordStart, contentEnd)
-      message.depart(wallMs)
-    }
     if (messageLog.isInMemory(position)) {
-      take()
+      take(position)
       resendBuffer.handOn(message, flags, index, epoch, tracker, seqNo)
       return
     }
@@ -81,11 +87,20 @@ export function handOn(
     messageLog.retain(position, 1) // The queue is about to release it.
     messageLog.fetch(position, () => {
       const isInMemory = !messageLog.damage.has(position)
-      if (isInMemory) take()
+      if (isInMemory) take(position)
       bring(isInMemory ? message : undefined)
       messageLog.release(position)
     })
   })
+
+  // FORWARD-7. A duplicate has waited only for a round trip to the mirrors, so it is hardly ever paged out.
+  for (const [duplicate, seqNo] of duplicates) {
+    if (messageLog.isInMemory(duplicate.position)) {
+      take(duplicate.position)
+      resendBuffer.publish(message, duplicate, seqNo)
+    } else duplicate.partFailed(seqNo, leaderChanged)
+  }
+
   // The remaining messages have been consumed. But the next leader may not know their deduplication ids.
   const isSafe = !remembersIds(queue)
   for (const { tracker, seqNo } of waiting.values()) {

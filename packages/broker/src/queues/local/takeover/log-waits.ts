@@ -4,14 +4,14 @@
  *
  * LOGWAIT-1 A publish is confirmed without the local sync only if it was logged for one queue, and the rest of that
  * queue's sync set has taken over and is large enough to confirm. It still waits for those replicas, or for their leader.
- * LOGWAIT-2 If the disk hangs, any other publish to a queue that has moved, and one to several replicated queues, is
- * nacked. Such publishes keep waiting while the node is only slow. A publish that was also logged for a queue without
- * mirrors always waits.
+ * LOGWAIT-2 If the disk hangs for longer than a pause (DISKPAUSE-1), any other publish to a queue that has moved, and one to
+ * several replicated queues, is nacked. Until then, and while the node is only slow, such publishes keep waiting. A publish
+ * that was also logged for a queue without mirrors always waits.
  * LOGWAIT-3 A move is remembered until its publishes are synced, because the demotion or the hang may follow it.
  */
 import { NumberRing } from '@warren/kernel'
 import { mayConfirm, type QueueRecord } from '@warren/model'
-import type { ConfirmParts } from '../../../confirm-parts.ts'
+import type { ConfirmParts, PartFailure } from '../../../confirm-parts.ts'
 import { PendingParts } from '../../../pending-parts.ts'
 
 /** The queues for which a publish was logged: the uid of one replicated queue, or one of these constants. */
@@ -54,6 +54,15 @@ export class LogWaits {
     this.#pending.settle(upTo)
     while (this.#loggedFor.size > this.#pending.size) this.#loggedFor.shift()
     if (this.#moved.size > 0 && upTo >= this.#movedAt) this.#moved.clear()
+  }
+
+  failAll(failure: PartFailure): void {
+    if (this.#pending.size === 0) return
+    const pending = this.#pending
+    this.#pending = new PendingParts()
+    this.#loggedFor = new NumberRing()
+    this.#moved.clear()
+    pending.failAll(failure)
   }
 
   /** `before` is the last record in which this node led the queue. `sequence` is the last appended log sequence. */

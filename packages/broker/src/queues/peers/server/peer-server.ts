@@ -268,11 +268,14 @@ export class PeerServer implements ConfirmParts, GateWaiter {
 
     // The log's sync is all that a queue without mirrors needs. For any other, the outcome is unknown.
     let isStored = wasAccepted
+    const durable: QueueUid[] = []
     for (let i = 0; i < readU16(buffer, start + 8); i += 1) {
       const uid = readU64(buffer, start + PUBLISH_HEADER_BYTES + i * UID_BYTES) as QueueUid
-      isStored &&= this.#served.localHandle(uid)?.record.mirrors.length === 0
+      const record = this.#served.localHandle(uid)?.record
+      isStored &&= record?.mirrors.length === 0
+      if (record?.durable === true) durable.push(uid)
     }
-    if (isStored) this.#parts.await(this, sequence, this.#publisher.logParts())
+    if (isStored) this.#parts.await(this, sequence, this.#publisher.logParts(durable))
     else this.partFailed(sequence, { cause: 'leaderUnreachable' })
   }
 

@@ -7,7 +7,8 @@ import type { MessageRef } from '@warren/kernel'
 import { endOfEpoch } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts, PartFailure } from '../../../confirm-parts.ts'
-import type { LocalParts, LocalPublisher } from '../../local/local-publisher.ts'
+import type { LocalParts } from '../../local/confirms/local-parts.ts'
+import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import { refusalOf } from '../../local/views/cluster-views.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_LATE, PRODUCE_REDELIVERED } from '../../wire/resend-codec.ts'
@@ -116,9 +117,9 @@ export class ProducerIntake implements ConfirmParts {
     if (!this.#isClosed) this.#answer(sequence)
   }
 
-  /** Unless MIRROR-7 has failed the part, the leader was replaced, and the next leader answers the publish. */
+  /** Unless MIRROR-7 or DRIVER-8 has failed the part, the leader was replaced, and the next leader answers the publish. */
   partFailed(sequence: number, failure: PartFailure): void {
-    if (this.queue.mirrors?.cannotForm !== true) return
+    if (this.queue.mirrors?.cannotForm !== true && failure.cause !== 'queueNotReady') return
     const isFirstFailure = this.#parts.failed(sequence)
     if (!isFirstFailure) return
     this.queue.pins -= 1

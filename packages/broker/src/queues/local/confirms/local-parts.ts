@@ -1,0 +1,64 @@
+/** What a publish to the queues of this node waits for: the log, and the mirrors of each mirrored queue. */
+import type { LogIndex } from '@warren/kernel'
+import { type ConfirmParts, RepeatedPublish } from '../../../confirm-parts.ts'
+import { type LogWaits, NO_QUEUE } from '../takeover/log-waits.ts'
+
+interface AwaitedQueue {
+  readonly lastIndex: LogIndex
+  readonly mirrors: { await(index: LogIndex, tracker: ConfirmParts, seqNo: number): void } | undefined
+}
+
+/** The parts of a publish. They are valid until the next publish, which reuses the object so that it allocates nothing. */
+export interface LocalParts {
+  readonly count: number
+  /** Hot. Reports each part to `tracker` once that part is safe. */
+  reportTo(tracker: ConfirmParts, seqNo: number): void
+}
+
+export function asRepeated(tracker: ConfirmParts): ConfirmParts {
+  return new RepeatedPublish(tracker)
+}
+
+export class ReusedParts implements LocalParts {
+  /** The log sequence that the publish waits for, or 0. */
+  logSequence = 0
+  loggedFor = NO_QUEUE
+  /** The publish waits for a queue's definition, and for `logSequence` even if that is 0. */
+  awaitsDefinition = false
+  /** The first `mirroredCount` are the queues whose mirrors the publish waits for. */
+  readonly mirrored: AwaitedQueue[] = []
+  mirroredCount = 0
+  /** The queues from this position in `mirrored` on already had the message. */
+  joinedFrom = Number.POSITIVE_INFINITY
+  /** Wraps the tracker that waits for the mirrors of such a queue. */
+  asDuplicate = asRepeated
+  readonly #pending: LogWaits
+  readonly #unstored: LogWaits
+
+  constructor(pending: LogWaits, unstored: LogWaits) {
+    this.#pending = pending
+    this.#unstored = unstored
+  }
+
+  /** Hot. */
+  clear(): void {
+    this.logSequence = 0
+    this.loggedFor = NO_QUEUE
+    this.awaitsDefinition = false
+    this.mirroredCount = 0
+  }
+
+  get count(): number {
+    return this.mirroredCount + (this.logSequence > 0 || this.awaitsDefinition ? 1 : 0)
+  }
+
+  reportTo(tracker: ConfirmParts, seqNo: number): void {
+    if (this.awaitsDefinition) this.#unstored.add(this.logSequence, tracker, seqNo, this.loggedFor)
+    else if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo, this.loggedFor)
+    for (let i = 0; i < this.mirroredCount; i += 1) {
+      const queue = this.mirrored[i] as AwaitedQueue // i < mirroredCount.
+      const waiter = i < this.joinedFrom ? tracker : this.asDuplicate(tracker)
+      queue.mirrors?.await(queue.lastIndex, waiter, seqNo)
+    }
+  }
+}
