@@ -60,6 +60,7 @@ const CAPABILITIES = {
     flag: WARREN_0_7,
     without: 'A change is refused if it would remove an imported policy from its classic queues.',
   },
+  sendsLargeReplies: { flag: WARREN_0_7, without: 'A direct reply above 1 MiB to another node is dropped.' },
   namesRefusalCauses: { flag: WARREN_0_7, without: 'The cause of a nack by another node is `unreported`.' },
 
   // 0.6.0

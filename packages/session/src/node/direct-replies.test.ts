@@ -14,6 +14,7 @@ function start() {
   const warn = vi.fn()
   const [a, b] = ['a', 'b'].map((nodeId) => {
     const metadata = {
+      metadata: { featureFlags: new Set() },
       handle: (type, handler) => handlers.set(`${nodeId} ${type}`, handler),
       request(node, type, payload, done) {
         const request = { isAnswered: false }
@@ -45,7 +46,7 @@ test('a reply of up to 1 MiB reaches a requester on another node', () => {
   expect(requests).toEqual([{ isAnswered: true }])
 })
 
-test("a larger reply is delivered only on the requester's node", () => {
+test("during an upgrade, a larger reply is delivered only on the requester's node", () => {
   const { a, b, address, sizes, warn } = start()
 
   b.deliver(address, replyOf(MIB + 1))

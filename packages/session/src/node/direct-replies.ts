@@ -4,7 +4,7 @@
  * channel and never stored. The address contains the node's id and a secret random part.
  */
 
-import { REPLY_NAME_PREFIX } from '@warren/broker'
+import { type FlowGate, REPLY_NAME_PREFIX } from '@warren/broker'
 import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, NO_PAYLOAD, type RequestType } from '@warren/cluster'
 import {
   type Brand,
@@ -17,10 +17,12 @@ import {
   type Refusals,
   type Secrets,
 } from '@warren/kernel'
+import { hasCapability } from '@warren/model'
 import { copyContent, STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { randomName } from './random-name.ts'
+import { LargeReplies } from './replies/large-replies.ts'
 
-/** Replies to another node use the control lane, where a large one would delay heartbeats. */
+/** Replies to another node use the control lane, where a larger one would delay heartbeats unless it is split. */
 const REMOTE_BYTES_MAX = 1_048_576
 const TIMEOUT_MS = 5_000
 /** The question is the length of the address, the address and the content. */
@@ -45,6 +47,8 @@ const REQUESTER_GONE: RefusalEvent = {
   detail: 'the requester of a direct reply has gone',
 }
 
+const NODE_UNREACHABLE: RefusalEvent = { cause: 'leaderUnreachable', outcome: 'drop', detail: 'a direct reply' }
+
 export class DirectReplies {
   readonly #nodeId: NodeId
   readonly #metadata: MetadataAccess
@@ -52,6 +56,7 @@ export class DirectReplies {
   readonly #log: Log
   readonly #refusals: Refusals
   readonly #sinks = new Map<string, ReplySink>()
+  readonly #large: LargeReplies
 
   constructor(options: {
     readonly nodeId: NodeId
@@ -65,6 +70,11 @@ export class DirectReplies {
     this.#secrets = options.secrets
     this.#log = options.log
     this.#refusals = options.refusals
+    this.#large = new LargeReplies({
+      metadata: options.metadata,
+      sinkOf: (name) => this.#sinks.get(name),
+      dropped: (isRefused) => this.#refusals.record(isRefused ? REQUESTER_GONE : NODE_UNREACHABLE),
+    })
     answerPeers(this.#metadata, DELIVER, (payload, answer) => {
       const contentStart = 1 + (payload[0] ?? 0)
       const name = payload.toString('utf8', 1, contentStart)
@@ -89,6 +99,7 @@ export class DirectReplies {
 
   close(name: string): void {
     this.#sinks.delete(name)
+    this.#large.forget(name)
   }
 
   /** Whether a member of the cluster may have created the name. As in RabbitMQ, any other name is unroutable. */
@@ -98,23 +109,28 @@ export class DirectReplies {
     return node !== undefined && this.#metadata.metadata.member(node) !== undefined
   }
 
-  /** Delivers a reply to the channel with that address, or drops it if there is none. */
-  deliver(name: string, { source, contentStart, contentEnd }: CheckedMessage): void {
+  /** Delivers a reply to the channel with that address, or drops it if there is none. Returns a gate as in REPLY-3. */
+  deliver(name: string, { source, contentStart, contentEnd }: CheckedMessage): FlowGate | undefined {
     const sink = this.#sinks.get(name)
     if (sink !== undefined) {
       if (contentEnd - contentStart < STABLE_CONTENT_BYTES_MIN) sink(source, contentStart, contentEnd)
       else sink(copyContent(source, contentStart, contentEnd), 0, contentEnd - contentStart)
-      return
+      return undefined
     }
     const node = nodeOf(name)
     if (node === undefined || node === this.#nodeId) {
       this.#refusals.record(REQUESTER_GONE)
-      return
+      return undefined
     }
-    if (contentEnd - contentStart > REMOTE_BYTES_MAX) {
+
+    const isLarge = contentEnd - contentStart > REMOTE_BYTES_MAX
+    const isSplit = isLarge && hasCapability(this.#metadata.metadata.featureFlags, 'sendsLargeReplies')
+    if (isSplit || this.#large.hasWaiting(node, name))
+      return this.#large.send(node, name, copyContent(source, contentStart, contentEnd))
+    if (isLarge) {
       this.#log.warn('direct reply dropped', { reason: 'too large for another node', bytes: contentEnd - contentStart })
       this.#refusals.record({ cause: 'messageTooLarge', outcome: 'drop', detail: 'a direct reply to another node' })
-      return
+      return undefined
     }
     const payload = Buffer.concat([
       Buffer.from([name.length]), // A valid address is ASCII and shorter than 256 bytes.
@@ -123,8 +139,9 @@ export class DirectReplies {
     ])
     // A reply is sent at most once.
     askPeer(this.#metadata, node, DELIVER, payload, (response) => {
-      if (!response.ok) this.#refusals.record({ cause: 'leaderUnreachable', outcome: 'drop', detail: 'a direct reply' })
+      if (!response.ok) this.#refusals.record(NODE_UNREACHABLE)
     })
+    return undefined
   }
 
   /** Whether the requester with that name is still connected. */

@@ -367,7 +367,7 @@ export class ChannelPublisher implements Publisher {
   }
 
   #reply(name: string, message: CheckedMessage): void {
-    if (this.transaction === undefined) this.#scope.broker.replies.deliver(name, message)
+    if (this.transaction === undefined) this.#scope.sendReply(name, message)
     else this.transaction.reply(name)
   }
 

@@ -346,7 +346,7 @@ export class Transaction {
   #sendReplies(publishes: readonly BufferedPublish[]): void {
     for (const publish of publishes) {
       if (publish.replyNames === undefined) continue
-      for (const name of publish.replyNames) this.#scope.broker.replies.deliver(name, bufferedMessage(publish))
+      for (const name of publish.replyNames) this.#scope.sendReply(name, bufferedMessage(publish))
     }
   }
 

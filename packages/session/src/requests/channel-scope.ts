@@ -32,6 +32,7 @@ import { type Command, type CommandOk, SERVER_NAMED_PREFIX } from '@warren/model
 import { ChannelTap } from '../events/channel-tap.ts'
 import type { BrokerContext } from '../node/broker-context.ts'
 import type { ProtocolCounters } from '../node/broker-counters.ts'
+import type { CheckedMessage } from '../node/direct-replies.ts'
 import { randomName } from '../node/random-name.ts'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 import type { Backpressure } from '../transport/outbox.ts'
@@ -222,6 +223,15 @@ export class ChannelScope {
   generatedQueueName(prefix = SERVER_NAMED_PREFIX): string {
     this.#generatedName ??= randomName(prefix, this.broker.secrets)
     return this.#generatedName
+  }
+
+  /** Sends a direct reply. The connection is not read while a large one waits for its node (REPLY-3, TRANSIT-1). */
+  sendReply(name: string, message: CheckedMessage): void {
+    const { broker, host } = this
+    const gate = broker.replies.deliver(name, message)
+    if (gate === undefined) return
+    broker.dispatcher.transit.charge(gate, host.vhost, message.recordBytes)
+    host.waitAtGate(gate)
   }
 
   begin(): void {
