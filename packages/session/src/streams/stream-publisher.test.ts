@@ -126,6 +126,7 @@ test('the entries that are refused at the close count as nacked', () => {
 
 test('the connection is not read while its stream is overloaded', () => {
   const { node, stream, publish } = start()
+  node.context.dispatcher.transit = { charge() {} }
   const [connection] = node.guarded
   stream.shutGate = new FlowGate()
   stream.shutGate.shut()

@@ -5,7 +5,13 @@
  * then drop the failed entries when the client sends them again.
  */
 
-import type { ConfirmParts, PartFailure, Stream, StreamPublisherFacts } from '@warren/broker'
+import {
+  type ConfirmParts,
+  isTransitFull,
+  type PartFailure,
+  type Stream,
+  type StreamPublisherFacts,
+} from '@warren/broker'
 import { entryRecords } from '@warren/codec'
 import { type Cause, WORK } from '@warren/kernel'
 import type { ChannelTotals } from '../node/broker-counters.ts'
@@ -56,6 +62,7 @@ export class OpenPublisher implements ConfirmParts {
   #published = 0
   #confirmed = 0
   #batchStart = 0
+  #batchBytes = 0
   /** An entry of the current batch has passed `check`. */
   #hasChecked = false
   /** The next entry has waited for the rate limits, which have counted it. */
@@ -93,6 +100,12 @@ export class OpenPublisher implements ConfirmParts {
     if (host.holdsPublishes()) return false
     if (!scope.mayRun()) {
       scope.awaitTurn(() => {})
+      return false
+    }
+    const gate = this.stream.shutGate
+    if (gate !== undefined && isTransitFull(host.account)) {
+      host.waitAtGate(gate) // TRANSIT-2
+      scope.awaitTurn(() => {}, 0, gate)
       return false
     }
     if (followsBatch || host.grants.has({ access: 'write', kind: 'queue', name: this.spec.stream })) {
@@ -141,6 +154,7 @@ export class OpenPublisher implements ConfirmParts {
   append({ source, start, end, idAt, filterStart, filterEnd }: PublishedEntry): void {
     this.#isRefused ||= !this.stream.append(this.spec.name, source, start, end, idAt, filterStart, filterEnd)
     this.#published += 1
+    this.#batchBytes += end - start
   }
 
   endBatch(): void {
@@ -152,7 +166,11 @@ export class OpenPublisher implements ConfirmParts {
     this.#scope.usedLanes.add(this.stream)
     this.stream.confirm(this, this.#published, true)
     const gate = this.stream.shutGate
-    if (gate !== undefined) this.#scope.host.waitAtGate(gate)
+    if (gate !== undefined) {
+      this.#scope.broker.dispatcher.transit.charge(gate, this.stream.record.vhost, this.#batchBytes) // TRANSIT-1
+      this.#scope.host.waitAtGate(gate)
+    }
+    this.#batchBytes = 0
     this.#entries.endBatch()
   }
 

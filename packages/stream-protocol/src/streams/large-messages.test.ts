@@ -1,11 +1,12 @@
 /** Large messages between streams and their readers, on nodes whose budgets are smaller than one message. */
 import { plainToTable } from '@warren/codec'
+import { dataMessage, publishFrame, sized, u8 } from '@warren/testkit/streams'
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
-import { declareStream, openClient, StreamConsumer } from '../../../amqp/test-support/stream-clients.ts'
+import { declareStream, openClient, StreamConsumer, streamOf } from '../../../amqp/test-support/stream-clients.ts'
 import { bindOf, consumeOf } from '../../../amqp/test-support/test-client.ts'
 import { LargeReads } from '../../../streams/src/access/large-reads.ts'
-import { open } from '../../test-support/stream-cluster.ts'
+import { open, withStream } from '../../test-support/stream-cluster.ts'
 
 const BYTES = 1_100_000
 const STREAMS = ['s0', 's1', 's2', 's3']
@@ -96,4 +97,27 @@ test('new consumers that do not read get no large message beyond the reserve of 
   }
   await cluster.pass(3_000)
   expect(Math.floor(memory.shares.output.bytes / BYTES)).toBeLessThanOrEqual(2)
+})
+
+test('many publishers wait before a full stream, and are all confirmed afterwards (TRANSIT-2)', async () => {
+  const { cluster } = await withStream({ nodes: ['a', 'b'] })
+  const publishers = []
+  for (let count = 0; count < 10; count += 1) {
+    const publisher = await open(cluster, 'b')
+    await publisher.request('declarePublisher', u8(0), '', 's')
+    publishers.push(publisher)
+  }
+  const { memory } = cluster.node('b').broker
+  memory.budgetScale = 1e-6
+  memory.setLimit('transit', 1)
+  const append = vi.spyOn(streamOf(cluster, 's', 'b'), 'append')
+
+  cluster.network.port('b').hold('a')
+  for (const publisher of publishers) publisher.write(publishFrame(0, [[1, sized(dataMessage('x'.repeat(300_000)))]]))
+  await cluster.pass(500)
+  expect(append).toHaveBeenCalledOnce()
+
+  cluster.network.port('b').release('a')
+  for (const publisher of publishers) await publisher.next('confirm')
+  expect([memory.shares.transit.bytes, append.mock.calls.length]).toEqual([0, 10])
 })

@@ -189,7 +189,7 @@ export class StreamProducer {
     filterStart: number,
     filterEnd: number,
   ): boolean {
-    const isAlone = isSubBatch(source, start)
+    const isAlone = isSubBatch(source, start) || end - start > BATCH_BYTES // Sealing it counts it for the gate.
     if (isAlone || (publisher !== '' && !this.#isAscending(source, idAt))) this.seal()
     if (this.#dropCause !== undefined) return false
     if (!this.#begin(publisher, end - start)) {

@@ -58,6 +58,13 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('memory', 'packages/streams/src/access/large-reads.ts', LARGE_MESSAGES, {
     'all-readers-load-large-chunks': ['this.#turns.size === 0 ||', 'true ||', 'LARGEREAD-1'],
   }),
+  ...faultsIn('memory', 'packages/session/src/streams/stream-publisher.ts', LARGE_MESSAGES, {
+    'each-stream-publisher-passes-the-gate': [
+      'gate !== undefined && isTransitFull(host.account)',
+      'false',
+      'TRANSIT-2',
+    ],
+  }),
   ...faultsIn('memory', 'packages/streams/src/consuming/message-cursor.ts', LARGE_MESSAGES, {
     'waiting-consumer-keeps-its-turn': ['this.#reader.finishBatch()', '', 'LARGEREAD-2'],
   }),
