@@ -118,7 +118,7 @@ test('a message that expires in the backlog is discarded', () => {
 test('the output is asked for the size of the message', () => {
   const { offer, receiver } = open()
   offer(1, 0)
-  expect(receiver.output.hasCapacity.mock.calls).toEqual([[sizeEstimateOf(10)]])
+  expect(receiver.output.hasCapacity.mock.calls).toEqual([[sizeEstimateOf(10), false]])
 })
 
 test('the Receive Maximum holds back QoS 1, and QoS 0 only behind a message that waits', () => {
