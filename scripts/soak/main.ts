@@ -18,6 +18,7 @@ import { levelling } from './churn/levelling.ts'
 import { greedyMemory } from './greedy-memory.ts'
 import { failPower } from './power/power-failures.ts'
 import { dropConnections, killNodes } from './runs.ts'
+import { playShapes } from './shapes/play-shapes.ts'
 import { steadyLoad } from './steady-load.ts'
 import { tenants } from './tenants.ts'
 
@@ -94,6 +95,16 @@ const RUNS: Readonly<Record<string, Run>> = {
     600,
     'the heaviest bursts on three nodes, none of which may seem down',
     async ({ count, seed }) => report(seed, await sendBursts(count)),
+  ),
+  shapes: counted(
+    '[SHAPES] [SEED]',
+    100,
+    'ordinary loads of all protocols on three healthy nodes, which may only delay them',
+    async ({ count, seed }) => {
+      useBundle()
+      report(seed, await playShapes({ count, seed, log }))
+      process.exit() // The clients of a failed shape would keep the process alive.
+    },
   ),
   inputs: counted('[INPUTS] [SEED]', 200_000, 'awkward values for every route, command and declaration', sendInputs),
   faults: {

@@ -18,15 +18,18 @@ interface ProcessClusterOptions extends Pick<LocalNodeOptions, 'launcher' | 'pro
   readonly heapMib?: number
   /** The site of each node. A node that joins with another site than the first node's becomes a standby member. */
   readonly siteOf?: (number: number) => string | undefined
+  /** Replaces `launcher` if each node needs its own. `folder` is the node's data directory. */
+  readonly launcherOf?: (number: number, folder: string) => readonly string[]
 }
 
 /** `count` standalone nodes, started and serving; `joined` makes them one cluster. */
 export async function startCluster(count: number, options: ProcessClusterOptions): Promise<ProcessCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-test-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-  const { flags, protocols, heapMib, siteOf, launcher = [], programs } = options
+  const { flags, protocols, heapMib, siteOf, launcher = [], launcherOf = () => launcher, programs } = options
   const nodes = (await localNodes(count, folder, flags, protocols, heapMib, siteOf)).map(
-    (plain) => new LocalNode({ ...plain.options, launcher, programs }),
+    (plain, index) =>
+      new LocalNode({ ...plain.options, launcher: launcherOf(index + 1, plain.options.folder), programs }),
   )
   const close = async (): Promise<void> => {
     await Promise.all(nodes.map((node) => node.kill()))
