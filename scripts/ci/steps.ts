@@ -97,6 +97,7 @@ function regressionSteps(firstSeed: number): JobStep[] {
       when: GROUP_FILES,
       usesPackageBundle: false,
     }),
+    soak(`shapes 12 ${firstSeed}`, { seconds: 60, cores: 2, when: 'always', needs: ['debian'] }),
     soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
     slowTests('upgrade', 'test/cluster/rolling-upgrade.test.ts', {
       ...WITH_NODES,
