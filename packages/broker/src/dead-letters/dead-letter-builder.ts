@@ -93,13 +93,16 @@ export class DeadLetterBuilder {
     return { ...deadLetter, exchange: facts.exchange }
   }
 
-  /** HELD-1. The present names of the queues that a scheduled message waits for, with undefined for a deleted one. */
+  /**
+   * HELD-1. The present names of the queues that a scheduled message waits for, with undefined for one that was deleted or
+   * never changed. After a restore, the schedule of a young cluster can have the same uid as that of the backup.
+   */
   #currentNames(headers: FieldTable): readonly (string | undefined)[] {
     const { uid: schedule, name, vhost } = this.#source.record
     if (name !== SCHEDULE_QUEUE) return []
     return addressedQueueUids(headers, schedule).map((uid) => {
       const queue = this.#dependencies.metadata.metadata.queueByUid(uid)
-      return queue?.vhost === vhost ? queue.name : undefined
+      return queue?.vhost === vhost && queue.former !== undefined ? queue.name : undefined
     })
   }
 

@@ -263,6 +263,20 @@ describe('times', () => {
     expect(frames[0].headers).not.toHaveProperty('AMQ_SCHEDULED_DELAY')
   })
 
+  test('a delayed message follows a rename of its queue, and arrives without internal headers (HELD-1)', async () => {
+    const { cluster, send, subscribe } = await start()
+    await send('/queue/q', ['m'], { AMQ_SCHEDULED_DELAY: 1_000, 'x-deliver-at.queues': 'own' })
+    const { uid, arguments: declared } = cluster.shared.committed.queue('/', 'q')
+    await cluster.commit({ kind: 'changeQueue', uid, name: 'renamed', arguments: declared, forgets: true })
+    const client = await subscribe('/amq/queue/renamed')
+
+    await cluster.pass(2_000)
+
+    const frames = await client.frames()
+    expect(frames.map(({ body }) => body)).toEqual(['m'])
+    expect(Object.keys(frames[0].headers)).not.toContain('x-deliver-at.queues')
+  })
+
   test('expires is a time in milliseconds; any other value is an ordinary header', async () => {
     const { cluster, send, subscribe, nowMs } = await start()
     const times = { soon: nowMs() + 1_000, later: nowMs() + 60_000, never: 0, seconds: 1_700_000_000, text: 'May' }

@@ -1,5 +1,6 @@
 /** Queues that expire or are renamed while a message for them waits in the schedule. */
 import { plainToTable } from '@warren/codec'
+import { MessageRef } from '@warren/kernel'
 import { SCHEDULE_QUEUE } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
@@ -168,6 +169,49 @@ describe('lossless expiry (EXPIRY-11)', () => {
 })
 
 describe('a waiting message (HELD-1)', () => {
+  test('keeps its address in another cluster, although its uids stand for other queues there', async () => {
+    const [source, target] = [await open(), await open()]
+    for (const name of ['q', 'other']) await source.declare(name)
+    for (const name of ['other', 'q']) await target.declare(name)
+    for (const { publish, client } of [source, target]) {
+      publish('q', 1_000)
+      await client.all()
+    }
+    const { uid } = source.record(SCHEDULE_QUEUE)
+    expect([target.record(SCHEDULE_QUEUE).uid, target.record('other').uid]).toEqual([uid, source.record('q').uid])
+
+    // A restore copies the stored record in the same way.
+    const peek = source.cluster.node('a').directory.localQueue(uid).peek()
+    const { dispatcher } = target.cluster.node('a').directory
+    peek.read(peek.near(0, false, 1)[0], ({ source: stored, recordStart, contentEnd }) => {
+      const message = new MessageRef()
+      message.read(Buffer.from(stored.subarray(recordStart, contentEnd)), 0, contentEnd - recordStart)
+      dispatcher.publish([target.cluster.node('a').directory.localHandle(uid)], 1, message, undefined, 0)
+    })
+    await target.pass(1_500)
+
+    expect([await target.drain('q'), await target.drain('other')]).toEqual([2, 0])
+  })
+
+  test('ignores the uids that its publisher states, and arrives without any', async () => {
+    const { cluster, client, declare, publish, pass, record, rename, drain } = await open()
+    for (const name of ['q', 'other']) await declare(name)
+    await rename('other', 'renamed')
+    publish('q', 100)
+    await client.all()
+
+    publish('q', 100, { 'x-deliver-at.queues': [record(SCHEDULE_QUEUE).uid, record('renamed').uid] })
+    await pass(300)
+
+    expect(await drain('renamed')).toBe(0)
+    const consumer = await cluster.open('c')
+    await consumer.channel(1)
+    await consumer.call(1, consumeOf('q', 'q', { noAck: true }))
+    const names = (await consumer.all()).map(({ properties }) => properties.headers.map(({ name }) => name))
+    expect(names.length).toBe(2)
+    expect(names.flat().filter((name) => name.startsWith('x-deliver-at'))).toEqual([])
+  })
+
   test('follows its queues through renames, although another queue takes the old name', async () => {
     const { declare, publish, pass, rename, drain } = await open()
     for (const name of ['q', 'copied']) await declare(name)
