@@ -24,8 +24,8 @@ export class ScheduleIndex {
   readonly #indexes = new Map<string | QueueUid, LogIndex[]>()
   #indexedTo = 0
   #indexedCount = 0
-  /** The callers of `catchUp`, each with the last index that it needs. A scan runs while there is one. */
-  #waiting: { readonly upTo: number; readonly done: () => void }[] = []
+  /** The callers of `catchUp`, each with the last index that it needs, in ascending order. A scan runs while there is one. */
+  readonly #waiting: { readonly upTo: number; readonly done: () => void }[] = []
 
   constructor(schedule: LocalHandle, scheduler: Scheduler) {
     this.#schedule = schedule
@@ -80,8 +80,8 @@ export class ScheduleIndex {
   }
 
   #release(indexedTo: number): void {
-    const served = this.#waiting.filter(({ upTo }) => upTo <= indexedTo)
-    this.#waiting = this.#waiting.filter(({ upTo }) => upTo > indexedTo)
+    const firstUnserved = this.#waiting.findIndex(({ upTo }) => upTo > indexedTo)
+    const served = this.#waiting.splice(0, firstUnserved < 0 ? this.#waiting.length : firstUnserved)
     if (this.#waiting.length > 0) this.#scanLater()
     for (const { done } of served) done()
   }

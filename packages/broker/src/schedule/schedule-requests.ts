@@ -20,23 +20,41 @@ const RETRY_MS = 200
 /** An announcement waits this long for a queue's leader, which is much longer than a failover takes. */
 const ANNOUNCEMENT_MS_MAX = 60_000
 
-/** `uid` is that of the queue whose leader answers. */
-type Question =
-  | { readonly kind: 'awaited'; readonly uid: QueueUid; readonly target: QueueUid }
-  | { readonly kind: 'announce'; readonly uid: QueueUid }
+interface AskedQueue {
+  readonly record: QueueRecord
+  readonly handle: LocalHandle
+  expectMessage(): boolean
+}
+
+type Announced = (failure: PartFailure | undefined) => void
 
 export class ScheduleRequests {
   readonly #dependencies: RequestDependencies
   readonly #directory: QueueDirectory
-  readonly #request: BatchedRequest<Question, boolean>
+  /** The two are separate, because a batch is answered as a whole, and a confirm must not wait for a `ScheduleIndex`. */
+  readonly #awaited: BatchedRequest<{ readonly uid: QueueUid; readonly target: QueueUid }, boolean>
+  readonly #announcement: BatchedRequest<{ readonly uid: QueueUid }, boolean>
+  /**
+   * Has the queues with an announcement under way. That one may be older than the messages of later callers, so they
+   * share the next one.
+   */
+  readonly #nextAnnounced = new Map<QueueUid, Announced[]>()
   /** A handle stands for one leadership of a schedule on this node. */
   readonly #indexes = new WeakMap<LocalHandle, ScheduleIndex>()
 
   constructor(dependencies: RequestDependencies, directory: QueueDirectory) {
     this.#dependencies = dependencies
     this.#directory = directory
-    this.#request = new BatchedRequest(dependencies, { name: 'schedule', batchMax: 256 }, (question, done) =>
-      this.#answer(question, done),
+    this.#awaited = new BatchedRequest(dependencies, { name: 'schedule.awaited', batchMax: 256 }, (question, done) =>
+      this.#withLeader(question.uid, (schedule) => {
+        if (schedule === undefined || isBelowMinimum(schedule.record)) done(undefined)
+        else this.#answerAwaited(schedule.handle, question.target, done)
+      }),
+    )
+    this.#announcement = new BatchedRequest(
+      dependencies,
+      { name: 'schedule.announce', batchMax: 256 },
+      ({ uid }, done) => this.#withLeader(uid, (queue) => done(queue?.expectMessage())),
     )
   }
 
@@ -46,35 +64,57 @@ export class ScheduleRequests {
     if (schedule === undefined) return false
 
     if (this.#hasOlderLeader(schedule)) this.#dependencies.timers.soon(() => done(true))
-    else this.#request.askLeader({ kind: 'awaited', uid: schedule.uid, target }, (answer) => done(answer !== false))
+    else this.#awaited.askLeader({ uid: schedule.uid, target }, (answer) => done(answer !== false))
     return true
   }
 
   /** EXPIRY-12. The schedule has stored a message for `queues`. `done` gets a failure unless all of them will wait for it. */
-  announce(queues: readonly QueueRecord[], done: (failure: PartFailure | undefined) => void): void {
+  announce(queues: readonly QueueRecord[], done: Announced): void {
     let left = queues.length
     let first: PartFailure | undefined
-    const deadlineMs = this.#directory.publishing.clock.nowMs() + ANNOUNCEMENT_MS_MAX
+    const announced: Announced = (failure) => {
+      first ??= failure
+      left -= 1
+      if (left === 0) done(first)
+    }
     if (left === 0) done(undefined)
     for (const queue of queues) {
-      this.#announceTo(queue, deadlineMs, (failure) => {
-        first ??= failure
-        left -= 1
-        if (left === 0) done(first)
-      })
+      const next = this.#nextAnnounced.get(queue.uid)
+      if (next === undefined) this.#beginAnnouncement(queue, [announced])
+      else next.push(announced)
     }
   }
 
-  #announceTo(queue: QueueRecord, deadlineMs: number, done: (failure: PartFailure | undefined) => void): void {
+  #beginAnnouncement(queue: QueueRecord, callers: readonly Announced[]): void {
+    const next: Announced[] = []
+    this.#nextAnnounced.set(queue.uid, next)
+    this.#announceTo(queue, this.#directory.publishing.clock.nowMs() + ANNOUNCEMENT_MS_MAX, (failure) => {
+      for (const done of callers) done(failure)
+      if (next.length > 0) this.#beginAnnouncement(queue, next)
+      else this.#nextAnnounced.delete(queue.uid)
+    })
+  }
+
+  #announceTo(queue: QueueRecord, deadlineMs: number, done: Announced): void {
     const { metadata, timers } = this.#dependencies
     const current = metadata.metadata.queueByUid(queue.uid)
+    const retry = (): void => {
+      if (this.#directory.publishing.clock.nowMs() >= deadlineMs) done({ cause: 'leaderUnreachable', queue })
+      else timers.after(RETRY_MS, () => this.#announceTo(queue, deadlineMs, done))
+    }
+
     if (current === undefined) done({ cause: 'queueDeleted', queue })
     else if (this.#hasOlderLeader(current)) done(undefined)
-    else {
-      this.#request.askLeader({ kind: 'announce', uid: queue.uid }, (willWait) => {
-        if (willWait !== undefined) done(willWait ? undefined : { cause: 'queueDeleted', queue })
-        else if (this.#directory.publishing.clock.nowMs() >= deadlineMs) done({ cause: 'leaderUnreachable', queue })
-        else timers.after(RETRY_MS, () => this.#announceTo(queue, deadlineMs, done))
+    else if (current.state === 'down') {
+      // A queue that is down cannot expire. It returns in a new epoch, which voids a proposed deletion (DELETE-1).
+      metadata.barrier((error) => {
+        if (error === undefined && metadata.metadata.queueByUid(queue.uid)?.state === 'down') done(undefined)
+        else retry()
+      })
+    } else {
+      this.#announcement.askLeader({ uid: queue.uid }, (willWait) => {
+        if (willWait === undefined) retry()
+        else done(willWait ? undefined : { cause: 'queueDeleted', queue })
       })
     }
   }
@@ -83,15 +123,11 @@ export class ScheduleRequests {
     return !supportsCapability(this.#dependencies.metadata.metadata.member(leader), 'tracksDelayedMessages')
   }
 
-  /** The read barrier keeps a leader that has been replaced from answering. */
-  #answer(question: Question, done: Answered<boolean>): void {
-    this.#dependencies.metadata.barrier((error) => {
-      const queue = error === undefined ? this.#directory.localQueue(question.uid) : undefined
-      if (queue === undefined) done(undefined)
-      else if (question.kind === 'announce') done(queue.expectMessage())
-      else if (isBelowMinimum(queue.record)) done(undefined)
-      else this.#answerAwaited(queue.handle, question.target, done)
-    })
+  /** `use` gets the queue if this node leads it. The read barrier keeps a leader that has been replaced from answering. */
+  #withLeader(uid: QueueUid, use: (queue: AskedQueue | undefined) => void): void {
+    this.#dependencies.metadata.barrier((error) =>
+      use(error === undefined ? this.#directory.localQueue(uid) : undefined),
+    )
   }
 
   #answerAwaited(schedule: LocalHandle, uid: QueueUid, done: Answered<boolean>): void {

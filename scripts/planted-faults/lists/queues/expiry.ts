@@ -36,6 +36,9 @@ export const EXPIRY_FAULTS: readonly PlantedFault[] = [
     'a-late-scheduled-message-is-confirmed': ['expiring.length === 0 ||', 'true ||', 'EXPIRY-12'],
     'a-late-scheduled-message-is-committed': ['transaction?.announceTo(expiring)', '', 'EXPIRY-12'],
   }),
+  ...faultsIn('expiry', `${BROKER}/schedule/schedule-requests.ts`, AWAITED, {
+    'an-earlier-announcement-confirms-a-message': ['of callers)', 'of [...callers, ...next.splice(0)])', 'EXPIRY-12'],
+  }),
   ...faultsIn('expiry', `${BROKER}/dead-letters/dead-letter.ts`, AWAITED, {
     'a-rename-drops-a-scheduled-message': ['routingKey: firstName ?? ', 'routingKey: ', 'HELD-1'],
   }),

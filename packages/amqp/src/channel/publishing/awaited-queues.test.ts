@@ -2,7 +2,8 @@
 import { plainToTable } from '@warren/codec'
 import { MessageRef } from '@warren/kernel'
 import { SCHEDULE_QUEUE } from '@warren/model'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { ScheduleIndex } from '../../../../broker/src/schedule/schedule-index.ts'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { consumeOf } from '../../../test-support/test-client.ts'
 
@@ -165,6 +166,72 @@ describe('lossless expiry (EXPIRY-11)', () => {
       outcomes.add(isConfirmed)
     }
     expect(outcomes, 'some publishes came in time, and some too late').toEqual(new Set([true, false]))
+  })
+})
+
+describe('the announcement (EXPIRY-12)', () => {
+  test('does not wait for a queue that is down, which keeps the message after its return', async () => {
+    const { cluster, client, declare, publish, pass, record, drain } = await open()
+    await declare('q', { ...WHEN_EMPTY, 'x-expires': 20_000, 'x-quorum-initial-group-size': 1 })
+    await cluster.stopApp('b')
+    expect(record('q').state).toBe('down')
+
+    publish('q', 25_000)
+    await pass(500)
+    expect(await client.kinds()).toEqual(['basic.ack'])
+
+    await cluster.startApp('b')
+    await cluster.pass(25_000)
+    expect(await drain('q')).toBe(1)
+  })
+
+  test('is shared by the messages of a burst', async () => {
+    const { cluster, client, declare, publish } = await open()
+    await declare('q', WHEN_EMPTY)
+    publish('q', 60_000)
+    await client.all()
+    const barriers = vi.spyOn(cluster.node('b').metadata, 'barrier')
+
+    for (let sent = 0; sent < 500; sent += 1) publish('q', 60_000)
+
+    expect((await client.all()).at(-1).method).toMatchObject({ kind: 'basic.ack', deliveryTag: 501 })
+    expect(barriers.mock.calls.length).toBeLessThan(10)
+  })
+
+  test('is repeated for a message that was stored while it was under way', async () => {
+    const { cluster, client, declare, publish } = await open()
+    await declare('q', WHEN_EMPTY)
+    const answers = []
+    vi.spyOn(cluster.node('b').metadata, 'barrier').mockImplementation((done) => void answers.push(done))
+    for (const _message of [1, 2]) {
+      publish('q', 60_000)
+      await cluster.quiet()
+    }
+
+    for (const deliveryTag of [1, 2]) {
+      answers.shift()()
+      expect(await client.all()).toMatchObject([{ method: { kind: 'basic.ack', deliveryTag } }])
+    }
+  })
+
+  test("does not wait while the schedule's leader builds its index", async () => {
+    const { cluster, declare, publish, record } = await open()
+    await declare('q', WHEN_EMPTY)
+    publish('q', 60_000)
+    await cluster.quiet()
+    await cluster.commit({ kind: 'transferLeader', uid: record('q').uid, to: 'a' })
+    await cluster.pass(500)
+    expect([record('q').leader, record(SCHEDULE_QUEUE).leader]).toEqual(['a', 'a'])
+    const scan = vi.spyOn(ScheduleIndex.prototype, 'catchUp').mockImplementation(() => {})
+    const { schedule } = cluster.node('c').broker.services
+    const announced = vi.fn()
+
+    schedule.askSchedule(record('q'), () => {})
+    schedule.announce([record('q')], announced)
+    await cluster.quiet()
+    scan.mockRestore()
+
+    expect(announced.mock.calls).toEqual([[undefined]])
   })
 })
 
