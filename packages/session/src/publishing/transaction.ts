@@ -23,7 +23,7 @@ import {
   type Stream,
 } from '@warren/broker'
 import { assert, MessageRef, NO_TTL, type QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isExpiryLossless, type QueueRecord } from '@warren/model'
 import type { Deliveries } from '../consuming/deliveries.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
@@ -284,15 +284,19 @@ export class Transaction {
       return
     }
 
-    const queues = [...this.#awaiting.values()]
+    // HELD-1. A queue that has taken the name of a deleted one gets its messages.
+    const queues = [...this.#awaiting.values()].map(
+      (queue) => metadata.metadata.queueByUid(queue.uid) ?? metadata.metadata.queue(queue.vhost, queue.name) ?? queue,
+    )
     const deleted = queues.find(({ uid }) => metadata.metadata.queueByUid(uid) === undefined)
     if (deleted !== undefined) {
       done({ kind: 'rolledBack', reason: `queue '${deleted.name}' has expired or was deleted`, cause: 'queueDeleted' })
       return
     }
 
+    const expiring = queues.filter((queue) => isExpiryLossless(queue))
     committer.commit(commit, (outcome) =>
-      schedule.announce(outcome.kind === 'committed' ? queues : [], (failure) => {
+      schedule.announce(outcome.kind === 'committed' ? expiring : [], (failure) => {
         const reason = `queue '${failure?.queue?.name}' may expire before its delayed message arrives`
         done(failure === undefined ? outcome : { kind: 'unknown', reason, cause: failure.cause })
       }),

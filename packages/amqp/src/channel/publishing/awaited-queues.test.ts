@@ -233,6 +233,21 @@ describe('the announcement (EXPIRY-12)', () => {
 
     expect(announced.mock.calls).toEqual([[undefined]])
   })
+
+  test('goes to a queue that has expired and was declared again before the commit', async () => {
+    const { client, declare, publish, pass, record, drain } = await open('tx.select')
+    await declare('q', WHEN_EMPTY)
+    publish('q', 5_000)
+    await pass(1_500)
+    expect(record('q')).toBeUndefined()
+    await declare('q', WHEN_EMPTY)
+
+    client.send(1, { kind: 'tx.commit' })
+
+    expect(await client.kinds()).toEqual(['tx.commit-ok'])
+    await pass(5_500)
+    expect(await drain('q')).toBe(1)
+  })
 })
 
 describe('a waiting message (HELD-1)', () => {
