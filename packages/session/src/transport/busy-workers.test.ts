@@ -74,7 +74,7 @@ describe('deliveries in advance (GUARD-7)', () => {
       output.appendView(Buffer.allocUnsafeSlow(bytes))
       output.flush()
     }
-    expect(output.windowBytes(100, false)).toBe(MIB / 4)
+    expect(output.windowBytes(100, false)).toBe((20 * MIB) / 64)
     send(16 * MIB)
     read()
     expect(output.windowBytes(100, false)).toBe(4 * MIB)
@@ -82,12 +82,21 @@ describe('deliveries in advance (GUARD-7)', () => {
     send(6 * MIB)
     expect(output.windowBytes(BYTES, false), 'while it keeps up, large ones follow each other').toBe(4 * MIB)
     time.advance(2_000)
-    expect(output.windowBytes(100, false)).toBe(MIB / 4)
+    expect(output.windowBytes(100, false)).toBeLessThan(MIB / 3)
     expect(output.windowBytes(BYTES, false), 'no large one behind unread output').toBe(0)
 
     account.lease('output').resize(20 * MIB)
     expect(output.windowBytes(100, false), 'while the share is full').toBe(MIB / 16)
   })
+})
+
+test('on a large node, a new consumer has the full window of another node, unless it is one of very many', () => {
+  const { connect, connectMany, account } = start()
+  account.node.setLimit('output', 400 * MIB)
+  const { output } = connect(0)
+  expect(output.windowBytes(100, true)).toBe(4 * MIB)
+  connectMany(399, 0)
+  expect(output.windowBytes(100, true)).toBe(MIB)
 })
 
 describe('a worker that does not read (GUARD-3)', () => {

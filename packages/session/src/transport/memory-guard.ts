@@ -122,11 +122,13 @@ export class MemoryGuard {
 
   add(connection: GuardedConnection): void {
     this.#connections.add(connection)
+    this.#dependencies.pool.connectionCount = this.#connections.size
     this.#timer ??= this.#dependencies.timers.after(CHECK_MS, () => this.#check())
   }
 
   remove(connection: GuardedConnection): void {
     this.#connections.delete(connection)
+    this.#dependencies.pool.connectionCount = this.#connections.size
     this.#forget(connection)
     this.#admit()
     if (this.#connections.size > 0) return

@@ -23,6 +23,8 @@ export const OUTBOX_BYTES_MAX = 1_048_576
 export const AHEAD_BYTES_MIN: number = OUTPUT_BYTES_LARGE / 2
 /** A connection's fair part of what is left of the share. It is `OUTBOX_BYTES_MAX` on the smallest idle node. */
 const AHEAD_PART = 1 / 16
+/** The free share is divided among at least this many connections, because more may come before it is used. */
+const CONNECTIONS_MIN = 64
 /** Consumers without work may use half of the reserve. */
 const IDLE_LIMIT_FACTOR = 1.5
 const POOLED_SMALL_MAX = 1_024
@@ -48,6 +50,8 @@ export class OutboxPool {
   probed: OutputWaiter | undefined = undefined
   /** A client that reads got smaller writes, because the reserve is gone. `MemoryGuard` resets it. */
   hasThrottled = false
+  /** `MemoryGuard` sets it. */
+  connectionCount = 0
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
   readonly #bulk: Buffer[] = []
@@ -79,6 +83,12 @@ export class OutboxPool {
   get aheadBytes(): number {
     const freeBytes = this.account.node.shares.output.limitBytes - this.countedBytes
     return Math.max(AHEAD_BYTES_MIN, Math.min(OUTBOX_BYTES_MAX, freeBytes * AHEAD_PART))
+  }
+
+  /** The part of the free share that every connection could take at once. */
+  get equalPartBytes(): number {
+    const freeBytes = this.account.node.shares.output.limitBytes - this.countedBytes
+    return freeBytes / Math.max(CONNECTIONS_MIN, this.connectionCount)
   }
 
   /** Whether a consumer that has nothing to work on may get a large delivery (GUARD-7). */

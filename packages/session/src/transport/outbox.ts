@@ -151,15 +151,17 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     return false
   }
 
-  /** GUARD-7. The window grows with what the client has read since its last stall. */
+  /** GUARD-7. The window exceeds an equal part only with what the client has read since its last stall. */
   windowBytes(nextBytes: number, isIdle: boolean): number {
     const keepsUp = this.isProven && this.#pool.pressure === 'none'
     const isLarge = nextBytes >= STABLE_CONTENT_BYTES_MIN
     if (isLarge && !keepsUp && !this.hasCapacity({ estimateNextBytes: () => nextBytes }, isIdle)) return 0
 
     const provenPart = (this.sentBytes - this.#stalledAtBytes) / PROVEN_BYTES
-    const aheadBytes = Math.min(this.#pool.aheadBytes, Math.max(AHEAD_BYTES_MIN, provenPart * OUTBOX_BYTES_MAX))
-    return Math.floor(this.#pool.pressure === 'none' ? WINDOW_FACTOR * aheadBytes : aheadBytes)
+    const { aheadBytes, equalPartBytes, pressure } = this.#pool
+    if (pressure !== 'none') return aheadBytes
+    const earnedBytes = WINDOW_FACTOR * Math.max(AHEAD_BYTES_MIN, provenPart * OUTBOX_BYTES_MAX)
+    return Math.floor(Math.min(WINDOW_FACTOR * aheadBytes, Math.max(earnedBytes, equalPartBytes)))
   }
 
   /** The client is closing, and would discard further deliveries. Responses are still sent. */

@@ -334,6 +334,7 @@ export class RemoteConsumer implements ConsumerHandle {
     const done = this.#done
     this.#done = undefined
     done?.(result)
+    if (result.ok && this.#state === 'active') this.#returnCredit() // The sink may allow more than the first window.
   }
 
   /** The queue or its leader is gone. A consumer that was not accepted yet is refused instead of cancelled. */
