@@ -13,14 +13,14 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { commitOf, LAST_RELEASE, type Release } from '@warren/testkit/stored-data'
+import { commitOf } from '@warren/testkit/stored-data'
 import { ROOT } from '../../containers/programs.ts'
 
 /** The next package has this text in the console's page and in the unit. */
 export const NEXT_MARK = 'next release'
 
-/** The first release that has a Debian package, and the last one. */
-export const PACKAGED_RELEASES: readonly Release[] = [{ version: '0.6.0', commit: commitOf('0.6.0') }, LAST_RELEASE]
+/** The releases whose Debian packages the machines upgrade from. */
+const PACKAGED_RELEASES = ['0.6.0', '0.6.1'] as const
 
 export const nextVersion = (version: string): string => `${version}+next`
 
@@ -38,7 +38,8 @@ export function provideRelease(shared: string): string {
 
 /** Copies the Debian package of each of these releases to a folder in `shared` that is named after its version. */
 export function provideReleasedPackages(shared: string): void {
-  for (const { version, commit } of PACKAGED_RELEASES) {
+  for (const version of PACKAGED_RELEASES) {
+    const commit = commitOf(version)
     const files = join(ROOT, '.warren/releases', `${commit}.files`)
     if (!existsSync(files)) buildReleasedFiles(commit, files, shared)
     const filter = (path: string): boolean => path === files || path.endsWith('.deb')

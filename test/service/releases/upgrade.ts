@@ -1,71 +1,101 @@
-// Upgrades from the real Debian packages of earlier releases.
+// Upgrades from the real Debian packages of earlier releases, and a downgrade.
 import assert from 'node:assert/strict'
 import { passed } from '../../containers/programs.ts'
 import { Machine, type Site } from '../machine.ts'
 import { example, exampleWith } from '../manual.ts'
 import { ADD_ADMIN, bodiesOf, mainPid, publish, publishOrder, serviceState, upgrade } from '../service.ts'
-import { PACKAGED_RELEASES } from './release.ts'
 
-const DROP_IN_FILE = '/etc/systemd/system/warren.service.d/override.conf'
-/** The released units override both variables with flags. */
-const DROP_IN = `[Service]
-AmbientCapabilities=CAP_NET_BIND_SERVICE
-Environment=RABBITMQ_NODENAME=other@localhost WARREN_DATA_DIR=/var/lib/warren/other
-`
-/** The released services read none of these files. Only the last one may take effect. */
-const IGNORED_FILES = {
-  'rabbitmq-env.conf': 'NODENAME=third@localhost\nMNESIA_BASE=/var/lib/warren/third\n',
-  enabled_plugins: '[rabbitmq_stomp].\n',
-  'conf.d/listeners.conf': 'listeners.tcp.extra = 5680\n',
+const DROP_IN = '/etc/systemd/system/warren.service.d'
+const LOW_PORT = 567
+/** The released services ignore conf.d, which this release applies. */
+const ORDINARY_FILES = {
+  [`${DROP_IN}/low-port.conf`]: '[Service]\nAmbientCapabilities=CAP_NET_BIND_SERVICE\n',
+  '/etc/warren/warren.conf': `listeners.tcp.default = 5672\nlisteners.tcp.low = ${LOW_PORT}\n`,
+  '/etc/warren/conf.d/listeners.conf': 'listeners.tcp.extra = 5680\n',
+}
+/** The released services ignore these settings. They would give the node another name, no data and other plugins. */
+const CONTRARY_FILES = {
+  [`${DROP_IN}/node.conf`]:
+    '[Service]\nEnvironment=RABBITMQ_NODENAME=other@localhost WARREN_DATA_DIR=/var/lib/warren/other\n',
+  '/etc/warren/rabbitmq-env.conf': 'NODENAME=third@localhost\nMNESIA_BASE=/var/lib/warren/third\n',
+  '/etc/warren/enabled_plugins': '[rabbitmq_stomp].\n',
 }
 const BROKEN_FILE = '/etc/warren/conf.d/broken.conf'
-const INSTALLED_VERSION = "dpkg --status warren | sed -n 's/^Version: //p' | tr -d '\\n'"
-const IDENTITY = `ctl status --formatter json | grep -o '"data_directory":"[^"]*"'
+/** The package starts the node without waiting for it. */
+const AWAIT_START = 'while systemctl list-jobs | grep warren; do sleep 1; done'
+/** Prints what an upgrade must keep. */
+const IDENTITY = `ctl status --formatter json | grep -o '"data_directory": *"[^"]*"'
   ctl list_queues --silent name leader
-  ctl rabbitmq-plugins list --enabled --minimal --silent
-  cat /var/lib/warren/.erlang.cookie ${DROP_IN_FILE} /etc/warren/warren.conf`
+  ctl listeners --formatter json | grep -oE '"(mqtt|stomp)"'
+  cat /var/lib/warren/.erlang.cookie ${DROP_IN}/* /etc/warren/warren.conf`
+
+const installRelease = (version: string): string =>
+  `apt-get install -y --allow-downgrades /srv/shared/${version}/warren_${version}_*.deb`
+const installCurrent = (): string => example('install.md', 'Upgrading and removing')
 
 export async function checkReleasedPackages(site: Site): Promise<void> {
-  for (const [index, { version }] of PACKAGED_RELEASES.entries()) {
-    const machine = await Machine.boot(site, 'upgraded')
-    await installRelease(machine, version)
-    const identity = await machine.run(IDENTITY)
-    await refuseBrokenConfiguration(machine, version)
+  const contrary = { ...ORDINARY_FILES, ...CONTRARY_FILES }
 
-    // The manual stops the node before the installation. Unattended upgrades leave that to the package.
-    const installation = exampleWith('install.md', 'Upgrading and removing', 'apt-get install')
-    if (index % 2 === 1) await upgrade(machine, installation, 1)
-    else await machine.run(`${installation}\nctl await_startup --timeout 120`)
-    await machine.run(example('upgrading.md', 'Rolling upgrade', 1))
-
-    for (const step of ['true', 'systemctl restart warren']) {
-      await machine.run(step)
-      assert.equal(await machine.run(IDENTITY), identity, `after '${step}'`)
-      assert.deepEqual(await bodiesOf(`${machine.address}:567`, 'orders'), [`confirmed by ${version}`])
-      await machine.run('ctl check_port_listener 1883 && ! ctl check_port_listener 61613')
-    }
-    assert.equal(await machine.run(INSTALLED_VERSION), site.version.replace('-', '~'))
-    assert.equal(await serviceState(machine), 'enabled active')
+  await withRelease(site, '0.6.1', contrary, async (machine, expectKept) => {
+    await refuseBrokenConfiguration(machine, expectKept)
+    await upgrade(machine, installCurrent(), 1)
+    await expectKept(site.version)
+    await machine.run(`${example('upgrading.md', 'Rolling upgrade', 1)}\nsystemctl restart warren`)
+    await expectKept(site.version)
     await publish(`${machine.address}:5680`, ['orders'], 'through the listener of conf.d')
-    await machine.destroy()
-    passed(`an upgrade from ${version} keeps the name, the data, the plugins and a drop-in, and applies conf.d`)
-  }
+    passed('an upgrade from 0.6.1 applies conf.d, and keeps the node in spite of contrary settings that were ignored')
+  })
+
+  await withRelease(site, '0.6.0', contrary, async (machine, expectKept) => {
+    await machine.run(installCurrent())
+    await expectKept(site.version)
+    passed('so does an upgrade from 0.6.0 in which the package restarts the node')
+  })
+
+  await withRelease(site, '0.6.1', ORDINARY_FILES, async (machine, expectKept) => {
+    await machine.run(installCurrent())
+    await expectKept(site.version)
+    await machine.run(installRelease('0.6.1'))
+    await expectKept('0.6.1')
+    await machine.run(installCurrent())
+    await expectKept(site.version)
+    passed('an ordinary node keeps everything through an upgrade from 0.6.1, a downgrade and another upgrade')
+  })
 }
 
-async function installRelease(machine: Machine, version: string): Promise<void> {
-  await machine.run(`apt-get install -y /srv/shared/${version}/warren_${version}_*.deb
+/** Fails unless `version` is installed, and runs the same node with its message, its plugin and its drop-ins. */
+type ExpectKept = (version: string) => Promise<void>
+
+async function withRelease(
+  site: Site,
+  version: string,
+  files: Readonly<Record<string, string>>,
+  check: (machine: Machine, expectKept: ExpectKept) => Promise<void>,
+): Promise<void> {
+  const machine = await Machine.boot(site, 'upgraded')
+  await machine.run(`${installRelease(version)}
     systemctl start warren
-    ${ADD_ADMIN} && ctl rabbitmq-plugins enable rabbitmq_mqtt
-    echo 'listeners.tcp.low = 567' >>/etc/warren/warren.conf
-    mkdir /etc/warren/conf.d "$(dirname ${DROP_IN_FILE})"`)
-  await machine.write(DROP_IN_FILE, DROP_IN)
-  for (const [name, text] of Object.entries(IGNORED_FILES)) await machine.write(`/etc/warren/${name}`, text)
+    ${ADD_ADMIN}
+    ctl rabbitmq-plugins enable rabbitmq_mqtt
+    mkdir /etc/warren/conf.d ${DROP_IN}`)
+  for (const [file, text] of Object.entries(files)) await machine.write(file, text)
   await machine.run('systemctl daemon-reload && systemctl restart warren')
-  await publishOrder(machine, `confirmed by ${version}`)
+  await publishOrder(machine, 'confirmed by the release')
+  const identity = await machine.run(IDENTITY)
+  assert.match(identity, /"\/var\/lib\/warren"\norders\trabbit@upgraded\n"mqtt"\n[^"]/)
+
+  await check(machine, async (installed) => {
+    await machine.run(AWAIT_START)
+    assert.equal(await machine.run('dpkg-query --show warren'), `warren\t${installed.replace('-', '~')}\n`)
+    assert.equal(await serviceState(machine), 'enabled active')
+    assert.equal(await machine.run(IDENTITY), identity)
+    assert.deepEqual(await bodiesOf(`${machine.address}:${LOW_PORT}`, 'orders'), ['confirmed by the release'])
+  })
+  await machine.destroy()
 }
 
 /** The file does not disturb the released service, which ignores it. */
-async function refuseBrokenConfiguration(machine: Machine, version: string): Promise<void> {
+async function refuseBrokenConfiguration(machine: Machine, expectKept: ExpectKept): Promise<void> {
   const check = exampleWith('install.md', 'Upgrading and removing', 'preinst')
   const pid = await mainPid(machine, 'warren')
   await machine.write(BROKEN_FILE, 'heartbeat = often\n')
@@ -73,15 +103,9 @@ async function refuseBrokenConfiguration(machine: Machine, version: string): Pro
   assert.equal(await mainPid(machine, 'warren'), pid, 'the check leaves the node running')
 
   // dpkg runs the released package's script, which stops the node, before any script of the new package.
-  await assert.rejects(
-    machine.run(exampleWith('install.md', 'Upgrading and removing', 'apt-get install')),
-    /broken\.conf/,
-  )
-  await machine.run('while ! systemctl is-active warren && systemctl list-jobs | grep warren; do sleep 1; done')
-  assert.equal(await serviceState(machine), 'enabled active')
-  assert.equal(await machine.run(INSTALLED_VERSION), version)
-  assert.deepEqual(await bodiesOf(machine.address, 'orders'), [`confirmed by ${version}`])
+  await assert.rejects(machine.run(installCurrent()), /broken\.conf/)
+  await expectKept('0.6.1')
 
   await machine.run(`rm ${BROKEN_FILE}\n${check}`)
-  passed(`the manual's check refuses a broken configuration while ${version} runs, and so does the installation`)
+  passed("the manual's check refuses a broken configuration while 0.6.1 runs, and the package then returns to 0.6.1")
 }
