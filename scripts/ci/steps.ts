@@ -20,7 +20,16 @@ const FORMATION_FILES = [
   'packages/config/src/cluster/',
 ]
 const CHART_FILES = ['deploy/helm/', 'deploy/kubernetes/', 'deploy/compose/', 'test/containers/']
-const SERVICE_FILES = ['deploy/warren', 'deploy/ctl', 'deploy/debian/', 'packages/docs/install.md', 'test/service/']
+const UPGRADE_FILES = ['deploy/debian/', 'deploy/install-service', 'packages/config/src/service/']
+const SERVICE_FILES = [
+  ...UPGRADE_FILES,
+  'deploy/warren',
+  'deploy/ctl',
+  'packages/ctl/src/local-service.ts',
+  'packages/server/src/process/service-check.ts',
+  'packages/docs/install.md',
+  'test/service/',
+]
 const RELEASE_FILES = [...PACKAGE_FILES, 'scripts/release/files/', 'deploy/container/assemble.sh']
 const ALERT_FILES = ['deploy/prometheus-alerts.yml', 'packages/docs/alerts.md', 'packages/testkit/src/drill/']
 const GROUP_FILES = ['packages/server/src/group/', 'packages/server/src/node/group/']
@@ -160,7 +169,7 @@ function deploymentSteps(): JobStep[] {
   return [
     soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
     onMachines('packages', { name: 'service', seconds: 650, when: SERVICE_FILES }),
-    onMachines('moves', { seconds: 240, when: ['deploy/debian/'] }),
+    onMachines('moves', { seconds: 240, when: UPGRADE_FILES }),
     onMachines('operation', { seconds: 360 }),
     onMachines('failures', { seconds: 300, when: ['packages/docs/recovery.md'] }),
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),

@@ -24,7 +24,7 @@ const RABBITMQ_FILES = {
   'conf.d/10-definitions.conf': 'load_definitions = /etc/rabbitmq/definitions.json\n',
   'conf.d/20-listeners.conf': 'listeners.tcp.local = 127.0.0.1:5673\nmqtt.listeners.tcp.1 = 127.0.0.1:1884\n',
   'advanced.config': '[{rabbitmq_stomp, [{tcp_listeners, [{"127.0.0.1", 61614}]}]}].\n',
-  enabled_plugins: '[rabbitmq_management,rabbitmq_mqtt,rabbitmq_prometheus,rabbitmq_stomp].\n',
+  enabled_plugins: '[rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp].\n',
   'definitions.json': JSON.stringify(DEFINITIONS),
 }
 /** Prints the sockets on which a user listens, as the kernel has them. All interfaces are `*`, in IPv4 and IPv6. */
@@ -71,6 +71,10 @@ async function copyConfiguration({ site, reader }: Stage): Promise<void> {
     await (await connect(`amqp://${login}@${machine.address}`)).close()
   await assert.rejects(machine.run('ctl authenticate_user guest guest'))
   assert.deepEqual(await bodiesOf(machine.address, 'orders'), [])
+
+  assert.equal(await machine.run("stat --format '%a %U:%G' /etc/warren"), '2750 root:warren\n')
+  await machine.run('ctl rabbitmq-plugins enable rabbitmq_stream && systemctl restart warren')
+  await machine.run('ctl check_port_listener 5552')
   await machine.destroy()
 }
 
