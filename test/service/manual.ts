@@ -40,6 +40,12 @@ export function exampleWith(page: string, heading: string, text: string): string
   )
 }
 
+/** Returns the ctl commands that a section's text has in backquotes. */
+export function inlineCommands(page: string, heading: string): readonly string[] {
+  const sections = readFileSync(join(MANUAL, page), 'utf8').split(/^#+ /m)
+  return sections.find((text) => text.startsWith(`${heading}\n`))?.match(/(?<=`)ctl [^`]+/g) ?? []
+}
+
 /** The places of the blocks that other tests skip because they need systemd, and that this run has not taken either. */
 export function missedExamples(): readonly string[] {
   return readdirSync(MANUAL)

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { operatorPages } from '@warren/testkit/manual'
 import { connect } from 'amqplib'
-import { example } from '../manual.ts'
+import { example, inlineCommands } from '../manual.ts'
 import { ADD_ADMIN, bodiesOf, PASSWORD, publish } from '../service.ts'
-import { declare, soon } from './expectations.ts'
+import { declare, queueColumn, soon } from './expectations.ts'
 import type { Scenario, Stage } from './scenario.ts'
-import { bootWithService } from './three-nodes.ts'
+import { bootWithService, COOKIE, onEach } from './three-nodes.ts'
 
 const PLAYS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'backup.md': async ({ reader, cluster }) => {
@@ -33,6 +33,26 @@ const PLAYS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
     await reader.type(1, { replace: { '--time 30': '--time 2' } })
   },
 
+  'operations.md': async ({ site, reader, cluster }) => {
+    const [[one, , old], successor] = await Promise.all([cluster(), bootWithService(site, 'new-1')])
+    await reader.type()
+
+    await one.run(ADD_ADMIN)
+    await declare(old, 'jobs', 'quorum')
+    await publish(old.address, ['jobs'], 'from the old node')
+    await successor.write('/root/erlang.cookie', await one.run(`cat ${COOKIE}`))
+    await successor.run(example('install.md', 'Forming a cluster of three'))
+    const commands = inlineCommands('operations.md', 'Replacing a node')
+    const places = [successor, old, old, one, one]
+    assert.equal(commands.length, places.length)
+    for (const [index, command] of commands.entries())
+      await places[index]?.run(command.replace('@new', `@${successor.host}`).replace('@old', `@${old.host}`))
+    const { jobs } = await queueColumn(one, 'sync_set')
+    assert.deepEqual((jobs as string[]).sort(), ['rabbit@new-1', 'rabbit@node-1', 'rabbit@node-2'])
+    assert.deepEqual(await bodiesOf(successor.address, 'jobs'), ['from the old node'])
+    await successor.destroy()
+  },
+
   'shovels.md': async ({ site, reader, cluster }) => {
     const [[one], old] = await Promise.all([cluster(), bootWithService(site, 'old-1')])
     await old.run(`ctl add_vhost shop && ctl add_user mover secret && ctl set_permissions -p shop mover '.*' '.*' '.*'`)
@@ -57,13 +77,22 @@ const PLAYS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   },
 
   'tls.md': async ({ reader, cluster }) => {
-    const [one] = await cluster()
-    await reader.type()
+    const nodes = await cluster()
+    const [one] = nodes
+    await reader.type(2, { replace: { 'DNS:$host': 'DNS:$host,DNS:node-1,DNS:node-2,DNS:node-3' } })
     await one.run('cat >>/etc/warren/warren.conf', {}, `${example('tls.md', 'TLS for clients')}\n`)
     await one.run(`warren --check && systemctl restart warren && ${ADD_ADMIN}`)
     const options = { ca: await one.run('cat ca.pem'), servername: 'hare' }
     const connection = await connect(`amqps://admin:${PASSWORD}@${one.address}`, options)
     await connection.close()
+
+    await one.run('cp -p /etc/warren/*.pem /srv/shared/')
+    await onEach(nodes, 'cp -p /srv/shared/*.pem /etc/warren/ && systemctl stop warren')
+    for (const machine of nodes)
+      await machine.run('cat >>/etc/warren/warren.conf', {}, `${example('tls.md', 'TLS between nodes')}\n`)
+    await onEach(nodes, 'warren --check && systemctl start warren')
+    await one.run(`ctl await_online_nodes 3 && cd /etc/warren
+      ctl -n rabbit@node-2 --tls-cacertfile ca.pem --tls-certfile hare.pem --tls-keyfile hare-key.pem ping`)
   },
 }
 
