@@ -11,8 +11,8 @@ import {
   nodeFilesOf,
   readUnit,
   SERVICE_FLAG,
+  settlePluginsFile,
   shippedUnit,
-  storeIgnoredSettings,
 } from '@warren/config/service'
 import { errorMessage, fail, type Result } from '@warren/kernel'
 import type { LocalService } from './run/ctl-run.ts'
@@ -51,9 +51,7 @@ export function findLocalService(own: NodeJS.ProcessEnv): (LocalService & { regi
     pluginsFile: plugins === undefined ? pluginsFile : undefined,
     async changePlugins(enable, disable) {
       try {
-        // Otherwise the first start after an upgrade would take this change for a setting that 0.6 ignored.
-        if (description !== undefined && existsSync(dirname(description.ignored.file)))
-          await storeIgnoredSettings(description.ignored)
+        if (description !== undefined) await settlePluginsFile(description.ignored)
         return changeServicePlugins(pluginsFile, dataDirectory, enable, disable)
       } catch (error) {
         return fail(`${pluginsFile} cannot be changed: ${errorMessage(error)}`)
@@ -78,9 +76,9 @@ function changeServicePlugins(
 ): Result<readonly string[], string> {
   const change = (): Result<readonly string[], string> => changePluginsFile(file, enable, disable, writeInPlace)
   const directory = statSync(dirname(file))
-  const isGroupWritable = (directory.mode & 0o022) !== 0
+  const isSharedDirectory = (directory.mode & 0o022) !== 0
   const isLink = lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() === true
-  if (process.getuid?.() !== 0 || (directory.uid === 0 && !isGroupWritable && !isLink)) return change()
+  if (process.getuid?.() !== 0 || (directory.uid === 0 && !isSharedDirectory && !isLink)) return change()
 
   const { uid, gid } = statSync(dataDirectory, { throwIfNoEntry: false }) ?? directory
   const groups = process.getgroups?.() ?? []

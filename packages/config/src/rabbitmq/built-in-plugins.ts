@@ -84,14 +84,18 @@ export function withDependents(names: readonly string[]): readonly string[] {
   return affected.map(({ name }) => name)
 }
 
+/** Undefined if the text is not a list of names. */
+export function parsePluginList(text: string): readonly string[] | undefined {
+  const list = text.replaceAll(/%.*/g, '').trim()
+  const isList = list === '' || /^\[\s*(?:'?\w+'?\s*(?:,\s*'?\w+'?\s*)*)?\]\s*\.$/.test(list)
+  return isList ? (list.match(/\w+/g) ?? []) : undefined
+}
+
 /** A missing file lists no plugins. */
 export function readPluginsFile(file: string): Result<readonly string[], string> {
   try {
-    const text = existsSync(file) ? readFileSync(file, 'utf8').replaceAll(/%.*/g, '').trim() : ''
-    const isList = text === '' || /^\[[\w\s,']*\]\s*\.$/.test(text)
-    return isList
-      ? ok(text.match(/\w+/g) ?? [])
-      : fail(`${file} is not a list of plugins such as [rabbitmq_management].`)
+    const names = parsePluginList(existsSync(file) ? readFileSync(file, 'utf8') : '')
+    return names !== undefined ? ok(names) : fail(`${file} is not a list of plugins such as [rabbitmq_management].`)
   } catch (error) {
     return fail(`${file} cannot be read: ${errorMessage(error)}`)
   }

@@ -81,7 +81,7 @@ export function inReadingOrder(main: string | undefined, additional: readonly st
 
 /** Returns the names in the file, and warns about a malformed file and about plugins that Warren does not have. */
 export function readEnabledPlugins({ file, text }: ConfigFile, { warnings }: Findings): readonly string[] {
-  if (text.split('\n').every((line) => /^\s*(?:%|$)/.test(line))) return []
+  if (text.split(/[\r\n]/).every((line) => /^\s*(?:%|$)/.test(line))) return []
   const names = readErlangTerm(text)
   if (!names.ok || !isList(names.value) || names.value.some((name) => typeof name !== 'string')) {
     const where = names.ok ? file : `${file} ${names.error}`

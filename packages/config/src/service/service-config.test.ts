@@ -51,6 +51,11 @@ describe('the files of the service', () => {
     })
   })
 
+  test('a list of plugins may have a comment and any line ending', () => {
+    for (const end of ['\n', '\r\n', '\r'])
+      expect(config(service({ [PLUGINS]: `% MQTT${end}[rabbitmq_mqtt].${end}` })).plugins).toEqual(['rabbitmq_mqtt'])
+  })
+
   test('a command line with a main file in another directory uses none of them', () => {
     const given = service({ ...BESIDE, '/srv/own.conf': '' }, {}, ['--config', '/srv/own.conf'])
     expect(config(given)).toMatchObject({ configFiles: ['/srv/own.conf'], plugins: [] })
@@ -118,6 +123,7 @@ describe('SERVICE-2: the data of 0.6', () => {
       file: LIST,
       settings: ['node_name', 'data_dir', 'cookie', 'enabled_plugins'],
       isStored: false,
+      isPending: true,
     })
     expect(loaded.warnings.filter((text) => text.includes(LIST))).toHaveLength(4)
   })
@@ -140,6 +146,10 @@ describe('SERVICE-2: the data of 0.6', () => {
       plugins: ['rabbitmq_stomp'],
       ignoredSettings: { settings: ['node_name'], isStored: true },
     })
+  })
+
+  test.each(['[rabbitmq_mqtt]', '[rabbitmq_mqtt,].'])('the malformed list %s does not replace the plugins', (text) => {
+    expect(config(service({ ...FORMER, [PLUGINS]: text }))).toMatchObject(KEPT)
   })
 
   test('a copy of the same plugins in the configuration directory is used', () => {

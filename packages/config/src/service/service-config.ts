@@ -17,14 +17,14 @@ export function withServiceVariables(
   service: ServiceDescription,
   { hasServiceFlag }: ServiceCommand,
 ): Environment {
-  const isIgnored = service.ignored.settings.includes.bind(service.ignored.settings)
+  const { settings: ignored } = service.ignored
   return {
     ...environment,
-    ...(isIgnored('node_name') && { WARREN_NAME: service.nodeName }),
+    ...(ignored.includes('node_name') && { WARREN_NAME: service.nodeName }),
     WARREN_DATA_DIR: service.dataDirectory,
     // A named cookie file overrides RABBITMQ_ERLANG_COOKIE, which the default file of a node does not.
-    ...((hasServiceFlag || isIgnored('cookie')) && { WARREN_COOKIE_FILE: service.cookieFile }),
-    RABBITMQ_ENABLED_PLUGINS_FILE: service.pluginsFile,
+    ...((hasServiceFlag || ignored.includes('cookie')) && { WARREN_COOKIE_FILE: service.cookieFile }),
+    RABBITMQ_ENABLED_PLUGINS_FILE: service.plugins === undefined ? service.pluginsFile : undefined,
   }
 }
 
@@ -83,5 +83,5 @@ function visibleFiles(directory: string, sources: FileSources): readonly string[
   if (names?.ok !== true) return []
   const files = names.value.filter((name) => !name.startsWith('.')).map((name) => join(directory, name))
   // The list includes symbolic links to directories.
-  return files.filter((file) => sources.readFile(file).code !== 'EISDIR').sort()
+  return files.filter((file) => sources.listDirectory?.(file).ok !== true).sort()
 }

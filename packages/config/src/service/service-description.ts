@@ -10,11 +10,13 @@
 import { dirname, join, resolve } from 'node:path'
 import type { FileSources } from '../file/config-files.ts'
 import { isAbsent } from '../file/file-system.ts'
+import { parsePluginList } from '../rabbitmq/built-in-plugins.ts'
 import { configDirectories, fileIn } from '../rabbitmq/config-directory.ts'
 import { readShellVariables } from '../rabbitmq/shell-variables.ts'
 import {
   IGNORED_SETTINGS_FILE,
   type IgnoredSettings,
+  KEPT_SETTINGS,
   type KeptSetting,
   parseIgnoredSettings,
 } from './ignored-settings.ts'
@@ -111,7 +113,7 @@ export function nodeFilesOf(command: ServiceCommand, sources: ServiceSources, in
   // A new list is created beside the configuration, where it survives the loss of the data directory.
   const [beside, inData] = [standard(PLUGINS_FILE), join(dataDirectory, PLUGINS_FILE)]
   const existing = [beside, inData].find((file) => file !== undefined && exists(file, sources))
-  const pluginsFile = variable('ENABLED_PLUGINS_FILE') ?? existing ?? (installation && beside) ?? inData
+  const pluginsFile = variable('ENABLED_PLUGINS_FILE') ?? existing ?? (defaults && beside) ?? inData
   return {
     nodeName,
     usesLongNames,
@@ -151,10 +153,14 @@ function ignoredSettingsOf(former: NodeFiles, configured: NodeFiles, sources: Se
     cookie: former.cookieFile !== configured.cookieFile || former.cookie !== configured.cookie,
     enabled_plugins: pluginsOf(former, sources) !== pluginsOf(configured, sources),
   }
-  const all = Object.keys(changes) as KeptSetting[]
-  const listed = stored ?? (hasFormerData ? all : [])
-  const settings = all.filter((setting) => changes[setting] && listed.includes(setting))
-  return { file, settings, isStored: stored?.length === settings.length }
+  const listed = stored ?? (hasFormerData ? KEPT_SETTINGS : [])
+  const settings = KEPT_SETTINGS.filter((setting) => changes[setting] && listed.includes(setting))
+  return {
+    file,
+    settings,
+    isStored: stored?.length === settings.length,
+    isPending: hasFormerData && stored === undefined,
+  }
 }
 
 function storedNameOf(identity: string): unknown {
@@ -165,11 +171,12 @@ function storedNameOf(identity: string): unknown {
   }
 }
 
-/** The enabled plugins, in a form that does not depend on their order or on comments. */
+/** The enabled plugins, in a form that does not depend on their order or on comments. A malformed list equals no other. */
 function pluginsOf({ plugins, pluginsFile }: NodeFiles, sources: ServiceSources): string {
   const content = sources.readFile(pluginsFile)
-  const text = plugins ?? (content.ok ? content.value.replaceAll(/%.*/g, '') : '')
-  return [...new Set(text.match(/\w+/g))].sort().join()
+  const text = content.ok ? content.value : ''
+  const names = plugins?.match(/\w+/g) ?? parsePluginList(text)
+  return names === undefined ? text : [...new Set(names)].sort().join()
 }
 
 /** Returns a function that looks up one of RabbitMQ's variables by its name without the prefix. */

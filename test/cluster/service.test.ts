@@ -1,0 +1,111 @@
+// The node, ctl and the configuration check with the description of the service, below a temporary root directory. A
+// script stands in for `systemctl show`; test/service runs the real one. Real processes.
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { hostname, tmpdir, userInfo } from 'node:os'
+import { dirname, join } from 'node:path'
+import { programFile, until } from '@warren/testkit/nodes'
+import { expect, onTestFinished, test } from 'vitest'
+
+const HOST = hostname().split('.')[0]
+const NOBODY = 65_534
+const SETTINGS = `listeners.tcp.default = 127.0.0.1:0
+management.tcp.port = none
+prometheus.tcp.port = none
+`
+
+function installation(variables = {}) {
+  const root = mkdtempSync(join(tmpdir(), 'warren-service-'))
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }))
+  const write = (path, text, mode = 0o644) => {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    writeFileSync(join(root, path), text, { mode })
+  }
+  const own = { WARREN_INSTALLATION: root, WARREN_REGISTRY_DIR: join(root, 'run/warren'), ...variables }
+  const shown = [
+    `User=${userInfo().uid === 0 ? 'root' : userInfo().username}`,
+    'ExecStart={ path=/warren ; argv[]=/warren --service ; ignore_errors=no }',
+    `Environment=${Object.entries(own)
+      .map(([name, value]) => `${name}=${value}`)
+      .join(' ')}`,
+  ]
+  write('bin/systemctl', `#!/bin/sh\necho '${shown.join('\n')}'\n`, 0o755)
+  write('run/systemd/system/.keep', '')
+  write('etc/warren/warren.conf', SETTINGS)
+
+  const PATH = `${root}/bin:${process.env.PATH}`
+  const asWrapper = { PATH, HOME: root, WARREN_UNIT: 'warren.service', WARREN_INSTALLATION: root }
+  return {
+    root,
+    write,
+    read: (path) => readFileSync(join(root, path), 'utf8'),
+    run: (program, ...words) =>
+      new Promise((resolve) =>
+        execFile(process.execPath, [programFile(program), ...words], { env: asWrapper }, (error, out, errors) =>
+          resolve({ exitCode: error?.code ?? 0, text: out + errors }),
+        ),
+      ),
+    /** Resolves to the log of the start, and a function that stops the node. */
+    async start(flags = ['--service']) {
+      const node = spawn(process.execPath, [programFile('warren'), ...flags], { env: { PATH, HOME: root, ...own } })
+      onTestFinished(() => node.kill('SIGKILL'))
+      let log = ''
+      for (const output of [node.stdout, node.stderr]) output.on('data', (data) => (log += data))
+      await until('the node starts', async () => log.includes('application started') || node.exitCode !== null, 60_000)
+      expect(log).toContain('application started')
+      return { log, stop: () => node.kill() && once(node, 'exit') }
+    },
+  }
+}
+
+test('SERVICE-2: a name that 0.6 ignored applies only once its line is deleted', { timeout: 180_000 }, async () => {
+  const service = installation({ RABBITMQ_NODENAME: 'other@localhost' })
+  const data = join(service.root, 'var/lib/warren')
+  service.write('own.conf', SETTINGS)
+  const flags = ['--name', `rabbit@${HOST}`, '--data-dir', data, '--cookie-file', `${data}/.erlang.cookie`]
+  await (await service.start([...flags, '--config', join(service.root, 'own.conf')])).stop()
+
+  // A change of the plugins before the first start is not an ignored setting, and does not release the others.
+  const enable = ['rabbitmq-plugins', 'enable', '--offline', 'rabbitmq_event_exchange']
+  expect(await service.run('ctl', ...enable)).toMatchObject({ exitCode: 0 })
+  const upgraded = await service.start()
+  expect(upgraded.log).toContain('the configured node name is ignored')
+  expect(service.read('var/lib/warren/ignored-settings').match(/^\w+$/gm)).toEqual(['node_name'])
+  expect((await service.run('ctl', 'eval', 'node().')).text).toContain(`rabbit@${HOST}`)
+  expect((await service.run('ctl', 'list_exchanges', 'name')).text).toContain('amq.rabbitmq.event')
+  await upgraded.stop()
+
+  service.write('var/lib/warren/ignored-settings', '')
+  const renamed = await service.start()
+  expect((await service.run('ctl', 'eval', 'node().')).text).toContain('other@localhost')
+  await renamed.stop()
+})
+
+test('only a check without the flags of a node checks the service', { timeout: 120_000 }, async () => {
+  const service = installation()
+  service.write('etc/warren/conf.d/10.conf', 'heartbeet = 1')
+  service.write('own.conf', '')
+  const failed = { exitCode: 78, text: expect.stringContaining('heartbeet') }
+  expect(await service.run('warren', '--check')).toEqual(failed)
+  expect(await service.run('warren', '--check', `--config=${service.root}/etc/warren/warren.conf`)).toEqual(failed)
+  expect(await service.run('warren', '--check', '--config', `${service.root}/own.conf`)).toMatchObject({ exitCode: 0 })
+})
+
+test.runIf(userInfo().uid === 0)(
+  "root's ctl does not write through a link that the service has made",
+  { timeout: 120_000 },
+  async () => {
+    const service = installation()
+    const data = join(service.root, 'var/lib/warren')
+    service.write('etc/of-root', '')
+    mkdirSync(data, { recursive: true })
+    chmodSync(service.root, 0o755)
+    chownSync(data, NOBODY, NOBODY)
+    symlinkSync(join(service.root, 'etc/of-root'), join(data, 'enabled_plugins'))
+
+    const result = await service.run('ctl', 'rabbitmq-plugins', 'enable', '--offline', 'rabbitmq_mqtt')
+    expect(result).toEqual({ exitCode: 69, text: expect.stringContaining('permission denied') })
+    expect(service.read('etc/of-root')).toBe('')
+  },
+)
