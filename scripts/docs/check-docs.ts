@@ -1,11 +1,13 @@
 // Checks that every link in a Markdown file resolves, that no link sends an operator out of the manual, and that the
 // keys, commands, options, arguments and paths in the manual exist.
+
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { CLONE_PAGES, OPERATOR_REASONS } from '@warren/testkit/manual'
 import { type CodeBlock, type Markdown, readMarkdown, reasonNotRun } from '@warren/testkit/markdown'
+import { CAUSE_PAGE, withCauseTable } from './cause-table.ts'
 import { brokenLinks, linksOutOfManual } from './links.ts'
 import {
   configProblems,
@@ -46,6 +48,11 @@ for (const file of files) {
     report(file, index + 1, [...brokenLinks(join(root, file), line), ...linksOutOfManual(join(root, file), line)])
   if (MANUAL.test(file)) checkPage(file, page)
 }
+const causePage = readFileSync(join(root, CAUSE_PAGE), 'utf8')
+if (withCauseTable(causePage) !== causePage)
+  problems.push(
+    `${CAUSE_PAGE}: the table of causes is outdated; run node scripts/bootstrap.js scripts/docs/cause-table.ts`,
+  )
 for (const problem of problems) console.error(problem)
 if (problems.length > 0) {
   console.error(

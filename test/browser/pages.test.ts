@@ -1,7 +1,8 @@
 // Layout and accessibility of every page, including RabbitMQ's URLs, in both themes on large and small screens.
 
 import { chromiumPath, openShop, type SampleShop } from '@warren/testkit/browser'
-import { afterAll, beforeAll, describe, test } from 'vitest'
+import { connect } from 'amqplib'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
 
 /** The expected heading of each URL. `{node}` and `{client}` stand for generated names. */
@@ -19,6 +20,7 @@ const PAGES: Readonly<Record<string, string>> = {
   connections: 'Connections',
   'connections/{client}': 'web-shop',
   applications: 'Applications',
+  refusals: 'Nacks, drops and disconnects',
   channels: 'Channels',
   'channels/{client}%20(1)': '(1)',
   consumers: 'Consumers',
@@ -116,6 +118,32 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const section = tour.page.locator('section', { has: tour.page.getByRole('heading', { name: 'Memory by use' }) })
     await section.getByText('Deduplication').waitFor()
     await section.getByText('Heap').waitFor()
+  })
+
+  test('the page of refusals explains a nack, and shows the names of queues as text', async () => {
+    const { api } = tour.console
+    const name = '<b>x</b> full'
+    await api('PUT', `queues/%2F/${encodeURIComponent(name)}`, {
+      arguments: { 'x-max-length': 0, 'x-overflow': 'reject-publish' },
+    })
+    const connection = await connect(tour.console.cluster.node(2).uri, {
+      clientProperties: { connection_name: 'billing' },
+    })
+    const channel = await connection.createConfirmChannel()
+    channel.sendToQueue(name, Buffer.from('m'))
+    await expect(channel.waitForConfirms()).rejects.toThrow('nacked')
+    channel.on('error', () => {})
+    await expect(channel.checkQueue('invoices.missing')).rejects.toThrow('NOT_FOUND')
+    await connection.close()
+
+    await open('refusals', 'Nacks, drops and disconnects')
+    await tour.page
+      .getByRole('table', { name: 'Totals by cause' })
+      .getByText('Add consumers, or raise the limit.')
+      .waitFor()
+    await tour.page.getByRole('table', { name: 'Recent events' }).getByText(name).waitFor()
+    await tour.inspect('refusals with events')
+    await api('DELETE', `queues/%2F/${encodeURIComponent(name)}`)
   })
 
   test('the page of a node shows its workload', async () => {

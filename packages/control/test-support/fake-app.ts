@@ -19,6 +19,7 @@ import {
   type NodeName,
   ok,
   type QueueUid,
+  RefusalHistory,
   type Result,
   type UserName,
 } from '@warren/kernel'
@@ -157,6 +158,7 @@ export class FakeApp implements AppControl {
     listVhostUse: () => [],
     closeConnection: (serial, reason) => this.closed.push({ serial, reason }) > 0,
     forEachUnacked: () => undefined,
+    refusalHistory: new RefusalHistory({ nowMs: () => 0, wallMs: () => 0 }),
   }
   lastLogins(): ReturnType<AppControl['lastLogins']> {
     return []

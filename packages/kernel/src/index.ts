@@ -41,6 +41,8 @@ export {
 export { MessageRef } from './message/message-ref.ts'
 export { type Random, type Secrets, SeededRandom } from './random.ts'
 export { CAUSES, type Cause, type CauseGroup, isCause } from './refusals/causes.ts'
+export { type RefusalCount, type RefusalEntry, RefusalHistory } from './refusals/refusal-history.ts'
+export { RefusalLog } from './refusals/refusal-log.ts'
 export {
   type RefusalEvent,
   type RefusalOutcome,

@@ -33,6 +33,7 @@ import {
   type NodeId,
   type NodeName,
   type Random,
+  type RefusalHistory,
   RefusalRecorder,
   Scheduler,
   type Secrets,
@@ -83,6 +84,8 @@ export interface BrokerOptions {
   readonly timers: Timers
   /** If absent, the broker has a scheduler of its own. */
   readonly scheduler?: Scheduler | undefined
+  /** It outlasts restarts of the application. If absent, the broker has one of its own. */
+  readonly refusalHistory?: RefusalHistory | undefined
   readonly random: Random
   /** For the names of queues, consumers and reply addresses. */
   readonly secrets: Secrets

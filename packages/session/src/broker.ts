@@ -26,9 +26,12 @@ import {
   type NodeId,
   present,
   type QueueUid,
+  RefusalHistory,
+  RefusalLog,
   type RefusalRecorder,
   type Result,
   type Timers,
+  type VhostName,
   type WorkSource,
 } from '@warren/kernel'
 import {
@@ -87,6 +90,7 @@ type ConfirmRefusal = 'noDiscNode' | 'switchover'
 export class Broker {
   readonly counters: BrokerCounters
   readonly refusals: RefusalRecorder
+  readonly refusalHistory: RefusalHistory
   readonly turn: Turn
   readonly memory: NodeMemory
   readonly directory: QueueDirectory
@@ -111,6 +115,7 @@ export class Broker {
   readonly #confirmRefusals = new Set<ConfirmRefusal>()
   readonly #connectionTimer: ConnectionTimer
   readonly #routeSweeper: RouteSweeper
+  readonly #refusalLog: RefusalLog
   #allClosed: (() => void) | undefined = undefined
 
   /** Queues are open when this returns; the metadata must be caught up by then. */
@@ -137,6 +142,11 @@ export class Broker {
     this.#routeSweeper = new RouteSweeper({ sharedRoutes, connections: this.#connections }, timers)
     this.counters = context.counters
     this.refusals = context.refusals
+    this.refusalHistory = options.refusalHistory ?? new RefusalHistory(clock)
+    this.#refusalLog = new RefusalLog(context.channelLog, timers)
+    this.refusals.watch((event) => this.refusalHistory.add(event))
+    this.refusals.watch((event) => this.#refusalLog.add(event))
+    this.#forgetDeletedVhosts()
     this.turn = context.turn
     this.memory = context.account.node
     this.directory = context.directory
@@ -164,6 +174,7 @@ export class Broker {
       router.setLocalNode(nodeId)
       this.#routeSweeper.schedule()
       this.#context.events.readVhosts()
+      this.#forgetDeletedVhosts()
       absence.closeSelected(this.#extensions)
     })
     const stopEvents = metadata.onEvents((events) => {
@@ -451,6 +462,7 @@ export class Broker {
       this.#context.streamConsumers.close()
       this.streamGroups.close()
       this.directory.close()
+      this.#refusalLog.stop()
       this.#messageLog.flush()
       done()
     })
@@ -510,11 +522,17 @@ export class Broker {
       this.counters.vhostBytes.delete(name)
       this.turn.scheduler.forgetVhost(name)
       this.closeConnections(`vhost '${name}' is deleted`, 'closedByOperator', (facts) => facts.vhost === name)
+      this.#forgetDeletedVhosts()
     } else if (event.kind === 'userDeleted') {
       const { name } = event.user
       for (const extension of this.#extensions) extension.userDeleted(name)
       this.closeConnections(`user '${name}' is deleted`, 'closedByOperator', (facts) => facts.user === name)
     }
+  }
+
+  #forgetDeletedVhosts(): void {
+    const { metadata } = this.#context.metadata
+    this.refusalHistory.forgetVhosts((name) => metadata.vhost(name as VhostName) !== undefined) // Only looked up.
   }
 
   /** Deletes the connection's exclusive queues, with several commands if they are many. */

@@ -26,7 +26,8 @@ import {
   type VhostName,
   WorkSource,
 } from '@warren/kernel'
-import type { ConnectionSink } from './connection-sink.ts'
+import { NAME_BYTES_MAX } from '@warren/model'
+import type { ConnectionSink, ProtocolFacts } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
 import { sessionErrorOf } from './node/session-error.ts'
@@ -330,6 +331,8 @@ export class OpenConnection implements SessionHost {
    * have then reached their queues (CLOSE-1), and its exclusive queues are deleted. Idempotent.
    */
   close(done?: () => void): void {
+    const losesPublishes = !this.#isClosed && !this.#hasRecordedClose && this.isBlocked
+    if (losesPublishes) this.record('resourceAlarm', 'drop')
     this.#isClosed = true
     this.#slot?.leave()
     if (this.session === undefined) done?.()
@@ -358,7 +361,13 @@ export class OpenConnection implements SessionHost {
     const user = this.#principal?.name ?? ''
     const vhost = this.session?.vhost ?? ''
     if (this.#identity?.user !== user || this.#identity.vhost !== vhost)
-      this.#identity = { connection: this.name, protocol: this.#protocol.metricsLabel, vhost, user }
+      this.#identity = {
+        connection: this.name,
+        name: vhost === '' ? '' : clientNameOf(this.sink.facts()),
+        protocol: this.#protocol.metricsLabel,
+        vhost,
+        user,
+      }
     return this.#identity
   }
 
@@ -565,6 +574,13 @@ export class OpenConnection implements SessionHost {
       action,
     )
   }
+}
+
+function clientNameOf({ clientProperties, details }: ProtocolFacts): string {
+  const property = clientProperties.find(({ name }) => name === 'connection_name')?.value
+  const name = property?.type === 'longstr' ? property.value : (details?.['client_id'] ?? details?.['container_id'])
+  // The copy is needed because a slice of a string keeps the whole string in memory.
+  return typeof name === 'string' ? [...name.slice(0, NAME_BYTES_MAX)].join('') : ''
 }
 
 /** A policymaker can name any user in a shovel, and must not gain an administrator's access to internal queues. */

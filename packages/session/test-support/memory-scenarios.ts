@@ -151,6 +151,7 @@ export function slowSubscribers(driver: ScenarioDriver): void {
     await cluster.pass(3_000)
     expect(transports.some(({ isDestroyed }) => isDestroyed)).toBe(true)
     expect(node.logLines).toContainEqual(expect.stringMatching(/slow client disconnected.*memory for unsent output/))
+    expect(node.broker.refusalHistory.totalOf('stalledReader')).toBeGreaterThan(0)
     await end()
   })
 

@@ -1,4 +1,5 @@
 /** Behaviour that every client protocol must show. A protocol runs it by passing a driver to `runScenarios`. */
+
 import { type PlainTable, plainToTable } from '@warren/codec'
 import { type Incarnation, type NodeId, present, type QueueName, type UserName, type VhostName } from '@warren/kernel'
 import { LIMITS_NAME, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
@@ -8,6 +9,7 @@ import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { storeUnchecked } from '../../amqp/test-support/unchecked-message.ts'
 import type { SessionError } from '../src/index.ts'
 import { memory, slowSubscribers } from './memory-scenarios.ts'
+import { refusals } from './refusal-scenarios.ts'
 
 export interface ScenarioLogin {
   readonly user: string
@@ -69,6 +71,7 @@ const SUBJECTS = [
   failover,
   memory,
   slowSubscribers,
+  refusals,
 ]
 
 export function runScenarios(driver: ScenarioDriver): void {

@@ -42,5 +42,5 @@ runScenarios({
   hiddenEvents: ['blocked', 'unblocked'],
   isExemptFromChannelRules: true,
   queueArguments: { 'x-queue-type': 'stream' },
-  subjects: ['permissions', 'limits', 'alarms', 'memory', 'storedMessages'],
+  subjects: ['permissions', 'limits', 'alarms', 'memory', 'storedMessages', 'refusals'],
 })

@@ -10,6 +10,7 @@ import { ApplicationsPage } from './pages/clients/applications-page.tsx'
 import { ChannelPage, ChannelsPage } from './pages/clients/channels-page.tsx'
 import { ConnectionPage, ConnectionsPage } from './pages/clients/connections-page.tsx'
 import { ConsumersPage } from './pages/clients/consumer-columns.tsx'
+import { RefusalsPage } from './pages/clients/refusals-page.tsx'
 import { ClusterPage } from './pages/cluster/cluster-page.tsx'
 import { FeatureFlagsPage } from './pages/cluster/feature-flags-page.tsx'
 import { NodePage } from './pages/cluster/nodes.tsx'
@@ -70,6 +71,7 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   exchanges: { 0: page('Exchanges', ExchangesPage), 2: pageInVhost(ExchangePage) },
   connections: { 0: page('Connections', ConnectionsPage), 1: namedPage(ConnectionPage) },
   applications: { 0: page('Applications', ApplicationsPage) },
+  refusals: { 0: page('Nacks, drops and disconnects', RefusalsPage) },
   channels: { 0: page('Channels', ChannelsPage), 1: namedPage(ChannelPage) },
   mqtt: { 0: page('MQTT sessions', MqttSessionsPage), 2: pageInVhost(MqttSessionPage) },
   'mqtt-retained': { 0: page('Retained messages', MqttRetainedPage), 2: pageInVhost(MqttRetainedMessagePage) },

@@ -19,6 +19,8 @@ export interface RefusedQueue {
 export interface RefusedClient {
   /** The connection's name, which begins with the peer's address and port. */
   readonly connection: string
+  /** The name or client id that the client has given itself, or an empty text. */
+  readonly name: string
   /** As in the `protocol` label of metrics. */
   readonly protocol: string
   readonly vhost: string

@@ -4,6 +4,7 @@
  * Every node reports the `cluster_` metrics for the whole cluster, because a node that is down
  * cannot report its own queues.
  */
+import { CAUSES, isCause } from '@warren/kernel'
 import { nodeGroupCount, type QueueRecord, replicasWanted } from '@warren/model'
 import {
   type AppControl,
@@ -198,4 +199,21 @@ function sample(labels: Labels, value: number): Sample {
 
 function only(value: number): readonly Sample[] {
   return [{ labels: '', value }]
+}
+
+const REFUSALS = {
+  name: 'refusals_total',
+  type: 'counter',
+  help: 'Nacks, dropped messages, and connections, channels and consumers that the node has ended, by cause',
+} as const
+
+/** A cause that has not occurred has a sample too, so that its first refusal shows as an increase. */
+export function refusalLines(prefix: string, { clients }: AppControl): Iterable<string> {
+  const samples = Object.keys(CAUSES)
+    .filter(isCause)
+    .map((cause) => ({
+      labels: labelText({ cause, group: CAUSES[cause].group }),
+      value: clients.refusalHistory.totalOf(cause),
+    }))
+  return familyLines(prefix, REFUSALS, samples)
 }

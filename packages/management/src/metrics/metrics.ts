@@ -30,7 +30,14 @@ import {
   tableLines,
 } from './exposition.ts'
 import { mergeMetrics, packMetrics } from './group-metrics.ts'
-import { backlogLines, findingInfoLines, healthLines, linkLines, queueStateLines } from './health-metrics.ts'
+import {
+  backlogLines,
+  findingInfoLines,
+  healthLines,
+  linkLines,
+  queueStateLines,
+  refusalLines,
+} from './health-metrics.ts'
 import { limitLines } from './limit-metrics.ts'
 import {
   CHURN,
@@ -182,6 +189,7 @@ async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<
     yield* nodeLines(subject)
     yield* limitLines(PREFIX, { node, app })
     yield* workLines(PREFIX, { node, app })
+    yield* refusalLines(PREFIX, app)
     yield* vhostLines(PREFIX, { node, app })
     yield* standbyMetricLines(PREFIX, app)
     yield* healthLines(PREFIX, { app, snapshot: subject.snapshot }, health)
@@ -241,6 +249,7 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
     yield* nodeLines(subject)
     yield* limitLines(PREFIX, { node, app })
     yield* workLines(PREFIX, { node, app })
+    yield* refusalLines(PREFIX, app)
     yield* vhostLines(PREFIX, { node, app })
     yield* standbyMetricLines(PREFIX, app)
     yield* healthLines(PREFIX, { app, snapshot: subject.snapshot }, health)

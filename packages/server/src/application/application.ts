@@ -7,7 +7,7 @@ import type { openBackends } from '@warren/auth-backends'
 import type { OwnVitals, ProposalFilter } from '@warren/cluster'
 import { SettingsComparison } from '@warren/cluster'
 import { type Config, defaultMessageMemory } from '@warren/config'
-import { present, type Result, type Scheduler } from '@warren/kernel'
+import { present, type RefusalHistory, type Result, type Scheduler } from '@warren/kernel'
 import { MqttService } from '@warren/mqtt-state'
 import {
   decompress,
@@ -88,6 +88,7 @@ export interface ApplicationOptions extends Pick<CoreOptions, NodeOption> {
   readonly noteLogin: BrokerOptions['noteLogin']
   readonly logControl: LogControl
   readonly scheduler: Scheduler
+  readonly refusalHistory: RefusalHistory
 }
 
 export interface Application extends ApplicationCore {
@@ -174,7 +175,7 @@ function coreOptions(options: ApplicationOptions, definitions: () => DefinitionM
 
 /** Opens the broker with its authentication backends, its span exporter and its resource alarms. */
 function openServices(
-  { config, self, log, limits, noteLogin, scheduler }: ApplicationOptions,
+  { config, self, log, limits, noteLogin, scheduler, refusalHistory }: ApplicationOptions,
   { metadata, raft, messageLog, streams, openBroker }: StoredParts,
   onStop: OnStop,
   openExternal: typeof openBackends | undefined,
@@ -197,6 +198,7 @@ function openServices(
     secrets: NODE_SECRETS,
     decompress,
     noteLogin,
+    refusalHistory,
     scheduler,
   })
   routes.forget = () => broker.directory.changed()

@@ -3,7 +3,7 @@ import { createServer, type ListenOptions, type Server, type Socket } from 'node
 import { TLSSocket } from 'node:tls'
 import type { TlsFacts, TransportFacts } from '@warren/broker'
 import type { Address, SocketOptions } from '@warren/config'
-import type { Log } from '@warren/kernel'
+import type { Cause, Log } from '@warren/kernel'
 import type { ListenerSnapshot } from '@warren/operations'
 import { acceptedSocket, RepeatedLines } from '@warren/platform'
 import type { Broker, Protocol, ProtocolConnection } from '@warren/session'
@@ -194,7 +194,7 @@ export class TcpListener {
         settled()
         this.#enter(accepted, endpoints ?? own, rest)
       },
-      refused: (reason) => this.#refusals.warn('connection refused', `${own.peerHost}:${own.peerPort}`, reason),
+      refused: (reason) => this.#refused(`${own.peerHost}:${own.peerPort}`, reason, 'protocolError'),
     })
   }
 
@@ -238,7 +238,14 @@ export class TcpListener {
 
   #refuse(accepted: Socket, { peerHost, peerPort }: Endpoints, reason = 'too many unauthenticated connections'): void {
     accepted.destroy()
-    this.#refusals.warn('connection refused', `${peerHost}:${peerPort}`, reason)
+    this.#refused(`${peerHost}:${peerPort}`, reason, 'countLimit')
+  }
+
+  /** The client was refused before it had a connection in the broker. */
+  #refused(peer: string, reason: string, cause: Cause): void {
+    const client = { connection: peer, name: '', protocol: this.spec.protocol.metricsLabel, vhost: '', user: '' }
+    this.#refusals.warn('connection refused', peer, reason)
+    this.#dependencies.broker.refusals.record({ cause, outcome: 'close', client, detail: reason })
   }
 
   #accept(socket: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
@@ -309,7 +316,7 @@ export class TcpListener {
   #upgrade(socket: Socket, { endpoints, settled }: AcceptedClient, rest: Buffer, tls: TlsFacts | undefined): void {
     const peer = `${endpoints.peerHost}:${endpoints.peerPort}`
     this.#webSocket?.accept(socket, rest, {
-      refused: (reason) => this.#refusals.warn('connection refused', peer, reason),
+      refused: (reason) => this.#refused(peer, reason, 'protocolError'),
       upgraded: (stream, { credentials, isRelayed }) => {
         const client: Client = { connection: undefined, transport: undefined }
         const transport = new SocketTransport(stream, this.#dependencies, this.#facts(endpoints, tls), () => {

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { DuplicateRefusal, Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, describeLocalData, wrongState } from '@warren/control'
-import { type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
+import { type Log, type NodeId, type NodeName, ok, RefusalHistory, type Result, Scheduler } from '@warren/kernel'
 import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type {
   AppState,
@@ -107,6 +107,7 @@ export class NodeRuntime implements NodeControl {
   readonly settings: RunningSettings
   readonly hashPassword = (password: string): string => hashPassword(password, this.#options.config.passwordHashing)
   readonly scheduler = new Scheduler(NODE_TIMERS, NODE_CLOCK)
+  readonly #refusalHistory = new RefusalHistory(NODE_CLOCK)
   readonly #options: NodeRuntimeOptions
   readonly #identity: IdentityStore
   readonly #membership: OwnMembership
@@ -353,6 +354,7 @@ export class NodeRuntime implements NodeControl {
       ...options,
       limits: this.settings,
       scheduler: this.scheduler,
+      refusalHistory: this.#refusalHistory,
       noteLogin,
       logControl,
       config,

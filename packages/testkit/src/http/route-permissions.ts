@@ -132,6 +132,8 @@ const BY_TAG: readonly Row[] = [
     GET /findings
     GET /vhosts/:vhost/findings
     GET /workload
+    GET /refusals
+    GET /refusals/:vhost
     GET /vhost-resources
     GET /vhost-resources/:vhost
     GET /applications

@@ -17,7 +17,7 @@ const MENU: readonly (readonly MenuEntry[])[] = [
     { to: 'queues', title: 'Queues', icon: 'queues' },
     { to: 'streams', title: 'Streams', icon: 'streams' },
     { to: 'exchanges', title: 'Exchanges', icon: 'exchanges' },
-    { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications'] },
+    { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications', 'refusals'] },
     { to: 'channels', title: 'Channels', icon: 'channels', also: ['consumers'] },
     { to: 'mqtt', title: 'MQTT', icon: 'mqtt', also: ['mqtt-retained'] },
     {

@@ -147,9 +147,14 @@ export function ConnectionsPage(): JSX.Element {
         </>
       }
       actions={
-        <a class="button" href={hashOf(['applications'])}>
-          By application
-        </a>
+        <>
+          <a class="button" href={hashOf(['refusals'])}>
+            Nacks and disconnects
+          </a>
+          <a class="button" href={hashOf(['applications'])}>
+            By application
+          </a>
+        </>
       }
       fields={['user']}
       bulk={(connections, clear) =>
