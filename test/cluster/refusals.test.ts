@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
-import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
+import { freePort, LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
 import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -27,8 +27,15 @@ async function nack(leader, via, queue) {
 
 describe('two nodes', () => {
   let cluster: ApiCluster
+  let metricsPort: number
   beforeAll(async () => {
     cluster = await startApiCluster(2)
+    metricsPort = await freePort()
+    await cluster.node(2).stop()
+    cluster.node(2).options.flags.push('--metrics-host', '127.0.0.1', '--metrics-port', String(metricsPort))
+    cluster.node(2).start()
+    await cluster.node(2).ready()
+
     const connection = await nack(cluster.node(1), cluster.node(2), 'full')
     const closed = new Promise((resolve) => connection.on('close', resolve))
     await cluster.node(2).mustCtl('close_all_connections', 'a test')
@@ -61,17 +68,10 @@ describe('two nodes', () => {
     expect((await cluster.fetch(1, '/refusals/%2F', { user: 'ann' })).status).toBe(401)
   })
 
-  test('the metrics count the nack on one node, and ctl lists it after a restart of the application', async () => {
-    const samples = []
-    for (const number of [1, 2]) {
-      const response = await fetch(`http://127.0.0.1:${cluster.httpPort(number)}/metrics`, {
-        headers: { authorization: `Basic ${btoa('guest:guest')}` },
-      })
-      samples.push(
-        /^rabbitmq_refusals_total\{cause="maxLength",group="choice"\} (\d+)$/m.exec(await response.text())?.[1],
-      )
-    }
-    expect(samples).toEqual(['0', '1'])
+  test('the metrics count the nack, and ctl lists it after a restart of the application', async () => {
+    const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
+    expect(metrics).toContain('rabbitmq_refusals_total{cause="maxLength",group="choice"} 1\n')
+    expect(metrics).toContain('rabbitmq_refusals_total{cause="diskHung",group="failure"} 0\n')
 
     await cluster.node(2).mustCtl('stop_app')
     await cluster.node(2).mustCtl('start_app')

@@ -47,7 +47,7 @@ function open({ incoming = undefined, ...facts } = {}) {
     isOpen: true,
     expirySeconds: 60,
     offered: { content: new MqttContent() },
-    session: { ownerId: 'me', holdInput, admitChannel, holdsPublishes: () => false },
+    session: { ownerId: 'me', record() {}, holdInput, admitChannel, holdsPublishes: () => false },
     permissions: { checkPublish },
     node: { publisher: { retainedBytesMax: 2, prepareRetained: (_vhost, done) => done(), retain } },
     sink: {
@@ -73,7 +73,7 @@ function open({ incoming = undefined, ...facts } = {}) {
     return take()
   }
   function stored(isSafe = true, limit = undefined) {
-    retains.shift()(isSafe, limit)
+    retains.shift()(isSafe, isSafe ? undefined : { cause: 'storageLimit', limit })
     node.settle()
     return take()
   }

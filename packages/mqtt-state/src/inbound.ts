@@ -279,7 +279,8 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const limit = typeof outcome === 'object' && outcome.kind === 'overQuota' ? outcome.limit : undefined
     if ((outcome === 'rejected' || limit !== undefined) && this.#store !== undefined) {
       // Some queues may have the message. The client sends it again after it has reconnected, under the same id.
-      client.end({ kind: 'timedOut', subject: 'QoS 2 message', reason: limit ?? 'a queue did not confirm it' })
+      const reason = limit ?? 'a queue did not confirm it'
+      client.end({ kind: 'timedOut', subject: 'QoS 2 message', reason, cause: client.session.lastNackCause })
       return
     }
     const { unanswered } = exchange
@@ -339,12 +340,14 @@ export class Inbound implements ChannelSink, ConfirmSink {
     this.#client.node.publisher.retain(
       this.#client.space.vhost,
       publish.checked,
-      (isSafe, limit, stamped = publish.content) => {
+      (isSafe, failure, stamped = publish.content) => {
         this.#waitingBytes += stamped.length - publish.content.length
         publish.content = stamped
         // The store's queue must not be published to while it reports.
         this.#client.broker.timers.soon(() => {
-          if (!isSafe) this.#answer(publish.packetId, rejection(limit ?? this.#exceededQuota(publish)))
+          const outcome = publish.packetId === 0 ? 'drop' : 'nack'
+          if (failure !== undefined) this.#client.session.record(failure.cause, outcome, failure.limit, failure.queue)
+          if (!isSafe) this.#answer(publish.packetId, rejection(failure?.limit ?? this.#exceededQuota(publish)))
           this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // INBOUND-1
           this.#whenStored?.()
         })

@@ -89,6 +89,7 @@ export class FakeNode {
       account: this.account,
       config: { ...DEFAULT_BROKER_CONFIG },
       log: { warn: vi.fn() },
+      refusals: { record: vi.fn() },
       nextSerial: () => ++serial,
       releaseOwner: vi.fn((_owner, done) => done()),
       metadata: this.#metadataAccess(),

@@ -90,6 +90,7 @@ export interface SessionHost {
   readonly mayExceedNodeChannelLimit: boolean
   readonly countsTowardsLimits: boolean
   readonly identity: RefusedClient
+  readonly lastNackCause: Cause
   record: ChannelHost['record']
   /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void
@@ -382,6 +383,10 @@ export class OpenSession implements ChannelHost {
 
   closeConnection(reason: string, cause: Cause): void {
     if (!this.isClosed) this.#host.sink.forceClose(reason, cause)
+  }
+
+  get lastNackCause(): Cause {
+    return this.#host.lastNackCause
   }
 
   get identity(): RefusedClient {

@@ -141,6 +141,7 @@ export function fakeNode() {
   return {
     nodeId: 'a',
     incarnation: 5,
+    refusals: { record() {} },
     crc32,
     time,
     clock: time,

@@ -24,6 +24,7 @@ import {
 } from '@warren/kernel'
 import { hasCapability, INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
+import type { PartFailure } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import type { Account } from '../memory/account.ts'
 import { acceptedHeaders, routingSource, takeContent } from '../take-content.ts'
@@ -54,11 +55,8 @@ export interface Publication extends Partial<Forwarded> {
   readonly reached?: Set<QueueUid>
   /** Selects from the other target queues. Called once, unless the routing fails for lack of current metadata. */
   choose?(queues: readonly QueueRecord[]): readonly QueueRecord[]
-  /**
-   * A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. `limit` is as in
-   * `PartFailure`.
-   */
-  refused?(queue: QueueUid, limit?: string): void
+  /** A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. */
+  refused?(queue: QueueUid, failure: PartFailure): void
   /** Called once for each queue, before `ended`. */
   answered?(queue: QueueUid, isSafe: boolean): void
   /**
@@ -144,7 +142,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     this.#window = new PublishWindow({
       publishesMax: PENDING_MAX,
       bytesMax: PENDING_BYTES_MAX,
-      onRefusal: ({ publish, queue }, limit) => publish.message.refused?.(queue, limit),
+      onRefusal: ({ publish, queue }, failure) => publish.message.refused?.(queue, failure),
       onOutcome: (part, isSafe) => this.#answered(part, isSafe),
       onCapacity: () => options.onCapacity?.(),
     })

@@ -12,8 +12,8 @@ export type Dispatch = (message: MessageRef, tracker: ConfirmParts | undefined, 
 interface PublishWindowOptions<Item> {
   readonly publishesMax: number
   readonly bytesMax: number
-  /** One part of the publish has failed. Other parts may have yet to settle. `limit` is that of `PartFailure`. */
-  readonly onRefusal?: (item: Item, limit?: string) => void
+  /** One part of the publish has failed. Other parts may have yet to settle. */
+  readonly onRefusal?: (item: Item, failure: PartFailure) => void
   /** Called once for each publish, possibly during `send`. */
   readonly onOutcome: (item: Item, isSafe: boolean) => void
   /** Called when `hasCapacity` is true again. */
@@ -119,11 +119,11 @@ export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
   }
 
   partDone(seqNo: number): void {
-    this.#settle(seqNo, true)
+    this.#settle(seqNo, undefined)
   }
 
-  partFailed(seqNo: number, { limit }: PartFailure): void {
-    this.#settle(seqNo, false, limit)
+  partFailed(seqNo: number, failure: PartFailure): void {
+    this.#settle(seqNo, failure)
   }
 
   gateOpened(): void {
@@ -131,12 +131,12 @@ export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
     this.notifyIfWritable()
   }
 
-  #settle(seqNo: number, isDone: boolean, limit?: string): void {
+  #settle(seqNo: number, failure: PartFailure | undefined): void {
     const publish = this.#unconfirmed.get(seqNo)
     if (publish === undefined) return
     publish.parts -= 1
-    publish.isSafe &&= isDone
-    if (!isDone) this.#options.onRefusal?.(publish.item, limit)
+    publish.isSafe &&= failure === undefined
+    if (failure !== undefined) this.#options.onRefusal?.(publish.item, failure)
     if (publish.parts > 0) return
     this.#unconfirmed.delete(seqNo)
     if (seqNo > this.#exemptUpTo) this.#bytes -= publish.bytes

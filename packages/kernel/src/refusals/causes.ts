@@ -37,6 +37,11 @@ export const CAUSES = {
     meaning: "The message's TTL ended.",
     remedy: 'Raise the TTL, or set a dead-letter exchange.',
   },
+  streamRetention: {
+    group: 'choice',
+    meaning: 'A stream removed the message before a consumer group had read it.',
+    remedy: 'Raise max-age or max-length-bytes, or consume faster.',
+  },
   deliveryLimit: {
     group: 'choice',
     meaning: 'The message reached the delivery limit.',

@@ -20,15 +20,17 @@ function open() {
 
 test('the first refusal of a cause is logged at once, and the others as one line for each interval', () => {
   const { log, lines, timers, passInterval } = open()
-  for (let number = 0; number < 40; number += 1) log.add({ cause: 'resendBufferFull', outcome: 'drop', queue: QUEUE })
+  for (let number = 0; number < 40; number += 1) log.add({ cause: 'leaderUnreachable', outcome: 'drop', queue: QUEUE })
   log.add({ cause: 'diskHung', outcome: 'nack' })
   expect(lines.splice(0)).toMatchObject([
-    { level: 'warn', text: 'message dropped', cause: 'resendBufferFull', vhost: '/', queue: 'q' },
+    { level: 'warn', text: 'message dropped', cause: 'leaderUnreachable', vhost: '/', queue: 'q' },
     { level: 'warn', text: 'publish nacked', cause: 'diskHung' },
   ])
 
   passInterval()
-  expect(lines.splice(0), 'the line stands for the 39th').toMatchObject([{ cause: 'resendBufferFull', suppressed: 38 }])
+  expect(lines.splice(0), 'the line stands for the 39th').toMatchObject([
+    { cause: 'leaderUnreachable', suppressed: 38 },
+  ])
   passInterval()
   expect(lines).toEqual([])
   expect(timers.size, 'an idle node has no timer').toBe(0)

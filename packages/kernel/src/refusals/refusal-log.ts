@@ -23,6 +23,7 @@ const LOGGED_ELSEWHERE: ReadonlySet<Cause> = new Set([
   'consumerTimeout',
   'notificationBufferFull',
   'outageBufferFull',
+  'streamRetention',
   'takenOver',
 ])
 

@@ -204,7 +204,7 @@ function only(value: number): readonly Sample[] {
 const REFUSALS = {
   name: 'refusals_total',
   type: 'counter',
-  help: 'Nacks, dropped messages, and connections, channels and consumers that the node has ended, by cause',
+  help: 'Nacks, dropped messages and closed clients, by cause',
 } as const
 
 /** A cause that has not occurred has a sample too, so that its first refusal shows as an increase. */

@@ -70,7 +70,7 @@ test('a refused retained message is reported with the limit that its queue names
 
   new NodePublisher(node.broker, () => true).retain('/', mqttContent('t', { body: 'x' }), done)
 
-  expect(done.mock.calls).toEqual([[false, 'vhost is full', undefined]])
+  expect(done.mock.calls).toEqual([[false, { cause: 'storageLimit', limit: 'vhost is full' }, undefined]])
 })
 
 test('a retained message is stored with its time of expiry in place of its TTL (RETAINED-1)', () => {

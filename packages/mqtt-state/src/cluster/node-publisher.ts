@@ -3,6 +3,7 @@
 import {
   contentHeaders,
   InternalPublisher,
+  type PartFailure,
   type Publication,
   PublishQueue,
   routingSource,
@@ -99,18 +100,18 @@ export class NodePublisher {
   }
 
   /**
-   * Follows `prepareRetained`. `done` means the same as a confirm or a nack, and gets the limit of a refusal.
+   * Follows `prepareRetained`. `done` means the same as a confirm or a nack, and gets the failure of a refusal.
    * After a success it gets the content to route, which has the stamp of the stored one (RETAINED-7).
    */
   retain(
     vhost: VhostName,
     checked: CheckedContent,
-    done: (isSafe: boolean, limit?: string, stamped?: Buffer) => void,
+    done: (isSafe: boolean, failure?: PartFailure, stamped?: Buffer) => void,
   ): void {
     const content = this.#stamped(checked)
     const queue = this.#retainedQueue(vhost)
     if (queue === undefined || contentBodyBytes(content, 0) > this.retainedBytesMax) {
-      done(false)
+      done(false, { cause: queue === undefined ? 'noMetadataQuorum' : 'messageTooLarge' })
       return
     }
     takeContent(this.#message, content, 0, content.length)
@@ -118,12 +119,12 @@ export class NodePublisher {
     this.#message.dropSource()
     const stored = ttlMs === NO_TTL ? content : withHeaders(content, this.#expiryHeaders(ttlMs), true)
 
-    let reachedLimit: string | undefined
+    let refusal: PartFailure | undefined
     const publication: Publication = {
-      refused: (_queue, limit) => {
-        reachedLimit = limit
+      refused: (_queue, failure) => {
+        refusal = failure
       },
-      ended: (isSafe) => done(isSafe, reachedLimit, isSafe ? content : undefined),
+      ended: (isSafe) => done(isSafe, refusal, isSafe ? content : undefined),
     }
     this.#retainedPublisher.publishTo([queue], publication, stored, 0, stored.length)
   }
@@ -137,14 +138,30 @@ export class NodePublisher {
   ): void {
     const { retain, qos } = this.#content.read(content, 0, content.length)
     const topic = this.#content.topicText().slice(0, LOGGED_TOPIC_MAX)
+    // Without a refusal by a queue, only the fence can have failed.
+    let refusal: PartFailure = { cause: 'noMetadataQuorum' }
+    const refused = (_queue: QueueUid, failure: PartFailure): void => {
+      refusal = failure
+    }
+    const recordDrop = (): void =>
+      this.#broker.refusals.record({
+        cause: refusal.cause,
+        outcome: 'drop',
+        queue: refusal.queue,
+        detail: refusal.limit,
+      })
     const insist = (attempt: Attempt, ended: () => void): void => {
       const failed = (): void => {
         this.#broker.log.warn('MQTT message of a closed connection was not confirmed', { vhost: space.vhost, topic })
+        recordDrop()
         ended()
       }
       retry(this.#broker, { subject: topic, isWanted: this.#isRunning, failed }, (again) =>
         fence((verdict) => {
-          const sent = (isDone: boolean): void => this.#broker.timers.soon(isDone || qos === 0 ? ended : again)
+          const sent = (isDone: boolean): void => {
+            if (!isDone && qos === 0) recordDrop()
+            this.#broker.timers.soon(isDone || qos === 0 ? ended : again)
+          }
           if (verdict === 'current') attempt(sent, again)
           else if (verdict === 'unknown') again()
           else done()
@@ -153,7 +170,8 @@ export class NodePublisher {
     }
     let routed: Buffer = content
     const store: Attempt = (sent) =>
-      this.retain(space.vhost, content, (isSafe, _limit, stamped) => {
+      this.retain(space.vhost, content, (isSafe, failure, stamped) => {
+        refusal = failure ?? refusal
         routed = stamped ?? content
         sent(isSafe)
       })
@@ -162,7 +180,7 @@ export class NodePublisher {
       const reached = new Set<QueueUid>()
       const send = (ended: (isSafe: boolean) => void): void => {
         targets ??= this.#route(space, content)
-        this.#publisher.publishTo(targets, { reached, ended }, routed, 0, routed.length)
+        this.#publisher.publishTo(targets, { reached, refused, ended }, routed, 0, routed.length)
       }
       insist((ended, again) => this.#sendInTurn(space.vhost, fence, send, ended, again), done)
     }

@@ -32,7 +32,7 @@ type ConnectionError =
 
 type QueueRequestError =
   /** No response from the queue's leader, or no metadata quorum. `subject` names the queue or exchange. */
-  | { readonly kind: 'timedOut'; readonly subject: string; readonly reason?: string }
+  | { readonly kind: 'timedOut'; readonly subject: string; readonly reason?: string; readonly cause?: Cause }
   | { readonly kind: 'leaderDown'; readonly queue: QueueRecord; readonly node: string }
   /** This node found nothing, but cannot confirm that with the cluster. */
   | { readonly kind: 'unverified'; readonly error: SessionError; readonly reason: string }

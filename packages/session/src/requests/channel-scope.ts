@@ -109,6 +109,7 @@ export interface ChannelHost {
   closeConnection(reason: string, cause: Cause): void
   /** As in `ClientConnection`. */
   readonly identity: RefusedClient
+  readonly lastNackCause: Cause
   record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void
 }
 

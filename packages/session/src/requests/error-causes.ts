@@ -65,8 +65,8 @@ const CAUSES_BY_KIND: Readonly<Record<OwnKind, Cause> & Partial<Record<DomainErr
 export function causeOf(error: SessionError): Cause {
   switch (error.kind) {
     case 'timedOut':
-      // Only the metadata service gives a reason.
-      return error.reason === undefined ? 'leaderUnreachable' : 'noMetadataQuorum'
+      // A reason without a cause comes from the metadata service.
+      return error.cause ?? (error.reason === undefined ? 'leaderUnreachable' : 'noMetadataQuorum')
     case 'commitRolledBack':
     case 'commitUnknown':
       return error.cause

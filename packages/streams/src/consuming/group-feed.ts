@@ -24,7 +24,7 @@ import type {
   Stream,
 } from '@warren/broker'
 import { advanceTo, countOffsets, mergeRanges, type OffsetRange } from '@warren/broker'
-import type { Timer } from '@warren/kernel'
+import type { Refusals, Timer } from '@warren/kernel'
 import type { GroupClaim } from '../groups/group-claim.ts'
 import type { ConsumerDependencies, StreamMessage } from './consume-options.ts'
 import type { ContentCache, ContentFormat } from './content-cache.ts'
@@ -34,6 +34,7 @@ import { PendingRejections, type RejectedMessages, type RejectionOutcome } from 
 import type { Feed, StreamSubscription } from './stream-subscription.ts'
 
 export interface GroupDependencies extends ConsumerDependencies, CursorDependencies {
+  readonly refusals: Refusals
   readonly contents: ContentCache
   readonly rejected: RejectedMessages
   /** Registers a delivery, and returns the index with which it will be settled. */
@@ -279,6 +280,7 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     const count = countOffsets(end - offsets, end, this.cursor.stream.committed.gaps)
     const { name, vhost, settings } = this.cursor.stream.record
     if (count === 0 || settings.stream?.compactionKey !== undefined) return
+    this.#dependencies.refusals.record({ cause: 'streamRetention', outcome: 'drop', queue: { vhost, name }, count })
     const before = this.#gaps.findLastIndex((gap) => gap.end <= end)
     // Removed messages are found one by one, and a run of them is logged once.
     const isLogged = this.#gaps[before]?.end === end - offsets

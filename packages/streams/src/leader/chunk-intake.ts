@@ -52,7 +52,7 @@ const USER_LENGTH_MAX = 255
 /** The states with this prefix hold `incarnation sequence` of each node's last batch. */
 const PRODUCER_PREFIX = INTERNAL_STREAM_STATES.producer
 
-type IntakeNode = Pick<StreamNode, 'network' | 'account' | 'crc32' | 'clock' | 'metadata' | 'limits'>
+type IntakeNode = Pick<StreamNode, 'network' | 'account' | 'crc32' | 'clock' | 'metadata' | 'limits' | 'refusals'>
 
 export class ChunkIntake {
   /** The messages that were appended in this epoch. */
@@ -300,6 +300,13 @@ export class ChunkIntake {
       const sequence = this.#ids.get(publisher) ?? this.#leader.log.tracking.sequences.get(publisher) ?? -1n
       const batch = { publisher, sequence, ids, chunk }
       duplicates = isSalvaged ? this.#salvaged.takeSalvaged(batch) : this.#salvaged.takeOwn(batch)
+      if (duplicates > 0 && !isSalvaged)
+        this.#node.refusals.record({
+          cause: 'duplicate',
+          outcome: 'drop',
+          queue: this.#leader.record,
+          count: duplicates,
+        })
       if (duplicates === chunkEntries(chunk)) return
       if (lastId(ids) > sequence) this.#ids.set(publisher, lastId(ids))
       const firstOffset = this.#leader.nextOffset + this.#records

@@ -285,7 +285,7 @@ describe('DORMANT-7: the messages of a dormant queue', () => {
     const partFailed = vi.spyOn(tracker, 'partFailed')
     for (const text of ['m2', 'm3']) await publish(text, { tracker })
     expect(tracker.state).toBe('an')
-    expect(partFailed.mock.lastCall[1]).toContain('the limit max-length-bytes')
+    expect(partFailed.mock.lastCall[1].limit).toContain('the limit max-length-bytes')
     expect(isDormant()).toBe(true)
   })
 })
