@@ -1,9 +1,9 @@
 /** Machines with two nodes each: a and aa, b and bb, and so on. */
 import { expect, test } from 'vitest'
 import { AmqpClient } from '../clients/amqp-client.ts'
+import { MqttSites } from '../clients/mqtt-link.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { Device } from '../mqtt/device.ts'
-import { MqttSites } from '../mqtt/mqtt-link.ts'
 import { World } from '../world/world.ts'
 
 const AUTO = { ...DEFAULT_SETTINGS, partitionHandling: { kind: 'auto' }, hasOneHistory: false }

@@ -1,5 +1,5 @@
 /** An MQTT client that keeps its half of the session as the specification asks, and reconnects to any node. */
-import type { World } from '../world/world.ts'
+
 import {
   type BrokerSite,
   CONNACK,
@@ -11,7 +11,8 @@ import {
   PUBREC,
   PUBREL,
   SUBACK,
-} from './mqtt-link.ts'
+} from '../clients/mqtt-link.ts'
+import type { World } from '../world/world.ts'
 
 /** Few packet ids, so that each is reused often. */
 const PACKET_IDS = 4

@@ -17,8 +17,8 @@
  * may deliver that message before it is safe, and then fail. The message must then be delivered again, after the will.
  */
 import { present } from '@warren/kernel'
+import type { Message } from '../clients/mqtt-link.ts'
 import type { World } from '../world/world.ts'
-import type { Message } from './mqtt-link.ts'
 
 const GROUP = 'the group'
 /** An hour beyond the default session expiry. */

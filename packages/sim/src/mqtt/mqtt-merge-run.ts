@@ -6,12 +6,12 @@
  * It holds again for the messages that are published once the sides have merged and all devices have reconnected.
  */
 import type { NodeId, PolicyName, VhostName } from '@warren/kernel'
+import { MqttSites } from '../clients/mqtt-link.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
 import { MqttLedger } from './mqtt-ledger.ts'
-import { MqttSites } from './mqtt-link.ts'
 
 const SUBSCRIBERS = { s1: 'publish', s2: 'release' } as const
 const PUBLISHERS = ['p1', 'p2']

@@ -5,6 +5,7 @@
  */
 
 import type { FailureHistory } from '../checkers/failure-history.ts'
+import { type Message, MqttSites } from '../clients/mqtt-link.ts'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
@@ -14,7 +15,6 @@ import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
 import { publishByKey } from './foreign-publisher.ts'
 import { MqttLedger, STATUS_TOPIC, UNMATCHED_TOPIC } from './mqtt-ledger.ts'
-import { type Message, MqttSites } from './mqtt-link.ts'
 
 const FAULT_MS = 2_000
 const RECOVERY_MS_MAX = 120_000

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { MqttSites } from '../clients/mqtt-link.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import { Device } from './device.ts'
-import { MqttSites } from './mqtt-link.ts'
 
 /** As with the default `net_ticktime`, which is longer than a mirror's acknowledgement timeout. */
 const HEARTBEAT_MS = 1_250

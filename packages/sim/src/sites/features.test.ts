@@ -4,8 +4,8 @@ import { possibleSplitRecord, possibleSplits } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { Scenario } from '../../test-support/site-scenario.ts'
 import { AmqpClient } from '../clients/amqp-client.ts'
+import { MqttLink, PUBREC, PUBREL } from '../clients/mqtt-link.ts'
 import { Device } from '../mqtt/device.ts'
-import { MqttLink, PUBREC, PUBREL } from '../mqtt/mqtt-link.ts'
 
 /** Long enough for the rounds to release everything. */
 const RELEASE_MS = 3_000

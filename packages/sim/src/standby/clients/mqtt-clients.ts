@@ -5,9 +5,9 @@
  * SIM-STANDBY-10 A session and a retained message survive a switchover, and a promotion if they are older than the lag.
  */
 import { DEFAULT_MQTT_CONFIG } from '@warren/mqtt'
+import { CONNACK, MqttLink, PUBACK, PUBLISH, SUBACK } from '../../clients/mqtt-link.ts'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 import { VHOST } from '../../combined/queue-plan.ts'
-import { CONNACK, MqttLink, PUBACK, PUBLISH, SUBACK } from '../../mqtt/mqtt-link.ts'
 import type { WorkMessage } from '../checks/work-ledger.ts'
 import { holdsIn, type Moment, type Tenure } from '../scenario/site-history.ts'
 import { MQTT_SESSION } from '../scenario/work-plan.ts'
