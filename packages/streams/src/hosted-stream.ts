@@ -7,7 +7,7 @@ import { LeadCheck } from './leader/lead-check.ts'
 import { LeaderService } from './leader/leader-service.ts'
 import { epochIdOf, type LeaderOptions, StreamLeader } from './leader/stream-leader.ts'
 import { isResetDue, resetPositions } from './promotion-reset.ts'
-import type { Batch, BatchId, StreamAddress, ToFollower, ToLeader } from './protocol/stream-messages.ts'
+import { type Batch, type BatchId, LOG_IS_UNUSABLE, SENDER_IS_DOWN, type StreamAddress, type ToFollower, type ToLeader } from './protocol/stream-messages.ts'
 import { LocalReplica } from './replica/local-replica.ts'
 import { StreamFollower } from './replica/stream-follower.ts'
 import type { StreamNode } from './replica/stream-node.ts'
@@ -82,9 +82,8 @@ export class HostedStream {
       if (service === undefined || this.#followsRefusal(from, message)) this.#refuse(from, address, message)
       else if (message.kind === 'batch' && this.#isDown(from, message)) {
         const { incarnation, sequence } = message // PRODUCER-4
-        const reason = 'this node has been declared down'
         this.#term?.refused.set(from, message) // The node may return, and continue with later batches.
-        this.#node.network.send(from, address, { kind: 'refused', incarnation, sequence, reason })
+        this.#node.network.send(from, address, { kind: 'refused', incarnation, sequence, reason: SENDER_IS_DOWN })
       } else service.receive(from, message, bytes)
     })
   }
@@ -229,7 +228,7 @@ export class HostedStream {
 
   #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {
     const { network } = this.#node
-    const text = `the stream's log cannot be opened: ${this.replica.failure}`
+    const text = `${LOG_IS_UNUSABLE}: ${this.replica.failure}`
     if (message.kind === 'batch') {
       const { incarnation, sequence } = message
       this.#term?.refused.set(from, message)

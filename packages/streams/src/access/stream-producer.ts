@@ -33,7 +33,7 @@ import { deferPart, FlowGate, LEADERLESS_MS_MAX, PendingParts } from '@warren/br
 import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { awaitsReturn, hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
-import type { Batch } from '../protocol/stream-messages.ts'
+import { type Batch, causeOfRefusal } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
 import type { LeaderLink } from './leader-link.ts'
 import { type OutgoingBatch, PacedSender } from './paced-sender.ts'
@@ -281,7 +281,7 @@ export class StreamProducer {
     const { vhost, name } = this.#link.record
     if (batch.done === undefined) this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
     // A confirm stands for all earlier entries, so refused entries make everything after them fail too.
-    if (chunkEntries(batch.chunk) > 0) this.#answerAll({ kind: 'unavailable', text }, 'countLimit')
+    if (chunkEntries(batch.chunk) > 0) this.#answerAll({ kind: 'unavailable', text }, causeOfRefusal(text))
     else this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
   }
 

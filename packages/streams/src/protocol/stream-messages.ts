@@ -10,7 +10,7 @@
 import type { BatchWriter, CommitPoint, OffsetSpec, QueueError } from '@warren/broker'
 import { KIND_STREAM } from '@warren/broker'
 import { readU32, writeU32 } from '@warren/codec'
-import { type Epoch, fail, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
+import { type Cause, type Epoch, fail, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { EpochStart } from '@warren/storage'
 
 export const NO_BYTES: Buffer = Buffer.alloc(0)
@@ -153,6 +153,16 @@ export type ToFollower =
 
 /** An answer may reach a later incarnation of the node, whose batches have the same sequences. */
 export type BatchId = Pick<Batch, 'incarnation' | 'sequence'>
+
+/** The reasons of a refused batch, or their beginnings. Every release sends these texts, so they also identify the cause. */
+export const SENDER_IS_DOWN = 'this node has been declared down'
+export const LOG_IS_UNUSABLE = "the stream's log cannot be opened"
+
+/** Any other reason names a limit on the stream's consumer offsets. */
+export function causeOfRefusal(reason: string): Cause {
+  if (reason === SENDER_IS_DOWN) return 'nodeIsolated'
+  return reason.startsWith(LOG_IS_UNUSABLE) ? 'messageDamaged' : 'countLimit'
+}
 
 export type ToClient =
   /** All batches up to this one are committed, except those that were refused or have a `fenced` claim. */

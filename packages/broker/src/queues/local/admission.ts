@@ -306,9 +306,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
    * Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. A caller that
    * does not publish them with a confirm must also check `isStored`.
    */
-  askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' {
+  askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' | 'expired' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
-    if (this.#queue.isSealed) return 'refused' // EXPIRY-2
+    if (this.#queue.isSealed) return 'expired' // EXPIRY-2
     if (this.#lacksReplicas || (this.isOutOfIndexes && (count > 0 || entries !== undefined))) return 'unsafe'
     if (!this.isStored && this.#dependencies.disk.storeLag === 'overdue') return 'unsafe'
     if (

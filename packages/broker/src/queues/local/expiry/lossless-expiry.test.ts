@@ -387,7 +387,7 @@ test('EXPIRY-2: overlapping commits do not keep the queue alive', async () => {
 
   let earlier = commits.reserve(demand)
   for (let step = 0; step < 30 && exists(); step += 1) {
-    const later = commits.admitAll(demand) === 'refused' ? undefined : commits.reserve(demand)
+    const later = commits.admitAll(demand) === 'expired' ? undefined : commits.reserve(demand)
     earlier?.release()
     earlier = later
     await cluster.pass(10)
