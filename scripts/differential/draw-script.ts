@@ -21,6 +21,11 @@ import {
 
 /** These keep clear of the broker's timeouts: 5 s until a node is unreachable, and 65 s until it is gone. */
 const FAULT_SECONDS = [1, 12, 12, 12, 24, 24, 24, 80]
+/** A node is demoted about 2 s into the pause of its disk, and may nack publishes after 10 s. */
+const PAUSE_SECONDS = [1, 3, 3, 6, 9.5]
+/** In one seed of this many, only the node's disk stalls. */
+const PAUSE_EVERY = 3
+const FILTER_CHANGE_SHARE = 0.25
 /** A close in any phase can then wait for longer than the protocols' close timeout of 30 s. */
 const SLOW_LIMIT_SECONDS = 55
 const LIMIT_SECONDS = 12
@@ -69,7 +74,8 @@ class ScriptDraw {
       'crash',
       this.#nodes > 1 ? 'partition' : 'crash',
     ])
-    this.#fault = hasFault ? { kind, node: this.#node() } : undefined
+    const isPause = kind === 'stall' && seed % PAUSE_EVERY === 0
+    this.#fault = hasFault ? { kind: isPause ? 'diskPause' : kind, node: this.#node() } : undefined
   }
 
   draw(): Script {
@@ -77,7 +83,7 @@ class ScriptDraw {
     // With any other limit, the order in which clients recover from the fault would decide which of them it affects.
     const limit = this.#chance(fault ? 0.1 : 0.8) ? this.#pick(fault ? [ALARM] : LIMITS) : undefined
     const limitSeconds = limit === RATE || limit === ALARM ? SLOW_LIMIT_SECONDS : LIMIT_SECONDS
-    const seconds = fault ? this.#pick(FAULT_SECONDS) : limitSeconds
+    const seconds = fault ? this.#pick(fault.kind === 'diskPause' ? PAUSE_SECONDS : FAULT_SECONDS) : limitSeconds
     for (let count = this.#pick([3, 4, 5]); count > 0; count -= 1) this.#addQueue()
 
     const steps: Step[] = this.#firstActions().map((action) => ({ ...action, phase: 'before' }))
@@ -92,11 +98,24 @@ class ScriptDraw {
     const waits = this.#waits(limit, phases.filter(isDisturbed))
     const endsInCrash = (fault?.kind === 'stall' || fault?.kind === 'partition') && this.#chance(0.25)
     const ending = endsInCrash ? { ...fault, endsInCrash } : fault
+    if (this.#chance(FILTER_CHANGE_SHARE))
+      waits.push({ kind: 'filterChange', node: this.#node(), queueNode: this.#node(), phase: 'after' })
     return { nodes: this.#nodes, queues: this.#queues, fault: ending, limit, seconds, steps, waits }
   }
 
-  /** Each wait that the disturbance can cause. The queue is on the failing node, and its clients are on another one. */
+  /**
+   * Each wait that the disturbance can cause. The queue is on the failing node. Its clients are on another one, unless only
+   * the disk pauses.
+   */
   #waits(limit: Limit | undefined, phases: readonly Phase[]): Wait[] {
+    if (this.#fault?.kind === 'diskPause' && limit === undefined) {
+      const site = { node: this.#fault.node, queueNode: this.#fault.node, phase: 'undetected' } as const
+      return [
+        { kind: 'newQueue', ...site },
+        { kind: 'deviceWithWill', ...site },
+      ]
+    }
+
     const kinds: Wait['kind'][] = []
     if (this.#fault === undefined && limit === ALARM) kinds.push('connectionLimit')
     if (this.#fault !== undefined && this.#nodes > 1 && limit === undefined)

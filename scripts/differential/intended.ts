@@ -2,12 +2,14 @@
 import { INTENDED_IN_0_4_0 } from './intended/version-0-4.ts'
 import { INTENDED_IN_0_5_0 } from './intended/version-0-5.ts'
 import { INTENDED_IN_0_6_0 } from './intended/version-0-6.ts'
+import { INTENDED_IN_0_7_0 } from './intended/version-0-7.ts'
 import type { IntendedDifference } from './intended-difference.ts'
 
 const INTENDED: Readonly<Record<string, readonly IntendedDifference[]>> = {
   '0.4.0': INTENDED_IN_0_4_0,
   '0.5.0': INTENDED_IN_0_5_0,
   '0.6.0': INTENDED_IN_0_6_0,
+  '0.7.0': INTENDED_IN_0_7_0,
 }
 
 export const VERSION_NOTES = new URL('../../packages/docs/changelog.md', import.meta.url)

@@ -29,8 +29,8 @@ export interface Client {
   /** The operator can revoke the permissions of `contractor`. */
   readonly user: 'guest' | 'contractor'
   readonly mqttVersion?: 4 | 5
-  /** Only for AMQP 0-9-1. The heartbeat is in seconds. */
-  readonly options?: { readonly vhost: string; readonly heartbeat?: number }
+  /** Only for AMQP 0-9-1, which has the heartbeat in seconds, and for MQTT, which has the topic of a will. */
+  readonly options?: { readonly vhost: string; readonly heartbeat?: number; readonly willTopic?: string }
 }
 
 export interface Worker extends Client {
@@ -87,15 +87,23 @@ export type Phase = 'before' | 'undetected' | 'detected' | 'prolonged' | 'after'
 export type Step = Action & { readonly phase: Phase }
 
 export interface Fault {
-  readonly kind: 'stall' | 'partition' | 'restart' | 'crash'
+  /** In a `diskPause`, the node runs, but its disk completes no operation. That must only delay its clients. */
+  readonly kind: 'stall' | 'partition' | 'restart' | 'crash' | 'diskPause'
   readonly node: number
   /** A second event for everything that waits for a stalled or cut off node: the node restarts instead of returning. */
   readonly endsInCrash?: boolean
 }
 
-/** Clients with a queue of their own, to which a second event happens while they wait. `play/waits.ts` has the stories. */
+/** Clients with a queue of their own, to which a second event happens while they wait. `play/waits.ts` lists the stories. */
 export interface Wait {
-  readonly kind: 'consumerLeaves' | 'publisherLeaves' | 'mandatoryPublish' | 'connectionLimit'
+  readonly kind:
+    | 'consumerLeaves'
+    | 'publisherLeaves'
+    | 'mandatoryPublish'
+    | 'connectionLimit'
+    | 'newQueue'
+    | 'deviceWithWill'
+    | 'filterChange'
   /** The node of the clients. */
   readonly node: number
   readonly queueNode: number

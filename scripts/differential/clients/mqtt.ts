@@ -1,21 +1,29 @@
 // MQTT 3.1.1 and 5.0 with MQTT.js.
 import net from 'node:net'
 import { MqttClient } from 'mqtt'
-import { type Connect, type Delivery, PASSWORD } from './connection.ts'
+import { type Connect, type Connection, type Delivery, PASSWORD } from './connection.ts'
 
 const QOS = { unconfirmed: 0, confirmed: 1, transaction: 2 } as const
 const PROPERTIES = { contentType: 'text/plain', userProperties: { region: 'north' } }
 
-export const connectMqtt: Connect = async (client, port, events) => {
+export interface MqttConnection extends Connection {
+  readonly mqtt: MqttClient
+  /** Passes on all deliveries of the connection, beginning with those that have already arrived. */
+  receive(delivered: (delivery: Delivery) => void): void
+}
+
+export const connectMqtt: Connect<MqttConnection> = async (client, port, events) => {
   const isDurable = 'isDurable' in client && client.isDurable
+  const { vhost, willTopic } = client.options ?? {}
   const socket = net.connect({ host: client.name, port })
   const mqtt = new MqttClient(() => socket, {
     clientId: client.name,
-    username: client.user,
+    username: vhost === undefined ? client.user : `${vhost}:${client.user}`,
     password: PASSWORD,
     protocolVersion: client.mqttVersion ?? 4,
     clean: !isDurable,
     properties: { sessionExpiryInterval: isDurable ? 3600 : 0 },
+    ...(willTopic !== undefined && { will: { topic: willTopic, payload: 'offline' } }),
     reconnectPeriod: 0,
     writeCache: false, // Filling it takes longer than a script.
     timerVariant: 'native',
@@ -36,8 +44,14 @@ export const connectMqtt: Connect = async (client, port, events) => {
     }),
   )
   const { sessionPresent } = await new Promise<{ sessionPresent: boolean }>((resolve) => mqtt.once('connect', resolve))
+  const receive = (delivered: typeof deliver): void => {
+    deliver = delivered
+    for (const delivery of early) delivered(delivery)
+  }
 
   return {
+    mqtt,
+    receive,
     async openPublisher({ key, mode }) {
       return (messages) => {
         for (const { body, answered } of messages) {
@@ -49,8 +63,7 @@ export const connectMqtt: Connect = async (client, port, events) => {
       }
     },
     async subscribe({ key, acknowledges }, delivered) {
-      deliver = delivered
-      for (const delivery of early) delivered(delivery)
+      receive(delivered)
       // The previous connection may have ended between CONNACK and SUBACK.
       if (sessionPresent && subscribed.has(client)) return
       subscribed.delete(client)

@@ -25,6 +25,7 @@ const LAST_RECORDS_MS = 250
 /** The other nodes notice meanwhile that the process has ended. */
 const REBOOT_MS = 3_000
 const POLL_MS = 100
+const PAUSE_STEP_MS = 20
 /** The additional nodes of node 1 have the numbers 11, 21 and so on. */
 const GROUP_STRIDE = 10
 
@@ -92,12 +93,12 @@ export class VirtualCluster {
     for (const { process, broker } of this.#cluster.hosts) process.run(() => broker.setAlarm('disk', isRaised))
   }
 
-  /** Returns the function that ends the fault. */
-  inject(fault: Fault): () => void {
-    const end = this.#begin(fault)
+  /** Returns the function that ends the fault. The pause of a disk ends by itself, after `seconds`. */
+  inject(fault: Fault, seconds: number): () => void {
+    const end = this.#begin(fault, seconds)
     if (fault.endsInCrash !== true) return end
     return () => {
-      const start = this.#begin({ ...fault, kind: 'crash' })
+      const start = this.#begin({ ...fault, kind: 'crash' }, 0)
       end()
       void sleep(REBOOT_MS).then(start)
     }
@@ -116,7 +117,7 @@ export class VirtualCluster {
     })
   }
 
-  #begin({ kind, node: number }: Fault): () => void {
+  #begin({ kind, node: number }: Fault, seconds: number): () => void {
     const nodes = present(this.#machines[number - 1])
     const onAll = (act: (node: SimNode) => void): void => {
       for (const node of nodes) act(node)
@@ -133,6 +134,9 @@ export class VirtualCluster {
       case 'crash':
         onAll((node) => node.crash())
         return () => onAll((node) => node.start())
+      case 'diskPause':
+        void pauseDisks(nodes, seconds * 1000)
+        return () => {}
       default:
         return assertNever(kind)
     }
@@ -174,6 +178,14 @@ export class VirtualCluster {
     machine.push(node)
     return node
   }
+}
+
+/** Delays each operation until the end of the pause. The simulators before 0.6.0 have no other way to hold a disk. */
+async function pauseDisks(nodes: readonly SimNode[], pauseMs: number): Promise<void> {
+  for (const endMs = Date.now() + pauseMs; Date.now() < endMs; await sleep(PAUSE_STEP_MS)) {
+    for (const node of nodes) node.slowDisk(endMs - Date.now())
+  }
+  for (const node of nodes) node.slowDisk(0)
 }
 
 /** As on a real machine, all clients are disconnected first, and the node with the vote stops last. */

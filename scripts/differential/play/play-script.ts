@@ -9,7 +9,8 @@ import { recordProgress } from './message-facts.ts'
 import { RETRY_MS_MAX } from './recovering-client.ts'
 import { ScriptClients } from './script-clients.ts'
 import { type Note, withChannel } from './session.ts'
-import { beginWait, type Story } from './waits.ts'
+import type { Story } from './story.ts'
+import { beginWait } from './waits.ts'
 
 /** The times at which the phases begin, from the start of the fault. */
 const PHASE_STARTS_MS = [
@@ -57,7 +58,7 @@ export async function playScript(script: Script, cluster: VirtualCluster, note: 
 
   note('the disturbance begins')
   const startMs = Date.now()
-  const endFault = fault && cluster.inject(fault)
+  const endFault = fault && cluster.inject(fault, script.seconds)
   for (const [phase, atMs] of PHASE_STARTS_MS) {
     if (atMs > script.seconds * 1000) break
     await sleep(startMs + atMs - Date.now())

@@ -1,10 +1,12 @@
 // The clients to which a second event happens while they wait. Each story ends with what a later client finds.
-import type { Channel } from 'amqplib'
+import type { Channel, ConfirmChannel } from 'amqplib'
 import { type AmqpConnection, connectAmqp } from '../clients/amqp.ts'
 import type { VirtualCluster } from '../machine/virtual-cluster.ts'
 import { sleep } from '../machine/virtual-time.ts'
 import type { Wait } from '../script.ts'
+import { deviceWithWill, filterChange, type MqttStage } from './mqtt-stories.ts'
 import { type Note, Session } from './session.ts'
+import type { Story } from './story.ts'
 
 const MESSAGES = 5
 const CONNECTIONS_MAX = 3
@@ -13,14 +15,7 @@ const PATIENCE_MS = 500
 /** For the nodes to exchange their totals, and for a returned node to receive what has waited for it. */
 const CATCH_UP_MS = 3_000
 
-export interface Story {
-  /** Called in the wait's phase. A disturbance can block it for good. */
-  during(): Promise<unknown>
-  /** Called when all nodes serve again. Returns the value of the fact. */
-  after(): Promise<string>
-}
-
-interface Stage {
+interface Stage extends MqttStage {
   readonly queue: string
   connect(): Session<AmqpConnection>
   limitConnections(): Promise<void>
@@ -31,8 +26,9 @@ export async function beginWait(wait: Wait, cluster: VirtualCluster, note: Note)
   const { kind: name } = wait
   // A node does not read a blocked connection, so only a heartbeat shows that its client has exited.
   const options = { vhost: name, ...(name === 'connectionLimit' && { heartbeat: 2 }) }
+  const confirms = name === 'newQueue' && { mode: 'confirmed' }
   const connect = (node = wait.node): Session<AmqpConnection> =>
-    new Session({ name, protocol: 'amqp', node, user: 'guest', options }, connectAmqp, note)
+    new Session({ name, protocol: 'amqp', node, user: 'guest', options, ...confirms }, connectAmqp, note)
   const value = JSON.stringify({ 'max-connections': CONNECTIONS_MAX })
   const limitConnections = (): Promise<void> =>
     cluster.propose('setParameter', { component: 'vhost-limits', vhost: name, name: 'limits', value })
@@ -40,7 +36,7 @@ export async function beginWait(wait: Wait, cluster: VirtualCluster, note: Note)
   await cluster.propose('addVhost', { name, description: '', tags: [] })
   await cluster.propose('setPermissions', { user: 'guest', vhost: name, configure: '.*', write: '.*', read: '.*' })
   await (await prepare(connect(wait.queueNode), (channel) => channel.assertQueue(name))).close()
-  const story = await STORIES[wait.kind]({ queue: name, connect, limitConnections })
+  const story = await STORIES[wait.kind]({ wait, note, queue: name, connect, limitConnections })
   return { ...story, after: () => sleep(CATCH_UP_MS).then(story.after) }
 }
 
@@ -91,6 +87,26 @@ const STORIES: Readonly<Record<Wait['kind'], (stage: Stage) => Promise<Story>>> 
       after: async () => outcome,
     }
   },
+
+  /** A client declares a durable queue while its node's disk pauses, and publishes with a confirm. */
+  async newQueue(stage) {
+    const publisher = await prepare(stage.connect())
+    let outcome = 'unanswered'
+    return {
+      during: () =>
+        publisher.attempt(async (connection) => {
+          const channel = connection.channel as ConfirmChannel // The story's client asks for confirms.
+          const { queue } = await channel.assertQueue(`new-${stage.queue}`)
+          channel.sendToQueue(queue, Buffer.from('job'), { persistent: true }, (error) => {
+            outcome = error ? 'nacked' : 'confirmed'
+          })
+        }),
+      after: async () => (publisher.isIntact ? outcome : 'failed'),
+    }
+  },
+
+  deviceWithWill,
+  filterChange,
 }
 
 async function prepare(
