@@ -7,7 +7,15 @@ import { LeadCheck } from './leader/lead-check.ts'
 import { LeaderService } from './leader/leader-service.ts'
 import { epochIdOf, type LeaderOptions, StreamLeader } from './leader/stream-leader.ts'
 import { isResetDue, resetPositions } from './promotion-reset.ts'
-import { type Batch, type BatchId, LOG_IS_UNUSABLE, SENDER_IS_DOWN, type StreamAddress, type ToFollower, type ToLeader } from './protocol/stream-messages.ts'
+import {
+  type Batch,
+  type BatchId,
+  LOG_IS_UNUSABLE,
+  SENDER_IS_DOWN,
+  type StreamAddress,
+  type ToFollower,
+  type ToLeader,
+} from './protocol/stream-messages.ts'
 import { LocalReplica } from './replica/local-replica.ts'
 import { StreamFollower } from './replica/stream-follower.ts'
 import type { StreamNode } from './replica/stream-node.ts'

@@ -5,6 +5,7 @@ import {
   type MessageMover,
   type MoveOutcome,
   type MoveTarget,
+  type PartFailure,
   type PeekedMessage,
   publishDelayed,
   takeContent,
@@ -72,7 +73,8 @@ export class CarriedClients implements ConfirmParts {
     this.#dependencies.ledger.confirmed(this.#idOf(sequence))
   }
 
-  partFailed(sequence: number): void {
+  partFailed(sequence: number, failure: PartFailure): void {
+    this.#application.recordNack(failure)
     this.#awaited.delete(sequence)
   }
 

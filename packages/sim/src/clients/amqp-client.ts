@@ -69,6 +69,8 @@ export function framesOf(channel: number, method: Method, content?: Content): Bu
 
 export class AmqpClient implements Transport {
   readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 5672 }
+  /** The time for which each write of the broker stays unread. It must not change once the broker has written. */
+  readDelayMs = 0
   readonly #host: SimBroker
   readonly #vhost: string
   readonly #timers: Timers
@@ -111,14 +113,16 @@ export class AmqpClient implements Transport {
   }
 
   #write(buffer: Buffer, done: () => void): void {
-    this.#timers.soon(() => {
+    const read = (): void => {
       const bytes = Buffer.from(buffer)
       done()
       if (this.#isDestroyed) return
       this.#scanner.feed(bytes, bytes.length)
       while (!this.#isDestroyed && this.#scanner.next() !== 0) this.#readFrame()
       assert(this.#scanner.error === undefined, 'the broker sends well-formed frames')
-    })
+    }
+    if (this.readDelayMs > 0) this.#timers.after(this.readDelayMs, read)
+    else this.#timers.soon(read)
   }
 
   pauseReading(): void {

@@ -7,6 +7,7 @@ import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '@warren/mqtt'
 import { DEFAULT_STOMP_CONFIG, stompProtocol } from '@warren/stomp'
 import { framesOf, PASSWORD } from './amqp-client.ts'
 import type { Dialect } from './dialect.ts'
+import { framePacket } from './mqtt-packets.ts'
 import { STREAM_DIALECT } from './stream-dialect.ts'
 
 const WINDOW = 100_000
@@ -136,10 +137,8 @@ function mqttText(value: string): Buffer {
   return Buffer.concat([Buffer.of(0, value.length), text(value)])
 }
 
-/** All packets are shorter than 128 bytes, so their length takes one byte. */
 function mqttPacket(type: keyof typeof MQTT_PACKET, parts: readonly Buffer[]): Buffer {
-  const body = Buffer.concat(parts)
-  return Buffer.concat([Buffer.of(MQTT_PACKET[type], body.length), body])
+  return framePacket(MQTT_PACKET[type], Buffer.concat(parts))
 }
 
 function described(code: number, value: Value): Value {

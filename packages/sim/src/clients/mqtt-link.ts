@@ -7,6 +7,7 @@ import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { ClusterHooks } from '../cluster/sim-cluster.ts'
 import { SimReader } from '../network/sim-reader.ts'
 import type { World } from '../world/world.ts'
+import { firstPacket, framePacket } from './mqtt-packets.ts'
 
 const CONNECT = 1
 export const CONNACK = 2
@@ -16,6 +17,8 @@ export const PUBREC = 5
 export const PUBREL = 6
 export const PUBCOMP = 7
 export const SUBACK = 9
+export const UNSUBACK = 11
+const DISCONNECT = 14
 const DELAY_MS_MAX = 4
 
 /** A broker on a node, until the node's application ends. */
@@ -116,6 +119,18 @@ export class MqttLink implements Transport {
     })
   }
 
+  unsubscribe(filter: string): void {
+    this.#send(0xa2, (writer) => {
+      writer.u16(1)
+      writeText(writer, filter)
+    })
+  }
+
+  /** Ends the connection in an orderly way, which discards the will. */
+  disconnect(): void {
+    this.#send(DISCONNECT << 4, () => {})
+  }
+
   publish({ topic, payload, qos, retain }: Message, packetId: number, isDuplicate: boolean): void {
     this.#send((PUBLISH << 4) | (isDuplicate ? 8 : 0) | (qos << 1) | (retain ? 1 : 0), (writer) => {
       writeText(writer, topic)
@@ -173,11 +188,10 @@ export class MqttLink implements Transport {
     })
   }
 
-  /** All packets of the workload are shorter than 128 bytes, so their length takes one byte. */
   #send(first: number, writeBody: (writer: ByteWriter) => void): void {
     const writer = new ByteWriter(128)
     writeBody(writer)
-    const packet = Buffer.concat([Uint8Array.of(first, writer.length), writer.toBuffer()])
+    const packet = framePacket(first, writer.toBuffer())
     this.#toBroker(() => {
       this.#reader.push(packet)
       this.#feed()
@@ -195,10 +209,9 @@ export class MqttLink implements Transport {
 
   #read(bytes: Buffer): void {
     this.#received = Buffer.concat([this.#received, bytes])
-    while (this.#received.length >= 2 + (this.#received[1] ?? 0)) {
-      const [first = 0, length = 0] = this.#received
-      const body = this.#received.subarray(2, 2 + length)
-      this.#received = this.#received.subarray(2 + length)
+    for (let packet = firstPacket(this.#received); packet !== undefined; packet = firstPacket(this.#received)) {
+      const { first, body, end } = packet
+      this.#received = this.#received.subarray(end)
       this.#listener?.received(first >> 4, first & 15, body)
     }
   }

@@ -16,9 +16,15 @@ type Options<Kind> = Partial<Omit<Extract<Method, { readonly kind: Kind }>, 'kin
 export interface Application {
   readonly vhost: string
   readonly user: string
+  /** The exchange to which it publishes. The default is the default exchange. */
+  readonly exchange?: string
+  /** As in `AmqpClient`. */
+  readonly readDelayMs?: number
   /** Called for each new connection. */
   readonly setUp?: (client: RecoveringClient) => void
-  readonly delivered?: (body: string, acknowledge: () => void) => void
+  readonly delivered?: (body: string, acknowledge: () => void, queue: string) => void
+  /** Called when a connection has ended for any reason. */
+  readonly closed?: (reason: string) => void
   readonly returned?: (body: string) => void
   /** Called with each confirm, after `confirm.select`. */
   readonly confirmed?: (confirm: Extract<Method, { readonly kind: 'basic.ack' | 'basic.nack' }>) => void
@@ -74,7 +80,8 @@ export class RecoveringClient {
   /** Publishes a persistent message, if the client is connected. */
   publish(routingKey: string, body: string, mandatory = false): void {
     if (!this.isOpen) return
-    const method = { kind: 'basic.publish', exchange: '', routingKey, mandatory, immediate: false } as const
+    const { exchange = '' } = this.#application
+    const method = { kind: 'basic.publish', exchange, routingKey, mandatory, immediate: false } as const
     this.#connection?.client.send(CHANNEL, method, { properties: { deliveryMode: 2 }, body: Buffer.from(body) })
   }
 
@@ -105,7 +112,7 @@ export class RecoveringClient {
   }
 
   #connect(host: SimBroker): void {
-    const { vhost, user, setUp } = this.#application
+    const { vhost, user, setUp, closed, readDelayMs = 0 } = this.#application
     const listener = {
       opened: (): void => {
         connection.isOpen = true
@@ -120,16 +127,18 @@ export class RecoveringClient {
       closed: (reason: string): void => {
         this.#world.note('closed', user, host.id, reason)
         if (this.#connection === connection) this.#connection = undefined
+        closed?.(reason)
       },
     }
     const connection = { host, client: new AmqpClient(host, listener, vhost, user), isOpen: false }
+    connection.client.readDelayMs = readDelayMs
     this.#connection = connection
   }
 
   #received(client: AmqpClient, method: Method, content: Content | undefined): void {
     if (method.kind === 'basic.deliver') {
       const ack = { kind: 'basic.ack', deliveryTag: method.deliveryTag, multiple: false } as const
-      this.#application.delivered?.(String(content?.body), () => client.send(CHANNEL, ack))
+      this.#application.delivered?.(String(content?.body), () => client.send(CHANNEL, ack), method.consumerTag)
     } else if (method.kind === 'basic.ack' || method.kind === 'basic.nack') this.#application.confirmed?.(method)
     else if (method.kind === 'basic.return') this.#application.returned?.(String(content?.body))
     else if (method.kind.endsWith('-ok')) this.#requests.shift()?.()

@@ -9,8 +9,8 @@ const CORRELATION_ID = uint(1, 4)
 /** Of the connection's only publisher or subscription. */
 const ID = uint(0, 1)
 const OFFSET_FIRST = uint(1, 2)
-/** The start of an AMQP 1.0 data section of up to 255 bytes. */
-const DATA_SECTION = Buffer.of(0x00, 0x53, 0x75, 0xa0)
+/** The start of an AMQP 1.0 data section whose size takes four bytes. */
+const DATA_SECTION = Buffer.of(0x00, 0x53, 0x75, 0xb0)
 /** More chunks than a run publishes. */
 const CREDIT = uint(10_000, 2)
 
@@ -19,13 +19,7 @@ export const STREAM_DIALECT: Dialect = {
   logIn: (login) => [...open(login), frame(Key.declarePublisher, CORRELATION_ID, ID, string(''), string(login.topic))],
   unansweredStep: 1,
   publish: (_topic, body, number) =>
-    frame(
-      Key.publish,
-      ID,
-      uint(1, 4),
-      uint(number + 1, 8),
-      sized(DATA_SECTION, uint(body.length, 1), Buffer.from(body)),
-    ),
+    frame(Key.publish, ID, uint(1, 4), uint(number + 1, 8), sized(DATA_SECTION, sized(Buffer.from(body)))),
   close: frame(Key.close, CORRELATION_ID, uint(Code.ok, 2), string('')),
   subscription: {
     steps: (login) => [

@@ -1,5 +1,5 @@
 /** One start of a node's application as its clients see it: the broker behind the listeners and the fence. */
-import type { QueueDirectory } from '@warren/broker'
+import type { PartFailure, QueueDirectory } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
 import type { Incarnation, NodeId, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -67,6 +67,8 @@ export class SimBroker {
   standby: Standby | undefined = undefined
   /** Until this true time it may serve although it was declared down, because a firewall made it look as if it had exited. */
   falselyDownUntilMs = Number.NEGATIVE_INFINITY
+  /** Set during `dropClients`. */
+  isDroppingClients = false
   readonly #world: World
   #clientCount = 0
   #isEnded = false
@@ -114,6 +116,18 @@ export class SimBroker {
   output(connection: FencedConnection, send: () => void, dropped?: () => void): void {
     if (this.fence?.isShut === true) this.fence.wait(connection, send, dropped)
     else send()
+  }
+
+  /** Ends all connections, as if their clients had left. The broker records these closes as its own. */
+  dropClients(): void {
+    this.isDroppingClients = true
+    this.broker.destroyConnections()
+    this.isDroppingClients = false
+  }
+
+  /** A client that calls the broker directly has its own confirm tracker, so it must record its nacks itself. */
+  recordNack({ cause, queue, limit }: PartFailure): void {
+    this.broker.refusals.record({ cause, outcome: 'nack', queue, detail: limit })
   }
 
   /** For example `b2c7`: on node b in its second incarnation, a client of kind `c`, the seventh client. */

@@ -7,6 +7,7 @@ import type { Peer } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
 import { storedTotalsDifference } from '../checkers/stored-totals-check.ts'
+import { WorkloadChoices } from '../checkers/workload-choices.ts'
 import { ControlFabric } from '../network/control-fabric.ts'
 import { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
@@ -18,6 +19,7 @@ import { drawGroups, isGrouped, operateGroups } from './groups/node-groups.ts'
 import { LaneFabric } from './lane-fabric.ts'
 import type { NodeHooks, NodeSettings, SimNodeOptions } from './node-options.ts'
 import { MixedSettings } from './settings/mixed-settings.ts'
+import { ClusterShapes } from './shapes/cluster-shapes.ts'
 import type { SimBroker } from './sim-broker.ts'
 import { SimNode } from './sim-node.ts'
 import { StreamSyncCheck } from './stream-sync-check.ts'
@@ -51,12 +53,14 @@ export class SimCluster {
   readonly mixedSettings: MixedSettings
   readonly streams: StreamSyncCheck
   readonly age: ClusterAge
+  readonly shapes: ClusterShapes
+  readonly choices = new WorkloadChoices()
   /** By their first ids. */
   readonly nodes = new Map<NodeId, SimNode>()
   /** Runs after each event. */
   check: () => void = () => {}
-  /** Called for each start of each node, before its broker has a client. */
-  onBroker: (host: SimBroker) => void = () => {}
+  /** Each is called for each start of each node, before its broker has a client. */
+  readonly brokerWatchers: ((host: SimBroker) => void)[] = []
   readonly #world: World
   readonly #settings: NodeSettings
   #hooks: NodeHooks = { featureFlags: FEATURE_FLAG_NAMES, onServing: () => {} }
@@ -66,6 +70,7 @@ export class SimCluster {
     this.#settings = settings
     this.#world = world
     this.age = new ClusterAge(world)
+    this.shapes = new ClusterShapes(world)
     this.network = new SimNetwork(world)
     this.clocks = new WrongClocks(world)
     this.mixedSettings = new MixedSettings(world, settings)
@@ -152,7 +157,8 @@ export class SimCluster {
       onStreamStore: (store) => this.streams.observe(node.id, store),
       onBroker: (host) => {
         this.age.observe(host)
-        this.onBroker(host)
+        this.shapes.observe(host.broker)
+        for (const watcher of this.brokerWatchers) watcher(host)
       },
     })
     node.process.onStart = () => this.clocks.booted(node.process)

@@ -48,6 +48,8 @@ export class ExpiryRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
+    // Clients use queues that may not have been declared yet.
+    this.#cluster.choices.choose('/', 'notFound')
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 

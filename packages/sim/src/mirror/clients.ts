@@ -4,6 +4,7 @@ import {
   type ConsumerHandle,
   type ConsumerSink,
   type FlowGate,
+  type PartFailure,
   type QueueHandle,
   takeContent,
 } from '@warren/broker'
@@ -140,7 +141,8 @@ export class SimPublisher implements ConfirmParts {
     this.#part(seqNo, false)
   }
 
-  partFailed(seqNo: number): void {
+  partFailed(seqNo: number, failure: PartFailure): void {
+    this.#application.recordNack(failure)
     this.#part(seqNo, true)
   }
 

@@ -154,6 +154,8 @@ export class MirrorRun {
   }
 
   run(): Promise<MirrorRunReport> {
+    // Consumers reject messages, some messages have a TTL, and some dead-letter routes lead nowhere.
+    this.#cluster.choices.choose('/', 'consumerRejected', 'messageExpired', 'unroutable')
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), this.#oldestRelease())
   }
 
@@ -179,6 +181,7 @@ export class MirrorRun {
     this.#workload.bindDeadLetterQueues(this.#queues.slice(0, 2))
     this.#workload.begin(this.#cluster.faults)
     this.#cluster.faults.begin('all-faults')
+    this.#cluster.choices.hasDamagedDisks = this.#rot !== undefined
     this.#rot?.begin()
     zones?.begin(FAULT_MS)
     maintenance?.begin(FAULT_MS)

@@ -51,6 +51,8 @@ export class MqttMergeRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
+    // Devices abandon their connections.
+    this.#cluster.choices.choose('/', 'takenOver')
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
   }
 

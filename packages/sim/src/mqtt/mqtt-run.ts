@@ -60,6 +60,8 @@ export class MqttRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
+    // Devices abandon their connections, and subscribe while retained messages are published.
+    this.#cluster.choices.choose('/', 'takenOver', 'superseded')
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
   }
 

@@ -26,6 +26,7 @@ export async function checkOrderlyClose(vhost: ProbeVhost, pace: 'unlimited' | '
   const drawn = present(world.pick(available))
   // A job's second connection has the same client id, so in MQTT it takes the first one over.
   const dialects = pace === 'rateLimited' ? [...available, DIALECTS.mqtt] : [drawn, drawn]
+  if (dialects.includes(DIALECTS.mqtt)) cluster.choices.choose(vhost.name, 'takenOver')
   const hasStream = dialects.includes(DIALECTS.stream)
   await declareTarget(vhost)
   if (hasStream) await cluster.commit([vhost.declaration(STREAM, { 'x-queue-type': 'stream' })])

@@ -22,6 +22,7 @@ export class ElectionProbe {
 
   constructor(vhost: ProbeVhost) {
     this.#vhost = vhost
+    vhost.cluster.choices.choose(vhost.name, 'invalidRequest') // The queue is locked for all instances but one.
     const setUp = (client: RecoveringClient): void =>
       client.declare(QUEUE, { exclusive: true }, () => this.#elected(client))
     this.#clients = vhost.nodes.map((node) => vhost.connect(node, { setUp }))

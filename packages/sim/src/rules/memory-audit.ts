@@ -34,7 +34,7 @@ export class MemoryAudit {
   constructor(world: World, cluster: SimCluster) {
     this.#world = world
     this.#cluster = cluster
-    cluster.onBroker = (host) => this.#observe(host)
+    cluster.brokerWatchers.push((host) => this.#observe(host))
   }
 
   async check(): Promise<void> {
@@ -96,7 +96,7 @@ export class MemoryAudit {
 
   async #removeEverything(): Promise<void> {
     const cluster = this.#cluster
-    for (const { broker } of cluster.hosts) broker.destroyConnections()
+    for (const host of cluster.hosts) host.dropClients()
     await cluster.eventually(SERVICE_MS_MAX, () =>
       cluster.hosts
         .filter(({ broker }) => broker.connectionCount > 0)

@@ -27,6 +27,7 @@ export async function startRevocationProbe(vhost: ProbeVhost, consumerNode: SimN
 
   return {
     revoke: async (node) => {
+      cluster.choices.choose(vhost.name, 'accessRefused')
       await cluster.commit([{ kind: 'clearPermissions', user: USER, vhost: vhost.name }])
       await cluster.pass(REVOCATION_MS)
       const publisher = vhost.connect(node, { setUp: (client) => client.publish(QUEUE, 'secret') })

@@ -26,6 +26,7 @@ import type { Release } from '../cluster/upgrade/release-flags.ts'
 import type { World } from '../world/world.ts'
 import { checkAlarmEnds } from './alarm-probe.ts'
 import { checkOrderlyClose } from './batch-probe.ts'
+import { CauseCheck, type CauseReport } from './causes/cause-rules.ts'
 import { type ClockReport, checkCorrectedClock } from './clocks/clock-probe.ts'
 import { checkOpenConnections } from './connection-audit.ts'
 import { checkDegradedPart, type DegradedReport } from './degraded-probe.ts'
@@ -33,6 +34,7 @@ import { ElectionProbe } from './election-probe.ts'
 import { checkHeartbeats } from './heartbeat-probe.ts'
 import { MemoryAudit } from './memory-audit.ts'
 import { ProbeVhost } from './probe-vhost.ts'
+import { checkShapes, type ShapeReport } from './shapes/shape-rules.ts'
 import { checkWaits, type SecondEventReport } from './waits/wait-rules.ts'
 import { WorkerProbe } from './worker-probe.ts'
 
@@ -48,15 +50,19 @@ export async function withServiceRules<Report extends object>(
   cluster: SimCluster,
   workload: () => Promise<Report>,
   oldestRelease: Release = '0.5.0',
-): Promise<Report & AgeReport & SecondEventReport & UpgradeReport & DegradedReport & ClockReport> {
+): Promise<
+  Report & AgeReport & SecondEventReport & UpgradeReport & DegradedReport & ClockReport & ShapeReport & CauseReport
+> {
   cluster.age.draw()
   cluster.faults.secondEvents.draw()
   cluster.faults.upgrade.draw(isGrouped(world) ? '0.5.0' : oldestRelease)
   cluster.faults.degraded.draw()
   cluster.clocks.draw()
   cluster.mixedSettings.draw()
+  cluster.shapes.draw()
   const copies = drawCopies(world, cluster)
   const memory = new MemoryAudit(world, cluster)
+  const causes = new CauseCheck(world, cluster)
   const report = await workload()
   const age = cluster.age.report(cluster.newestMetadata.appliedIndex)
   cluster.endWorkload()
@@ -68,6 +74,7 @@ export async function withServiceRules<Report extends object>(
   await runProbes(vhost)
   const degraded = await checkDegradedPart(vhost)
   const clocks = await checkCorrectedClock(vhost)
+  const shapes = await checkShapes(vhost, (name) => ProbeVhost.create(world, cluster, name))
   await memory.check()
   return {
     ...report,
@@ -77,6 +84,8 @@ export async function withServiceRules<Report extends object>(
     ...copies,
     ...waits,
     ...clocks,
+    ...shapes,
+    ...causes.counts,
     ...cluster.clocks.counts,
     ...cluster.mixedSettings.counts,
   }

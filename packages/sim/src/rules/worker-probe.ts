@@ -65,6 +65,8 @@ export class WorkerProbe {
       plans.map(({ name, queueArguments, autoDelete }) => vhost.declaration(name, queueArguments, autoDelete)),
     )
 
+    // After a fault, an exclusive consumer is refused until the leader has removed the one of its former connection.
+    vhost.cluster.choices.choose(vhost.name, 'invalidRequest')
     const probe = new WorkerProbe(vhost)
     for (const plan of plans) {
       if (plan.dialect === undefined) probe.#addWorker(plan)

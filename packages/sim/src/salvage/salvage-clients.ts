@@ -2,7 +2,7 @@
  * The clients of one start of a node: a publisher with confirms and an occasional consumer. They end with the
  * application.
  */
-import { type ConfirmParts, type FlowGate, takeContent } from '@warren/broker'
+import { type ConfirmParts, type FlowGate, type PartFailure, takeContent } from '@warren/broker'
 import { ByteWriter, copyBody, encodeContent } from '@warren/codec'
 import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -56,7 +56,8 @@ export class SalvageClients implements ConfirmParts {
     this.#part(seqNo, false)
   }
 
-  partFailed(seqNo: number): void {
+  partFailed(seqNo: number, failure: PartFailure): void {
+    this.#options.host.recordNack(failure)
     this.#part(seqNo, true)
   }
 

@@ -8,7 +8,7 @@
  * 3. The messages of a publisher that continues after the stream's last id are stored in order.
  */
 
-import type { Stream } from '@warren/broker'
+import type { PartFailure, Stream } from '@warren/broker'
 import { ByteWriter, chunkBytes, EntryCursor, plainToTable } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS } from '@warren/model'
@@ -135,7 +135,8 @@ export class SalvageStream {
         this.#published.add(textOf(open, id))
         append(open.stream, habit, id, textOf(open, id))
       }
-      const partFailed = (): void => {
+      const partFailed = (_id: number, failure: PartFailure): void => {
+        this.#hostOf(open.stream)?.recordNack(failure)
         if (connection === open) connection = undefined
       }
       const partDone = (id: number): void => {
@@ -159,6 +160,10 @@ export class SalvageStream {
 
   #isLive(stream: Stream): boolean {
     return stream.takesPublishes && [...this.#nodes.values()].some((node) => handleOn(node) === stream)
+  }
+
+  #hostOf(stream: Stream): SimBroker | undefined {
+    return [...this.#nodes.values()].find((node) => handleOn(node) === stream)?.application
   }
 
   #anyHandle(): Stream | undefined {

@@ -117,6 +117,8 @@ export class StandbyRun {
 
   run(): Promise<Readonly<Record<string, number>>> {
     this.#cluster.clocks.isLimitedToHours = true
+    // MQTT devices reconnect and have retained messages, and a switchover refuses clients.
+    this.#cluster.choices.choose('/', 'takenOver', 'superseded', 'maintenance')
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 

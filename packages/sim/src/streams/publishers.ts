@@ -1,5 +1,5 @@
 /** The kinds of stream publishers: AMQP 0-9-1 connections, and named ones as the stream protocol has them. */
-import type { Stream, StreamDone } from '@warren/broker'
+import type { PartFailure, Stream, StreamDone } from '@warren/broker'
 import { ByteWriter, type Method, plainToTable } from '@warren/codec'
 import { AmqpClient, type ClientListener } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
@@ -105,7 +105,7 @@ export class NamedPublisher {
     }
   }
 
-  publish(handle: Stream): void {
+  publish(handle: Stream, host: SimBroker): void {
     const { world, ledger, isDraining } = this.#context
     const isElsewhere = this.#session !== undefined && this.#session.handle !== handle
     if (!handle.takesPublishes || (isElsewhere && !world.chance(0.1))) return
@@ -116,7 +116,8 @@ export class NamedPublisher {
     world.note('publish named', this.#name, session.sent + 1, this.#created)
     for (; session.sent < this.#created; session.sent += 1)
       appendEntry(handle, this.#name, session.sent + 1, `${this.#name}:${session.sent + 1}`)
-    const partFailed = (): void => {
+    const partFailed = (_count: number, failure: PartFailure): void => {
+      host.recordNack(failure)
       ledger.counts.failed += 1
       if (this.#session === session) this.#session = undefined
     }
@@ -161,7 +162,11 @@ export class RestartingPublisher {
     const partDone = (): void => {
       if (this.#run === run) ledger.confirmed(id)
     }
-    run.handle.confirm({ expect() {}, partDone, partFailed: () => this.#end(run) }, 0)
+    const partFailed = (_number: number, failure: PartFailure): void => {
+      this.#host.recordNack(failure)
+      this.#end(run)
+    }
+    run.handle.confirm({ expect() {}, partDone, partFailed }, 0)
   }
 
   leave(): void {

@@ -71,7 +71,7 @@ export class StreamClients {
   #publish(named: NamedPublisher): void {
     const { world, isDraining } = this.#context
     const stream = this.stream(named.stream)
-    if (stream !== undefined) named.publish(stream)
+    if (stream !== undefined) named.publish(stream, this.host)
     if (isDraining) return
     if (stream !== undefined) this.#restarting?.publish(stream)
     if (this.#publisher === undefined || this.#publisher.state === 'closed') {

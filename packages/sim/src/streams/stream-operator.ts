@@ -165,6 +165,7 @@ export class StreamOperator {
     const position = bytes - 1 - world.random.below(isAtEnd ? Math.min(bytes, END_BYTES) : bytes)
     world.note('corrupt', node.id, file, position)
     this.#cluster.streams.damaged.add(node.id)
+    this.#cluster.choices.hasDamagedDisks = true
     directory.rot(file, position)
     this.counts.corrupted += 1
     if (isAtEnd && world.chance(0.7))
@@ -180,6 +181,7 @@ export class StreamOperator {
     if (node.process.isAlive) return // This run has no crashes.
     world.note('lose directory', node.id, record.name)
     this.#cluster.streams.damaged.add(node.id)
+    this.#cluster.choices.hasDamagedDisks = true
     node.disk.find('streams')?.lose(String(record.uid))
     this.counts.lostDirectories += 1
   }

@@ -46,6 +46,8 @@ export class TransactionalRun {
 
   run(): Promise<Readonly<Record<string, number>>> {
     this.#cluster.clocks.isLimitedToHours = true
+    // Producers send decisions that contradict earlier ones.
+    this.#cluster.choices.choose('/', 'transactionRefused')
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.2.0')
   }
 

@@ -8,12 +8,12 @@ const conditionsOf = (seed) => CONDITIONS.filter((condition) => drawCondition(se
 test.each([[[]], [['age']], [['degraded', 'clocks']], [CONDITIONS]])(
   'a block of seeds has exactly %j',
   (conditions) => {
-    for (const offset of [0, 1, 999_999, FIRST_GROUPED_SEED, FIRST_SLICED_SEED])
+    for (const offset of [0, 1, 499_999, FIRST_GROUPED_SEED, FIRST_SLICED_SEED])
       expect(conditionsOf(firstSeedWith(conditions) + offset)).toEqual(conditions)
   },
 )
 
 test('ordinary seeds draw every combination of the conditions', () => {
-  const combinations = new Set(Array.from({ length: 2_000 }, (_, seed) => conditionsOf(seed).join()))
+  const combinations = new Set(Array.from({ length: 4_000 }, (_, seed) => conditionsOf(seed).join()))
   expect(combinations.size).toBe(2 ** CONDITIONS.length)
 })

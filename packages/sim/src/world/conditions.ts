@@ -4,13 +4,22 @@
  */
 import { type Random, SeededRandom } from '@warren/kernel'
 
-/** A condition's position is its bit in the number of a block of seeds. */
-export const CONDITIONS = ['age', 'degraded', 'second-event', 'upgrade', 'copy', 'clocks', 'settings'] as const
+/** A condition's position selects its generator, and its bit in the number of a block of seeds. */
+export const CONDITIONS = [
+  'age',
+  'degraded',
+  'second-event',
+  'upgrade',
+  'copy',
+  'clocks',
+  'settings',
+  'shapes',
+] as const
 export type Condition = (typeof CONDITIONS)[number]
 
 /** From this seed on, which is above those of CI, each block has one combination of the conditions. */
 const FIRST_BLOCK_SEED = 372_000_000
-const SEEDS_PER_BLOCK = 1_000_000
+const SEEDS_PER_BLOCK = 500_000
 /** The blocks end here, and recur in the ranges of seeds that select node groups and sliced commands. */
 const SEEDS_PER_VARIANT = 500_000_000
 /** Separates the sequence of a condition's generator from that of the world with the same seed. */
@@ -52,6 +61,7 @@ export function drawCondition(seed: number, condition: Condition, ordinaryShare:
   return random.next() < shareOf(seed, condition, ordinaryShare) ? random : undefined
 }
 
+/** The last condition has the lowest bit, so the blocks without it begin at multiples of a million. */
 function bitOf(condition: Condition): number {
-  return 1 << CONDITIONS.indexOf(condition)
+  return 1 << ((CONDITIONS.indexOf(condition) + 1) % CONDITIONS.length)
 }

@@ -12,6 +12,7 @@ import { STANDBY_STREAM_FAULTS } from '../standby/streams.ts'
 import { STREAM_FAULTS } from '../streams.ts'
 import { LOSS_RULE_FAULTS } from './loss-rules.ts'
 import { SERVICE_RULE_FAULTS } from './service-rules.ts'
+import { SHAPE_RULE_FAULTS } from './shape-rules.ts'
 import { WAIT_RULE_FAULTS } from './wait-rules.ts'
 
 const STANDBY_FAULTS = [...STANDBY_REPLICA_FAULTS, ...STANDBY_STREAM_FAULTS, ...SWITCHOVER_FAULTS]
@@ -37,6 +38,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     'an-upgraded-member-keeps-its-old-flags': ['featureFlags: command.featureFlags ?? [],', ''],
   }),
   ...WAIT_RULE_FAULTS,
+  ...SHAPE_RULE_FAULTS,
   ...onlyIn('aged', 'packages/storage/src/messages/segments/addresses/page-numbers.ts', {
     'reuses-the-number-of-a-paged-out-page': [' || this.#pagedOut.has(number)', '', 'PAGENUMBER-2'],
   }),

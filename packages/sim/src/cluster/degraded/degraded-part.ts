@@ -22,6 +22,8 @@ export type Degradation = (typeof DEGRADATIONS)[number]
 export type Machine = readonly { readonly process: SimProcess; readonly disk: { throttle: DiskThrottle | undefined } }[]
 export type Repair = () => void
 
+/** The longest pause of a disk that must only delay clients. */
+export const PAUSE_MS_MAX = 10_000
 const SLOW_MS = 500
 const VERY_SLOW_MS = 3_000
 /** An alternating disk hangs for this long, and then works for as long. */
@@ -64,6 +66,15 @@ export function degrade(world: World, network: SimNetwork, machine: Machine, kin
     default:
       return assertNever(kind)
   }
+}
+
+/** Lets the disk complete nothing for `pauseMs`, as during a snapshot. The product must only delay its clients. */
+export function pauseDisk(world: World, machine: Machine, pauseMs: number): void {
+  world.note('disk pauses', machine[0]?.process.name, pauseMs)
+  world.schedule(
+    pauseMs,
+    delayDisk(world, machine, () => Number.POSITIVE_INFINITY),
+  )
 }
 
 function limitDisk(world: World, machine: Machine): Repair {

@@ -16,7 +16,9 @@ interface WaitingNode {
   readonly id: NodeId
   readonly isHealthy: boolean
   readonly isServing: boolean
-  readonly application: { readonly id: NodeId; readonly broker: Broker; readonly timers: Timers } | undefined
+  readonly application:
+    | { readonly id: NodeId; readonly broker: Broker; readonly timers: Timers; dropClients(): void }
+    | undefined
 }
 
 interface Faults<Node> {
@@ -62,7 +64,7 @@ export class SecondEvents<Node extends WaitingNode> {
     this.count += 1
     this.#world.note('second event', `${event}: ${host.id} waits for ${awaited.id}`)
     if (event === 'nodeRestarts') this.#faults.crash(awaited)
-    else if (event === 'clientsLeave') host.timers.soon(() => host.broker.destroyConnections())
+    else if (event === 'clientsLeave') host.timers.soon(() => host.dropClients())
     else {
       host.timers.soon(() => host.broker.setAlarm('memory', true))
       host.timers.after(1 + random.below(ALARM_MS_MAX), () => host.broker.setAlarm('memory', false))

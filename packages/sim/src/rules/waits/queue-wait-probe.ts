@@ -68,6 +68,8 @@ class QueueWaitProbe {
     const { vhost, home } = this.#site
     const { world, cluster } = vhost
     const [cause, events] = [this.#cause, this.#events]
+    // An exclusive successor is refused until its predecessor has left.
+    cluster.choices.choose(vhost.name, 'invalidRequest')
     await this.#fillQueue()
     const isConsuming = cause.holdsPublishes && (cause.isOutage || world.chance(0.3))
     const publisher = vhost.connect(home, { returned: (body) => this.#returned.add(body) })
@@ -109,6 +111,7 @@ class QueueWaitProbe {
 
   #limitConnections(max: number): Promise<void> {
     const { cluster, name: vhost } = this.#site.vhost
+    cluster.choices.choose(vhost, 'countLimit')
     const value = JSON.stringify({ 'max-connections': max })
     return cluster.commit([{ kind: 'setParameter', component: VHOST_LIMITS, vhost, name: LIMITS_NAME, value }])
   }

@@ -17,6 +17,8 @@ const SUBACK = '\x90\x03'
 /** Returns the number of second events. */
 export async function checkRetainedWait(vhost: WaitVhost): Promise<number> {
   const { world, cluster } = vhost
+  // The device publishes before any client has subscribed.
+  cluster.choices.choose(vhost.name, 'unroutable', 'takenOver', 'superseded')
   const device = await connect(vhost, 'device')
   const sent: string[] = []
   const publish = (): void => {
