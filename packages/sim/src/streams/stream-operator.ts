@@ -75,6 +75,7 @@ export class StreamOperator {
     const history = ledger.history(stream.record.name)
     const offset = world.random.below(history.messages.length + 2)
     history.requestedHeadOffset = Math.max(history.requestedHeadOffset, offset)
+    this.#cluster.choices.choose(VHOST, 'streamRetention')
     stream.truncate(offset, () => {})
   }
 

@@ -23,7 +23,9 @@ const QUEUE_CHOICES: readonly (readonly [Cause, (settings: QueueSettings) => unk
   ['maxLength', ({ messagesMax, messageBytesMax }) => messagesMax ?? messageBytesMax],
   ['messageExpired', ({ messageTtlMs }) => messageTtlMs],
   ['deliveryLimit', ({ deliveryLimit }) => deliveryLimit],
-  ['duplicate', ({ deduplication }) => deduplication],
+  // Every stream recognises the repeated ids of a named publisher, and the broker's own publishers have names.
+  ['duplicate', ({ deduplication, stream }) => deduplication ?? stream],
+  ['streamRetention', ({ stream }) => stream?.bytesMax ?? stream?.ageMsMax],
   ['consumerTimeout', ({ consumerTimeoutMs }) => consumerTimeoutMs],
   ['queueDeleted', ({ expiresMs }) => expiresMs],
 ]
@@ -100,7 +102,7 @@ export class CauseCheck {
       case 'failure':
         return this.#hasFault(host, event) ? undefined : 'SIM-CAUSE-2: no fault explains this refusal'
       case 'defence':
-        return this.#cluster.choices.isAgainstAbusiveClient(event)
+        return this.#cluster.choices.isAgainstAbusiveClient(event) || isAbandonedInAlarm(event)
           ? undefined
           : 'SIM-CAUSE-3: a node has defended itself against an ordinary client'
       default:
@@ -112,6 +114,8 @@ export class CauseCheck {
     const { cause, queue } = event
     if (this.#cluster.choices.isChosen(event)) return true
     if (cause === 'maintenance') return this.#isInMaintenance(host)
+    // A consumer group cannot tell the gap that a corrupt chunk leaves from one that retention leaves.
+    if (cause === 'streamRetention' && this.#cluster.choices.hasDamagedDisks) return true
     // The losing side of a partition loses its queues without an event.
     if (MISSING_QUEUE_CAUSES.includes(cause) && this.#hasFault(host, event)) return true
 
@@ -138,4 +142,12 @@ export class CauseCheck {
     if (event.cause === 'unreported') return !hasCapability(host.metadata().featureFlags, 'namesRefusalCauses')
     return hadFault
   }
+}
+
+/**
+ * Whether a client has dropped its socket while an alarm blocked its publishes. Only a workload raises an alarm. If a node
+ * gives up the input before an orderly close, it records a `close` instead.
+ */
+function isAbandonedInAlarm({ cause, outcome }: RefusalEvent): boolean {
+  return cause === 'resourceAlarm' && outcome === 'drop'
 }
