@@ -120,6 +120,7 @@ export class ScriptedMetadata {
   reachable = () => true
   isCurrent = () => true
   isStored = () => true
+  ownDisk: MetadataAccess['ownDisk'] = { storeLag: 'none', diskStall: 'none' }
   health = () => ({ syncMs: 0 })
 
   #ask(request: string, respond: () => void): void {

@@ -10,7 +10,11 @@ import { bodyValue, ReceivingLink, SECTIONS_BYTES_MAX } from './receiving-link.t
 function start(receive = (receiver) => receiver.published()) {
   const grants = []
   const account = new NodeMemory().open()
-  const session = { lease: (use) => account.lease(use), holdMessage: (lease, bytes) => void lease.grow(bytes) }
+  const session = {
+    lease: (use) => account.lease(use),
+    holdMessage: (lease, bytes) => void lease.grow(bytes),
+    checkFits: () => undefined,
+  }
   const host = {
     connection: { session, client: { record() {} }, broker: { services: { config: { messageBytesMax: 1_000 } } } },
     publishes: { register: () => 1, settle() {} },
