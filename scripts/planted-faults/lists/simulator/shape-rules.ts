@@ -36,9 +36,9 @@ export const SHAPE_RULE_FAULTS: readonly PlantedFault[] = [
     'nacks-in-a-disk-pause': [" && this.#metadata.ownDisk.diskStall === 'hang'", '', 'SIM-SHAPE-1'],
   }),
   ...inFile('mqtt-state/src/delivery/retained-snapshots.ts', {
-    'a-new-filter-skips-the-backlog': [
-      'if (index !== undefined && index <= subscribe.backlogEnd) return false',
-      '',
+    'skips-the-retained-backlog': [
+      'const copy = this.#byFilter.size === 0 ? undefined : liveCopyOf(message, terms, origin)',
+      'const copy = liveCopyOf(message, terms, origin)\n    if (copy?.index !== undefined) return true',
       'SIM-SHAPE-2',
     ],
   }),
