@@ -28,6 +28,7 @@ export class HttpRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
+    this.#cluster.choices.choose('/', 'consumerRejected') // Programs reject some of the messages that they get.
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
