@@ -177,6 +177,24 @@ export function slowSubscribers(driver: ScenarioDriver): void {
     for (const worker of workers) expect(await worker.events()).toHaveLength(5)
     await end()
   })
+
+  test('deliveries that another node has sent ahead reach their clients, although they overdraw the share', async () => {
+    const busy = queues.slice(0, 4)
+    const { cluster, memory, publisher, subscribeSlowly, transports, end } = await start(driver, busy, ['a', 'b'])
+    memory.setLimit('output', 100_000)
+    const workers: ScenarioClient[] = []
+    for (const queue of busy) workers.push(await subscribeSlowly(queue))
+    for (const queue of busy) {
+      for (let round = 0; round < 5; round += 1) publisher.publish(queue, `${queue}.${round}`.padEnd(70_000))
+    }
+    await publisher.events()
+    await cluster.pass(1_000)
+
+    for (const transport of transports) Object.assign(transport, { isStuck: false }).unstick?.()
+    await cluster.pass(20_000)
+    for (const worker of workers) expect(await worker.events()).toHaveLength(5)
+    await end()
+  })
 }
 
 function bindToAll(cluster: BrokerCluster, name: string): void {

@@ -133,13 +133,13 @@ test('the Receive Maximum holds back QoS 1, and QoS 0 only behind a message that
 test('a queue may deliver while the unacknowledged and waiting messages are fewer than the Receive Maximum', () => {
   const { offer, drain, state, outbound } = open({ receiveMaximum: 5 })
   state.capacity = 0
-  expect(outbound.hasCapacity).toBe(false)
+  expect(outbound.hasCapacity()).toBe(false)
   for (const number of [1, 2, 3, 4]) offer(number, 1)
   drain(1)
   state.capacity = 1
-  expect([outbound.hasCapacity, outbound.peek(1)]).toMatchObject([true, { count: 3, first: [{ position: 2 }] }])
+  expect([outbound.hasCapacity(), outbound.peek(1)]).toMatchObject([true, { count: 3, first: [{ position: 2 }] }])
   offer(5, 1)
-  expect(outbound.hasCapacity).toBe(false)
+  expect(outbound.hasCapacity()).toBe(false)
 })
 
 test.each(['sent', 'withdrawn'])('a queue may not deliver while 256 KiB wait, until some are %s', (how) => {
@@ -148,7 +148,7 @@ test.each(['sent', 'withdrawn'])('a queue may not deliver while 256 KiB wait, un
     state.capacity = 0
     offer(1, 1, { bytes: 262_144 - OVERHEAD_BYTES })
     state.capacity = 1
-    return outbound.hasCapacity
+    return outbound.hasCapacity()
   }
   expect(fill()).toBe(false)
   if (how === 'sent') drain()
@@ -156,7 +156,7 @@ test.each(['sent', 'withdrawn'])('a queue may not deliver while 256 KiB wait, un
   state.capacity = 0
   offer(2, 1, { bytes: 262_143 - OVERHEAD_BYTES })
   state.capacity = 1
-  expect(outbound.hasCapacity).toBe(true)
+  expect(outbound.hasCapacity()).toBe(true)
 })
 
 test('withdrawn messages return to their queue, and the others keep their order', () => {
@@ -254,10 +254,10 @@ describe('in a persistent session', () => {
     offer(1, 1, QUEUED)
     offer(2, 2, QUEUED)
     offer(3, 1, QUEUED)
-    expect([drain(), outbound.hasCapacity]).toEqual([['PUBLISH 1', 'write sent 32769 2'], false])
+    expect([drain(), outbound.hasCapacity()]).toEqual([['PUBLISH 1', 'write sent 32769 2'], false])
     state.capacity = 0
     writes[0]([])
-    expect([take(), drain(), outbound.hasCapacity]).toEqual([[], ['PUBLISH 2', 'PUBLISH 3'], true])
+    expect([take(), drain(), outbound.hasCapacity()]).toEqual([[], ['PUBLISH 2', 'PUBLISH 3'], true])
   })
 
   test('a QoS 2 message that the queue has lost is not sent, and a repeated one gets its PUBREL', () => {

@@ -6,7 +6,7 @@
  */
 
 import { NO_TTL, type Timer, type Timers, type VhostName } from '@warren/kernel'
-import { type Backpressure, type BrokerCounters, type ChannelTotals, sizeEstimateOf } from '@warren/session'
+import { ALREADY_HELD, type Backpressure, type BrokerCounters, type ChannelTotals, sizeEstimateOf } from '@warren/session'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { SessionState } from '../leader/session-notes.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
@@ -109,13 +109,14 @@ export class Outbound {
     this.flights = new Flights(receiver.sink, store, RECORDED_IN_FLIGHT_MAX)
   }
 
-  get hasCapacity(): boolean {
+  /** Whether `queue` may offer another message. */
+  hasCapacity(queue?: Origin['queue']): boolean {
     const pending = this.flights.count + this.#backlog.length - this.#head
     return (
       pending < this.#inFlightMax &&
       this.#backlogBytes < QUEUED_BACKLOG_BYTES_MAX &&
       this.#numbered === undefined &&
-      this.#receiver.output.hasCapacity(undefined, pending === 0)
+      this.#receiver.output.hasCapacity(isRemote(queue) ? ALREADY_HELD : undefined, pending === 0)
     )
   }
 
@@ -160,7 +161,7 @@ export class Outbound {
     const retain = content.retain && terms.retainAsPublished
     const isDuplicate = isRedelivered && qos > 0
     const isClear = this.#head === this.#backlog.length && this.#retained === undefined && this.#numbered === undefined
-    if (isClear && this.#canSend(qos, message.end - message.start) && !this.#needsRecord(qos)) {
+    if (isClear && this.#canSend(qos, message.end - message.start, origin) && !this.#needsRecord(qos)) {
       const { delivery } = this.#totals
       delivery.packetId = qos === 0 ? 0 : this.flights.begin(qos, origin)
       delivery.qos = qos
@@ -254,10 +255,11 @@ export class Outbound {
     if (origin === undefined) this.#receiver.countBacklog(sign * bytes)
   }
 
-  #canSend(qos: Qos, bytes: number): boolean {
+  #canSend(qos: Qos, bytes: number, origin: Origin | undefined): boolean {
     const max = this.#needsRecord(qos) ? Math.min(this.#inFlightMax, RECORDED_IN_FLIGHT_MAX) : this.#inFlightMax
     const isIdle = qos > 0 && this.flights.count === 0
-    return (qos === 0 || this.flights.count < max) && this.#receiver.output.hasCapacity(sizeEstimateOf(bytes), isIdle)
+    const next = isRemote(origin?.queue) ? ALREADY_HELD : sizeEstimateOf(bytes)
+    return (qos === 0 || this.flights.count < max) && this.#receiver.output.hasCapacity(next, isIdle)
   }
 
   #needsRecord(qos: Qos): boolean {
@@ -305,7 +307,7 @@ export class Outbound {
   /** Returns true if none is left. */
   #sendNumbered(): boolean {
     for (let next = this.#numbered?.at(-1); next !== undefined; next = this.#numbered?.at(-1)) {
-      if (this.#isRecording || !this.#canSend(0, next[0].bytes) || !this.#isReadable(next[0])) return false
+      if (this.#isRecording || !this.#canSend(0, next[0].bytes, next[0].origin) || !this.#isReadable(next[0])) return false
       this.#numbered?.pop()
       this.#send(...next)
     }
@@ -317,7 +319,7 @@ export class Outbound {
   #takeNext(): Waiting | undefined {
     const message = this.#retained === undefined ? this.#backlog[this.#head] : this.#retained.at(-1)
     if (message?.qos === 2) this.#releaseUnknownIds()
-    if (message === undefined || !this.#canSend(message.qos, message.bytes) || !this.#isReadable(message))
+    if (message === undefined || !this.#canSend(message.qos, message.bytes, message.origin) || !this.#isReadable(message))
       return undefined
     if (this.#retained !== undefined) return this.#retained.pop()
     this.#backlog[this.#head] = undefined
@@ -406,4 +408,9 @@ export class Outbound {
       this.flights.received(packetId, false) // The client may still hold the id.
     else this.flights.cancel(packetId, 'discard')
   }
+}
+
+/** The deliveries of such a queue are charged as output when they arrive, so they must not wait for that share. */
+function isRemote(queue: Origin['queue'] | undefined): boolean {
+  return queue !== undefined && queue.kind !== 'local'
 }

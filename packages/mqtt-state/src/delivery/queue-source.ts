@@ -84,7 +84,8 @@ export class QueueSource implements ConsumerSink {
   }
 
   hasCredit(): boolean {
-    const hasCredit = this.#consumer !== undefined && this.#client.isOpen && this.#client.outbound.hasCapacity
+    const queue = this.#consumer?.queue
+    const hasCredit = queue !== undefined && this.#client.isOpen && this.#client.outbound.hasCapacity(queue)
     if (!hasCredit) this.#isStarved = true
     return hasCredit
   }

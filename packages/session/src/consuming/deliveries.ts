@@ -21,7 +21,7 @@ import { assert, type LogIndex, MinHeap, present, type QueueUid } from '@warren/
 import type { ChannelTap } from '../events/channel-tap.ts'
 import type { DeliveryCounts } from '../node/delivery-counts.ts'
 import { Refusal } from '../node/session-error.ts'
-import { type Backpressure, sizeEstimateOf } from '../transport/outbox.ts'
+import { type Backpressure, ALREADY_HELD } from '../transport/outbox.ts'
 import type { Consumer } from './consumer.ts'
 import type { ReturnedDeliveries } from './consumer-departure.ts'
 import { Unacked } from './unacked.ts'
@@ -46,9 +46,6 @@ interface DeliveredId {
   readonly uid: QueueUid
   readonly id: string
 }
-
-/** Another node's deliveries are charged when they arrive, so sending them takes no further memory. */
-const ALREADY_HELD = sizeEstimateOf(0)
 /** A slot takes 20 bytes in `Unacked`, and as many again in a protocol that has its own table. */
 const SLOT_BYTES = 40
 /** The map entry of a deduplication id, without its text. */

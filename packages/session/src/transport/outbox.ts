@@ -44,6 +44,8 @@ export interface SizeEstimate {
 
 const SMALL: SizeEstimate = { estimateNextBytes: () => 0 }
 const LARGE: SizeEstimate = { estimateNextBytes: () => STABLE_CONTENT_BYTES_MIN }
+/** Another node's deliveries are charged when they arrive, so sending them takes no further memory. */
+export const ALREADY_HELD: SizeEstimate = SMALL
 
 /** Hot path. For a delivery whose size is known. */
 export function sizeEstimateOf(bytes: number): SizeEstimate {
