@@ -56,6 +56,34 @@ describe('without a replica, a reader', () => {
     expect(read()).toBe('wx')
   })
 
+  test('ends its turn if the large chunk that it has asked for was removed meanwhile', () => {
+    const { read, fetches, answer, source } = setUp()
+    read()
+    fetches.shift().done(ok({ largeBytes: 2 ** 50 }))
+    read()
+    const other = { wake() {} }
+    expect(source.largeReads.take(other, 2 ** 50)).toBe(false)
+
+    answer()
+    read()
+    expect(fetches).toMatchObject([{ bytesMax: 2 ** 20 }])
+    source.largeReads.release(other)
+    expect(source.largeReads.take(other, 2 ** 50)).toBe(true)
+  })
+
+  test('does not count as loading while it holds a large chunk and fetches ahead', () => {
+    const { read, fetches, answer, source, reader } = setUp()
+    source.link.isConnected = true
+    read()
+    fetches.shift().done(ok({ largeBytes: 2 ** 21 }))
+    read()
+    expect(reader.isLoading).toBe(true)
+
+    answer(FIRST)
+    read()
+    expect([fetches.length, reader.isLoading]).toEqual([1, false])
+  })
+
   test.each([[undefined], [Buffer.alloc(0)]])('fetches again after the empty answer %j', (chunks) => {
     const { read, fetches, answer } = setUp(undefined, 2)
     read()

@@ -65,6 +65,7 @@ export class StreamChunkReader implements ChunkReader, CacheHolder, LargeReader 
   }
 
   get isLoading(): boolean {
+    if (this.#heldLargeBytes > 0) return false // A fetch ahead is not part of the turn.
     return this.#cursor?.isLoading ?? (this.#fetching.has(this.#nextOffset) && this.#source.link.isConnected)
   }
 
@@ -173,12 +174,20 @@ export class StreamChunkReader implements ChunkReader, CacheHolder, LargeReader 
       this.#fetching.delete(offset)
       if (!result.ok) return // The next tick wakes the reader.
       this.#source.learnCommit(result.value)
-      if (offset === this.#nextOffset) {
-        this.#nextLargeBytes = result.value.largeBytes ?? this.#nextLargeBytes
-        if (chunks !== undefined && chunks.length > 0) this.#fetched = chunks
-      }
+      if (offset === this.#nextOffset) this.#takeAnswer(result.value, chunks)
       this.wake()
     })
+  }
+
+  #takeAnswer({ largeBytes = 0 }: Fetched, chunks: Buffer | undefined): void {
+    if (chunks !== undefined && chunks.length > 0) {
+      this.#fetched = chunks
+      return
+    }
+
+    // Retention or a purge may have removed the large chunk. A reader at the end of its stream must not keep a turn.
+    if (this.#nextLargeBytes > 0 && this.#heldLargeBytes === 0) this.#source.largeReads.release(this)
+    this.#nextLargeBytes = largeBytes
   }
 
   tick(): void {
