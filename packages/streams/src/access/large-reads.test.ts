@@ -29,7 +29,7 @@ function start() {
     time.advance(1)
     return events.splice(0)
   }
-  return { reads, open, taken }
+  return { time, reads, open, taken }
 }
 
 test('readers load as many chunks as fit the share, and the others follow in order (LARGEREAD-1)', () => {
@@ -73,4 +73,25 @@ test('a reader gives up a chunk that it does not pass on, but not while it loads
   a.isLoading = false
   expect(ticks(1)).toEqual([])
   expect(ticks(1)).toEqual(['a gives up', 'b loads'])
+})
+
+test('readers whose deliveries a busy node defers still get their turns (LARGEREAD-3)', () => {
+  const { time, reads, open, taken } = start()
+  const first = open('first', 100)
+  const loaded: string[] = []
+  const deferred = (turns: number, action: () => void) => (turns === 0 ? action() : time.soon(() => deferred(turns - 1, action)))
+  let attemptsLeft = 100
+  for (const name of ['a', 'b', 'c']) {
+    const read = () => {
+      attemptsLeft -= 1
+      if (attemptsLeft < 0 || !reads.take(reader, 100)) return
+      loaded.push(name)
+      deferred(5, () => reads.release(reader))
+    }
+    const reader = { isLoading: false, wake: () => deferred(3, read), reclaim() {} }
+    read()
+  }
+  reads.release(first)
+  taken()
+  expect(loaded.sort()).toEqual(['a', 'b', 'c'])
 })

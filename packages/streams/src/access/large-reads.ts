@@ -5,6 +5,8 @@
  * LARGEREAD-1 The large chunks that readers are loading or holding fit the share `cache`, or are a single chunk.
  * LARGEREAD-2 Readers get their turns in order. While others wait, a reader that does not use its turn loses it, and one
  * that does not pass its chunk on gives it up. So the wait depends on no client.
+ * LARGEREAD-3 A busy node defers deliveries, so a reader can miss its turn although it has credit. When it asks again, it
+ * goes before all readers that have not begun their turns. Otherwise they could all miss their turns indefinitely.
  */
 import type { Account } from '@warren/broker'
 import type { Timers } from '@warren/kernel'
@@ -34,6 +36,8 @@ export class LargeReads {
   readonly #turns = new Map<LargeReader, ReadTurn>()
   /** With the sizes of their chunks. */
   readonly #waiting = new Map<LargeReader, number>()
+  /** The readers that have missed their turns, and have not asked since. */
+  readonly #late = new WeakSet<LargeReader>()
   #bytes = 0
   #isWakeDue = false
 
@@ -50,7 +54,10 @@ export class LargeReads {
       return true
     }
     if (turn !== undefined) this.release(reader)
-    if (this.#waiting.size > 0 || !this.#fits(bytes)) {
+
+    const isLate = this.#late.delete(reader) // LARGEREAD-3
+    if (isLate) for (const [other, { isUsed }] of this.#turns) if (!isUsed) this.#skip(other)
+    if ((!isLate && this.#waiting.size > 0) || !this.#fits(bytes)) {
       this.#waiting.set(reader, bytes)
       return false
     }
@@ -90,6 +97,11 @@ export class LargeReads {
     return turn
   }
 
+  #skip(reader: LargeReader): void {
+    this.release(reader)
+    this.#late.add(reader)
+  }
+
   #wakeWaiting(): void {
     this.#isWakeDue = false
     for (const [reader, bytes] of this.#waiting) {
@@ -98,9 +110,9 @@ export class LargeReads {
       const turn = this.#begin(reader, bytes)
       reader.wake()
 
-      // A consumer reads at the end of this turn of the event loop, unless it has lost its credit meanwhile.
+      // A consumer reads at the end of this turn of the event loop, unless it has lost its credit or is deferred.
       this.#timers.soon(() => {
-        if (!turn.isUsed && this.#turns.get(reader) === turn) this.release(reader)
+        if (!turn.isUsed && this.#turns.get(reader) === turn) this.#skip(reader)
       })
     }
   }
