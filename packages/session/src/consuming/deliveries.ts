@@ -21,7 +21,7 @@ import { assert, type LogIndex, MinHeap, present, type QueueUid } from '@warren/
 import type { ChannelTap } from '../events/channel-tap.ts'
 import type { DeliveryCounts } from '../node/delivery-counts.ts'
 import { Refusal } from '../node/session-error.ts'
-import { type Backpressure, ALREADY_HELD } from '../transport/outbox.ts'
+import { ALREADY_HELD, type Backpressure } from '../transport/outbox.ts'
 import type { Consumer } from './consumer.ts'
 import type { ReturnedDeliveries } from './consumer-departure.ts'
 import { Unacked } from './unacked.ts'

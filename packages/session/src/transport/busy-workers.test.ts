@@ -25,7 +25,7 @@ function start() {
   const connect = (count: number, { isIdle = false, bytes = BYTES } = {}) => {
     const unread = []
     const deliver = () => {
-      while (worker.left > 0 && output.hasCapacity(sizeEstimateOf(bytes), isIdle && worker.received === 0)) {
+      while (worker.left > 0 && output.hasCapacity(sizeEstimateOf(bytes), worker.acknowledged === worker.received)) {
         worker.left -= 1
         worker.received += 1
         output.appendView(Buffer.allocUnsafeSlow(bytes))
@@ -36,7 +36,7 @@ function start() {
     const read = () => {
       for (const done of unread.splice(0)) done()
     }
-    const worker = { output, left: count, received: 0, read }
+    const worker = { output, left: count, received: 0, acknowledged: isIdle ? 0 : -1, read }
     const destroy = () => {
       closed.push(worker)
       output.close()
@@ -97,6 +97,46 @@ test('on a large node, a new consumer has the full window of another node, unles
   expect(output.windowBytes(100, true)).toBe(4 * MIB)
   connectMany(399, 0)
   expect(output.windowBytes(100, true)).toBe(MIB)
+})
+
+describe('subscribers that never read, and have overdrawn the share (GUARD-10)', () => {
+  /** Each worker has read and acknowledged a large delivery before. */
+  function startOverdrawn(workerCount: number) {
+    const node = start()
+    const workers = node.connectMany(workerCount, 1)
+    for (const worker of workers) worker.read()
+    for (let count = 0; count < 2; count += 1) node.connect(1, { bytes: 64 * MIB })
+    const publish = () => {
+      for (const worker of workers) {
+        Object.assign(worker, { left: 1, acknowledged: worker.received })
+        worker.output.resume()
+      }
+    }
+    return { ...node, workers, publish, received: () => workers.map((worker) => worker.received) }
+  }
+
+  test('delay clients that are known to read for 5 s, which then get their deliveries one at a time', () => {
+    const { time, workers, publish, received, connect, closed } = startOverdrawn(2)
+    const newcomer = connect(1, { isIdle: true })
+    publish()
+    time.advance(5_000)
+    expect(received()).toEqual([1, 1])
+
+    time.advance(1_000)
+    expect(received()).toEqual([2, 1])
+    workers[0].read()
+    expect(received()).toEqual([2, 2])
+    expect([newcomer.received, closed]).toEqual([0, []])
+  })
+
+  test('are closed after 30 s if another node delivers a further message', () => {
+    const { time, pool, closed } = startOverdrawn(0)
+    time.advance(60_000)
+    expect(closed).toEqual([])
+    pool.holdBody(Buffer.allocUnsafeSlow(BYTES))
+    time.advance(500)
+    expect(closed).toHaveLength(1)
+  })
 })
 
 describe('a worker that does not read (GUARD-3)', () => {

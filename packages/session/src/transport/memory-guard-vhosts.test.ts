@@ -43,7 +43,7 @@ test("a vhost's lasting alarm closes the stalled clients of other vhosts only on
 
   output.resize(20 * MIB)
   expect(node.run(500)).toEqual([])
-  pool.hasThrottled = true
+  pool.isMemoryNeeded = true
   expect(node.run(500)).toEqual(['unaffected'])
 })
 

@@ -312,7 +312,7 @@ describe('output', () => {
     const { connect, account, pool, closedAfter } = startScripted()
     for (const mib of [1, 2]) connect(String(mib), stalledFor(30_000, mib))
     connect('working', stalledFor(29_999, 9))
-    pool.hasThrottled = true
+    pool.isMemoryNeeded = true
     account.take('output', bytes)
     expect(closedAfter(500)).toEqual(names)
   })

@@ -23,6 +23,8 @@
  * GUARD-9 A kernel that is short of socket memory drops the segments of paused connections, and their senders then wait
  * up to as long again before they retransmit. So a connection may be silent for as long as it was paused, and gives
  * up its turn meanwhile. That ends once the partial messages exceed their allowances by twice the share.
+ * GUARD-10 Stalled clients can hold all of the output's reserve until they may be closed. Clients that are known to read
+ * then exceed it, one delivery at a time.
  */
 import {
   type Account,
@@ -309,8 +311,8 @@ export class MemoryGuard {
     const { pool, account } = this.#dependencies
     // A waiter with unsent output waits for its own client, and needs no memory of the others.
     const hadWaiters = [...pool.waiters].some(({ unsentBytes }) => unsentBytes <= OUTPUT_BYTES_SMALL)
-    const isNeeded = hadWaiters || pool.hasThrottled
-    pool.hasThrottled = false
+    const isNeeded = hadWaiters || pool.isMemoryNeeded
+    pool.isMemoryNeeded = false
     this.#rotateProbed(nowMs)
     pool.resumeWaiters()
     const { bytes, limitBytes } = account.node.shares.output
@@ -318,8 +320,10 @@ export class MemoryGuard {
     const excessBytes = Math.max(neededBytes, prolongsAlarm === undefined ? 0 : bytes - limitBytes / 2)
 
     const closable = new Map<GuardedConnection, number>()
+    pool.hasStalledClient = false
     for (const connection of bytes >= limitBytes * MEASURED_PART ? this.#connections : []) {
       const stalledMs = connection.sink.output.stalledMs?.(nowMs) ?? 0
+      pool.hasStalledClient ||= stalledMs >= STALL_MS // GUARD-10
       if (stalledMs >= STALL_MS && prolongsAlarm?.(connection) === true)
         closable.set(connection, STALL_MS) // GUARD-4
       else if (stalledMs >= READER_STALL_MS && neededBytes > 0) closable.set(connection, READER_STALL_MS) // GUARD-3

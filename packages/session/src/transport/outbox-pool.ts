@@ -37,6 +37,8 @@ export type OutputPressure = 'none' | 'full' | 'overdrawn'
 export interface OutputWaiter {
   /** The client has shown that it reads, so it may use the reserve. */
   readonly isProven: boolean
+  /** The client was proven when it last asked for a large delivery, or had acknowledged its earlier ones. */
+  readonly isKnownReader: boolean
   readonly unsentBytes: number
   resume(): void
 }
@@ -48,8 +50,12 @@ export class OutboxPool {
   readonly waiters = new Set<OutputWaiter>()
   /** The one unproven outbox that may use the reserve. `MemoryGuard` chooses it. */
   probed: OutputWaiter | undefined = undefined
-  /** A client that reads got smaller writes, because the reserve is gone. `MemoryGuard` resets it. */
-  hasThrottled = false
+  /** The outbox that has last been allowed a large delivery beyond the reserve. */
+  exceeding: OutputWaiter | undefined = undefined
+  /** Some client has stopped reading, so the reserve may not drain. `MemoryGuard` sets it. */
+  hasStalledClient = false
+  /** The reserve is gone, and a client that reads got smaller writes, or a further body is held. `MemoryGuard` resets it. */
+  isMemoryNeeded = false
   /** `MemoryGuard` sets it. */
   connectionCount = 0
   readonly #small: Buffer[] = []
@@ -101,6 +107,24 @@ export class OutboxPool {
     return this.#takenBulkCount < BULK_BUFFERS_MAX && this.pressure === 'none'
   }
 
+  /** Whether this known reader may get a large delivery although the reserve is gone. One at a time may (GUARD-10). */
+  mayExceedReserve(reader: OutputWaiter): boolean {
+    if (!this.#canExceedReserve) return false
+    this.exceeding = reader
+    return true
+  }
+
+  /** A write of the `exceeding` outbox has ended. If that was its last, the other readers go first. */
+  passExcess(): void {
+    if ((this.exceeding?.unsentBytes ?? 0) > OUTPUT_BYTES_SMALL) return
+    this.exceeding = undefined
+    this.resumeWaiters()
+  }
+
+  get #canExceedReserve(): boolean {
+    return this.hasStalledClient && (this.exceeding?.unsentBytes ?? 0) <= OUTPUT_BYTES_SMALL
+  }
+
   /** Returns a buffer of at least `bytes`, which `lease` pays for until the caller gives it back. */
   take(bytes: number, lease: Lease): Buffer {
     const isLarge = bytes > OUTPUT_BYTES_SMALL
@@ -136,6 +160,7 @@ export class OutboxPool {
       body.holders += 1
       return
     }
+    if (this.pressure === 'overdrawn') this.isMemoryNeeded = true
     const bytes = memory.byteLength
     this.buffers.pin(view)
     const lease = account.lease('output')
@@ -162,9 +187,12 @@ export class OutboxPool {
 
   /** Each waiter asks again, and waits again if it is still refused. */
   resumeWaiters(): void {
-    if (this.waiters.size === 0 || this.pressure === 'overdrawn') return
-    const waiters = [...this.waiters]
-    this.waiters.clear()
+    if (this.waiters.size === 0) return
+    const isOverdrawn = this.pressure === 'overdrawn'
+    if (isOverdrawn && !this.#canExceedReserve) return
+
+    const waiters = [...this.waiters].filter(({ isKnownReader }) => isKnownReader || !isOverdrawn)
+    for (const waiter of waiters) this.waiters.delete(waiter)
     for (const waiter of waiters) waiter.resume()
   }
 }

@@ -337,7 +337,7 @@ describe('the memory of large bodies', () => {
       const { outbox, pool, setPressure } = start()
       setPressure(pressure)
       outbox.append(bytesOf(LARGE))
-      expect([outbox.hasCapacity(), pool.hasThrottled]).toEqual([false, isNeeded])
+      expect([outbox.hasCapacity(), pool.isMemoryNeeded]).toEqual([false, isNeeded])
     },
   )
 

@@ -83,6 +83,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   sentPackets = 0
   /** Set on every write. The heartbeat check resets it. */
   hasSent = false
+  isKnownReader = false
 
   readonly #transport: Transport
   readonly #turn: Turn
@@ -276,6 +277,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     this.#takesDeliveries = false
     this.#pool.waiters.delete(this)
     if (this.#pool.probed === this) this.#pool.probed = undefined
+    if (this.#pool.exceeding === this) this.#pool.exceeding = undefined
     this.flush()
   }
 
@@ -287,13 +289,18 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #hasCapacityUnderPressure(next: SizeEstimate | undefined, isIdle: boolean): boolean {
     const isOverdrawn = this.#pool.pressure === 'overdrawn'
     if (this.inFlightBytes > 0 || this.offset > (isOverdrawn ? OUTPUT_BYTES_SMALL / 2 : AHEAD_BYTES_MIN)) {
-      if (isOverdrawn && this.inFlightBytes === 0) this.#pool.hasThrottled = true
+      if (isOverdrawn && this.inFlightBytes === 0) this.#pool.isMemoryNeeded = true
       this.#wasCongested = true
       return false
     }
     const isLarge = next === undefined ? this.#viewBytes > 0 : next.estimateNextBytes() >= STABLE_CONTENT_BYTES_MIN
-    if (!isLarge || (!isOverdrawn && (this.isProven || this.#pool.probed === this))) return true
+    if (!isLarge) return true
+
+    // An idle consumer has acknowledged its earlier large deliveries, which a subscriber that never reads does not do.
+    this.isKnownReader = this.isProven || (isIdle && this.#viewBytes > 0)
+    if (!isOverdrawn && (this.isKnownReader || this.#pool.probed === this)) return true
     if (isIdle && this.#pool.hasIdleReserve) return true
+    if (this.isKnownReader && this.#pool.mayExceedReserve(this)) return true // GUARD-10
     this.#pool.waiters.add(this)
     return false
   }
@@ -326,6 +333,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #written(bytes: number, pooled: Buffer): void {
     this.inFlightBytes -= bytes
     this.#pool.giveBack(pooled, this.#lease)
+    if (this.#pool.exceeding === this) this.#pool.passExcess()
     if (this.#wasCongested && this.inFlightBytes <= OUTBOX_BYTES_MAX / 2) {
       this.#wasCongested = false
       this.#drained()

@@ -30,7 +30,7 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('memory', 'packages/session/src/transport/memory-guard.ts', WORKERS, {
     'worker-is-closed-during-a-short-job': ['stalledMs >= READER_STALL_MS', 'stalledMs >= STALL_MS', 'GUARD-3'],
-    'worker-is-closed-without-need': ['hadWaiters || pool.hasThrottled', 'true', 'GUARD-3'],
+    'worker-is-closed-without-need': ['hadWaiters || pool.isMemoryNeeded', 'true', 'GUARD-3'],
   }),
   ...faultsIn('memory', 'packages/session/src/transport/outbox.ts', WORKERS, {
     'worker-gets-more-than-its-part': [
@@ -38,6 +38,7 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
       'OUTBOX_BYTES_MAX : OUTBOX_BYTES_MAX',
       'GUARD-7',
     ],
+    'stalled-subscribers-stop-readers': ['this.#pool.mayExceedReserve(this)', 'false', 'GUARD-10'],
     'idle-worker-waits-for-busy-ones': ['isIdle && this.#pool.hasIdleReserve', 'false', 'GUARD-7'],
   }),
   ...faultsIn('memory', 'packages/broker/src/queues/peers/client/remote-consumer.ts', STOMP, {
