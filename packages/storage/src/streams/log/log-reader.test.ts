@@ -375,7 +375,7 @@ describe('changes during a read', () => {
 describe('a chunk that is larger than a read buffer', () => {
   async function start() {
     const stream = await TestStream.of(0, ONE_SEGMENT, { cacheBytes: 0 })
-    for (let count = 0; count < 2; count += 1) append(stream.log, ['x'.repeat(5_000)])
+    for (let count = 0; count < 2; count += 1) append(stream.log, ['x'.repeat(20_000)])
     await commit(stream.log)
     const mayLoad = vi.fn(() => true)
     return { stream, mayLoad, reader: stream.log.reader({ offset: 0 }, () => {}, mayLoad) }
@@ -385,7 +385,7 @@ describe('a chunk that is larger than a read buffer', () => {
     const { mayLoad, reader } = await start()
     mayLoad.mockReturnValue(false)
     expect(await drain(reader)).toEqual([])
-    expect(mayLoad.mock.lastCall[0]).toBeGreaterThan(5_000)
+    expect(mayLoad.mock.lastCall[0]).toBeGreaterThan(20_000)
 
     mayLoad.mockReturnValue(true)
     expect(await drain(reader)).toEqual([0, 1])
@@ -400,7 +400,7 @@ describe('a chunk that is larger than a read buffer', () => {
     }
     await settled()
     expect(reader.bufferedBytes).toBe(0)
-    expect(batch.bytes.length).toBeGreaterThan(5_000)
+    expect(batch.bytes.length).toBeGreaterThan(20_000)
 
     batch.release()
     expect(batch.bytes.length).toBe(0)

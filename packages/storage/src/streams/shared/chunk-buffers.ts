@@ -1,3 +1,5 @@
+import { freeBuffer } from '@warren/kernel'
+
 /** Smaller chunks come at a rate that the garbage collector handles cheaply. */
 const BYTES_MIN = 4 * 1024
 const BYTES_MAX = 1024 * 1024
@@ -47,7 +49,7 @@ export class ChunkBuffers {
     if (use.users > 0) return
     this.#inUse.delete(chunk.buffer)
     const { length } = use.buffer
-    if (length > BYTES_MAX) (chunk.buffer as ArrayBuffer).transfer?.(0) // Node 20 has no `transfer`.
+    if (length > BYTES_MAX) freeBuffer(chunk.buffer)
     if (length > BYTES_MAX || this.spareBytes + length > SPARE_BYTES_MAX) return
     const spares = this.#spares.get(length) ?? []
     this.#spares.set(length, spares)

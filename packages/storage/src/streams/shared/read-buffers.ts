@@ -1,3 +1,5 @@
+import { freeBuffer } from '@warren/kernel'
+
 /** A reader starts with reads of this size and grows them, so that a short look at a stream stays cheap. */
 const SMALL_READ_BYTES = 64 * 1024
 /** Once readers hold this much, all reads are small and nobody reads ahead. A reader holds at most two buffers. */
@@ -37,9 +39,7 @@ export class ReadBuffers {
 
   /** The buffer of a large chunk is freed at once, because a few of them as garbage would fill a small node. */
   give(buffer: Buffer): void {
-    const memory = buffer.buffer as ArrayBuffer // `take` has allocated it.
-    if (buffer.length > this.fullBytes)
-      memory.transfer?.(0) // Node 20 has no `transfer`.
+    if (buffer.length > this.fullBytes) freeBuffer(buffer.buffer)
     else if (buffer.length === this.fullBytes && this.#spares.length < SPARE_BUFFERS_MAX) this.#spares.push(buffer)
   }
 
