@@ -6,7 +6,13 @@
  */
 
 import { NO_TTL, type Timer, type Timers, type VhostName } from '@warren/kernel'
-import { ALREADY_HELD, type Backpressure, type BrokerCounters, type ChannelTotals, sizeEstimateOf } from '@warren/session'
+import {
+  ALREADY_HELD,
+  type Backpressure,
+  type BrokerCounters,
+  type ChannelTotals,
+  sizeEstimateOf,
+} from '@warren/session'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { SessionState } from '../leader/session-notes.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
@@ -307,7 +313,8 @@ export class Outbound {
   /** Returns true if none is left. */
   #sendNumbered(): boolean {
     for (let next = this.#numbered?.at(-1); next !== undefined; next = this.#numbered?.at(-1)) {
-      if (this.#isRecording || !this.#canSend(0, next[0].bytes, next[0].origin) || !this.#isReadable(next[0])) return false
+      if (this.#isRecording || !this.#canSend(0, next[0].bytes, next[0].origin) || !this.#isReadable(next[0]))
+        return false
       this.#numbered?.pop()
       this.#send(...next)
     }
@@ -319,7 +326,11 @@ export class Outbound {
   #takeNext(): Waiting | undefined {
     const message = this.#retained === undefined ? this.#backlog[this.#head] : this.#retained.at(-1)
     if (message?.qos === 2) this.#releaseUnknownIds()
-    if (message === undefined || !this.#canSend(message.qos, message.bytes, message.origin) || !this.#isReadable(message))
+    if (
+      message === undefined ||
+      !this.#canSend(message.qos, message.bytes, message.origin) ||
+      !this.#isReadable(message)
+    )
       return undefined
     if (this.#retained !== undefined) return this.#retained.pop()
     this.#backlog[this.#head] = undefined

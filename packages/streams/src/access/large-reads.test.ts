@@ -79,7 +79,8 @@ test('readers whose deliveries a busy node defers still get their turns (LARGERE
   const { time, reads, open, taken } = start()
   const first = open('first', 100)
   const loaded: string[] = []
-  const deferred = (turns: number, action: () => void) => (turns === 0 ? action() : time.soon(() => deferred(turns - 1, action)))
+  const deferred = (turns: number, action: () => void) =>
+    turns === 0 ? action() : time.soon(() => deferred(turns - 1, action))
   let attemptsLeft = 100
   for (const name of ['a', 'b', 'c']) {
     const read = () => {
