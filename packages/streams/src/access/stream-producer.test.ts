@@ -323,7 +323,8 @@ describe('memory', () => {
       pooledBytes(stream, 10_000)
       sendCounting(stream, 10_000)
       if (isRefused) append('x')
-      producer[isRefused ? 'refused' : 'committed'](2)
+      if (isRefused) producer.refused(2, 'too many offsets')
+      else producer.committed(2)
       track()
       expect(node.account.node.shares.input.bytes).toBeLessThan(1000)
     }
