@@ -22,9 +22,9 @@ test('the traffic includes each read and the output that waits', async () => {
   expect(driver.traffic).toMatchObject({ receivedBytes: 30, receivedCount: 2, sendPending: 5 })
 })
 
-test('a client is dead after two heartbeat timeouts, without the time that the node has stalled', async () => {
+test('a client is dead after its time without input, without the time that the node has stalled', async () => {
   const { driver, checkAt } = await start()
-  driver.setHeartbeats(1, 0)
+  driver.setHeartbeats(2, 0)
 
   expect(checkAt(2_000, 500)).toBe('nothing')
   expect(checkAt(2_500)).toBe('peerDead')
@@ -32,7 +32,7 @@ test('a client is dead after two heartbeat timeouts, without the time that the n
 
 test('any input shows that the client is alive', async () => {
   const { driver, checkAt } = await start()
-  driver.setHeartbeats(1, 0)
+  driver.setHeartbeats(2, 0)
 
   driver.received(1)
 
@@ -98,7 +98,7 @@ test('a login that completes after the transport has closed changes no deadline'
   driver.client.reading.hold()
 
   driver.transportClosed()
-  driver.setHeartbeats(1, 1)
+  driver.setHeartbeats(2, 1)
   driver.loggedIn()
 
   expect(driver.client.reading.isPaused).toBe(false)
@@ -119,7 +119,7 @@ test('a delayed refusal is sent once', async () => {
 test('the end of the output replaces the heartbeats and a delayed refusal with a deadline', async () => {
   const { driver, checkAt } = await start()
   const refuse = vi.fn()
-  driver.setHeartbeats(1, 1)
+  driver.setHeartbeats(2, 1)
   driver.delayRefusal(refuse)
 
   driver.end(5_000)

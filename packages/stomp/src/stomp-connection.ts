@@ -46,8 +46,8 @@ const NAMES = { name: 'stomp', metricsLabel: 'stomp', title: 'STOMP', mayExceedN
 const NO_HEARTBEATS: Heartbeats = { sendMs: 0, receiveMs: 0, header: '0,0' }
 /** How long a client has to close its end after the last frame was sent. Until then its writes succeed. */
 const LINGER_MS = 3_000
-/** The driver allows two timeouts of silence, and RabbitMQ up to three intervals. */
-const TIMEOUT_PER_INTERVAL = 1.5
+/** RabbitMQ lets a client send nothing for up to this many heartbeat intervals. */
+const MISSED_INTERVALS = 3
 /** The heap memory of a decoded frame and of each of its headers, besides their bytes. */
 const PASSED_FRAME_BYTES = 256
 const PASSED_HEADER_BYTES = 64
@@ -352,7 +352,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     }
     this.#services.log.info('STOMP connection opened', this.#names())
     this.#driver.loggedIn()
-    this.#driver.setHeartbeats((receiveMs / 1000) * TIMEOUT_PER_INTERVAL, sendMs / 1000)
+    this.#driver.setHeartbeats((receiveMs / 1000) * MISSED_INTERVALS, sendMs / 1000)
     if (this.#firstFrame?.command !== 'CONNECT' && this.#firstFrame?.command !== 'STOMP') return
     this.#firstFrame = undefined
     const server = this.config.hidesServer ? '' : `server:${product}/${version}\n`

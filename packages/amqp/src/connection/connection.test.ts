@@ -225,13 +225,13 @@ test('a heartbeat is sent after half the timeout without anything else', async (
   expect(client.heartbeats).toBe(1)
 })
 
-test('a client without a sign of life for two timeouts is dropped without a word', async () => {
+test('a client that sends nothing for three timeouts is disconnected without a close method', async () => {
   const { cluster, client } = await running({ heartbeat: 2 })
   await cluster.pass(3_000)
   client.bytes(frame(8, 0, Buffer.alloc(0)))
-  await cluster.pass(3_500)
+  await cluster.pass(5_900)
   expect(client.isClosed).toBe(false)
-  await cluster.pass(1_500)
+  await cluster.pass(1_100)
   expect(client.isClosed).toBe(true)
   expect(await client.all()).toEqual([])
   expect(cluster.node().logLines.join('\n')).toContain('missed heartbeats from client')

@@ -37,6 +37,7 @@ import {
   causeOf,
   type DrivenSink,
   type InputEnd,
+  MISSED_HEARTBEAT_TIMEOUTS,
   type Outbox,
   type Protocol,
   type ProtocolConnection,
@@ -200,7 +201,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
 
   tuned(tuning: Tuning): void {
     this.#intake.frameBytesMax = tuning.frameMax === 0 ? this.#services.config.messageBytesMax : tuning.frameMax
-    this.#driver.setHeartbeats(tuning.heartbeatSeconds, tuning.heartbeatSeconds)
+    this.#driver.setHeartbeats(tuning.heartbeatSeconds * MISSED_HEARTBEAT_TIMEOUTS, tuning.heartbeatSeconds)
   }
 
   opened(session: Session): void {

@@ -165,7 +165,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     })
     this.#reader.frameBytesMax = frameBytesMax
     this.#driver.loggedIn()
-    this.#driver.setHeartbeats(broker.services.config.heartbeatSeconds / 2, 0)
+    this.#driver.setHeartbeats(broker.services.config.heartbeatSeconds, 0)
     broker.services.log.info('connection opened', { ...this.#names(), protocol: 'AMQP 1.0', container: containerId })
   }
 

@@ -54,8 +54,8 @@ import {
 
 /** How long a client has to read the last packet and close its end. */
 const LINGER_MS = 3_000
-/** The driver waits for two heartbeats, and MQTT for one and a half keep-alive periods. */
-const HEARTBEATS_PER_KEEP_ALIVE = 0.75
+/** A client may send nothing for this many keep-alive periods (MQTT-3.1.2-22). */
+const MISSED_KEEP_ALIVES = 1.5
 /** After this much input within a second, more can be on its way although all that has arrived is processed. */
 const BURST_BYTES_MIN = 8_192
 /** The unprocessed input of a read-ahead while the node's memory for input is used up: one read. */
@@ -435,7 +435,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       if (error !== undefined) throw toMqttError(error)
     }
     this.#driver.loggedIn()
-    this.#driver.setHeartbeats(terms.keepAliveSeconds * HEARTBEATS_PER_KEEP_ALIVE, 0)
+    this.#driver.setHeartbeats(terms.keepAliveSeconds * MISSED_KEEP_ALIVES, 0)
     this.#client = new ConnectedClient(this.#shared, this, terms, this.#broker, session)
   }
 

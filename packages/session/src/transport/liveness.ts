@@ -1,7 +1,7 @@
 /**
  * Decides when to send a heartbeat and when a client is dead. One timer calls it for all connections, so times are only
- * as exact as its tick. As in RabbitMQ, a heartbeat is sent after half the timeout without output, and the client is
- * dead after two timeouts without input.
+ * as exact as its tick. As in RabbitMQ, a heartbeat is sent after half the timeout without output. Each protocol
+ * sets how long its clients may send nothing.
  */
 
 export type LivenessOutcome = 'nothing' | 'heartbeatDue' | 'peerDead' | 'deadlinePassed'
@@ -20,6 +20,12 @@ interface LivenessInput {
 /** A timer may fire slightly early, which must not postpone a heartbeat by a whole tick. */
 const TICK_TOLERANCE_MS = 50
 
+/**
+ * RabbitMQ checks for input once per heartbeat timeout, and closes a connection at the second check without any, which is
+ * after two to three timeouts. A worker that sends no heartbeats during a job depends on the longer time.
+ */
+export const MISSED_HEARTBEAT_TIMEOUTS = 3
+
 export class Liveness {
   #receiveMs = 0
   #sendMs = 0
@@ -36,7 +42,7 @@ export class Liveness {
     this.#deadlineAtMs = nowMs + deadlineMs
   }
 
-  /** The heartbeat timeouts for the client's input and for the broker's output. 0 disables one. */
+  /** The longest time without input from the client, and the heartbeat timeout of the broker's output. 0 disables one. */
   setHeartbeats(receiveSeconds: number, sendSeconds: number): void {
     this.#receiveMs = receiveSeconds * 1000
     this.#sendMs = sendSeconds * 1000
@@ -60,7 +66,7 @@ export class Liveness {
     if (input.hasSent) this.#sentAtMs = this.#checkedAtMs
     this.#checkedAtMs = nowMs
     if (this.#deadlineAtMs !== undefined && nowMs >= this.#deadlineAtMs) return 'deadlinePassed'
-    if (this.#receiveMs > 0 && nowMs - this.#receivedAtMs >= this.#receiveMs * 2) return 'peerDead'
+    if (this.#receiveMs > 0 && nowMs - this.#receivedAtMs >= this.#receiveMs) return 'peerDead'
     if (this.#sendMs > 0 && nowMs - this.#sentAtMs + TICK_TOLERANCE_MS >= this.#sendMs / 2) return 'heartbeatDue'
     return 'nothing'
   }

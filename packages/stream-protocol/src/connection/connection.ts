@@ -240,7 +240,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
 
   tuned(): void {
     const { heartbeatSeconds } = this.#handshake
-    this.#driver.setHeartbeats(heartbeatSeconds, heartbeatSeconds)
+    this.#driver.setHeartbeats(heartbeatSeconds * 2, heartbeatSeconds)
   }
 
   opened(session: Session, createChannel: CreateChannel): void {
