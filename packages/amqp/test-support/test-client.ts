@@ -41,6 +41,8 @@ export interface LoginOptions {
   readonly heartbeat?: number
   /** Names of client capabilities. */
   readonly capabilities?: readonly string[]
+  /** Further client properties. */
+  readonly properties?: FieldTable
 }
 
 export const CAPABILITIES = ['consumer_cancel_notify', 'connection.blocked', 'authentication_failure_close']
@@ -263,6 +265,7 @@ export function startOk(options: LoginOptions = {}): Method {
         name: 'capabilities',
         value: { type: 'table', value: capabilities.map((name) => ({ name, value: bool(true) })) },
       },
+      ...(options.properties ?? []),
     ],
     mechanism: 'PLAIN',
     response: Buffer.from(`\0${user}\0${password}`),

@@ -1,4 +1,4 @@
-export { type CounterField, countersListedAs } from '@warren/queue'
+export { type CounterField, countersListedAs, isRequeue, requeueKindOf } from '@warren/queue'
 export type { StreamTracking } from '@warren/storage'
 export type * from './client-facts.ts'
 export { type Commit, type CommitOutcome, type CommitPublish, type Removals, readPublish } from './commits/commit.ts'

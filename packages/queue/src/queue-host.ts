@@ -3,6 +3,7 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
 import type { EndingHost } from './lifecycle/endings.ts'
+import type { RequeueOutcome } from './lifecycle/requeue-outcomes.ts'
 import type { ReturnsHost } from './lifecycle/returns.ts'
 import type { MessageContents } from './messages/message-table.ts'
 import type { OrderOptions } from './order/order-choice.ts'
@@ -11,20 +12,20 @@ import type { QueueCounts } from './queue-counters.ts'
 /** The callbacks of the state machine. A callback may settle, enqueue or remove a consumer, but must not pump. */
 export interface QueueHost<Request extends ConsumerRequest<CreditSource>> extends EndingHost, ReturnsHost {
   deliver(consumer: QueueConsumer<Request>, index: LogIndex, position: Position, redelivered: boolean): void
+  /** Reads the priority level of a message that is moved to the back. If absent, no message has a priority. */
+  priorityAt?(position: Position): number
   /** Checked after each delivery. While it is true, `pump` interrupts its deliveries. */
   readonly isSliceUsed?: boolean
 }
 
 /**
  * - `ack` and `discard` (a rejection without requeue) end the message.
- * - `requeue` makes it ready again, marked redelivered, possibly after a retry delay.
- * - `release` does the same for `basic.nack`, which selects another type of retry delay.
- * - `unprocessed` is a `release` of a message that the consumer has not acted on. It is no failed attempt (RETURNS-1).
+ * - A `RequeueOutcome` makes it ready again.
  * - `return` requeues a message that never reached its consumer, without a delay and without counting towards the
  *   delivery limit. It is still marked redelivered, because another consumer may have received a later message and
  *   unmarked messages must arrive in order.
  */
-export type MachineOutcome = 'ack' | 'discard' | 'requeue' | 'return' | 'release' | 'unprocessed'
+export type MachineOutcome = 'ack' | 'discard' | 'return' | RequeueOutcome
 
 export interface QueueMachineOptions<Request extends ConsumerRequest<CreditSource>> extends OrderOptions {
   readonly host: QueueHost<Request>

@@ -5,7 +5,8 @@
  *
  * QUEUE-1 Each index is in exactly one state: ready, unacked, delayed, leaving or gone. The host's `gone` is called
  * exactly once for it.
- * QUEUE-2 Ready messages are delivered in the queue's order (order/). A requeued message regains its original position.
+ * QUEUE-2 Ready messages are delivered in the queue's order (order/). A requeued message regains its original position,
+ * unless it keeps failing (RETURNS-3).
  * QUEUE-3 Indexes only grow and are never reused.
  * QUEUE-4 A removed or inactive consumer never receives a message.
  * QUEUE-5 A consumer that reported no credit is not asked again before `creditAvailable`.
@@ -37,6 +38,7 @@ import { DelayedMessages } from './lifecycle/delayed-messages.ts'
 import { Drops } from './lifecycle/drops.ts'
 import { type DeadEnding, Endings } from './lifecycle/endings.ts'
 import type { QueueRules } from './lifecycle/queue-rules.ts'
+import { isRequeue, type RequeueOutcome, requeueKindOf } from './lifecycle/requeue-outcomes.ts'
 import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
 import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
 import { StoredMessages } from './lifecycle/stored-messages.ts'
@@ -52,6 +54,7 @@ import { adoptFromOrder, chooseOrder, moveAtOnce, type OrderOptions, type Priori
 import type { ReadyOrder } from './order/ready-order.ts'
 import { countPublish, noCounts, type QueueCounts } from './queue-counters.ts'
 import type { MachineOutcome, QueueHost, QueueMachineOptions } from './queue-host.ts'
+import { type BackOfQueue, withBack } from './requeues/back-of-queue.ts'
 import { SelectiveDispatch } from './selectors/selective-dispatch.ts'
 
 /** The most delivered messages that `uncoverSkipped` records individually. */
@@ -216,6 +219,11 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** True if messages wait because of the rate limit, and not for lack of consumers or credit. */
   isRateLimited(nowMs: number): boolean {
     return this.#dispatcher.isRateLimited(nowMs)
+  }
+
+  /** See `QueueHost.priorityAt`. */
+  priorityAt(position: number): number {
+    return this.#host.priorityAt?.(position as Position) ?? 0 // The host has given the machine this position.
   }
 
   /** Replaces the rules. The next `pump` applies the limits to the existing messages. */
@@ -430,11 +438,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   settle(index: LogIndex, outcome: MachineOutcome, nowMs: number): boolean {
     if (!this.#unacked.take(index)) return this.#succession.settleAbsent(index)
     const { takenPosition: position, takenMeta: meta } = this.#unacked.table
-    if (outcome === 'requeue' || outcome === 'release' || outcome === 'unprocessed') {
-      const delayMs = this.returns.add(index, outcome)
-      if (delayMs === TOO_OFTEN) this.endings.end(index, position, meta, 'deliveryLimit')
-      else if (delayMs > 0) this.delayed.add(index, this.#unacked, nowMs + delayMs, NO_GROUP)
-      else this.#giveBack(index, position, meta)
+    if (isRequeue(outcome)) {
+      this.#requeue(index, outcome, nowMs)
     } else if (outcome === 'return') {
       this.#giveBack(index, position, meta)
     } else {
@@ -526,10 +531,25 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     return arrivedMs + (ttlMs === NO_TTL || ttlMs > this.#ttlMs ? this.#ttlMs : ttlMs)
   }
 
-  #giveBack(index: number, position: number, meta: number): void {
+  /** Requeues the message that was just taken from the unacked ones. */
+  #requeue(index: LogIndex, outcome: RequeueOutcome, nowMs: number): void {
+    const { takenPosition: position, takenMeta: meta } = this.#unacked.table
+    const delayMs = this.returns.add(index, outcome)
+    const isMoved = outcome !== requeueKindOf(outcome) && this.returns.belongsAtBack(index)
+    const back = isMoved ? withBack(this.#ready, this) : undefined
+    if (back !== undefined && back !== this.#ready) this.#setOrder(back, undefined)
+
+    if (delayMs === TOO_OFTEN) this.endings.end(index, position, meta, 'deliveryLimit')
+    else if (delayMs > 0) this.delayed.add(index, this.#unacked, nowMs + delayMs, NO_GROUP)
+    else this.#giveBack(index, position, meta, back)
+  }
+
+  #giveBack(index: number, position: number, meta: number, back?: BackOfQueue): void {
     this.#isReturning ||= !this.canPump
     const { takenPriority: priority, takenDeadlineMs: deadlineMs } = this.#unacked
-    this.#ready.giveBack(index, position, (meta | MESSAGE_REDELIVERED) >>> 0, priority, deadlineMs)
+    const marked = (meta | MESSAGE_REDELIVERED) >>> 0
+    if (back === undefined) this.#ready.giveBack(index, position, marked, priority, deadlineMs)
+    else back.moveToBack(index, position, marked, priority, deadlineMs)
     if (this.#isReturning && !this.isBlocked && this.isOverfull) this.#drops.dropFirst()
   }
 }

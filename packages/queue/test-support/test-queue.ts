@@ -47,6 +47,7 @@ export class TestQueue {
   readonly ended: string[] = []
   /** The indexes of the messages whose contents are not in memory. */
   readonly pagedOut = new Set<number>()
+  readonly #priorities = new Map<number, number>()
   isSliceUsed = false
 
   constructor(options: Partial<OrderOptions> = {}, rules: Partial<QueueRules> = {}) {
@@ -60,6 +61,10 @@ export class TestQueue {
 
   isInMemory(position: number): boolean {
     return !this.pagedOut.has(position / 10)
+  }
+
+  priorityAt(position: number): number {
+    return this.#priorities.get(position / 10) ?? 0
   }
 
   deliver({ sink }: Consumer, index: number): void {
@@ -77,6 +82,7 @@ export class TestQueue {
   publish(count: number, message: { flags?: number; priority?: number; ttlMs?: number } = {}): this {
     const { flags = 0, priority = 0, ttlMs = NO_TTL } = message
     for (let left = count; left > 0; left -= 1) {
+      if (priority > 0) this.#priorities.set(this.machine.nextIndex, priority)
       this.machine.enqueue((this.machine.nextIndex * 10) as Position, 5, flags, priority, ttlMs)
     }
     return this

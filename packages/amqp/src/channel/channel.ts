@@ -178,7 +178,7 @@ export class Channel implements ChannelSink {
       const bits = settlementBits(buffer, payloadStart)
       const isMultiple = id !== BASIC_REJECT && (bits & SETTLEMENT_MULTIPLE) !== 0
       const isRequeue = (bits & (id === BASIC_REJECT ? REJECT_REQUEUE : NACK_REQUEUE)) !== 0
-      const requeue = id === BASIC_REJECT ? 'requeue' : 'release'
+      const requeue = id === BASIC_REJECT ? 'explicitRequeue' : 'explicitRelease'
       const outcome = id === BASIC_ACK ? 'ack' : isRequeue ? requeue : 'discard'
       this.#channel.settle(settlementTag(buffer, payloadStart), isMultiple, outcome)
     } else this.#method(scanner)

@@ -98,9 +98,9 @@ export class LinkSession implements LinkHost, ChannelSink {
         if (this.isRunning && this.#setWindow(flow)) this.resume()
       },
     })
-    const releasesFailures = (handle: number): boolean =>
-      !this.transactions.hasDeclared && this.#links.get(handle)?.isJmsConsumer === true
-    this.unsettled = new UnsettledDeliveries(number, frames, this.channel, releasesFailures)
+    const isJmsConsumer = (handle: number): boolean => this.#links.get(handle)?.isJmsConsumer === true
+    const releasesFailures = (handle: number): boolean => !this.transactions.hasDeclared && isJmsConsumer(handle)
+    this.unsettled = new UnsettledDeliveries(number, frames, this.channel, releasesFailures, isJmsConsumer)
     this.publishes = new Publishes(number, frames, this.channel)
     this.transactions = new Transactions(this.channel, this.unsettled, () => connection.nextTransactionId())
     this.channel.enableConfirms(this.publishes, () => {})

@@ -54,6 +54,22 @@ test.each([
   expect(await readyCount()).toBe(1)
 })
 
+test('RETURNS-3: after 21 rollbacks, a message goes to the back of a quorum queue', async () => {
+  const { client, fill } = await singleNode({ queueArguments: { 'x-queue-type': 'quorum' } })
+  await fill('broken', 'good')
+  const receiver = client.receiver(Q)
+  const received = []
+  for (let id = 0; id < 22; id += 1) {
+    const transaction = await declareTransaction(client)
+    client.flow(receiver, 1)
+    received.push((await client.events()).join().includes('good'))
+    client.dispose(id, transaction.state('accepted'))
+    transaction.rollBack()
+    await client.events()
+  }
+  expect(received.indexOf(true)).toBe(21)
+})
+
 test.each(['commit', 'rollBack'])('the id of a transaction is unknown after %s', async (discharge) => {
   const { client, transaction } = await withDeliveries('m')
   transaction[discharge]()

@@ -76,12 +76,13 @@ export class Transactions {
     })
   }
 
-  rollBack(id: number): void {
+  /** `isRequested`: the client has asked for the rollback, which is how a transacted JMS session requeues a message. */
+  rollBack(id: number, isRequested = false): void {
     this.#channel.publisher.transaction = undefined
     this.#open.get(id)?.rollback()
     this.#open.delete(id)
     this.#failures.delete(id)
-    this.#unsettled.rolledBack(id)
+    this.#unsettled.rolledBack(id, isRequested ? 'explicitRequeue' : 'requeue')
   }
 
   /** The channel is closing, and requeues the deliveries itself. */

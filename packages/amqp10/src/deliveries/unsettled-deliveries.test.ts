@@ -5,11 +5,17 @@ import { Disposition } from '../frames/delivery-frames.ts'
 import { Code } from '../frames/performatives.ts'
 import { UnsettledDeliveries } from './unsettled-deliveries.ts'
 
-/** All deliveries belong to a JMS consumer with handle 0, and have their ids as their tags. */
-function start() {
+/** All deliveries belong to a consumer with handle 0, and have their ids as their tags. */
+function start(isJms = true) {
   const settled = []
   const channel = { settle: (tag, _isMultiple, outcome) => settled.push(`${tag} ${outcome}`) }
-  const unsettled = new UnsettledDeliveries(0, {}, channel, () => true)
+  const unsettled = new UnsettledDeliveries(
+    0,
+    {},
+    channel,
+    () => isJms,
+    () => isJms,
+  )
   let nextId = 0
   const deliver = (count) => {
     for (const end = nextId + count; nextId < end; nextId += 1) unsettled.add(nextId, nextId, 0)
@@ -56,7 +62,21 @@ test('PREFETCH-3: only a release after an earlier release on the same link is a 
   deliver(1)
   dispose(4, 'released')
 
-  expect(settled).toEqual(['0 ack', '1 unprocessed', '2 ack', '3 requeue', '4 unprocessed'])
+  expect(settled).toEqual(['0 ack', '1 unprocessed', '2 ack', '3 explicitRequeue', '4 unprocessed'])
+})
+
+test.each([
+  ['a JMS consumer, which releases its prefetch when it closes', true, '0 unprocessed'],
+  ['another consumer', false, '0 explicitUnprocessed'],
+])('RETURNS-3: the explicit requeues of %s', (_, isJms, released) => {
+  const { unsettled, settled, deliver, dispose } = start(isJms)
+  deliver(4)
+  dispose(0, 'released')
+  dispose(1, 'modified', { hasFailed: true })
+
+  unsettled.requeue(0, 'all')
+
+  expect(settled).toEqual([released, '1 explicitRequeue', '2 requeue', '3 requeue'])
 })
 
 test("a transaction's outcomes apply in the order of delivery, and a state without an outcome is not among them", () => {
@@ -100,7 +120,13 @@ test.each([
 
 test('a disposition settles a range of delivery ids that wraps around', () => {
   const settled = []
-  const unsettled = new UnsettledDeliveries(0, {}, { settle: (tag) => settled.push(tag) }, () => false)
+  const unsettled = new UnsettledDeliveries(
+    0,
+    {},
+    { settle: (tag) => settled.push(tag) },
+    () => false,
+    () => false,
+  )
   const wrapsAt = 3 * 2 ** 32
   for (const tag of [1, 2, 3, 4, 5]) unsettled.add(wrapsAt - 3 + tag, tag, 0)
   const disposition = Object.assign(new Disposition(), { first: 2 ** 32 - 1, last: 1, isSettled: true })

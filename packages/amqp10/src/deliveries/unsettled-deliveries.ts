@@ -38,6 +38,7 @@ export class UnsettledDeliveries {
   /** By handle: the session's next delivery id at the link's first release. */
   readonly #firstReleaseIds: (number | undefined)[] = []
   readonly #releasesFailures: (handle: number) => boolean
+  readonly #isJmsConsumer: (handle: number) => boolean
 
   /** `releasesFailures`: the link is a JMS consumer in a session without transactions. */
   constructor(
@@ -45,7 +46,9 @@ export class UnsettledDeliveries {
     frames: Amqp10FrameWriter,
     channel: SessionChannel,
     releasesFailures: (handle: number) => boolean,
+    isJmsConsumer: (handle: number) => boolean,
   ) {
+    this.#isJmsConsumer = isJmsConsumer
     this.#releasesFailures = releasesFailures
     this.#number = number
     this.#frames = frames
@@ -78,7 +81,7 @@ export class UnsettledDeliveries {
     const { outcome: code, transactionId, annotations } = state
     const hasOutcome = code !== ABSENT
     if (!hasOutcome && !isSettled) return
-    const outcome = outcomeOf(state)
+    const given = outcomeOf(state)
     for (let id = firstId; id <= lastId; id += 1) {
       const offset = deliveries.findFrom(id)
       if (offset === deliveries.span || deliveries.tagAt(offset) > lastId) break
@@ -86,6 +89,8 @@ export class UnsettledDeliveries {
       const handle = deliveries.sourceAt(offset)
       if (id > (this.#reachedIds[handle] ?? id)) this.#reachedIds[handle] = id
       visit?.(handle)
+      // A JMS consumer releases its prefetched messages when it closes, which must not move them to the back.
+      const outcome = given === 'explicitUnprocessed' && this.#isJmsConsumer(handle) ? 'unprocessed' : given
       const retired = this.#retired.size === 0 ? undefined : this.#retired.get(id)
       if (retired !== undefined) retired.isForgotten ||= isSettled
       else if (transactionId !== ABSENT && hasOutcome) {
@@ -93,7 +98,7 @@ export class UnsettledDeliveries {
       } else {
         if (code === Code.released) this.#firstReleaseIds[handle] ??= nextDeliveryId
         const hasFailed = code === Code.released && this.#isFailure(handle, id)
-        this.#settle(this.#take(offset), hasFailed ? 'requeue' : outcome, annotations)
+        this.#settle(this.#take(offset), hasFailed ? 'explicitRequeue' : outcome, annotations)
         if (!isSettled) this.#frames.disposition(this.#number, false, id, id, code)
       }
     }
@@ -140,10 +145,10 @@ export class UnsettledDeliveries {
   }
 
   /** A delivery that the client has not settled stays with it, without an outcome. */
-  rolledBack(transactionId: number): void {
+  rolledBack(transactionId: number, outcome: 'requeue' | 'explicitRequeue'): void {
     for (const [id, { isForgotten }] of this.#retiredBy(transactionId)) {
       this.#retired.delete(id)
-      if (isForgotten) this.#channel.settle(this.#take(this.#deliveries.find(id)), false, 'requeue')
+      if (isForgotten) this.#channel.settle(this.#take(this.#deliveries.find(id)), false, outcome)
     }
   }
 
@@ -175,5 +180,5 @@ export class UnsettledDeliveries {
 function outcomeOf({ outcome, isUndeliverable, hasFailed }: DeliveryState): SettleOutcome {
   if (outcome === Code.accepted) return 'ack'
   if (outcome === Code.rejected || isUndeliverable) return 'discard'
-  return hasFailed ? 'requeue' : 'unprocessed'
+  return hasFailed ? 'explicitRequeue' : 'explicitUnprocessed'
 }

@@ -46,7 +46,7 @@ class Coordinator implements MessageTarget {
     const accept = (): void => receiver.settle(described(Code.accepted, []))
     if (!this.#declared.delete(id)) throw new LinkError('transaction:unknown-id', 'this link has no such transaction')
     if (isRollback) {
-      host.transactions.rollBack(id)
+      host.transactions.rollBack(id, true)
       accept()
       return
     }

@@ -38,6 +38,9 @@ const OUTCOMES: Readonly<Record<MachineOutcome, string>> = {
   requeue: 'requeued',
   release: 'requeued',
   unprocessed: 'requeued',
+  explicitRequeue: 'requeued',
+  explicitRelease: 'requeued',
+  explicitUnprocessed: 'requeued',
   return: 'not delivered',
 }
 

@@ -207,7 +207,7 @@ export class UnackedBatch implements TakenBatch {
     if (invalid !== undefined) return `message tag ${invalid} is unknown, already settled or given twice`
     await this.#session.request({}, (channel, done) => {
       this.#each(ack, named, (tag) => channel.settle(tag, false, 'ack'))
-      this.#each(requeue, named, (tag) => channel.settle(tag, false, 'requeue'))
+      this.#each(requeue, named, (tag) => channel.settle(tag, false, 'explicitRequeue'))
       this.#each(reject, named, (tag) => channel.settle(tag, false, 'discard'))
       done()
     })

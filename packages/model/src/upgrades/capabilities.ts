@@ -62,6 +62,10 @@ const CAPABILITIES = {
   },
   sendsLargeReplies: { flag: WARREN_0_7, without: 'A direct reply above 1 MiB to another node is dropped.' },
   namesRefusalCauses: { flag: WARREN_0_7, without: 'The cause of a nack by another node is `unreported`.' },
+  marksExplicitRequeues: {
+    flag: WARREN_0_7,
+    without: 'A message that a consumer on another node keeps requeueing stays at the head of its quorum queue.',
+  },
 
   // 0.6.0
   reportsLogBacklog: {

@@ -1,12 +1,14 @@
 /**
  * Requeued messages that wait for their retry delay. They block only later messages of their own group. When the delay
- * ends, a message becomes ready at its original position. A message whose TTL ends earlier expires on time.
+ * ends, a message becomes ready at its original position, or at the back (RETURNS-3). A message whose TTL ends earlier
+ * expires on time.
  */
 import type { LogIndex } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import type { GroupOrder } from '../order/group-order.ts'
 import type { PriorityOf } from '../order/order-choice.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
+import { BackOfQueue } from '../requeues/back-of-queue.ts'
 import { DueTimes } from './due-times.ts'
 import type { Ending, Endings } from './endings.ts'
 import { ReturnableMessages } from './returnable-messages.ts'
@@ -144,7 +146,10 @@ export class DelayedMessages {
     messages.take(index)
     const { takenDeadlineMs: deadlineMs, takenPriority: priority } = messages
     const { takenPosition: position, takenMeta: meta } = messages.table
-    if (deadlineMs <= nowMs) this.#dependencies.endings.end(index, position, meta, ending)
-    else this.#dependencies.ready.giveBack(index, position, meta, priority, deadlineMs)
+    const { endings, ready, returns } = this.#dependencies
+    if (deadlineMs <= nowMs) endings.end(index, position, meta, ending)
+    else if (ready instanceof BackOfQueue && returns.belongsAtBack(index))
+      ready.moveToBack(index, position, meta, priority, deadlineMs)
+    else ready.giveBack(index, position, meta, priority, deadlineMs)
   }
 }

@@ -15,6 +15,8 @@ export interface QueueRules {
   readonly returnsMax: number | undefined
   /** The retry delays. They require `returnsMax`. */
   readonly retryDelays: RetryDelays | undefined
+  /** True if a message that consumers keep requeueing goes to the back (RETURNS-3). It requires `returnsMax`. */
+  readonly movesFailingToBack: boolean
 }
 
 export const NO_RULES: QueueRules = {
@@ -25,6 +27,7 @@ export const NO_RULES: QueueRules = {
   isDeadLettering: false,
   returnsMax: undefined,
   retryDelays: undefined,
+  movesFailingToBack: false,
 }
 
 export interface RetryDelays {

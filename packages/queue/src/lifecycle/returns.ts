@@ -4,10 +4,13 @@
  * RETURNS-1 A release (the outcome `unprocessed`) neither counts towards the delivery limit nor is a failed attempt.
  * RETURNS-2 A redelivered message has at least one failed attempt, unless every delivery is known to have been released.
  * JMS derives `JMSRedelivered` from that number. It counts towards no limit, because the delivery may not have happened.
+ * RETURNS-3 With `movesFailingToBack`, a message is failing once it has had `IN_PLACE_MAX` explicit requeues. Each further
+ * one moves it to the back of the queue, after its retry delay if it has one. The host stores only that it is failing.
  */
 import { type LogIndex, NumberMap } from '@warren/kernel'
 import type { QueueRules } from './queue-rules.ts'
 import { type RetryDelays, retryDelayMs } from './queue-rules.ts'
+import { type RequeueOutcome, requeueKindOf } from './requeue-outcomes.ts'
 
 export interface ReturnsHost {
   /** Reports that the message's counts or retry delay have changed, to be stored and replicated. */
@@ -35,6 +38,10 @@ export const Outcomes = { known: 0, pending: 1, unknown: 2 } as const
 const OUTCOMES_RADIX = 4
 /** Peer records and the `delivery-count` of AMQP 1.0 have 32 bits. */
 const FAILURES_MAX = 2 ** 32 - 1
+/** The default delivery limit of RabbitMQ 4, which therefore keeps the order for just as many requeues. */
+const IN_PLACE_MAX = 20
+/** The explicit requeues are counted up to `IN_PLACE_MAX` + 1. */
+const EXPLICIT_RADIX = 32
 
 export class Returns {
   /** The delivery limit. If undefined, clients see no requeue count. */
@@ -44,8 +51,9 @@ export class Returns {
   /** While this is defined, the host calls neither `pump` nor `get`. */
   unrecalled: UnrecalledReturns | undefined = undefined
   #retryDelays: RetryDelays | undefined = undefined
+  #movesFailingToBack = false
   readonly #host: ReturnsHost
-  /** Has entries only for messages that were requeued or redelivered. */
+  /** Counted requeues * `EXPLICIT_RADIX` + explicit ones, only for messages that were requeued or redelivered. */
   readonly #counts = new NumberMap()
   /** Releases * `OUTCOMES_RADIX` + `Outcomes`, for those of `#counts` where that is not 0. */
   readonly #details = new NumberMap()
@@ -59,7 +67,8 @@ export class Returns {
     return this.#retryDelays?.longestMs ?? 0
   }
 
-  applyRules({ returnsMax, retryDelays }: QueueRules): void {
+  applyRules({ returnsMax, retryDelays, movesFailingToBack }: QueueRules): void {
+    this.#movesFailingToBack = movesFailingToBack
     this.max = returnsMax
     this.#retryDelays = retryDelays
   }
@@ -70,7 +79,17 @@ export class Returns {
 
   /** Returns the message's requeues that count towards the delivery limit. */
   of(index: number): number {
-    return this.#counts.get(index) ?? 0
+    return Math.floor((this.#counts.get(index) ?? 0) / EXPLICIT_RADIX)
+  }
+
+  /** RETURNS-3. This does not depend on the rules, which a policy may change. */
+  isFailing(index: number): boolean {
+    return this.#explicitOf(index) >= IN_PLACE_MAX
+  }
+
+  /** RETURNS-3. True if the message's latest explicit requeue takes it to the back. */
+  belongsAtBack(index: number): boolean {
+    return this.#movesFailingToBack && this.#explicitOf(index) > IN_PLACE_MAX
   }
 
   releasesOf(index: number): number {
@@ -89,9 +108,14 @@ export class Returns {
   /** Restores the counts from before a restart or from an earlier leader. */
   recall(index: number, returns: number, releases = 0, outcomes: number = impliedOutcomes(returns)): void {
     const details = releases * OUTCOMES_RADIX + outcomes
-    this.#counts.set(index, returns)
+    this.#counts.set(index, returns * EXPLICIT_RADIX + this.#explicitOf(index))
     if (details > 0) this.#details.set(index, details)
     else this.#details.delete(index)
+  }
+
+  /** Restores `isFailing`, after `recall`. */
+  recallFailing(index: number): void {
+    this.#setExplicit(index, IN_PLACE_MAX)
   }
 
   /** Records the delivery of a message that is marked as redelivered (RETURNS-2). */
@@ -110,8 +134,9 @@ export class Returns {
   }
 
   /** Counts a requeue. Returns the retry delay in milliseconds (0 for none), or `TOO_OFTEN`. */
-  add(index: number, outcome: 'requeue' | 'release' | 'unprocessed'): number {
-    const isRelease = outcome === 'unprocessed'
+  add(index: number, outcome: RequeueOutcome): number {
+    const kind = requeueKindOf(outcome)
+    const isRelease = kind === 'unprocessed'
     if (this.max === undefined && !isRelease && !this.#isCounted(index)) return 0
     const returns = this.of(index) + (isRelease ? 0 : 1)
     const releases = this.releasesOf(index) + (isRelease ? 1 : 0)
@@ -119,7 +144,8 @@ export class Returns {
     const delayMs =
       isTooOften || this.#retryDelays === undefined
         ? 0
-        : retryDelayMs(this.#retryDelays, isRelease ? returns + releases : returns, outcome === 'requeue')
+        : retryDelayMs(this.#retryDelays, isRelease ? returns + releases : returns, kind === 'requeue')
+    if (outcome !== kind) this.#setExplicit(index, Math.min(this.#explicitOf(index), IN_PLACE_MAX) + 1)
     this.#settled(index, returns, releases, delayMs)
     return isTooOften ? TOO_OFTEN : delayMs
   }
@@ -139,6 +165,14 @@ export class Returns {
     if (this.#counts.size === 0 || !this.#counts.delete(index)) return
     this.#details.delete(index)
     this.#host.returned(index as LogIndex, 0)
+  }
+
+  #explicitOf(index: number): number {
+    return (this.#counts.get(index) ?? 0) % EXPLICIT_RADIX
+  }
+
+  #setExplicit(index: number, count: number): void {
+    this.#counts.set(index, this.of(index) * EXPLICIT_RADIX + count)
   }
 
   #isCounted(index: number): boolean {

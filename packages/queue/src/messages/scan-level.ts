@@ -10,6 +10,8 @@ export interface ScanLevel {
   readonly requeues: RequeueLog
   /** Returns up to `max` ascending indexes from `from` on. They may include messages that are no longer ready. */
   near(from: number, isBackwards: false, max: number): readonly number[]
+  /** Present if `near` returns keys other than indexes. Returns the index of a key's message, or 0 if it has left. */
+  indexAt?(key: number): number
 }
 
 /** The indexes of the latest requeues, which are numbered from 0. */

@@ -2,7 +2,7 @@
  * First in, first out. New messages are appended to a list of rings, so a backlog of millions grows and shrinks one
  * ring at a time, without a long pause. The rings between the first and the last are packed. Requeued messages are kept
  * in a table and a min-heap; the lower of the heap's top and the first ring's head is next, so a requeued message
- * regains its original position.
+ * regains its original position (but see `BackOfQueue`).
  */
 import { assert, MinHeap, NumberMap } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'

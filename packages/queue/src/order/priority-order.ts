@@ -13,9 +13,9 @@ import { ArrivalOrder } from './arrival-order.ts'
 import type { MessageCursor } from './message-cursor.ts'
 import { nearest } from './message-cursor.ts'
 import { type MessageRing, NO_DEADLINE } from './message-ring.ts'
-import type { ReadyOrder } from './ready-order.ts'
+import type { RankedOrder } from './ready-order.ts'
 
-export class PriorityOrder implements ReadyOrder {
+export class PriorityOrder implements RankedOrder {
   /** By priority. */
   readonly #levels: (ArrivalOrder | undefined)[]
   /** The levels that exist, highest first. */
@@ -49,6 +49,9 @@ export class PriorityOrder implements ReadyOrder {
   get bytes(): number {
     return this.#bytes
   }
+  get firstIndex(): number {
+    return this.#oldest?.firstIndex ?? Number.POSITIVE_INFINITY
+  }
   get firstPosition(): number {
     const oldest = this.#oldest
     assert(oldest !== undefined, 'a message is ready')
@@ -81,6 +84,15 @@ export class PriorityOrder implements ReadyOrder {
   /** The order of all messages if they have one priority, otherwise undefined. */
   get onlyLevel(): ArrivalOrder | undefined {
     return this.#size === 0 ? new ArrivalOrder() : this.#allocated.find(({ size }) => size === this.#size)
+  }
+
+  rankOf(priority: number): number {
+    return Math.min(this.#convert(priority), this.#levels.length - 1)
+  }
+
+  precedes(rank: number, index: number): boolean {
+    const level = this.#first()
+    return this.#top > rank || (this.#top === rank && level.firstIndex <= index)
   }
 
   push(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
@@ -243,7 +255,7 @@ export class PriorityOrder implements ReadyOrder {
   }
 
   #levelFor(wanted: number, meta: number, deadlineMs: number): ArrivalOrder {
-    const priority = Math.min(this.#convert(wanted), this.#levels.length - 1)
+    const priority = this.rankOf(wanted)
     let level = this.#levels[priority]
     if (level === undefined) {
       level = new ArrivalOrder()

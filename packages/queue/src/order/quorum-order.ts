@@ -12,6 +12,7 @@ import { NumberRing } from '@warren/kernel'
 import type { ConsumerGroups, ConsumerRequest, CreditSource, QueueConsumer } from '../consumers/consumer-groups.ts'
 import { RequeueLog, type ScanLevel } from '../messages/scan-level.ts'
 import { ArrivalOrder, STALE_MAX } from './arrival-order.ts'
+import type { RankedOrder } from './ready-order.ts'
 
 /** A message with a higher `priority` property has high priority. RabbitMQ's value. */
 export const NORMAL_PRIORITY_MAX = 4
@@ -20,7 +21,7 @@ const HIGH_PER_NORMAL = 2
 /** No message has this index. */
 const OLDEST = 0
 
-export class QuorumOrder extends ArrivalOrder {
+export class QuorumOrder extends ArrivalOrder implements RankedOrder {
   /** Ascending. May include messages that have left the order. */
   readonly #high = new NumberRing()
   #hasHadHigh = false
@@ -36,6 +37,16 @@ export class QuorumOrder extends ArrivalOrder {
   override get nextPosition(): number {
     const index = this.#choose()
     return index !== OLDEST && this.find(index) ? this.takenPosition : this.firstPosition
+  }
+
+  rankOf(priority: number): number {
+    return priority > NORMAL_PRIORITY_MAX ? 1 : 0
+  }
+
+  precedes(rank: number, index: number): boolean {
+    if (rank === 0) return this.firstIndex <= index || this.#choose() !== OLDEST
+    this.#forgetGone()
+    return this.#high.size > 0 && this.#high.at(0) <= index
   }
 
   override push(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {

@@ -72,3 +72,16 @@ export interface ReadyOrder {
   /** Returns cursors that together cover each message once. */
   cursors(): readonly MessageCursor[]
 }
+
+/** The order of a quorum queue without groups, which `BackOfQueue` can wrap. A higher rank is delivered earlier. */
+export interface RankedOrder extends ReadyOrder {
+  /** The lowest index. Infinity if no message is ready. */
+  readonly firstIndex: number
+  /** Returns the rank of a message with this priority level. */
+  rankOf(priority: number): number
+  /**
+   * True if a message of this order must be delivered before one of `rank` that arrived just after `index`. Requires a
+   * ready message.
+   */
+  precedes(rank: number, index: number): boolean
+}

@@ -29,6 +29,11 @@ export class LevelCursor {
     return this.#pending.peek()
   }
 
+  /** Returns the index of the message at a value of `first`. */
+  indexAt(key: number): number {
+    return this.#level.indexAt?.(key) ?? key
+  }
+
   pop(): void {
     this.#pending.pop()
   }

@@ -24,6 +24,7 @@ import type { MessageContents } from '../messages/message-table.ts'
 import type { ScanLevel } from '../messages/scan-level.ts'
 import { GroupOrder } from '../order/group-order.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
+import { BackOfQueue } from '../requeues/back-of-queue.ts'
 import { LevelCursor } from './level-cursor.ts'
 
 /** In the units of `Selector.cost`: a few milliseconds. */
@@ -44,6 +45,9 @@ const EVERY_MESSAGE: Selector = { cost: 0, matches: () => true }
  * `waiting`: its matches belong to groups that are not available to it.
  */
 type Attempt = 'taken' | 'none' | 'scanning' | 'blocked' | 'waiting'
+
+/** A cursor at a match, or the reason why there is none. */
+type Match = LevelCursor | Exclude<Attempt, 'taken'>
 
 /** The part of `DeliveryReach` that decides about a delivery. */
 interface Watermarks {
@@ -190,35 +194,59 @@ export class SelectiveDispatch<Request extends ConsumerRequest<CreditSource>> {
   #takeMatch(consumer: QueueConsumer<Request>, selector: Selector, lastIndex: number): Attempt {
     const ready = this.#ready
     const search = this.#searchOf(selector)
-    const levels = ready.scanLevels(search.deliveries)
     const floor = Math.max(0, this.#budget - SCAN_QUANTUM)
     if (this.#budget <= 0) return 'blocked'
+    let cursor = this.#firstMatch(search, selector, lastIndex, floor)
+    if (ready instanceof BackOfQueue && (cursor === 'none' || cursor instanceof LevelCursor))
+      cursor = this.#firstMatchWithMoved(ready, cursor, selector, floor)
+    if (!(cursor instanceof LevelCursor)) return cursor
+
+    const index = cursor.matchedIndex
+    if (this.#isWithheld(consumer, index, ready.takenPriority)) return 'blocked'
+    // A quorum queue's next message may be a requeued one that had overtaken others.
+    if ((ready.takenMeta & MESSAGE_REDELIVERED) !== 0 || index !== ready.nextIndex) this.#reach.openGap()
+    if (ready instanceof BackOfQueue) ready.takeChosen(index)
+    else ready.pull(index)
+    cursor.pop()
+    search.deliveries += 1
+    return 'taken'
+  }
+
+  /** Returns the cursor of the first level that has a match. The match is in the order's `taken` fields. */
+  #firstMatch(search: Search, selector: Selector, lastIndex: number, floor: number): Match {
+    const ready = this.#ready instanceof BackOfQueue ? this.#ready.front : this.#ready
+    const levels = ready.scanLevels(search.deliveries)
     for (const level of levels) {
       if (level.size === 0) continue
-      const cursor = search.cursors.get(level) ?? new LevelCursor(level)
-      search.cursors.set(level, cursor)
+      const cursor = cursorOf(search, level)
       this.#budget -= cursor.readRequeues(PENDING_MAX / levels.length) / REQUEUES_PER_UNIT
-      const attempt = this.#scan(cursor, selector, lastIndex, floor)
-      if (attempt === 'none') continue
-      if (attempt !== 'found') return attempt
-      if (this.#isWithheld(consumer, cursor.matchedIndex, ready.takenPriority)) return 'blocked'
-      // A quorum queue's next message may be a requeued one that had overtaken others.
-      if ((ready.takenMeta & MESSAGE_REDELIVERED) !== 0 || cursor.matchedIndex !== ready.nextIndex)
-        this.#reach.openGap()
-      ready.pull(cursor.matchedIndex)
-      cursor.pop()
-      search.deliveries += 1
-      return 'taken'
+      const attempt = this.#scan(ready, cursor, selector, lastIndex, floor)
+      if (attempt !== 'none') return attempt === 'found' ? cursor : attempt
     }
     return 'none'
+  }
+
+  /** As `#firstMatch`, whose result is `front`, but includes the messages that were moved to the back. */
+  #firstMatchWithMoved(ready: BackOfQueue, front: LevelCursor | 'none', selector: Selector, floor: number): Match {
+    const cursors: LevelCursor[] = []
+    for (const line of ready.lines) {
+      if (line.size === 0) continue
+      const cursor = cursorOf(this.#searchOf(selector), line)
+      const attempt = this.#scan(ready, cursor, selector, ready.lastTicket, floor)
+      if (attempt === 'found') cursors.push(cursor)
+      else if (attempt !== 'none') return attempt
+    }
+
+    const matches = cursors.map(({ matchedIndex }) => matchedIndex)
+    const index = ready.chooseMatch(matches, front === 'none' ? undefined : front.matchedIndex)
+    if (index === undefined || !ready.find(index)) return 'none'
+    return cursors.find(({ matchedIndex }) => matchedIndex === index) ?? front
   }
 
   /** SELECT-6. As without selectors, the watermark also covers the messages that a delivery overtakes. */
   #takeOfGroup(consumer: QueueConsumer<Request>, selector: Selector, groups: GroupOrder, lastIndex: number): Attempt {
     if (this.#budget <= 0 || !groups.placeAll()) return 'blocked'
-    const { cursors } = this.#searchOf(selector)
-    const cursor = cursors.get(groups) ?? new LevelCursor(groups)
-    cursors.set(groups, cursor)
+    const cursor = cursorOf(this.#searchOf(selector), groups)
     this.#budget -= (cursor.readRequeues(PENDING_MAX) + cursor.passed.length) / REQUEUES_PER_UNIT
 
     if (cursor.passed.length > 0) cursor.passed = cursor.passed.filter((index) => groups.has(index))
@@ -226,7 +254,7 @@ export class SelectiveDispatch<Request extends ConsumerRequest<CreditSource>> {
     const floor = Math.max(0, this.#budget - SCAN_QUANTUM)
     while (index === undefined) {
       if (cursor.passed.length >= PASSED_MAX) return 'waiting'
-      const attempt = this.#scan(cursor, selector, lastIndex, floor)
+      const attempt = this.#scan(groups, cursor, selector, lastIndex, floor)
       if (attempt !== 'found') return attempt === 'none' && cursor.passed.length > 0 ? 'waiting' : attempt
       const match = cursor.matchedIndex
       groups.sort(match, groups.takenPosition)
@@ -248,19 +276,20 @@ export class SelectiveDispatch<Request extends ConsumerRequest<CreditSource>> {
 
   /** Advances the cursor to a match, until the budget falls to `floor`. A match sets the order's `taken` fields. */
   #scan(
+    ready: ReadyOrder,
     cursor: LevelCursor,
     selector: Selector,
     lastIndex: number,
     floor: number,
   ): Exclude<Attempt, 'taken'> | 'found' {
-    const ready = this.#ready
     do {
       if (cursor.first === undefined && cursor.readMore(lastIndex))
         this.#budget -= 1 + (ready.size - ready.freshCount) / REQUEUES_PER_UNIT
-      const index = cursor.first
-      if (index === undefined) return 'none'
+      const key = cursor.first
+      if (key === undefined) return 'none'
+      const index = cursor.indexAt(key)
       this.#budget -= 1
-      if (ready.find(index)) {
+      if (index !== 0 && ready.find(index)) {
         if (this.#isPagedOut(ready.takenPosition)) {
           this.#pagedOutIndex ||= index
           return 'blocked'
@@ -296,4 +325,10 @@ export class SelectiveDispatch<Request extends ConsumerRequest<CreditSource>> {
     this.withheld ??= { index, priority, credit: Math.max(1, sink.availableCredit?.() ?? Number.POSITIVE_INFINITY) }
     return true
   }
+}
+
+function cursorOf({ cursors }: Search, level: ScanLevel): LevelCursor {
+  const cursor = cursors.get(level) ?? new LevelCursor(level)
+  cursors.set(level, cursor)
+  return cursor
 }

@@ -43,6 +43,8 @@ interface ConsumerOptions {
   readonly tag: string
   readonly noAck: boolean
   readonly exclusive: boolean
+  /** The consumer's requeues never move a message to the back of its queue (RETURNS-3). */
+  readonly keepsOrder: boolean
   /** 0 is no limit. */
   readonly prefetch: number
   readonly usesCredit: boolean

@@ -274,6 +274,7 @@ export class Consumers implements Holding {
       tag: spec.consumerTag,
       noAck: spec.noAck,
       exclusive: spec.exclusive && allows.exclusiveConsumers,
+      keepsOrder: spec.exclusive || this.#scope.host.isForwarder === true,
       prefetch: spec.usesCredit ? 0 : (spec.prefetch ?? this.prefetch),
       usesCredit: spec.usesCredit === true,
       priority,

@@ -12,8 +12,10 @@ import {
   type Account,
   contentMessageId,
   type GotMessage,
+  isRequeue,
   type Lease,
   type QueueHandle,
+  requeueKindOf,
   type SettleOutcome,
 } from '@warren/broker'
 import { contentWithFront } from '@warren/codec'
@@ -315,7 +317,7 @@ export class Deliveries {
   /** Tag 0 with `isMultiple` settles all outstanding deliveries. */
   settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
     const unacked = this.#unacked
-    if (outcome === 'requeue' || outcome === 'release' || outcome === 'unprocessed') {
+    if (isRequeue(outcome)) {
       this.#requeue(tag, isMultiple, outcome)
       return
     }
@@ -460,7 +462,11 @@ export class Deliveries {
       if (consumer !== undefined) consumer.acknowledged += 1
       if (source.typeCounts !== undefined) source.typeCounts.acknowledged += 1
     } else this.#rejectedOrRequeued += 1
-    if (!source.isMoved || outcome === 'ack' || outcome === 'discard') source.queue.settle(index, outcome)
+    if (outcome === 'ack' || outcome === 'discard') source.queue.settle(index, outcome)
+    else if (!source.isMoved) {
+      const staysInPlace = isRequeue(outcome) && consumer?.options.keepsOrder === true
+      source.queue.settle(index, staysInPlace ? requeueKindOf(outcome) : outcome)
+    }
     if (consumer !== undefined) {
       consumer.unacked -= 1
       this.#consumed -= 1

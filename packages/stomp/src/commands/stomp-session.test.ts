@@ -284,6 +284,20 @@ describe('acknowledgements', () => {
     expect(await contents('q')).toEqual(['MESSAGE 3'])
   })
 
+  test('RETURNS-3: the 21st NACK moves a message to the back of a quorum queue', async () => {
+    const { client } = await start()
+    const destination = { destination: '/queue/jobs', 'x-queue-type': 'quorum' }
+    client.send('SEND', destination, 'broken').send('SEND', destination, 'good')
+    client.send('SUBSCRIBE', { id: 1, ...destination, ack: 'client-individual', 'prefetch-count': 1 })
+    const bodies = []
+    for (let count = 0; count < 22; count += 1) {
+      const [{ headers, body }] = await client.frames()
+      bodies.push(body)
+      client.send('NACK', { id: headers['ack'] })
+    }
+    expect(bodies.indexOf('good')).toBe(21)
+  })
+
   test('NACK requeues unless it says otherwise, and STOMP 1.1 names the message by message-id', async () => {
     const { open, contents } = await start()
     const client = (await open({ 'accept-version': '1.1' })).send('SUBSCRIBE', {

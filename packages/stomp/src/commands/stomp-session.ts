@@ -337,7 +337,7 @@ export class StompSession implements ChannelSink {
 
   #outcomeOf({ command, headers }: Frame): SettleOutcome {
     if (command === 'ACK') return 'ack'
-    return (booleanHeader(headers, 'requeue') ?? this.#host.config.requeuesOnNack) ? 'release' : 'discard'
+    return (booleanHeader(headers, 'requeue') ?? this.#host.config.requeuesOnNack) ? 'explicitRelease' : 'discard'
   }
 
   #settle(frame: Frame, outcome: SettleOutcome): void {

@@ -11,7 +11,8 @@ export function returnsNote(index: LogIndex): string {
 
 /**
  * The note's text: the count; during a retry delay, its end (ms since 1970) and the message's group (0 for none); and
- * the releases and `Outcomes`, which older versions ignore. Trailing fields are omitted if they have their defaults.
+ * the releases, the `Outcomes` and 1 for a failing message (RETURNS-3), which older versions ignore. Trailing fields are
+ * omitted if they have their defaults.
  */
 export function returnsText(
   returns: number,
@@ -19,8 +20,10 @@ export function returnsText(
   group: number,
   releases = 0,
   outcomes: number = impliedOutcomes(returns),
+  isFailing = false,
 ): string {
   const delayed = `${returns} ${Math.ceil(untilMs)} ${group}`
+  if (isFailing) return `${delayed} ${releases} ${outcomes} 1`
   if (releases > 0 || outcomes !== impliedOutcomes(returns)) return `${delayed} ${releases} ${outcomes}`
   return untilMs === 0 ? String(returns) : delayed
 }
@@ -32,8 +35,8 @@ export function inMirrorTime(note: Note, aheadMs: number): Note {
   if (key.startsWith(NOTES.clearedTopic) || key === NOTES.clearedHorizon) return [key, String(Number(text) + aheadMs)]
   if (key.startsWith(NOTES.id)) return [key, withShiftedExpiry(text, aheadMs)]
   if (!key.startsWith(NOTES.returns)) return note
-  const [returns = 0, untilMs = 0, group = 0, releases, outcomes] = text.split(' ').map(Number)
-  return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group, releases, outcomes)]
+  const [returns = 0, untilMs = 0, group = 0, releases, outcomes, failing] = text.split(' ').map(Number)
+  return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group, releases, outcomes, failing === 1)]
 }
 
 /** The second field of a deduplication id is its expiry time, 0 or `-` (remembered-ids.ts). */

@@ -135,6 +135,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       log,
       replicas: options.mirrors,
       canRewind: () => hasCapability(options.metadata.metadata.featureFlags, 'rewindsConsumers'),
+      marksExplicitRequeues: () => this.#has('marksExplicitRequeues'),
       isPeerStalled: () => options.metadata.isStalled(peer),
       afterPublishes,
       mark: this.#mark,

@@ -17,7 +17,16 @@ import {
 } from './peer-codec.ts'
 
 /** The outcomes other than `ack`, in the order in which they are written. */
-const RARE_OUTCOMES: readonly MachineOutcome[] = ['discard', 'requeue', 'return', 'release', 'unprocessed']
+const RARE_OUTCOMES: readonly MachineOutcome[] = [
+  'discard',
+  'explicitRequeue',
+  'requeue',
+  'return',
+  'explicitRelease',
+  'release',
+  'explicitUnprocessed',
+  'unprocessed',
+]
 
 export class OutgoingSettles {
   readonly uid: QueueUid

@@ -10,7 +10,8 @@
  *               | u64 first number that no earlier session has carried (publish-replay.ts). Needs `warren_0.5.0`.
  *   numberedPublish   as publish
  *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | after a requeue, optionally
- *               u8 1 for a release, 2 for an unprocessed message. Older nodes read both as a release.
+ *               u8 1 for a release, 2 for an unprocessed message, 3 to 5 for the three explicit requeues. Older nodes
+ *               read a value that they do not know as a release.
  *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken | optional u32 new size of the byte
  *               window. Older nodes ignore it, and bit 5 of consume, and keep the full window.
  *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive, bit 2 reads TTLs, bit 3 link credit,
@@ -126,8 +127,15 @@ export function isForLeader(kind: number): boolean {
 /** Indexed by outcome code. A variant of a requeue is sent as a requeue with a trailing byte. */
 const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'return']
 
-/** Indexed by that byte, which is omitted if it is 0. */
-export const REQUEUE_VARIANTS: readonly MachineOutcome[] = ['requeue', 'release', 'unprocessed']
+/** Indexed by that byte, which is omitted if it is 0. The explicit variants require `marksExplicitRequeues`. */
+export const REQUEUE_VARIANTS: readonly MachineOutcome[] = [
+  'requeue',
+  'release',
+  'unprocessed',
+  'explicitRequeue',
+  'explicitRelease',
+  'explicitUnprocessed',
+]
 
 export function outcomeCode(outcome: MachineOutcome): number {
   return OUTCOMES.indexOf(REQUEUE_VARIANTS.includes(outcome) ? 'requeue' : outcome)

@@ -30,7 +30,7 @@ import type { Turn } from '../../../turn.ts'
 import type { AnnotationNotes } from '../../notes/annotation-notes.ts'
 import { NOTES, type Note } from '../../notes/note-kinds.ts'
 import { returnsNote, returnsText } from '../../notes/return-notes.ts'
-import { applyRateLimit, orderOf, rulesOf } from './machine-settings.ts'
+import { applyRateLimit, orderOf, priorityIn, rulesOf } from './machine-settings.ts'
 import { MessageWaits, type WaitDependencies } from './message-waits.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
 import { SettleJournal } from './settle-journal.ts'
@@ -188,6 +188,10 @@ export class MachineHost implements QueueHost<LocalRequest> {
     return count === 0 && !alwaysCounts ? content : withDeliveryCount(content, count, acceptsFront)
   }
 
+  priorityAt(position: Position): number {
+    return priorityIn(this.record, this.#dependencies.messageLog)(position)
+  }
+
   /** The content with the annotations that consumers have added, or `stored` itself. */
   annotated(index: LogIndex, stored: Content): Content {
     const buffer = this.#annotations.apply(index, stored.buffer, stored.contentStart, stored.contentEnd)
@@ -241,11 +245,16 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const untilMs = delayMs === 0 ? 0 : this.#dependencies.clock.wallMs() + delayMs
     const group = this.machine.groups?.keyOf(index) ?? 0
     const { returns } = this.machine
-    const text = returns.has(index)
-      ? returnsText(returns.of(index), untilMs, group, returns.releasesOf(index), returns.outcomesOf(index))
-      : ''
-    if (text === '') this.#staleNotes.push(index)
-    else this.#queue.note(returnsNote(index), text)
+    if (!returns.has(index)) {
+      this.#staleNotes.push(index)
+      return
+    }
+    const [releases, outcomes, isFailing] = [
+      returns.releasesOf(index),
+      returns.outcomesOf(index),
+      returns.isFailing(index),
+    ]
+    this.#queue.note(returnsNote(index), returnsText(returns.of(index), untilMs, group, releases, outcomes, isFailing))
   }
 
   /** As `QueueMachine.takeAll`. The running backups learn of each message as it leaves the feed. */

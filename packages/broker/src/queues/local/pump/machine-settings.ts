@@ -78,6 +78,7 @@ export function rulesOf(record: QueueRecord): QueueRules {
     isDeadLettering: settings.deadLetterExchange !== undefined || isRetaining(record),
     returnsMax: settings.deliveryLimit ?? (isCounting(settings) ? Number.POSITIVE_INFINITY : undefined),
     retryDelays: settings.retry,
+    movesFailingToBack: movesFailingToBack(record),
     ...valuesOf(settings),
   }
 }
@@ -92,6 +93,13 @@ export function applyRateLimit(
   if (limit === undefined) machine.rate = undefined
   else if (machine.rate === undefined) machine.rate = new DeliveryRate(limit, nowMs)
   else machine.rate.setLimit(limit, nowMs)
+}
+
+/** A delivery limit removes a failing message instead. A single active consumer and message groups promise an order. */
+function movesFailingToBack({ name, settings }: QueueRecord): boolean {
+  const { type, deliveryLimit, singleActiveConsumer, groupKey } = settings
+  const keepsOrder = deliveryLimit !== undefined || singleActiveConsumer || groupKey !== undefined
+  return type === 'quorum' && !keepsOrder && !roleOf(name).isInternal
 }
 
 function isCounting({ type, retry }: QueueSettings): boolean {

@@ -76,8 +76,9 @@ export class ReturnsRecall implements UnrecalledReturns {
   #restore(index: LogIndex, text: string): void {
     const { machine } = this.#queue
     const { nowMs, wallMs } = this.#time
-    const [returns = 0, untilMs = 0, group = 0, releases, outcomes] = text.split(' ').map(Number)
+    const [returns = 0, untilMs = 0, group = 0, releases, outcomes, failing] = text.split(' ').map(Number)
     machine.returns.recall(index, returns, releases, outcomes)
+    if (failing === 1) machine.returns.recallFailing(index)
     if (this.#isCountsOnly) return
 
     // The message was waiting to be dead-lettered. Without a target it stays, because a policy may only just have

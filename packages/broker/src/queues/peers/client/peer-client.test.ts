@@ -44,6 +44,7 @@ function open() {
   /** While `actions` is set, the resend buffer has unsent publishes, and collects the actions that wait for them. */
   const resend = { actions: undefined as (() => void)[] | undefined }
   const client = new PeerClient({
+    marksExplicitRequeues: () => true,
     lane,
     clock: time,
     timers: time,

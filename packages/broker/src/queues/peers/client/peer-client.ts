@@ -41,7 +41,7 @@ import {
   type Refusals,
   type Timers,
 } from '@warren/kernel'
-import type { MachineOutcome } from '@warren/queue'
+import { isRequeue, type MachineOutcome, requeueKindOf } from '@warren/queue'
 import { type ConfirmParts, failPart } from '../../../confirm-parts.ts'
 import { FlowGate } from '../../../flow-gate.ts'
 import { BodyCopies } from '../../../memory/body-copies.ts'
@@ -108,6 +108,7 @@ interface PeerClientOptions {
   readonly refusals: Refusals
   readonly replicas: LocatesReplicated
   readonly canRewind: () => boolean
+  readonly marksExplicitRequeues: () => boolean
   readonly isPeerStalled?: () => boolean
   /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
   readonly afterPublishes: (uid: QueueUid, action: () => void) => void
@@ -129,6 +130,7 @@ export class PeerClient implements ConsumerPeer {
   readonly replicas: LocatesReplicated
   readonly clock: Clock
   readonly canRewind: () => boolean
+  readonly #marksExplicitRequeues: () => boolean
   readonly #afterPublishes: PeerClientOptions['afterPublishes']
   readonly #timers: Timers
   readonly #requests: QueueRequests
@@ -155,6 +157,7 @@ export class PeerClient implements ConsumerPeer {
     this.replicas = options.replicas
     this.clock = options.clock
     this.canRewind = options.canRewind
+    this.#marksExplicitRequeues = options.marksExplicitRequeues
     this.#afterPublishes = options.afterPublishes
     this.#timers = options.timers
     this.#requests = new QueueRequests(options.clock, options.timers, options.lastId, options.isPeerStalled)
@@ -253,7 +256,8 @@ export class PeerClient implements ConsumerPeer {
   /** Hot. */
   settle(settles: OutgoingSettles, index: LogIndex, outcome: MachineOutcome): void {
     if (!this.#lane.isOpen) return // PEERCLIENT-3
-    if (this.#settles.add(settles, index, outcome)) this.#mark()
+    const sent = isRequeue(outcome) && !this.#marksExplicitRequeues() ? requeueKindOf(outcome) : outcome
+    if (this.#settles.add(settles, index, sent)) this.#mark()
   }
 
   consume(uid: QueueUid, options: ConsumeOptions, done: ConsumeDone): void {
