@@ -1,5 +1,9 @@
 /** Faults that show only when features, leader changes and timing meet. */
-import type { PlantedFault } from '../planted-fault.ts'
+import { faultsIn, type PlantedFault } from '../planted-fault.ts'
+
+const BACK = 'packages/queue/src/requeues/back-of-queue.ts'
+const MACHINE_SETTINGS = 'packages/broker/src/queues/local/pump/machine-settings.ts'
+const FAILING_TEST = 'packages/amqp/src/channel/delivering/failing-messages.test.ts'
 
 export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
@@ -89,4 +93,16 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
     faulty: 'void 0',
     test: 'packages/mqtt/src/message-groups.test.ts',
   },
+  ...faultsIn('combined/failing', BACK, 'test/sim/combined.test.ts', {
+    'stays-at-the-head': ['this.#behind.set(index, this.#queue.lastIndex)', '', 'BACK-1', 'SIM-ORDER-11'],
+  }),
+  ...faultsIn('combined/failing', BACK, 'packages/queue/src/requeues/back-of-queue.test.ts', {
+    'starves-lower-priorities': ['return this.#overtakes === OVERTAKES_MAX', 'return false', 'BACK-2'],
+  }),
+  ...faultsIn('combined/failing', MACHINE_SETTINGS, FAILING_TEST, {
+    'reorders-for-a-single-active-consumer': [' || singleActiveConsumer || ', ' || ', 'RETURNS-3'],
+  }),
+  ...faultsIn('combined/failing', 'packages/broker/src/queues/local/takeover/returns-recall.ts', FAILING_TEST, {
+    'next-leader-forgets-the-failures': ['if (failing === 1) machine.returns.recallFailing(index)', '', 'RETURNS-3'],
+  }),
 ]

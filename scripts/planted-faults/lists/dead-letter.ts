@@ -111,7 +111,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
     name: 'dead-letter/counts-a-release-as-a-failure',
     rules: ['RETURNS-1'],
     file: 'packages/queue/src/lifecycle/returns.ts',
-    original: "const isRelease = outcome === 'unprocessed'",
+    original: "const isRelease = kind === 'unprocessed'",
     faulty: 'const isRelease = false',
     test: 'packages/broker/src/queues/released-messages.test.ts',
   },

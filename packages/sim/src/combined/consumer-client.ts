@@ -1,14 +1,18 @@
 /** A connection with one or two consumers of a queue, which acknowledge, reject, requeue and republish at random. */
 import { type FieldTable, longstr, type Method } from '@warren/codec'
-import { SELECTOR_ARGUMENT } from '@warren/model'
+import { hasCapability, SELECTOR_ARGUMENT } from '@warren/model'
 import { AmqpClient, type ClientListener, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import type { ClientContext } from './client-context.ts'
-import { type Delivery, type Outcome, type SimSelector, Subscription } from './order-checker.ts'
-import { GROUP_HEADER, type QueuePlan } from './queue-plan.ts'
+import { type Delivery, IN_PLACE_MAX, type Outcome, type SimSelector, Subscription } from './order-checker.ts'
+import { GROUP_HEADER, hasFailingMessages, type QueuePlan } from './queue-plan.ts'
 
 const CLOSE = { replyCode: 200, replyText: '', classId: 0, methodId: 0 } as const
+
+/** With `hasFailingMessages`, one message of this many is requeued at once, `FAILURES_MAX` times. */
+const FAILING_MESSAGE_INTERVAL = 8
+const FAILURES_MAX = IN_PLACE_MAX + 4
 
 /** The first two together match every message, so that selectors alone can drain a queue. */
 const SELECTORS: readonly SimSelector[] = [
@@ -114,7 +118,7 @@ export class ConsumerClient implements ClientListener {
     const delivery = { subscription, publish, headers, isRedelivered: redelivered, atMs: world.nowMs }
     ledger.delivered(publish, this.queue, headers)
     order.delivered(delivery)
-    const holdMs = world.between(0, isDraining ? 2 : this.#holdMsMax)
+    const holdMs = world.between(0, isDraining || this.#fails(delivery) ? 2 : this.#holdMsMax)
     this.#options.host.timers.after(holdMs, () => this.#settle(channel, deliveryTag, delivery))
   }
 
@@ -144,9 +148,10 @@ export class ConsumerClient implements ClientListener {
     if (this.#isClosed) return
     const { world, ledger, order, isDraining } = this.#context
     const { publish, subscription, headers } = delivery
-    const outcome = this.#drawOutcome(subscription.plan)
+    const outcome = this.#fails(delivery) ? 'requeue' : this.#drawOutcome(subscription.plan)
     world.note(outcome, subscription.tag, publish.name)
-    order.settled(delivery, outcome)
+    const { featureFlags } = this.#options.host.metadata()
+    order.settled(delivery, outcome, hasCapability(featureFlags, 'marksExplicitRequeues'))
     if (outcome === 'ack') {
       ledger.acknowledged(publish)
       this.#client.send(channel, { kind: 'basic.ack', deliveryTag, multiple: false })
@@ -158,6 +163,13 @@ export class ConsumerClient implements ClientListener {
     publish.isRejected ||= !requeue
     if (world.chance(0.5)) this.#client.send(channel, { kind: 'basic.reject', deliveryTag, requeue })
     else this.#client.send(channel, { kind: 'basic.nack', deliveryTag, multiple: false, requeue })
+  }
+
+  #fails(delivery: Delivery): boolean {
+    const { world, order, isDraining } = this.#context
+    if (isDraining || !hasFailingMessages(world)) return false
+    const count = order.deliveryCountOf(delivery)
+    return delivery.publish.sequence % FAILING_MESSAGE_INTERVAL === 0 && count > 0 && count <= FAILURES_MAX
   }
 
   #drawOutcome(plan: QueuePlan | undefined): Outcome {

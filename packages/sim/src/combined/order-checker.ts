@@ -20,6 +20,9 @@
  * made either delivery stale. While a node is slow or unreachable, mirrors can lag by seconds, so a requeue need not
  * count under a later leader. A broken lane between two running nodes counts as a failure of both.
  * SIM-ORDER-10 A consumer receives only messages that match its selector.
+ * SIM-ORDER-11 In a quorum queue without a delivery limit, a single active consumer or groups, a message that is requeued
+ * for the 21st time or later follows the waiting messages of its priority, unless the queue has changed its leader or a
+ * node has failed. With selectors, a departing consumer can return it ahead of the messages that it has skipped.
  */
 import type { FieldTable } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
@@ -31,6 +34,8 @@ import type { QueuePlan } from './queue-plan.ts'
 
 /** A leader change or a requeue is known on every healthy replica after this long. */
 const PROPAGATION_MS = 100
+/** SIM-ORDER-11 */
+export const IN_PLACE_MAX = 20
 
 export type Outcome = 'ack' | 'reject' | 'requeue'
 
@@ -53,6 +58,8 @@ export class Subscription {
   readonly unacked = new Set<Delivery>()
   readonly received = new Set<Publish>()
   readonly lastOfStream = new Map<string, Publish>()
+  /** By priority: the latest requeue that has moved a message to the back, among the messages that have arrived here. */
+  readonly movedAtMs = new Map<number, number>()
   lowestPriority = Number.POSITIVE_INFINITY
   isCancelled = false
 
@@ -80,6 +87,8 @@ interface Requeue {
   readonly atMs: number
   /** False if a replica was unavailable, so that the leader may have the only record of the requeue. */
   readonly isReplicated: boolean
+  /** False if the consumer's node lacks the feature flag to report the requeue as explicit. */
+  readonly isExplicit: boolean
 }
 
 /** What consumers have done with a message in the queue that it was published to. */
@@ -92,12 +101,22 @@ interface History {
   readonly receivers: Subscription[]
   /** The requeues that are known to have reached the leader. */
   readonly countedRequeues: Requeue[]
+  /** Those of them that are known to have reached it as explicit requeues. */
+  explicitCount: number
   requeue: Requeue | undefined
 }
 
 export class OrderChecker {
   /** How often the less common checks applied, to show that a run reaches them. */
-  readonly counts = { inherited: 0, groupChecks: 0, retryChecks: 0, limitChecks: 0, deadLetterOrder: 0, selected: 0 }
+  readonly counts = {
+    inherited: 0,
+    groupChecks: 0,
+    retryChecks: 0,
+    limitChecks: 0,
+    deadLetterOrder: 0,
+    selected: 0,
+    movedToBack: 0,
+  }
   readonly #world: World
   readonly #disturbances: Disturbances
   readonly #hasAllReplicas: (queue: string) => boolean
@@ -133,13 +152,13 @@ export class OrderChecker {
     if (subscription.isCancelled) this.cancelled(subscription)
   }
 
-  settled(delivery: Delivery, outcome: Outcome): void {
+  settled(delivery: Delivery, outcome: Outcome, isExplicit = true): void {
     delivery.subscription.unacked.delete(delivery)
     const history = this.#historyOf(delivery)
     if (history === undefined) return
     if (outcome === 'requeue') {
       const isReplicated = this.#hasAllReplicas(delivery.subscription.queue)
-      history.requeue = { delivery, atMs: this.#world.nowMs, isReplicated }
+      history.requeue = { delivery, atMs: this.#world.nowMs, isReplicated, isExplicit }
     } else {
       history.isSettled = true
     }
@@ -160,6 +179,11 @@ export class OrderChecker {
     this.#subscriptions.delete(subscription)
   }
 
+  /** The deliveries of the message from the queue that it was published to. 0 for one that is moved or delayed. */
+  deliveryCountOf(delivery: Delivery): number {
+    return delivery.publish.isMoved ? 0 : (this.#historyOf(delivery)?.receivers.length ?? 0)
+  }
+
   #historyOf({ publish, subscription }: Delivery): History | undefined {
     return publish.message.queue === subscription.plan ? this.#histories.get(publish) : undefined
   }
@@ -173,6 +197,7 @@ export class OrderChecker {
         isAbandoned: false,
         receivers: [subscription],
         countedRequeues: [],
+        explicitCount: 0,
         requeue: undefined,
       })
     } else {
@@ -182,6 +207,7 @@ export class OrderChecker {
     }
     if (subscription.received.has(publish)) return
     this.#checkPriority(delivery, plan)
+    if (!isRedelivered) this.#checkMoved(delivery, plan)
     // A retry delay holds back the rest of a group, but not the rest of a queue.
     const isStrict = plan.ordering === 'groups' || (plan.ordering !== 'none' && plan.retryDelayMs === undefined)
     if (isRedelivered && (!isStrict || history?.isSettled === true || history?.isAbandoned === true)) return
@@ -256,6 +282,11 @@ export class OrderChecker {
     if (!areBothUndisturbed && !this.#wasPrompt(requeue)) return
     const disturbances = this.#disturbances
     history.countedRequeues.push(requeue)
+    // The last requeues of a consumer that has closed may not have been read.
+    if (requeue.isExplicit && this.#subscriptions.has(requeue.delivery.subscription)) {
+      history.explicitCount += 1
+      if (history.explicitCount > IN_PLACE_MAX) this.#noteMoved(delivery, plan, requeue)
+    }
     const limit = plan.deliveryLimit ?? Number.POSITIVE_INFINITY
     if (Number.isFinite(limit)) this.counts.limitChecks += 1
     const isStored = (one: Requeue): boolean =>
@@ -273,6 +304,23 @@ export class OrderChecker {
     if (atMs + disturbances.clockErrorMs(requeue.atMs) >= requeue.atMs + plan.retryDelayMs) return
     const delay = `${(atMs - requeue.atMs).toFixed(0)} ms into its retry delay of ${plan.retryDelayMs} ms`
     this.#world.fail(`SIM-ORDER-5: ${subscription.tag} received ${publish.name} ${delay}`)
+  }
+
+  #noteMoved({ subscription, publish }: Delivery, plan: QueuePlan, { atMs }: Requeue): void {
+    const disturbances = this.#disturbances
+    const keepsOrder = plan.type !== 'quorum' || plan.ordering !== 'none' || plan.deliveryLimit !== undefined
+    if (keepsOrder || plan.hasSelectors || disturbances.converted.has(plan.name)) return
+    if (!disturbances.hasKeptLeader(plan.name, publish.atMs) || disturbances.hasAnyNodeFailed(publish.atMs)) return
+    this.counts.movedToBack += 1
+    subscription.movedAtMs.set(publish.message.priority, atMs)
+  }
+
+  #checkMoved({ subscription, publish }: Delivery, plan: QueuePlan): void {
+    const movedAtMs = subscription.movedAtMs.get(publish.message.priority) ?? 0
+    if ((publish.confirmedMs ?? Number.POSITIVE_INFINITY) >= movedAtMs) return
+    this.#world.fail(
+      `SIM-ORDER-11: ${subscription.tag} received ${publish.name} from ${plan.name} after a failing message`,
+    )
   }
 
   /**

@@ -17,6 +17,18 @@ export const BODY_BYTES_MAX = 3_000
 /** Longer than any run. */
 const FOREVER_MS = 7 * 86_400_000
 
+const FAILING_RUN_INTERVAL = 3
+/** The features with which SIM-ORDER-11 applies. Few queues draw all of them. */
+const WORK_QUEUE = {
+  type: 'quorum',
+  ordering: 'none',
+  priorityMax: undefined,
+  limits: {},
+  deliveryLimit: undefined,
+  retryDelayMs: undefined,
+  hasSelectors: false,
+} as const
+
 /** `spread` starts with a single active consumer; the operator switches it to message groups and back. */
 export type Ordering = 'none' | 'singleActive' | 'groups' | 'spread'
 
@@ -54,7 +66,13 @@ export function drawQueuePlans(world: World): readonly QueuePlan[] {
   for (let number = world.random.below(4); number >= 0; number -= 1) {
     plans.unshift(drawQueuePlan(world, `q${number}` as QueueName, plans))
   }
+  if (hasFailingMessages(world)) plans.push({ ...drawQueuePlan(world, 'jobs' as QueueName, []), ...WORK_QUEUE })
   return plans
+}
+
+/** True if consumers requeue some messages until those have been at the back of their queue a few times. */
+export function hasFailingMessages(world: World): boolean {
+  return world.seed % FAILING_RUN_INTERVAL === 0
 }
 
 function drawQueuePlan(world: World, name: QueueName, later: readonly QueuePlan[]): QueuePlan {

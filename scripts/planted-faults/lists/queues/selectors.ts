@@ -35,7 +35,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     name: 'selectors/match-is-delivered-beyond-the-watermark',
     rules: ['SELECT-5', 'QUEUE-8'],
     file: DISPATCH,
-    original: "if (this.#isWithheld(consumer, cursor.matchedIndex, ready.takenPriority)) return 'blocked'",
+    original: "if (this.#isWithheld(consumer, index, ready.takenPriority)) return 'blocked'",
     faulty: '',
     test: 'packages/broker/src/queues/local/selectors.test.ts',
   },
@@ -50,8 +50,8 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'selectors/takes-the-first-message-instead-of-the-match',
     file: DISPATCH,
-    original: 'ready.pull(cursor.matchedIndex)',
-    faulty: 'ready.take()',
+    original: 'else ready.pull(index)',
+    faulty: 'else ready.take()',
     test: SIMULATION,
   },
   {
