@@ -6,7 +6,7 @@ import type { SimBroker } from '../cluster/sim-broker.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import type { ClientContext } from './client-context.ts'
 import { type Delivery, IN_PLACE_MAX, type Outcome, type SimSelector, Subscription } from './order-checker.ts'
-import { GROUP_HEADER, hasFailingMessages, type QueuePlan } from './queue-plan.ts'
+import { GROUP_HEADER, hasFailingMessages, type QueuePlan, WORK_QUEUE_NAME } from './queue-plan.ts'
 
 const CLOSE = { replyCode: 200, replyText: '', classId: 0, methodId: 0 } as const
 
@@ -78,7 +78,9 @@ export class ConsumerClient implements ClientListener {
     const { world, plans, isDraining } = this.#context
     const { name, queue, host } = this.#options
     const plan = plans.find((each) => each.name === queue)
-    const prefetch = isDraining ? 50 : (world.pick([1, 1, 3, 10, 0]) ?? 0)
+    // SIM-ORDER-11 needs messages that wait behind a failing one.
+    const prefetches = queue === WORK_QUEUE_NAME ? [1] : [1, 1, 3, 10, 0]
+    const prefetch = isDraining ? 50 : (world.pick(prefetches) ?? 0)
     const isSelecting = plan?.hasSelectors === true
     const channels = world.pick(isSelecting && isDraining ? [[1, 1]] : [[1], [1], [1], [1, 1], [1, 2]]) ?? []
     for (const [number, channel] of channels.entries()) {

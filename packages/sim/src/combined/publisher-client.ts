@@ -6,7 +6,7 @@ import type { SimBroker } from '../cluster/sim-broker.ts'
 import { bodyOf } from '../mirror/checks/message-copy.ts'
 import type { ClientContext } from './client-context.ts'
 import type { Message, Publish } from './message-ledger.ts'
-import { BODY_BYTES_MAX, DELAYED_EXCHANGE, GROUP_HEADER, type QueuePlan } from './queue-plan.ts'
+import { BODY_BYTES_MAX, DELAYED_EXCHANGE, GROUP_HEADER, type QueuePlan, WORK_QUEUE_NAME } from './queue-plan.ts'
 
 const CHANNEL = 1
 const DELIVERY_TIME = 'x-opt-delivery-time'
@@ -93,7 +93,8 @@ export class PublisherClient implements ClientListener {
       bodyBytes: world.chance(0.1) ? BODY_BYTES_MAX : 30 + world.random.below(300),
       // An id is only as durable as its message.
       isPersistent: queue.deduplication !== undefined || world.chance(0.85),
-      priority: world.pick(PRIORITIES) ?? 0,
+      // SIM-ORDER-11 compares messages of the same priority.
+      priority: world.pick(queue.name === WORK_QUEUE_NAME ? [0, 0, 0, 9] : PRIORITIES) ?? 0,
       group: world.chance(0.9) ? `g${world.random.below(GROUP_COUNT)}` : undefined,
       expirationMs: mayExpire && !isDelayed && world.chance(0.1) ? 20 + world.random.below(400) : undefined,
       delayMs,

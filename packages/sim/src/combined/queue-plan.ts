@@ -17,6 +17,7 @@ export const BODY_BYTES_MAX = 3_000
 /** Longer than any run. */
 const FOREVER_MS = 7 * 86_400_000
 
+export const WORK_QUEUE_NAME = 'jobs' as QueueName
 const FAILING_RUN_INTERVAL = 3
 /** The features with which SIM-ORDER-11 applies. Few queues draw all of them. */
 const WORK_QUEUE = {
@@ -66,7 +67,7 @@ export function drawQueuePlans(world: World): readonly QueuePlan[] {
   for (let number = world.random.below(4); number >= 0; number -= 1) {
     plans.unshift(drawQueuePlan(world, `q${number}` as QueueName, plans))
   }
-  if (hasFailingMessages(world)) plans.push({ ...drawQueuePlan(world, 'jobs' as QueueName, []), ...WORK_QUEUE })
+  if (hasFailingMessages(world)) plans.push({ ...drawQueuePlan(world, WORK_QUEUE_NAME, []), ...WORK_QUEUE })
   return plans
 }
 
