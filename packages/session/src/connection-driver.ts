@@ -116,6 +116,11 @@ export class ConnectionDriver {
     if (!this.#isTransportClosed) this.#liveness.setHeartbeats(receiveSeconds, sendSeconds)
   }
 
+  /** Starts the login deadline again. Ignored once the transport has closed. */
+  renewLoginDeadline(waitMs: number): void {
+    if (!this.#isTransportClosed) this.#liveness.setDeadline(this.#services.clock.nowMs() + waitMs)
+  }
+
   /** Ends the login deadline. A login that completes after the transport has closed leaves the close deadline in place. */
   loggedIn(): void {
     if (!this.#isTransportClosed) this.#liveness.setDeadline(undefined)

@@ -98,7 +98,8 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     this.clock = broker.services.clock
     this.#services = broker.services
     this.#transport = transport
-    this.#driver = new ConnectionDriver(broker, NAMES, transport, this, config.loginTimeoutMs)
+    const loginTimeoutMs = transport.facts.isWebSocket ? config.webSocketLoginTimeoutMs : config.loginTimeoutMs
+    this.#driver = new ConnectionDriver(broker, NAMES, transport, this, loginTimeoutMs)
     this.output = this.#driver.output
     this.#client = this.#driver.client
     this.#passedLease = this.#client.account.lease('input')

@@ -120,8 +120,8 @@ test.each([{ 'x-max-age': '1h' }, { 'x-max-length': 'long' }])('the queue argume
 
 test("empty frames meet the client's idle time-out, and a silent client is closed", async () => {
   const { cluster, client } = await start({ login: { open: { 4: 2_000 } }, config: { heartbeatSeconds: 10 } })
-  await cluster.pass(9_000)
-  expect([await client.events(), client.emptyFrames >= 9]).toEqual([[], true])
+  await cluster.pass(29_000)
+  expect([await client.events(), client.emptyFrames >= 29]).toEqual([[], true])
   await cluster.pass(2_000)
   expect(await client.events()).toEqual(['closed amqp:resource-limit-exceeded'])
 })

@@ -18,6 +18,7 @@ import {
   causeOf,
   type DrivenSink,
   type InputEnd,
+  MISSED_HEARTBEAT_TIMEOUTS,
   type Outbox,
   type ProtocolConnection,
   type ProtocolFacts,
@@ -34,7 +35,7 @@ import { Amqp10Handshake, type HandshakeHost } from './handshake.ts'
 import { LinkSessions } from './sessions.ts'
 
 export const PROTOCOL_NAMES = { name: 'amqp', metricsLabel: 'amqp10', isExemptFromChannelRules: true } as const
-/** How long a client may take to answer a close, or to close its socket. */
+/** How long a client may take to close its socket. */
 const CLOSE_WAIT_MS = 3_000
 /** Output is noticed one tick late, and a heartbeat can only be sent at the next. */
 const TWO_TICKS_MS = 1_000
@@ -165,7 +166,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     })
     this.#reader.frameBytesMax = frameBytesMax
     this.#driver.loggedIn()
-    this.#driver.setHeartbeats(broker.services.config.heartbeatSeconds, 0)
+    this.#driver.setHeartbeats(broker.services.config.heartbeatSeconds * MISSED_HEARTBEAT_TIMEOUTS, 0)
     broker.services.log.info('connection opened', { ...this.#names(), protocol: 'AMQP 1.0', container: containerId })
   }
 
@@ -308,7 +309,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     this.broker.services.log.error('connection error', { ...this.#names(), reason: failure.description })
     this.client.recordClose(causeOfFailure(failure), failure.description)
     const { state } = this.#handshake
-    this.#wait('closing', CLOSE_WAIT_MS)
+    this.#wait('closing', this.broker.services.config.closeTimeoutMs)
     this.#sessions?.terminate()
     this.client.close()
     if (this.#driver.isTransportClosed) this.#leave()

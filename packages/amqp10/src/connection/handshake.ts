@@ -102,7 +102,7 @@ export class Amqp10Handshake {
       undefined,
       uint(this.frameBytesMax),
       { type: 'ushort', value: config.sessionsMax - 1 },
-      // Half the real limit, as §2.4.5 recommends.
+      // Half the heartbeat timeout, as in RabbitMQ. The real limit is larger, as §2.4.5 recommends.
       heartbeatSeconds === 0 ? undefined : uint(heartbeatSeconds * 500),
       undefined,
       undefined,

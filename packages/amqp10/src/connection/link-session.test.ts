@@ -176,7 +176,9 @@ describe('a connection error', () => {
 
     broker.closeConnections('maintenance', 'closedByOperator')
     client.bytes(Buffer.alloc(8))
-    await cluster.pass(4_000)
+    await cluster.pass(29_000)
+    expect(client.transport.isDestroyed, 'within the close timeout').toBe(false)
+    await cluster.pass(2_000)
 
     expect(await client.events()).toEqual(['closed amqp:connection:forced'])
     expect(client.emptyFrames).toBe(0)

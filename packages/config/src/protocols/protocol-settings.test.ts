@@ -13,6 +13,8 @@ test.each([
     'mqtt.durable_queue_type = classic\nmqtt.mailbox_soft_limit = 5',
     { sessionQueueType: 'classic', qos0BacklogMax: 5 },
   ],
+  ['', { loginTimeoutMs: 10_000, webSocketLoginTimeoutMs: 66_000 }],
+  ['mqtt.login_timeout = 2000', { loginTimeoutMs: 2_000, webSocketLoginTimeoutMs: 2_000 }],
   ['mqtt.tcp_listen_options.send_timeout = 120\nmqtt.tcp_listen_options.linger.on = false', { sendTimeoutMs: 120 }],
   ['mqtt.prefetch = 0', { prefetch: 65_535 }],
   ['mqtt.ignore_colons_in_username = true', { ignoresColons: true }],

@@ -16,6 +16,12 @@ const PASSWORD = text('a password', 'secret')
 const VHOST = text('a virtual host', '/')
 const EXCHANGE = text('an exchange', 'amq.topic')
 const LOGIN_TIMEOUT = duration('ms', 100, 600_000, 10_000)
+const LOGIN_TIMEOUT_DEFAULT = '10000, and 66000 over WebSocket'
+
+/** RabbitMQ limits a login over WebSocket only by the idle timeout of a minute, which it enforces up to a tenth late. */
+function loginTimeouts(givenMs: number | undefined) {
+  return { loginTimeoutMs: givenMs ?? 10_000, webSocketLoginTimeoutMs: givenMs ?? 66_000 }
+}
 const TIMER_MS_MAX = 2 ** 31 - 1
 const RETAINED_STORES = {
   rabbit_mqtt_retained_msg_store_dets: 'stored',
@@ -97,10 +103,10 @@ const STOMP_SETTINGS = {
     'Whether a STOMP client that sends no `login` header is authenticated by its certificate.',
   ),
   stompHidesServer: flag('stomp.hide_server_info', false, 'Whether CONNECTED omits the `server` header.'),
-  stompLoginTimeoutMs: single({
+  stompLoginTimeoutMs: optional({
     key: 'stomp.login_timeout',
     type: LOGIN_TIMEOUT,
-    default: 10_000,
+    defaultText: LOGIN_TIMEOUT_DEFAULT,
     text: 'Time that a STOMP client has to log in.',
   }),
   stompFrameBytesMax: size('stomp.max_frame_size', 4 * MIB, 512 * MIB, 'Maximum size of a STOMP frame.'),
@@ -225,10 +231,10 @@ const MQTT_SETTINGS = {
     default: 16,
     text: 'Maximum number of topic aliases of one MQTT 5 connection.',
   }),
-  mqttLoginTimeoutMs: single({
+  mqttLoginTimeoutMs: optional({
     key: 'mqtt.login_timeout',
     type: strict(duration('ms', 0, TIMER_MS_MAX, 10_000)),
-    default: 10_000,
+    defaultText: LOGIN_TIMEOUT_DEFAULT,
     text: 'Time that an MQTT client has to log in.',
   }),
   mqttDisconnects: flag(
@@ -410,7 +416,7 @@ function stompOf(values: ProtocolValues) {
     certificateLogin: values.stompCertificateLogin,
     httpLogin: values.stompHttpLogin,
     hidesServer: values.stompHidesServer,
-    loginTimeoutMs: values.stompLoginTimeoutMs,
+    ...loginTimeouts(values.stompLoginTimeoutMs),
     frameBytesMax: values.stompFrameBytesMax,
     loginFrameBytesMax: values.stompLoginFrameBytesMax,
   })
@@ -434,7 +440,7 @@ function mqttOf(values: ProtocolValues) {
     packetBytesMaxUnauthenticated: values.mqttLoginPacketBytesMax,
     packetBytesMax: values.mqttPacketBytesMax,
     topicAliasMax: values.mqttTopicAliasMax,
-    loginTimeoutMs: values.mqttLoginTimeoutMs,
+    ...loginTimeouts(values.mqttLoginTimeoutMs),
     disconnectOnUnauthorized: values.mqttDisconnects,
     sslCertLogin: values.mqttCertificateLogin,
     sslCertClientId: values.mqttClientIdFrom !== undefined,

@@ -102,7 +102,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     this.#shared = shared
     this.#broker = broker
     this.#transport = transport
-    this.#driver = new ConnectionDriver(broker, NAMES, transport, this, config.loginTimeoutMs)
+    const loginTimeoutMs = transport.facts.isWebSocket ? config.webSocketLoginTimeoutMs : config.loginTimeoutMs
+    this.#driver = new ConnectionDriver(broker, NAMES, transport, this, loginTimeoutMs)
     this.output = this.#driver.output
     this.#connection = this.#driver.client
     this.#intake = new PacketIntake(this, config.packetBytesMaxUnauthenticated, this.#connection.input)

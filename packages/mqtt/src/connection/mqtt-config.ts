@@ -26,6 +26,7 @@ export interface MqttConfig {
   /** The number of aliases in each direction. */
   readonly topicAliasMax: number
   readonly loginTimeoutMs: number
+  readonly webSocketLoginTimeoutMs: number
   readonly disconnectOnUnauthorized: boolean
   /** A client without a user name and a password logs in as the user of its certificate. */
   readonly sslCertLogin: boolean
@@ -51,6 +52,7 @@ export const DEFAULT_MQTT_CONFIG: MqttConfig = Object.freeze({
   packetBytesMax: 16_777_216,
   topicAliasMax: 16,
   loginTimeoutMs: 10_000,
+  webSocketLoginTimeoutMs: 66_000,
   disconnectOnUnauthorized: true,
   sslCertLogin: false,
   sslCertClientId: false,

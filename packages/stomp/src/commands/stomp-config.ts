@@ -14,6 +14,7 @@ export interface StompConfig {
   readonly httpLogin: boolean
   readonly hidesServer: boolean
   readonly loginTimeoutMs: number
+  readonly webSocketLoginTimeoutMs: number
   readonly frameBytesMax: number
   readonly loginFrameBytesMax: number
 }
@@ -28,6 +29,7 @@ export const DEFAULT_STOMP_CONFIG: StompConfig = Object.freeze({
   httpLogin: false,
   hidesServer: false,
   loginTimeoutMs: 10_000,
+  webSocketLoginTimeoutMs: 66_000,
   frameBytesMax: 4_194_304,
   loginFrameBytesMax: 65_536,
 })

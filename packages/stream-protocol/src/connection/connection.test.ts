@@ -28,6 +28,19 @@ test('a client that does not finish the handshake is disconnected', async () => 
   expect([client.isClosed, cluster.node().broker.connectionCount]).toEqual([true, 0])
 })
 
+test('each step of the handshake has the whole timeout, but a repeated step does not', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = new MemoryClient(cluster)
+  const steps = [streamFrame('peerProperties', [u32(1), {}]), streamFrame('saslHandshake', [u32(2)])]
+  for (const step of [...steps, ...steps.slice(1)]) {
+    await cluster.pass(8_000)
+    expect(client.isClosed).toBe(false)
+    client.write(step)
+  }
+  await cluster.pass(3_000)
+  expect(client.isClosed).toBe(true)
+})
+
 test('heartbeats keep an idle connection open, and their absence closes it', async () => {
   const cluster = await BrokerCluster.open()
   const client = await open(cluster, 'a', { heartbeat: 2 })
@@ -36,7 +49,9 @@ test('heartbeats keep an idle connection open, and their absence closes it', asy
     client.send('heartbeat')
     expect(await client.drain()).toContainEqual(['heartbeat', {}])
   }
-  await cluster.pass(5_000)
+  await cluster.pass(5_900)
+  expect(client.isClosed, 'within three timeouts').toBe(false)
+  await cluster.pass(1_100)
   expect(client.isClosed).toBe(true)
   expect(cluster.node().logLines.join('\n')).toContain('missed heartbeats from client')
 })

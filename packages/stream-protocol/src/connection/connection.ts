@@ -14,6 +14,7 @@ import {
   type CreateChannel,
   causeOf,
   type DrivenSink,
+  MISSED_HEARTBEAT_TIMEOUTS,
   type Outbox,
   type Protocol,
   type ProtocolConnection,
@@ -38,6 +39,8 @@ import { Handshake, type HandshakeHost } from './handshake.ts'
 const NAMES = { name: 'stream', metricsLabel: 'stream', title: 'Stream', isExemptFromChannelRules: true } as const
 /** The reason in a Close frame can repeat a name from the client, and has to fit a string. */
 const REASON_LENGTH_MAX = 1_000
+/** As in RabbitMQ, the client of an open connection has this long to read a Close frame and to close its socket. */
+const CLOSE_WAIT_MS = 10_000
 
 export function streamProtocol(config: StreamProtocolConfig): Protocol {
   return { ...NAMES, accept: (transport, broker) => new Connection(broker, transport, config) }
@@ -207,7 +210,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     this.#log('error', 'connection error', { reason })
     this.responder.count(code)
     this.frames.command(Key.close).u32(1).u16(code).string(reason.slice(0, REASON_LENGTH_MAX)).send()
-    this.#end()
+    this.#end(this.#commands === undefined ? undefined : CLOSE_WAIT_MS)
   }
 
   outputDrained(): void {
@@ -238,9 +241,14 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   /** The protocol has no notification for a resource alarm. */
   blocked(): void {}
 
+  /** As in RabbitMQ, each step of the handshake has the whole timeout. */
+  stepCompleted(): void {
+    if (!this.#isClosed) this.#driver.renewLoginDeadline(this.broker.services.config.handshakeTimeoutMs)
+  }
+
   tuned(): void {
     const { heartbeatSeconds } = this.#handshake
-    this.#driver.setHeartbeats(heartbeatSeconds * 2, heartbeatSeconds)
+    this.#driver.setHeartbeats(heartbeatSeconds * MISSED_HEARTBEAT_TIMEOUTS, heartbeatSeconds)
   }
 
   opened(session: Session, createChannel: CreateChannel): void {
@@ -305,10 +313,9 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   }
 
   /** Sends the pending output and closes the sending side. The socket is still read, so that the client gets no reset. */
-  #end(): void {
-    const { silentCloseDelayMs } = this.broker.services.config
-    this.#stop(silentCloseDelayMs)
-    if (!this.#driver.isTransportClosed) this.#driver.end(silentCloseDelayMs)
+  #end(waitMs = this.broker.services.config.silentCloseDelayMs): void {
+    this.#stop(waitMs)
+    if (!this.#driver.isTransportClosed) this.#driver.end(waitMs)
   }
 
   /** Ends the session and ignores further input. The socket is destroyed after `waitMs`. `done` is as in `client.close`. */

@@ -16,6 +16,7 @@ export interface HandshakeHost {
   readonly frames: FrameWriter
   readonly responder: Responder
   readonly address: AdvertisedAddress
+  stepCompleted(): void
   tuned(): void
   opened(session: Session, createChannel: CreateChannel): void
   /** Responds to the current request with `code`, and closes. */
@@ -29,6 +30,8 @@ export class Handshake {
   heartbeatSeconds: number
   readonly #host: HandshakeHost
   #mechanism = ''
+  /** The commands that the client has sent. Repeating one gains it no time. */
+  readonly #steps = new Set<number>()
 
   constructor(host: HandshakeHost, config: StreamProtocolConfig) {
     this.#host = host
@@ -38,6 +41,9 @@ export class Handshake {
 
   receive(key: number, fields: FieldReader): void {
     const { state } = this
+    if (!this.#steps.has(key)) this.#host.stepCompleted()
+    this.#steps.add(key)
+
     // Some clients answer Tune with a response, and others with the same command.
     if (state === 'tuning' && (key & ~RESPONSE_BIT) === Key.tune) {
       this.#tune(fields.u32(), fields.u32())
