@@ -158,6 +158,7 @@ export class FakeApp implements AppControl {
     listVhostUse: () => [],
     closeConnection: (serial, reason) => this.closed.push({ serial, reason }) > 0,
     forEachUnacked: () => undefined,
+    listLateDeliveries: () => [],
     refusalHistory: new RefusalHistory({ nowMs: () => 0, wallMs: () => 0 }),
   }
   lastLogins(): ReturnType<AppControl['lastLogins']> {

@@ -24,7 +24,7 @@ import {
   type RabbitmqQueue,
   type SourceState,
 } from './rabbitmq/rabbitmq-api.ts'
-import { isRelease4 } from './rabbitmq/release.ts'
+import { isRelease4, limitsOnlyQuorumConsumers } from './rabbitmq/release.ts'
 import {
   keyOf,
   migrationExchange,
@@ -258,7 +258,12 @@ export async function planDefinitions(
     cluster: clusterName,
     obstacles,
     warnings: [],
-    differences: [...differences, ...deliveryLimits(document, version), ...changed].map(shownDifference),
+    differences: [
+      ...differences,
+      ...deliveryLimits(document, version),
+      ...consumerTimeouts(place, document, version),
+      ...changed,
+    ].map(shownDifference),
     kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)].map((one) => ({
       ...one,
       kind: one.what,
@@ -274,6 +279,19 @@ function deliveryLimits(document: JsonObject, version: string): readonly Differe
   const means = "RabbitMQ's default limit of 20 deliveries does not apply on Warren: set delivery-limit in a policy"
   return [...new Set(quorum.map(({ vhost }) => String(vhost)))].map((vhost) => {
     return { kind: 'limit', vhost, name: 'of quorum queues', isLeftOut: false, means }
+  })
+}
+
+/** Returns one difference for each vhost with classic queues or streams, unless this node has no consumer timeout. */
+function consumerTimeouts({ node }: Place, document: JsonObject, version: string): readonly Difference[] {
+  if (!limitsOnlyQuorumConsumers(version)) return []
+  const timeoutMs = Number(node.environment()['consumer_timeout'])
+  if (Number.isNaN(timeoutMs)) return []
+
+  const unlimited = sectionOf(document, 'queues').filter((queue) => typeOf(queue) !== 'quorum')
+  const means = `RabbitMQ has no consumer timeout for these, but Warren requeues a delivery that is unacknowledged for ${timeoutMs} ms: for longer jobs, set consumer-timeout in a policy, or consumer_timeout = infinity, which affects quorum queues too`
+  return [...new Set(unlimited.map(({ vhost }) => String(vhost)))].map((vhost) => {
+    return { kind: 'limit', vhost, name: 'of classic queues and streams', isLeftOut: false, means }
   })
 }
 

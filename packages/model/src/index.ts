@@ -14,7 +14,7 @@ export {
   quorumPrioritiesOf,
   withCopiedPriorities,
 } from './arguments/quorum-defaults.ts'
-export { ALL_SETTINGS, QUEUE_ARGUMENTS, REMOVING_POLICY_KEYS } from './arguments/setting-table.ts'
+export { ALL_SETTINGS, CONSUMER_TIMEOUT, QUEUE_ARGUMENTS, REMOVING_POLICY_KEYS } from './arguments/setting-table.ts'
 export { isApplied, type MissingFeature, type Setting } from './arguments/settings/setting.ts'
 export {
   EXPIRY_MS_MAX,

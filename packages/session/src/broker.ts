@@ -59,7 +59,7 @@ import { type BrokerCounters, countsChurn, type ProtocolCounters, type ProtocolS
 import { whenAll } from './node/when-all.ts'
 import { OwnAbsence } from './own-absence.ts'
 import { RouteSweeper } from './route-sweeper.ts'
-import type { OpenChannel } from './session-channel.ts'
+import type { LateChannelDelivery, OpenChannel } from './session-channel.ts'
 import { answerSubscriptions } from './subscription-answers.ts'
 import { MemoryGuard } from './transport/memory-guard.ts'
 import { Outbox } from './transport/outbox.ts'
@@ -348,6 +348,14 @@ export class Broker {
   forEachUnacked(uid: QueueUid, take: (delivery: UnackedDelivery) => void): void {
     const nowMs = this.#context.clock.nowMs()
     for (const channel of this.#channels()) channel.listUnacked(uid, nowMs, take)
+  }
+
+  /** The deliveries to this node's clients that are close to their consumer timeout. Usually O(channels + consumers). */
+  listLateDeliveries(): readonly LateChannelDelivery[] {
+    const nowMs = this.#context.clock.nowMs()
+    const late: LateChannelDelivery[] = []
+    for (const channel of this.#channels()) for (const delivery of channel.lateDeliveries(nowMs)) late.push(delivery)
+    return late
   }
 
   /** This node's share of the limited resources of vhosts and users. O(owners + queues in use). */

@@ -377,11 +377,15 @@ export class OpenConnection implements SessionHost {
     this.#broker.refusals.record({ cause, outcome, queue, client: this.identity, detail })
   }
 
-  /** Records that the node ends this connection. Only the first call counts, and none after `close`. */
+  /**
+   * Records that the node ends this connection. Only the first call counts, and none after `close`. A close for missed
+   * heartbeats names a queue of which the client holds a delivery, because a long job may be the reason.
+   */
   recordClose(cause: Cause, detail?: string): void {
     if (this.#isClosed || this.#hasRecordedClose) return
     this.#hasRecordedClose = true
-    this.#broker.refusals.record({ cause, outcome: 'close', client: this.identity, detail })
+    const queue = cause === 'missedHeartbeats' ? this.session?.unackedQueue : undefined
+    this.#broker.refusals.record({ cause, outcome: 'close', queue, client: this.identity, detail })
   }
 
   facts(): ConnectionFacts {

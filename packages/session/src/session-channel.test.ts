@@ -85,7 +85,12 @@ describe('ending', () => {
     consume()
     queue.deliver(1)
     for (const nowMs of [0, 100]) channel.checkTimeout(nowMs)
-    const aborted = { kind: 'deliveryTimedOut', channel: 1, timeoutMs: 100 }
+    const aborted = {
+      kind: 'deliveryTimedOut',
+      channel: 1,
+      timeoutMs: 100,
+      setting: 'configuration key consumer_timeout',
+    }
     expect(node.run()).toEqual(['delivered 1', 'q: cancel t', 'q: take back 1', { aborted }, 'q: hand over t'])
   })
 })

@@ -24,7 +24,7 @@ import type { BindingRecord, QueueRecord } from '@warren/model'
 import type { DeliverySink } from './consuming/consumer.ts'
 import { type ConsumerSpec, Consumers, type Got } from './consuming/consumers.ts'
 import type { Deliveries } from './consuming/deliveries.ts'
-import { DeliveryTimeout } from './consuming/delivery-timeout.ts'
+import { DeliveryTimeout, type LateDelivery } from './consuming/delivery-timeout.ts'
 import { openBrowser, type QueueBrowser } from './consuming/queue-browser.ts'
 import { ChannelTotals } from './node/broker-counters.ts'
 import type { ReplySink } from './node/direct-replies.ts'
@@ -73,9 +73,12 @@ export type SessionChannel = Omit<
   | 'consumerFacts'
   | 'streamFacts'
   | 'listUnacked'
+  | 'lateDeliveries'
   | 'addTo'
   | 'countRoute'
 >
+
+export type LateChannelDelivery = LateDelivery & { readonly channelName: string; readonly user: string }
 
 export class OpenChannel {
   readonly #scope: ChannelScope
@@ -407,15 +410,27 @@ export class OpenChannel {
   checkTimeout(nowMs: number): void {
     this.#deliveries.retryIfBlocked()
     const timedOut = this.#timeout.check(nowMs, this.#deliveries)
-    const [timeoutMs] = timedOut.values()
+    const [first] = timedOut.values()
     // The check also records the ages for `listUnacked`, so it runs for every protocol.
-    if (timeoutMs === undefined || !this.#scope.host.hasChannelRules || !this.#scope.isOpen) return
+    if (first === undefined || !this.#scope.host.hasChannelRules || !this.#scope.isOpen) return
 
     // A client cannot be notified about the result of a get.
-    const notifiable = [...timedOut.keys()].flatMap((consumer) => (consumer?.sink.reportsCancel ? consumer : []))
-    if (this.#scope.broker.config.cancelsTimedOutConsumers && notifiable.length === timedOut.size)
-      this.#consumers.timeOut(notifiable, timeoutMs)
-    else this.#abortWith({ kind: 'deliveryTimedOut', channel: this.#scope.number, timeoutMs })
+    const notifiable = new Map(
+      [...timedOut].flatMap(([consumer, timeout]) =>
+        consumer?.sink.reportsCancel ? [[consumer, timeout] as const] : [],
+      ),
+    )
+    if (this.#scope.broker.config.cancelsTimedOutConsumers && notifiable.size === timedOut.size)
+      this.#consumers.timeOut(notifiable)
+    else this.#abortWith({ kind: 'deliveryTimedOut', channel: this.#scope.number, ...first })
+  }
+
+  lateDeliveries(nowMs: number): readonly LateChannelDelivery[] {
+    const { host, name: channelName } = this.#scope
+    if (!host.hasChannelRules) return []
+    return this.#timeout
+      .lateDeliveries(nowMs, this.#deliveries)
+      .map((late) => ({ ...late, channelName, user: host.user }))
   }
 
   countRoute(): void {

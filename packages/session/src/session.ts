@@ -176,6 +176,11 @@ export class OpenSession implements ChannelHost {
     return this.#ownsQueues || this.isConsuming || [...this.channels].some((each) => each.unackedSources().length > 0)
   }
 
+  /** A queue of which the session has an unacknowledged delivery, if any. */
+  get unackedQueue(): RefusedQueue | undefined {
+    return [...this.channels].flatMap((channel) => channel.unackedSources())[0]?.queue.record
+  }
+
   get blockedBytes(): number {
     return this.#blockedBytes
   }

@@ -345,7 +345,14 @@ function consumers(driver: ScenarioDriver): void {
     slow.subscribe('q', 0)
     await slow.events()
     await cluster.pass(181_000)
-    expect(await slow.events()).toEqual([driver.shown({ kind: 'deliveryTimedOut', channel: 1, timeoutMs: 60_000 })])
+    expect(await slow.events()).toEqual([
+      driver.shown({
+        kind: 'deliveryTimedOut',
+        channel: 1,
+        timeoutMs: 60_000,
+        setting: 'configuration key consumer_timeout',
+      }),
+    ])
     const next = await connect(b)
     next.subscribe('q', 0)
     expect(await next.events()).toEqual(['redelivered m'])

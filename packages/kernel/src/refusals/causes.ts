@@ -112,7 +112,7 @@ export const CAUSES = {
   consumerTimeout: {
     group: 'choice',
     meaning: 'A delivery was not acknowledged within the consumer timeout.',
-    remedy: 'Acknowledge sooner, or raise consumer_timeout.',
+    remedy: 'Acknowledge sooner, or raise the timeout in the error.',
   },
   takenOver: {
     group: 'choice',

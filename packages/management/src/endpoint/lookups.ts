@@ -1,9 +1,11 @@
 /** Looks up the objects that a path names. The API's read barrier has made the metadata current. */
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
-import type { ExchangeRecord, QueueRecord, UserRecord } from '@warren/model'
+import { CONSUMER_TIMEOUT, type ExchangeRecord, type QueueRecord, type UserRecord } from '@warren/model'
 import {
   exchangeName,
+  isJsonObject,
   isQueueDown,
+  type JsonObject,
   membersOf,
   type QueueNumbers,
   type QueueView,
@@ -55,8 +57,18 @@ export async function queueViews(
   })
 }
 
-/** The acknowledgement timeout of a queue's consumers in milliseconds; 0 if there is none. */
-export function consumerTimeouts({ node }: Pick<Call, 'node'>): (queue: QueueRecord | undefined) => number {
+/** Adds the acknowledgement timeout in milliseconds to the JSON of a consumer; 0 if there is none. */
+export function consumerTimeouts({
+  node,
+}: Pick<Call, 'node'>): <Shown extends JsonObject>(
+  consumer: Shown,
+  queue: QueueRecord | undefined,
+) => Shown & { readonly consumer_timeout: number } {
   const ofNode = Number(node.environment()['consumer_timeout']) || 0
-  return (queue) => queue?.settings.consumerTimeoutMs ?? ofNode
+  return (consumer, queue) => {
+    const given = consumer['arguments']
+    const own = isJsonObject(given) ? given[CONSUMER_TIMEOUT.argument] : undefined
+    const timeoutMs = own === undefined ? (queue?.settings.consumerTimeoutMs ?? ofNode) : Number(own)
+    return { ...consumer, consumer_timeout: timeoutMs }
+  }
 }

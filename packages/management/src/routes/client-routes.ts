@@ -194,10 +194,10 @@ async function consumersJson(call: Call): Promise<Items> {
 }
 
 function consumerFormatter(call: Call, users: ReadonlyMap<string, Json>): (row: Row) => JsonObject {
-  const timeoutOf = consumerTimeouts(call)
+  const withTimeout = consumerTimeouts(call)
   return (row) => {
     const queue = call.app.metadata.queue(row['vhost'] as VhostName, row['queue_name'] as QueueName) // Looked up only.
-    return { ...consumerJson(row, users, call), consumer_timeout: timeoutOf(queue) }
+    return withTimeout(consumerJson(row, users, call), queue)
   }
 }
 

@@ -262,11 +262,8 @@ async function showQueue(call: Call): Promise<Reply> {
   const consumers = await call.app.queueConsumers(record)
   const known = consumers.ok ? consumers.value : []
   const tagOf = (consumer: (typeof known)[number] | undefined) => consumer?.consumerTag ?? null
-  const timeoutMs = consumerTimeouts(call)(record)
-  const details = known.map((consumer) => ({
-    ...queueConsumerJson(consumer, record, view.members),
-    consumer_timeout: timeoutMs,
-  }))
+  const withTimeout = consumerTimeouts(call)
+  const details = known.map((consumer) => withTimeout(queueConsumerJson(consumer, record, view.members), record))
   return json({
     ...shown,
     consumer_details: details,

@@ -16,6 +16,11 @@ export function isStrictRelease(version: string): boolean {
   return major > 4 || (major === 4 && minor >= 3)
 }
 
+/** Since RabbitMQ 4.3, classic queues and streams have no consumer timeout. */
+export function limitsOnlyQuorumConsumers(version: string): boolean {
+  return isStrictRelease(version)
+}
+
 /** Older releases close a stream protocol connection that sends the command StreamStats. */
 export function hasStreamStats(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10))

@@ -401,3 +401,6 @@ export function disabledFlagOfArgument(argument: string, enabled: ReadonlySet<st
   const { flag, isAcceptedBeforeFlag } = settingOf(argument) ?? {}
   return flag === undefined || isAcceptedBeforeFlag || enabled.has(flag.name) ? undefined : flag
 }
+
+/** A consumer can have this argument too, with the same values. */
+export const CONSUMER_TIMEOUT = SETTINGS.consumerTimeout

@@ -33,7 +33,8 @@ const PLACE = {
   node: { id: 'a' },
   app: {
     metadata: { members: () => MEMBERS, allMembers: () => MEMBERS, queues: () => [], parameters: () => [] },
-    askPeer: async (_id: string, { kind }: { kind: string }) => ok(kind === 'heldByConsumer' ? HOLDERS : FINDINGS),
+    askPeer: async (_id: string, { kind }: { kind: string }) =>
+      ok({ heldByConsumer: HOLDERS, workerFindings: [] }[kind] ?? FINDINGS),
   },
 } as unknown as Place
 
@@ -51,7 +52,10 @@ test.each([
 
 test('a paused queue without a backlog is diagnosed as paused first', async () => {
   const steady = { code: 'steady', severity: 'info', object: OBJECT, facts: {} }
-  const place = { ...PLACE, app: { ...PLACE.app, askPeer: async () => ok([steady]) } }
+  const place = {
+    ...PLACE,
+    app: { ...PLACE.app, askPeer: async (_id, { kind }) => ok(kind === 'findings' ? [steady] : []) },
+  }
   const found = await diagnoseQueue(place, { ...QUEUE, pausedAtMs: 1 } as unknown as QueueRecord)
   expect(found).toMatchObject({ value: [{ type: 'paused' }, { type: 'steady' }] })
 })

@@ -14,7 +14,7 @@ import { holdersOf } from '../queues/queue-clients.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { defineAction, defineQueueAction, type Outcome, seesUser } from '../registry/action.ts'
 import { type CommandRows, MONITORING } from '../registry/entry-points.ts'
-import { VHOST } from '../registry/fields.ts'
+import { QUEUE_UID, VHOST } from '../registry/fields.ts'
 import { membersOf, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import {
   type CodedFinding,
@@ -42,6 +42,7 @@ import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindingsOfCluster, standbyFindings } from './standby-findings.ts'
 import { policyFindings, stateFindings } from './state-findings.ts'
+import { workerFindings } from './worker-findings.ts'
 
 /** Per response. */
 const FINDINGS_MAX = 500
@@ -69,16 +70,21 @@ export async function diagnoseQueue(
   seesUser: (user: string) => boolean = () => true,
 ): Promise<Outcome<readonly Finding[]>> {
   const members = membersOf(place)
+  const shown = (finding: Finding): Finding => withoutHiddenConsumer(finding, seesUser)
   const ofReplicas = stateFindings(record, members)
   if (isQueueDown(record, members)) return ok(ofReplicas)
-  if (isStream(record)) return ok(worstFirst([...ofReplicas, ...(await streamFindings(place, record))]))
-  const answer = await runOnQueue(place, flowOfQueue, record, {})
+  if (isStream(record)) return ok(worstFirst([...ofReplicas, ...(await streamFindings(place, record)).map(shown)]))
+  const [answer, ofWorkers] = await Promise.all([
+    runOnQueue(place, flowOfQueue, record, {}),
+    runOnAllNodes(place, workersOfQueue, { uid: record.uid }),
+  ])
   if (!answer.ok) return answer
-  const flow = answer.value.map(decodeFinding)
+  const flow = [...answer.value, ...ofWorkers.answers.flatMap(({ value }) => value)].map(decodeFinding)
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
-  const problems = flow.filter(({ type }) => type !== 'steady').map((one) => withoutHiddenConsumer(one, seesUser))
+  const problems = flow.filter(({ type }) => type !== 'steady').map(shown)
   const ofPolicy = policyFindings(record, place.app.metadata)
-  const found = [...stopping, ...problems, ...lacking, ...ofPolicy, ...flow.filter(({ type }) => type === 'steady')]
+  const steady = problems.length === 0 ? flow.filter(({ type }) => type === 'steady') : []
+  const found = [...stopping, ...problems, ...lacking, ...ofPolicy, ...steady]
   if (!found.some(({ type }) => type === 'stuck')) return ok(found)
   const holders = (await holdersOf(place, record.uid)).filter(({ user }) => seesUser(user)).slice(0, HOLDERS_MAX)
   const unacked = { unacked_by_consumer: holders, holders }
@@ -214,6 +220,20 @@ export const flowOfQueue = defineQueueAction({
   run({ app }, _input, uid) {
     const queue = app.ledQueue(uid)
     return ok(queue === undefined ? [] : flowFindings(queue, queueContext(app)).map(encodeFinding))
+  },
+})
+
+export const workersOfQueue = defineAction({
+  name: 'workerFindings',
+  summary: "List the problems of a queue's consumers on a node",
+  input: z.object({ uid: QUEUE_UID }),
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run(place, { uid }) {
+    const queue = place.app.metadata.queueByUid(uid)
+    const isOfQueue = ({ object }: Finding): boolean =>
+      object.kind === 'queue' && object.vhost === queue?.vhost && object.name === queue.name
+    return ok(workerFindings(place).filter(isOfQueue).map(encodeFinding))
   },
 })
 

@@ -63,6 +63,8 @@ export const NODE_FINDINGS = {
   no_consumers: 'warning',
   redelivery_loop: 'warning',
   slow_consumers: 'warning',
+  consumer_timeout_near: 'warning',
+  missed_heartbeats: 'warning',
   single_active_consumer: 'info',
   burst: 'info',
   rate_limited: 'info',

@@ -14,6 +14,7 @@ import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
 import { type Finding, findingOf } from './finding.ts'
 import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
 import { deadLetterTargets } from './queue-purpose.ts'
+import { workerFindings } from './worker-findings.ts'
 
 /** Far more than NTP leaves, and than the delay of a heartbeat that still counts. */
 const CLOCK_OFFSET_MS_MAX = 5_000
@@ -35,7 +36,7 @@ export function queueContext(app: AppControl): QueueContext {
   }
 }
 
-/** The findings about this node's vhost alarms, stream replicas, shovels and federation links. */
+/** The findings about this node's vhost alarms, stream replicas, workers, shovels and federation links. */
 export function serviceFindings({ app, node }: Place): readonly Finding[] {
   const shovels = app.shovels.list().filter(({ state, isBlocked }) => state === 'terminated' || isBlocked)
   const links = app.federationLinks.list().filter(({ state }) => state === 'error')
@@ -43,6 +44,7 @@ export function serviceFindings({ app, node }: Place): readonly Finding[] {
     ...vhostAlarmFindings({ app, node }),
     ...app.streamDamage().map((damage) => streamDamageFinding(damage, node.name)),
     ...futureStreamFindings(app),
+    ...workerFindings({ app, node }),
     ...shovels.map(({ vhost, name, isBlocked, reason, sinceMs }) => {
       const facts = { state: isBlocked ? 'blocked' : 'terminated', reason, node: node.name }
       return findingOf('shovel_down', { kind: 'shovel', vhost, name }, facts, isBlocked ? null : sinceMs)

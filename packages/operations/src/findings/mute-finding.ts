@@ -24,6 +24,8 @@ const MUTABLE_TYPES = [
   'stuck',
   'redelivery_loop',
   'slow_consumers',
+  'consumer_timeout_near',
+  'missed_heartbeats',
   'old_transaction',
   'commits_blocked',
   'node_down',

@@ -162,6 +162,7 @@ export type ClientControl = Pick<
   | 'listVhostUse'
   | 'closeConnection'
   | 'forEachUnacked'
+  | 'listLateDeliveries'
   | 'refusalHistory'
 >
 

@@ -5,6 +5,7 @@ import type { FieldTable } from '@warren/codec'
 import { type LogIndex, NO_TTL } from '@warren/kernel'
 import type { MemberRecord, QueueRecord } from '@warren/model'
 import type { EntrySink, StreamMessage } from '@warren/streams'
+import type { TimeoutSetting } from '../node/session-error.ts'
 import type { Deliveries, DeliverySource } from './deliveries.ts'
 import { LinkCredit } from './link-credit.ts'
 
@@ -31,10 +32,10 @@ export interface DeliverySink {
    */
   deliverEntry?(tag: number, redelivered: boolean, source: Buffer, start: number, end: number, offset: number): void
   /**
-   * The queue was deleted, or its node is gone, and unacknowledged deliveries can still be settled. With `hasTimedOut`
-   * they are requeued instead.
+   * The queue was deleted, or its node is gone, and unacknowledged deliveries can still be settled. With `timedOutBy`,
+   * the setting whose timeout has passed, they are requeued instead.
    */
-  cancelled(hasTimedOut?: true): void
+  cancelled(timedOutBy?: TimeoutSetting): void
   /** The client is notified of `cancelled`, so a timeout need not close its channel. */
   readonly reportsCancel?: boolean
 }
@@ -49,6 +50,8 @@ interface ConsumerOptions {
   readonly prefetch: number
   readonly usesCredit: boolean
   readonly priority: number
+  /** The consumer's own `x-consumer-timeout`. */
+  readonly timeoutMs: number | undefined
   readonly arguments: FieldTable
   readonly record: QueueRecord
 }

@@ -10,8 +10,9 @@ import type {
   QueueHandle,
 } from '@warren/broker'
 import { fieldInteger, tableLookup } from '@warren/codec'
-import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
+import { type LogIndex, NO_TTL, present, type Result } from '@warren/kernel'
 import {
+  CONSUMER_TIMEOUT,
   flagFor,
   hasCapability,
   mayMemberReturn,
@@ -31,6 +32,7 @@ import { type BindingSpec, bindingGrants } from '../topology/exchanges.ts'
 import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { ConsumerDeparture } from './consumer-departure.ts'
 import { Deliveries, type DeliverySource } from './deliveries.ts'
+import type { AppliedTimeout } from './delivery-timeout.ts'
 import { followQueue, type SuspendedSubscription } from './failover.ts'
 import { withSentTime } from './sent-time-sink.ts'
 import {
@@ -213,23 +215,27 @@ export class Consumers implements Holding {
   }
 
   /** Cancels the consumers, unless the client already has, and requeues all their deliveries (REVOKE-1). */
-  timeOut(consumers: readonly Consumer[], timeoutMs: number): void {
+  timeOut(timeouts: ReadonlyMap<Consumer, AppliedTimeout>): void {
     if (this.deliveries.isCommitting) return // REVOKE-3. The next check finds them again.
     const { broker, host, name } = this.#scope
+    const consumers = [...timeouts.keys()]
     const active = consumers.filter((consumer) => this.byTag.get(consumer.options.tag) === consumer)
     for (const consumer of active) {
       consumer.stop()
       this.#remove(consumer)
-      host.record('consumerTimeout', 'cancel', undefined, consumer.options.record)
-      consumer.sink.cancelled(true)
+      const { timeoutMs, setting } = present(timeouts.get(consumer))
+      const detail = `no acknowledgement within ${timeoutMs} ms: increase the ${setting}`
+      host.record('consumerTimeout', 'cancel', detail, consumer.options.record)
+      consumer.sink.cancelled(setting)
     }
+    const [first] = timeouts.values()
     broker.log.warn('consumer timeout: consumers cancelled and their deliveries requeued', {
       channel: name,
       vhost: host.vhost,
       consumers: consumers.length,
       queue: consumers[0]?.options.record.name,
       consumerTag: consumers[0]?.options.tag,
-      timeoutMs,
+      ...first,
     })
     new ConsumerDeparture(broker.turn, active, () => {}).abort(this.deliveries.revoke(new Set(consumers)))
   }
@@ -263,6 +269,7 @@ export class Consumers implements Holding {
     const { record } = queue
     const { allows } = QUEUE_TYPES[record.settings.type]
     const priority = checkedPriority(spec, record.vhost)
+    const timeoutMs = checkedTimeoutMs(spec, record.vhost)
     if (queue.kind !== 'stream') refuseStreamArguments(spec, record)
     // The queue's leader applies a selector, and an older one would ignore it.
     const hasSelector = queue.kind !== 'stream' && tableLookup(spec.arguments, SELECTOR_ARGUMENT) !== undefined
@@ -278,6 +285,7 @@ export class Consumers implements Holding {
       prefetch: spec.usesCredit ? 0 : (spec.prefetch ?? this.prefetch),
       usesCredit: spec.usesCredit === true,
       priority,
+      timeoutMs,
       arguments: spec.arguments,
       record,
     }
@@ -408,4 +416,15 @@ function checkedPriority(spec: ConsumerSpec, vhost: string): number {
     throw new Refusal({ kind: 'invalidArgument', ...queue, argument: 'x-cancel-on-ha-failover', detail })
   }
   return priority === undefined ? 0 : Number(fieldInteger(priority) ?? 0)
+}
+
+/** Validates and returns the consumer's `x-consumer-timeout`. */
+function checkedTimeoutMs(spec: ConsumerSpec, vhost: string): number | undefined {
+  const { argument, type } = CONSUMER_TIMEOUT
+  const field = tableLookup(spec.arguments, argument)
+  if (field === undefined) return undefined
+  const detail = type.checkArgument(field, spec.arguments)
+  if (detail !== undefined)
+    throw new Refusal({ kind: 'invalidArgument', entity: 'queue', name: spec.queue, vhost, argument, detail })
+  return type.readArgument(field)
 }

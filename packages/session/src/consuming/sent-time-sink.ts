@@ -16,7 +16,7 @@ export function withSentTime(sink: DeliverySink, clock: Clock): DeliverySink {
       if (stamped === undefined) sink.deliver(tag, redelivered, source, start, end, ...rest)
       else sink.deliver(tag, redelivered, stamped, 0, stamped.length, ...rest)
     },
-    cancelled: (hasTimedOut) => sink.cancelled(hasTimedOut),
+    cancelled: (timedOutBy) => sink.cancelled(timedOutBy),
     reportsCancel: sink.reportsCancel === true,
   }
   if (sink.deliverEntry === undefined) return stamping

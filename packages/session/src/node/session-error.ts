@@ -8,6 +8,13 @@ import type { DomainError, QueueRecord } from '@warren/model'
 
 export type SessionError = DomainError | ConnectionError | QueueRequestError | PublishError | ConsumeError
 
+/** The source of a consumer timeout, as errors, logs and findings name it. */
+export type TimeoutSetting =
+  | 'consumer argument x-consumer-timeout'
+  | 'queue argument x-consumer-timeout'
+  | 'policy key consumer-timeout'
+  | 'configuration key consumer_timeout'
+
 type ConnectionError =
   /** `reason` is for the log only. `delaysClose`: send no response, and delay the close, to slow down password guessing. */
   | {
@@ -68,7 +75,12 @@ type ConsumeError =
   | { readonly kind: 'consumerLimit'; readonly max: number }
   | { readonly kind: 'replyConsumerAcknowledges' | 'replyConsumerExists' }
   | { readonly kind: 'unknownDeliveryTag'; readonly tag: number }
-  | { readonly kind: 'deliveryTimedOut'; readonly channel: number; readonly timeoutMs: number }
+  | {
+      readonly kind: 'deliveryTimedOut'
+      readonly channel: number
+      readonly timeoutMs: number
+      readonly setting: TimeoutSetting
+    }
   | { readonly kind: 'accessRevoked'; readonly permission: Permission; readonly vhost: string; readonly user: string }
   | { readonly kind: 'groupsReassigned' | 'singleActiveGet'; readonly queue: QueueRecord }
   | { readonly kind: 'streamNeedsPrefetch' | 'streamNeedsAcks' | 'streamGetUnsupported'; readonly queue: QueueRecord }

@@ -119,9 +119,9 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
   unknownDeliveryTag: [preconditionFailed, ({ tag }) => `unknown delivery tag ${tag}`],
   deliveryTimedOut: [
     preconditionFailed,
-    ({ channel, timeoutMs }) =>
+    ({ channel, timeoutMs, setting }) =>
       `delivery acknowledgement on channel ${channel} timed out. Timeout value used: ${timeoutMs} ms. ` +
-      'This timeout value can be configured, see consumers doc guide to learn more',
+      `This timeout value can be configured, see consumers doc guide to learn more. Increase the ${setting}`,
   ],
   accessRevoked: [
     accessRefused,

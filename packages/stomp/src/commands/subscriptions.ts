@@ -303,10 +303,13 @@ export class StompSubscriptions {
     const writer = this.#writer(id, consumerTag, mode, destination)
     const tags = mode === 'client' ? (this.#cumulative.get(consumerTag) ?? new NumberRing()) : undefined
     if (tags !== undefined) this.#cumulative.set(consumerTag, tags)
-    return new Subscription(writer, tags, (hasTimedOut) => {
+    return new Subscription(writer, tags, (timedOutBy) => {
       this.#remove(consumerTag)
-      if (hasTimedOut) this.#cumulative.delete(consumerTag)
-      const reason = hasTimedOut ? 'a message was not acknowledged in time' : 'the queue was deleted or has no leader'
+      if (timedOutBy !== undefined) this.#cumulative.delete(consumerTag)
+      const reason =
+        timedOutBy === undefined
+          ? 'the queue was deleted or has no leader'
+          : `a message was not acknowledged in time: increase the ${timedOutBy}`
       const error = new StompError('Server cancelled subscription', reason)
       frames.error(error, undefined, headerLine('subscription', id, frames.version))
     })

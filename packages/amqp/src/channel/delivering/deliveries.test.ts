@@ -344,7 +344,7 @@ test('a delivery that stays unacknowledged for half an hour closes the channel',
   expect(await lively.all()).toEqual([])
   cluster.time.advance(120_000)
   expect(closeText(await lively.next())).toBe(
-    'channel 0/0: 406 PRECONDITION_FAILED - delivery acknowledgement on channel 1 timed out. Timeout value used: 600000 ms. This timeout value can be configured, see consumers doc guide to learn more',
+    'channel 0/0: 406 PRECONDITION_FAILED - delivery acknowledgement on channel 1 timed out. Timeout value used: 600000 ms. This timeout value can be configured, see consumers doc guide to learn more. Increase the configuration key consumer_timeout',
   )
 })
 

@@ -61,6 +61,28 @@ test('a file of an old release is planned without a change, and taken over', asy
   ])
 })
 
+test.each([
+  ['4.2.5', ['classic'], 1_800_000, 0],
+  ['4.3.0', ['classic'], 1_800_000, 1],
+  ['4.4.1', ['quorum', 'stream'], 1_800_000, 1],
+  ['4.4.1', ['quorum'], 1_800_000, 0],
+  ['4.4.1', ['classic'], 'infinity', 0],
+])(
+  'the plan for %s with the queues %j and consumer_timeout = %s reports %i timeouts',
+  async (version, types, timeout, count) => {
+    const node = new FakeNode()
+    foundCluster(node, { members: ['a'] })
+    node.environment = () => ({ consumer_timeout: timeout })
+    const queues = types.map((type) => ({ ...QUEUE, name: type, type }))
+    const definitions = JSON.stringify({ rabbitmq_version: version, vhosts: [{ name: '/' }], queues })
+
+    const { reply } = await run(node, 'migrate', ['plan'], { vhost: '/', options: { definitions } })
+
+    const reported = reply.value.plan.differences.filter(({ means }) => means.includes('consumer_timeout = infinity'))
+    expect(reported).toHaveLength(count)
+  },
+)
+
 test('of RabbitMQ 4 queues and streams keep their type, and what has no effect is named', async () => {
   const { reply, metadata } = await step('start', RELEASES['4.2'])
   expect(reply).toMatchObject({

@@ -92,6 +92,14 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `consumers are stuck with ${counted(number(unacked), 'message')} unacknowledged`,
     advice: `${holderText(holders)}If the client is hung, close its connection to requeue the messages.`,
   }),
+  consumer_timeout_near: ({ unacked_ms: unacked, timeout_ms: timeout, setting, last_consumer: consumer }) => ({
+    title: `a delivery is unacknowledged after ${durationText(number(unacked))}, and times out at ${durationText(number(timeout))}`,
+    advice: `${isTable(consumer) ? `The consumer is ${String(consumer['user'])}, on ${String(consumer['channel'])}. ` : ''}At the timeout the message is requeued, and its job starts again. If jobs take this long, increase the ${String(setting)}.`,
+  }),
+  missed_heartbeats: ({ connections_lost: lost, last_consumer: consumer }) => ({
+    title: `${counted(number(lost), 'connection')} closed for missed heartbeats while holding a delivery`,
+    advice: `${isTable(consumer) ? `The last one was ${String(consumer['user'])}, on ${String(consumer['connection'])}. ` : ''}A worker that sends no heartbeats during a long job never completes it. Run jobs outside of the connection’s thread, or increase the client’s heartbeat timeout.`,
+  }),
   old_transaction: ({ exchange, pending }) => ({
     title: `an old transaction is undecided (${counted(number(pending), 'transaction')} pending)`,
     advice: `Check that the application consumes the check queue of exchange '${exchange}', or decide the transaction on that exchange's page.`,

@@ -107,6 +107,7 @@ const OFFERS = new Map<string, readonly [text: string, tab: string]>([
   ['single_active_consumer', ['View consumers', 'clients']],
   ['burst', ['View publishers', 'clients']],
   ['slow_consumers', ['View consumers', 'clients']],
+  ['consumer_timeout_near', ['View consumers', 'clients']],
 ])
 
 function Offer({
