@@ -1,3 +1,4 @@
+export { placementTagsOf } from './cluster/failure-domain-settings.ts'
 export type { FormationConfig } from './cluster/formation-settings.ts'
 export type { CheckRequest } from './command-line.ts'
 export { cookieProblem, newCookie, readOrCreateCookie, useCookie } from './cookie.ts'

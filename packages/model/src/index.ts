@@ -170,7 +170,7 @@ export {
 export { performAll } from './state/decision.ts'
 export { MARKER_PROPOSER, proposerName } from './state/proposer-sessions.ts'
 export { begunIndex, hasAppliedMirrors } from './state/slices/sliced-command.ts'
-export { gain as spreadGain, hasLabels } from './state/spread.ts'
+export { gain as spreadGain, hasLabels, haveSameLabels } from './state/spread.ts'
 export * from './upgrades/capabilities.ts'
 export type { Access } from './users/access-control.ts'
 export * from './users/password-hash.ts'

@@ -281,6 +281,14 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: SPREAD_TEST,
   },
   {
+    name: 'zones/ignores-placement-tag',
+    rules: ['PLACE-9'],
+    file: 'packages/model/src/state/spread.ts',
+    original: 'tagValue(other, tag)) cost += TAG_WEIGHT',
+    faulty: 'tagValue(other, tag)) cost += 0',
+    test: SPREAD_TEST,
+  },
+  {
     name: 'zones/ignores-zones',
     rules: ['PLACE-9'],
     file: 'packages/model/src/state/spread.ts',

@@ -1,6 +1,15 @@
 /** The cluster as the broker sees it. `MetadataService` implements it, and tests may use a simpler implementation. */
 import type { Incarnation, Lineage, NodeId, NodeName, QueueUid, Result } from '@warren/kernel'
-import type { Command, CommandOk, DomainError, MemberRecord, MemberRole, Metadata, MetadataEvent } from '@warren/model'
+import type {
+  Command,
+  CommandOk,
+  DomainError,
+  MemberRecord,
+  MemberRole,
+  Metadata,
+  MetadataEvent,
+  NodeTag,
+} from '@warren/model'
 import type { MemberHealth, OwnDisk } from './health.ts'
 import type { Unsubscribe } from './subscription.ts'
 
@@ -17,6 +26,8 @@ export interface LocalMember {
   readonly version: string
   readonly zone?: string | undefined
   readonly machine?: string | undefined
+  /** In the order of their names. */
+  readonly tags?: readonly NodeTag[] | undefined
   /** Set for an additional node of a node group. It counts only when the node joins a cluster. */
   readonly firstNode?: NodeName | undefined
   /** The configured site, which counts only when the node founds or joins a cluster. Default: `DEFAULT_SITE`. */

@@ -29,3 +29,12 @@ test.each([
   expect(node.commands).toEqual([])
   expect(node.log.lines).toHaveLength(warnings)
 })
+
+test('tags are proposed only once their feature flag is enabled, and are removed with their configuration', () => {
+  const tags = [{ name: 'rack', value: '1' }]
+  const command = { kind: 'setFailureDomain', node: 'a' }
+  expect(publishedTwice({ self: { tags } }).node.commands).toEqual([{ ...command, tags }])
+  expect(publishedTwice({ self: { tags } }, NO_FLAGS).node.commands).toEqual([])
+  expect(publishedTwice({ self: { tags }, members: { a: { tags } } }).node.commands).toEqual([])
+  expect(publishedTwice({ self: { tags: [] }, members: { a: { tags } } }).node.commands).toEqual([command])
+})

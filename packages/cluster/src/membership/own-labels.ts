@@ -1,8 +1,8 @@
 /**
- * Keeps this node's zone and machine in the metadata equal to its configuration. They are a command of their own
+ * Keeps this node's zone, machine and tags in the metadata equal to its configuration. They are a command of their own
  * instead of a part of `nodeUp`, so that they take effect without a restart when their feature flag is enabled.
  */
-import { flagFor, hasCapability } from '@warren/model'
+import { flagFor, hasCapability, haveSameLabels } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 
 export class OwnLabels {
@@ -19,7 +19,10 @@ export class OwnLabels {
     const { metadata, self, log } = this.#host
     const { id: node, zone, machine } = self
     const member = metadata.member(node)
-    if (member === undefined || (member.zone === zone && member.machine === machine)) return
+    const { tags = [] } = self
+    const hasTags = tags.length > 0 && hasCapability(metadata.featureFlags, 'storesNodeTags')
+    const labels = { zone, machine, ...(hasTags && { tags }) }
+    if (member === undefined || haveSameLabels(member, labels)) return
     if (!hasCapability(metadata.featureFlags, 'spreadsReplicas')) {
       if (!this.#hasWarned)
         log.warn('zone and machine ignored until a feature flag is enabled', { flag: flagFor('spreadsReplicas') })
@@ -28,7 +31,7 @@ export class OwnLabels {
     }
     if (this.#isProposing) return
     this.#isProposing = true
-    this.#host.propose({ kind: 'setFailureDomain', node, zone, machine }, () => {
+    this.#host.propose({ kind: 'setFailureDomain', node, ...labels }, () => {
       this.#isProposing = false
     })
   }

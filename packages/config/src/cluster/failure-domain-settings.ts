@@ -6,6 +6,8 @@ import { BOOLEAN, type SettingType, text, wholeNumber, withWords } from '../valu
 
 /** The longest name of a Kubernetes node, and of a host in DNS. */
 const LABEL_LENGTH_MAX = 253
+/** Far more than the levels of failure domains that a site has. Every node stores the tags of all members. */
+const PLACEMENT_TAGS_MAX = 64
 const YEAR_SECONDS = 365 * 86_400
 const RECONCILIATION = 'quorum_queue.continuous_membership_reconciliation'
 
@@ -60,6 +62,19 @@ export const FAILURE_DOMAIN_SETTINGS = {
     type: wholeNumber(1, 255, 3),
     text: 'The number of replicas to which every quorum queue grows when nodes are available. Set the same value on all nodes.',
   }),
+}
+
+/** The tags that a queue's `member-placement-tag` can name, ordered by name. A long tag is a description, not a label. */
+export function placementTagsOf({
+  nodeTags,
+}: {
+  readonly nodeTags: FamilyValue<string>
+}): readonly { readonly name: string; readonly value: string }[] {
+  return [...(nodeTags ?? [])]
+    .map(([name, value]) => ({ name, value }))
+    .filter(({ name, value }) => name.length <= LABEL_LENGTH_MAX && value.length <= LABEL_LENGTH_MAX)
+    .sort((left, right) => (left.name < right.name ? -1 : 1))
+    .slice(0, PLACEMENT_TAGS_MAX)
 }
 
 export function zoneOf(

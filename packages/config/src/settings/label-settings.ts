@@ -13,7 +13,7 @@ export const LABEL_SETTINGS = lenient({
   nodeTags: family({
     ...TAGS,
     key: 'node_tags',
-    text: 'Tags of this node, shown in `/api/overview` and `ctl status`.',
+    text: "Tags of this node, shown in `/api/overview` and `ctl status`. A queue's `member-placement-tag` names one of them.",
   }),
   productName: optional({
     key: 'product.name',

@@ -16,7 +16,7 @@ import {
   sectionOf,
 } from '@warren/operations'
 import type { RabbitmqOverview } from '../rabbitmq/rabbitmq-api.ts'
-import { isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
+import { hasPlacementTags, isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
 import { keyOf } from '../state/migration-exchanges.ts'
 import { type AdaptedDefinitions, bindingName, type Difference } from './adapted-definitions.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
@@ -88,6 +88,7 @@ export function lostFeatures(
   const exceptions: Record<NonNullable<MissingFeature['except']>, boolean> = {
     quorumQueues: isQuorum,
     'quorumQueuesSince4.3': isQuorum && isStrictRelease(version),
+    'quorumQueuesSince4.4': isQuorum && hasPlacementTags(version),
     // The queue of an MQTT session deduplicates only for Warren's own purposes.
     deduplicationPlugin: hasDeduplicationPlugin || isSessionQueue(queue),
   }

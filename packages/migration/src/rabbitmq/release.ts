@@ -21,6 +21,12 @@ export function limitsOnlyQuorumConsumers(version: string): boolean {
   return isStrictRelease(version)
 }
 
+/** From 4.4 on, a quorum queue can be spread over the values of a node tag. */
+export function hasPlacementTags(version: string): boolean {
+  const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10))
+  return major > 4 || (major === 4 && minor >= 4)
+}
+
 /** Older releases close a stream protocol connection that sends the command StreamStats. */
 export function hasStreamStats(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10))

@@ -12,6 +12,7 @@ import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { assignStandbys, reassignStandbys } from '../state/sites/standby-placement.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
+import { haveSameLabels } from '../state/spread.ts'
 import type { MetadataState } from '../state/state.ts'
 import { flagFor, hasCapability } from '../upgrades/capabilities.ts'
 import { clearReplacement, prepareReplacement } from './members/replaced-members.ts'
@@ -124,11 +125,13 @@ export function decideRenameMember(state: MetadataState, command: RenameMember):
   })
 }
 
-export function decideSetFailureDomain(state: MetadataState, { node, zone, machine }: SetFailureDomain): Decision {
+export function decideSetFailureDomain(state: MetadataState, command: SetFailureDomain): Decision {
+  const { node, zone, machine, tags } = command
   const member = state.members.get(node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node })
-  if (member.zone === zone && member.machine === machine) return keep()
-  return change((target) => target.replaceMember('memberChanged', { ...member, zone, machine }))
+  if (haveSameLabels(member, command)) return keep()
+  const { tags: _formerTags, ...others } = member
+  return change((target) => target.replaceMember('memberChanged', { ...others, zone, machine, ...(tags && { tags }) }))
 }
 
 function isTaken(state: MetadataState, name: NodeName): boolean {

@@ -15,6 +15,7 @@ import {
   SELECTOR_ARGUMENT,
   WARREN_0_4,
   WARREN_0_5,
+  WARREN_0_7,
 } from '../schema/feature-flags.ts'
 import { BASIC_SETTINGS } from './settings/basic-settings.ts'
 import {
@@ -41,6 +42,7 @@ import {
   QUEUE_TEXT,
   SAMPLING_RATE,
   SELECTOR,
+  TEXT,
 } from './settings/value-types.ts'
 
 const RATE_LIMIT: MissingFeature = {
@@ -368,6 +370,27 @@ export const SETTINGS = {
       lacks: 'queue expiry without message loss (x-expires-strategy)',
       isInEffect: ({ expiresMs, values }) => expiresMs !== undefined && values['expiresStrategy'] !== 'drop',
     },
+  },
+  // See state/spread.ts for its effect.
+  placementTag: {
+    argument: 'x-member-placement-tag',
+    type: policyFirst(TEXT),
+    policy: { key: 'member-placement-tag', invalid: mustBe('the name of a node tag'), operator: {} },
+    flag: WARREN_0_7,
+    isAcceptedBeforeFlag: true,
+    classic: 'ignored',
+    quorum: 'uncompared',
+    stream: 'ignored',
+    admission: 'none',
+    removesMessages: false,
+    dormancy: 'sleeps',
+    label: 'placement tag',
+    form: {
+      title: 'Member placement tag',
+      kind: 'text',
+      help: 'The name of a tag in node_tags, for example az. The replicas are spread over its values.',
+    },
+    rabbitmq: { lacks: 'placement by a node tag (x-member-placement-tag)', except: 'quorumQueuesSince4.4' },
   },
   ...STREAM_SETTINGS,
 } satisfies Record<string, Setting<unknown>>

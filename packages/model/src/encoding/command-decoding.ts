@@ -31,6 +31,7 @@ import {
   readPermission,
   readPolicyOrigin,
   readQuorumDefaults,
+  readTags,
   readTopicPermission,
   readUser,
   readVhost,
@@ -150,8 +151,14 @@ const READERS: Readers = {
     return { kind: 'setDraining', ...readNode(message), isDraining: message.isDraining }
   },
   setFailureDomain(command) {
-    const { node, zone, machine } = embedded<'SetFailureDomain'>(command.setFailureDomain)
-    return { kind: 'setFailureDomain', node: node as NodeId, zone: zone ?? undefined, machine: machine ?? undefined }
+    const { node, zone, machine, tags } = embedded<'SetFailureDomain'>(command.setFailureDomain)
+    return {
+      kind: 'setFailureDomain',
+      node: node as NodeId,
+      zone: zone ?? undefined,
+      machine: machine ?? undefined,
+      ...readTags(tags),
+    }
   },
   connectionClosed(command) {
     const { connection, queues } = embedded<'ConnectionClosed'>(command.connectionClosed)

@@ -42,7 +42,9 @@ const WRITERS: Writers = {
   nodeReturned: (command) => ({ nodeReturned: command }),
   setDemotion: (command) => ({ setDemotion: { ...command, demotion: command.demotion ?? null } }),
   setDraining: (command) => ({ setDraining: command }),
-  setFailureDomain: ({ node, zone = null, machine = null }) => ({ setFailureDomain: { node, zone, machine } }),
+  setFailureDomain: ({ node, zone = null, machine = null, tags = [] }) => ({
+    setFailureDomain: { node, zone, machine, tags: [...tags] },
+  }),
   startLineage: ({ forgotten, apart = [], unreachable = [], ...command }) => ({
     startLineage: { ...command, forgotten: [...forgotten], apart: [...apart], unreachable: [...unreachable] },
   }),

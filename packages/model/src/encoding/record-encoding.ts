@@ -55,6 +55,7 @@ export function writeMember(member: MemberRecord): Written<'Member'> {
     returns,
     zone = null,
     machine = null,
+    tags = [],
     site,
     isStandby,
     hasMissedPromotion = null,
@@ -64,7 +65,8 @@ export function writeMember(member: MemberRecord): Written<'Member'> {
   // Omitted when false or 0, so that the state hash matches that of versions without these fields.
   const newer = { ...(isDraining && { isDraining }), ...(mayReturn && { mayReturn }), ...(returns > 0 && { returns }) }
   const ofSite = { ...(site !== DEFAULT_SITE && { site }), ...(isStandby && { isStandby }), hasMissedPromotion }
-  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], zone, machine, demotion, ...newer, ...ofSite }
+  const labels = { zone, machine, tags: [...tags] }
+  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], ...labels, demotion, ...newer, ...ofSite }
 }
 
 export function readMember(message: Read<'Member'>): MemberRecord {
@@ -85,6 +87,7 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     featureFlags: message.featureFlags,
     zone: message.zone ?? undefined,
     machine: message.machine ?? undefined,
+    ...readTags(message.tags),
     site: message.site ?? DEFAULT_SITE,
     isStandby: message.isStandby,
     ...(wireInteger(message.joinedAt) > 0 && { joinedAt: wireInteger(message.joinedAt) }),
@@ -92,6 +95,10 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     ...(message.firstNode != null && { firstNode: message.firstNode as NodeName }),
     ...(message.hasMissedPromotion === true && { hasMissedPromotion: true }),
   }
+}
+
+export function readTags(tags: Read<'Member'>['tags']): Pick<MemberRecord, 'tags'> {
+  return tags.length === 0 ? {} : { tags: tags.map(({ name, value }) => ({ name: name ?? '', value: value ?? '' })) }
 }
 
 export function readDemotion(text: string | null | undefined): Demotion | undefined {

@@ -249,12 +249,16 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     name: queues,
     pausedAtMs: fc.constantFrom(0, 1_800_000_000_000, undefined),
   }),
-  fc.record({
-    kind: fc.constant('setFailureDomain' as const),
-    node: nodes,
-    zone: fc.constantFrom('a', 'b', undefined),
-    machine: fc.constantFrom('m', undefined),
-  }),
+  fc.record(
+    {
+      kind: fc.constant('setFailureDomain' as const),
+      node: nodes,
+      zone: fc.constantFrom('a', 'b', undefined),
+      machine: fc.constantFrom('m', undefined),
+      tags: fc.constantFrom([{ name: 'rack', value: '1' }], [{ name: 'rack', value: '2' }]),
+    },
+    { requiredKeys: ['kind', 'node', 'zone', 'machine'] },
+  ),
   fc.oneof(
     fc.record({ kind: fc.constant('spreadReplicas' as const), uid: uids }),
     fc.record({ kind: fc.constant('rebuildReplica' as const), uid: uids, node: nodes }),

@@ -23,6 +23,7 @@ import type {
   FormerQueue,
   MemberRole,
   NodeIncarnation,
+  NodeTag,
   ParameterRecord,
   PermissionRecord,
   PolicyOrigin,
@@ -322,12 +323,14 @@ export interface SetDemotion {
   readonly demotion: Demotion | undefined
 }
 
-/** Replaces both labels of a member. Existing replicas stay where they are. */
+/** Replaces the zone, the machine and the tags of a member. Existing replicas stay where they are. */
 export interface SetFailureDomain {
   readonly kind: 'setFailureDomain'
   readonly node: NodeId
   readonly zone: string | undefined
   readonly machine: string | undefined
+  /** Absent if the node has no tags. Needs `WARREN_0_7`. */
+  readonly tags?: readonly NodeTag[]
 }
 
 /** Deletes the exclusive queues of that connection. */

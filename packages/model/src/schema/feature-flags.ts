@@ -396,6 +396,8 @@ export function disabledFlagOfFields(command: Command, enabled: ReadonlySet<stri
   const hasOrigin = (inner.kind === 'setPolicy' || inner.kind === 'setOperatorPolicy') && inner.origin !== undefined
   if (hasOrigin && !enabled.has(WARREN_0_6.name)) return WARREN_0_6.name
   if (hasOrigin && inner.origin?.keepsClassicQueues && !enabled.has(WARREN_0_7.name)) return WARREN_0_7.name
+  const hasTags = inner.kind === 'setFailureDomain' && inner.tags !== undefined
+  if (hasTags && !enabled.has(WARREN_0_7.name)) return WARREN_0_7.name
   if (inner.kind === 'setQueuePaused' && !enabled.has(QUEUE_MAINTENANCE.name)) return QUEUE_MAINTENANCE.name
   const flag = FLAG_OF_COMMAND.get(command.kind)
   return flag === undefined || enabled.has(flag) ? undefined : flag

@@ -331,6 +331,7 @@ export interface PolicyDefinition {
   readonly 'max-delivery-rate'?: number | string
   readonly 'max-length'?: number
   readonly 'max-length-bytes'?: number
+  readonly 'member-placement-tag'?: string
   readonly 'message-ttl'?: number
   readonly 'min-in-sync'?: number
   readonly overflow?: QueueOverflow
@@ -478,12 +479,19 @@ export interface MemberRecord {
   /** The node's failure domains, from its configuration. See state/spread.ts. */
   readonly zone: string | undefined
   readonly machine: string | undefined
+  /** The node's `node_tags`, over which `member-placement-tag` spreads a queue. Absent if the node has none. */
+  readonly tags?: readonly NodeTag[]
   /** Set for an additional node of a node group, from its join onwards. See node-group.ts. */
   readonly firstNode?: NodeName
   /** The node's site, from its configuration when it joined. */
   readonly site: string
   /** True unless the site is the primary one. A standby member is never `running`. */
   readonly isStandby: boolean
+}
+
+export interface NodeTag {
+  readonly name: string
+  readonly value: string
 }
 
 export interface FormerQueue {

@@ -16,8 +16,8 @@
  * as a mirror is in sync.
  * PLACE-8 A quorum queue's group is chosen on declare, preferring running members, and does not change when a node is
  * down.
- * PLACE-9 Wherever PLACE-2 and PLACE-8 leave a choice, the replicas are spread over zones and then over machines
- * (spread.ts).
+ * PLACE-9 Wherever PLACE-2 and PLACE-8 leave a choice, the replicas are spread over the values of the queue's placement
+ * tag, then over zones and then over machines (spread.ts).
  * PLACE-10 A replica moves by adding one first. The command that puts the new replica in the sync set also removes the
  * old one, so a move never shrinks the sync set. The move is cancelled if the new replica's node goes down, or if the
  * old replica is in sync and at least as well placed.
@@ -44,7 +44,7 @@ import {
   targetInGroup,
   withSiblings,
 } from './groups/node-groups.ts'
-import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
+import { bestMove, freeNodes, gain, pickSpread, placementTagOf } from './spread.ts'
 import type { MetadataState } from './state.ts'
 
 type QueueGroup = Extract<MirrorPlaces, { mode: 'group' }>
@@ -327,14 +327,15 @@ export function grownGroup(state: MetadataState, queue: QueueRecord, target: num
  */
 function fill(
   state: MetadataState,
-  { leader, move }: QueueRecord,
+  queue: QueueRecord,
   mirrors: readonly NodeId[],
   candidates: readonly NodeId[],
   count: number,
 ): readonly NodeId[] {
   if (candidates.length === 0 || mirrors.length >= count) return mirrors
+  const { leader, move } = queue
   const placed = [leader, ...mirrors].filter((node) => !isReplacing(move) || node !== move.from)
-  return [...mirrors, ...pickSpread(state, placed, candidates, count - mirrors.length)]
+  return [...mirrors, ...pickSpread(state, placed, candidates, count - mirrors.length, placementTagOf(state, queue))]
 }
 
 /** Completes a new group with members of the primary site that are down or drained. */

@@ -1,9 +1,18 @@
 import { plainToTable } from '@warren/codec'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { mirroredCluster, nodeDown, nodeUp, setDraining } from '../metadata.arbitrary.ts'
+import {
+  allFlagsExcept,
+  currentCluster,
+  mirroredCluster,
+  nodeDown,
+  nodeUp,
+  setDraining,
+} from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
+import { WARREN_0_7 } from '../schema/feature-flags.ts'
+import { disabledFlagOf } from '../validation/disabled-flag.ts'
 
 const SIX = ['a1', 'a2', 'b1', 'b2', 'c1', 'c2']
 const quorum = (size = 3) => plainToTable({ 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': size })
@@ -277,5 +286,78 @@ describe('rebuilding the replica of c1', () => {
     expect(replica.metadata.partitionRefusal(rebuild)).toBeUndefined()
     replica.do({ kind: 'startLineage', lineage: 7, node: 'a1', forgotten: [], apart })
     expect(replica.metadata.partitionRefusal(rebuild)).toMatchObject({ kind: 'partitioned' })
+  })
+})
+
+describe('member-placement-tag', () => {
+  const BY_RACK = setPolicy('racks', '', { 'member-placement-tag': 'rack' })
+  const tagged = (tag) => plainToTable({ 'x-queue-type': 'quorum', 'x-member-placement-tag': tag })
+  const inRack = (node, value, zone) => ({ ...label(node, zone), tags: [{ name: 'rack', value }] })
+  const placed = (replica, declared) => replicasOf(replica.declareQueue('m', { leader: 'a1', arguments: declared }))
+
+  /** The first letter of a node is its rack. */
+  function racked(zoneOf = (_node) => undefined) {
+    const replica = currentCluster(SIX)
+    for (const node of SIX) replica.do(inRack(node, node[0], zoneOf(node)))
+    return replica
+  }
+
+  test('the argument spreads a quorum queue over the values of the tag, also after a snapshot', () => {
+    const replica = racked()
+    const hash = replica.metadata.hash()
+    replica.metadata = Metadata.restore(replica.metadata.snapshot())
+    expect(replica.metadata.hash()).toBe(hash)
+    expect(placed(replica, tagged('rack'))).toEqual(['a1', 'b1', 'c1'])
+  })
+
+  test('the policy wins over the argument', () => {
+    const replica = racked()
+    replica.do(BY_RACK)
+    expect(placed(replica, tagged('other'))).toEqual(['a1', 'b1', 'c1'])
+  })
+
+  test('the tag counts before zones, which decide among equals', () => {
+    const zones = { a1: 'x', a2: 'y', b1: 'x', b2: 'z', c1: 'x', c2: 'x' }
+    expect(
+      placed(
+        racked((node) => zones[node]),
+        tagged('rack'),
+      ),
+    ).toEqual(['a1', 'b2', 'c1'])
+  })
+
+  test('the nodes without the tag share one value', () => {
+    const replica = currentCluster(SIX)
+    replica.do(inRack('c2', 'c'))
+    expect(placed(replica, tagged('rack'))).toContain('c2')
+  })
+
+  test.each([
+    ['no tag', quorum()],
+    ['a tag that no node has', tagged('other')],
+  ])('a queue with %s is placed as before', (_, declared) => {
+    expect(placed(racked(), declared)).toEqual(['a1', 'a2', 'b1'])
+  })
+
+  test('a rebalance moves a replica of a queue that is older than the policy', () => {
+    const replica = racked()
+    placed(replica, quorum())
+    replica.do(BY_RACK)
+    replica.do({ kind: 'spreadReplicas', uid: replica.queue('m').uid })
+    synchronise(replica, 'm', 'c1')
+    expect(replicasOf(replica.queue('m'))).toEqual(['a1', 'b1', 'c1'])
+  })
+
+  test('a label without tags removes those of the member', () => {
+    const replica = racked()
+    replica.do(label('a1'))
+    expect(replica.metadata.member('a1')).not.toHaveProperty('tags')
+  })
+
+  test('before the feature flag, tags and the policy key are refused, and the argument is accepted', () => {
+    const replica = currentCluster(SIX, allFlagsExcept(WARREN_0_7))
+    expect(disabledFlagOf(inRack('a1', 'a'), replica.metadata.featureFlags)).toBe(WARREN_0_7.name)
+    expect(JSON.stringify(replica.metadata.evaluate(BY_RACK))).toContain(WARREN_0_7.name)
+    expect(placed(replica, tagged(7))).toEqual(['a1', 'a2', 'b1'])
   })
 })

@@ -52,6 +52,7 @@ interface CapabilityRow {
 
 const CAPABILITIES = {
   // 0.7.0
+  storesNodeTags: { flag: WARREN_0_7, without: 'The queue argument x-member-placement-tag has no effect.' },
   tracksDelayedMessages: {
     flag: WARREN_0_7,
     without: 'A scheduled message of AMQP 1.0 or STOMP does not follow a rename of its queue.',

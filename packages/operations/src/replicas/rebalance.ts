@@ -142,7 +142,7 @@ function mayMoveReplica(metadata: Metadata, queue: QueueRecord, to: NodeId): boo
   const mode = settings.mirroring?.mode
   if (mode !== 'exactly' && mode !== 'group') return false
   if (mirrors.length === 0 || mirrors.includes(to) || move !== undefined) return false
-  const members = { get: (node: NodeId) => metadata.member(node) }
+  const members = { get: (node: NodeId) => metadata.member(node), values: () => metadata.members() }
   if (spreadGain({ members }, queue, { from: leader, to }) < 0) return false
   return metadata.evaluate({ kind: 'moveQueue', uid, node: to })?.ok !== false
 }

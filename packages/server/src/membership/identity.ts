@@ -1,7 +1,7 @@
 /** Creates a node's identity, and presents it to the other nodes. */
 import { randomUUID } from 'node:crypto'
 import type { ControlLanes, DataLanes, LocalMember, Peer, PeerIdentity } from '@warren/cluster'
-import { type Config, VERSION } from '@warren/config'
+import { type Config, placementTagsOf, VERSION } from '@warren/config'
 import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import type { PeerEndpoint } from '@warren/rpc'
@@ -47,6 +47,7 @@ export function localMember(
     version: VERSION,
     zone: config.zone,
     machine: config.machine,
+    tags: placementTagsOf(config),
     site: config.site,
     ...(config.firstNode !== undefined && { firstNode: config.firstNode }),
   }

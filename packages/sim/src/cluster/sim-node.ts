@@ -98,7 +98,7 @@ export class SimNode {
   #ids = 1
   /** The id of a start on an empty disk. */
   #blankId: NodeId
-  #labels: Pick<LocalMember, 'zone' | 'machine'> = {}
+  #labels: Pick<LocalMember, 'zone' | 'machine' | 'tags'> = {}
   /** The description of the latest start. */
   #self: LocalMember | undefined = undefined
   #runtime: Runtime | undefined = undefined
@@ -193,7 +193,7 @@ export class SimNode {
   }
 
   /** Changes the configured zone and machine. The node proposes them itself, without the restart that a real one needs. */
-  label(labels: Pick<LocalMember, 'zone' | 'machine'>): void {
+  label(labels: Pick<LocalMember, 'zone' | 'machine' | 'tags'>): void {
     this.#labels = labels
     Object.assign(this.#self ?? {}, labels)
   }

@@ -1,13 +1,14 @@
 /**
- * Labels nodes with zones and machines, changes the labels, spreads queues, and runs the real `ReplicaRebuilder`, whose
- * proposals are committed late. The workload's own checks show that no confirmed message is lost. In addition:
+ * Labels nodes with zones, machines and a placement tag, changes the labels, spreads queues, and runs the real
+ * `ReplicaRebuilder`, whose proposals are committed late. The workload's own checks show that no confirmed message is
+ * lost. In addition:
  *
  * SIM-ZONE-1 When a move removes the old replica, the new one is in sync.
  * SIM-ZONE-2 Only an operator's command changes the number of replicas of a group. A replica that is moving counts
  * once, and a removed one returns if it has the newer log (YIELD-4).
  */
 import { type ProposeDone, ReplicaRebuilder } from '@warren/cluster'
-import { SILENT_LOG } from '@warren/kernel'
+import { type PolicyName, SILENT_LOG } from '@warren/kernel'
 import { awaitsRelease, type Command, type MetadataEvent, needsMajority, type QueueRecord } from '@warren/model'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
@@ -17,6 +18,7 @@ export const ZONED_NODES = 5
 const GAP_MS_MAX = 300
 const COMMIT_MS_MAX = 300
 const REBUILD_MS_MAX = 1_000
+const PLACEMENT_TAG = 'rack'
 const RESIZING: ReadonlySet<Command['kind']> = new Set(['addReplica', 'removeReplica', 'removeMember', 'changeQueue'])
 
 export class ZoneOperator {
@@ -42,7 +44,24 @@ export class ZoneOperator {
   /** Acts for `ms`. The moves that are in progress then must finish by themselves. */
   begin(ms: number): void {
     for (const node of this.#cluster.nodes.keys()) this.#label(node)
+    if (this.#world.chance(0.5)) this.#spreadOverTag()
     this.#actLater(this.#world.nowMs + ms)
+  }
+
+  /** An operator policy does not displace the policies of the workload. */
+  #spreadOverTag(): void {
+    const { metadata } = this.#cluster
+    const [queue] = metadata.committed.queues()
+    if (queue === undefined) return
+    metadata.propose({
+      kind: 'setOperatorPolicy',
+      vhost: queue.vhost,
+      name: PLACEMENT_TAG as PolicyName,
+      pattern: '',
+      definition: JSON.stringify({ 'member-placement-tag': PLACEMENT_TAG }),
+      applyTo: 'quorum_queues',
+      priority: 0,
+    })
   }
 
   #actLater(untilMs: number): void {
@@ -65,7 +84,10 @@ export class ZoneOperator {
   #label(node: QueueRecord['leader']): void {
     const zone = this.#world.pick(['x', 'x', 'x', 'y', 'y', 'z', undefined])
     const machine = this.#world.pick(['m', undefined])
-    this.#cluster.nodes.get(node)?.label({ zone, machine })
+    const rack = this.#world.pick(['1', '1', '2', '3', undefined])
+    this.#cluster.nodes
+      .get(node)
+      ?.label({ zone, machine, tags: rack === undefined ? [] : [{ name: PLACEMENT_TAG, value: rack }] })
   }
 
   #check(command: Command, event: MetadataEvent): void {

@@ -95,7 +95,7 @@ export interface MissingFeature {
   /** The name of the feature, followed by its argument in parentheses. */
   readonly lacks: string
   /** The case in which RabbitMQ does have the feature. */
-  readonly except?: 'quorumQueues' | 'quorumQueuesSince4.3' | 'deduplicationPlugin'
+  readonly except?: 'quorumQueues' | 'quorumQueuesSince4.3' | 'quorumQueuesSince4.4' | 'deduplicationPlugin'
   /** For a setting that can have a value without being in effect. */
   readonly isInEffect?: (settings: QueueSettings) => boolean
 }

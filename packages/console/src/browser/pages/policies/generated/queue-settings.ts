@@ -29,6 +29,7 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
   {"name":"x-cache-ttl","title":"Deduplication cache TTL","kind":"duration","help":"How long a message ID is cached. For a queue, the default is until its message leaves."},
   {"name":"x-trace-sampling-rate","title":"Trace sampling rate","kind":"number","help":"The fraction of messages traced with OpenTelemetry, from 0 to 1, in addition to those sampled by clients."},
   {"name":"x-expires-strategy","title":"Auto expire strategy","kind":"text","choices":["drop","dead-letter","when-empty"],"help":"drop deletes an expired queue with its messages; dead-letter first dead-letters them; when-empty waits until none is left."},
+  {"name":"x-member-placement-tag","title":"Member placement tag","kind":"text","help":"The name of a tag in node_tags, for example az. The replicas are spread over its values."},
 ]
 
 export const STREAM_ARGUMENTS: readonly KnownArgument[] = [
@@ -65,6 +66,7 @@ export const QUEUE_POLICY_KEYS: readonly KnownArgument[] = [
   {"name":"x-cache-ttl","title":"Deduplication cache TTL","kind":"duration","help":"How long a message ID is cached. For a queue, the default is until its message leaves."},
   {"name":"trace-sampling-rate","title":"Trace sampling rate","kind":"number","help":"The fraction of messages traced with OpenTelemetry, from 0 to 1, in addition to those sampled by clients."},
   {"name":"expires-strategy","title":"Auto expire strategy","kind":"text","choices":["drop","dead-letter","when-empty"],"help":"drop deletes an expired queue with its messages; dead-letter first dead-letters them; when-empty waits until none is left."},
+  {"name":"member-placement-tag","title":"Member placement tag","kind":"text","help":"The name of a tag in node_tags, for example az. The replicas are spread over its values."},
   {"name":"max-age","title":"Max age","kind":"text","help":"How long a stream keeps messages, for example 12h or 7D."},
   {"name":"stream-max-segment-size-bytes","title":"Stream segment size","kind":"bytes","help":"Retention deletes whole segments. The default is 500 MB."},
   {"name":"initial-cluster-size","title":"Stream replicas","kind":"count","help":"The number of replicas of a new stream. The default is all nodes."},
@@ -108,6 +110,7 @@ export const ARGUMENT_LABELS: readonly (readonly [string, string | null])[] = [
   ["x-jms-selector","selector"],
   ["x-jms-no-local","no local"],
   ["x-expires-strategy",null],
+  ["x-member-placement-tag","placement tag"],
   ["x-max-age","max age"],
   ["x-stream-max-segment-size-bytes",null],
   ["x-stream-filter-size-bytes",null],
