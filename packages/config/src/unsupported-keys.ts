@@ -7,6 +7,7 @@ import type { Config } from './config.ts'
 import type { ConfigEntry } from './file/config-files.ts'
 import { uses } from './login/backend-settings.ts'
 import { withDependencies } from './rabbitmq/built-in-plugins.ts'
+import { FIXED_LIMITS } from './rabbitmq/fixed-limits.ts'
 import { DIFFERENCES } from './rabbitmq/ignored-keys.ts'
 import type { Findings } from './values/setting.ts'
 
@@ -115,6 +116,15 @@ export const HAZARDS: readonly Hazard[] = [
     settings: '`stream.initial_frame_max`, `stream.max_uncompressed_sub_entry_batch_size`',
     consequence: 'lift a limit',
   },
+  ...FIXED_LIMITS.map(
+    ({ key, name, rabbitmqDefault, subject }): Hazard => ({
+      key,
+      settings: `\`${name}\` below ${rabbitmqDefault}`,
+      harmless: /^infinity$/,
+      applies: (_config, _key, value) => !(Number(value) >= rabbitmqDefault),
+      consequence: `lift a limit on ${subject}. Remove the key, or set at least RabbitMQ's default, ${rabbitmqDefault}`,
+    }),
+  ),
 ]
 
 /**

@@ -8,6 +8,11 @@ const VARIABLES = ['RABBITMQ_SERVER_ERL_ARGS', 'RABBITMQ_SERVER_ADDITIONAL_ERL_A
 /** Flags that name an application, followed by pairs of key and value. Every other flag is for the VM. */
 const APPLICATION = /^-(rabbit\w*|kernel|ssl|amqp_client|mnesia|ra|aten|sasl|lager|os_mon)$/
 const FLAG = /^(?:-[A-Za-z]|\+)/
+/**
+ * Erlang ignores a key without a value. For these keys the usual cause, an unset shell variable, would leave the node
+ * with the default user, or open to more clients than intended.
+ */
+const SECURITY = /pass|user|permissions|auth|ssl|tls|trust|definitions|listen|tcp_config|interface|anonymous/
 /** Docker Compose's list syntax and `--env-file` keep the quotes of `NAME="-rabbit heartbeat 30"` in the value. */
 const QUOTED_WHOLE = /^(["'])([-+].*)\1$/s
 
@@ -20,7 +25,7 @@ interface ErlangArguments {
 
 export function readErlangArguments(
   environment: Readonly<Record<string, string | undefined>>,
-  { problems }: Findings,
+  { problems, warnings }: Findings,
 ): ErlangArguments {
   const settings: ErlangSetting[] = []
   let cookie: string | undefined
@@ -38,7 +43,12 @@ export function readErlangArguments(
           const value = readErlangTerm(`${termText(name, words[at + 1] ?? '')}.`)
           if (value.ok) settings.push({ place, application, name, value: value.value })
           else if (!readsApplication(application)) settings.push({ place, application, name, value: '' })
-          else
+          else if (at + 1 === words.length) {
+            const missing = `${place}: ${flag} ${name} has no value`
+            if (SECURITY.test(`${application}.${name}`))
+              problems.push(`${missing}. Give this security setting a value, or remove it`)
+            else warnings.push(`${missing}, and is ignored as in RabbitMQ`)
+          } else
             problems.push(
               `${place}: the value of ${flag} ${name} is not an Erlang term (${value.error}). Write strings in double quotes`,
             )

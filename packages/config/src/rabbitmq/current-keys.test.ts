@@ -1,7 +1,9 @@
 /** The keys of RabbitMQ 4.4, and those that its cluster operator writes. */
 import { expect, test } from 'vitest'
 import { advanced, config, MAIN, problems, warnings } from '../../test-support/config-fixture.ts'
+import { placementTagsOf } from '../cluster/failure-domain-settings.ts'
 import { additionalNodeConfig } from '../node-group.ts'
+import { FIXED_LIMITS } from './fixed-limits.ts'
 import { knownKeys } from './known-keys.ts'
 
 test('no key of RabbitMQ is an unknown key', () => {
@@ -72,4 +74,39 @@ test.each([
   ['mqtt.listeners.tcp.1 = unix:/run/mqtt.sock:0', 'only listeners.tcp can be'],
 ])('%s is refused', (line, reason) => {
   expect(problems(line)).toEqual([expect.stringContaining(reason)])
+})
+
+test.each(FIXED_LIMITS)("$name is reported from RabbitMQ's default upwards, and refused below it", (limit) => {
+  const { name, rabbitmqDefault, subject, instead } = limit
+  const file = (value) => `mqtt.listeners.tcp.1 = 1883\n${name} = ${value}`
+  for (const value of [rabbitmqDefault, rabbitmqDefault * 5, 'infinity'])
+    expect(warnings(file(value))).toEqual([`RabbitMQ settings not applied: ${name}. ${instead}`])
+  for (const value of [rabbitmqDefault - 1, 'few'])
+    expect(problems(file(value))).toEqual([expect.stringContaining(`lift a limit on ${subject}`)])
+})
+
+test.each([
+  ['listeners.startup_delay', '0', '5'],
+  ['event_exchange.runtime_parameters.include_value', 'false', 'true'],
+])('%s = %s is what the node does, and %s is reported', (key, same, other) => {
+  expect(warnings(`${key} = ${same}`)).toEqual([])
+  expect(warnings(`${key} = ${other}`)).toEqual([expect.stringContaining(`not applied: ${key}.`)])
+})
+
+test('an Erlang key without a value is ignored, unless it is a security setting', () => {
+  const given = (flags: string) => ({ environment: { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: flags } })
+  expect(config(given('-rabbitmq_prometheus true -rabbit heartbeat 5 frame_max'))).toMatchObject({
+    heartbeatSeconds: 5,
+    warnings: [expect.stringContaining('-rabbitmq_prometheus true has no value'), expect.stringContaining('frame_max')],
+  })
+  for (const flags of ['-rabbit default_pass', '-rabbit ssl_options', '-rabbitmq_auth_backend_ldap servers'])
+    expect(problems(given(flags))).toEqual([expect.stringContaining(`${flags} has no value`)])
+})
+
+test('the placement tags are the short node tags, ordered by name', () => {
+  const file = `node_tags.rack = 7\nnode_tags.az = west\nnode_tags.about = ${'x'.repeat(254)}`
+  expect(placementTagsOf(config(file))).toEqual([
+    { name: 'az', value: 'west' },
+    { name: 'rack', value: '7' },
+  ])
 })

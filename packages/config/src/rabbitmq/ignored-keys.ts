@@ -3,6 +3,7 @@
  * them, so each causes a warning with its full name and the node's actual behaviour. The test lists all other ignored
  * keys, with the reason why they make no difference.
  */
+import { FIXED_LIMITS } from './fixed-limits.ts'
 
 interface Difference {
   readonly key: RegExp
@@ -108,4 +109,17 @@ export const DIFFERENCES: readonly Difference[] = [
     settings: '`secure_renegotiate = false`',
     instead: 'Insecure TLS renegotiation is refused',
   },
+  {
+    key: /^listeners\.startup_delay$/,
+    harmless: /^0$/,
+    settings: '`listeners.startup_delay`',
+    instead: 'The listeners open as soon as the node can serve clients',
+  },
+  {
+    key: /^event_exchange\.runtime_parameters\.include_value$/,
+    harmless: OFF,
+    settings: '`event_exchange.runtime_parameters.include_value = true`',
+    instead: 'Events never contain the value of a parameter',
+  },
+  ...FIXED_LIMITS.map(({ key, name, instead }) => ({ key, settings: `\`${name}\``, instead })),
 ]

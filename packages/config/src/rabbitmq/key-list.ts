@@ -1,6 +1,6 @@
 /**
- * Every key of `rabbitmq.conf` in RabbitMQ 3.7 to 4.4 and its bundled plugins, from the mappings in their schema files.
- * `$` stands for a name of the operator's choice.
+ * Every key of `rabbitmq.conf` in RabbitMQ 3.7 to 4.4 and its bundled plugins, from the mappings in their schema files
+ * and, for 4.3.6 and 4.4.1, from the release notes. `$` stands for a name of the operator's choice.
  */
 
 /** The options of each group in TLS_GROUPS. Not every version has all of them in every group. */
@@ -33,7 +33,7 @@ consumer_max_per_channel consumer_timeout default_pass default_queue_type defaul
 default_worker_pool_size delegate_count frame_max handshake_timeout heartbeat hipe_compile inet_dist_listen_max
 inet_dist_listen_min initial_frame_max link_max_per_session load_definitions loopback_users
 max_channels_per_connection max_connections max_message_size memory_monitor_interval message_store_shutdown_timeout
-consumer_timeout_response max_channels
+channel_tx_message_max consumer_timeout_response max_channels
 mirroring_sync_batch_size mirroring_sync_max_throughput mnesia_table_loading_retry_limit
 mnesia_table_loading_retry_timeout motd_file net_ticktime password_hashing_module prevent_startup_if_node_was_reset
 proxy_protocol queue_index_embed_msgs_below queue_leader_locator queue_master_locator ranch_connection_max
@@ -110,14 +110,14 @@ deprecated_features: permit.$
 disk_free_limit: absolute relative
 distribution: listener.interface listener.port_range.max listener.port_range.min
 erlang: K
-event_exchange: protocol vhost
+event_exchange: protocol runtime_parameters.include_value vhost
 exchange_types: local_random.enabled
 federation: exchanges.connection_close_timeout exchanges.shutdown.link_batch_size exchanges.shutdown.throttle_delay
 federation: exchanges.shutdown.timeout queues.connection_close_timeout queues.shutdown.link_batch_size
 federation: queues.shutdown.throttle_delay queues.shutdown.timeout shutdown.link_batch_size shutdown.throttle_delay
 federation: shutdown.timeout
 http_dispatch: access_log_dir auth_backends.$ auth_backends.$.authn auth_backends.$.authz
-listeners: ssl ssl.$ tcp tcp.$
+listeners: ssl ssl.$ startup_delay tcp tcp.$
 log: channel.file channel.level channel.rotation.compress channel.rotation.count channel.rotation.date
 log: channel.rotation.size connection.file connection.level connection.rotation.compress connection.rotation.count
 log: connection.rotation.date connection.rotation.size console console.color_esc_seqs.alert
@@ -161,6 +161,7 @@ management: oauth_resource_servers.$.oauth_metadata_url oauth_resource_servers.$
 management: oauth_resource_servers.$.oauth_response_type oauth_resource_servers.$.oauth_scopes
 management: oauth_resource_servers.$.oauth_token_endpoint_params.$ oauth_response_type oauth_scopes
 management: oauth_token_endpoint_params.$ path_prefix rates_mode require_auth_for_api_reference
+management: polling_consumer.max_messages polling_consumer.max_payload_bytes
 management: restrictions.operator_policy_changes.disabled restrictions.quorum_queue_replica_operations.disabled
 management: sample_retention_policies.$.$ tcp.compress tcp.idle_timeout tcp.inactivity_timeout tcp.ip
 management: tcp.max_connections tcp.max_keepalive tcp.port tcp.request_timeout tcp.shutdown_timeout uaa_client_id
@@ -171,12 +172,14 @@ metadata_store: khepri.default_timeout khepri.snapshot_interval
 mqtt: allow_anonymous default_pass default_user disconnect_on_unauthorized durable_queue_type exchange listeners.ssl
 mqtt: listeners.ssl.$ listeners.tcp listeners.tcp.$ login_timeout mailbox_soft_limit max_connections
 mqtt: max_packet_size_authenticated max_packet_size_unauthenticated max_session_expiry_interval_seconds
+mqtt: max_topic_filters_per_packet max_user_properties_per_packet
 mqtt: message_interceptors.$.$.$ num_acceptors.ssl num_acceptors.tcp prefetch proxy_protocol retained_message_store
 mqtt: retained_message_store.max_messages retained_message_store.max_size_bytes
 mqtt: retained_message_store_dets_sync_interval sparkplug ssl_cert_client_id_from ssl_cert_login
 mqtt: ssl_cert_login_san_index ssl_cert_login_san_type subscription_ttl tcp_listen_options topic_alias_maximum vhost
 node_tags: $
 num_acceptors: ssl tcp
+policies: max_definition_size max_name_length
 product: name version
 prometheus: authentication.enabled filter_aggregated_queue_metrics_pattern path return_per_object_metrics tcp.compress
 prometheus: tcp.idle_timeout tcp.inactivity_timeout tcp.ip tcp.listener tcp.max_connections tcp.max_keepalive tcp.port
@@ -193,7 +196,7 @@ quorum_queue: wal_max_size_bytes
 raft: adaptive_failure_detector.detection_threshold adaptive_failure_detector.heartbeat_interval
 raft: adaptive_failure_detector.poll_interval adaptive_failure_detector.scaling_factor data_dir segment_max_entries
 raft: snapshot_chunk_size wal_hibernate_after wal_max_batch_size wal_max_entries wal_max_size_bytes
-runtime_parameters: limits.$
+runtime_parameters: global.max_name_length global.max_value_size limits.$
 shovel: delete_after_duration_floor local.max_credit operating_mode topology.predeclared
 socket_writer: gc_threshold
 stomp: default_nack_requeue default_pass default_topic_exchange default_user default_vhost hide_server_info
