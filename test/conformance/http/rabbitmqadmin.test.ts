@@ -198,3 +198,91 @@ test.runIf(hasPython)('a node serves a program that declares, publishes, gets, l
   ])
   expect(readFileSync(file, 'utf8')).toBe('hello')
 })
+
+/** An init script in the syntax of version 2, in which every command succeeds. */
+const VERSION_2 = `
+vhosts declare --name v2 --default-queue-type quorum --description shop
+users declare --name u2 --password -secret --tags administrator
+declare user --name u3 --password other --hashing-algorithm SHA512 --tags management
+--vhost v2 declare permissions --user u2 --configure .* --read .* --write .*
+permissions declare --username guest --configure .* --read .* --write .* --vhost v2
+--username u2 --password -secret -V v2 queues declare --name qq --type quorum --durable true
+-u u3 -p other vhosts list
+-V v2 declare queue --name qc --arguments {"x-max-length":5}
+streams -V v2 declare --name s --expiration 1D --max-length-bytes 1000000
+-V v2 exchanges declare --name x --type topic
+-V v2 exchanges bind --source x --destination-type queue --destination qq --routing-key a/b.#
+-V v2 declare binding --source x --destination-type queue --destination qq --routing-key a/b.# --arguments {"k":1}
+-V v2 bindings delete --source x --destination-type queue --destination qq --routing-key a/b.#
+-V v2 policies declare --name p --pattern ^q --apply-to queues --priority -1 --definition {"member-placement-tag":"az"}
+-V v2 declare operator_policy --name o --pattern ^q --apply-to queues --definition {"max-length":9}
+-V v2 vhost_limits declare --name max-queues --value 50
+user_limits declare --user u2 --name max-connections --value 5
+global_parameters set --name g --value {"a":1}
+-V v2 federation declare_upstream --name up --uri amqp://127.0.0.1:1 --max-hops 2 --ttl 1000
+-V v2 shovels declare_amqp091 --name sh --source-uri amqp:///v2 --destination-uri amqp:///v2 --source-queue qc --destination-queue qq
+-V v2 shovels delete --name sh
+-V v2 queues purge --name qc
+definitions export --file {file}
+-V v2 queues delete --name qc
+-V v2 delete queue --name qc --idempotently
+vhosts delete --name v2
+import definitions --file {file}`
+
+function runLines(lines: string): readonly Ran[] {
+  const runs = lines.trim().replaceAll('{file}', join(folder, 'definitions.json')).split('\n')
+  return runAll(
+    join(folder, 'rabbitmqadmin'),
+    runs.map((line) => line.trim().split(' ')),
+  )
+}
+
+test.runIf(hasPython)('an init script in the syntax of version 2 declares, exports, deletes and imports', () => {
+  expect(runLines(VERSION_2).filter(({ code }) => code !== 0)).toEqual([])
+
+  const [queues, streams, exported] = runLines(`
+    -V v2 --non-interactive list queues --columns name,queue_type
+    -V v2 --table-style borderless streams list --columns name
+    -V v2 definitions export_from_vhost --transformations exclude_runtime_parameters`)
+  expect(queues.printed).toBe('qc classic\nqq quorum\ns  stream')
+  expect(streams.printed).toBe('name\ns')
+  expect(JSON.parse(exported.printed)).toMatchObject({
+    queues: [{ name: 'qq' }, { arguments: { 'x-max-length': 5 } }, { arguments: { 'x-max-age': '1D' } }],
+    exchanges: [{ name: 'x', type: 'topic', durable: true }],
+    bindings: [{ routing_key: 'a/b.#', arguments: { k: 1 } }],
+    policies: [{ priority: -1, definition: { 'member-placement-tag': 'az' } }],
+    parameters: [],
+  })
+})
+
+test.runIf(hasPython)('every list of version 2 works', () => {
+  const [{ printed }] = runLines('help subcommands')
+  const lists = [...printed.split('version 2:')[1].matchAll(/rabbitmqadmin (list \w+|\w+ list\w*)/g)]
+  expect(lists.length).toBeGreaterThan(30)
+  const ran = runLines(lists.map(([, words]) => `--non-interactive ${words}`).join('\n'))
+  expect(ran.filter(({ code }) => code !== 0)).toEqual([])
+})
+
+test.runIf(hasPython).each([
+  ['queues declare', 2, '--name is required'],
+  ['queues declare --name q --durable maybe', 2, '--durable takes true or false'],
+  ['queues declare --name q --arguments [1]', 2, '--arguments takes a JSON object'],
+  ['declare queue --name q durable=true', 2, 'unexpected argument durable=true'],
+  ['users declare --name u', 2, 'either --password or --password-hash'],
+  ['queues rebalance', 2, 'not supported'],
+  ['definitions export -t obfuscate_usernames', 2, 'not supported'],
+  ['queues delete --name missing', 65, 'Not found'],
+  ['definitions import --file {file}.missing', 65, 'No such file'],
+])('`%s` exits with %i', (line, code, complaint) => {
+  expect(runLines(line)).toMatchObject([{ code, complaint: expect.stringContaining(complaint) }])
+})
+
+test.runIf(hasPython)("version 2's configuration file applies, also to a list that is valid in both versions", () => {
+  const conf = join(folder, 'toml')
+  writeFileSync(
+    conf,
+    `\uFEFF[default]\r\nusername = "guest" # Local.\r\npassword = 'guest'\r\npath_prefix = "/api"\r\n`,
+  )
+  const ran = runLines(`-c ${conf} vhosts list\n-c ${conf} list vhosts`)
+  expect(ran.map(({ code }) => code)).toEqual([0, 0])
+})
