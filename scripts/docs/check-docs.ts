@@ -29,7 +29,7 @@ const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', 'ts', ''])
 const CODE = /`([^`]+)`/g
 /** Names from other software that look like names of the product. */
 const OTHERS =
-  /^(?:acks_late|idle_since|x-jms-topic|amqp-connection-manager|php-amqplib|node_modules|docker-compose|--stop-timeout|connection\.blocked|node-\d|that-machine|(?:exchange|queue)_not_found|is_internal_user|rabbitmq_definition_format|queue_exchange_metrics)$/
+  /^(?:acks_late|acquired-count|src-delete-after-duration|transfer_leadership|idle_since|x-jms-topic|amqp-connection-manager|php-amqplib|node_modules|docker-compose|--stop-timeout|connection\.blocked|node-\d|that-machine|(?:exchange|queue)_not_found|is_internal_user|rabbitmq_definition_format|queue_exchange_metrics)$/
 const CTL = /(?:^|[\s(;&|])(?:npx )?ctl ((?:'[^']*'|[^'|;&)#])+)/g
 const API_URL = /(?:(?<!=http:\/\/127\.0\.0\.1):\d{4,5}\/api|\$api)(\/[^\s'"?]*)/g
 
