@@ -1,8 +1,11 @@
 import { InvariantError } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
+import { TestTransport } from '../../amqp/test-support/test-transport.ts'
 import { singleNode } from '../test-support/single-node.ts'
 import { StompClient } from '../test-support/stomp-client.ts'
+import { DEFAULT_STOMP_CONFIG } from './commands/stomp-config.ts'
+import { stompProtocol } from './index.ts'
 
 test('the command STOMP logs in, and operators see the version and the traffic', async () => {
   const cluster = await BrokerCluster.open()
@@ -90,4 +93,19 @@ test('a failed assertion is not caught', async () => {
   const cluster = await BrokerCluster.open()
 
   expect(() => connectWithBug(cluster, new InvariantError('broken'))).toThrow('broken')
+})
+
+test.each([
+  [false, 10_000],
+  [true, 66_000],
+])('a client has its own time to log in over WebSocket: %s', async (isWebSocket, timeoutMs) => {
+  const cluster = await BrokerCluster.open()
+  const transport = new TestTransport(cluster.time)
+  transport.facts.isWebSocket = isWebSocket
+  stompProtocol(DEFAULT_STOMP_CONFIG).accept(transport, cluster.node().broker)
+
+  await cluster.pass(timeoutMs - 1_000)
+  expect(transport.isDestroyed).toBe(false)
+  await cluster.pass(2_000)
+  expect(transport.isDestroyed).toBe(true)
 })

@@ -41,6 +41,17 @@ test('each step of the handshake has the whole timeout, but a repeated step does
   expect(client.isClosed).toBe(true)
 })
 
+test('after an error, a client has ten seconds to close its socket', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await open(cluster, 'a')
+  client.transport.end = () => {}
+  client.write(streamFrame('open', [u32(1), '/']))
+  await cluster.pass(9_000)
+  expect(client.transport.isDestroyed).toBe(false)
+  await cluster.pass(2_000)
+  expect(client.transport.isDestroyed).toBe(true)
+})
+
 test('heartbeats keep an idle connection open, and their absence closes it', async () => {
   const cluster = await BrokerCluster.open()
   const client = await open(cluster, 'a', { heartbeat: 2 })
