@@ -335,8 +335,9 @@ export class OpenConnection implements SessionHost {
     if (losesPublishes) this.record('resourceAlarm', 'drop')
     this.#isClosed = true
     this.#slot?.leave()
+    const isTransportClosed = !this.countsTowardsLimits // FINISH-4
     if (this.session === undefined) done?.()
-    else this.session.close(done)
+    else this.session.close(done, isTransportClosed && !this.hasOrderlyEnd)
   }
 
   /** The transport has closed: closes the session and removes the connection from the node. */

@@ -120,6 +120,7 @@ export class OpenSession implements ChannelHost {
   readonly isForwarder: boolean
   readonly channels = new Set<OpenChannel>()
   isClosed = false
+  isLost = false
   /** The client has closed, and alarms no longer block its remaining input (FINISH-3). */
   isExemptFromAlarms = false
   readonly #broker: BrokerContext
@@ -404,10 +405,11 @@ export class OpenSession implements ChannelHost {
 
   /**
    * Aborts all channels. `done` is called when their queues have responded, their records are delivered (CLOSE-1), and
-   * the exclusive queues are deleted.
+   * the exclusive queues are deleted. `isLost`: the transport has closed without the protocol's close.
    */
-  close(done?: () => void): void {
+  close(done?: () => void, isLost = false): void {
     this.isClosed = true
+    this.isLost = isLost
     this.#blockedAtMs = undefined
     this.#isInputBlocked = false
     this.#blockedPublishes = []

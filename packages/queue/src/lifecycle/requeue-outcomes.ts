@@ -8,8 +8,9 @@
 export type RequeueKind = 'requeue' | 'release' | 'unprocessed'
 
 /**
- * The `explicit` outcomes mean that the consumer has asked for this message to be requeued, and count for RETURNS-3. The
- * others result from a closed channel, a timeout, `basic.recover` or the like.
+ * The `explicit` outcomes mean that the consumer has asked for this message to be requeued, or was lost while it worked
+ * on the message (DEPARTURE-3). They count for RETURNS-3. The others result from a closed channel, a timeout,
+ * `basic.recover` or the like.
  */
 export type RequeueOutcome = RequeueKind | 'explicitRequeue' | 'explicitRelease' | 'explicitUnprocessed'
 

@@ -4,13 +4,16 @@
  *
  * DEPARTURE-1 All consumers are cancelled before any message is requeued, so that none receives what another returns.
  * DEPARTURE-2 The next single active consumer starts after the requeue, so that it receives those messages first.
+ * DEPARTURE-3 If the connection was lost, a channel's oldest delivery from each quorum queue counts as explicitly
+ * requeued (RETURNS-3), because a job that kills every worker would otherwise block its queue. The later deliveries may
+ * only have been prefetched, so they do not count.
  */
 import type { QueueHandle, Turn } from '@warren/broker'
-import { WORK } from '@warren/kernel'
+import { type LogIndex, WORK } from '@warren/kernel'
 import type { Consumer } from './consumer.ts'
 
-/** A queue, and the indexes of the deliveries that a channel returns to it. */
-export type ReturnedDeliveries = readonly [queue: QueueHandle, indexes: Float64Array]
+/** A queue, and the indexes of the deliveries that a channel returns to it, oldest first. See DEPARTURE-3. */
+export type ReturnedDeliveries = readonly [queue: QueueHandle, indexes: Float64Array, hasFirstFailed?: boolean]
 
 export class ConsumerDeparture {
   readonly #turn: Turn
@@ -68,7 +71,6 @@ export class ConsumerDeparture {
 
   /** A queue with a length limit drops its excess at a requeue, so it first delivers what it can. */
   #requeue(returned: readonly ReturnedDeliveries[]): void {
-    const takeBack = ([queue, indexes]: ReturnedDeliveries): void => queue.takeBack(indexes)
     this.#turn.eachInSlices(
       returned,
       this.#cost,
@@ -86,4 +88,14 @@ export class ConsumerDeparture {
     }
     this.#turn.eachInSlices(cancelled, this.#cost, (consumer) => consumer.handOver(), handedOver)
   }
+}
+
+function takeBack([queue, indexes, hasFirstFailed]: ReturnedDeliveries): void {
+  if (hasFirstFailed !== true) {
+    queue.takeBack(indexes)
+    return
+  }
+
+  queue.settle(indexes[0] as LogIndex, 'explicitRequeue') // The array holds at least one log index.
+  if (indexes.length > 1) queue.takeBack(indexes.subarray(1))
 }

@@ -251,7 +251,7 @@ export class Consumers implements Holding {
     const consumers = channels.flatMap(({ byTag }) => [...byTag.values()])
     for (const channel of channels) channel.#removeAll()
     for (const consumer of consumers) consumer.stop()
-    const returned = channels.flatMap(({ deliveries }) => deliveries.takeUnacked())
+    const returned = channels.flatMap((channel) => channel.deliveries.takeUnacked(channel.#scope.host.isLost))
     new ConsumerDeparture(first.#scope.broker.turn, consumers, done).abort(returned)
   }
 

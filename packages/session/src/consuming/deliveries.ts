@@ -361,9 +361,14 @@ export class Deliveries {
     return tags
   }
 
-  /** The channel ends. The caller must requeue the result, which includes deliveries that the client has not received. */
-  takeUnacked(): readonly ReturnedDeliveries[] {
+  /**
+   * The channel ends. The caller must requeue the result, which includes deliveries that the client has not received.
+   * `isLost`: the connection was lost (DEPARTURE-3).
+   */
+  takeUnacked(isLost = false): readonly ReturnedDeliveries[] {
     const unacked = this.#unacked
+    const sources = this.unackedSources()
+    const ordered = new Set(sources.filter(({ consumer }) => consumer?.options.keepsOrder).map(({ queue }) => queue))
     const returned = unackedByQueue(unacked, this.#sources)
     this.#rejectedOrRequeued += unacked.count
     this.#consumed = 0
@@ -371,11 +376,14 @@ export class Deliveries {
     this.#chargeSlots()
     for (const tag of this.#ids.keys()) this.#forgetId(tag)
     for (const consumer of this.#cancelled ?? []) this.#releaseCancelled(consumer)
-    for (const source of this.unackedSources()) {
+    for (const source of sources) {
       source.unacked = 0
       if (source.isRetired) this.#free(source)
     }
-    return [...returned]
+    return Array.from(returned, ([queue, indexes]) => {
+      const hasFirstFailed = isLost && queue.record.settings.type === 'quorum' && !ordered.has(queue)
+      return [queue, indexes, hasFirstFailed]
+    })
   }
 
   /** REVOKE-1. The consumers must have been removed from their channel. The caller must requeue the result. */

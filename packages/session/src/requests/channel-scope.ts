@@ -96,6 +96,8 @@ export interface ChannelHost {
   /** False for a protocol with `isExemptFromChannelRules`. */
   readonly hasChannelRules: boolean
   readonly isClosed: boolean
+  /** The connection has ended without the protocol's close, for example because its client has crashed. */
+  readonly isLost?: boolean
   /** The client is a shovel or a federation link: see `FORWARDER_PROPERTY`. */
   readonly isForwarder?: boolean
   holdsPublishes(): boolean

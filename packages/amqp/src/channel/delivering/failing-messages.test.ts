@@ -8,6 +8,12 @@ import { consumeOf } from '../../../test-support/test-client.ts'
 const vhost = '/'
 const QUORUM = { 'x-queue-type': 'quorum' }
 const CLOSE = { kind: 'channel.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 }
+const closeChannel = (client) => client.send(1, CLOSE)
+const crash = (client) => client.vanish()
+const closeAndExit = (client) => {
+  client.send(0, { ...CLOSE, kind: 'connection.close' })
+  client.vanish()
+}
 const nack = (deliveryTag) => [{ kind: 'basic.nack', deliveryTag, multiple: false, requeue: true }]
 const reject = (deliveryTag) => [{ kind: 'basic.reject', deliveryTag, requeue: true }]
 
@@ -42,7 +48,7 @@ async function open(declared = QUORUM) {
       definition: JSON.stringify(definition),
     })
 
-  /** Returns how often a new worker receives `broken` before `good`, but stops at `max`. It then closes its channel. */
+  /** Returns how often a new worker receives `broken` before `good`, but stops at `max`. It then `leave`s. */
   async function failures({
     node = 'a',
     max = 25,
@@ -51,10 +57,12 @@ async function open(declared = QUORUM) {
     isTransacted = false,
     exclusive = false,
     gets = false,
+    prefetchCount = 1,
+    leave = closeChannel,
   } = {}) {
     const client = await cluster.open(node, login)
     await client.channel(1)
-    await client.call(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 1, global: false })
+    await client.call(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount, global: false })
     if (isTransacted) await client.call(1, { kind: 'tx.select' })
     if (!gets) client.send(1, consumeOf('q', 't', { exclusive }))
     let count = 0
@@ -66,7 +74,7 @@ async function open(declared = QUORUM) {
       if (isTransacted) client.send(1, { kind: 'tx.commit' })
     }
     await cluster.quiet()
-    client.send(1, CLOSE)
+    leave(client)
     await cluster.quiet()
     return count
   }
@@ -93,10 +101,24 @@ describe.each(['a', 'b'])('a worker on node %s', (node) => {
     expect(await failures({ node, ...worker })).toBe(25)
   })
 
-  test('causes no count by closing its channel', async () => {
+  test.each([
+    ['closing its channel', {}],
+    ['closing its connection without waiting for the response', { leave: closeAndExit }],
+    ['crashing as an exclusive consumer', { leave: crash, exclusive: true }],
+  ])('causes no count by %s', async (_, worker) => {
     const { failures } = await open()
-    for (let round = 0; round < 22; round += 1) await failures({ node, max: 1, requeue: () => [] })
+    for (let round = 0; round < 22; round += 1) await failures({ node, max: 1, requeue: () => [], ...worker })
     expect(await failures({ node })).toBe(21)
+  })
+
+  test.each([1, 2])('DEPARTURE-3: reaches the next message after 21 crashes (prefetch %i)', async (prefetchCount) => {
+    const { cluster, failures } = await open()
+    const worker = { node, max: 1, requeue: () => [], prefetchCount, leave: crash }
+    for (let round = 0; round < 21; round += 1) {
+      expect(await failures(worker), `crash ${round + 1}`).toBe(1)
+      if (round === 10) await cluster.pass(300_000) // Kubernetes waits this long before it restarts a failing pod.
+    }
+    expect(await failures({ node })).toBe(0)
   })
 })
 
