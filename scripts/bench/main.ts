@@ -1,11 +1,7 @@
 // `npm run bench -- [BENCHMARK] [OPTIONS]`: runs one benchmark, by default `messages`. `npm run bench -- list` lists them.
-import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { delimiter, join, resolve } from 'node:path'
+import { selectReferenceRabbitmq } from '@warren/testkit/install'
 import { useBundle } from '@warren/testkit/nodes'
 import { stop } from '../command-line.ts'
-
-const REFERENCE_RELEASE = '4.2.5'
 
 const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: string]>> = {
   messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or other releases'],
@@ -67,23 +63,8 @@ else {
   const comparesRabbitmq =
     ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded'].includes(name) ||
     process.argv.includes('--rabbitmq')
-  if (comparesRabbitmq && needsPeer && !process.env['COMPARED_RABBITMQ']) selectReferenceRelease()
+  if (comparesRabbitmq && needsPeer && !selectReferenceRabbitmq())
+    console.error("The installation failed. Comparing with Debian's rabbitmq-server instead, if it is installed.")
   if (AS_INSTALLED.includes(name) && !process.argv.includes('--help')) useBundle({ isAsShipped: true })
   await import(benchmark[0])
-}
-
-/** Installs the reference release from conda-forge on first use. Without micromamba, Debian's RabbitMQ is the peer. */
-function selectReferenceRelease(): void {
-  const prefix = resolve(import.meta.dirname, `../../.warren/rabbitmq-${REFERENCE_RELEASE}`)
-  const sbin = join(prefix, 'lib/rabbitmq/sbin')
-  if (!existsSync(sbin)) {
-    console.error(`Installing RabbitMQ ${REFERENCE_RELEASE} from conda-forge with micromamba ...`)
-    const args = ['create', '-qy', '-p', prefix, '-c', 'conda-forge', `rabbitmq-server=${REFERENCE_RELEASE}`]
-    if (spawnSync('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] }).status !== 0) {
-      console.error("The installation failed. Comparing with Debian's rabbitmq-server instead, if it is installed.")
-      return
-    }
-  }
-  process.env['COMPARED_RABBITMQ'] = sbin
-  process.env['PATH'] = [join(prefix, 'bin'), process.env['PATH']].join(delimiter)
 }

@@ -5,7 +5,6 @@ import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_proces
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-const BIN = process.env['COMPARED_RABBITMQ'] || '/usr/lib/rabbitmq/bin'
 /** This allows for a busy machine. */
 const READY_MS = 300_000
 const CALL_MS = 5_000
@@ -22,9 +21,13 @@ const ON_LOOPBACK = {
   RABBITMQ_CTL_ERL_ARGS: DISTRIBUTION_ON_LOOPBACK,
 }
 
+function programPath(name: string): string {
+  return join(process.env['COMPARED_RABBITMQ'] || '/usr/lib/rabbitmq/bin', name)
+}
+
 /** Whether the RabbitMQ to compare with is installed. */
 export function rabbitmqInstalled(): boolean {
-  return existsSync(join(BIN, 'rabbitmq-server'))
+  return existsSync(programPath('rabbitmq-server'))
 }
 
 export interface RabbitmqNodeOptions {
@@ -141,7 +144,7 @@ export class RabbitmqNode {
 
   /** The command line and environment for one of RabbitMQ's programs. */
   programOf(name: string): readonly [path: string, environment: NodeJS.ProcessEnv] {
-    return [join(BIN, name), this.#environment()]
+    return [programPath(name), this.#environment()]
   }
 
   /** Joins the cluster of `seed` with stop_app, join_cluster and start_app. */
@@ -196,7 +199,7 @@ export class RabbitmqNode {
   }
 
   #commandLine(program: string, ...args: readonly string[]): readonly [program: string, args: readonly string[]] {
-    const [first = '', ...rest] = [...(this.#options.launcher ?? []), join(BIN, program), ...args]
+    const [first = '', ...rest] = [...(this.#options.launcher ?? []), programPath(program), ...args]
     return [first, rest]
   }
 
