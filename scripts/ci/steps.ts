@@ -155,7 +155,8 @@ function packageSteps(): JobStep[] {
       usesPackageBundle: false,
     }),
     soak('frameworks', { seconds: 240, when: ['test/frameworks/'], needs: ['debian'] }),
-    // It installs its tools itself, only when it runs. With two cores, no other step can use apt meanwhile.
+    // These two install their tools themselves, only when they run. With two cores, no other step can use apt meanwhile.
+    soak('workers --short', { ...WITH_CONDA, seconds: 90, cores: 2, when: ['test/frameworks/workers/'] }),
     soak('automation', { seconds: 170, cores: 2, when: ['test/automation/'], needs: ['debian'] }),
     slowTests('browser', '--project browser', {
       ...WITH_NODES,

@@ -187,6 +187,11 @@ const RUNS: Readonly<Record<string, Run>> = {
   'compare-drift': program('test/compare/drift.ts', 'missing objects and repeated calls compared with RabbitMQ'),
   'compare-streams': program('test/compare/streams.ts', 'the stream protocol compared with an installed RabbitMQ'),
   frameworks: program('test/frameworks/main.ts', 'Celery, Symfony, NestJS and other frameworks'),
+  workers: program(
+    'test/frameworks/workers/main.ts',
+    'slow and failing pika, Celery and PHP workers, beside RabbitMQ 4.2.5',
+    '[--short] [WORD...]',
+  ),
   automation: program('test/automation/main.ts', 'Puppet and Ansible through a whole life cycle (Debian, root)'),
   installed: program('scripts/package/installed.ts', 'the package, installed outside the clone', ''),
   'node-versions': program(

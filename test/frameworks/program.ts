@@ -49,6 +49,10 @@ export class Program {
     })
   }
 
+  get isRunning(): boolean {
+    return running.has(this)
+  }
+
   get lines(): readonly string[] {
     return this.#output.split('\n').slice(0, -1)
   }
@@ -61,7 +65,7 @@ export class Program {
       this.#wake()
     }, WAIT_MS)
     while (!this.#output.includes(text) && !this.#errors.includes(text)) {
-      if (isLate || !running.has(this)) throw new Error(`never said '${text}':\n${this.#tail()}`)
+      if (isLate || !running.has(this)) throw new Error(`never said '${text}':\n${this.tail()}`)
       await new Promise<void>((wake) => {
         this.#wake = wake
       })
@@ -74,7 +78,7 @@ export class Program {
     const deadline = setTimeout(() => this.kill(), WAIT_MS)
     const code = await this.#exit
     clearTimeout(deadline)
-    if (code !== 0) throw new Error(`ended with ${code}:\n${this.#tail()}`)
+    if (code !== 0) throw new Error(`ended with ${code}:\n${this.tail()}`)
     return this.lines
   }
 
@@ -94,7 +98,8 @@ export class Program {
     await this.#exit
   }
 
-  #tail(): string {
+  /** The end of its output and of its errors. */
+  tail(): string {
     return `${this.#output.slice(-3000)}\n${this.#errors.slice(-3000)}`
   }
 }
