@@ -549,7 +549,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const { takenPriority: priority, takenDeadlineMs: deadlineMs } = this.#unacked
     const marked = (meta | MESSAGE_REDELIVERED) >>> 0
     if (back === undefined) this.#ready.giveBack(index, position, marked, priority, deadlineMs)
-    else back.moveToBack(index, position, marked, priority, deadlineMs)
+    else back.moveToBack(index, position, marked, deadlineMs)
     if (this.#isReturning && !this.isBlocked && this.isOverfull) this.#drops.dropFirst()
   }
 }

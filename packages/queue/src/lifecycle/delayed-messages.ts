@@ -149,7 +149,7 @@ export class DelayedMessages {
     const { endings, ready, returns } = this.#dependencies
     if (deadlineMs <= nowMs) endings.end(index, position, meta, ending)
     else if (ready instanceof BackOfQueue && returns.belongsAtBack(index))
-      ready.moveToBack(index, position, meta, priority, deadlineMs)
+      ready.moveToBack(index, position, meta, deadlineMs)
     else ready.giveBack(index, position, meta, priority, deadlineMs)
   }
 }

@@ -90,6 +90,10 @@ export class PriorityOrder implements RankedOrder {
     return Math.min(this.#convert(priority), this.#levels.length - 1)
   }
 
+  priorityOf(rank: number): number {
+    return this.#convert(rank)
+  }
+
   precedes(rank: number, index: number): boolean {
     const level = this.#first()
     return this.#top > rank || (this.#top === rank && level.firstIndex <= index)

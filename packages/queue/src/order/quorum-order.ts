@@ -43,6 +43,10 @@ export class QuorumOrder extends ArrivalOrder implements RankedOrder {
     return priority > NORMAL_PRIORITY_MAX ? 1 : 0
   }
 
+  priorityOf(_rank: number): number {
+    return 0
+  }
+
   precedes(rank: number, index: number): boolean {
     if (rank === 0) return this.firstIndex <= index || this.#choose() !== OLDEST
     this.#forgetGone()

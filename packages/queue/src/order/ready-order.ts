@@ -79,6 +79,8 @@ export interface RankedOrder extends ReadyOrder {
   readonly firstIndex: number
   /** Returns the rank of a message with this priority level. */
   rankOf(priority: number): number
+  /** Returns the `takenPriority` of a message of this rank, which selects its delivery watermark. */
+  priorityOf(rank: number): number
   /**
    * True if a message of this order must be delivered before one of `rank` that arrived just after `index`. Requires a
    * ready message.

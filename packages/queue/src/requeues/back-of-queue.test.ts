@@ -129,6 +129,15 @@ test('a selector reaches its moved message behind the messages that it does not 
   expect(even(3)).toEqual([4, 2, 2])
 })
 
+test('QUEUE-8: the watermark allows a moved message with a priority after a change to two priorities', () => {
+  const queue = new TestQueue({}, MOVING).publish(2)
+  expect(queue.get(1)).toEqual([1])
+  queue.reorder(TWO) // Message 1 now has priority 1.
+  queue.settle('explicitRequeue', [1])
+  queue.machine.reach.limitTo(2, 0)
+  expect(worker(queue, [1])(23)).toEqual([...times(20, 1), 2, 1, 1])
+})
+
 describe('a queue with a moved message', () => {
   function moved(rules = {}) {
     const queue = new TestQueue(STRICT, { ...MOVING, ...rules }).publish(3)

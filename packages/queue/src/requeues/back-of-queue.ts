@@ -115,11 +115,11 @@ export class BackOfQueue implements ReadyOrder {
   }
 
   /** BACK-1. As `giveBack`, but to the back. */
-  moveToBack(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
+  moveToBack(index: number, position: number, meta: number, deadlineMs: number): void {
     // An order with two priorities does not remember which of them a delivered message had.
     const rank = this.front.rankOf(this.#queue.priorityAt(position))
     if (this.#linesByRank[rank] === undefined) {
-      this.#linesByRank[rank] = new Line(rank, priority)
+      this.#linesByRank[rank] = new Line(rank, this.front.priorityOf(rank))
       this.lines = this.#linesByRank.filter((line) => line !== undefined).reverse()
     }
 
