@@ -1,6 +1,7 @@
-/** RETURNS-3, together with paging and dormancy. */
+/** RETURNS-3, together with paging, dormancy and the broker's own queues. */
+import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
-import { QueueCluster } from '../../../test-support/queue-cluster.ts'
+import { QueueCluster, VHOST } from '../../../test-support/queue-cluster.ts'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
 
@@ -54,4 +55,20 @@ test('an idle queue keeps the new place, and one that starts dormant moves the m
   await idle(cluster)
   await requeue(cluster, cluster.handle('a', uid), 1)
   expect(await cluster.texts(cluster.handle('a', uid), 2, true)).toEqual(['second', 'broken*'])
+})
+
+test.each([
+  ['q', ['good', 'broken*']],
+  ['amq.mqtt.retained', ['broken*', 'good']],
+  ['mqtt-subscription-deviceqos1', ['broken*', 'good']],
+])('internal queues and MQTT sessions keep their order, whichever client requeues: %s', async (name, expected) => {
+  const cluster = await QueueCluster.open('a')
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: name.startsWith('amq.') }
+  const declared = { vhost: VHOST, name, arguments: plainToTable(QUORUM), leader: 'a', mirrors: [], ...flags }
+  await cluster.commit({ kind: 'declareQueue', ...declared })
+  const queue = cluster.handle('a', cluster.shared.committed.queue(VHOST, name).uid)
+  for (const text of ['broken', 'good']) cluster.publish('a', [queue], text)
+  await cluster.quiet()
+  await requeue(cluster, queue, 21)
+  expect(await cluster.texts(queue, 2, true)).toEqual(expected)
 })

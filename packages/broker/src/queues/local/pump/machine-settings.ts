@@ -19,6 +19,7 @@ import {
   type QueueRecord,
   type QueueSettings,
   roleOf,
+  servesPersistentSession,
   valuesOf,
 } from '@warren/model'
 import { DeliveryRate, type OrderOptions, priorityLevel, type QueueRules } from '@warren/queue'
@@ -95,11 +96,14 @@ export function applyRateLimit(
   else machine.rate.setLimit(limit, nowMs)
 }
 
-/** A delivery limit removes a failing message instead. A single active consumer and message groups promise an order. */
-function movesFailingToBack({ name, settings }: QueueRecord): boolean {
-  const { type, deliveryLimit, singleActiveConsumer, groupKey } = settings
+/**
+ * A delivery limit removes a failing message instead. A single active consumer, message groups and MQTT sessions promise
+ * an order.
+ */
+function movesFailingToBack(record: QueueRecord): boolean {
+  const { type, deliveryLimit, singleActiveConsumer, groupKey } = record.settings
   const keepsOrder = deliveryLimit !== undefined || singleActiveConsumer || groupKey !== undefined
-  return type === 'quorum' && !keepsOrder && !roleOf(name).isInternal
+  return type === 'quorum' && !keepsOrder && !roleOf(record.name).isInternal && !servesPersistentSession(record)
 }
 
 function isCounting({ type, retry }: QueueSettings): boolean {
