@@ -134,6 +134,18 @@ describe('persistent sessions', () => {
     ])
   })
 
+  test('keep their order however often a message stays unacknowledged (RETURNS-3)', async () => {
+    const world = await open()
+    let client = await world.subscriber('t', 1, DEVICE)
+    for (const payload of ['first', 'second']) await world.publish('t', payload, { qos: 1 })
+    const properties = { ...PERSISTENT.properties, receiveMaximum: 1 }
+    for (let round = 0; round < 23; round += 1) {
+      await client.vanish()
+      client = await world.connect({ ...DEVICE, properties })
+      expect(await client.messages()).toEqual(['t first'])
+    }
+  })
+
   test('complete a PUBREL without an error if its first PUBCOMP was lost', async () => {
     const world = await open()
     const first = await world.connect(DEVICE)

@@ -72,6 +72,33 @@ test('a batch that holds a message group cannot be settled once its node has los
   await expect(batch.settle({ ack: 'all', requeue: [], reject: [] })).rejects.toThrow('are reassigned')
 })
 
+test('RETURNS-3: requeues of a batch move a message to the back, and abandoned batches do not count', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await cluster.open()
+  await client.channel(1)
+  await client.declareQueue(1, 'q', { durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }) })
+  for (const body of ['broken', 'good']) client.publish(1, 'q', body)
+  await cluster.quiet()
+  const app = { servingBroker: cluster.node().broker } as unknown as AppControl
+  const login = { user: { name: 'guest' as UserName, tags: [] }, vhost: '/', peerHost: '127.0.0.1' }
+  const options = { queue: 'q', count: 1, waitMs: 0, isAutoDelete: () => false, gone: new AbortController().signal }
+
+  const bodies = []
+  for (let round = 0; round < 27; round += 1) {
+    const session = await HttpSession.open(app, login)
+    const taking = takeMessages(session, { ...options, hold: () => true })
+    await nextTurn()
+    await cluster.quiet()
+    const taken = await taking
+    bodies.push(taken[0].bodyParts.join(''))
+    const batch = new UnackedBatch('guest', session, taken)
+    if (round >= 5) await batch.settle({ ack: [], requeue: 'all', reject: [] })
+    batch.release()
+    await cluster.quiet()
+  }
+  expect(bodies.indexOf('good')).toBe(5 + 21)
+})
+
 test('fetched messages are charged, and beyond the share only the oldest request takes more than one', async () => {
   const cluster = await BrokerCluster.open()
   const client = await cluster.open()

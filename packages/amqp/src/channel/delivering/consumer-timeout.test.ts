@@ -110,3 +110,16 @@ test.each([
   expect(await ready('other'), 'without the result').toBe(1)
   expect(await ready('slow')).toBe(2)
 })
+
+test.each(['a', 'b'])('on node %s, timeouts never move a message to the back (RETURNS-3)', async (node) => {
+  const { cluster, publisher, worker } = await open(node)
+  publisher.publish(1, 'slow', 'last')
+  await worker.call(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 2, global: false })
+  for (let round = 0; round < 22; round += 1) {
+    worker.send(1, consumeOf('slow', 'slow'))
+    const bodies = (await worker.all()).slice(1).map(({ body }) => String(body))
+    expect(bodies).toEqual(['slow', 'slow'])
+    await cluster.pass(UNTIL_TIMEOUT_MS)
+    expect(await worker.kinds()).toEqual(['basic.cancel'])
+  }
+})
