@@ -71,6 +71,8 @@ export const WAIT_MS = 900_000
 
 const ip = (words: string): unknown => execFileSync('ip', words.split(' '))
 const addressOf = (host: Host): string => `10.0.0.${HOSTS.indexOf(host) + 1}`
+/** A host keeps it on a new machine, which would otherwise be unreachable until the old ARP entries expire. */
+const macAddressOf = (host: Host): string => `02:00:00:00:01:${HOSTS.indexOf(host).toString(16).padStart(2, '0')}`
 
 /** Creates the machines' network in the namespace of this process, which can then reach them. */
 export function makeNetwork(): void {
@@ -113,7 +115,8 @@ export class Machine {
     Machine.running.add(machine)
 
     const link = `link${machine.#systemdPid}`
-    ip(`link add ${link} up master ${BRIDGE} type veth peer name eth0 netns ${machine.#systemdPid}`)
+    const peer = `name eth0 address ${macAddressOf(host)} netns ${machine.#systemdPid}`
+    ip(`link add ${link} up master ${BRIDGE} type veth peer ${peer}`)
     for (const words of ['link set lo up', 'link set eth0 up', `address add ${machine.address}/24 dev eth0`])
       execFileSync('nsenter', ['--target', machine.#systemdPid, '--net', 'ip', ...words.split(' ')])
     const hosts = HOSTS.map((name) => `${addressOf(name)} ${name}\n`)
