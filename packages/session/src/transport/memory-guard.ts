@@ -25,6 +25,8 @@
  * up its turn meanwhile. That ends once the partial messages exceed their allowances by twice the share.
  * GUARD-10 Stalled clients can hold all of the output's reserve until they may be closed. Clients that are known to read
  * then exceed it, one delivery at a time.
+ * GUARD-11 Small messages are always read, so their publishers can keep the transit memory used up indefinitely. While
+ * only they exceed it, large messages are therefore read in turns, despite GUARD-8.
  */
 import {
   type Account,
@@ -42,6 +44,8 @@ import type { Reading } from './reading.ts'
 
 /** The size of one read from a socket. */
 export const INPUT_ALLOWANCE_BYTES = 262_144
+/** A connection is paused after the read that exceeds its allowance, so it may hold this much without waiting. */
+const UNPAUSED_BYTES_MAX = 2 * INPUT_ALLOWANCE_BYTES
 const CHECK_MS = 500
 /** A client that has sent or read nothing for this long is not merely on a slow link. */
 const STALL_MS = 5_000
@@ -107,6 +111,8 @@ export class MemoryGuard {
   /** GUARD-8. These connections have left their lines, and are not read either. */
   readonly #awaitingTransit = new Set<GuardedConnection>()
   readonly #transitWaiter = { gateOpened: (): void => this.#rejoinLines() }
+  /** GUARD-11. By vhost, the size of the small messages that waited for their targets at the last check. */
+  readonly #smallTransitBytes = new Map<Account['vhost'], number>()
   /** The last check that found no memory alarm. */
   #lastWithoutAlarmMs: number
   #lastWithoutVhostAlarmMs: number
@@ -153,6 +159,10 @@ export class MemoryGuard {
     return this.#newLine.waiting.size > 0 || this.#provenLine.waiting.size > 0
   }
 
+  get #isInputFull(): boolean {
+    return this.#input.bytes >= this.#input.limitBytes
+  }
+
   #lineOf(connection: GuardedConnection): Line {
     return this.#proven.has(connection) ? this.#provenLine : this.#newLine
   }
@@ -191,20 +201,40 @@ export class MemoryGuard {
 
   /** Resumes all waiting connections if the share has room, and otherwise the next one (GUARD-2). */
   #admitFrom(line: Line): void {
-    const isFull = this.#input.bytes >= this.#input.limitBytes
+    const isFull = this.#isInputFull
     for (const connection of line.waiting) {
       if (isFull && line.turn !== undefined) return
-      if (isTransitFull(connection.account)) {
+      const lacksTransit = isTransitFull(connection.account)
+      if (lacksTransit && (line.turn !== undefined || this.#hasLargeTransitExcess(connection))) {
         this.#awaitTransit(connection, line)
         continue
       }
 
       const nowMs = this.#dependencies.clock.nowMs()
-      if (isFull && !this.#isBlockedByVhost(connection))
+      if ((isFull || lacksTransit) && !this.#isBlockedByVhost(connection))
         line.turn = { connection, bytes: connection.account.bytesOf('input'), sinceMs: nowMs }
       line.waiting.delete(connection)
       this.#holders.set(connection, nowMs)
       connection.reading.release()
+    }
+  }
+
+  /** GUARD-11. The last small message that has passed a gate may have exceeded the share too. */
+  #hasLargeTransitExcess({ account }: GuardedConnection): boolean {
+    const smallBytes = (this.#smallTransitBytes.get(account.vhost) ?? 0) + INPUT_ALLOWANCE_BYTES
+    return account.freeBytes('transit') + smallBytes <= 0
+  }
+
+  /** GUARD-11. It visits every connection, so it does nothing unless a connection waits. */
+  #measureSmallTransit(): void {
+    const byVhost = this.#smallTransitBytes
+    byVhost.clear()
+    if (this.#awaitingTransit.size === 0 && !this.#hasWaiting) return
+
+    for (const { account } of this.#connections) {
+      const bytes = account.bytesOf('transit')
+      if (bytes > 0 && bytes <= UNPAUSED_BYTES_MAX)
+        byVhost.set(account.vhost, (byVhost.get(account.vhost) ?? 0) + bytes)
     }
   }
 
@@ -267,7 +297,9 @@ export class MemoryGuard {
       // The input of a closing connection waits for this node, not for its client (FINISH-1).
       const isClosing = connection.reading.isReleased
       const waitsForNode = isClosing || connection.reading.isInFlow || this.#isBlockedByVhost(connection)
-      if (line.turn?.connection === connection && waitsForNode) line.turn = undefined
+      // GUARD-11. A stalled sender is not closed while the share has capacity, so it must not keep its turn.
+      const isSilentInFreeShare = nowMs - readAtMs >= CHECK_MS && !this.#isInputFull
+      if (line.turn?.connection === connection && (waitsForNode || isSilentInFreeShare)) line.turn = undefined
 
       this.#countGrace(connection, nowMs - readAtMs)
 
@@ -280,6 +312,7 @@ export class MemoryGuard {
       else if (isContended && nowMs - readAtMs >= STALL_MS && !this.#graceMs.has(connection))
         this.#refuseInput(connection, 'stalledSender', `it has sent no more of its message for ${STALL_MS / 1000} s`)
     }
+    this.#measureSmallTransit()
     this.#rejoinLines()
   }
 
@@ -292,8 +325,7 @@ export class MemoryGuard {
     }
     if (graceMs === 0 || silentMs < CHECK_MS) return
 
-    // A connection is paused after the read that exceeds its allowance.
-    const excessBytes = this.#input.bytes - this.#holders.size * 2 * INPUT_ALLOWANCE_BYTES
+    const excessBytes = this.#input.bytes - this.#holders.size * UNPAUSED_BYTES_MAX
     const isAffordable = excessBytes < 2 * this.#input.limitBytes
     if (isAffordable && graceMs > CHECK_MS) this.#graceMs.set(connection, graceMs - CHECK_MS)
     else this.#graceMs.delete(connection)

@@ -35,7 +35,13 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     'mirrors-get-all-copies-at-once': ['mirroredBytes += message.bodyBytes', 'mirroredBytes += 0'],
   }),
   ...faultsIn(AREA, 'packages/session/src/transport/memory-guard.ts', TEST, {
-    'reads-beyond-the-share': ['if (isTransitFull(connection.account)) {', 'if (false) {', 'GUARD-8'],
+    'reads-beyond-the-share': [
+      'const lacksTransit = isTransitFull(connection.account)',
+      'const lacksTransit = false',
+      'GUARD-8',
+    ],
+    'small-messages-starve-large-ones': ['    this.#measureSmallTransit()\n', '', 'GUARD-11'],
+    'stalled-sender-keeps-its-turn': ['(waitsForNode || isSilentInFreeShare)', 'waitsForNode', 'GUARD-11'],
     'paused-sender-counts-as-stalled': ['Math.min(graceMs + CHECK_MS, RETRANSMISSION_MS_MAX)', '0', 'GUARD-9'],
   }),
 ]

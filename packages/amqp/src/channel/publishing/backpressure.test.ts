@@ -247,6 +247,55 @@ describe('while the memory of a vhost is used up by messages for a stalled leade
   })
 })
 
+describe('while many small messages for a slow leader keep the memory of a vhost used up (GUARD-11)', () => {
+  async function crowded() {
+    const started = await start()
+    const { cluster, publishers, declare } = started
+    const [small, large] = [await publishers('b', 20), await publishers('b', 4)]
+    await declare(large[0], 'local', 'classic')
+
+    cluster.node('b').lanes.hold('a')
+    for (const client of small) client.publish(1, '', Buffer.alloc(50 * KIB), FANOUT)
+    await cluster.quiet()
+
+    const sendFor = async (senders) => {
+      for (let round = 0; round < 12; round += 1) {
+        for (const send of senders) send()
+        await cluster.pass(500)
+      }
+    }
+    return { ...started, large, sendFor }
+  }
+
+  test('large messages are read in turns, and a stalled sender does not keep its turn', async () => {
+    const { cluster, large, sendFor, memoryOf } = await crowded()
+    const frames = publishFrames(1, 'local', Buffer.alloc(MIB))
+    const [first, stalled, ...others] = large
+    const sendFirst = senderOf(cluster, first, frames)
+    sendFirst()
+    for (let ms = 0; ms < 1_000 && first.transport.isPaused; ms += 10) await cluster.pass(10)
+    sendFirst()
+    // This sender gets the turn without a wait, so GUARD-9 does not apply to it.
+    senderOf(cluster, stalled, frames.subarray(0, 500 * KIB))()
+    expect(stalled.transport.isPaused).toBe(false)
+
+    await sendFor(others.map((client) => senderOf(cluster, client, frames)))
+
+    expect(memoryOf('b').shares.transit.bytes).toBeGreaterThan(512 * KIB)
+    expect(await answersOf(large)).toEqual(Array(3).fill('basic.ack'))
+  })
+
+  test('no further large message is read while one waits for that leader', async () => {
+    const { cluster, large, sendFor, memoryOf } = await crowded()
+    const before = memoryOf('b').shares.transit.bytes
+    const frames = publishFrames(1, '', Buffer.alloc(MIB), FANOUT)
+
+    await sendFor(large.map((client) => senderOf(cluster, client, frames)))
+
+    expect(Math.round((memoryOf('b').shares.transit.bytes - before) / MIB)).toBe(1)
+  })
+})
+
 describe('a message for 20 quorum queues', () => {
   const BODY = Buffer.alloc(200 * KIB, 'x')
 
