@@ -40,7 +40,7 @@ function start() {
 test('a reply of up to 1 MiB reaches a requester on another node', () => {
   const { b, address, sizes, requests } = start()
 
-  b.deliver(address, replyOf(MIB))
+  b.deliver([address], replyOf(MIB))
 
   expect(sizes).toEqual([MIB])
   expect(requests).toEqual([{ isAnswered: true }])
@@ -49,11 +49,11 @@ test('a reply of up to 1 MiB reaches a requester on another node', () => {
 test("during an upgrade, a larger reply is delivered only on the requester's node", () => {
   const { a, b, address, sizes, warn } = start()
 
-  b.deliver(address, replyOf(MIB + 1))
+  b.deliver([address], replyOf(MIB + 1))
   expect(sizes).toEqual([])
   expect(warn).toHaveBeenCalledWith('direct reply dropped', expect.objectContaining({ bytes: MIB + 1 }))
 
-  a.deliver(address, replyOf(MIB + 1))
+  a.deliver([address], replyOf(MIB + 1))
   expect(sizes).toEqual([MIB + 1])
 })
 
@@ -76,7 +76,7 @@ test.each([
   const answered = vi.fn()
   a.close(address)
 
-  a.deliver(given ?? address, replyOf(1))
+  a.deliver([given ?? address], replyOf(1))
   a.ask(given ?? address, answered)
 
   expect(answered).toHaveBeenCalledWith(false)
@@ -88,7 +88,7 @@ test('a reply that a socket may send without a copy survives the reuse of its in
   const sink = vi.fn()
   const reply = replyOf(STABLE_CONTENT_BYTES_MIN)
 
-  a.deliver(a.open(sink), reply)
+  a.deliver([a.open(sink)], reply)
   reply.source.fill(1)
 
   expect(sink.mock.calls[0][0].includes(1)).toBe(false)

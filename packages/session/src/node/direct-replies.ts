@@ -109,12 +109,28 @@ export class DirectReplies {
     return node !== undefined && this.#metadata.metadata.member(node) !== undefined
   }
 
-  /** Delivers a reply to the channel with that address, or drops it if there is none. Returns a gate as in REPLY-3. */
-  deliver(name: string, { source, contentStart, contentEnd }: CheckedMessage): FlowGate | undefined {
+  /** Delivers a reply to the channel of each address, or drops it if there is none. Returns the gates of REPLY-3. */
+  deliver(names: readonly string[], message: CheckedMessage): FlowGate[] {
+    let copy: Buffer | undefined
+    const sharedCopy = (): Buffer => {
+      copy ??= copyContent(message.source, message.contentStart, message.contentEnd) // REPLY-4
+      return copy
+    }
+
+    const gates: FlowGate[] = []
+    for (const name of names) {
+      const gate = this.#deliverTo(name, message, sharedCopy)
+      if (gate !== undefined) gates.push(gate)
+    }
+    return gates
+  }
+
+  #deliverTo(name: string, message: CheckedMessage, sharedCopy: () => Buffer): FlowGate | undefined {
+    const { source, contentStart, contentEnd } = message
     const sink = this.#sinks.get(name)
     if (sink !== undefined) {
       if (contentEnd - contentStart < STABLE_CONTENT_BYTES_MIN) sink(source, contentStart, contentEnd)
-      else sink(copyContent(source, contentStart, contentEnd), 0, contentEnd - contentStart)
+      else sink(sharedCopy(), 0, contentEnd - contentStart)
       return undefined
     }
     const node = nodeOf(name)
@@ -125,8 +141,7 @@ export class DirectReplies {
 
     const isLarge = contentEnd - contentStart > REMOTE_BYTES_MAX
     const isSplit = isLarge && hasCapability(this.#metadata.metadata.featureFlags, 'sendsLargeReplies')
-    if (isSplit || this.#large.hasWaiting(node, name))
-      return this.#large.send(node, name, copyContent(source, contentStart, contentEnd))
+    if (isSplit || this.#large.hasWaiting(node, name)) return this.#large.send(node, name, sharedCopy())
     if (isLarge) {
       this.#log.warn('direct reply dropped', { reason: 'too large for another node', bytes: contentEnd - contentStart })
       this.#refusals.record({ cause: 'messageTooLarge', outcome: 'drop', detail: 'a direct reply to another node' })

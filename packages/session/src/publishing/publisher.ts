@@ -248,7 +248,7 @@ export class ChannelPublisher implements Publisher {
       }
 
       const isReply = route.isReply && this.#scope.broker.replies.isAddress(route.routingKey)
-      if (isReply) this.#reply(route.routingKey, message)
+      if (isReply) this.#reply([route.routingKey], message)
       else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end)) {
         message.dropSource()
         return
@@ -351,8 +351,7 @@ export class ChannelPublisher implements Publisher {
     const checked = examinedMessage(this.#scope, this.#message, deferred ?? message, scan)
     const held = isHeld ? heldCopy(this.#scope, checked, { ...message, targets }) : undefined
     const confirms = announcing(this.#scope, (held ?? deferred)?.queues, this.transaction, traced)
-    if (isKeyReply) this.#reply(route.routingKey, checked)
-    for (const name of message.replyNames) this.#reply(name, checked)
+    if (isReply) this.#reply(isKeyReply ? [route.routingKey, ...message.replyNames] : message.replyNames, checked)
     this.transaction?.routed(route, message.extraKeys)
     this.#send(
       checked,
@@ -366,9 +365,9 @@ export class ChannelPublisher implements Publisher {
     trace?.handedOn()
   }
 
-  #reply(name: string, message: CheckedMessage): void {
-    if (this.transaction === undefined) this.#scope.sendReply(name, message)
-    else this.transaction.reply(name)
+  #reply(names: readonly string[], message: CheckedMessage): void {
+    if (this.transaction === undefined) this.#scope.sendReply(names, message)
+    else for (const name of names) this.transaction.reply(name)
   }
 
   /** The publish bits of `message` are at `bits`. */

@@ -349,8 +349,7 @@ export class Transaction {
 
   #sendReplies(publishes: readonly BufferedPublish[]): void {
     for (const publish of publishes) {
-      if (publish.replyNames === undefined) continue
-      for (const name of publish.replyNames) this.#scope.sendReply(name, bufferedMessage(publish))
+      if (publish.replyNames !== undefined) this.#scope.sendReply(publish.replyNames, bufferedMessage(publish))
     }
   }
 

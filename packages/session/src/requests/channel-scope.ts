@@ -229,12 +229,12 @@ export class ChannelScope {
   }
 
   /** Sends a direct reply. The connection is not read while a large one waits for its node (REPLY-3, TRANSIT-1). */
-  sendReply(name: string, message: CheckedMessage): void {
+  sendReply(names: readonly string[], message: CheckedMessage): void {
     const { broker, host } = this
-    const gate = broker.replies.deliver(name, message)
-    if (gate === undefined) return
-    broker.dispatcher.transit.charge(gate, host.vhost, message.recordBytes)
-    host.waitAtGate(gate)
+    const gates = broker.replies.deliver(names, message)
+    if (gates.length === 0) return
+    for (const gate of gates) host.waitAtGate(gate)
+    broker.dispatcher.transit.chargeForAll(gates, host.vhost, message.recordBytes)
   }
 
   begin(): void {

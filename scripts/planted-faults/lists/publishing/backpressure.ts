@@ -4,6 +4,8 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const AREA = 'backpressure'
 const QUEUES = 'packages/broker/src/queues'
 const TEST = 'packages/amqp/src/channel/publishing/backpressure.test.ts'
+const NODE = 'packages/session/src/node'
+const REPLIES_TEST = `${NODE}/replies/large-replies.test.ts`
 
 export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn(AREA, `${QUEUES}/message-dispatcher.ts`, TEST, {
@@ -43,5 +45,17 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     'small-messages-starve-large-ones': ['    this.#measureSmallTransit()\n', '', 'GUARD-11'],
     'stalled-sender-keeps-its-turn': ['(waitsForNode || isSilentInFreeShare)', 'waitsForNode', 'GUARD-11'],
     'paused-sender-counts-as-stalled': ['Math.min(graceMs + CHECK_MS, RETRANSMISSION_MS_MAX)', '0', 'GUARD-9'],
+  }),
+  ...faultsIn(AREA, `${NODE}/direct-replies.ts`, REPLIES_TEST, {
+    'small-reply-overtakes': ['isSplit || this.#large.hasWaiting(node, name)', 'isSplit', 'REPLY-1'],
+    'reply-is-copied-for-each-address': ['copy ??= copyContent', 'copy = copyContent', 'REPLY-4'],
+  }),
+  ...faultsIn(AREA, `${NODE}/replies/large-replies.ts`, REPLIES_TEST, {
+    'gone-requester-drops-all-replies': [
+      "!response.ok && response.error.kind !== 'refused'",
+      '!response.ok',
+      'REPLY-2',
+    ],
+    'reply-gate-stays-open': ['    backlog.gate.shut()\n', '', 'REPLY-3'],
   }),
 ]

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { plainToTable } from '@warren/codec'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare } from '../../../../amqp/test-support/test-client.ts'
 import { LargeReplies } from './large-replies.ts'
@@ -8,15 +9,27 @@ const REPLY_TO = 'amq.rabbitmq.reply-to'
 /** The period is a prime, so that a piece at a wrong offset differs. */
 const bodyOf = (bytes: number) => Buffer.alloc(bytes, 'abcdefghijklmnopqrstuvw')
 
-test('large and small replies reach a requester on another node whole and in order (REPLY-1)', async () => {
+/** A server on node b. `ask` connects a requester to node a. */
+async function startServer() {
   const cluster = await BrokerCluster.open(['a', 'b'])
-  const [requester, server] = [await cluster.open('a'), await cluster.open('b')]
-  for (const client of [requester, server]) await client.channel()
+  const server = await cluster.open('b')
+  await server.channel()
   await server.call(1, queueDeclare('rpc'))
   await server.call(1, consumeOf('rpc', 's', { noAck: true }))
-  await requester.call(1, consumeOf(REPLY_TO, 'r', { noAck: true }))
-  requester.publish(1, 'rpc', 'question', { properties: { replyTo: REPLY_TO } })
-  const { replyTo } = (await server.next()).properties
+
+  const ask = async () => {
+    const requester = await cluster.open('a')
+    await requester.channel()
+    await requester.call(1, consumeOf(REPLY_TO, 'r', { noAck: true }))
+    requester.publish(1, 'rpc', 'question', { properties: { replyTo: REPLY_TO } })
+    return { requester, replyTo: (await server.next()).properties.replyTo }
+  }
+  return { cluster, server, ask }
+}
+
+test('large and small replies reach a requester on another node whole and in order (REPLY-1)', async () => {
+  const { cluster, server, ask } = await startServer()
+  const { requester, replyTo } = await ask()
   const bodies = [2 * MIB + 1, 5, MIB + 1].map(bodyOf)
 
   for (const body of bodies) server.publish(1, replyTo, body)
@@ -27,6 +40,24 @@ test('large and small replies reach a requester on another node whole and in ord
   expect(received).toEqual([true, true, true])
   expect(cluster.node('b').broker.memory.shares.transit.bytes).toBe(0)
   expect(server.transport.isPaused).toBe(false)
+})
+
+test('a large reply to several requesters is held once (REPLY-4)', async () => {
+  const { cluster, server, ask } = await startServer()
+  const asked = [await ask(), await ask(), await ask()]
+  const [first, ...others] = asked.map(({ replyTo }) => replyTo)
+  const { transit } = cluster.node('b').broker.memory.shares
+  const send = vi.spyOn(LargeReplies.prototype, 'send')
+  const body = bodyOf(2 * MIB)
+
+  server.publish(1, first, body, { properties: { headers: plainToTable({ CC: others }) } })
+  const copies = new Set(send.mock.calls.map(([, , content]) => content))
+  send.mockRestore()
+  expect([copies.size, Math.round(transit.bytes / MIB)]).toEqual([1, 2])
+
+  await cluster.pass(1_000)
+  for (const { requester } of asked) expect(body.equals((await requester.next()).body)).toBe(true)
+  expect(transit.bytes).toBe(0)
 })
 
 /** Node b sends to the requesters on node a. `step` delivers or fails the oldest request. */

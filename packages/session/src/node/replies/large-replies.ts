@@ -5,6 +5,7 @@
  * REPLY-1 The replies for one address arrive in order: a small one waits behind a large one.
  * REPLY-2 A reply is sent at most once. If a piece fails, the rest of that reply is dropped.
  * REPLY-3 The publishers of waiting replies wait at a gate, and the receiver holds one reply for each sending node.
+ * REPLY-4 The sender holds one copy of a reply, however many addresses its `CC` and `BCC` headers name.
  */
 import { FlowGate } from '@warren/broker'
 import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, NO_PAYLOAD, type RequestType } from '@warren/cluster'
@@ -66,7 +67,7 @@ export class LargeReplies {
     return this.#backlogs.get(node)?.counts.has(name) === true
   }
 
-  /** Takes over `content`. Returns the gate at which the publisher must wait, if the reply is not sent yet. */
+  /** `content` must not change afterwards. Returns the gate at which the publisher must wait, if the reply is not sent yet. */
   send(node: NodeId, name: string, content: Buffer): FlowGate | undefined {
     const backlog = this.#backlogs.get(node) ?? { replies: new Fifo<Reply>(), counts: new Map(), gate: new FlowGate() }
     this.#backlogs.set(node, backlog)
