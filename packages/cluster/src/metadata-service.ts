@@ -567,7 +567,8 @@ export class MetadataService implements MetadataAccess {
     // authority. A follower does not, because it could not receive heartbeats during that time.
     const ticks = this.isLeader ? Math.max(1, Math.min(owed, TICKS_OWED_MAX)) : 1
     if (this.#state === 'started') this.majority.tick(this.#startUp !== undefined)
-    if (this.#host.isVoterStalled()) this.#replica.postpone(Math.max(1, owed) * this.#settings.tickMs)
+    if (this.#host.isVoterStalled() || this.#health.isQuorumPaused)
+      this.#replica.postpone(Math.max(1, owed) * this.#settings.tickMs)
     this.#replica.tick(nowMs, ticks)
     this.#health.tick(nowMs)
     this.#watch.tick(nowMs)

@@ -62,6 +62,9 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('disk-pause', 'packages/broker/src/queues/mirror/sync-set-changes.ts', PAUSE_TEST, {
     'falls-below-min-in-sync': ['isNeeded ? PAUSE_MS_MAX : TIMEOUT_MS', 'TIMEOUT_MS', 'DISKPAUSE-1'],
   }),
+  ...faultsIn('disk-pause', 'packages/cluster/src/metadata-service.ts', PAUSE_TEST, {
+    'fails-declarations': [' || this.#health.isQuorumPaused', '', 'DISKPAUSE-1'],
+  }),
   ...faultsIn('safe-stop', 'packages/operations/src/cluster/late-replicas.ts', HEALTH_TEST, {
     'counts-a-replica-far-behind': ['(latest.get(uid)?.reached[node] ?? -1) < target', 'false', 'SAFESTOP-1'],
     'follows-the-moving-end': [

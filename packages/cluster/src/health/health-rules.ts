@@ -58,6 +58,11 @@ export function isHanging(report: HealthReport | undefined): boolean {
   return report !== undefined && report.oldestWriteMs >= HUNG_MS
 }
 
+/** Whether the disk counts as hung, but may still be only pausing (DISKPAUSE-1). */
+export function isLongPause(report: HealthReport | undefined): boolean {
+  return report !== undefined && isHanging(report) && stallOf(report.oldestWriteMs) === 'pause'
+}
+
 /** `pendingMs` is the delay of the oldest unfinished operation. A pause is reported long before it causes a demotion. */
 export function stallOf(pendingMs: number): DiskStall {
   if (pendingMs < SUSPICIOUS_MS) return 'none'

@@ -15,6 +15,7 @@ import {
   causeOfLateness,
   faultOf,
   isHanging,
+  isLongPause,
   isSuspicious,
   isWitness,
   lacksCpuToo,
@@ -115,6 +116,11 @@ export class HealthWatch implements OwnDisk {
       (voter) => this.reportOf(voter) !== undefined && this.healthOf(voter).state === 'healthy',
     )
     return areEnough(better.length, this.#voters.length) ? better : []
+  }
+
+  /** DISKPAUSE-1. Whether no metadata change can commit until a voter's disk has ended its pause. */
+  get isQuorumPaused(): boolean {
+    return this.#voters.some((voter) => isLongPause(this.reportOf(voter)) && this.isNeeded(voter))
   }
 
   /** Whether the reachable voters without a fault are too few without this node. */

@@ -230,6 +230,38 @@ describe.each(PLACES)('a pause of 10 s on %s', (_, size, position) => {
       expect(client.confirmed.size, queue).toBe(1)
     }
   })
+
+  test('only delays a declaration that arrives as the pause begins', async () => {
+    const scenario = await new Scenario().start(size)
+    const clients = []
+    for (const node of scenario.nodes) clients.push(await scenario.open(node))
+    await scenario.cluster.pass(SETTLE_MS)
+
+    const repair = scenario.hang(scenario.nodes[position])
+    for (const [at, client] of clients.entries()) {
+      const declaration = { kind: 'queue.declare', queue: `${at}`, ...NO_FLAGS, durable: true, arguments: EMPTY_TABLE }
+      client.send(declaration, () => client.publish('', `${at}`, 'work'))
+    }
+    // The deadlines are checked once per tick, and a real disk needs a moment for the writes that have waited.
+    await scenario.cluster.pass(10_300)
+    repair()
+    await scenario.cluster.pass(3_000)
+    for (const client of clients) {
+      expect(client.closedBecause).toBeUndefined()
+      expect(client.confirmed.size).toBe(1)
+    }
+  })
+})
+
+test.each([1, 2])('a declaration fails if a disk that a cluster of %i needs hangs for longer', async (size) => {
+  const scenario = await new Scenario().start(size)
+  const client = await scenario.open(scenario.nodes[0])
+  await scenario.cluster.pass(SETTLE_MS)
+
+  scenario.hang(scenario.nodes[size - 1])
+  client.send({ kind: 'queue.declare', queue: 'new', ...NO_FLAGS, durable: true, arguments: EMPTY_TABLE })
+  await scenario.cluster.pass(23_000)
+  expect(client.closedBecause).toBeDefined()
 })
 
 test('a handover nacks neither consumed messages with ids nor their duplicates (FORWARD-7)', async () => {
