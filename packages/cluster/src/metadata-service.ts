@@ -365,7 +365,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   isStored(uid: QueueUid): boolean {
-    return this.#replica.isStored(uid)
+    return this.#replica.storeProgress.isStored(uid)
   }
 
   confirmAbsence(done: BarrierDone): void {

@@ -120,7 +120,7 @@ export class ScriptedMetadata {
   reachable = () => true
   isCurrent = () => true
   isStored = () => true
-  ownDisk: MetadataAccess['ownDisk'] = { storeLag: 'none', diskStall: 'none' }
+  ownDisk: MetadataAccess['ownDisk'] = { storeLag: 'none', diskStall: 'none', checkpoints: { next: 1, stored: 0 } }
   health = () => ({ syncMs: 0 })
 
   #ask(request: string, respond: () => void): void {

@@ -43,7 +43,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('disk-pause', 'packages/broker/src/queues/local/local-publisher.ts', PAUSE_TEST, {
     'nacks-at-the-demotion': [" && this.#metadata.ownDisk.diskStall === 'hang'", '', 'DISKPAUSE-1'],
     'waits-for-a-hung-disk': ['if (this.#isHung) this.#releaseMoved()', '', 'LOGWAIT-2'],
-    'confirms-before-the-definition': ['if (target.isUnstored) this.#parts.awaitsDefinition = true', '', 'DRIVER-8'],
+    'confirms-before-the-definition': ['if (target.isUnstored) this.#awaitDefinition()', '', 'DRIVER-8'],
     'confirms-a-duplicate-before-the-definition': ['&& !queue.admission.isStored)', '&& false)', 'DRIVER-8'],
     'waits-for-a-definition-for-ever': ["this.#unstored.failAll({ cause: 'queueNotReady' })", 'void 0', 'DISKPAUSE-1'],
     'nacks-duplicates': ['this.#keepDuplicate(message)', 'void 0', 'FORWARD-7'],
@@ -64,6 +64,10 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('disk-pause', 'packages/cluster/src/metadata-service.ts', PAUSE_TEST, {
     'fails-declarations': [' || this.#health.isQuorumPaused', '', 'DISKPAUSE-1'],
+  }),
+  ...faultsIn('disk-pause', 'packages/cluster/src/consensus/store-progress.ts', PAUSE_TEST, {
+    'starves-a-new-queue': ['nowMs - this.#last.atMs < CHECKPOINT_INTERVAL_MS', 'true', 'STOREPROGRESS-1'],
+    'stores-a-checkpoint-early': ['writes.ended < this.#pending.writeCount', 'false', 'STOREPROGRESS-1'],
   }),
   ...faultsIn('safe-stop', 'packages/operations/src/cluster/late-replicas.ts', HEALTH_TEST, {
     'counts-a-replica-far-behind': ['(latest.get(uid)?.reached[node] ?? -1) < target', 'false', 'SAFESTOP-1'],

@@ -322,11 +322,11 @@ test('while its disk is full, a node counts only its earlier replicas as stored 
   store.fill()
   append(entryOf(3, addVhost('v')))
   tick(100)
-  expect([1, 2, 3, 4].filter((uid) => replica.isStored(uid))).toEqual([1, 2, 3])
+  expect([1, 2, 3, 4].filter((uid) => replica.storeProgress.isStored(uid))).toEqual([1, 2, 3])
 
   store.free()
   append(entryOf(4, addVhost('w')))
-  expect(replica.isStored(4)).toBe(true)
+  expect(replica.storeProgress.isStored(4)).toBe(true)
 })
 
 test('a configuration change is refused until the previous one is applied', () => {

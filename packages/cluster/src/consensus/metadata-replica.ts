@@ -34,7 +34,6 @@ import {
 } from '@warren/model'
 import type { ConfigurationChange, Entry, Message, RaftNode, Ready } from '@warren/raft'
 import type { AppliedMessage, VisibleMessage } from '../interfaces/control.ts'
-import { PAUSE_MS_MAX, type StoreLag } from '../interfaces/health.ts'
 import type {
   BarrierDone,
   ClusterSettings,
@@ -55,6 +54,7 @@ import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
 import { ReadBarrier } from './read-barrier.ts'
 import { raftNodeOf } from './recovered-node.ts'
 import { SliceTimer } from './slice-timer.ts'
+import { StoreProgress } from './store-progress.ts'
 import { type Answer, type LeaseLengths, Visibility } from './visibility/visibility.ts'
 
 interface MetadataReplicaOptions {
@@ -100,6 +100,7 @@ const BATCH_SCALE_MAX = 16
 export class MetadataReplica {
   readonly node: RaftNode
   readonly visibility: Visibility
+  readonly storeProgress: StoreProgress
   readonly #options: MetadataReplicaOptions
   readonly #copy: MetadataCopy
   readonly #driver: RaftDriver
@@ -108,10 +109,6 @@ export class MetadataReplica {
   readonly #forwarder: ProposalForwarder
   readonly #barrier: ReadBarrier
   readonly #slices: SliceTimer
-  /** While the applied state is ahead of the store: the queues that this node leads or mirrors in the stored state. */
-  #storedQueues: ReadonlySet<QueueUid> | undefined = undefined
-  /** When `#storedQueues` became defined. */
-  #aheadSinceMs = 0
   #isFlushScheduled = false
   #isStopped = false
 
@@ -126,6 +123,7 @@ export class MetadataReplica {
       supported: self.featureFlags,
       log: options.log,
     })
+    this.storeProgress = new StoreProgress({ clock, store: options.store, ownQueues: () => this.#ownQueues() })
     this.#slices = new SliceTimer(clock, settings.sliceQueues)
     this.#book = new ProposalBook({
       proposer: proposerName(self.id, self.incarnation),
@@ -184,17 +182,6 @@ export class MetadataReplica {
   /** The time from the local append to the commit, for the last sampled change. */
   get commitLatencyMs(): number {
     return this.#driver.commits.latencyMs
-  }
-
-  /** See `MetadataAccess.isStored`. */
-  isStored(uid: QueueUid): boolean {
-    return this.#storedQueues === undefined || this.#storedQueues.has(uid)
-  }
-
-  get storeLag(): StoreLag {
-    if (this.#storedQueues === undefined) return 'none'
-    const { store, clock } = this.#options
-    return store.isBlocked === true || clock.nowMs() - this.#aheadSinceMs >= PAUSE_MS_MAX ? 'overdue' : 'brief'
   }
 
   /** A sole voter campaigns at once instead of waiting for the election timeout. */
@@ -336,6 +323,7 @@ export class MetadataReplica {
     this.#barrier.tick(nowMs)
     this.#forwarder.tick(nowMs)
     this.visibility.tick(nowMs)
+    this.storeProgress.tick(nowMs, this.#driver.writesBehind)
     this.#driver.wake()
   }
 
@@ -393,10 +381,7 @@ export class MetadataReplica {
       batchScale: () => Math.min(BATCH_SCALE_MAX, 1 + Math.floor(this.metadata.queueCount / QUEUES_PER_BATCH_SCALE)),
       storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
       mayWriteBehind: this.#options.mayWriteBehind,
-      setAheadOfStore: (isAhead) => {
-        if (this.#storedQueues === undefined) this.#aheadSinceMs = this.#options.clock.nowMs()
-        this.#storedQueues = isAhead ? (this.#storedQueues ?? this.#ownQueues()) : undefined
-      },
+      setAheadOfStore: (isAhead) => this.storeProgress.setAhead(isAhead),
       beginRestore: (snapshot) => this.#copy.beginRestore(snapshot, () => this.#restored()),
       beginSnapshot: () => this.metadata.beginSnapshot(),
       readyHandled: (ready) => this.#readyHandled(ready),

@@ -91,6 +91,8 @@ export class RaftDriver {
   readonly #timers: Timers
   readonly #pace = new DiskLatency()
   readonly commits = new CommitLatency()
+  /** Counts the writes of DRIVER-7, which end in order. */
+  readonly writesBehind = { begun: 0, ended: 0 }
   readonly #snapshots: SnapshotMaker
   readonly #turnChangesMax: number
   /** The newest hard state, if its commit index has not been persisted yet. */
@@ -189,6 +191,7 @@ export class RaftDriver {
     const { role } = this.#node
     if (ready === undefined || role === 'leader' || role === 'candidate' || this.#behindBytes > BEHIND_BYTES_MAX) return
     this.#behindBytes += bytesOf(ready)
+    this.writesBehind.begun += 1
     const firstIndex = ready.snapshot?.index ?? ready.entries[0]?.index ?? Number.POSITIVE_INFINITY
     this.#unstoredIndex = Math.min(this.#unstoredIndex, firstIndex)
     this.#node.setWriteBehind(true)
@@ -314,6 +317,7 @@ export class RaftDriver {
         return
       }
       this.#behindBytes -= bytesOf(ready)
+      this.writesBehind.ended += 1
       if (this.#behindBytes > 0) return
       this.#unstoredIndex = Number.POSITIVE_INFINITY
       this.#node.setWriteBehind(false)

@@ -59,7 +59,11 @@ export class HealthWatch implements OwnDisk {
   }
 
   get storeLag(): StoreLag {
-    return this.#host.storeLag()
+    return this.#host.storeProgress().lag
+  }
+
+  get checkpoints(): OwnDisk['checkpoints'] {
+    return this.#host.storeProgress()
   }
 
   get diskStall(): DiskStall {

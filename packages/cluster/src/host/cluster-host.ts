@@ -130,7 +130,7 @@ function majorityView({ replica, watch, self, ...parts }: HostParts) {
   return {
     /** Whether the node may acknowledge entries that it has not stored, and cannot vote or lead (DRIVER-7). */
     isStoreBehind,
-    storeLag: () => replica.storeLag,
+    storeProgress: () => replica.storeProgress,
     /** Whether the node is running, as far as this node can tell. */
     runs,
     /** SUPERVISED-1. The first node of this node's group has stalled. It has the only vote, and stays the leader. */

@@ -29,11 +29,18 @@ export type DiskStall = 'none' | 'pause' | 'hang'
  */
 export type StoreLag = 'none' | 'brief' | 'overdue'
 
-/** The present state of a node's own disk. Both fields are cheap to read. */
+/** STOREPROGRESS-1. The metadata that is applied now is stored once `stored` reaches the present `next`. */
+export interface StoreCheckpoints {
+  readonly next: number
+  readonly stored: number
+}
+
+/** The present state of a node's own disk. All fields are cheap to read. */
 export interface OwnDisk {
   readonly diskStall: DiskStall
   /** Unless this is `none`, `MetadataAccess.isStored` can be false. */
   readonly storeLag: StoreLag
+  readonly checkpoints: StoreCheckpoints
 }
 
 /** The port through which a node measures its data directory. */

@@ -264,6 +264,31 @@ test.each([1, 2])('a declaration fails if a disk that a cluster of %i needs hang
   expect(client.closedBecause).toBeDefined()
 })
 
+test('a new queue confirms after a pause, although other changes keep the store behind (STOREPROGRESS-1)', async () => {
+  const scenario = await new Scenario().start()
+  const [other, , paused] = scenario.nodes
+  const client = await scenario.open(paused)
+  await scenario.cluster.pass(SETTLE_MS)
+
+  const repair = scenario.hang(paused)
+  const declaration = { kind: 'queue.declare', queue: 'new', ...NO_FLAGS, durable: true, arguments: EMPTY_TABLE }
+  client.send(declaration, () => client.publish('', 'new', 'work'))
+  await scenario.cluster.pass(9_900)
+  const policy = { vhost: 'v', name: 'other', applyTo: 'queues', priority: 0, definition: '{"max-length":1}' }
+  const change = () => ({ kind: 'setPolicy', ...policy, pattern: `^${scenario.world.nowMs}` })
+  scenario.repeat(50, () => other.service.propose(change(), () => {}))
+  await scenario.cluster.pass(100)
+  expect(scenario.vhost.queue('new').leader).toBe(paused.id)
+  expect(client.confirmed.size).toBe(0)
+
+  repair()
+  paused.disk.throttle = (operation, _bytes, proceed) =>
+    operation === 'sync' ? scenario.world.schedule(150, proceed) : proceed()
+  await scenario.cluster.pass(2_500)
+  expect(paused.service.ownDisk.storeLag).toBe('brief')
+  expect([[...client.confirmed], client.nacked]).toEqual([[1], []])
+})
+
 test('a handover nacks neither consumed messages with ids nor their duplicates (FORWARD-7)', async () => {
   const scenario = await new Scenario().start()
   const paused = scenario.nodes[2]

@@ -29,7 +29,10 @@ function open() {
   const time = new ManualTime()
   const turn = new Turn(time)
   turn.setLogStart(() => events.push('write log'))
-  const metadata = { ownDisk: { storeLag: 'none', diskStall: 'none' }, isStored: () => true }
+  const metadata = {
+    ownDisk: { storeLag: 'none', diskStall: 'none', checkpoints: { next: 1, stored: 0 } },
+    isStored: () => true,
+  }
   const publisher = new LocalPublisher(log as unknown as MessageLog, turn, time, UNSYNCED_BYTES_MAX, metadata)
   const targets = new AdmittedTargets()
 

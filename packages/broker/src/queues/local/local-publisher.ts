@@ -4,7 +4,7 @@
  *
  * A publish is safe when all its parts are: the log's sync, if it is needed, and the mirrors of each mirrored queue.
  * Each method that publishes returns the parts, and a caller that confirms has them reported to its tracker. If this node
- * has not stored the definition of a queue yet, the log's part waits for that too (DRIVER-8, DISKPAUSE-1).
+ * has not stored the definition of a queue yet, that is a further part (DRIVER-8, DISKPAUSE-1).
  */
 import type { MetadataAccess } from '@warren/cluster'
 import {
@@ -137,7 +137,7 @@ export class LocalPublisher {
   /** For the publishes of all other nodes, which arrive one at a time. */
   readonly peerTargets = new AdmittedTargets()
   readonly #pending = new LogWaits()
-  /** The publishes that also wait until the applied metadata is stored. */
+  /** The publishes that wait for a queue's definition. Their sequences are checkpoints of the metadata store. */
   readonly #unstored = new LogWaits()
   readonly #parts = new ReusedParts(this.#pending, this.#unstored)
   readonly #metadata: StoredMetadata
@@ -232,7 +232,6 @@ export class LocalPublisher {
         this.#sendToMirrors(queue, recordBuffer, recordOffset, recordBytes, producer, sequence)
     }
 
-    if (parts.awaitsDefinition) this.#awaitDefinition()
     if (durableCount === 0) return parts
     parts.logSequence = logSequence
     this.#turn.logDirty()
@@ -247,7 +246,7 @@ export class LocalPublisher {
       const target = admitted[i] as AdmittedMessage // i < count.
       const { queue } = target
       queue.admission.noteId(target) // DEDUP-1
-      if (target.isUnstored) this.#parts.awaitsDefinition = true
+      if (target.isUnstored) this.#awaitDefinition()
       if (isPersistent && queue.isDurable) durableCount += 1
     }
     return durableCount
@@ -354,11 +353,8 @@ export class LocalPublisher {
     if (this.#metadata.ownDisk.storeLag !== 'none' && !queue.admission.isStored) this.#awaitDefinition()
   }
 
-  /** A transient message waits for the log too, because `LogWaits` needs ascending sequences. */
   #awaitDefinition(): void {
-    this.#parts.awaitsDefinition = true
-    this.#parts.logSequence = this.#messageLog.appendedSequence
-    this.#turn.logDirty()
+    this.#parts.checkpoint = this.#metadata.ownDisk.checkpoints.next
   }
 
   /** The parts of a publish to the `durable` queues that is safe when the log has synced everything so far. */
@@ -415,15 +411,15 @@ export class LocalPublisher {
   /** The log has synced everything up to `upTo`. */
   durable(upTo: number): void {
     this.#pending.settle(upTo)
-    if (this.#metadata.ownDisk.storeLag === 'none') this.#unstored.settle(upTo)
+    this.#unstored.settle(this.#metadata.ownDisk.checkpoints.stored)
     if (this.#logGate.isShut && this.#messageLog.unsyncedBytes <= this.#unsyncedBytesMax / 2) this.#logGate.open()
   }
 
   /** Called periodically. Ends the waits for a definition that has been stored, and those for a disk that stays away. */
   reviewDisk(): void {
-    const { storeLag } = this.#metadata.ownDisk
-    if (storeLag === 'none') this.#unstored.settle(this.#messageLog.durableSequence)
-    else if (storeLag === 'overdue') this.#unstored.failAll({ cause: 'queueNotReady' })
+    const { storeLag, checkpoints } = this.#metadata.ownDisk
+    this.#unstored.settle(checkpoints.stored)
+    if (storeLag === 'overdue') this.#unstored.failAll({ cause: 'queueNotReady' })
     if (this.#isHung) this.#releaseMoved()
   }
 
@@ -440,7 +436,7 @@ export class LocalPublisher {
   /** Another node has taken over a queue. `before` is the last record in which this node led it. */
   queueMoved(before: QueueRecord, after: QueueRecord): void {
     this.#pending.moved(before, after, this.#messageLog.appendedSequence)
-    this.#unstored.moved(before, after, this.#messageLog.appendedSequence)
+    this.#unstored.moved(before, after, this.#metadata.ownDisk.checkpoints.next)
     this.#releaseIfDemoted()
   }
 

@@ -1,4 +1,4 @@
-/** What a publish to the queues of this node waits for: the log, and the mirrors of each mirrored queue. */
+/** What a publish to the queues of this node waits for: the log, unstored definitions, and the mirrors of each queue. */
 import type { LogIndex } from '@warren/kernel'
 import { type ConfirmParts, RepeatedPublish } from '../../../confirm-parts.ts'
 import { type LogWaits, NO_QUEUE } from '../takeover/log-waits.ts'
@@ -23,8 +23,8 @@ export class ReusedParts implements LocalParts {
   /** The log sequence that the publish waits for, or 0. */
   logSequence = 0
   loggedFor = NO_QUEUE
-  /** The publish waits for a queue's definition, and for `logSequence` even if that is 0. */
-  awaitsDefinition = false
+  /** The checkpoint of the metadata store that the publish waits for, because it has a queue's definition, or 0. */
+  checkpoint = 0
   /** The first `mirroredCount` are the queues whose mirrors the publish waits for. */
   readonly mirrored: AwaitedQueue[] = []
   mirroredCount = 0
@@ -44,17 +44,17 @@ export class ReusedParts implements LocalParts {
   clear(): void {
     this.logSequence = 0
     this.loggedFor = NO_QUEUE
-    this.awaitsDefinition = false
+    this.checkpoint = 0
     this.mirroredCount = 0
   }
 
   get count(): number {
-    return this.mirroredCount + (this.logSequence > 0 || this.awaitsDefinition ? 1 : 0)
+    return this.mirroredCount + (this.logSequence > 0 ? 1 : 0) + (this.checkpoint > 0 ? 1 : 0)
   }
 
   reportTo(tracker: ConfirmParts, seqNo: number): void {
-    if (this.awaitsDefinition) this.#unstored.add(this.logSequence, tracker, seqNo, this.loggedFor)
-    else if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo, this.loggedFor)
+    if (this.checkpoint > 0) this.#unstored.add(this.checkpoint, tracker, seqNo, this.loggedFor)
+    if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo, this.loggedFor)
     for (let i = 0; i < this.mirroredCount; i += 1) {
       const queue = this.mirrored[i] as AwaitedQueue // i < mirroredCount.
       const waiter = i < this.joinedFrom ? tracker : this.asDuplicate(tracker)
