@@ -1,17 +1,18 @@
 /** The members of the cluster, which of them reach each other, and which may be stopped safely. */
 
 import { type NodeId, ok, type VhostName } from '@warren/kernel'
-import { groupNodes, isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
+import { groupNodes, isBelowMinimum, type Json, type MemberRecord, type QueueRecord, replicasMin } from '@warren/model'
 import { eachQueue } from '../node/each-queue.ts'
-import type { AppControl, Place } from '../node/node-control.ts'
+import type { Place } from '../node/node-control.ts'
 import type { NodeSnapshot, NodeView } from '../node/node-reports.ts'
-import { isUnreplicatedSession } from '../queues/queue-view.ts'
+import { type DegradedNodes, isUnreplicatedSession, usableReplicas } from '../queues/queue-view.ts'
 import { defineAction, seesVhost } from '../registry/action.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { type StandbyFacts, standbyFacts } from '../standby/standby-status.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
-import { type Degradation, degradationOf, unusableNodes } from './degraded-nodes.ts'
+import { type Degradation, degradationOf, slowNodes, unusableNodes } from './degraded-nodes.ts'
 import { type FailureDomains, failureDomains } from './failure-domains.ts'
+import { lateReplicas } from './late-replicas.ts'
 
 export type ClusterMember = {
   readonly name: string
@@ -78,7 +79,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
   const [snapshots, { answers }, counts, report] = await Promise.all([
     snapshotsOf(place, warnings),
     runOnAllNodes(place, nodeView, {}),
-    countQueues(place.app, members, unusable),
+    countQueues(place, members, unusable),
     failureDomains(metadata, sees),
   ])
   const views = new Map(answers.map(({ member, value }) => [member.id, memberView(value)]))
@@ -130,12 +131,23 @@ export const nodeView = defineAction({
 })
 
 async function countQueues(
-  { metadata }: AppControl,
+  place: Place,
   members: readonly MemberRecord[],
   unusable: readonly NodeId[],
 ): Promise<ReadonlyMap<NodeId, QueueCounts>> {
   const counts = new Map(members.map(({ id }) => [id, { led: 0, mirrors: 0, inSync: 0, stopping: 0, sessions: 0 }]))
-  await eachQueue(metadata, (queue) => {
+  const countStopping = (nodes: readonly NodeId[]): void => {
+    for (const node of nodes) {
+      const ofNode = counts.get(node)
+      if (ofNode !== undefined) ofNode.stopping += 1
+    }
+  }
+  const slow = slowNodes(place.app)
+  const degraded = { slow, unusable }
+  const withoutSlow = { slow, unusable: [...unusable, ...slow] }
+  const doubtful: QueueRecord[] = []
+
+  await eachQueue(place.app.metadata, (queue) => {
     const { leader, mirrors, syncSet, state } = queue
     const ofLeader = counts.get(leader)
     if (ofLeader !== undefined) ofLeader.led += 1
@@ -149,16 +161,26 @@ async function countQueues(
     // node's clean MQTT sessions is one of them.
     if (state !== 'running' || isBelowMinimum(queue) || queue.exclusiveOwner !== undefined) return
     if (ofLeader !== undefined && isUnreplicatedSession(queue) && syncSet.length <= 1) ofLeader.sessions += 1
-    // A queue depends on a node that is its only in-sync replica, or without which too few replicas remain to confirm.
-    const usable = unusable.length === 0 ? syncSet : syncSet.filter((node) => !unusable.includes(node))
-    for (const node of syncSet.length === 0 ? [leader] : syncSet) {
-      const left = usable.length - (usable.includes(node) ? 1 : 0)
-      const stops = (node === leader && left < 1) || left < replicasMin(queue)
-      const ofNode = counts.get(node)
-      if (stops && ofNode !== undefined) ofNode.stopping += 1
-    }
+    const needed = neededNodes(queue, degraded)
+    if (slow.length > 0 && neededNodes(queue, withoutSlow).length > needed.length) doubtful.push(queue)
+    else countStopping(needed)
   })
+  if (doubtful.length === 0) return counts
+
+  const late = await lateReplicas(place, doubtful, slow) // SAFESTOP-1, as in the checks before a stop.
+  for (const queue of doubtful)
+    countStopping(neededNodes(queue, { slow, unusable: [...unusable, ...(late.get(queue.uid) ?? [])] }))
   return counts
+}
+
+/** A queue depends on a node that is its only usable replica, or without which too few replicas remain to confirm. */
+function neededNodes(queue: QueueRecord, degraded: DegradedNodes): readonly NodeId[] {
+  const { leader, syncSet } = queue
+  const usable = usableReplicas(queue, degraded)
+  return (syncSet.length === 0 ? [leader] : syncSet).filter((node) => {
+    const left = usable.length - (usable.includes(node) ? 1 : 0)
+    return (node === leader && left < 1) || left < replicasMin(queue)
+  })
 }
 
 function stateOf(snapshot: NodeSnapshot | undefined): Json {

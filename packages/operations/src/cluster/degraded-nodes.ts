@@ -30,6 +30,12 @@ export function unusableNodes(app: App & Pick<AppControl, 'view'>): readonly Nod
     .map(({ id }) => id)
 }
 
+/** The running members that are slow or still demoted, so that their replicas may be far behind (SAFESTOP-1). */
+export function slowNodes(app: App): readonly NodeId[] {
+  const isSlow = (id: NodeId): boolean => app.health(id).state === 'slow' || app.health(id).isDemoted
+  return [...app.metadata.members()].filter(({ id, running }) => running && isSlow(id)).map(({ id }) => id)
+}
+
 export function degradedNodes(app: App): readonly (readonly [MemberRecord['name'], Degradation])[] {
   return [...app.metadata.allMembers()].flatMap(({ id, name }) => {
     const degradation = degradationOf(app, id)

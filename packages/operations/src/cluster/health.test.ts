@@ -71,6 +71,10 @@ function reportProgress(cluster, node, reports) {
   cluster.app.streams = { queue: () => ({ kind: 'stream', status }) }
 }
 
+async function stoppable(cluster) {
+  return (await clusterFacts(cluster)).members.map(({ may_be_stopped }) => may_be_stopped)
+}
+
 const SLOW = { state: 'slow' }
 const STREAM = { 'x-queue-type': 'stream' }
 /** Each report has the leader's end, and the replica's position. */
@@ -102,6 +106,7 @@ describe.each([
     const cluster = () => withPartedReplica(health, reports, table)
     expect(namesOf((await criticalQueues(cluster(), 'quorum')).queues)).toEqual(isCritical ? ['q'] : [])
     expect(await hasCriticalQueue(cluster(), 'quorum')).toBe(isCritical)
+    expect(await stoppable(cluster()), 'the cluster page').toEqual([!isCritical, !isCritical, true])
   })
 })
 
@@ -123,6 +128,8 @@ test.each([
   reportProgress(cluster, mirror, reports)
 
   expect(await hasCriticalQueue(cluster, 'mirrored')).toBe(isCritical)
+  reportProgress(cluster, mirror, reports)
+  expect(await stoppable(cluster), 'the cluster page').toEqual([!isCritical, true, true])
 })
 
 test('an unreachable replica does not count, although it has not been declared down yet', async () => {
@@ -138,8 +145,7 @@ test('the cluster page does not call a node safe to stop while the disk of anoth
   cluster.declare('q', QUORUM)
   cluster.app.health = (node) => ({ state: node === 'c' ? 'hung' : 'healthy' })
 
-  const { members } = await clusterFacts(cluster)
-  expect(members.map(({ may_be_stopped }) => may_be_stopped)).toEqual([false, false, true])
+  expect(await stoppable(cluster)).toEqual([false, false, true])
 })
 
 test.each([

@@ -11,7 +11,7 @@ import { defineAction, unavailable } from '../registry/action.ts'
 import { VHOSTS } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
-import { unusableNodes } from './degraded-nodes.ts'
+import { slowNodes, unusableNodes } from './degraded-nodes.ts'
 import { criticalDomains, failureDomains } from './failure-domains.ts'
 import { siblingSnapshots } from './group-snapshots.ts'
 import { lateReplicas } from './late-replicas.ts'
@@ -94,8 +94,7 @@ class StopCheck {
 
   constructor(place: Place, type: CriticalType) {
     const { app, node } = place
-    const isSlow = (id: NodeId): boolean => app.health(id).state === 'slow' || app.health(id).isDemoted
-    const slow = [...app.metadata.members()].filter(({ id, running }) => running && isSlow(id)).map(({ id }) => id)
+    const slow = slowNodes(app)
     const unusable = unusableNodes(app)
     this.#place = place
     this.#type = type

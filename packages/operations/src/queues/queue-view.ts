@@ -155,12 +155,19 @@ export interface DegradedNodes {
 
 const NONE_DEGRADED: DegradedNodes = { slow: [], unusable: [] }
 
+/** The replicas with which the queue could confirm within seconds. */
+export function usableReplicas(queue: QueueRecord, { slow, unusable }: DegradedNodes): readonly NodeId[] {
+  const { syncSet, mirrors, parted } = queue
+  if (slow.length + unusable.length === 0) return syncSet
+  const readmits = needsMajority(queue) && !isBelowMinimum(queue)
+  const demoted = readmits ? slow.filter((each) => mirrors.includes(each) && parted.includes(each)) : []
+  return [...new Set([...syncSet, ...demoted])].filter((member) => !unusable.includes(member))
+}
+
 /** True for a quorum queue or stream that could not confirm without `node`. */
-export function isQuorumCritical(queue: QueueRecord, node: NodeId, { slow, unusable } = NONE_DEGRADED): boolean {
+export function isQuorumCritical(queue: QueueRecord, node: NodeId, degraded = NONE_DEGRADED): boolean {
   if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false
-  const demoted = slow.filter((each) => queue.mirrors.includes(each) && queue.parted.includes(each))
-  const available = isBelowMinimum(queue) ? queue.syncSet : [...new Set([...queue.syncSet, ...demoted])]
-  return available.filter((member) => member !== node && !unusable.includes(member)).length < replicasMin(queue)
+  return usableReplicas(queue, degraded).filter((member) => member !== node).length < replicasMin(queue)
 }
 
 /** Per request: about 10 KiB of query and 400 KiB of response. */
