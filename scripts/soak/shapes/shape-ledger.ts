@@ -21,14 +21,15 @@ export class ShapeLedger {
     this.#missing += this.#messagesPerPublisher
   }
 
-  /** Returns the violation, if the delivery is one. */
-  record(target: string, body: Buffer): string | undefined {
+  /** Returns the violation, if the delivery is one. With `mayRepeat`, the message may have arrived before. */
+  record(target: string, body: Buffer, mayRepeat: boolean): string | undefined {
     const key = keyOfBody(body)
     if (key === undefined) return 'a body is corrupt'
     const [publisher = 0, number = 0] = key.split('/').map(Number)
     const arrived = this.#arrived.get(target)
     const last = arrived?.get(publisher)
     if (arrived === undefined || last === undefined) return `message ${key} was not published to this target`
+    if (mayRepeat && number <= last) return undefined
     if (number !== last + 1) return `message ${key} arrived after ${publisher}/${last}`
 
     arrived.set(publisher, number)

@@ -91,8 +91,10 @@ export class ShapePlayer {
     const { protocol, node, speed } = target.consumer
     const direct = this.#address(`the consumer of ${target.name}`, protocol, node)
     const port = speed === 'busy' ? await startBusyRelay(direct.port, this.#end.signal) : direct.port
-    return CLIENTS[protocol].openConsumer({ ...direct, port }, target, (body) => {
-      const violation = this.#ledger.record(target.name, body)
+    // A pause of a disk moves the leaders of replicated queues, which then redeliver their unacknowledged messages.
+    const mayMove = this.#shape.diskPause !== undefined && target.type !== 'classic' && target.type !== 'stream'
+    return CLIENTS[protocol].openConsumer({ ...direct, port }, target, (body, isRedelivered) => {
+      const violation = this.#ledger.record(target.name, body, mayMove && isRedelivered)
       if (violation !== undefined) direct.failed(violation)
     })
   }

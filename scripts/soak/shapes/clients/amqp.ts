@@ -29,7 +29,7 @@ export const amqpClient: ShapeClient = {
       name,
       (message) => {
         if (message === null) return address.failed('the consumer was cancelled')
-        delivered(message.content)
+        delivered(message.content, message.fields.redelivered)
         channel.ack(message)
       },
       options,

@@ -48,7 +48,9 @@ export const amqp10Client: ShapeClient = {
     const filter = { 'rabbitmq:stream-offset-spec': rhea.types.wrap_described('first', 'rabbitmq:stream-offset-spec') }
     const source = { address: `/queues/${name}`, ...(type === 'stream' && { filter }) }
     const receiver = connection.open_receiver({ source, credit_window: consumer.prefetch })
-    receiver.on('message', ({ message }: rhea.EventContext) => delivered(message?.body.content))
+    receiver.on('message', ({ message }: rhea.EventContext) =>
+      delivered(message?.body.content, message?.first_acquirer !== true),
+    )
     await once(receiver, 'receiver_open')
     return { close }
   },

@@ -17,7 +17,7 @@ export const mqttClient: ShapeClient = {
   async openConsumer(address, { name, consumer }, delivered) {
     const properties = { sessionExpiryInterval: SESSION_SECONDS, receiveMaximum: consumer.prefetch }
     const client = open(address, { clientId: name, clean: false, properties })
-    client.on('message', (_topic, payload) => delivered(payload))
+    client.on('message', (_topic, payload, { dup }) => delivered(payload, dup))
     await connected(client)
     // This interval deletes the session.
     return { close: () => client.endAsync(false, { properties: { sessionExpiryInterval: 0 } }) }

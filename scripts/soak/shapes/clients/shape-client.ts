@@ -25,5 +25,9 @@ export interface ShapeClient {
   /** `destination` is the routing key or topic. For the stream protocol, it is the name of the stream. */
   openPublisher(address: ClientAddress, shape: PublisherShape, destination: string): Promise<ShapePublisher>
   /** Consumes from the first message on, and acknowledges each one after `delivered`. */
-  openConsumer(address: ClientAddress, target: TargetShape, delivered: (body: Buffer) => void): Promise<Closable>
+  openConsumer(
+    address: ClientAddress,
+    target: TargetShape,
+    delivered: (body: Buffer, isRedelivered: boolean) => void,
+  ): Promise<Closable>
 }

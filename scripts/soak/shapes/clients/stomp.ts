@@ -29,7 +29,7 @@ export const stompClient: ShapeClient = {
     client.subscribe(
       `/amq/queue/${name}`,
       (message) => {
-        delivered(Buffer.from(message.binaryBody))
+        delivered(Buffer.from(message.binaryBody), message.headers['redelivered'] === 'true')
         message.ack()
       },
       headers,

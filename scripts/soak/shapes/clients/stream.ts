@@ -28,7 +28,7 @@ export const streamClient: ShapeClient = {
   async openConsumer(address, { name }, delivered) {
     const { client, connectionClosedListener, close } = await open(address)
     const link = { stream: name, offset: Offset.first(), connectionClosedListener }
-    await client.declareConsumer(link, ({ content }) => delivered(content))
+    await client.declareConsumer(link, ({ content }) => delivered(content, false))
     return { close }
   },
 }
