@@ -10,10 +10,13 @@ function open() {
 }
 
 test('REFUSALS-1: neither a frequent cause nor a busy vhost displaces the entries of others', () => {
-  const { history, drop, queues } = open()
+  const { clock, history, drop, queues } = open()
   drop('diskHung', 'busy', 'rare')
   drop('messageExpired', 'quiet', 'own')
-  for (let number = 0; number < 1_000; number += 1) drop('messageExpired', 'busy', `q${number}`)
+  for (let number = 0; number < 1_000; number += 1) {
+    clock.now += 1
+    drop('messageExpired', 'busy', `q${number}`)
+  }
   drop('messageExpired', 'third', 'late')
 
   expect(queues()).toHaveLength(REFUSAL_ENTRIES_MAX + 1)
@@ -33,6 +36,16 @@ test('REFUSALS-2: repetitions share an entry, which becomes the newest and has a
   expect(entry).toMatchObject({ count: 5, firstAtMs: 1_000, lastAtMs: 2_000 })
   expect(entry.detail).toHaveLength(300)
   expect([...history.counts()]).toEqual([{ cause: 'maxLength', vhost: '/', outcome: 'drop', count: 6 }])
+})
+
+test('REFUSALS-3: a flood within a millisecond is counted whole, and keeps no other vhost out of the list', () => {
+  const { history, drop, queues } = open()
+  for (let number = 0; number < 1_000; number += 1) drop('maxLength', 'busy', `q${number}`)
+  drop('maxLength', 'quiet', 'own')
+
+  expect(queues()).toHaveLength(REFUSAL_ENTRIES_MAX)
+  expect(queues().slice(-2)).toEqual([`q${REFUSAL_ENTRIES_MAX}`, 'own'])
+  expect([...history.counts()].map(({ count }) => count)).toEqual([1_000, 1])
 })
 
 test('the refusals of a deleted vhost still count, but belong to no vhost', () => {

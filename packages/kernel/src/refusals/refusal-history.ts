@@ -5,6 +5,8 @@
  * the most entries loses its oldest one.
  * REFUSALS-2 Repeated refusals of one client and queue share an entry. An entry refers to no connection or queue, and its
  * text has a limit, so the history has a fixed maximum size.
+ * REFUSALS-3 A vhost adds at most one entry per millisecond to a full list. The other refusals are only counted, so that
+ * a flood of drops in many queues costs little more than one in a single queue.
  */
 import type { Clock } from '../clock.ts'
 import type { Cause } from './causes.ts'
@@ -20,6 +22,8 @@ export interface RefusalEntry {
   readonly cause: Cause
   readonly outcome: RefusalOutcome
   readonly vhost: string
+  /** `vhost` is empty because that vhost was deleted. */
+  readonly isOfDeletedVhost: boolean
   readonly queue: string
   readonly connection: string
   readonly clientName: string
@@ -40,35 +44,63 @@ export interface RefusalCount {
   readonly count: number
 }
 
-type Entry = { -readonly [Field in keyof RefusalEntry]: RefusalEntry[Field] }
+type Entry = { -readonly [Field in keyof RefusalEntry]: RefusalEntry[Field] } & {
+  /** The position of its latest refusal among all refusals. */
+  order: number
+}
+
+interface VhostHistory {
+  readonly counts: Record<RefusalOutcome, number>
+  /** By connection name, or by queue name if the entry has no client. */
+  readonly entries: Map<string, Entry[]>
+  size: number
+  /** REFUSALS-3. When a new entry of this vhost last displaced another. */
+  displacedAtMs: number
+}
 
 interface CauseHistory {
   /** It includes deleted vhosts, so it never decreases. */
   total: number
-  readonly byVhost: Map<string, Map<RefusalOutcome, number>>
-  /** The entry with the latest refusal is the last. */
-  readonly entries: Entry[]
+  readonly byVhost: Map<string, VhostHistory>
+  /** The vhosts that have entries, and the number of those entries. */
+  readonly listed: Set<VhostHistory>
+  size: number
 }
+
+const OUTCOMES: readonly RefusalOutcome[] = ['nack', 'drop', 'close', 'closeChannel', 'cancel']
 
 export class RefusalHistory {
   readonly #clock: Clock
   readonly #byCause = new Map<Cause, CauseHistory>()
+  #order = 0
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
+  /** Hot for a queue with a TTL or a length limit. */
   add(event: RefusalEvent): void {
     const { cause, outcome, queue, client, detail = '', count = 1 } = event
     const history = this.#historyOf(cause)
     const vhost = queue?.vhost ?? client?.vhost ?? ''
-    const counts = history.byVhost.get(vhost) ?? new Map<RefusalOutcome, number>()
-    if (counts.size === 0) history.byVhost.set(vhost, counts)
-    counts.set(outcome, (counts.get(outcome) ?? 0) + count)
+    const ofVhost = vhostHistoryOf(history, vhost)
+    ofVhost.counts[outcome] += count
     history.total += count
 
     const wallMs = this.#clock.wallMs()
-    const entry = moveToEnd(history.entries, event, vhost) ?? append(history.entries, entryOf(event, vhost, wallMs))
+    let entry = repeatedEntry(ofVhost, event)
+    if (entry === undefined) {
+      if (history.size >= REFUSAL_ENTRIES_MAX) {
+        if (ofVhost.displacedAtMs === wallMs) return // REFUSALS-3
+        ofVhost.displacedAtMs = wallMs
+        removeOldest(history, largestVhost(history, ofVhost))
+      }
+      entry = entryOf(event, vhost, wallMs)
+      insert(history, ofVhost, entry)
+    }
+
+    this.#order += 1
+    entry.order = this.#order
     entry.count += count
     entry.lastAtMs = wallMs
     // The copy is needed because a slice of a string keeps the whole string in memory.
@@ -81,25 +113,28 @@ export class RefusalHistory {
 
   *counts(): Iterable<RefusalCount> {
     for (const [cause, { byVhost }] of this.#byCause) {
-      for (const [vhost, counts] of byVhost)
-        for (const [outcome, count] of counts) yield { cause, vhost, outcome, count }
+      for (const [vhost, { counts }] of byVhost)
+        for (const outcome of OUTCOMES) if (counts[outcome] > 0) yield { cause, vhost, outcome, count: counts[outcome] }
     }
   }
 
+  /** The entries of each cause, the oldest first. */
   *entries(): Iterable<RefusalEntry> {
-    for (const { entries } of this.#byCause.values()) yield* entries
+    for (const { listed } of this.#byCause.values())
+      yield* [...listed].flatMap(entriesOf).sort((one, other) => one.order - other.order)
   }
 
   /** The refusals of deleted vhosts no longer belong to any, because a new vhost of that name may have other users. */
   forgetVhosts(exists: (vhost: string) => boolean): void {
-    for (const { byVhost, entries } of this.#byCause.values()) {
-      for (const entry of entries) if (entry.vhost !== '' && !exists(entry.vhost)) entry.vhost = ''
-      for (const [vhost, counts] of byVhost) {
+    for (const history of this.#byCause.values()) {
+      for (const [vhost, deleted] of history.byVhost) {
         if (vhost === '' || exists(vhost)) continue
-        const rest = byVhost.get('') ?? new Map<RefusalOutcome, number>()
-        for (const [outcome, count] of counts) rest.set(outcome, (rest.get(outcome) ?? 0) + count)
-        byVhost.set('', rest)
-        byVhost.delete(vhost)
+        const rest = vhostHistoryOf(history, '')
+        for (const outcome of OUTCOMES) rest.counts[outcome] += deleted.counts[outcome]
+        history.byVhost.delete(vhost)
+        history.listed.delete(deleted)
+        history.size -= deleted.size
+        for (const entry of entriesOf(deleted)) insert(history, rest, { ...entry, vhost: '', isOfDeletedVhost: true })
       }
     }
   }
@@ -107,10 +142,23 @@ export class RefusalHistory {
   #historyOf(cause: Cause): CauseHistory {
     const known = this.#byCause.get(cause)
     if (known !== undefined) return known
-    const history: CauseHistory = { total: 0, byVhost: new Map(), entries: [] }
+    const history: CauseHistory = { total: 0, byVhost: new Map(), listed: new Set(), size: 0 }
     this.#byCause.set(cause, history)
     return history
   }
+}
+
+function vhostHistoryOf({ byVhost }: CauseHistory, vhost: string): VhostHistory {
+  const known = byVhost.get(vhost)
+  if (known !== undefined) return known
+  const counts = { nack: 0, drop: 0, close: 0, closeChannel: 0, cancel: 0 }
+  const created: VhostHistory = { counts, entries: new Map(), size: 0, displacedAtMs: -1 }
+  byVhost.set(vhost, created)
+  return created
+}
+
+function entriesOf({ entries }: VhostHistory): Entry[] {
+  return [...entries.values()].flat()
 }
 
 function entryOf({ cause, outcome, queue, client }: RefusalEvent, vhost: string, wallMs: number): Entry {
@@ -118,6 +166,7 @@ function entryOf({ cause, outcome, queue, client }: RefusalEvent, vhost: string,
     cause,
     outcome,
     vhost,
+    isOfDeletedVhost: false,
     queue: queue?.name ?? '',
     connection: client?.connection ?? '',
     clientName: client?.name ?? '',
@@ -127,41 +176,52 @@ function entryOf({ cause, outcome, queue, client }: RefusalEvent, vhost: string,
     count: 0,
     firstAtMs: wallMs,
     lastAtMs: wallMs,
+    order: 0,
   }
 }
 
 /** REFUSALS-2. Returns the entry that the event repeats, if any. */
-function moveToEnd(entries: Entry[], { outcome, queue, client }: RefusalEvent, vhost: string): Entry | undefined {
+function repeatedEntry({ entries }: VhostHistory, { outcome, queue, client }: RefusalEvent): Entry | undefined {
   const name = queue?.name ?? ''
   const connection = client?.connection ?? ''
   const user = client?.user ?? ''
-  for (let at = entries.length - 1; at >= 0; at -= 1) {
-    const entry = entries[at] as Entry // at < length.
+  const candidates = entries.get(connection || name)
+  if (candidates === undefined) return undefined
+  for (const entry of candidates) {
     const isSameClient = entry.connection === connection && entry.user === user
-    if (!isSameClient || entry.queue !== name || entry.vhost !== vhost || entry.outcome !== outcome) continue
-    if (at < entries.length - 1) entries.copyWithin(at, at + 1).fill(entry, -1)
-    return entry
+    if (entry.queue === name && isSameClient && entry.outcome === outcome && !entry.isOfDeletedVhost) return entry
   }
   return undefined
 }
 
-/** REFUSALS-1 */
-function append(entries: Entry[], entry: Entry): Entry {
-  entries.push(entry)
-  if (entries.length <= REFUSAL_ENTRIES_MAX) return entry
-
-  const largest = largestVhost(entries, entry.vhost)
-  const oldest = entries.findIndex(({ vhost }) => vhost === largest)
-  entries.splice(oldest, 1)
-  return entry
+function insert(history: CauseHistory, ofVhost: VhostHistory, entry: Entry): void {
+  const key = entry.connection || entry.queue
+  const others = ofVhost.entries.get(key)
+  if (others === undefined) ofVhost.entries.set(key, [entry])
+  else others.push(entry)
+  ofVhost.size += 1
+  history.size += 1
+  history.listed.add(ofVhost)
 }
 
-/** Of vhosts with equally many entries, the one with the oldest entry. `likely` is checked first. */
-function largestVhost(entries: readonly Entry[], likely: string): string {
-  const likelySize = entries.reduce((size, { vhost }) => size + (vhost === likely ? 1 : 0), 0)
-  if (2 * likelySize > entries.length) return likely
+function removeOldest(history: CauseHistory, ofVhost: VhostHistory): void {
+  let oldest: Entry | undefined
+  for (const entries of ofVhost.entries.values())
+    for (const entry of entries) if (oldest === undefined || entry.order < oldest.order) oldest = entry
+  if (oldest === undefined) return
 
-  const sizes = new Map<string, number>()
-  for (const { vhost } of entries) sizes.set(vhost, (sizes.get(vhost) ?? 0) + 1)
-  return [...sizes].reduce((largest, other) => (other[1] > largest[1] ? other : largest))[0]
+  const key = oldest.connection || oldest.queue
+  const others = ofVhost.entries.get(key)?.filter((entry) => entry !== oldest) ?? []
+  if (others.length === 0) ofVhost.entries.delete(key)
+  else ofVhost.entries.set(key, others)
+  ofVhost.size -= 1
+  history.size -= 1
+  if (ofVhost.size === 0) history.listed.delete(ofVhost)
+}
+
+/** REFUSALS-1. Of vhosts with equally many entries, `own` if it is among them, or else the one that was listed first. */
+function largestVhost({ listed }: CauseHistory, own: VhostHistory): VhostHistory {
+  let largest = own
+  for (const other of listed) if (other.size > largest.size) largest = other
+  return largest
 }
