@@ -26,7 +26,8 @@ function withRefusals() {
   b.add({ cause: 'maxLength', outcome: 'drop', queue: { vhost: '/', name: 'q' }, count: 3, detail: 'of a queue' })
   b.add({ cause: 'diskHung', outcome: 'nack', client: client('amy', 'v'), detail: 'in another vhost' })
   a.add({ cause: 'authenticationFailed', outcome: 'close', client: client('', ''), detail: 'login' })
-  a.add({ cause: 'messageExpired', outcome: 'drop', queue: { vhost: '', name: 'q' }, detail: 'in a deleted vhost' })
+  a.add({ cause: 'messageExpired', outcome: 'drop', queue: { vhost: 'x', name: 'q' }, detail: 'in a deleted vhost' })
+  a.forgetVhosts((vhost) => vhost !== 'x')
   return list
 }
 
@@ -53,6 +54,23 @@ test.each([
   const { causes, events } = await withRefusals()(actingUser('amy', tag))
   expect(events.map(({ detail }) => detail)).toEqual(details)
   expect(causes.map(({ cause }) => cause)).toEqual(names)
+})
+
+test("other users' closed clients need the monitoring tag, and those of a deleted vhost an administrator", async () => {
+  const { histories, list } = start('a')
+  const close = (cause, user, vhost, detail) =>
+    histories[0].add({ cause, outcome: 'close', client: { connection: user, user, vhost }, detail })
+  close('missedHeartbeats', 'amy', '/', 'own')
+  close('missedHeartbeats', 'bob', '/', 'of another user')
+  close('accessRefused', 'bob', '/', 'of another user')
+  close('notFound', 'bob', 'gone', "no queue 'payroll' in vhost 'gone'")
+  histories[0].forgetVhosts((vhost) => vhost === '/')
+
+  expect((await list(actingUser('amy', 'management'))).causes).toMatchObject([
+    { cause: 'missedHeartbeats', connections_closed: 1 },
+  ])
+  expect(JSON.stringify(await list(actingUser('amy', 'monitoring')))).not.toContain('payroll')
+  expect(JSON.stringify(await list())).toContain('payroll')
 })
 
 test.each([{ vhost: 'v' }, { cause: 'diskHung' }])('%j selects totals and events', async (input) => {

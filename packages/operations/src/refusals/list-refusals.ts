@@ -100,8 +100,10 @@ export const listRefusals = defineAction({
       for (const row of value.counts) if (isAsked(row) && seesCount(context, row)) addCount(causes, row, value)
       for (const entry of value.entries) {
         const text = value.texts[entry.cause]
-        if (text !== undefined && isAsked(entry) && seesEntry(context, entry))
-          events.push(rowOf(entry, text, member.name))
+        if (text === undefined || !isAsked(entry) || !seesEntry(context, entry)) continue
+        events.push(rowOf(entry, text, member.name))
+        // The total includes other users' clients, so the caller's own entries are counted instead.
+        if (!seesCount(context, entry)) addCount(causes, entry, value)
       }
     }
     return ok({ causes: [...causes.values()].sort(byGroupAndName), events: newest(events), warnings })
@@ -127,17 +129,19 @@ export const listRefusals = defineAction({
   ],
 })
 
-/** Only a monitoring user sees the refusals outside of any vhost, such as failed logins. */
-function seesCount(context: ActionContext, { vhost }: RefusalCount): boolean {
-  return vhost === '' ? context.user?.isMonitor !== false : seesVhost(context, vhost)
+/** Only a monitoring user sees the totals outside of any vhost, such as failed logins, and those of ended clients. */
+function seesCount(context: ActionContext, { vhost, outcome }: RefusalCount): boolean {
+  const isMonitor = context.user?.isMonitor !== false
+  if (vhost === '') return isMonitor
+  return seesVhost(context, vhost) && (isMonitor || outcome === 'nack' || outcome === 'drop')
 }
 
 /** As in the list of connections, other users' clients need the monitoring tag. */
 function seesEntry(context: ActionContext, entry: RefusalEntry): boolean {
-  const { vhost, queue, connection, user } = entry
+  const { vhost, connection, user } = entry
   if (vhost !== '') return seesVhost(context, vhost) && (connection === '' || seesUser(context, user))
-  // A queue without a vhost belonged to a deleted one, for which the caller may have had no permission.
-  return queue === '' ? seesUser(context, user) : context.user?.isAdministrator !== false
+  // The caller may have had no permission for a deleted vhost, whose queues the entry and its detail can name.
+  return entry.isOfDeletedVhost ? context.user?.isAdministrator !== false : seesUser(context, user)
 }
 
 function addCount(
