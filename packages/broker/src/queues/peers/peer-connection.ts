@@ -258,8 +258,9 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   /** No further session follows. */
   leave(): void {
+    const wasOpen = this.lane.isOpen
     this.lane.leave()
-    this.#replaySender.drop()
+    this.#replaySender.drop(wasOpen)
   }
 
   flush(): void {

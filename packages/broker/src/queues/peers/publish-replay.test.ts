@@ -45,3 +45,34 @@ test.each([
   expect(outcome.isSettled).toBe(true)
   expect(outcome.failure !== undefined).toBe(hasFailed)
 })
+
+test.each([
+  ['a working session', true, 1, []],
+  ['a session whose peer has stopped reporting', true, 3, ['maintenance']],
+  ['a broken session', false, 0, ['maintenance']],
+])(
+  'a stop during %s records an unreported publish as dropped only if it may be lost',
+  (_, wasOpen, ticks, expected) => {
+    const buffer = Buffer.alloc(MIB)
+    const slabs = {
+      grownRings: new Set(),
+      take: () => new ResendSlab(buffer),
+      adopt: () => new ResendSlab(buffer),
+      give() {},
+    }
+    const writer = { buffer, offset: 0, begin() {}, end() {}, endWithMessage() {} }
+    const metadata = { metadata: { featureFlags: new Set(FEATURE_FLAG_NAMES), member: () => undefined } }
+    const causes = []
+    const refusals = { record: ({ cause }) => causes.push(cause) }
+    const sender = new ReplaySender({ lane: { writer, isOpen: true }, metadata, refusals }, slabs, { nowMs: 0 })
+    const message = new MessageRef()
+    message.begin(Buffer.alloc(MIB / 2), 0, MIB / 2, true, MIB / 2, 0, NO_TTL)
+    sender.publish([1], 1, message, undefined, 0)
+    for (let tick = 0; tick < ticks; tick += 1) sender.tick()
+
+    sender.closed()
+    sender.drop(wasOpen)
+
+    expect(causes).toEqual(expected)
+  },
+)

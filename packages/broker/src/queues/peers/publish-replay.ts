@@ -37,6 +37,8 @@ const HELD_BYTES_MAX = 33_554_432
 const REPORT_BYTES = 262_144
 const REPORT_COUNT = 512
 const TICK_MS = 1_000
+/** A peer that works reports within this many ticks. */
+const REPORT_TICKS_MAX = 2
 
 interface ReplayOptions {
   readonly nodeId: NodeId
@@ -66,6 +68,10 @@ export class ReplaySender implements ConfirmParts {
   /** The highest number that the peer has reported in this session. */
   #reported = 0
   #copiedBytes = 0
+  /** The ticks for which copies have waited since the peer's last report. */
+  #unreportedTicks = 0
+  /** The last session was ended on purpose while it worked, so the peer has the publishes that it has yet to report. */
+  #hasEndedInOrder = false
   /** The unanswered publishes that have lost their copies to `HELD_BYTES_MAX`. They fail if the session ends. */
   readonly #withoutCopy = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
   /** It holds the copies from the end of a session until the next one. */
@@ -166,6 +172,7 @@ export class ReplaySender implements ConfirmParts {
   received(number: number): void {
     const copies = this.#copies
     this.#reported = number
+    this.#unreportedTicks = 0
     while (!copies.isEmpty && copies.oldest <= number) {
       const { oldest } = copies
       if (copies.hasTracker(oldest) && this.#copiedBytes <= HELD_BYTES_MAX) return
@@ -180,18 +187,24 @@ export class ReplaySender implements ConfirmParts {
 
   tick(): void {
     const { lane, metadata } = this.#options
+    if (!this.#copies.isEmpty) this.#unreportedTicks += 1
     if (!lane.isOpen) this.#wait?.count(outageOfMember(metadata.metadata.member(lane.peer)), TICK_MS)
   }
 
-  /** The session must be closed. */
-  drop(): void {
+  /** The session must be closed. `wasOpen`: the caller has just closed it. */
+  drop(wasOpen: boolean): void {
+    this.#hasEndedInOrder = wasOpen && this.#unreportedTicks <= REPORT_TICKS_MAX
     this.#wait?.end('stopped')
+    this.#hasEndedInOrder = false
   }
 
   /** The peer may have received some of the copies, but has not reported them. */
   #discard(copies: UnconfirmedPublishes, cause: Cause): void {
-    for (let number = copies.oldest; number < copies.next; number += 1)
-      failPart(this.#options.refusals, copies.takeTracker(number), copies.takenSeqNo, { cause })
+    for (let number = copies.oldest; number < copies.next; number += 1) {
+      const tracker = copies.takeTracker(number)
+      if (tracker !== undefined || !this.#hasEndedInOrder)
+        failPart(this.#options.refusals, tracker, copies.takenSeqNo, { cause })
+    }
     this.received(copies.next - 1)
   }
 
