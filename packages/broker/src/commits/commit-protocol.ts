@@ -1,6 +1,6 @@
 /** The requests of a two-phase commit. Each goes to the leader of one queue, as JSON if that is another node. */
 import type { MetadataAccess } from '@warren/cluster'
-import type { LogIndex, QueueUid, Timers } from '@warren/kernel'
+import type { Cause, LogIndex, QueueUid, Timers } from '@warren/kernel'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { Demand } from '../queues/local/admission.ts'
 import type { StagedRange } from '../queues/local/expiry/deletion-check.ts'
@@ -75,6 +75,8 @@ export interface Refused {
   readonly kind: 'refused'
   readonly uid: QueueUid
   readonly obstacle: Obstacle
+  /** More exact than the obstacle. A node of 0.6.1 neither sends nor reads it. */
+  readonly cause?: Cause | undefined
 }
 
 /** `unsent`: the request has had no effect. `unknown`: it may have had one. `deleted`: the queue no longer exists. */

@@ -14,7 +14,7 @@
  * standby site can have an older state of one queue, whose part would otherwise keep its locks and block the marks.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { assertNever, type LogIndex, type QueueUid } from '@warren/kernel'
+import { assertNever, type Cause, type LogIndex, type QueueUid } from '@warren/kernel'
 import { COMMIT_QUEUE, hasCapability, type QueueRecord } from '@warren/model'
 import type { GroupReply, GroupRequest, StreamPart } from '../groups/group-messages.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
@@ -22,7 +22,7 @@ import type { CommitQueue } from '../queues/local/commit-queue.ts'
 import type { StagedRange } from '../queues/local/expiry/deletion-check.ts'
 import type { CommitService } from '../queues/peers/server/peer-server.ts'
 import type { Stream, StreamDone } from '../stream-operations.ts'
-import type { Obstacle } from './commit.ts'
+import { exactCause, type Obstacle } from './commit.ts'
 import { CommitCoordinator, type CoordinatorHost, REMEMBERED_TICKS } from './commit-coordinator.ts'
 import {
   ABSENT,
@@ -304,8 +304,8 @@ export class CommitServer implements CommitService, CoordinatorHost {
       const coordinator = this.#addCoordinator(part)
       coordinator.await(done)
       coordinator.begin(request)
-    } else if (request.isRepeated) this.#answerSafely(queue, refusal(queue.uid, part), done)
-    else done(refusal(queue.uid, part))
+    } else if (request.isRepeated) this.#answerSafely(queue, refusal(queue.uid, part, exactCause(queue, part)), done)
+    else done(refusal(queue.uid, part, exactCause(queue, part)))
   }
 
   /** `isFirst`: the queue has no part of an earlier attempt. */
@@ -314,7 +314,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
     const head = { attempt, coordinator, epoch }
     const part = isFirst ? PreparedPart.admit(this.#directory, queue, id, head, text) : 'busy'
     if (typeof part === 'string') {
-      done(refusal(queue.uid, part))
+      done(refusal(queue.uid, part, exactCause(queue, part)))
       return
     }
     this.#addPart(part)
@@ -372,6 +372,6 @@ function keyOf({ uid }: CommitQueue, id: string): string {
   return `${uid} ${id}`
 }
 
-function refusal(uid: QueueUid, obstacle: Obstacle): Answer {
-  return { kind: 'refused', uid, obstacle }
+function refusal(uid: QueueUid, obstacle: Obstacle, cause?: Cause): Answer {
+  return { kind: 'refused', uid, obstacle, cause }
 }

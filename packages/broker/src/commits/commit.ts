@@ -68,7 +68,7 @@ const OBSTACLES = {
 export type Obstacle = keyof typeof OBSTACLES
 
 const OBSTACLE_CAUSES: Readonly<Record<Obstacle, Cause>> = {
-  refused: 'maxLength',
+  refused: 'transactionRefused',
   unsafe: 'tooFewReplicas',
   unavailable: 'leaderUnreachable',
   expired: 'queueDeleted',
@@ -80,8 +80,17 @@ const OBSTACLE_CAUSES: Readonly<Record<Obstacle, Cause>> = {
   scattered: 'transactionRefused',
 }
 
-export function rolledBack({ name }: Pick<QueueRecord, 'name'>, obstacle: Obstacle): CommitOutcome {
-  return { kind: 'rolledBack', reason: `queue '${name}' ${OBSTACLES[obstacle]}`, cause: OBSTACLE_CAUSES[obstacle] }
+/** The exact cause of an obstacle that has several, if the queue has just reported that obstacle from `admitAll`. */
+export function exactCause(queue: { readonly refusalCause: Cause }, obstacle: Obstacle): Cause | undefined {
+  return obstacle === 'refused' || obstacle === 'unsafe' ? queue.refusalCause : undefined
+}
+
+export function rolledBack(
+  { name }: Pick<QueueRecord, 'name'>,
+  obstacle: Obstacle,
+  cause = OBSTACLE_CAUSES[obstacle],
+): CommitOutcome {
+  return { kind: 'rolledBack', reason: `queue '${name}' ${OBSTACLES[obstacle]}`, cause }
 }
 
 export function readPublish({ buffered, isReplacement }: CommitPublish, message: MessageRef): void {

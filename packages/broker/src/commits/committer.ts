@@ -39,6 +39,7 @@ import {
   type CommitDone,
   type CommitOutcome,
   demandOn,
+  exactCause,
   type Removals,
   readPublish,
   removedBy,
@@ -257,7 +258,7 @@ export class Committer {
     for (const [target, demand] of demands) {
       if (target.kind !== 'local') continue
       const answer = target.commits.admitAll(demand)
-      if (typeof answer === 'string') return rolledBack(target.record, answer)
+      if (typeof answer === 'string') return rolledBack(target.record, answer, exactCause(target.commits, answer))
       admitted.push(answer)
     }
     return admitted

@@ -119,7 +119,7 @@ export class StagedCommit {
     const bytesOf = ([{ record }, { recordBytes = 0 }]: readonly [QueueHandle, Demand]) =>
       [record, recordBytes] as const
     const refusing = directory.lengthLimits.firstRefusing([...this.#demands].map(bytesOf))
-    if (refusing !== undefined) this.#done(rolledBack(refusing.target, 'refused'))
+    if (refusing !== undefined) this.#done(rolledBack(refusing.target, 'refused', 'storageLimit'))
     else if (vhost === undefined) this.#host.commitRest({ ...this.#commit, staged: new Map() }, this.#done)
     else withCommitQueue(this.#host, vhost, this.#done, (queue) => this.#stage(queue, 0))
   }

@@ -6,7 +6,7 @@
  * first attempt does so, and the coordinator refuses it if a part may have been aborted meanwhile (SERVE-5).
  */
 
-import { MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
+import { isCause, MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
 import { hasCapability, isDelayQueue, isExpiryLossless, isStream, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { Lease } from '../memory/lease.ts'
 import { type MemoryRefusal, memoryRefusalText } from '../memory-uses.ts'
@@ -220,12 +220,12 @@ export class TwoPhaseCommit {
   }
 
   #giveUp(): void {
-    const { uid = this.#parts[0]?.[0], obstacle = 'unavailable' } = this.#refusal ?? {}
+    const { uid = this.#parts[0]?.[0], obstacle = 'unavailable', cause } = this.#refusal ?? {}
     const record = uid === undefined ? undefined : this.#dependencies.metadata.metadata.queueByUid(uid)
     if (this.#isInDoubt) this.#end(UNANSWERED)
     else if (record === undefined)
       this.#end({ kind: 'rolledBack', reason: 'a queue is unavailable', cause: 'leaderUnreachable' })
-    else this.#end(rolledBack(record, obstacle))
+    else this.#end(rolledBack(record, obstacle, isCause(cause) ? cause : undefined))
   }
 
   #end(outcome: CommitOutcome): void {

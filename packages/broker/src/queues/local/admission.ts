@@ -277,12 +277,12 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return this.#admit(isOverflow, isNacked, hasId, isConfirmed && this.#isUnstored)
   }
 
-  /** Why the last `ask` has answered `refused` or `unsafe`. */
+  /** Why the last `ask` or `askAll` has answered `refused` or `unsafe`. */
   get failure(): PartFailure {
     return { cause: this.#cause, queue: this.#queue.record, limit: this.#reachedLimit }
   }
 
-  #refuse(admittance: 'refused' | 'unsafe', cause: Cause, limit?: string): Admittance {
+  #refuse(admittance: 'refused' | 'unsafe', cause: Cause, limit?: string): 'refused' | 'unsafe' {
     this.#cause = cause
     this.#reachedLimit = limit
     return admittance
@@ -309,18 +309,20 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' | 'expired' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
     if (this.#queue.isSealed) return 'expired' // EXPIRY-2
-    if (this.#lacksReplicas || (this.isOutOfIndexes && (count > 0 || entries !== undefined))) return 'unsafe'
-    if (!this.isStored && this.#dependencies.disk.storeLag === 'overdue') return 'unsafe'
+    if (this.#lacksReplicas) return this.#refuse('unsafe', 'tooFewReplicas')
+    if (this.isOutOfIndexes && (count > 0 || entries !== undefined)) return this.#refuse('unsafe', 'queueNotReady')
+    if (!this.isStored && this.#dependencies.disk.storeLag === 'overdue') return this.#refuse('unsafe', 'queueNotReady')
     if (
       entries !== undefined &&
       this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)?.acceptsAll(entries) !== true
     )
-      return 'refused'
-    if (entries?.some((entry) => this.#isContraryToReserved(entry)) === true) return 'refused'
+      return this.#refuse('refused', 'transactionRefused')
+    if (entries?.some((entry) => this.#isContraryToReserved(entry)) === true)
+      return this.#refuse('refused', 'transactionRefused')
     if (count === 0) return { admittedBy: this }
 
-    const fits = demand.hasRefused !== true && this.#fitsAll(count, bodyBytes) && this.#fitsQuota(recordBytes, isStaged)
-    return fits ? { admittedBy: this } : 'refused'
+    if (demand.hasRefused === true || !this.#fitsAll(count, bodyBytes)) return this.#refuse('refused', 'maxLength')
+    return this.#fitsQuota(recordBytes, isStaged) ? { admittedBy: this } : this.#refuse('refused', 'storageLimit')
   }
 
   /** Reserves the space and the decisions of an admitted demand. */

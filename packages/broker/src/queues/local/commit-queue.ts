@@ -4,7 +4,7 @@
  * leaderships apart. A dormant queue wakes when a commit uses it.
  */
 
-import type { Epoch, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
+import type { Cause, Epoch, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isExpiryLossless, type QueueRecord } from '@warren/model'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
 import { NOTES } from '../notes/note-kinds.ts'
@@ -23,6 +23,8 @@ export class CommitQueue {
   readonly #publisher: LocalPublisher
   /** The indexes of each call of `conceal` that has not been released. */
   readonly #concealed = new Set<ReadonlySet<LogIndex>>()
+  /** The last `admitAll` could not wake the queue. */
+  #lacksMemory = false
 
   constructor(handle: LocalHandle, publisher: LocalPublisher) {
     this.uid = handle.uid
@@ -103,8 +105,13 @@ export class CommitQueue {
 
   /** As `LocalQueue.admit`, for all messages of a commit. */
   admitAll(demand: Demand): ReturnType<Admission['askAll']> {
-    if (!this.#handle.awakeFor('publish').ok) return 'refused'
-    return this.#queue.admission.askAll(demand)
+    this.#lacksMemory = !this.#handle.awakeFor('publish').ok
+    return this.#lacksMemory ? 'refused' : this.#queue.admission.askAll(demand)
+  }
+
+  /** Why the last `admitAll` has answered `refused` or `unsafe`. */
+  get refusalCause(): Cause {
+    return this.#lacksMemory ? 'memoryLimit' : this.#queue.admission.failure.cause
   }
 
   /** Reserves the space and the decisions of an admitted demand. */
