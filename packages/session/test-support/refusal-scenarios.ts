@@ -44,6 +44,20 @@ export function refusals(driver: ScenarioDriver): void {
     expect(await taken()).toEqual([])
   })
 
+  if (driver.queueArguments === undefined) {
+    test('the messages of a deleted queue are dropped once, on its leader', async () => {
+      const { cluster, connect, taken } = await start(driver)
+      const client = await connect('c')
+      for (const body of ['1', '2']) client.publish('q', body)
+      await client.events()
+      const name = driver.hasSessions ? 'mqtt-subscription-qqos1' : 'q'
+      await cluster.commit(fake<Command>({ kind: 'deleteQueue', vhost: '/', name, force: false }))
+
+      expect((await taken()).filter((refusal) => refusal.includes('drop'))).toEqual(['a drop queueDeleted'])
+      expect(cluster.node('a').broker.refusalHistory.totalOf('queueDeleted')).toBe(2)
+    })
+  }
+
   test('a publisher that an alarm blocks records nothing until the node closes its connection', async () => {
     const { cluster, connect, taken } = await start(driver)
     const client = await connect('c')

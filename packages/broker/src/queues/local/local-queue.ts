@@ -156,7 +156,7 @@ export class LocalQueue {
   #expiry: LosslessExpiry | undefined = undefined
   #operator: LeaderQueue | undefined = undefined
   #closedWith: QueueError | undefined = undefined
-  #readyWhenClosed = 0
+  readyWhenClosed = 0
   #hasDroppedAnnotations = false
 
   constructor(handle: LocalHandle, dependencies: LocalQueueDependencies, origin: QueueOrigin) {
@@ -453,7 +453,7 @@ export class LocalQueue {
       const obstacle = this.#closedWith ?? obstacleTo(options, waiting, this.consumerRegistry.userCount)
       const cause = options.ifUnused || options.ifEmpty ? 'unused' : 'wanted'
       if (obstacle !== undefined) done(fail(obstacle))
-      else this.#deletion.begin(cause, (result) => done(result.ok ? ok(this.#readyWhenClosed) : result))
+      else this.#deletion.begin(cause, (result) => done(result.ok ? ok(this.readyWhenClosed) : result))
     })
   }
 
@@ -514,7 +514,7 @@ export class LocalQueue {
     if (reason === 'queueDeleted') this.deliverNow()
     this.#closedWith = reason === 'leaderDown' ? LEADER_DOWN : NOT_FOUND
     const machine = this.machine
-    this.#readyWhenClosed = machine.readyCount + machine.delayed.size
+    this.readyWhenClosed = machine.readyCount + machine.delayed.size
     for (const consumer of machine.consumers()) {
       machine.removeConsumer(consumer)
       consumer.sink.cancelled(reason)

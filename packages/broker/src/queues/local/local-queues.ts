@@ -299,6 +299,9 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   close(queue: LocalQueue, reason: CancelReason): void {
     this.release(queue)
     queue.close(reason)
+    const { record, readyWhenClosed: count } = queue
+    if (reason === 'queueDeleted' && count > 0)
+      this.refusals.record({ cause: reason, outcome: 'drop', queue: record, count })
   }
 
   deadlineCame(uid: QueueUid): void {

@@ -6,7 +6,7 @@
  * SIM-CAUSE-2 A cause that is a failure needs a fault at that time, or shortly before. A disk's pause of up to 10 s is none.
  * SIM-CAUSE-3 A cause that is a defence needs a client that the workload has made abusive.
  */
-import { assertNever, CAUSES, type Cause, type RefusalEvent } from '@warren/kernel'
+import { assertNever, CAUSES, type Cause, type QueueUid, type RefusalEvent, type RefusedQueue } from '@warren/kernel'
 import { hasCapability, type QueueRecord, type QueueSettings } from '@warren/model'
 import type { FailureHistory } from '../../checkers/failure-history.ts'
 import { vhostOf } from '../../checkers/workload-choices.ts'
@@ -114,6 +114,9 @@ export class CauseCheck {
     const { cause, queue } = event
     if (this.#cluster.choices.isChosen(event)) return true
     if (cause === 'maintenance') return this.#isInMaintenance(host)
+    if (cause === 'closedByOperator' && host.broker.stopCause === cause) return true // The node was removed.
+    // A leader records the messages of a deleted queue before this check receives the event.
+    if (cause === 'queueDeleted' && queue !== undefined && isDeleted(host, queue)) return true
     // A consumer group cannot tell the gap that a corrupt chunk leaves from one that retention leaves.
     if (cause === 'streamRetention' && this.#cluster.choices.hasDamagedDisks) return true
     // The losing side of a partition loses its queues without an event.
@@ -130,6 +133,10 @@ export class CauseCheck {
   }
 
   #hasFault(host: SimBroker, event: RefusalEvent): boolean {
+    // A node learns that it must restart only after the partition has healed, which may be long after the fault.
+    if (event.cause === 'nodeIsolated' && host.broker.stopCause === 'nodeIsolated')
+      return this.#history.had('failure', 0) || this.#history.had('hungDisk', 0)
+
     const { choices } = this.#cluster
     const vhost = vhostOf(event)
     if (vhost !== undefined && choices.faultlessVhosts.has(vhost)) return false
@@ -142,6 +149,10 @@ export class CauseCheck {
     if (event.cause === 'unreported') return !hasCapability(host.metadata().featureFlags, 'namesRefusalCauses')
     return hadFault
   }
+}
+
+function isDeleted(host: SimBroker, queue: RefusedQueue & { readonly uid?: QueueUid }): boolean {
+  return queue.uid !== undefined && host.metadata().queueByUid(queue.uid) === undefined
 }
 
 /**

@@ -245,13 +245,15 @@ export class DormantQueues {
     const dormant = handle?.dormant
     if (handle === undefined || dormant === undefined) return
 
-    const { messageLog, departureListeners, watchEndings, times, counts } = this.#local
+    const { messageLog, departureListeners, watchEndings, times, counts, refusals } = this.#local
     const isWatched = departureListeners.length > 0 || watchEndings !== undefined
     if (!dormant.isUpToDate || (isWatched && dormant.size > 0)) {
       handle.awake()
       return
     }
 
+    if (dormant.size > 0)
+      refusals.record({ cause: 'queueDeleted', outcome: 'drop', queue: dormant.record, count: dormant.size })
     this.#remove(handle, dormant)
     handle.abandonMoves()
     dormant.forEachMessage((_, position) => messageLog.releaseFrom(uid, position))
