@@ -60,12 +60,12 @@ export const CAUSES = {
   superseded: {
     group: 'choice',
     meaning: 'An MQTT retained message or will was already delivered or outdated.',
-    remedy: 'None is needed.',
+    remedy: 'No action is needed.',
   },
   messageTooLarge: {
     group: 'choice',
     meaning: 'The message or frame exceeded a size limit.',
-    remedy: 'Send less, or raise the limit that the error names.',
+    remedy: 'Send smaller messages, or raise the limit that the error names.',
   },
   transactionRefused: {
     group: 'choice',
@@ -75,13 +75,13 @@ export const CAUSES = {
   queueDeleted: {
     group: 'choice',
     meaning: 'The queue or MQTT session was deleted, renamed or has expired.',
-    remedy: 'Declare it again.',
+    remedy: 'Check x-expires and auto-delete, and declare it again.',
   },
 
   // The user's choice: clients
   authenticationFailed: {
     group: 'choice',
-    meaning: 'The credentials were wrong or have expired.',
+    meaning: 'The credentials were missing, wrong or expired.',
     remedy: 'Correct the password, certificate or token.',
   },
   accessRefused: {
@@ -101,7 +101,7 @@ export const CAUSES = {
   },
   protocolError: {
     group: 'choice',
-    meaning: 'The client violated the protocol.',
+    meaning: 'The client violated the protocol, or its TLS handshake failed.',
     remedy: 'Check the port, the TLS setting and the client library.',
   },
   countLimit: {
@@ -117,7 +117,7 @@ export const CAUSES = {
   takenOver: {
     group: 'choice',
     meaning: 'Another client uses the same client id or publisher name.',
-    remedy: 'Give each client its own.',
+    remedy: 'Give each client a unique id or name.',
   },
   closedByOperator: {
     group: 'choice',
