@@ -102,6 +102,8 @@ export class Broker {
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   /** Whether the memory alarm is raised on this node, and not only on another. The node replaces it. */
   hasOwnMemoryAlarm = (): boolean => true
+  /** The cause under which a stop closes the clients. The node sets it before a restart that a failure has forced. */
+  stopCause: Cause = 'maintenance'
   readonly #context: BrokerContext
   readonly #extensions: readonly BrokerExtension[]
   readonly #outboxPool: OutboxPool
@@ -229,7 +231,7 @@ export class Broker {
     const refusal = this.isStopped ? 'stopped' : this.#connectionRefusal
     if (refusal !== undefined || isOverLimit) {
       log.warn('connection refused', { connection: connection.name, reason: refusal ?? 'limit' })
-      connection.destroy(refusal === undefined ? 'countLimit' : 'maintenance', refusal ?? 'connection_max is reached')
+      connection.destroy(refusal === undefined ? 'countLimit' : this.stopCause, refusal ?? 'connection_max is reached')
     }
     this.#connectionTimer.begin()
     return connection
@@ -454,7 +456,7 @@ export class Broker {
 
   /** Ends all connections without waiting for their clients. */
   destroyConnections(): void {
-    for (const connection of this.#connections.values()) connection.destroy('maintenance')
+    for (const connection of this.#connections.values()) connection.destroy(this.stopCause)
   }
 
   /** Closes the clients, and then the queues. The caller closes the message log. */
@@ -488,7 +490,7 @@ export class Broker {
       giveUp.cancel()
       done()
     }
-    this.closeConnections("broker forced connection closure with reason 'shutdown'", 'maintenance')
+    this.closeConnections("broker forced connection closure with reason 'shutdown'", this.stopCause)
     this.turn.run()
     this.#finishStopIfClosed()
   }
@@ -524,6 +526,9 @@ export class Broker {
       if (countsChurn(this.#context.metadata.metadata, event.queue, this.#context)) this.counters.queuesDeleted += 1
     } else if (event.kind === 'exchangeDeleted') {
       this.#context.exchangeCounts.forget(event.exchange.vhost, event.exchange.name)
+    } else if (event.kind === 'vhostAdded') {
+      // An earlier vhost of this name may have had refusals after its deletion, while its queues and clients closed.
+      this.refusalHistory.forgetVhosts((name) => name !== event.vhost.name)
     } else if (event.kind === 'vhostDeleted') {
       const { name } = event.vhost
       this.#context.exchangeCounts.forgetVhost(name)

@@ -40,6 +40,7 @@ import type { ClientTransport } from './transport/transport.ts'
 
 /** The heap memory of an idle connection, with its session and its protocol. */
 const CONNECTION_BYTES = 16_384
+const NO_FIELDS = {}
 
 /** A connection as protocols see it. */
 export type ClientConnection = Omit<OpenConnection, 'sink' | 'session' | 'recheckPermissions'>
@@ -109,6 +110,8 @@ export class OpenConnection implements SessionHost {
   uniqueId: string | undefined = undefined
   /** For the protocols that can report a nack only by closing the connection. */
   lastNackCause: Cause = 'leaderUnreachable'
+  /** For the log lines about the end of the connection. It has a cause once the node has ended the connection. */
+  closeFields: { readonly cause?: Cause } = NO_FIELDS
   #slot: LimitSlot | undefined = undefined
   #isClosed = false
   #isAnnounced = false
@@ -118,7 +121,6 @@ export class OpenConnection implements SessionHost {
   #awaitsTurn = false
   #finishedWaits = 0
   #identity: RefusedClient | undefined = undefined
-  #hasRecordedClose = false
 
   constructor(
     broker: BrokerContext,
@@ -146,6 +148,7 @@ export class OpenConnection implements SessionHost {
     this.#transportInput = this.account.lease('input')
     this.#guard = guard
     guard.add(this)
+    transport.recordClosesIn?.(this)
     broker.counters.limitedConnections += 1
     const hasTls = transport.facts.tls !== undefined
     this.mechanisms =
@@ -331,7 +334,7 @@ export class OpenConnection implements SessionHost {
    * have then reached their queues (CLOSE-1), and its exclusive queues are deleted. Idempotent.
    */
   close(done?: () => void): void {
-    const losesPublishes = !this.#isClosed && !this.#hasRecordedClose && this.isBlocked
+    const losesPublishes = !this.#isClosed && this.closeFields.cause === undefined && this.isBlocked
     if (losesPublishes) this.record('resourceAlarm', 'drop')
     this.#isClosed = true
     this.#slot?.leave()
@@ -354,7 +357,7 @@ export class OpenConnection implements SessionHost {
 
   destroy(cause: Cause, detail?: string): void {
     this.recordClose(cause, detail)
-    this.#transport.destroy()
+    this.#transport.destroy(cause, detail)
   }
 
   /** The same object is returned until the user or the vhost changes. */
@@ -383,8 +386,8 @@ export class OpenConnection implements SessionHost {
    * heartbeats names a queue of which the client holds a delivery, because a long job may be the reason.
    */
   recordClose(cause: Cause, detail?: string): void {
-    if (this.#isClosed || this.#hasRecordedClose) return
-    this.#hasRecordedClose = true
+    if (this.#isClosed || this.closeFields.cause !== undefined) return
+    this.closeFields = { cause }
     const queue = cause === 'missedHeartbeats' ? this.session?.unackedQueue : undefined
     this.#broker.refusals.record({ cause, outcome: 'close', queue, client: this.identity, detail })
   }

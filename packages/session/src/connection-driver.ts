@@ -15,6 +15,7 @@
  * FINISH-4 A connection whose transport has closed counts towards no connection or channel limit, because the client that
  * needs its place may be the one that ends the alarm. It keeps its client id, and only memory limits such connections.
  */
+import type { Cause } from '@warren/kernel'
 import type { Broker } from './broker.ts'
 import type { ClientConnection, ProtocolNames } from './client-connection.ts'
 import type { ConnectionSink, ProtocolFacts } from './connection-sink.ts'
@@ -146,14 +147,24 @@ export class ConnectionDriver {
     const outcome = this.#liveness.check({ nowMs, stallMs, hasReceived: this.#hasReceived, hasSent, isReadingPaused })
     this.#hasReceived = false
     this.output.hasSent = false
-    if (outcome === 'peerDead') this.client.recordClose('missedHeartbeats')
     const refuse = this.#refuse
-    if (outcome === 'deadlinePassed' && refuse === undefined)
-      this.client.recordClose(this.#finishing === undefined ? 'handshakeTimeout' : 'closeTimeout')
+    if (outcome === 'peerDead' || (outcome === 'deadlinePassed' && refuse === undefined))
+      this.client.recordClose(this.#causeOf(outcome))
     if (outcome !== 'deadlinePassed' || refuse === undefined) return outcome
     this.#refuse = undefined
     refuse()
     return 'refused'
+  }
+
+  /** Closes the transport at once, after `check` has reported this outcome. */
+  abort(outcome: LivenessOutcome | 'refused'): void {
+    this.client.destroy(this.#causeOf(outcome))
+  }
+
+  #causeOf(outcome: LivenessOutcome | 'refused'): Cause {
+    if (outcome === 'peerDead') return 'missedHeartbeats'
+    if (outcome === 'refused') return 'authenticationFailed'
+    return this.#finishing === undefined ? 'handshakeTimeout' : 'closeTimeout'
   }
 
   /** Delays the end of a failed login, which slows down password guessing. Without `refuse`, only the deadline passes. */

@@ -29,7 +29,7 @@ async function start(driver: ScenarioDriver, queues: readonly string[], names = 
   }
   await publisher.events()
   /** Those of the subscribers that read nothing. */
-  const transports: { destroy(): void; isDestroyed?: boolean; unstick?(): void }[] = []
+  const transports: { destroy(cause: 'maintenance'): void; isDestroyed?: boolean; unstick?(): void }[] = []
   const subscribeSlowly = async (queue: string, topic?: string) => {
     createOutbox.mockClear()
     const client = await connect()
@@ -39,7 +39,7 @@ async function start(driver: ScenarioDriver, queues: readonly string[], names = 
     return client
   }
   const end = async () => {
-    for (const transport of transports) transport.destroy()
+    for (const transport of transports) transport.destroy('maintenance')
     await cluster.quiet()
     for (const client of clients) client.disconnect()
     await cluster.pass(1_000)

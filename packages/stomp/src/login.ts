@@ -33,7 +33,8 @@ export function rabbitmqReading({ command, headers }: Frame, version: Version): 
 export function negotiateVersion(headers: Headers): Version {
   const accepted = (headers.get('accept-version') ?? '1.0').split(',').map((version) => version.trim())
   const version = VERSIONS.find((supported) => accepted.includes(supported))
-  if (version === undefined) throw new StompError('Version mismatch', 'Supported versions are 1.0,1.1,1.2', true)
+  if (version === undefined)
+    throw new StompError('Version mismatch', 'Supported versions are 1.0,1.1,1.2', 'protocolError')
   return version
 }
 
@@ -49,7 +50,11 @@ export function negotiateHeartbeats(headers: Headers): Heartbeats {
   const text = headers.get('heart-beat') ?? '0,0'
   const intervals = text.split(',').map(parseInteger)
   if (intervals.length !== 2 || intervals.includes(undefined))
-    throw new StompError('Bad CONNECT', `heart-beat must be two numbers of milliseconds, not ${quoted(text)}`, true)
+    throw new StompError(
+      'Bad CONNECT',
+      `heart-beat must be two numbers of milliseconds, not ${quoted(text)}`,
+      'protocolError',
+    )
   const [receiveMs = 0, sendMs = 0] = intervals.map((ms = 0) =>
     ms <= 0 ? 0 : Math.min(Math.max(SECOND_MS, ms), INTERVAL_MS_MAX),
   )
@@ -70,8 +75,7 @@ export function authenticate(
   else if (defaultLogin !== undefined && (user === undefined || user === defaultLogin.user))
     client.authenticate('PLAIN', { user: defaultLogin.user, password: password ?? defaultLogin.password }, done)
   else if (user !== undefined) client.authenticate('PLAIN', { user, password: password ?? '' }, done)
-  else
-    throw new StompError('Bad CONNECT', 'Access refused: login and passcode are required', true, 'authenticationFailed')
+  else throw new StompError('Bad CONNECT', 'Access refused: login and passcode are required', 'authenticationFailed')
 }
 
 /**

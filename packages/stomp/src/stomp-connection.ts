@@ -8,7 +8,7 @@
  */
 
 import { ByteWriter } from '@warren/codec'
-import { type Cause, type Clock, InvariantError } from '@warren/kernel'
+import { type Cause, type Clock, InvariantError, type LogFields } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
@@ -164,7 +164,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
       this.#services.log.error('STOMP connection error', { ...this.#names(), reason })
       this.#close()
     }
-    this.#transport.destroy()
+    this.#driver.abort(outcome)
     return true
   }
 
@@ -193,7 +193,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
       this.#authenticate(headers)
       return
     }
-    const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, true, causeOf(error))
+    const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, causeOf(error))
     if (error.kind === 'loginRefused') this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
     if (error.kind === 'loginRefused' && error.delaysClose) {
       this.#client.recordClose('authenticationFailed', error.reason)
@@ -225,16 +225,16 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
   forceClose(reason: string, cause: Cause): void {
     this.#client.recordClose(cause, reason)
     if (this.#session === undefined) this.#close()
-    if (this.#state === 'closed') this.#transport.destroy()
-    else this.fail(new StompError('connection_forced', `CONNECTION_FORCED - ${reason}`, true, cause), undefined)
+    if (this.#state === 'closed') this.#client.destroy(cause, reason)
+    else this.fail(new StompError('connection_forced', `CONNECTION_FORCED - ${reason}`, cause), undefined)
   }
 
   fail(error: StompError, receiptId: string | undefined): void {
     if (this.#state === 'closed') return
     const fields = { ...this.#names(), reason: `${error.summary}: ${error.message}` }
     if (error.isFatal) {
-      this.#services.log.error('STOMP connection error', fields)
       this.#client.recordClose(error.refusalCause, fields.reason)
+      this.#services.log.error('STOMP connection error', { ...fields, ...this.#client.closeFields })
       this.#close()
     } else {
       this.#services.log.debug('STOMP frame refused', fields)
@@ -318,7 +318,11 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     const isConnect = frame.command === 'CONNECT' || frame.command === 'STOMP'
     // Any web page can send an HTTP request to this port, with frames as its body.
     if (!isConnect && !(this.config.implicitConnect && /^[A-Z]+$/.test(frame.command)))
-      throw new StompError('Illegal command', `${quoted(frame.command)} before CONNECT: you must log in first`, true)
+      throw new StompError(
+        'Illegal command',
+        `${quoted(frame.command)} before CONNECT: you must log in first`,
+        'protocolError',
+      )
     const headers: Headers = isConnect ? frame.headers : new Map()
     this.#state = 'opening'
     this.#firstFrame = copyOf(frame)
@@ -389,9 +393,9 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     this.#driver.end(this.#services.config.closeTimeoutMs)
   }
 
-  #names(): { readonly connection: string; readonly user: string; readonly vhost: string } {
+  #names(): LogFields {
     const { name, user, vhost } = this.#client.facts()
-    return { connection: name, user, vhost }
+    return { connection: name, user, vhost, ...this.#client.closeFields }
   }
 }
 

@@ -382,7 +382,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     name: 'cluster/connection-outlives-its-dropped-output',
     rules: ['FENCE-1'],
     file: 'packages/server/src/lifecycle/fence.ts',
-    original: 'connection.destroy()',
+    original: "connection.destroy('nodeIsolated', DROPPED_TEXT)",
     faulty: '',
     test: 'packages/server/src/listeners/dropped-output.test.ts',
   },

@@ -121,6 +121,13 @@ test.each(REFUSED_CLIENTS)('a client that %s is turned away, and a line says why
   expect(refusals().at(-1)).toMatch(line)
 })
 
+test('failed handshakes are listed with their causes', async () => {
+  const listed = await cluster.node(1).mustCtl('-s', 'list_refusals', 'cause', 'detail')
+  expect(listed).toMatch(/^authenticationFailed\t.*sent no certificate/m)
+  expect(listed).toMatch(/^authenticationFailed\t.*certificate has expired/m)
+  expect(listed).toMatch(/^protocolError\tno TLS version in common/m)
+})
+
 test.each([
   ['AMQP without TLS', PROTOCOL_HEADER, /is not using TLS/],
   ['HTTP', Buffer.from('GET / HTTP/1.1\r\n\r\n'), /sent plain HTTP/],

@@ -140,7 +140,7 @@ export class Channel implements ChannelSink {
   fail(error: AmqpError, cause: Cause): void {
     const { code, text, classId, methodId } = this.withCurrentMethod(error)
     const { services, client } = this.#host
-    services.channelLog.error('channel error', { connection: client.name, channel: this.number, reason: text })
+    services.channelLog.error('channel error', { connection: client.name, channel: this.number, cause, reason: text })
     client.record(cause, 'closeChannel', text)
     this.#leave('awaitingCloseOk')
     this.#channel.abort()

@@ -1,5 +1,5 @@
 /** The log lines about one connection. */
-import type { Log } from '@warren/kernel'
+import type { Log, LogFields } from '@warren/kernel'
 import type { ClientConnection } from '@warren/session'
 import { foreignProtocol } from './foreign-protocol.ts'
 
@@ -27,16 +27,17 @@ export class ConnectionJournal {
   foreignProtocol(bytes: Buffer): void {
     this.#log.error('connection refused: unsupported protocol', {
       connection: this.#connection,
+      ...this.#client.closeFields,
       protocol: foreignProtocol(bytes),
     })
   }
 
   handshakeFailed(reason: string): void {
-    this.#log.error('handshake failed', { connection: this.#connection, reason })
+    this.#log.error('handshake failed', { connection: this.#connection, ...this.#client.closeFields, reason })
   }
 
   handshakeTimedOut(): void {
-    this.#log.error('handshake timeout', { connection: this.#connection })
+    this.#log.error('handshake timeout', { connection: this.#connection, ...this.#client.closeFields })
   }
 
   opened(): void {
@@ -45,7 +46,11 @@ export class ConnectionJournal {
 
   missedHeartbeats(heartbeatSeconds: number): void {
     const timeout = `${heartbeatSeconds}s`
-    this.#log.error('missed heartbeats from client', { connection: this.#connection, timeout })
+    this.#log.error('missed heartbeats from client', {
+      connection: this.#connection,
+      ...this.#client.closeFields,
+      timeout,
+    })
   }
 
   failed(reason: string): void {
@@ -65,8 +70,8 @@ export class ConnectionJournal {
     else this.#log.debug('connection closed during the handshake', fields)
   }
 
-  #names(): { readonly connection: string; readonly user: string; readonly vhost: string } {
+  #names(): LogFields {
     const { user, vhost } = this.#client.facts()
-    return { connection: this.#connection, user, vhost }
+    return { connection: this.#connection, user, vhost, ...this.#client.closeFields }
   }
 }

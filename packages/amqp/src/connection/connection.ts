@@ -144,7 +144,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     if (outcome === 'peerDead') this.#journal.missedHeartbeats(this.#handshake.tuning.heartbeatSeconds)
     else if (this.#state === 'header' || this.#state === 'handshake') this.#journal.handshakeTimedOut()
     if (this.#driver.isTransportClosed) this.#leave()
-    else this.#transport.destroy()
+    else this.#driver.abort(outcome)
     return true
   }
 
@@ -237,8 +237,8 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
       this.#state = 'handshake'
       this.#handshake.begin()
     } else {
-      this.#journal.foreignProtocol(bytes)
       this.#client.recordClose('protocolError', 'unsupported protocol')
+      this.#journal.foreignProtocol(bytes)
       // The response is the header of the supported version (AMQP 0-9-1 §2.2.4).
       this.output.append(PROTOCOL_HEADER)
       this.#end()
@@ -353,8 +353,8 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
       this.#refuseSilently(text, cause)
       return
     }
-    this.#journal.failed(text)
     this.#client.recordClose(cause, text)
+    this.#journal.failed(text)
     this.#beginClosing(this.#intake.error === undefined ? this.#closeWaitMs : UNREADABLE_CLOSE_MS)
     if (this.#driver.isTransportClosed) {
       this.#leave()

@@ -9,7 +9,7 @@
  * and a client that sends too many is not read.
  */
 
-import { type Cause, InvariantError } from '@warren/kernel'
+import { type Cause, InvariantError, type LogFields } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import {
   type Broker,
@@ -140,7 +140,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
 
   refuseHeader(): void {
     const reason = 'AMQP 1.0 clients must authenticate with SASL: set a user name, or enable the mechanism ANONYMOUS'
-    this.broker.services.log.error('handshake failed', { connection: this.client.name, reason })
+    this.broker.services.log.error('handshake failed', { connection: this.client.name, cause: 'protocolError', reason })
     this.client.recordClose('protocolError', reason)
     this.#end()
   }
@@ -181,8 +181,8 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
       if (error.delaysClose) this.#driver.delayRefusal(() => this.#refuseLogin())
       else this.#refuseLogin()
     } else if (this.#handshake.isRefusedSilently(error)) {
-      log.error('connection error', { ...this.#names(), reason: failureOf(error).description })
       this.client.recordClose(causeOf(error), failureOf(error).description)
+      log.error('connection error', { ...this.#names(), reason: failureOf(error).description })
       this.#end()
     } else if (this.#sessions === undefined) this.#fail(failureOf(error))
     else this.#sessions.refused(error)
@@ -264,9 +264,9 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
 
   #timedOut(): boolean {
     if (this.#state === 'handshake')
-      this.broker.services.log.error('handshake timeout', { connection: this.client.name })
+      this.broker.services.log.error('handshake timeout', { connection: this.client.name, ...this.client.closeFields })
     if (this.#driver.isTransportClosed) this.#leave()
-    else this.#transport.destroy()
+    else this.#driver.abort('deadlinePassed')
     return true
   }
 
@@ -306,8 +306,8 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
 
   #fail(failure: Failure): void {
     if (this.#state === 'closing' || this.#state === 'closed' || this.#state === 'refusing') return
-    this.broker.services.log.error('connection error', { ...this.#names(), reason: failure.description })
     this.client.recordClose(causeOfFailure(failure), failure.description)
+    this.broker.services.log.error('connection error', { ...this.#names(), reason: failure.description })
     const { state } = this.#handshake
     this.#wait('closing', this.broker.services.config.closeTimeoutMs)
     this.#sessions?.terminate()
@@ -340,8 +340,8 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     this.client.release()
   }
 
-  #names(): { readonly connection: string; readonly user: string; readonly vhost: string } {
+  #names(): LogFields {
     const { user, vhost } = this.client.facts()
-    return { connection: this.client.name, user, vhost }
+    return { connection: this.client.name, user, vhost, ...this.client.closeFields }
   }
 }

@@ -384,9 +384,10 @@ export class LinkSession implements LinkHost, ChannelSink {
   #fail(failure: Failure): void {
     if (this.#state !== 'running') return
     const { broker, client, frames } = this.connection
-    const fields = { connection: client.name, channel: this.number, reason: failure.description }
+    const cause = causeOfFailure(failure)
+    const fields = { connection: client.name, channel: this.number, cause, reason: failure.description }
     broker.services.channelLog.error('AMQP 1.0 session ended with an error', fields)
-    client.record(causeOfFailure(failure), 'closeChannel', failure.description)
+    client.record(cause, 'closeChannel', failure.description)
     this.#state = 'ending'
     this.#release()
     this.publishes.close()

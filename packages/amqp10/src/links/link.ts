@@ -102,7 +102,12 @@ export class Link {
   detach(failure: Failure): void {
     if (this.#isDetached || !this.host.isRunning) return
     const { broker, client } = this.host.connection
-    const fields = { connection: client.name, link: this.attach.name, reason: failure.description }
+    const fields = {
+      connection: client.name,
+      link: this.attach.name,
+      cause: causeOfFailure(failure),
+      reason: failure.description,
+    }
     broker.services.channelLog.warn('AMQP 1.0 link detached with an error', fields)
     if (!this.#isAnswered) this.#answer(undefined)
     this.release()

@@ -101,7 +101,10 @@ export class HttpSession {
       holdInput() {},
       resumeInput() {},
       blocked() {},
-      forceClose: (reason) => this.#end(replyText(ReplyCode.connectionForced, reason)),
+      forceClose: (reason, cause) => {
+        this.#connection.recordClose(cause, reason)
+        this.#end(replyText(ReplyCode.connectionForced, reason))
+      },
       tick: () => false,
       facts: () => ({ state: 'running', clientProperties: CLIENT_PROPERTIES, ...tuning, ...NO_TRAFFIC }),
     }

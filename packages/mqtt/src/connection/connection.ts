@@ -236,10 +236,10 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     if (this.#state === 'closing' || this.#state === 'closed') return
     const error = thrown instanceof MqttError ? thrown : toMqttError({ kind: 'internal', cause: thrown })
     const { log } = this.#broker.services
+    this.#connection.recordClose(error.refusalCause, error.message)
     const fields = { ...this.#names(), reason: error.message }
     if (error.cause !== undefined) log.error('connection crashed', { ...fields, error: error.cause })
     else log.warn(this.#state === 'running' ? 'connection closed by the broker' : 'connection refused', fields)
-    this.#connection.recordClose(error.refusalCause, error.message)
     this.#client?.session.disconnected(`closed by the broker: ${error.message}`)
     this.#report(error)
     this.#end()
@@ -304,7 +304,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
           'stalledReader',
         ),
       )
-      this.#transport.destroy()
+      this.#connection.destroy('stalledReader')
       return true
     }
     const outcome = this.#driver.check(nowMs, stallMs, isPaused || this.awaitsPredecessor)
@@ -318,12 +318,15 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       )
     else if (outcome !== 'deadlinePassed') return outcome === 'refused'
     else if (this.#driver.isTransportClosed) this.#leave(undefined)
-    else if (this.#state === 'closing') this.#transport.destroy()
+    else if (this.#state === 'closing') this.#driver.abort(outcome)
     else if (this.#takeover !== undefined) this.#takeover.abandon()
     else {
-      this.#broker.services.log.error('handshake timeout', { connection: this.#connection.name })
+      this.#broker.services.log.error('handshake timeout', {
+        connection: this.#connection.name,
+        ...this.#connection.closeFields,
+      })
       this.#stop()
-      this.#transport.destroy()
+      this.#driver.abort(outcome)
     }
     return true
   }
@@ -511,6 +514,12 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
 
   #names(): LogFields {
     const { user = '', vhost = '' } = this.#session ?? {}
-    return { connection: this.#connection.name, user, vhost, client_id: this.#terms?.clientId ?? '' }
+    return {
+      connection: this.#connection.name,
+      user,
+      vhost,
+      client_id: this.#terms?.clientId ?? '',
+      ...this.#connection.closeFields,
+    }
   }
 }

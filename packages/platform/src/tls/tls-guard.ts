@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import type { TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
-import type { Log } from '@warren/kernel'
+import type { Cause, Log } from '@warren/kernel'
 import { nameLine } from '@warren/rpc'
 import { RepeatedLines } from '../repeated-lines.ts'
 import type { CertificateReloader } from './certificate-reloader.ts'
@@ -37,12 +37,14 @@ export function guardTls(
   reloader: CertificateReloader,
   log: Log,
   factsOf: (accepted: Socket) => Accepted = factsOfSocket,
+  onFailure?: (peer: string, reason: string, cause: Cause) => void,
 ): () => void {
   const lines = new RepeatedLines(log)
   const facts = new WeakMap<object, Accepted>()
   const addressOf = (socket: TLSSocket): string => facts.get(acceptedSocket(socket) ?? socket)?.address ?? 'unknown'
-  const failed = (socket: TLSSocket, reason: string): void => {
+  const failed = (socket: TLSSocket, reason: string, cause: Cause): void => {
     lines.warn('TLS handshake failed', addressOf(socket), reason)
+    onFailure?.(addressOf(socket), reason, cause)
     socket.destroy()
   }
   server.prependListener('connection', (accepted: Socket) => {
@@ -51,17 +53,17 @@ export function guardTls(
   server.prependListener('secureConnection', (socket) => {
     try {
       const refusal = clientRefusal(socket, reloader.config)
-      if (refusal !== undefined) failed(socket, refusal)
+      if (refusal !== undefined) failed(socket, refusal, 'authenticationFailed')
     } catch (error) {
       // Node parses the certificate only now, and any client can send a malformed one.
-      failed(socket, `the client's certificate cannot be read (${String(error)})`)
+      failed(socket, `the client's certificate cannot be read (${String(error)})`, 'authenticationFailed')
     }
   })
   server.on('tlsClientError', (error, socket) => {
     const accepted = acceptedSocket(socket)
     const headerBytes = accepted && facts.get(accepted)?.headerBytes
     if (accepted === undefined || accepted.bytesRead !== headerBytes) {
-      failed(socket, brokenHandshakeText(error, socket))
+      failed(socket, brokenHandshakeText(error, socket), causeOfBrokenHandshake(error, socket))
       return
     }
     // The client sent nothing, like a load balancer's health check.
@@ -113,6 +115,13 @@ function brokenHandshakeText(error: NodeJS.ErrnoException, socket: TLSSocket): s
   if (typeof verificationCode === 'string') return certificateText(verificationCode)
   const code = error.code ?? error.message
   return `${FAILURES.find(([pattern]) => pattern.test(code))?.[1] ?? 'the handshake failed'} (${code})`
+}
+
+function causeOfBrokenHandshake({ code = '' }: NodeJS.ErrnoException, socket: TLSSocket): Cause {
+  const isCertificateRefused =
+    typeof socket.authorizationError === 'string' || code.includes('DID_NOT_RETURN_A_CERTIFICATE')
+  if (isCertificateRefused) return 'authenticationFailed'
+  return code.includes('HANDSHAKE_TIMEOUT') ? 'handshakeTimeout' : 'protocolError'
 }
 
 /** Checks the client's certificate after the handshake. Returns the reason for rejecting it, if there is one. */

@@ -6,6 +6,7 @@
  */
 import type { DeclaredDown, MetadataService, PartitionEvent, PromotionRequest, PromotionResult } from '@warren/cluster'
 import {
+  type Cause,
   type Clock,
   type Disk,
   DiskFullError,
@@ -275,6 +276,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
   #restart(reason: DeclaredDown): void {
     const { log, identity } = this.#options
     const node = identity.now.name
+    if (reason !== 'siteChanged') this.#setStopCause(reason === 'removed' ? 'closedByOperator' : 'nodeIsolated')
     if (reason === 'removed') {
       log.error('the cluster has removed this node; reset it to use it again', {
         node,
@@ -325,8 +327,13 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     log.warn('node is on the losing side of a partition: restarting the application', { node: identity.now.name })
     const { metadata } = service // The final state of the losing side.
     const partedOf = this.#partedMirrors()
+    this.#setStopCause('nodeIsolated')
     const follow = () => retryWhileFull(disk, () => identity.follow(event, { metadata, partedOf }))
     void this.#startAgain(follow).catch((error: unknown) => this.#failed(error))
+  }
+
+  #setStopCause(cause: Cause): void {
+    if (this.#state.kind === 'running') this.#state.application.broker.stopCause = cause
   }
 
   /** A snapshot of the parted mirrors of the queues that this node leads. */

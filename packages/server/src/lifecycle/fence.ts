@@ -18,7 +18,7 @@
  * A logged-in client's orderly close follows that input, unless the node writes to the closed socket first
  * (`SocketTransport.socketClosed`).
  */
-import { Fifo, type Log, type Scheduler, type Timer, type Timers, WorkSource } from '@warren/kernel'
+import { type Cause, Fifo, type Log, type Scheduler, type Timer, type Timers, WorkSource } from '@warren/kernel'
 
 interface FenceOptions {
   /** In milliseconds. A sleeping machine stops some clocks but not others, and a false alarm costs only one check. */
@@ -36,10 +36,12 @@ interface FenceOptions {
 
 export interface FencedConnection {
   /** Nothing that is written afterwards may reach the client. It may be called more than once. */
-  destroy(): void
+  destroy(cause: Cause, detail: string): void
 }
 
 type Deferred = { readonly go: () => void; readonly drop: () => void }
+
+const DROPPED_TEXT = 'the node was stalled, and the cluster has not confirmed its membership'
 
 const BEATS = 8 // Clock readings per `staleMs`, so that an idle loop does not look stalled.
 /** `staleMs` can fall to 500 ms between two readings, when a peer starts with the lowest `net_ticktime`. */
@@ -80,7 +82,7 @@ export class Fence {
   /** Calls `go` once the node may continue, in the order of the calls. Otherwise destroys `connection` and calls `dropped`. */
   wait(connection: FencedConnection, go: () => void, dropped?: () => void): void {
     const drop = (): void => {
-      connection.destroy() // FENCE-1
+      connection.destroy('nodeIsolated', DROPPED_TEXT) // FENCE-1
       dropped?.()
     }
     this.#waiting.push({ go, drop })

@@ -67,6 +67,9 @@ test.each(['stop', 'dropAll'] as const)(
     await cluster.quiet()
     expect(client.frames.map(({ fields }) => fields.offset)).toEqual([0])
     expect(socket.destroyed).toBe(true)
+    expect([...cluster.node().broker.refusalHistory.counts()]).toContainEqual(
+      expect.objectContaining({ cause: 'nodeIsolated', outcome: 'close', count: 1 }),
+    )
   },
 )
 

@@ -2,7 +2,8 @@
 import { writeSync } from 'node:fs'
 import type { Credentials } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
-import type { Transport } from '@warren/session'
+import type { Cause } from '@warren/kernel'
+import type { CloseRecorder, Transport } from '@warren/session'
 import type { Fence } from '../lifecycle/fence.ts'
 import type { TlsRecords } from './tls/tls-records.ts'
 
@@ -51,6 +52,7 @@ export class SocketTransport implements Transport {
   /** Paused by the broker. The fence pauses the socket independently. */
   #isPaused = false
   #heldChunkCount = 0
+  #recorder: CloseRecorder | undefined = undefined
   #isLoggedIn = false
   #isClosedByNode = false
   /** Reports the close of the socket. Set while that close waits for held input. */
@@ -215,7 +217,17 @@ export class SocketTransport implements Transport {
     else end()
   }
 
-  destroy(): void {
+  recordClosesIn(recorder: CloseRecorder): void {
+    this.#recorder = recorder
+  }
+
+  /** For the layers below the protocol that close the socket themselves. */
+  recordClose(cause: Cause, detail?: string): void {
+    this.#recorder?.recordClose(cause, detail)
+  }
+
+  destroy(cause: Cause, detail?: string): void {
+    this.recordClose(cause, detail)
     this.#isClosedByNode = true
     this.#releaseClose()
     if (this.reset === undefined) this.#socket.destroy()

@@ -108,8 +108,14 @@ export class TcpListener {
     this.#server.on('drop', (facts) => log.warn('connection dropped at the listener', { peer: facts?.remoteAddress }))
     this.#tls =
       tls &&
-      new TlsAcceptor(tls, { log, scheduler: dependencies.broker.turn.scheduler }, (socket, acceptedClient, facts) =>
-        this.#begin(socket, acceptedClient, facts),
+      new TlsAcceptor(
+        tls,
+        {
+          log,
+          scheduler: dependencies.broker.turn.scheduler,
+          onFailure: (peer, reason, cause) => this.#recordRefusal(peer, reason, cause),
+        },
+        (socket, acceptedClient, facts) => this.#begin(socket, acceptedClient, facts),
       )
   }
 
@@ -243,8 +249,12 @@ export class TcpListener {
 
   /** The client was refused before it had a connection in the broker. */
   #refused(peer: string, reason: string, cause: Cause): void {
-    const client = { connection: peer, name: '', protocol: this.spec.protocol.metricsLabel, vhost: '', user: '' }
     this.#refusals.warn('connection refused', peer, reason)
+    this.#recordRefusal(peer, reason, cause)
+  }
+
+  #recordRefusal(peer: string, reason: string, cause: Cause): void {
+    const client = { connection: peer, name: '', protocol: this.spec.protocol.metricsLabel, vhost: '', user: '' }
     this.#dependencies.broker.refusals.record({ cause, outcome: 'close', client, detail: reason })
   }
 
@@ -332,7 +342,10 @@ export class TcpListener {
         }
         stream.listen(
           (chunk) => this.#received(client, chunk, chunk.length),
-          (error) => transport.socketClosed(error, () => client.connection?.transportClosed(error)),
+          (error, cause) => {
+            if (cause !== undefined) transport.recordClose(cause, error?.message)
+            transport.socketClosed(error, () => client.connection?.transportClosed(error))
+          },
         )
         this.#serve(client, transport, socket)
       },
@@ -355,7 +368,10 @@ export class TcpListener {
     const { broker } = this.#dependencies
     const { protocol, amqp10, sendTimeoutMs } = this.spec
     transport.outputProgress = () => acceptedBytesOf(socket)
-    if (sendTimeoutMs !== undefined) enforceSendTimeout(socket, sendTimeoutMs, transport.outputProgress)
+    if (sendTimeoutMs !== undefined)
+      enforceSendTimeout(socket, sendTimeoutMs, transport.outputProgress, (reason) =>
+        transport.recordClose('stalledReader', reason),
+      )
     client.transport = transport
     client.connection = protocol.accept(transport, broker)
     if (amqp10 === undefined) return

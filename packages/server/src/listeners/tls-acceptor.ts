@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import type { TlsFacts } from '@warren/broker'
 import type { CertificateName } from '@warren/config'
-import type { Log, Scheduler } from '@warren/kernel'
+import type { Cause, Log, Scheduler } from '@warren/kernel'
 import type { CertificateReloader } from '@warren/platform'
 import { acceptedSocket, awaitHello, guardedOptions, guardTls, HandshakeQueue, tlsFacts } from '@warren/platform'
 import type { AcceptedClient } from './tcp-listener.ts'
@@ -17,6 +17,13 @@ export interface ListenerTls {
   readonly clientId?: CertificateName | undefined
 }
 
+interface TlsDependencies {
+  readonly log: Log
+  readonly scheduler: Scheduler
+  /** Called for each handshake that fails. */
+  readonly onFailure: (peer: string, reason: string, cause: Cause) => void
+}
+
 export class TlsAcceptor {
   readonly #server: Server
   readonly #handshakeMs: number
@@ -28,7 +35,7 @@ export class TlsAcceptor {
   /** `secured` is called after the handshake, once any required client certificate has been verified. */
   constructor(
     { keeper, handshakeMs, userName, clientId }: ListenerTls,
-    { log, scheduler }: { readonly log: Log; readonly scheduler: Scheduler },
+    { log, scheduler, onFailure }: TlsDependencies,
     secured: (socket: TLSSocket, acceptedClient: AcceptedClient, facts: TlsFacts) => void,
   ) {
     this.#handshakeMs = handshakeMs
@@ -37,10 +44,16 @@ export class TlsAcceptor {
     this.#handshakes = new HandshakeQueue(scheduler, (accepted) => {
       if (!accepted.destroyed) this.#server.emit('connection', accepted)
     })
-    this.#unguard = guardTls(this.#server, keeper, log, (accepted) => {
-      const { peerHost, peerPort } = this.#acceptedClients.get(accepted)?.endpoints ?? {}
-      return { address: `${peerHost}:${peerPort}`, headerBytes: accepted.bytesRead - accepted.readableLength }
-    })
+    this.#unguard = guardTls(
+      this.#server,
+      keeper,
+      log,
+      (accepted) => {
+        const { peerHost, peerPort } = this.#acceptedClients.get(accepted)?.endpoints ?? {}
+        return { address: `${peerHost}:${peerPort}`, headerBytes: accepted.bytesRead - accepted.readableLength }
+      },
+      onFailure,
+    )
     this.#server.on('secureConnection', (socket) => {
       const accepted = acceptedSocket(socket)
       const acceptedClient = accepted && this.#acceptedClients.get(accepted)

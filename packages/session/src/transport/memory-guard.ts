@@ -384,7 +384,11 @@ export class MemoryGuard {
       freedBytes += bytesOf(connection)
       // The client does not read, so only the log can name the reason.
       const reason = `it has read nothing for ${ms / 1000} s, and ${this.#refusalText('output')}`
-      this.#dependencies.log.warn('slow client disconnected', { connection: connection.name, reason })
+      this.#dependencies.log.warn('slow client disconnected', {
+        connection: connection.name,
+        cause: 'stalledReader',
+        reason,
+      })
       this.#connections.delete(connection)
       connection.destroy('stalledReader', reason)
     }

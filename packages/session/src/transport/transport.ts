@@ -1,6 +1,12 @@
 /** A byte stream to one client as a port: TCP or TLS in the server, memory in tests and in the simulator. */
 import type { Credentials, Principal } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
+import type { Cause } from '@warren/kernel'
+
+/** Records why the node ends a connection. Only the first call counts. */
+export interface CloseRecorder {
+  recordClose(cause: Cause, detail?: string): void
+}
 
 /** What the node needs of any client's connection, including one that carries no bytes. */
 export interface ClientTransport {
@@ -20,8 +26,10 @@ export interface ClientTransport {
   /** No input follows until `resumeReading`, except for chunks that are already under way. */
   pauseReading(): void
   resumeReading(): void
-  /** Closes at once and discards queued output. */
-  destroy(): void
+  /** Implemented by a transport that can end the connection on its own. */
+  recordClosesIn?(recorder: CloseRecorder): void
+  /** Closes at once and discards queued output. Protocols call `ClientConnection.destroy`. */
+  destroy(cause: Cause, detail?: string): void
 }
 
 /**

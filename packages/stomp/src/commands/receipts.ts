@@ -7,7 +7,7 @@
  * closes.
  * STOMP-6 A message without a receipt that waits for a stalled node delays only the receipt of DISCONNECT.
  */
-import { type Cause, NumberRing } from '@warren/kernel'
+import { type Cause, NumberRing, present } from '@warren/kernel'
 import { type ConfirmSink, DeferredParts } from '@warren/session'
 import { StompError } from '../frames/frame.ts'
 import type { StompFrameWriter } from '../frames/frame-writer.ts'
@@ -31,15 +31,14 @@ export interface ReceiptHost {
 export function rejection(subject: string, limit: string | undefined, cause: Cause): StompError {
   const problem = limit ?? 'it is full and rejects publishes, or its leader is unavailable'
   const text = `a queue did not accept ${subject}: ${problem}. Other queues may have a copy`
-  return new StompError('Message rejected', text, true, cause)
+  return new StompError('Message rejected', text, cause)
 }
 
 export class Receipts implements ConfirmSink {
   /** STOMP-6 */
   readonly deferred = new DeferredParts()
-  hasRejected = false
-  /** The storage or memory limit that the last rejected message has exceeded, if any. */
-  exceededLimit: string | undefined = undefined
+  /** Why the last message was rejected, with the storage or memory limit that it has exceeded, if any. */
+  lastRejection: { readonly cause: Cause; readonly limit: string | undefined } | undefined = undefined
   /** The sequence number of the last publish. */
   #lastPublished = 0
   readonly #host: ReceiptHost
@@ -93,8 +92,7 @@ export class Receipts implements ConfirmSink {
   }
 
   rejected(seqNo: number, limit?: string): void {
-    this.exceededLimit = limit
-    this.hasRejected = true
+    this.lastRejection = { cause: this.#host.lastNackCause, limit }
     this.#early.set(seqNo, true)
     this.#advance(0)
     this.#host.publishesSettled()
@@ -127,8 +125,9 @@ export class Receipts implements ConfirmSink {
       this.#firstId += 1
       this.#waitingLength -= id.length
       if (publishes.shift() < 0 && isRejected) {
+        const { limit, cause } = present(this.lastRejection, 'a message has been rejected')
         publishes.clear()
-        this.#host.fail(rejection('the message', this.exceededLimit, this.#host.lastNackCause), id)
+        this.#host.fail(rejection('the message', limit, cause), id)
         return false
       }
       this.#host.frames.receipt(id)

@@ -68,9 +68,9 @@ interface Transaction {
 
 export function stompErrorOf(error: SessionError): StompError {
   if (error.kind === 'commitRolledBack')
-    return new StompError('Message rejected', `the transaction was rolled back: ${error.reason}`, true, error.cause)
+    return new StompError('Message rejected', `the transaction was rolled back: ${error.reason}`, error.cause)
   const { text } = toAmqpError(error)
-  return new StompError(text.split(' ', 1).join().toLowerCase(), text, true, causeOf(error))
+  return new StompError(text.split(' ', 1).join().toLowerCase(), text, causeOf(error))
 }
 
 export class StompSession implements ChannelSink {
@@ -176,7 +176,11 @@ export class StompSession implements ChannelSink {
   execute(frame: Frame): void {
     const receiptId = frame.headers.get('receipt')
     if (receiptId !== undefined && receiptId.length > RECEIPT_LENGTH_MAX)
-      throw new StompError('Invalid header', `receipt must be at most ${RECEIPT_LENGTH_MAX} characters long`, true)
+      throw new StompError(
+        'Invalid header',
+        `receipt must be at most ${RECEIPT_LENGTH_MAX} characters long`,
+        'invalidRequest',
+      )
     this.receiptId = receiptId
     this.#isSending = frame.command === 'SEND'
     if (frame.command === 'SEND') this.#send(frame)
@@ -238,7 +242,7 @@ export class StompSession implements ChannelSink {
         return
       case 'CONNECT':
       case 'STOMP':
-        throw new StompError('Illegal command', 'the connection is already established', true)
+        throw new StompError('Illegal command', 'the connection is already established', 'protocolError')
       default:
         throw new StompError('Bad command', `${quoted(frame.command)} is not a STOMP command`)
     }
@@ -412,8 +416,9 @@ export class StompSession implements ChannelSink {
   #disconnect(): void {
     const { receiptId } = this
     const close = (): void => {
-      if (receiptId !== undefined && this.#receipts.hasRejected)
-        throw rejection('an earlier message', this.#receipts.exceededLimit, this.#host.lastNackCause)
+      const { lastRejection } = this.#receipts
+      if (receiptId !== undefined && lastRejection !== undefined)
+        throw rejection('an earlier message', lastRejection.limit, lastRejection.cause)
       this.#isClosing = true
       this.#channel.close(() => this.#host.disconnected(receiptId, this.#receipts.deferred))
     }

@@ -119,7 +119,11 @@ export class StompSubscriptions {
     const mode = headers.get('ack') ?? 'auto'
     if (!ACK_MODES.includes(mode)) throw invalidHeader('ack', mode, ACK_MODES.join(' or '))
     if (this.#active.has(consumerTag))
-      throw new StompError('Duplicated subscription identifier', `${quoted(consumerTag)} is already in use`, true)
+      throw new StompError(
+        'Duplicated subscription identifier',
+        `${quoted(consumerTag)} is already in use`,
+        'invalidRequest',
+      )
 
     const activeMq = activeMqSubscription(headers, destination, identity)
     const request = { headers, destination, consumerTag, mode, activeMq }

@@ -200,9 +200,9 @@ function contentLength(headers: Map<string, string>): number | undefined {
 }
 
 function malformed(detail: string): StompError {
-  return new StompError('Malformed frame', detail, true)
+  return new StompError('Malformed frame', detail, 'protocolError')
 }
 
 function tooLarge(detail: string): StompError {
-  return new StompError('Frame too large', detail, true, 'messageTooLarge')
+  return new StompError('Frame too large', detail, 'messageTooLarge')
 }

@@ -21,16 +21,12 @@ export class StompError extends Error {
   readonly isFatal: boolean
   readonly refusalCause: Cause
 
-  constructor(
-    summary: string,
-    detail: string,
-    isFatal = false,
-    cause: Cause = isFatal ? 'protocolError' : 'invalidRequest',
-  ) {
+  /** An error with a `closeCause` ends the connection. Any other refuses only its frame, as an invalid request. */
+  constructor(summary: string, detail: string, closeCause?: Cause) {
     super(detail)
     this.summary = summary
-    this.isFatal = isFatal
-    this.refusalCause = cause
+    this.isFatal = closeCause !== undefined
+    this.refusalCause = closeCause ?? 'invalidRequest'
   }
 }
 
@@ -99,7 +95,11 @@ export function unescapeValue(text: string, isStrict: boolean): string {
   return text.replace(/\\.?/gs, (sequence) => {
     const character = UNESCAPES[sequence]
     if (character === undefined && isStrict)
-      throw new StompError('Malformed frame', `undefined escape sequence ${quoted(sequence)} in a header`, true)
+      throw new StompError(
+        'Malformed frame',
+        `undefined escape sequence ${quoted(sequence)} in a header`,
+        'protocolError',
+      )
     return character ?? sequence
   })
 }

@@ -54,7 +54,6 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   readonly frames: FrameWriter
   readonly responder: Responder
   readonly address: AdvertisedAddress
-  readonly #transport: Transport
   readonly #splitter: FrameSplitter
   readonly #handshake: Handshake
   readonly #driver: ConnectionDriver
@@ -68,7 +67,6 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     const { config: shared, writer } = broker.services
     this.broker = broker
     this.config = config
-    this.#transport = transport
     this.#driver = new ConnectionDriver(broker, NAMES, transport, this, shared.handshakeTimeoutMs)
     this.output = this.#driver.output
     this.client = this.#driver.client
@@ -144,7 +142,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   /** As in RabbitMQ, no Close frame is sent: the JavaScript client throws an uncaught exception when it receives one. */
   forceClose(reason: string, cause: Cause): void {
     this.client.recordClose(cause, reason)
-    if (this.#commands === undefined) this.#transport.destroy()
+    if (this.#commands === undefined) this.client.destroy(cause, reason)
     else if (!this.#isClosed) {
       this.#log('error', 'connection error', { reason })
       this.#end()
@@ -163,7 +161,7 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
       this.#log('error', 'missed heartbeats from client', { timeout: `${this.#handshake.heartbeatSeconds}s` })
     else if (!this.#isClosed) this.#log('error', this.#commands === undefined ? 'handshake timeout' : 'close timeout')
     this.#stop(0)
-    this.#transport.destroy()
+    this.#driver.abort(outcome)
     return true
   }
 
@@ -185,8 +183,8 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     if (error.kind === 'internal') this.#raise(error.cause)
     else if (error.kind === 'loginRefused' && error.delaysClose) {
       // The close is delayed and has no response, which slows down password guessing.
-      this.#log('error', 'handshake failed', { reason: error.reason })
       this.client.recordClose('authenticationFailed', error.reason)
+      this.#log('error', 'handshake failed', { reason: error.reason })
       this.#stop(this.broker.services.config.silentCloseDelayMs)
     } else
       this.refuse(
@@ -330,6 +328,13 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
 
   #log(level: 'debug' | 'info' | 'warn' | 'error', text: string, fields: LogFields = {}): void {
     const { name, user, vhost } = this.client.facts()
-    this.broker.services.log[level](text, { connection: name, protocol: NAMES.name, user, vhost, ...fields })
+    this.broker.services.log[level](text, {
+      connection: name,
+      protocol: NAMES.name,
+      user,
+      vhost,
+      ...this.client.closeFields,
+      ...fields,
+    })
   }
 }

@@ -5,16 +5,24 @@ import type { Socket } from 'node:net'
 const CHECKS = 4
 const CHECK_MS_MIN = 100
 
-/** `acceptedBytes` returns the output that the operating system has accepted. */
-export function enforceSendTimeout(socket: Socket, timeoutMs: number, acceptedBytes: () => number): void {
+/** `acceptedBytes` returns the output that the operating system has accepted. `onTimeout` precedes the close. */
+export function enforceSendTimeout(
+  socket: Socket,
+  timeoutMs: number,
+  acceptedBytes: () => number,
+  onTimeout: (reason: string) => void,
+): void {
   let lastBytes: number | undefined
   let stalledChecks = 0
   const check = (): void => {
     const bytes = socket.writableLength === 0 ? undefined : acceptedBytes()
     stalledChecks = bytes !== undefined && bytes === lastBytes ? stalledChecks + 1 : 0
     lastBytes = bytes
-    if (stalledChecks === CHECKS)
-      socket.destroy(new Error(`send_timeout: the client has read nothing for ${timeoutMs} ms`))
+    if (stalledChecks !== CHECKS) return
+
+    const reason = `send_timeout: the client has read nothing for ${timeoutMs} ms`
+    onTimeout(reason)
+    socket.destroy(new Error(reason))
   }
   const timer = setInterval(check, Math.max(CHECK_MS_MIN, timeoutMs / CHECKS)).unref()
   socket.once('close', () => clearInterval(timer))

@@ -1,5 +1,6 @@
 /** A WebSocket as a byte stream. A client may split or join frames; the node sends one frame in each message. */
 import type { Socket } from 'node:net'
+import type { Cause } from '@warren/kernel'
 import type { WebSocket } from 'ws'
 import { type FramingOptions, MessageFramer } from './message-framer.ts'
 
@@ -21,7 +22,8 @@ export class WebSocketStream {
   readonly #socket: Socket
   readonly #options: StreamOptions
   readonly #framer: MessageFramer
-  #failure: Error | undefined = undefined
+  /** Why the node ends the WebSocket. */
+  #failure: { readonly error: Error; readonly cause: Cause } | undefined = undefined
   /** The bytes read since the last complete message, counted until the login. */
   #pendingBytes = 0
   #isPongPending = false
@@ -35,12 +37,13 @@ export class WebSocketStream {
     this.#framer = new MessageFramer(socket, options)
     socket.once('close', () => this.#framer.discard())
     socket.setTimeout(options.idleMs, () => {
-      this.#failure ??= new Error(`no WebSocket traffic for ${options.idleMs} ms`)
+      this.#failure ??= { error: new Error(`no WebSocket traffic for ${options.idleMs} ms`), cause: 'missedHeartbeats' }
       this.destroy()
     })
     socket.prependListener('data', this.#countBeforeLogin)
-    webSocket.on('error', (error) => {
-      this.#failure ??= error
+    webSocket.on('error', (error: NodeJS.ErrnoException) => {
+      const isTooLarge = error.code === 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH'
+      this.#failure ??= { error, cause: isTooLarge ? 'messageTooLarge' : 'protocolError' }
     })
     webSocket.on('ping', (data) => this.#pong(data))
   }
@@ -59,7 +62,7 @@ export class WebSocketStream {
   }
 
   /** Input that completes no message, such as a ping, is passed on as an empty chunk: any traffic is a heartbeat. */
-  listen(received: (chunk: Buffer) => void, closed: (error: Error | undefined) => void): void {
+  listen(received: (chunk: Buffer) => void, closed: (error: Error | undefined, cause?: Cause) => void): void {
     let hasMessage = false
     const skipControlFrame = ({ length }: Buffer): void => {
       this.pendingInputBytes -= CONTROL_HEADER_BYTES + length
@@ -77,12 +80,14 @@ export class WebSocketStream {
       if (this.#failure !== undefined) return
       if (isBinary || !this.#options.needsSubprotocol) received(data)
       else {
-        this.#failure = new Error('WebSocket text message on a binary protocol')
+        this.#failure = { error: new Error('WebSocket text message on a binary protocol'), cause: 'protocolError' }
         this.#webSocket.close(UNSUPPORTED_DATA)
       }
     })
     // `ws` does not report the errors of its socket.
-    this.#webSocket.on('close', () => closed(this.#failure ?? this.#socket.errored ?? undefined))
+    this.#webSocket.on('close', () =>
+      closed(this.#failure?.error ?? this.#socket.errored ?? undefined, this.#failure?.cause),
+    )
   }
 
   /** Lifts the size limit for unauthenticated clients. */
@@ -127,7 +132,8 @@ export class WebSocketStream {
   /** `ws` buffers a message until it is complete, so the protocol's own limit would come too late. */
   readonly #countBeforeLogin = (chunk: Buffer): void => {
     if (this.#pendingBytes > this.#options.loginBytesMax) {
-      this.#failure ??= new Error(`WebSocket message of more than ${this.#options.loginBytesMax} bytes before login`)
+      const error = new Error(`WebSocket message of more than ${this.#options.loginBytesMax} bytes before login`)
+      this.#failure ??= { error, cause: 'messageTooLarge' }
       this.destroy()
     }
     this.#pendingBytes += chunk.length
