@@ -165,6 +165,13 @@ async function checkDropIns(machine: Machine, home: string): Promise<void> {
   assert.equal(await machine.run(NODE_NAME), 'own@mq-1')
   assert(await listensOn(machine, 1883, '0100007F'), 'conf.d applies')
   assert.doesNotMatch(await machine.run('systemctl show -p After multi-user.target'), /warren/)
+
+  // A command line of 0.6 has left the plugins in its data directory, and the operator has replaced it with variables.
+  const ownVariables = variables.replace('hare@', 'own@')
+  await setDropIn(machine, `ReadWritePaths=/srv/data\nEnvironment=${ownVariables}`)
+  await machine.run(`systemctl stop warren && mv /etc/warren/enabled_plugins /srv/data/
+    ${home}/deploy/install-service --files-only && systemctl start warren`)
+  assert.match(await machine.run('rabbitmq-plugins list -E -m'), /rabbitmq_mqtt/)
   passed(`${machine.host}: the node and ctl follow the variables and the command line of a drop-in`)
 }
 

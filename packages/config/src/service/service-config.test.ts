@@ -172,6 +172,17 @@ describe('SERVICE-2: the data of 0.6', () => {
     })
   })
 
+  test('a node that this release has run in another directory does not return to abandoned data of 0.6', () => {
+    // The operator has replaced the flags of a drop-in with variables.
+    const own = { '/srv/other/node.json': '{"name":"own@hare"}', '/srv/other/ignored-settings': '' }
+    expect(config(service({ ...FORMER, ...own }, { ...DROP_IN, WARREN_NAME: 'own' }))).toMatchObject({
+      nodeName: 'own@hare',
+      dataDirectory: '/srv/other',
+      cookieFile: '/srv/cookie',
+      warnings: [],
+    })
+  })
+
   test('a restored node that has the configured name keeps that name', () => {
     const files = { [`${DATA}/node.json`]: '{"name":"other@hare"}', [VARIABLES]: 'NODENAME=other' }
     expect(config(service(files)).nodeName).toBe('other@hare')

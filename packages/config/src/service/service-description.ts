@@ -139,9 +139,13 @@ function formerCommandOf(
 
 /** SERVICE-2 */
 function ignoredSettingsOf(former: NodeFiles, configured: NodeFiles, sources: ServiceSources): IgnoredSettings {
-  const identity = sources.readFile(join(former.dataDirectory, IDENTITY_FILE))
-  const hasFormerData = !isAbsent(identity)
-  const file = join((hasFormerData ? former : configured).dataDirectory, IGNORED_SETTINGS_FILE)
+  const has = ({ dataDirectory }: NodeFiles, name: string): boolean => exists(join(dataDirectory, name), sources)
+  // If this release has run only in the configured directory, the data in the other one was abandoned before the upgrade.
+  const isAbandoned = has(configured, IGNORED_SETTINGS_FILE) && !has(former, IGNORED_SETTINGS_FILE)
+  const hasFormerData = has(former, IDENTITY_FILE) && !isAbandoned
+  const { dataDirectory } = hasFormerData ? former : configured
+  const identity = sources.readFile(join(dataDirectory, IDENTITY_FILE))
+  const file = join(dataDirectory, IGNORED_SETTINGS_FILE)
   const text = sources.readFile(file)
   const stored = text.ok ? parseIgnoredSettings(text.value) : undefined
 
