@@ -182,11 +182,9 @@ function readConfig(command: ServiceCommand, given: ConfigSources, findings: Fin
   const config = assembleConfig(values, dependencies, findings)
   reportUnsupported(reader.ignored, config, findings, pluginRefusals)
   problems.push(...nodeGroupProblems(config, sources))
-  if (service !== undefined) {
-    const named = [...merged.entries.map(({ value }) => value), ...flags.values(), JSON.stringify(staticShovels)]
-    const used = { read, values: [...named, ...Object.values(environment).map(String)] }
-    warnings.push(...serviceWarnings(service, used, given))
-  }
+  const named = [...merged.entries.map(({ value }) => value), ...flags.values(), JSON.stringify(staticShovels)]
+  const used = { read, values: [...named, ...Object.values(environment).map(String)] }
+  warnings.push(...serviceWarnings(service, config, used, given))
   Object.freeze(warnings)
   return config
 }

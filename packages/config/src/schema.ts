@@ -135,7 +135,7 @@ function identitySettings(ownHost: string) {
     cookie: optional({
       type: text('the secret', 'SHAREDBYALL'),
       defaultText: 'the content of the cookie file',
-      text: 'The shared secret itself. It is written to the cookie file if that does not exist. An existing file named with `--cookie-file` takes precedence.',
+      text: 'The shared secret itself, written to the cookie file if that is missing. An existing file of the service or of `--cookie-file` takes precedence.',
       environment: ['RABBITMQ_ERLANG_COOKIE'],
       isSecret: true,
     }),

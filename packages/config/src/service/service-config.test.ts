@@ -91,6 +91,23 @@ describe('the files of the service', () => {
     ])
   })
 
+  test('warren@.service reads only nodes.conf, and a warning names the other files', () => {
+    const NODES = '/etc/warren/nodes.conf'
+    const given = { files: { [NODES]: '', [MAIN]: '', [PLUGINS]: '[].' }, argv: ['--config', NODES] }
+    expect(warnings(given)).toEqual([])
+    const { configFiles, plugins, warnings: named } = config({ ...given, files: { ...given.files, ...BESIDE } })
+    expect({ configFiles, plugins }).toEqual({ configFiles: [NODES], plugins: [] })
+    expect(named).toEqual([expect.stringContaining(`${Object.keys(BESIDE).sort().join(', ')}. A node`)])
+  })
+
+  test('a warning reports a cookie variable that the cookie file overrides', () => {
+    const given = (files) => service(files, { RABBITMQ_ERLANG_COOKIE: 'GIVEN' })
+    const file = `${DATA}/.erlang.cookie`
+    expect(warnings(given({}))).toEqual([])
+    expect(warnings(given({ [file]: 'GIVEN\n' }))).toEqual([])
+    expect(warnings(given({ [file]: 'STORED' }))).toEqual([expect.stringMatching(/^RABBITMQ_ERLANG_COOKIE is ignored/)])
+  })
+
   test('SERVICE-1: flags override variables, which override rabbitmq-env.conf', () => {
     const files = { [VARIABLES]: 'NODENAME=file\nUSE_LONGNAME=true' }
     const variables = { RABBITMQ_NODENAME: 'variable', WARREN_DATA_DIR: '/srv/data' }
@@ -170,6 +187,11 @@ describe('SERVICE-2: the data of 0.6', () => {
       cookieFile: '/home/op/.erlang.cookie',
       isCookieFileNamed: true,
     })
+  })
+
+  test('a cookie variable that the cookie file overrides is not listed, because deleting its line would not apply it', () => {
+    const files = { ...FORMER, [VARIABLES]: 'ERLANG_COOKIE=NEW' }
+    expect(config(service(files)).ignoredSettings.settings).toEqual([])
   })
 
   test('a node that this release has run in another directory does not return to abandoned data of 0.6', () => {

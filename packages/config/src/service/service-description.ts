@@ -39,7 +39,7 @@ interface NodeFiles {
   readonly usesLongNames: boolean
   readonly dataDirectory: string
   readonly cookieFile: string
-  /** `RABBITMQ_ERLANG_COOKIE`. */
+  /** `RABBITMQ_ERLANG_COOKIE`, unless a named cookie file overrides that variable. */
   readonly cookie: string | undefined
   readonly pluginsFile: string
   /** `RABBITMQ_ENABLED_PLUGINS`, which overrides the file. */
@@ -104,11 +104,7 @@ export function nodeFilesOf(command: ServiceCommand, sources: ServiceSources, in
   const host = usesLongNames ? hostName : shortHost(hostName)
   const nodeName = /@./.test(name) ? name : `${name.replace(/@$/, '')}@${host}`
   const dataDirectory = given('dataDirectory', 'WARREN_DATA_DIR') ?? defaults?.dataDirectory ?? `.warren/${nodeName}`
-  const cookieFile =
-    given('cookieFile', 'WARREN_COOKIE_FILE') ??
-    variable('COOKIE_FILE') ??
-    defaults?.cookieFile ??
-    join(sources.homeDirectory ?? '', '.erlang.cookie')
+  const namedCookieFile = given('cookieFile', 'WARREN_COOKIE_FILE') ?? variable('COOKIE_FILE') ?? defaults?.cookieFile
 
   // A new list is created beside the configuration, where it survives the loss of the data directory.
   const [beside, inData] = [standard(PLUGINS_FILE), join(dataDirectory, PLUGINS_FILE)]
@@ -118,8 +114,8 @@ export function nodeFilesOf(command: ServiceCommand, sources: ServiceSources, in
     nodeName,
     usesLongNames,
     dataDirectory: absolute(dataDirectory, sources),
-    cookieFile: absolute(cookieFile, sources),
-    cookie: variable('ERLANG_COOKIE'),
+    cookieFile: absolute(namedCookieFile ?? join(sources.homeDirectory ?? '', '.erlang.cookie'), sources),
+    cookie: namedCookieFile === undefined ? variable('ERLANG_COOKIE') : undefined,
     pluginsFile: absolute(pluginsFile, sources),
     plugins: variable('ENABLED_PLUGINS'),
   }
