@@ -35,7 +35,7 @@ function installation(variables = {}) {
   write('etc/warren/warren.conf', SETTINGS)
 
   const PATH = `${root}/bin:${process.env.PATH}`
-  const asWrapper = { PATH, HOME: root, WARREN_UNIT: 'warren.service', WARREN_INSTALLATION: root }
+  const asWrapper = { PATH, HOME: root, TMPDIR: root, WARREN_UNIT: 'warren.service', WARREN_INSTALLATION: root }
   return {
     root,
     write,
@@ -47,8 +47,8 @@ function installation(variables = {}) {
         ),
       ),
     /** Resolves to the log of the start, and a function that stops the node. */
-    async start(flags = ['--service']) {
-      const node = spawn(process.execPath, [programFile('warren'), ...flags], { env: { PATH, HOME: root, ...own } })
+    async start(flags = ['--service'], unit = own) {
+      const node = spawn(process.execPath, [programFile('warren'), ...flags], { env: { PATH, HOME: root, ...unit } })
       onTestFinished(() => node.kill('SIGKILL'))
       let log = ''
       for (const output of [node.stdout, node.stderr]) output.on('data', (data) => (log += data))
@@ -90,6 +90,32 @@ test('only a check without the flags of a node checks the service', { timeout: 1
   expect(await service.run('warren', '--check')).toEqual(failed)
   expect(await service.run('warren', '--check', `--config=${service.root}/etc/warren/warren.conf`)).toEqual(failed)
   expect(await service.run('warren', '--check', '--config', `${service.root}/own.conf`)).toMatchObject({ exitCode: 0 })
+})
+
+test("the cluster's event exchange is not added to one node's list, which would enable it again at a restart", {
+  timeout: 120_000,
+}, async () => {
+  const service = installation()
+  await service.start()
+  const enable = ['rabbitmq-plugins', 'enable', '--online', 'rabbitmq_event_exchange', 'rabbitmq_shovel']
+  expect(await service.run('ctl', ...enable)).toMatchObject({ exitCode: 0 })
+  expect(service.read('etc/warren/enabled_plugins')).toBe('[rabbitmq_shovel].\n')
+})
+
+test('the plugins of a node that was started by hand are its own, also under the name of the service', {
+  timeout: 120_000,
+}, async () => {
+  const service = installation()
+  service.write('etc/warren/enabled_plugins', '[].\n')
+  service.write('own.conf', SETTINGS)
+  const { root } = service
+  const flags = ['--config', `${root}/own.conf`, '--data-dir', `${root}/own`, '--cluster-port', '0']
+  await service.start(flags, { TMPDIR: root })
+
+  const enable = ['rabbitmq-plugins', 'enable', '--online', 'rabbitmq_shovel']
+  expect(await service.run('ctl', ...enable)).toMatchObject({ exitCode: 0 })
+  expect(service.read('own/enabled_plugins')).toContain('rabbitmq_shovel')
+  expect(service.read('etc/warren/enabled_plugins')).toBe('[].\n')
 })
 
 test.runIf(userInfo().uid === 0)(

@@ -15,6 +15,7 @@ import {
   shippedUnit,
 } from '@warren/config/service'
 import { errorMessage, fail, type Result } from '@warren/kernel'
+import { findRegisteredNode } from '@warren/node-files'
 import type { LocalService } from './run/ctl-run.ts'
 
 const FIELDS: Readonly<Record<string, string>> = {
@@ -42,13 +43,15 @@ export function findLocalService(own: NodeJS.ProcessEnv): (LocalService & { regi
   const description = installation && describeService(installation, command, sources)
   const { nodeName, usesLongNames, dataDirectory, cookieFile, plugins, pluginsFile } =
     description ?? nodeFilesOf(command, sources)
+  const registryDirectory = environment['WARREN_REGISTRY_DIR'] || standard.registryDirectory
   return {
     nodeName,
     usesLongNames,
     dataDirectory,
     cookieFile,
-    registryDirectory: environment['WARREN_REGISTRY_DIR'] || standard.registryDirectory,
+    registryDirectory,
     pluginsFile: plugins === undefined ? pluginsFile : undefined,
+    isRunning: async () => (await findRegisteredNode(nodeName, registryDirectory)) !== undefined,
     async changePlugins(enable, disable) {
       try {
         if (description !== undefined) await settlePluginsFile(description.ignored)

@@ -115,8 +115,10 @@ async function change(
   if (enable.length + disable.length + builtIn.length === 0) return success(unchanged(invocation, installed))
   const events = EVENT_EXCHANGE_PLUGIN.name
   // As in RabbitMQ, the command stores the list. The service cannot write a file that root has copied or replaced.
-  const service = serviceOf(invocation.node, run)
-  const stored = await service?.changePlugins([...enable, ...builtIn], disable)
+  // The event exchange is stored in the cluster's metadata, so that another node can disable it.
+  const named = serviceOf(invocation.node, run)
+  const service = (await named?.isRunning()) === true ? named : undefined
+  const stored = await service?.changePlugins([...enable.filter((name) => name !== events), ...builtIn], disable)
   const answer = await run.ask({
     enable: [...enable, ...builtIn].join(','),
     disable: disable.join(','),

@@ -17,7 +17,9 @@ export interface LocalService {
   readonly cookieFile: string
   /** Undefined if a variable overrides the file. */
   readonly pluginsFile: string | undefined
-  /** Changes that file, and resolves to the names that were added or removed. */
+  /** False if the node that responds under this name was started by hand. */
+  isRunning(): Promise<boolean>
+  /** Changes the list of plugins, and resolves to the names that were added or removed. */
   changePlugins(enable: readonly string[], disable: readonly string[]): Promise<Result<readonly string[], string>>
 }
 
