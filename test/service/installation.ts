@@ -124,7 +124,12 @@ async function checkTheCheck(machine: Machine): Promise<void> {
   await setDropIn(machine, 'Environment=WARREN_DATA_DIR=/srv/data')
   await assert.rejects(machine.run('warren --check'), /ReadWritePaths=\/srv\/data/)
   await setDropIn(machine, '')
-  await assert.rejects(machine.run('cd / && runuser -u application -- warren --check'), /as root|only root/)
+
+  const asApplication = (command: string): Promise<string> =>
+    machine.run(`cd / && runuser -u application -- ${command}`)
+  await assert.rejects(asApplication('warren --check'), /ended with 77.*only root/s)
+  await asApplication('warren --check --check-definitions /home/all.json')
+  await assert.rejects(asApplication('env RABBITMQ_NODE_PORT=x warren --check'), /ended with 78.*NODE_PORT/s)
   passed(`${machine.host}: the check uses the service's files, variables, user and sandbox`)
 }
 

@@ -1,7 +1,7 @@
 /**
  * Makes `warren --check` check the systemd service: its flags and variables, with its user's permissions. The
  * installation's wrapper asks for that with `WARREN_UNIT`. A check that names a node's flags or configuration files
- * stays that of a node started by hand.
+ * stays that of a node started by hand, and so does another user's check of definitions or variables.
  */
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
@@ -44,19 +44,23 @@ export function findServiceCheck(
   const name = environment['WARREN_UNIT']
   if (!name || FILE_VARIABLES.some((variable) => environment[variable])) return undefined
   const root = environment['WARREN_INSTALLATION'] || '/'
-  const checkFlags = checkFlagsOf(argv, installationIn(root).mainFile)
+  const installation = installationIn(root)
+  const checkFlags = checkFlagsOf(argv, installation.mainFile)
   if (checkFlags?.includes('--check') !== true) return undefined
 
   // Another command of the unit itself, such as ExecStartPre, has the unit's user and variables already.
   const isInUnit = environment['INVOCATION_ID'] && environment['WARREN_INSTALLATION'] && !isRoot()
   const shown = readUnit(name, root, environment['WARREN_UNIT_UPGRADE'] === '1')
   const read = !shown.ok && isInUnit ? ok({ ...shippedUnit(root), environment }) : shown
-  if (!read.ok) return refusal(`${read.error}. Run the check as root`, EXIT_UNAVAILABLE)
-  const unit = read.value
-  if (!isRoot() && ownUserName() !== unit.user) {
-    const text = `only root and the user ${unit.user} can check ${name}. To check another file, name it with --config`
+  const { user } = read.ok ? read.value : shippedUnit(root)
+  if (!isRoot() && ownUserName() !== user) {
+    // The registry exists once the service has run. A check without any input would then pass in the service's place.
+    if (hasOwnInput(argv, environment) || !existsSync(installation.registryDirectory)) return undefined
+    const text = `only root and the user ${user} can check ${name}. To check another file, name it with --config`
     return refusal(text, EXIT_NO_PERMISSION)
   }
+  if (!read.ok) return refusal(`${read.error}. Run the check as root`, EXIT_UNAVAILABLE)
+  const unit = read.value
   if (unit.problems.length > 0) return refusal(unit.problems.join('\n'), EXIT_CONFIG)
   if (unit.argv === undefined) {
     const text = `${name} starts the node through another program, so its flags are unknown. Give them to this command`
@@ -64,6 +68,12 @@ export function findServiceCheck(
   }
   const definitionsPath = checkFlags.findLast((_, at) => checkFlags[at - 1] === '--check-definitions')
   return ok({ name, unit, argv: [...unit.argv, ...checkFlags], definitionsPath })
+}
+
+/** True if the caller has given a file or a node's variable, which the check of a node started by hand can use. */
+function hasOwnInput(argv: readonly string[], environment: Environment): boolean {
+  const isSetting = (name: string): boolean => /^(?:RABBITMQ_|WARREN_(?!UNIT|INSTALLATION))/.test(name)
+  return argv.some((word) => /^--(?:config|check-definitions)/.test(word)) || Object.keys(environment).some(isSetting)
 }
 
 /** Undefined if there is any other flag. The service's own main file does not count as one. */
