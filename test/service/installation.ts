@@ -24,6 +24,8 @@ export async function checkInstallation(site: Site): Promise<void> {
 
   await unpacked.run(example('install.md', 'Installing the archive', 1))
   await unpacked.run(`/opt/warren/sbin/rabbitmqctl list_users && ln -s ctl /usr/local/bin/rabbitmq-plugins
+    systemctl stop warren && mv /opt/warren /opt/release && ln -s release /opt/warren && systemctl start warren
+    /opt/warren/sbin/rabbitmqctl list_users
     /opt/warren/deploy/install-service --check`)
   await checkService(unpacked, '/opt/warren')
   await unpacked.destroy()

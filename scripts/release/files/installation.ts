@@ -20,8 +20,13 @@ const DEPLOYMENT_FILES = [
   'warren@.service',
 ]
 
-/** Once the archive is installed as the service, its programs give root and the service's user the wrappers' defaults. */
-const SERVICE_DEFAULTS = `if grep -qsF "$programs/warren" /etc/systemd/system/warren.service; then
+/**
+ * Once the archive is installed as the service, its programs give root and the service's user the wrappers' defaults.
+ * /opt/warren may be a symbolic link to the archive's directory.
+ */
+const SERVICE_DEFAULTS = `installed=$programs
+if [ "$programs" = "$(readlink -f /opt/warren/node_modules/.bin)" ]; then installed=/opt/warren/node_modules/.bin; fi
+if grep -qsF -e "$programs/warren" -e "$installed/warren" /etc/systemd/system/warren.service; then
   case $(id -un) in root | warren) export WARREN_UNIT="\${WARREN_UNIT:-warren.service}" ;; esac
 fi
 `
