@@ -36,13 +36,13 @@ export function provideRelease(shared: string): string {
   return JSON.parse(readFileSync(join(folder, 'sbom.cdx.json'), 'utf8')).metadata.component.version
 }
 
-/** Copies the Debian package of each of these releases to a folder in `shared` that is named after its version. */
+/** Copies the package and the archive of each of these releases to a folder in `shared` that is named after its version. */
 export function provideReleasedPackages(shared: string): void {
   for (const version of PACKAGED_RELEASES) {
     const commit = commitOf(version)
     const files = join(ROOT, '.warren/releases', `${commit}.files`)
     if (!existsSync(files)) buildReleasedFiles(commit, files, shared)
-    const filter = (path: string): boolean => path === files || path.endsWith('.deb')
+    const filter = (path: string): boolean => path === files || /\.(?:deb|tar\.gz)$/.test(path)
     cpSync(files, join(shared, version), { recursive: true, filter })
   }
 }

@@ -1,4 +1,4 @@
-// Upgrades from the real Debian packages of earlier releases, and a downgrade.
+// Upgrades from the real Debian packages and archives of earlier releases, and a downgrade.
 import assert from 'node:assert/strict'
 import { passed } from '../../containers/programs.ts'
 import { Machine, type Site } from '../machine.ts'
@@ -31,6 +31,15 @@ const IDENTITY = `ctl status --formatter json | grep -o '"data_directory": *"[^"
 
 const installRelease = (version: string): string =>
   `apt-get install -y --allow-downgrades /srv/shared/${version}/warren_${version}_*.deb`
+/** The commands of that release's manual. */
+const installArchive = (version: string): string => `install -d /opt/warren
+  tar -xzf /srv/shared/${version}/warren-${version}-linux-$ARCH.tar.gz -C /opt/warren --strip-components=1
+  useradd --system --home-dir /var/lib/warren --shell /usr/sbin/nologin warren
+  install -d -m 2750 -g warren /etc/warren
+  install -m 640 -g warren /opt/warren/deploy/warren.conf /etc/warren/
+  install -m 644 /opt/warren/deploy/warren.service /etc/systemd/system/
+  install -m 755 /opt/warren/deploy/ctl /usr/local/bin/ctl
+  systemctl enable --now warren`
 const installCurrent = (): string => example('install.md', 'Upgrading and removing')
 
 export async function checkReleasedPackages(site: Site): Promise<void> {
@@ -61,6 +70,19 @@ export async function checkReleasedPackages(site: Site): Promise<void> {
     await expectKept(site.version)
     passed('an ordinary node keeps everything through an upgrade from 0.6.1, a downgrade and another upgrade')
   })
+
+  const upgradeArchive = async (machine: Machine, expectKept: ExpectKept): Promise<void> => {
+    await machine.run(`mkdir new && tar -xzf "warren-$VERSION-linux-$ARCH.tar.gz" -C new --strip-components=1`)
+    await machine.write(BROKEN_FILE, 'heartbeat = often\n')
+    await assert.rejects(machine.run('new/deploy/install-service --check'), /broken\.conf/)
+    await machine.run(`rm ${BROKEN_FILE} && new/deploy/install-service --check`)
+
+    await upgrade(machine, exampleWith('install.md', 'Upgrading and removing', 'install-service'), 1)
+    await expectKept(site.version)
+    await publish(`${machine.address}:5680`, ['orders'], 'through the listener of conf.d')
+    passed('an upgrade of the archive from 0.6.1 applies conf.d, and keeps the node in spite of contrary settings')
+  }
+  await withRelease(site, '0.6.1', contrary, upgradeArchive, installArchive)
 }
 
 /** Fails unless `version` is installed, and runs the same node with its message, its plugin and its drop-ins. */
@@ -71,9 +93,10 @@ async function withRelease(
   version: string,
   files: Readonly<Record<string, string>>,
   check: (machine: Machine, expectKept: ExpectKept) => Promise<void>,
+  install = installRelease,
 ): Promise<void> {
   const machine = await Machine.boot(site, 'upgraded')
-  await machine.run(`${installRelease(version)}
+  await machine.run(`${install(version)}
     systemctl start warren
     ${ADD_ADMIN}
     ctl rabbitmq-plugins enable rabbitmq_mqtt
@@ -86,7 +109,9 @@ async function withRelease(
 
   await check(machine, async (installed) => {
     await machine.run(AWAIT_START)
-    assert.equal(await machine.run('dpkg-query --show warren'), `warren\t${installed.replace('-', '~')}\n`)
+    if (install === installArchive)
+      assert.equal(await machine.run('/opt/warren/bin/warren --version'), `${installed}\n`)
+    else assert.equal(await machine.run('dpkg-query --show warren'), `warren\t${installed.replace('-', '~')}\n`)
     assert.equal(await serviceState(machine), 'enabled active')
     assert.equal(await machine.run(IDENTITY), identity)
     assert.deepEqual(await bodiesOf(`${machine.address}:${LOW_PORT}`, 'orders'), ['confirmed by the release'])
