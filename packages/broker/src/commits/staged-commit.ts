@@ -24,7 +24,7 @@ import {
   type QueueRecord,
   TRANSACTION_OUTCOME,
 } from '@warren/model'
-import { SinglePublish } from '../confirm-parts.ts'
+import { type PartFailure, SinglePublish } from '../confirm-parts.ts'
 import type { Demand } from '../queues/local/admission.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { decisionEntry, entryMessage, stagedEntry } from '../transactional-exchange/staged-message.ts'
@@ -130,15 +130,20 @@ export class StagedCommit {
     let [at, bytes] = [from, 0]
     let unanswered = 1 // The extra one delays the outcome until the end of the batch.
     let hasFailed = false
+    let firstFailure: PartFailure | undefined
     const proceed = (): void => {
       if (hasFailed)
-        this.#discard(queue, rolledBack(queue, this.#current(queue)[0]?.takesPublishes ? 'refused' : 'unavailable'))
+        this.#discard(
+          queue,
+          rolledBack(queue, this.#current(queue)[0]?.takesPublishes ? 'refused' : 'unavailable', firstFailure?.cause),
+        )
       else if (at < this.#staged.length) this.#stage(queue, at)
       else this.#decide(queue) // STAGED-1
     }
-    const answered = (isSafe: boolean): void => {
+    const answered = (isSafe: boolean, failure?: PartFailure): void => {
       unanswered -= 1
       hasFailed ||= !isSafe
+      firstFailure ??= failure
       if (unanswered === 0) timers.soon(proceed)
     }
 
@@ -161,7 +166,7 @@ export class StagedCommit {
     })
   }
 
-  #publish(queue: QueueRecord, entry: Buffer, done: (isSafe: boolean) => void): void {
+  #publish(queue: QueueRecord, entry: Buffer, done: (isSafe: boolean, failure?: PartFailure) => void): void {
     const targets = this.#current(queue)
     this.#host.directory.dispatcher.publish(targets, targets.length, entryMessage(entry), new SinglePublish(done), 0)
   }

@@ -277,6 +277,7 @@ describe('a commit', () => {
     expect(admission.askAll(ONE)).toEqual({ admittedBy: admission })
     state.isStored = false
     expect(admission.askAll(ONE)).toBe('unsafe')
+    expect(admission.failure.cause).toBe('queueNotReady')
   })
 
   test('is written without a second check of the limits, which then apply again', () => {
@@ -306,6 +307,7 @@ describe('a commit', () => {
     expect(admission.askAll(demand)).toEqual({ admittedBy: admission })
     state.acceptsAll = false
     expect(admission.askAll(demand)).toBe('refused')
+    expect(admission.failure.cause).toBe('transactionRefused')
   })
 
   test('that has reserved a decision excludes the contrary one, but no message of that transaction', () => {
@@ -355,6 +357,7 @@ describe('when its vhost is full', () => {
     state.ownerAllows = false
 
     expect(admission.askAll({ count, bodyBytes: count }) === 'refused').toBe(isRefused)
+    if (isRefused) expect(admission.failure.cause).toBe('storageLimit')
   })
 
   test.each([
