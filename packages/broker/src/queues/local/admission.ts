@@ -282,6 +282,11 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return { cause: this.#cause, queue: this.#queue.record, limit: this.#reachedLimit }
   }
 
+  /** No client decides in the commit queue, which refuses only while it loads, or after a failure has cut a commit off. */
+  get #transactionCause(): Cause {
+    return this.#queue.record.name === COMMIT_QUEUE ? 'leaderChanged' : 'transactionRefused'
+  }
+
   #refuse(admittance: 'refused' | 'unsafe', cause: Cause, limit?: string): 'refused' | 'unsafe' {
     this.#cause = cause
     this.#reachedLimit = limit
@@ -316,9 +321,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
       entries !== undefined &&
       this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)?.acceptsAll(entries) !== true
     )
-      return this.#refuse('refused', 'transactionRefused')
+      return this.#refuse('refused', this.#transactionCause)
     if (entries?.some((entry) => this.#isContraryToReserved(entry)) === true)
-      return this.#refuse('refused', 'transactionRefused')
+      return this.#refuse('refused', this.#transactionCause)
     if (count === 0) return { admittedBy: this }
 
     if (demand.hasRefused === true || !this.#fitsAll(count, bodyBytes)) return this.#refuse('refused', 'maxLength')
@@ -423,11 +428,11 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     const transactions = this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)
     const admittance = transactions?.admit(message, this.#isAdmitted) ?? 'unsafe'
     if (admittance === 'unsafe') return this.#refuse(admittance, 'queueNotReady')
-    if (admittance === 'refused') return this.#refuse(admittance, 'transactionRefused')
+    if (admittance === 'refused') return this.#refuse(admittance, this.#transactionCause)
     if (admittance !== 'taken') return admittance
     const decision = transactions?.decision
     if (decision !== undefined && this.#isContraryToReserved(decision))
-      return this.#refuse('refused', 'transactionRefused')
+      return this.#refuse('refused', this.#transactionCause)
     if (decision !== undefined) return 'taken'
 
     const isStaged = this.#queue.record.name === COMMIT_QUEUE // No policy limits the commit queue.
