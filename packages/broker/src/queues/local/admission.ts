@@ -282,7 +282,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return { cause: this.#cause, queue: this.#queue.record, limit: this.#reachedLimit }
   }
 
-  /** No client decides in the commit queue, which refuses only while it loads, or after a failure has cut a commit off. */
+  /** The commit queue refuses a commit only while it loads, or after a failure has interrupted that commit. */
   get #transactionCause(): Cause {
     return this.#queue.record.name === COMMIT_QUEUE ? 'leaderChanged' : 'transactionRefused'
   }
