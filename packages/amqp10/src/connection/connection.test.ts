@@ -305,13 +305,21 @@ test.each([
   await consumer.events()
   for (let n = 0; n < 100; n += 1) client.send(sender, 'x'.repeat(1_000))
   await client.events()
-  cluster.node('c').broker.memory.setLimit('output', 1_000)
-  for (let second = 0; second < 8; second += 1) {
-    await consumer.events()
-    if (!isStalled) consumer.flow()
-    await cluster.pass(1_000)
+  const { broker } = cluster.node('c')
+  broker.memory.setLimit('output', 1_000)
+  const pass = async (seconds) => {
+    for (let second = 0; second < seconds; second += 1) {
+      await consumer.events()
+      if (!isStalled) consumer.flow()
+      await cluster.pass(1_000)
+    }
   }
-  expect(consumer.transport.isDestroyed).toBe(isStalled)
+
+  await pass(8)
+  expect(consumer.transport.isDestroyed, 'while its memory is not needed').toBe(false)
+  broker.setAlarm('memory', true)
+  await pass(12)
+  expect(consumer.transport.isDestroyed, 'in a memory alarm').toBe(isStalled)
 })
 
 test('a close follows the frames before it, also if they wait for the cluster (AMQPCONN-1)', async () => {

@@ -1,6 +1,6 @@
 /** One node as the broker's own publishers see it. The test answers each publish and each barrier. */
 import { tableToPlain } from '@warren/codec'
-import { MessageRef, Scheduler, SILENT_LOG } from '@warren/kernel'
+import { MessageRef, RefusalRecorder, Scheduler, SILENT_LOG } from '@warren/kernel'
 import { KEEP_DROPPED, type QueueRecord } from '@warren/model'
 import { BufferPool } from '@warren/storage'
 import { fake, ManualTime } from '@warren/testkit/fakes'
@@ -63,6 +63,7 @@ export class PublishingNode {
     matchPolicy: () => this.policy && { definition: this.policy },
   }
   readonly dependencies = fake<PublishingDependencies>({
+    refusals: new RefusalRecorder(),
     clock: this.time,
     timers: this.time,
     log: { ...SILENT_LOG, warn: (text: string, fields = {}) => this.warnings.push([text, fields]) },
