@@ -62,7 +62,13 @@ test('OPENING-2: a broadcast is nacked once queues that cannot sleep have used t
   expect(await broadcast()).toEqual({ answers: ['basic.nack'], openCount: 10 })
   expect(total()).toBe(10)
   await cluster.pass(1_000)
-  expect(cluster.node('a').logLines.filter((line) => line.includes('memory for open queues'))).toHaveLength(1)
+  const lines = cluster.node('a').logLines.filter((line) => line.includes('memory for open queues'))
+  const isNack = (line) => line.includes('publish nacked')
+  expect(lines.filter(isNack), 'the nack').toEqual([expect.stringContaining('memoryLimit')])
+  expect(
+    lines.filter((line) => !isNack(line)),
+    'the used-up share',
+  ).toHaveLength(1)
 })
 
 test('OPENING-4: a publisher without confirms is blocked instead, and loses no message', async () => {
