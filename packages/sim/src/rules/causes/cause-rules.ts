@@ -33,6 +33,9 @@ const QUEUE_CHOICES: readonly (readonly [Cause, (settings: QueueSettings) => unk
 /** The results of using a queue that is gone, whether it was deleted, has expired, or was lost in a fault. */
 const MISSING_QUEUE_CAUSES: readonly Cause[] = ['queueDeleted', 'notFound', 'unroutable']
 
+/** Most refusals pass the queue's whole record. */
+type RecordedQueue = RefusedQueue & { readonly uid?: QueueUid }
+
 export interface CauseReport {
   /** The refusals that the nodes have recorded, all of which were justified. */
   readonly refusals: number
@@ -111,7 +114,8 @@ export class CauseCheck {
   }
 
   #isChosen(host: SimBroker, event: RefusalEvent): boolean {
-    const { cause, queue } = event
+    const { cause } = event
+    const queue: RecordedQueue | undefined = event.queue
     if (this.#cluster.choices.isChosen(event)) return true
     if (cause === 'maintenance') return this.#isInMaintenance(host)
     if (cause === 'closedByOperator' && host.broker.stopCause === cause) return true // The node was removed.
@@ -121,6 +125,10 @@ export class CauseCheck {
     if (cause === 'streamRetention' && this.#cluster.choices.hasDamagedDisks) return true
     // The losing side of a partition loses its queues without an event.
     if (MISSING_QUEUE_CAUSES.includes(cause) && this.#hasFault(host, event)) return true
+
+    // A leader applies a new limit before this check receives the event.
+    const current = queue?.uid === undefined ? undefined : host.metadata().queueByUid(queue.uid)
+    if (current !== undefined) this.#readSettings(current)
 
     const defined = this.#defined.get(cause)
     const subject = queue === undefined ? vhostOf(event) : `${queue.vhost} ${queue.name}`
@@ -151,7 +159,7 @@ export class CauseCheck {
   }
 }
 
-function isDeleted(host: SimBroker, queue: RefusedQueue & { readonly uid?: QueueUid }): boolean {
+function isDeleted(host: SimBroker, queue: RecordedQueue): boolean {
   return queue.uid !== undefined && host.metadata().queueByUid(queue.uid) === undefined
 }
 
