@@ -43,6 +43,7 @@ export class CostRun {
     await this.#cluster.form(['a', 'b', 'c'].slice(0, nodeCount))
     await this.#declare()
     const load = await this.#connect()
+    await this.#endTurns()
     await this.#observe()
     await this.#send(load, Math.ceil(WARM_UP_PART * messagesPerQueue))
 
@@ -105,6 +106,15 @@ export class CostRun {
     }
     for (const { socket } of load.clients) socket.take()
     return load
+  }
+
+  /**
+   * A scheduler adds a turn with hardly any work to the next turn. Such a remainder from the setup would change the order
+   * in which the first turn ends, and with it the clients that share each later batch.
+   */
+  async #endTurns(): Promise<void> {
+    for (const { turn } of this.#cluster.nodes) turn.scheduler.charge(turn.scheduler.sliceUnits)
+    await this.#cluster.quiet()
   }
 
   async #observe(): Promise<void> {
