@@ -12,7 +12,7 @@ export function scriptedReplica(...chunks: Buffer[]) {
     log: {
       reader({ offset }: { offset: number }) {
         replica.openReaders += 1
-        return { offset, bufferedBytes: 0, close: () => (replica.openReaders -= 1) }
+        return { offset, bufferedBytes: 0, nextLargeBytes: () => 0, close: () => (replica.openReaders -= 1) }
       },
     },
     read(reader: { offset: number; bufferedBytes: number }) {

@@ -6,6 +6,7 @@ import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { declareStream, openClient, StreamConsumer, streamOf } from '../../../amqp/test-support/stream-clients.ts'
 import { bindOf, consumeOf } from '../../../amqp/test-support/test-client.ts'
 import { LargeReads } from '../../../streams/src/access/large-reads.ts'
+import { Fetches } from '../../../streams/src/leader/fetches.ts'
 import { open, withStream } from '../../test-support/stream-cluster.ts'
 
 const BYTES = 1_100_000
@@ -64,6 +65,31 @@ test.each(['a', 'b'])('on node %s, consumers that wait for their clients hold no
     'they have taken turns (LARGEREAD-1)',
   ).toContain(false)
   take.mockRestore()
+})
+
+test.each(['a', 'b'])('on node %s, a lone consumer with ample memory reads one message ahead', async (node) => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const client = await openClient(cluster)
+  await declareStream(client, 's', { 'x-initial-cluster-size': 1 })
+  for (const digit of '1234') {
+    client.publish(1, 's', digit.repeat(BYTES))
+    await cluster.pass(500)
+  }
+  await cluster.pass(30_000) // The messages leave the log's tail in memory.
+  const addFetch = vi.spyOn(Fetches.prototype, 'add')
+  const consumer = await consume(cluster, 's', { node, prefetch: 1 })
+
+  for (const digit of '1234') {
+    expect((await consumer.take()).map(({ body }) => summaryOf(body))).toEqual([`${digit} x ${BYTES}`])
+    const heldCount = Math.floor(cluster.node(node).broker.memory.shares.cache.bytes / BYTES)
+    expect(heldCount, `after message ${digit} (LARGEREAD-4)`).toBe(digit === '4' ? 0 : 1)
+    consumer.ackAll()
+  }
+
+  // Only the first message needs a further fetch, which returns its size.
+  const offsets = addFetch.mock.calls.map(([, offset]) => offset)
+  expect(offsets).toEqual(node === 'a' ? [] : [0, 0, 1, 2, 3, 4])
+  addFetch.mockRestore()
 })
 
 test.each(['a', 'b'])('on node %s, a subscription that does not read delays no other one', async (node) => {

@@ -43,6 +43,29 @@ test('readers load as many chunks as fit the share, and the others follow in ord
   expect(taken()).toEqual(['c loads', 'd loads'])
 })
 
+test('only a lone reader reads ahead, within a quarter of the free share (LARGEREAD-4)', () => {
+  const { reads, open, taken } = start()
+  const ahead = { wake: () => expect.unreachable('a refused reader does not wait') }
+  expect(reads.takeAhead(ahead, 26)).toBe(false)
+  const a = open('a', 10)
+  expect(reads.takeAhead(ahead, 25)).toBe(false)
+  open('b', 100)
+  reads.release(a)
+  expect(reads.takeAhead(ahead, 25), 'b is waiting').toBe(false)
+  expect(taken()).toEqual(['a loads', 'b loads'])
+})
+
+test('a chunk that is read ahead counts against the share (LARGEREAD-1)', () => {
+  const { reads, open, taken } = start()
+  const ahead = {}
+  expect(reads.takeAhead(ahead, 25)).toBe(true)
+  open('a', 75)
+  open('b', 1)
+  expect(taken()).toEqual(['a loads'])
+  reads.release(ahead)
+  expect(taken()).toEqual(['b loads'])
+})
+
 test('a chunk that is larger than the share is loaded alone', () => {
   const { reads, open, taken } = start()
   const [a] = [open('a', 1_000), open('b', 1_000)]

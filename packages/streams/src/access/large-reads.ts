@@ -7,12 +7,16 @@
  * that does not pass its chunk on gives it up. So the wait depends on no client.
  * LARGEREAD-3 A busy node defers deliveries, so a reader can miss its turn although it has credit. When it asks again, it
  * goes before all readers that have not begun their turns. Otherwise they could all miss their turns indefinitely.
+ * LARGEREAD-4 A reader takes a turn before its user asks only while no other reader has or awaits one, and only for a
+ * small part of the free share. So the node holds at most one chunk that was read ahead.
  */
 import type { Account } from '@warren/broker'
 import type { Timers } from '@warren/kernel'
 
 /** A reader keeps a loaded chunk for at least one whole interval between two ticks. */
 const IDLE_TICKS_MAX = 2
+/** The part of the free share that a chunk may take if it is read ahead. */
+const AHEAD_PART = 1 / 4
 
 export interface LargeReader {
   /** Whether the reader waits for the disk or for the leader. */
@@ -63,6 +67,13 @@ export class LargeReads {
     }
     this.#begin(reader, bytes).isUsed = true
     return true
+  }
+
+  /** LARGEREAD-4. Returns whether the reader may load a chunk that its user has not asked for. The reader never waits. */
+  takeAhead(reader: LargeReader, bytes: number): boolean {
+    const { cache } = this.#account.node.shares
+    const isAlone = this.#turns.size === 0 && this.#waiting.size === 0
+    return isAlone && bytes <= AHEAD_PART * (cache.limitBytes - cache.bytes) && this.take(reader, bytes)
   }
 
   /** Ends the reader's turn, or its wait for one. */

@@ -84,6 +84,24 @@ describe('without a replica, a reader', () => {
     expect([fetches.length, reader.isLoading]).toEqual([1, false])
   })
 
+  test('fetches an announced large chunk only once it has passed on the previous one, and gives it up when idle', () => {
+    const { read, fetches, answer, reader, ticks, charged } = setUp()
+    read()
+    fetches.shift().done(ok({ largeBytes: 2 ** 21 }))
+    read()
+    fetches.shift().done(ok({ largeBytes: 2 ** 22 }), FIRST)
+    expect(read()).toBe('wx')
+    expect(fetches).toEqual([])
+
+    reader.finishBatch()
+    expect(fetches).toMatchObject([{ offset: 2, bytesMax: 2 ** 22 }])
+    ticks(10)
+    answer(SECOND)
+    expect(charged()).toBe(SECOND.length)
+    ticks(6)
+    expect(charged()).toBe(0)
+  })
+
   test.each([[undefined], [Buffer.alloc(0)]])('fetches again after the empty answer %j', (chunks) => {
     const { read, fetches, answer } = setUp(undefined, 2)
     read()

@@ -2,7 +2,7 @@
  * Reads a stream on any node. Each read uses the local replica if it is in sync, and otherwise fetches from the leader.
  * The reader's only lasting state is an offset, and a committed offset names the same message on every replica, so it can
  * change its source at any time, or give up its chunks and read them again. It loads or fetches a large chunk only in its
- * turn (`LargeReads`), and never ahead.
+ * turn (`LargeReads`), and ahead only once its user has passed on the previous one.
  */
 
 import type { Account, CacheHolder, ChunkListener, ChunkReader, CommitPoint } from '@warren/broker'
@@ -37,6 +37,8 @@ export class StreamChunkReader implements ChunkReader, CacheHolder, LargeReader 
   #cursor: LogCursor | undefined = undefined
   /** The chunks from `nextOffset` on, fetched ahead. */
   #fetched: Buffer | undefined = undefined
+  /** The size of the chunk after `#fetched`, if the leader has reported it as large. */
+  #largeBytesAfterFetched = 0
   /** The ticks until the reader gives up its chunks; 0 while it has none. */
   #ticksLeft = 0
   #hasRead = false
@@ -82,8 +84,9 @@ export class StreamChunkReader implements ChunkReader, CacheHolder, LargeReader 
     }
     const { length } = batch.bytes
     if (this.#nextLargeBytes > 0 || length > BATCH_BYTES_MAX) this.#heldLargeBytes = length
-    this.#nextLargeBytes = 0
-    if (replica === undefined) this.#fetch()
+    // A turn covers one chunk, so the next large one is not fetched before `finishBatch`.
+    this.#nextLargeBytes = replica === undefined && this.#heldLargeBytes > 0 ? this.#largeBytesAfterFetched : 0
+    if (replica === undefined && this.#nextLargeBytes === 0) this.#fetch()
     // A fetched batch is followed by another of about its size.
     this.#hold(this.#heldLargeBytes || (this.#cursor?.bufferedBytes ?? 2 * length))
     const isRepeated = this.#hasRead && chunkFirstOffset(batch.bytes) < offset
@@ -96,6 +99,21 @@ export class StreamChunkReader implements ChunkReader, CacheHolder, LargeReader 
     this.#heldLargeBytes = 0
     this.#source.largeReads.release(this)
     this.#hold(this.#cursor?.bufferedBytes ?? this.#fetched?.length ?? 0)
+    this.#readAhead()
+  }
+
+  /** LARGEREAD-4. Leaves the reader in the same state as a `read` that has to wait for its large chunk. */
+  #readAhead(): void {
+    if (this.#isClosed || this.#fetched !== undefined) return
+    const cursor = this.#cursor
+    const bytes = cursor?.nextLargeBytes ?? this.#nextLargeBytes
+    if (bytes === 0 || !this.#source.largeReads.takeAhead(this, bytes)) return
+
+    this.#nextLargeBytes = bytes
+    this.#isWaiting = true
+    this.#forget()
+    if (cursor === undefined) this.#fetch()
+    else cursor.loadAhead()
   }
 
   /** Lets a waiting user try again, because there are new messages or the source may have changed. */
@@ -182,6 +200,7 @@ export class StreamChunkReader implements ChunkReader, CacheHolder, LargeReader 
   #takeAnswer({ largeBytes = 0 }: Fetched, chunks: Buffer | undefined): void {
     if (chunks !== undefined && chunks.length > 0) {
       this.#fetched = chunks
+      this.#largeBytesAfterFetched = largeBytes
       return
     }
 

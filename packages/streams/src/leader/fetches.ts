@@ -36,6 +36,7 @@ export class Fetches {
       const batch = fetch.cursor.read()
       const chunks = batch !== undefined && fits(batch.bytes.length) ? batch.bytes : undefined
       if (chunks === undefined && largeBytes === undefined) return
+      if (chunks !== undefined) largeBytes = fetch.cursor.nextLargeBytes || undefined
       this.#answer(fetch, chunks, largeBytes)
       if (chunks === undefined || !this.#network.isSelf(from)) batch?.release()
     }

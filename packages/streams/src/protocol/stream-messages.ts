@@ -69,8 +69,9 @@ export interface Fetch {
   readonly bytesMax?: number
 }
 
-/** The answer to a fetch. If the next chunk is larger than the fetch has allowed, it has that size instead of chunks. */
+/** The answer to a fetch. It has no chunks if the first one is larger than the fetch has allowed. */
 export interface Fetched extends CommitPoint {
+  /** The size of the first chunk that the answer does not contain, if that chunk is known to be large. */
   readonly largeBytes?: number
 }
 

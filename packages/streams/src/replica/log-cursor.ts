@@ -31,6 +31,17 @@ export class LogCursor {
     return this.#reader?.bufferedBytes ?? 0
   }
 
+  /** As in `StreamReader`, for committed chunks. */
+  get nextLargeBytes(): number {
+    const { log, generation } = this.replica
+    if (log === undefined || generation !== this.#generation) return 0
+    return this.#reader?.nextLargeBytes(log.commitIndex) ?? 0
+  }
+
+  loadAhead(): void {
+    this.#reader?.loadAhead()
+  }
+
   /** A batch has at least one message. */
   read(bytesMax?: number): ChunkBatch | undefined {
     const { replica } = this

@@ -81,7 +81,7 @@ interface Cursor {
 
 /**
  * Reads from the tail in memory where it can, and otherwise from disk, one run ahead of the caller. A chunk that is larger
- * than a read buffer is loaded only when the caller needs it, and is kept only by the caller.
+ * than a read buffer is loaded only when the caller asks for it, and is kept only by the caller.
  */
 export class LogReader implements StreamReader {
   nextIndex: number
@@ -144,6 +144,18 @@ export class LogReader implements StreamReader {
     if (chunk === undefined || chunkEndIndex(chunk) > limitIndex) return undefined
     this.nextIndex = chunkEndIndex(chunk)
     return this.#withoutRemoved(chunk, 0) ?? { bytes: chunk, release: log.directory.shared.chunkBuffers.retain(chunk) }
+  }
+
+  nextLargeBytes(limitIndex: number): number {
+    const cursor = this.#cursor
+    if (cursor?.largeBytes === undefined || cursor.mark.index !== this.nextIndex || this.#runs.length > 0) return 0
+    const log = this.#log
+    return this.nextIndex < limitIndex && !log.isPaused && this.#isWanted(log.tail.start) ? cursor.largeBytes : 0
+  }
+
+  loadAhead(): void {
+    this.#isWaiting = true
+    this.#load()
   }
 
   skipDamage(): void {

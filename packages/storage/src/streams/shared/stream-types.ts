@@ -98,6 +98,10 @@ export interface StreamReader {
    * reader's callback follows. Appends and commits do not call back.
    */
   read(limitIndex: number, bytesMax?: number): ChunkBatch | undefined
+  /** The size of the next chunk, if it is known to be larger than a read buffer and to need a disk read. Otherwise 0. */
+  nextLargeBytes(limitIndex: number): number
+  /** Starts to load the chunk that `nextLargeBytes` has reported. The reader's callback follows. */
+  loadAhead(): void
   /** Whether a `read` waits for the disk, so that the callback will follow. */
   readonly isLoading: boolean
   /** The memory of the chunks that the reader has read from disk. */
