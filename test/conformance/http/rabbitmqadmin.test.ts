@@ -125,11 +125,11 @@ interface Ran {
 }
 
 /** In one process of Python: to start one takes longer than a command. */
-function runAll(program: string, runs: readonly (readonly string[])[]): readonly Ran[] {
+function runAll(program: string, runs: readonly (readonly string[])[], variables = {}): readonly Ran[] {
   const login = ['-H', '127.0.0.1', '-P', String(port)]
   const ran = spawnSync('python3', [join(import.meta.dirname, 'run-admin.py'), program], {
     input: JSON.stringify(runs.map((args) => [...login, ...args])),
-    env: { ...process.env, HOME: folder }, // Without a configuration file of whoever runs the test.
+    env: { ...process.env, HOME: folder, ...variables }, // Without a configuration file of whoever runs the test.
     encoding: 'utf8',
     timeout: 60_000,
   })
@@ -229,11 +229,12 @@ definitions export --file {file}
 vhosts delete --name v2
 import definitions --file {file}`
 
-function runLines(lines: string): readonly Ran[] {
+function runLines(lines: string, variables = {}): readonly Ran[] {
   const runs = lines.trim().replaceAll('{file}', join(folder, 'definitions.json')).split('\n')
   return runAll(
     join(folder, 'rabbitmqadmin'),
     runs.map((line) => line.trim().split(' ')),
+    variables,
   )
 }
 
@@ -285,4 +286,41 @@ test.runIf(hasPython)("version 2's configuration file applies, also to a list th
   )
   const ran = runLines(`-c ${conf} vhosts list\n-c ${conf} list vhosts`)
   expect(ran.map(({ code }) => code)).toEqual([0, 0])
+})
+
+test.runIf(hasPython).each([
+  ['tls = true', {}, ''],
+  ['tls = true\nusername = "guest"', {}, '-U http://127.0.0.1:{port}'],
+  ['tls = true\nusername = "guest"', { RABBITMQADMIN_USE_TLS: 'false' }, ''],
+  ['base_uri = "https://127.0.0.1"', {}, ''],
+  ['', { RABBITMQADMIN_USE_TLS: 'y' }, '-U http://127.0.0.1:{port}'],
+  ['ssl = True', { RABBITMQADMIN_USE_TLS: 'false' }, ''],
+])('with the section %j, the variables %j and `%s`, no request is sent without TLS', (section, variables, flags) => {
+  const conf = join(folder, 'tls')
+  writeFileSync(conf, `\uFEFF[default]\n${section}\n`.replaceAll('\n', '\r\n'))
+  const options = `-c ${conf} ${flags.replace('{port}', String(port))}`.trim()
+  const ran = runLines(`${options} vhosts list\n${options} list vhosts`, variables)
+  const refusal = { printed: '', complaint: expect.stringMatching(/Could not connect.*(?:SSL|EOF|reset)/) }
+  expect(ran).toMatchObject([refusal, refusal])
+})
+
+test.runIf(hasPython).each([
+  ['[default]\ntls = true\npassword = """secret"""', '', 'The value of password'],
+  ['password = "secret"', '', 'line 1 is invalid'],
+  ['[default]\npassword "secret"', '', 'line 2 is invalid'],
+  ['[default]', ' --tls-cert-file client.pem', 'need --use-tls'],
+])('the file %j with `%s` is refused without printing a password', (text, flags, reason) => {
+  const conf = join(folder, 'invalid')
+  writeFileSync(conf, text)
+  const [{ code, complaint }] = runLines(`-c ${conf}${flags} vhosts list`)
+  expect([code, complaint]).toEqual([2, expect.stringContaining(reason)])
+  expect(complaint).not.toContain('secret')
+})
+
+test.runIf(hasPython)("version 2's variables do not apply to the syntax or the configuration file of version 1", () => {
+  const conf = join(folder, 'ini')
+  writeFileSync(conf, '[default]\nusername = guest\npassword = guest\n')
+  const lines = ['list vhosts name', '-f tsv list vhosts', `-c ${conf} list vhosts`, 'list vhosts', 'vhosts list']
+  const ran = runLines(lines.join('\n'), { RABBITMQADMIN_PASSWORD: 'wrong' })
+  expect(ran.map(({ code }) => code)).toEqual([0, 0, 0, 1, 65])
 })
