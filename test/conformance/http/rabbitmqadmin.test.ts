@@ -209,13 +209,13 @@ permissions declare --username guest --configure .* --read .* --write .* --vhost
 --username u2 --password -secret -V v2 queues declare --name qq --type quorum --durable true
 -u u3 -p other vhosts list
 -V v2 declare queue --name qc --arguments {"x-max-length":5}
-streams -V v2 declare --name s --expiration 1D --max-length-bytes 1000000
+streams -V v2 declare --name s --expiration 1D --max-length-bytes 1000000 --arguments {"x-max-age":"1s"}
 -V v2 exchanges declare --name x --type topic
 -V v2 exchanges bind --source x --destination-type queue --destination qq --routing-key a/b.#
 -V v2 declare binding --source x --destination-type queue --destination qq --routing-key a/b.# --arguments {"k":1}
 -V v2 bindings delete --source x --destination-type queue --destination qq --routing-key a/b.#
 -V v2 policies declare --name p --pattern ^q --apply-to queues --priority -1 --definition {"member-placement-tag":"az"}
--V v2 declare operator_policy --name o --pattern ^q --apply-to queues --definition {"max-length":9}
+-V v2 declare operator_policy --name o --pattern ^q --apply-to queue --definition {"max-length":9}
 -V v2 vhost_limits declare --name max-queues --value 50
 user_limits declare --user u2 --name max-connections --value 5
 global_parameters set --name g --value {"a":1}
@@ -271,7 +271,7 @@ test.runIf(hasPython).each([
   ['declare queue --name q durable=true', 2, 'unexpected argument durable=true'],
   ['users declare --name u', 2, 'either --password or --password-hash'],
   ['queues rebalance', 2, 'not supported'],
-  ['definitions export -t obfuscate_usernames', 2, 'not supported'],
+  ['definitions export -t strip_cmq_keys_from_policies', 2, 'not supported'],
   ['queues delete --name missing', 65, 'Not found'],
   ['definitions import --file {file}.missing', 65, 'No such file'],
 ])('`%s` exits with %i', (line, code, complaint) => {
