@@ -19,6 +19,8 @@ interface Hazard {
   readonly harmless?: RegExp
   /** Absent: the restriction applies to every configuration. */
   readonly applies?: (config: Config, key: string, value: string) => boolean
+  /** Releases up to 0.6.1 start with the Erlang form of the setting, so that form only causes a warning. */
+  readonly allowsErlangForm?: true
   /** Completes "ignoring it would ...". */
   readonly consequence: string
 }
@@ -119,9 +121,10 @@ export const HAZARDS: readonly Hazard[] = [
   ...FIXED_LIMITS.map(
     ({ key, name, rabbitmqDefault, subject }): Hazard => ({
       key,
-      settings: `\`${name}\` below ${rabbitmqDefault}`,
+      settings: `\`${name}\` below ${rabbitmqDefault} in \`rabbitmq.conf\``,
       harmless: /^infinity$/,
       applies: (_config, _key, value) => !(Number(value) >= rabbitmqDefault),
+      allowsErlangForm: true,
       consequence: `lift a limit on ${subject}. Remove the key, or set at least RabbitMQ's default, ${rabbitmqDefault}`,
     }),
   ),
@@ -139,14 +142,17 @@ export function reportUnsupported(
 ): void {
   /** By the name of each setting: what the node does instead, if that is noticeable. */
   const names = new Map<string, string | undefined>()
-  for (const { key, value, place, erlangName = key } of ignored) {
+  for (const { key, value, place, erlangName } of ignored) {
     if (key === 'inet_dist_listen_min' && Number(value) <= config.clusterPort) continue
     if (key === 'inet_dist_listen_max' && Number(value) >= config.clusterPort) continue
     const hazard = HAZARDS.find(
       (one) => one.key.test(key) && one.harmless?.test(value) !== true && one.applies?.(config, key, value) !== false,
     )
-    const name = erlangName.replace(/^erl\.(?=[-+])/, '')
-    const problem = hazard && `${place}: ${name} is not supported, and ignoring it would ${hazard.consequence}`
+    const isRefused = hazard !== undefined && !(hazard.allowsErlangForm && erlangName !== undefined)
+    const name = (erlangName ?? key).replace(/^erl\.(?=[-+])/, '')
+    const problem = isRefused
+      ? `${place}: ${name} is not supported, and ignoring it would ${hazard.consequence}`
+      : undefined
     const plugin = `rabbitmq_${key.split('.')[0]}`
     if (problem !== undefined && !isOff(plugin, config)) findings.problems.push(problem)
     else {

@@ -93,6 +93,12 @@ test.each([
   expect(warnings(`${key} = ${other}`)).toEqual([expect.stringContaining(`not applied: ${key}.`)])
 })
 
+test('a low limit in its Erlang form only causes a warning, as in 0.6.1', () => {
+  const environment = { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '-rabbit channel_tx_message_max 100' }
+  for (const given of [{ environment }, advanced('{rabbit, [{channel_tx_message_max, 100}]}')])
+    expect(warnings(given)).toEqual([expect.stringContaining('not applied: rabbit.channel_tx_message_max')])
+})
+
 test('an Erlang key without a value is ignored, unless it is a security setting', () => {
   const given = (flags: string) => ({ environment: { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: flags } })
   expect(config(given('-rabbitmq_prometheus true -rabbit heartbeat 5 frame_max'))).toMatchObject({

@@ -1,7 +1,7 @@
 /**
- * The limits that RabbitMQ 4.3.6 and 4.4.1 made configurable, and that are fixed in Warren. A value below RabbitMQ's
- * default is a restriction that the operator relies on, so the node refuses to start. Any other value only causes a
- * warning, because it restricts clients no more than a file without the key does.
+ * The limits that RabbitMQ 4.3.6 and 4.4.1 made configurable, and that are fixed in Warren. A value in `rabbitmq.conf` below
+ * RabbitMQ's default is a restriction that the operator relies on, so the node refuses to start. A higher value only
+ * causes a warning, because it restricts clients no more than a file without the key does.
  */
 
 interface FixedLimit {
