@@ -1,4 +1,4 @@
-import { ok } from '@warren/kernel'
+import { fail, ok } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
 import type { Place } from '../node/node-control.ts'
@@ -48,6 +48,19 @@ test.each([
   expect(diagnosis).not.toContain(other)
   const attention = JSON.stringify(await clusterFindings(PLACE, { sees: () => true, isWhole: false, seesUser }))
   expect(attention.includes('amy')).toBe(own === 'amy')
+})
+
+test('a node that is older or does not respond is asked briefly about workers, and the other findings remain', async () => {
+  const timeouts = []
+  const askPeer = async (_id, { kind }, timeoutMs) => {
+    if (kind !== 'workerFindings') return ok(FINDINGS.slice(0, 1))
+    timeouts.push(timeoutMs)
+    return fail({ kind: 'unavailable', text: "unknown query 'workerFindings'" })
+  }
+  const app = { ...PLACE.app, metadata: { ...PLACE.app.metadata, member: () => MEMBERS[0] }, askPeer }
+  const found = await diagnoseQueue({ ...PLACE, app }, QUEUE as unknown as QueueRecord)
+  expect(found).toMatchObject({ value: [{ type: 'no_consumers' }] })
+  expect(timeouts).toEqual([2000])
 })
 
 test('a paused queue without a backlog is diagnosed as paused first', async () => {

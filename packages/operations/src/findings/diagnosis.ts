@@ -46,6 +46,8 @@ import { workerFindings } from './worker-findings.ts'
 
 /** Per response. */
 const FINDINGS_MAX = 500
+/** Every node is asked about a queue's workers, so a hung node that has no part in the queue must delay it little. */
+const WORKERS_TIMEOUT_MS = 2000
 /** Per node and type. The longest queues are reported. */
 const QUEUES_MAX = 100
 const HOLDERS_MAX = 20
@@ -76,7 +78,7 @@ export async function diagnoseQueue(
   if (isStream(record)) return ok(worstFirst([...ofReplicas, ...(await streamFindings(place, record)).map(shown)]))
   const [answer, ofWorkers] = await Promise.all([
     runOnQueue(place, flowOfQueue, record, {}),
-    runOnAllNodes(place, workersOfQueue, { uid: record.uid }),
+    runOnAllNodes(place, workersOfQueue, { uid: record.uid }, WORKERS_TIMEOUT_MS),
   ])
   if (!answer.ok) return answer
   const flow = [...answer.value, ...ofWorkers.answers.flatMap(({ value }) => value)].map(decodeFinding)

@@ -59,11 +59,12 @@ export async function runOnNode<Schema extends z.ZodObject, Output>(
   action: Action<Schema, Output, 'namedNode' | 'allNodes'>,
   node: NodeId,
   input: z.input<Schema>,
+  timeoutMs: number = PEER_TIMEOUT_MS,
 ): Promise<Outcome<Output>> {
   const parsed = parseActionInput(action.input, input)
   if (!parsed.ok) return parsed
   if (node === place.node.id) return action.run(place, parsed.value)
-  return forward(place, node, { kind: action.name, ...parsed.value })
+  return forward(place, node, { kind: action.name, ...parsed.value }, timeoutMs)
 }
 
 export interface NodeAnswers<Output> {
@@ -78,10 +79,11 @@ export async function runOnAllNodes<Schema extends z.ZodObject, Output>(
   place: Place,
   action: Action<Schema, Output, 'allNodes'>,
   input: z.input<Schema>,
+  timeoutMs: number = PEER_TIMEOUT_MS,
 ): Promise<NodeAnswers<Output>> {
   const members = visibleMembers(place).filter(({ id, running }) => running || id === place.node.id)
   const outcomes = await Promise.all(
-    members.map(async (member) => ({ member, outcome: await runOnNode(place, action, member.id, input) })),
+    members.map(async (member) => ({ member, outcome: await runOnNode(place, action, member.id, input, timeoutMs) })),
   )
   return {
     answers: outcomes.flatMap(({ member, outcome }) => (outcome.ok ? [{ member, value: outcome.value }] : [])),
@@ -103,8 +105,9 @@ async function forward<Output>(
   { app }: Place,
   node: NodeId,
   query: { readonly kind: string; readonly uid?: number },
+  timeoutMs: number = PEER_TIMEOUT_MS,
 ): Promise<Outcome<Output>> {
-  const answer = await app.askPeer(node, query, PEER_TIMEOUT_MS)
+  const answer = await app.askPeer(node, query, timeoutMs)
   if (!answer.ok) {
     return unavailable(`node ${app.metadata.member(node)?.name ?? node} did not answer: ${answer.error.text}`)
   }
