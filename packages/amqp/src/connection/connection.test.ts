@@ -315,8 +315,8 @@ test('each event of a connection is one line in the log', async () => {
   await cluster.quiet()
   expect(cluster.node().logLines).toEqual([
     'info connection opened connection=127.0.0.1:40000 -> 127.0.0.1:5672 user=guest vhost=/',
-    'error connection error connection=127.0.0.1:40000 -> 127.0.0.1:5672 user=guest vhost=/ reason=NOT_IMPLEMENTED - requeue=false',
-    'info connection closed connection=127.0.0.1:40000 -> 127.0.0.1:5672 user=guest vhost=/',
+    'error connection error connection=127.0.0.1:40000 -> 127.0.0.1:5672 user=guest vhost=/ cause=invalidRequest reason=NOT_IMPLEMENTED - requeue=false',
+    'info connection closed connection=127.0.0.1:40000 -> 127.0.0.1:5672 user=guest vhost=/ cause=invalidRequest',
   ])
 })
 

@@ -249,7 +249,7 @@ test.each([
     expect([client.greeting, client.isClosed]).toEqual(['AMQP\0\0\x09\x01', true])
     const connection = '127.0.0.1:40000 -> 127.0.0.1:5672'
     expect(cluster.node().logLines.filter((line) => !line.startsWith('debug'))).toEqual([
-      `error connection refused: unsupported protocol connection=${connection} protocol=${what}`,
+      `error connection refused: unsupported protocol connection=${connection} cause=protocolError protocol=${what}`,
     ])
   },
 )
