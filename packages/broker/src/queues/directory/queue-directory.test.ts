@@ -55,6 +55,7 @@ async function open({ nodeId = A as NodeId, incarnation = 1, hasRecovered = fals
     metadata,
     handle() {},
     health: () => ({ syncMs: 0 }),
+    ownDisk: { storeLag: 'none', diskStall: 'none', checkpoints: { next: 1, stored: 0 } },
     onEvents: subscribe(listeners.events),
     onRestored: subscribe(listeners.restored),
   }
