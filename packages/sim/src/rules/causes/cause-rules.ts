@@ -155,7 +155,9 @@ export class CauseCheck {
     if (event.cause === 'messageDamaged') return choices.hasDamagedDisks
     // Until the upgrade is finished, a leader does not send its cause, which may be the user's choice.
     if (event.cause === 'unreported') return !hasCapability(host.metadata().featureFlags, 'namesRefusalCauses')
-    return hadFault
+    // FORWARD-1. The workloads' operators move a queue again before its former leader has forwarded everything.
+    const hasMoved = vhost === '/' && this.#history.had(`leaderChange ${event.queue?.name}`, sinceMs)
+    return hadFault || (event.cause === 'leaderChanged' && hasMoved)
   }
 }
 
