@@ -32,5 +32,12 @@ test('a reset deletes every documented entry of the data directory, except those
   expect(paths).toContain('raft/')
 
   const remaining = await afterWipe(paths.map((path) => path.replace(/\/$/, '/file')))
-  expect(remaining).toEqual(['node.json', 'node.pid', 'node.pid.*.socket', 'start-reserve', 'static-shovels.json'])
+  expect(remaining).toEqual([
+    'ignored-settings',
+    'node.json',
+    'node.pid',
+    'node.pid.*.socket',
+    'start-reserve',
+    'static-shovels.json',
+  ])
 })
