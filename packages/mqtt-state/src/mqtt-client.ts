@@ -80,6 +80,8 @@ export class MqttClient implements MqttSession, ClientContext {
   namesOriginUntilMs = 0
   /** Defined during the connection's own takeover. */
   ticket: Ticket | undefined = undefined
+  /** The highest `connectedMs` of the fences that arrived during the connection's own takeover, or 0. */
+  deferredFenceMs = 0
   #isAccepted = false
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined

@@ -92,6 +92,32 @@ describe('a takeover', () => {
     expect(take()).toEqual(events)
   })
 
+  test.each([
+    ['ends an earlier connection', [50], 0, ['ended takenOver']],
+    ['ends an earlier connection although an older fence follows', [50, -1], 0, ['ended takenOver']],
+    ['keeps a later connection', [-1], 0, ['opened']],
+    ['keeps a connection with the same time', [0], 0, ['opened']],
+    ['keeps a later connection on a node whose clock is behind', [50], 500, ['opened']],
+  ])('that arrives as a fence during another takeover %s', (_, fencesLaterMs, behindMs, events) => {
+    const { node, fences, connect } = open(NODES)
+    const { request } = node.broker.metadata
+    const delayed = vi.spyOn(node.broker.metadata, 'request').mockImplementation(() => {})
+    const { client, greeting, take } = connect()
+    const { connectedMs } = client
+    node.pass(100)
+    const clusterMs = fences.clusterMs() + behindMs
+
+    for (const laterMs of fencesLaterMs) node.receive('mqtt.fence', { key: KEY, connectedMs: connectedMs + laterMs })
+    expect([greeting, take()]).toEqual([[], []])
+    node.answer = (to, name) => (to === 'b' ? undefined : name === 'mqtt.fence' || { ...SETTLED, clusterMs })
+    const requests = [...delayed.mock.calls]
+    delayed.mockRestore()
+    for (const parameters of requests) request(...parameters)
+    node.settle()
+
+    expect(take()).toEqual(events)
+  })
+
   test('gives each connection a later time than the last, and than that of any node that answers', () => {
     const { node, fences, connect } = open(NODES)
     const nowMs = fences.clusterMs()

@@ -197,6 +197,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       client.ticket = undefined
       // The answers may have advanced the cluster time, for example after this node has restarted.
       client.connectedMs = Math.max(connectedMs, this.willFences.clusterMs(startMs))
+      if (client.connectedMs < client.deferredFenceMs) this.#finishOrEnd(client)
       if (isConfirmed || !hasCapability(metadata.metadata.featureFlags, 'fencesWills')) done()
       else this.#raiseFence(client, answered, done)
     })
@@ -315,11 +316,15 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     })
   }
 
-  /** Ends a connection whose takeover has not reached this node. */
+  /**
+   * Ends a connection that was replaced by a takeover that did not reach this node. A connection's `connectedMs` is
+   * provisional during its own takeover, so `takeOver` makes the comparison afterwards. The fence is not sent again.
+   */
   #endReplaced(key: string, connectedMs: number): void {
     const client = this.#clients.get(key)
-    if (client === undefined || client.ticket !== undefined) return
-    if (client.connectedMs < connectedMs) this.#finishOrEnd(client)
+    if (client === undefined) return
+    if (client.ticket !== undefined) client.deferredFenceMs = Math.max(client.deferredFenceMs, connectedMs)
+    else if (client.connectedMs < connectedMs) this.#finishOrEnd(client)
   }
 
   #finishOrEnd(client: MqttClient): void {
