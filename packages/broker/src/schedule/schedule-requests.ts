@@ -99,6 +99,7 @@ export class ScheduleRequests {
     const { metadata, timers } = this.#dependencies
     const current = metadata.metadata.queueByUid(queue.uid)
     const retry = (): void => {
+      if (this.#directory.publishing.isStopped()) return // The publishers' connections have ended with the application.
       if (this.#directory.publishing.clock.nowMs() >= deadlineMs) done({ cause: 'leaderUnreachable', queue })
       else timers.after(RETRY_MS, () => this.#announceTo(queue, deadlineMs, done))
     }

@@ -185,6 +185,21 @@ describe('the announcement (EXPIRY-12)', () => {
     expect(await drain('q')).toBe(1)
   })
 
+  test('is not repeated after the application has stopped', async () => {
+    const { cluster, declare, publish, record } = await open()
+    await declare('q', WHEN_EMPTY)
+    publish('q', 600_000)
+    await cluster.quiet()
+    const { schedule } = cluster.node('c').broker.services
+    const announced = vi.fn()
+
+    await cluster.stopApp('c')
+    schedule.announce([record('q')], announced)
+    await cluster.pass(70_000)
+
+    expect(announced).not.toHaveBeenCalled()
+  })
+
   test('is shared by the messages of a burst', async () => {
     const { cluster, client, declare, publish } = await open()
     await declare('q', WHEN_EMPTY)
