@@ -26,13 +26,13 @@ import {
   type VhostName,
   WorkSource,
 } from '@warren/kernel'
-import { NAME_BYTES_MAX } from '@warren/model'
-import type { ConnectionSink, ProtocolFacts } from './connection-sink.ts'
+import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
 import { sessionErrorOf } from './node/session-error.ts'
 import { CLIENT_ID } from './requests/holdings.ts'
 import { OpenSession, type Session, type SessionHost } from './session.ts'
+import { clientNameOf, nameOf } from './transport/connection-names.ts'
 import { InputBuffer } from './transport/input-buffer.ts'
 import { INPUT_ALLOWANCE_BYTES, type MemoryGuard } from './transport/memory-guard.ts'
 import { Reading } from './transport/reading.ts'
@@ -584,20 +584,7 @@ export class OpenConnection implements SessionHost {
   }
 }
 
-function clientNameOf({ clientProperties, details }: ProtocolFacts): string {
-  const property = clientProperties.find(({ name }) => name === 'connection_name')?.value
-  const name = property?.type === 'longstr' ? property.value : (details?.['client_id'] ?? details?.['container_id'])
-  // The copy is needed because a slice of a string keeps the whole string in memory.
-  return typeof name === 'string' ? [...name.slice(0, NAME_BYTES_MAX)].join('') : ''
-}
-
 /** A policymaker can name any user in a shovel, and must not gain an administrator's access to internal queues. */
 function withoutManagementTags(principal: Principal): Principal {
   return { ...principal, tags: principal.tags.filter((tag) => tag === 'impersonator') }
-}
-
-/** A connection without a socket is named after its node and serial, like RabbitMQ's direct connections. */
-function nameOf({ facts }: ClientTransport, { nodeId, incarnation, metadata }: BrokerContext, serial: number): string {
-  if (facts.peerPort > 0) return `${facts.peerHost}:${facts.peerPort} -> ${facts.host}:${facts.port}`
-  return `<${metadata.metadata.member(nodeId)?.name ?? nodeId}.${incarnation}.${serial}.0>`
 }
