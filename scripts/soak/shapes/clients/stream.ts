@@ -1,4 +1,5 @@
 // The stream protocol with RabbitMQ's JavaScript client, which chooses its node from the stream's metadata.
+// Its deliveries therefore bypass the relay of a busy consumer, and the publishers of one stream may share a connection.
 import { type Client, connect, Offset } from 'rabbitmq-stream-js-client'
 import { type ClientAddress, HOST, LOGIN, type ShapeClient } from './shape-client.ts'
 

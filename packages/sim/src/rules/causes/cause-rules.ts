@@ -156,8 +156,9 @@ export class CauseCheck {
     // Until the upgrade is finished, a leader does not send its cause, which may be the user's choice.
     if (event.cause === 'unreported') return !hasCapability(host.metadata().featureFlags, 'namesRefusalCauses')
     // FORWARD-1. The workloads' operators move a queue again before its former leader has forwarded everything.
-    const hasMoved = vhost === '/' && this.#history.had(`leaderChange ${event.queue?.name}`, sinceMs)
-    return hadFault || (event.cause === 'leaderChanged' && hasMoved)
+    const hasMovedTwice = vhost === '/' && this.#history.countOf(`newEpoch ${event.queue?.name}`, sinceMs) >= 2
+    const isPublish = event.outcome === 'nack' || event.outcome === 'drop'
+    return hadFault || (event.cause === 'leaderChanged' && isPublish && hasMovedTwice)
   }
 }
 
