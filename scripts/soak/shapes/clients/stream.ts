@@ -3,6 +3,9 @@
 import { type Client, connect, Offset } from 'rabbitmq-stream-js-client'
 import { type ClientAddress, HOST, LOGIN, type ShapeClient } from './shape-client.ts'
 
+/** The library puts up to 100 messages into one frame, and fails if they exceed the frame limit of 1 MiB. */
+const BATCHED_BYTES_MAX = 8192
+
 export const streamClient: ShapeClient = {
   async openPublisher(address, _shape, stream) {
     const { client, connectionClosedListener, close } = await open(address)
@@ -20,7 +23,11 @@ export const streamClient: ShapeClient = {
         new Promise((resolve, reject) => {
           const id = BigInt(confirms.size + 1)
           confirms.set(id, resolve)
-          previous = previous.then(() => publisher.basicSend(id, body)).catch(reject)
+          const send = async (): Promise<void> => {
+            await publisher.basicSend(id, body)
+            if (body.length > BATCHED_BYTES_MAX) await publisher.flush()
+          }
+          previous = previous.then(send).catch(reject)
         }),
       close,
     }
