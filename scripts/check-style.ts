@@ -7,7 +7,8 @@ import { packagesThatAre } from './layers/packages.ts'
 import { checkRules } from './rules/rule-labels.ts'
 
 const LINES_MAX = 600
-const FOLDER_FILES_MAX = 12
+/** A larger folder gets advice but passes, because a hard limit splits files that belong together. */
+const FOLDER_FILES_ADVISED = 12
 const KEBAB = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.property)?(?:\.test|\.config|\.arbitrary|\.d)?\.(?:tsx?|js)$/
 const NAMES_REFUSED = /^(?:utils?|helpers?|common|misc|types)\.ts$/
 const TOP_LEVEL =
@@ -80,8 +81,8 @@ for (const file of Object.keys(allowedAllocations)) {
   if (!tracked.includes(file)) problems.push(`${file}: does not exist; remove it from ${ALLOCATIONS_FILE}`)
 }
 for (const [folder, count] of folders) {
-  if (count > FOLDER_FILES_MAX)
-    problems.push(`${folder}: ${count} files; group them by noun (at most ${FOLDER_FILES_MAX})`)
+  if (count > FOLDER_FILES_ADVISED)
+    console.log(`advice: ${folder} has ${count} files; consider grouping them by subject`)
 }
 for (const name of readdirSync(join(root, 'packages'))) {
   if (!existsSync(join(root, 'packages', name, 'package.json'))) continue
