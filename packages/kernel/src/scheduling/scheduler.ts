@@ -56,12 +56,16 @@ type Budget = 'input' | 'tasks' | 'deliveries'
 export class Scheduler {
   /** The simulator lowers it. */
   sliceUnits: number = SLICE_UNITS
+  /** The most messages that are published, delivered or settled as one operation. With 1, each is handled alone. */
+  runLengthMax = 128
   /** The units of the current turn. */
   units = 0
   /** The number of the current turn. Turns with hardly any work are counted as one. */
   turn = 0
   /** For the simulator's check of SCHEDULER-1. */
   onTurnEnd: ((units: number) => void) | undefined = undefined
+  /** For the tests that check that runs form. */
+  onRun: ((kind: 'publish' | 'deliver' | 'settle', length: number) => void) | undefined = undefined
   readonly usage = new WorkUsage()
   /** The source of the work that has no other: timers, disk completions and metadata changes. */
   readonly broker = new WorkSource('broker', 'broker')
