@@ -1,5 +1,5 @@
 /** Three nodes, of which one is restored from a snapshot. `disk-run.ts` draws such histories at random. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { bodies, Scenario, TYPES } from '../../test-support/site-scenario.ts'
 
 const QUEUES = ['mirrored', 'quorum', 'stream']
@@ -129,7 +129,7 @@ test('the longest log continues without a sole voter, whose disk may still retur
   expect(second.service.majority.awaitedVoter(), 'another disc node is absent').toBeUndefined()
   first.start()
   await scenario.cluster.pass(3_000)
-  expect(first.service.majority.awaitedVoter(), 'the shorter log').toBeUndefined()
+  expect(first.service.majority.awaitedVoter(), 'its log still has three voters').toBeUndefined()
   second.service.majority.continueWithout(second.service.majority.awaitedVoter())
   await scenario.start([first, second])
   expect(await scenario.consume(first, 'quorum')).toEqual(OLD)
@@ -311,4 +311,28 @@ test('a node that has once adopted another history is not later taken for a rest
   await scenario.start([early, late])
 
   expect(await scenario.consume(late, 'quorum')).toEqual(LATER)
+})
+
+test('a log from an epoch that the metadata has not reached is never ahead (COMPARE-1)', async () => {
+  const scenario = await threeNodes()
+  const [leader, outdated, other] = scenario.east
+  await stop(scenario, [outdated])
+  await replace(scenario, leader, NEWER)
+  const { epoch } = scenario.queue('mirrored')
+  scenario.cutPower([leader, other])
+
+  // The outdated replica reports the epoch of a lost history, as if its start had not noticed it (POSITION-6).
+  for (const node of [leader, outdated]) node.start()
+  await scenario.until('the queues are open', () => outdated.application !== undefined)
+  const { directory } = outdated.application
+  const logPosition = directory.logPosition.bind(directory)
+  const answers = vi
+    .spyOn(directory, 'logPosition')
+    .mockImplementation((uid) => ({ ...logPosition(uid), epoch: epoch + 1, lastIndex: 2 ** 40, newestIndex: 2 ** 40 }))
+  await scenario.serving([leader])
+  expect(answers).toHaveBeenCalled()
+  answers.mockRestore()
+  await scenario.start(scenario.east)
+
+  expect(await scenario.consume(leader, 'mirrored')).toEqual(NEWER)
 })

@@ -4,6 +4,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const REMOVAL = 'packages/server/src/lifecycle/removal'
 const QUEUES = 'packages/broker/src/queues'
 const POWER_CUTS = 'packages/sim/src/sites/power-cuts.test.ts'
+const SOCKETS = 'packages/platform/src/sockets'
 const EXPIRY = `${QUEUES}/local/expiry`
 
 export const DATA_REMOVAL_FAULTS: readonly PlantedFault[] = [
@@ -34,5 +35,8 @@ export const DATA_REMOVAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('data', `${EXPIRY}/lossless-expiry.ts`, `${EXPIRY}/expiry-takeover.test.ts`, {
     'a-queue-expires-during-a-takeover': ['hasPendingChanges || ', '', 'EXPIRY-1'],
+  }),
+  ...faultsIn('sockets', `${SOCKETS}/unix-sockets.ts`, `${SOCKETS}/unix-sockets.test.ts`, {
+    'deletes-a-regular-file': ['!existing.isSocket()', 'false'],
   }),
 ]

@@ -4,11 +4,13 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const RESTORED = 'packages/sim/src/sites/restored-nodes.test.ts'
 const CATCH_UP = 'packages/sim/src/formation/interrupted-catch-up.test.ts'
 const MAJORITY = 'packages/sim/src/formation/intact-majority.test.ts'
+const EMPTY_VOTER = 'packages/sim/src/formation/empty-voter.test.ts'
 const STREAM_MAJORITY = 'packages/sim/src/formation/stream-majority.test.ts'
 const MISSING_REPLICA = 'packages/sim/src/formation/missing-replica.test.ts'
 const LOCAL_REPLICA = 'packages/streams/src/replica/local-replica.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
 const NAMED = 'packages/server/src/membership/named-node.test.ts'
+const DETACHED = 'packages/server/src/lifecycle/detach/detached-copy.test.ts'
 const PROMOTED = 'packages/sim/src/sites/promoted-history.test.ts'
 
 export const HISTORY_FAULTS: readonly PlantedFault[] = [
@@ -55,6 +57,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', MAJORITY, {
     'an-older-queue-leads': ['isAhead(position, compared, provesSettlements(queue, id))', 'false', 'COMPARE-1'],
     'an-older-mirror-stays-complete': ['needsMajority(queue) ?', 'false ?', 'COMPARE-3'],
+    'a-lost-history-is-ahead': ['if (answer.epoch > epoch) continue', '', 'COMPARE-1'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', CATCH_UP, {
     'any-yielded-replica-takes-over': [
@@ -84,6 +87,16 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/cluster/src/membership/intact-majority.ts', MAJORITY, {
     'a-learner-keeps-its-log': ["? 'always' :", "? 'asVoter' :", 'MAJORITY-2'],
+  }),
+  ...faultsIn('majority', 'packages/cluster/src/membership/intact-majority.ts', EMPTY_VOTER, {
+    'a-shorter-log-becomes-the-sole-voter': [
+      'return lead === 0 ? self.id < id : lead > 0',
+      'return true',
+      'MAJORITY-5',
+    ],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/empty-voter.ts', EMPTY_VOTER, {
+    'a-voter-that-is-down-is-overridden': ['isEmpty && isWaiting()', 'isWaiting()', 'MAJORITY-5'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MAJORITY, {
     'a-fork-leaves-no-marker': ['service.markLog()', 'true', 'MAJORITY-4'],
@@ -125,6 +138,9 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MAJORITY, {
     'a-refused-start-leaves-its-index': ['await removeStartIndex(directory).catch(ignoreFullDisk)', '', 'MARKER-3'],
+  }),
+  ...faultsIn('membership', 'packages/server/src/lifecycle/detach/detached-copy.ts', DETACHED, {
+    'a-detached-copy-renames-its-commits': ['if (result[at + id.length] !== DOT) ', '', 'DETACH-1'],
   }),
   ...faultsIn('membership', 'packages/server/src/membership/membership-ports.ts', NAMED, {
     'joins-a-node-of-another-name': ['clusterPort: port, expectedName', 'clusterPort: port', 'NAMED-1'],
