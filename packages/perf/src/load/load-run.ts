@@ -118,6 +118,7 @@ export class LoadRun {
         routingKeys: this.#routingKeys(i),
         bodyBytes: this.#options.bodyBytes,
         persistent: this.#options.persistent,
+        hasProperties: this.#options.hasProperties,
         run: this.#run,
         ringBytes: Math.max(RING_BYTES_MIN, Math.min(RING_BYTES_MAX, Math.floor(RINGS_BYTES / publishers))),
         confirmWindow: this.#options.confirmWindow,

@@ -1,4 +1,12 @@
-import { BASIC_PUBLISH, decodeMethod, FrameScanner, readMethodId } from '@warren/codec'
+import {
+  BASIC_PUBLISH,
+  decodeMethod,
+  decodeProperties,
+  FRAME_HEADER,
+  FrameScanner,
+  plainToTable,
+  readMethodId,
+} from '@warren/codec'
 import { expect, test } from 'vitest'
 import { PublishRing, type PublishRingOptions } from './publish-ring.ts'
 import { stampRun, stampUs } from './stamp.ts'
@@ -9,6 +17,7 @@ const OPTIONS: PublishRingOptions = {
   routingKeys: ['a', 'bb', 'ccc'],
   bodyBytes: 32,
   persistent: true,
+  hasProperties: false,
   frameBytesMax: 4096,
   run: 77,
   ringBytes: 1000,
@@ -88,6 +97,33 @@ test('a body too short for a stamp goes without one', () => {
   ring.stamp(2, 5000)
   expect(sent(ring).map((message) => message.bodyBytes)).toEqual([15, 15])
   expect(ring.buffer.includes(77)).toBe(false)
+})
+
+test.each([0, 32])('each message of %i bytes has the usual properties with ids of its own', (bodyBytes) => {
+  const ring = new PublishRing({ ...OPTIONS, bodyBytes, hasProperties: true })
+  for (let sent = 0; sent < 0x1ab; sent += 1) ring.release(ring.stamp(1, 0))
+  ring.stamp(1, 7_000_000)
+
+  const bytes = ring.buffer.subarray(ring.start, ring.end)
+  const scanner = new FrameScanner(4096)
+  scanner.feed(bytes, bytes.length)
+  scanner.next()
+  expect(scanner.next()).toBe(FRAME_HEADER)
+  const flagsAt = scanner.payloadStart + 12
+  expect(decodeProperties(bytes, flagsAt, scanner.payloadEnd)).toEqual({
+    ok: true,
+    value: {
+      contentType: 'application/json',
+      headers: plainToTable({
+        'event-type': 'order.created',
+        version: 2,
+        'trace-id': '4bf92f3577b34da6a3ce929d000001ab',
+      }),
+      deliveryMode: 2,
+      messageId: '3f2b8c1e-7d4a-4e96-b5c0-91a7000001ab',
+      timestamp: Math.floor(performance.timeOrigin / 1000) + 7,
+    },
+  })
 })
 
 test('a large body is cut into frames, and stamped in the first', () => {

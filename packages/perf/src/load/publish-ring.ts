@@ -13,9 +13,11 @@ import {
 } from '@warren/codec'
 import { assert } from '@warren/kernel'
 import { STAMP_BYTES, writeStamp, writeStampRun } from './stamp.ts'
+import { stampProperties, USUAL_PROPERTIES } from './usual-properties.ts'
 
 const SLOTS_MIN = 4
 const SLOTS_MAX = 4096
+const TIME_ORIGIN_MS = performance.timeOrigin
 
 export interface PublishRingOptions {
   readonly channel: number
@@ -24,6 +26,7 @@ export interface PublishRingOptions {
   readonly routingKeys: readonly string[]
   readonly bodyBytes: number
   readonly persistent: boolean
+  readonly hasProperties: boolean
   readonly frameBytesMax: number
   /** Distinguishes this run's messages from those of other runs. */
   readonly run: number
@@ -39,8 +42,11 @@ export class PublishRing {
   end = 0
   /** The offset of each slot, followed by the end of the last. */
   readonly #offsets: Float64Array
-  /** The offset of each slot's stamp. Empty if the body is too short. */
-  readonly #stamps: Float64Array
+  /** The offset at which each slot's header frame ends. */
+  readonly #headerEnds: Float64Array
+  /** False if the body is too short for a stamp. */
+  readonly #hasStamps: boolean
+  readonly #hasProperties: boolean
   #next = 0
   #busy = 0
   #sequence = 0
@@ -50,16 +56,16 @@ export class PublishRing {
     const writer = new ByteWriter(options.ringBytes)
     const body = Buffer.alloc(options.bodyBytes)
     const offsets: number[] = []
-    const stamps: number[] = []
+    const headerEnds: number[] = []
     const keys = options.routingKeys.length
+    this.#hasStamps = options.bodyBytes >= STAMP_BYTES
+    this.#hasProperties = options.hasProperties
     do {
       for (const routingKey of options.routingKeys) {
         offsets.push(writer.length)
-        const stampAt = encodePublish(writer, options, routingKey, body)
-        if (options.bodyBytes >= STAMP_BYTES) {
-          writeStampRun(writer.buffer, stampAt, options.run)
-          stamps.push(stampAt)
-        }
+        const headerEnd = encodePublish(writer, options, routingKey, body)
+        headerEnds.push(headerEnd)
+        if (this.#hasStamps) writeStampRun(writer.buffer, headerEnd + FRAME_HEAD_BYTES, options.run)
       }
     } while (
       offsets.length < Math.max(SLOTS_MIN, keys) ||
@@ -67,7 +73,7 @@ export class PublishRing {
     )
     this.slots = offsets.length
     this.#offsets = Float64Array.from([...offsets, writer.length])
-    this.#stamps = Float64Array.from(stamps)
+    this.#headerEnds = Float64Array.from(headerEnds)
     this.buffer = writer.toBuffer()
   }
 
@@ -81,12 +87,12 @@ export class PublishRing {
     const first = this.#next
     const count = Math.min(wanted, this.slots - this.#busy, this.slots - first)
     if (count <= 0) return 0
-    const stamps = this.#stamps
-    if (stamps.length > 0) {
-      for (let slot = first; slot < first + count; slot += 1) {
-        writeStamp(this.buffer, stamps[slot] as number, this.#sequence, nowUs) // A stamp for each slot.
-        this.#sequence += 1
-      }
+    const unixSeconds = Math.floor((TIME_ORIGIN_MS + nowUs / 1000) / 1000)
+    for (let slot = first; slot < first + count; slot += 1) {
+      const headerEnd = this.#headerEnds[slot] as number // Each slot has one.
+      if (this.#hasStamps) writeStamp(this.buffer, headerEnd + FRAME_HEAD_BYTES, this.#sequence, nowUs)
+      if (this.#hasProperties) stampProperties(this.buffer, headerEnd, this.#sequence, unixSeconds)
+      this.#sequence += 1
     }
     this.start = this.#offsets[first] as number // Within bounds: first + count <= slots.
     this.end = this.#offsets[first + count] as number
@@ -102,16 +108,17 @@ export class PublishRing {
   }
 }
 
-/** Appends one publish and returns the offset of its body. */
+/** Appends one publish and returns the offset at which its header frame ends. */
 function encodePublish(writer: ByteWriter, options: PublishRingOptions, routingKey: string, body: Buffer): number {
-  const { channel, exchange, persistent, frameBytesMax } = options
+  const { channel, exchange, persistent, hasProperties, frameBytesMax } = options
   encodeMethodFrame(
     { kind: 'basic.publish', exchange, routingKey, mandatory: false, immediate: false },
     channel,
     writer,
   )
-  encodeContentHeader({ deliveryMode: persistent ? 2 : 1 }, body.length, channel, writer)
-  const bodyAt = writer.length + FRAME_HEAD_BYTES
+  const properties = { ...(hasProperties && USUAL_PROPERTIES), deliveryMode: persistent ? 2 : 1 }
+  encodeContentHeader(properties, body.length, channel, writer)
+  const headerEnd = writer.length
   encodeBodyFrames(body, channel, frameBytesMax - FRAME_OVERHEAD_BYTES, writer)
-  return bodyAt
+  return headerEnd
 }

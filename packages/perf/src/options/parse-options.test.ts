@@ -64,9 +64,10 @@ describe('options', () => {
 
   test('flags', () => {
     expect(
-      parse('--persistent --durable --json --no-declare --no-delete --time 1.5 --messages 7 --confirm 9'),
+      parse('--persistent --properties --durable --json --no-declare --no-delete --time 1.5 --messages 7 --confirm 9'),
     ).toMatchObject({
       persistent: true,
+      hasProperties: true,
       durable: true,
       json: true,
       declare: false,

@@ -32,6 +32,8 @@ export interface LoadOptions {
   /** Messages per second for each publisher, or 0 for no limit. */
   readonly ratePerPublisher: number
   readonly persistent: boolean
+  /** Gives each message a content type, three headers, an id and a timestamp. */
+  readonly hasProperties: boolean
   readonly durable: boolean
   /** The unconfirmed publishes allowed per publisher, or 0 to disable confirms. */
   readonly confirmWindow: number
@@ -66,6 +68,7 @@ interface Flags {
   readonly rate?: number
   readonly ratePerPublisher?: number
   readonly persistent?: true
+  readonly properties?: true
   readonly durable?: true
   readonly confirm?: number
   readonly prefetch?: number
@@ -148,6 +151,7 @@ function addMessageOptions(command: Command): void {
       1024,
     )
     .option('--persistent', 'publish with delivery mode 2')
+    .option('--properties', 'give each message a content type, three headers, an id and a timestamp')
     .option('--durable', 'declare durable queues')
 }
 
@@ -228,6 +232,7 @@ function loadOptions(flags: Flags): LoadOptions {
     bodyBytes: flags.size,
     ratePerPublisher: flags.ratePerPublisher ?? total,
     persistent: flags.persistent ?? false,
+    hasProperties: flags.properties ?? false,
     durable: flags.durable ?? false,
     confirmWindow: flags.confirm ?? 0,
     prefetch: flags.autoAck ? 0 : (flags.prefetch ?? 1000),
