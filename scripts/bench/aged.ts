@@ -5,7 +5,7 @@ import { exitOnSignals, readFlags, stop, wholeNumber } from '../command-line.ts'
 import { formAt, passedRanges, RAFT_LIMIT, withAgedNodes } from '../soak/aged/aged-cluster.ts'
 import { warrenOf } from './messages/systems.ts'
 import { pinToCores } from './pinned/cores.ts'
-import { measureTogether, type PerfScenario } from './pinned/measure.ts'
+import { measureMessages, type PerfScenario } from './pinned/messages.ts'
 import { type CostSeries, printCosts } from './pinned/report.ts'
 
 const NODES = 3
@@ -51,8 +51,12 @@ for (const row of rows) {
     })
 
     const systems = [await warrenOf('young', young, NODES), await warrenOf('old', old, NODES)]
-    for (const [i, cost] of (await measureTogether(row, systems, phases)).entries()) series[i]?.costs.push(cost)
+    for (const [i, cost] of (await measureMessages(row, systems, phases)).entries()) series[i]?.costs.push(cost)
     passes += passedRanges(old.nodes).length
   }
-  printCosts(`${row.text}; ${starts} starts, in which the old queue passed the end of a range ${passes} times`, series)
+  printCosts(
+    `${row.text}; ${starts} starts, in which the old queue passed the end of a range ${passes} times`,
+    'message',
+    series,
+  )
 }

@@ -7,7 +7,7 @@ import { AGAINST_USAGE, startVersion, THIS_VERSION, versionsOf } from '../messag
 import { report } from '../messages/report.ts'
 import type { Sample } from '../messages/sample.ts'
 import { type System, startRabbitmq } from '../messages/systems.ts'
-import { type CommitRow, ROWS } from './rows.ts'
+import { type CommitRow, describeCommits, ROWS } from './rows.ts'
 import { takeCommitSample } from './sample.ts'
 
 /** The first sample's source is filled for this many commits per second. */
@@ -81,7 +81,7 @@ async function compare(row: CommitRow, clients: number, systems: readonly System
     const sizes = system.processIds().map((id) => (id === undefined ? '-' : residentMib(id).toFixed(0)))
     return { system: system.name, samples, residentMib: sizes.join('+') }
   })
-  const text = `three nodes, ${row.text}, ${clients === 1 ? '1 client' : `${clients} clients`}: commits`
+  const text = describeCommits(row, clients)
   const options = { seconds, json: flags.json, showsCpuRate: true }
   report({ name: `${row.name}-${clients}`, text, figure: 'rate' }, series, options)
 }

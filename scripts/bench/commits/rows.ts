@@ -16,3 +16,7 @@ export const ROWS: readonly CommitRow[] = [
   { name: 'group-queue', text: 'consumer group to quorum queue', source: 'group', target: 'quorum' },
   { name: 'group-stream', text: 'consumer group to stream', source: 'group', target: 'stream' },
 ]
+
+export function describeCommits({ text }: CommitRow, clients: number): string {
+  return `three nodes, ${text}, ${clients === 1 ? '1 client' : `${clients} clients`}: commits`
+}

@@ -40,7 +40,8 @@ export async function takeSample(scenario: Scenario, system: System, seconds: nu
 /** With a neighbour, the sample's rate and CPU time are those of the neighbour's deliveries. */
 async function besideNeighbour({ neighbour }: Scenario, system: System, load: () => Promise<Result>): Promise<Result> {
   if (neighbour === undefined) return load()
-  const perf = runPerf(['--uri', system.uris[0] ?? '', '--queue=neighbour', ...neighbour], system.authority)
+  const flags = ['--uri', system.uris[0] ?? '', '--queue=neighbour', '--properties', ...neighbour]
+  const perf = runPerf(flags, system.authority)
   await perf.started
   // The measured client must not wait for a core that the neighbour's client is using.
   if (perf.processId !== undefined) setPriority(perf.processId, constants.priority.PRIORITY_LOW)
@@ -70,7 +71,7 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
     return openConnections(scenario.isBareClient ? bareVisit(a) : amqplibVisit(a, ca), seconds)
   }
   if ('kills' in load) return { count: 0, longestGapMs: await measureFailover(system, load.kills, queue, seconds) }
-  const flags = [...targetFlags(scenario, system), '--time', String(seconds), ...load]
+  const flags = [...perfFlags(scenario, load, system), '--time', String(seconds)]
   const { deliverRate, confirmLatencyMs, deliverLatencyMs, coreShare, totals } = await runPerf(flags, system.authority)
     .done
   return {
@@ -83,8 +84,13 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
   }
 }
 
-/** The options of warren-perf that name the nodes and queues. A single queue must have been declared by `resetQueue`. */
-export function targetFlags({ replicas, queueCount, isPublishedToLeader }: Scenario, { uris }: System): string[] {
+/** The options of warren-perf for a scenario's load. A single queue must have been declared by `resetQueue`. */
+export function perfFlags(scenario: Scenario, load: readonly string[], system: System): string[] {
+  return [...targetFlags(scenario, system), ...(scenario.hasBareMessages ? [] : ['--properties']), ...load]
+}
+
+/** The options that name the nodes and queues. */
+function targetFlags({ replicas, queueCount, isPublishedToLeader }: Scenario, { uris }: System): string[] {
   const [a = '', b = '', c = ''] = uris
   const queue = ['--queue', queueOf(replicas)]
   if (queueCount === undefined)

@@ -16,6 +16,8 @@ export interface Scenario {
   readonly load: readonly string[] | 'connections' | { readonly kills: Victim }
   /** Options of a second warren-perf, which runs beside the measured one. */
   readonly neighbour?: readonly string[]
+  /** The messages have only a delivery mode. In all other rows, warren-perf gives them the usual properties. */
+  readonly hasBareMessages?: true
   /** Publishes on the node of the queue's leader instead of on another node. */
   readonly isPublishedToLeader?: true
   /** Connects with frames that were encoded in advance, instead of with amqplib. */
@@ -82,6 +84,25 @@ export const SCENARIOS: readonly Scenario[] = [
     replicas: 1,
     figure: 'rate',
     load: ['--auto-ack'],
+  },
+  {
+    name: 'transient-bare',
+    text: 'as transient, but without properties',
+    nodes: 1,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: ['--auto-ack'],
+    hasBareMessages: true,
+  },
+  {
+    name: 'transient-100b',
+    text: 'one node, transient, auto-ack, 100 B',
+    nodes: 1,
+    durable: false,
+    replicas: 1,
+    figure: 'rate',
+    load: ['--size', '100', '--auto-ack'],
   },
   {
     name: 'persistent',

@@ -3,14 +3,10 @@
 import { LAST_RELEASE } from '@warren/testkit/stored-data'
 import { exitOnSignals, readFlags, stop, wholeNumber } from '../../command-line.ts'
 import { AGAINST_USAGE, startVersion, THIS_VERSION, versionsOf } from '../messages/own-systems.ts'
-import { SCENARIOS } from '../messages/scenarios.ts'
 import { pinToCores } from './cores.ts'
-import { type Cost, measureTogether, type PerfScenario } from './measure.ts'
+import type { Cost } from './cost.ts'
 import { type CostSeries, compareCosts, printCosts } from './report.ts'
-
-/** The other rows of `messages` measure waiting, or have no warren-perf. */
-const ROWS = SCENARIOS.filter((row): row is PerfScenario => row.figure === 'rate' && Array.isArray(row.load))
-const DEFAULT_ROWS = ['transient', 'persistent', 'small-clients-classic', 'mirrored', 'small-clients', 'quorum-64k']
+import { DEFAULT_ROWS, ROWS, type Row } from './rows.ts'
 
 const USAGE = `Usage: npm run bench -- pinned [OPTIONS]
 ${AGAINST_USAGE}
@@ -18,20 +14,24 @@ ${AGAINST_USAGE}
   --starts N        samples, each with new processes (default 5)
   --seconds N       CPU time of a sample, for each node (default 3)
   --warm-up N       CPU time before a sample, for each node (default 5)
+  --quick           changes these three defaults to 1, 2 and 3, for a first look at a row
   --only NAME,...   some of ${ROWS.map(({ name }) => name).join(', ')}
                     (default ${DEFAULT_ROWS.join(',')})
   --json            prints one JSON object per row`
 
 const flags = readFlags(USAGE, {
   against: { type: 'string', default: LAST_RELEASE.version },
-  starts: { type: 'string', default: '5' },
-  seconds: { type: 'string', default: '3' },
-  'warm-up': { type: 'string', default: '5' },
+  starts: { type: 'string' },
+  seconds: { type: 'string' },
+  'warm-up': { type: 'string' },
+  quick: { type: 'boolean', default: false },
   only: { type: 'string', default: DEFAULT_ROWS.join(',') },
   json: { type: 'boolean', default: false },
 })
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 100, usage: USAGE })
-const [starts, seconds, warmUp] = [count(flags.starts), count(flags.seconds), count(flags['warm-up'])]
+const starts = count(flags.starts ?? (flags.quick ? '1' : '5'))
+const seconds = count(flags.seconds ?? (flags.quick ? '2' : '3'))
+const warmUp = count(flags['warm-up'] ?? (flags.quick ? '3' : '5'))
 const rows = flags.only.split(',').map((name) => ROWS.find((row) => row.name === name) ?? stop(USAGE))
 
 exitOnSignals()
@@ -45,15 +45,15 @@ for (const row of rows) {
   }
 
   if (flags.json) console.log(JSON.stringify({ scenario: row.name, systems: series, against: compareCosts(series) }))
-  else printCosts(`${row.name}: ${row.text}; ${starts} starts`, series)
+  else printCosts(`${row.name}: ${row.text}; ${starts} starts`, row.unit, series)
 }
 
 /** The versions start together, so that their processes have the same age. */
-async function takeSample(row: PerfScenario): Promise<Cost[]> {
+async function takeSample(row: Row): Promise<Cost[]> {
   const starting = versions.map((version) => startVersion(version, row.nodes, launcher))
   try {
     const phases = { warmUpSeconds: warmUp * row.nodes, sampleSeconds: seconds * row.nodes }
-    return await measureTogether(row, await Promise.all(starting), phases)
+    return await row.measure(await Promise.all(starting), phases)
   } finally {
     await Promise.allSettled(starting.map(async (system) => (await system).stop()))
   }

@@ -1,7 +1,7 @@
 // Prints the costs of one row, and the first system's messages per CPU second as a multiple of each other system's.
 import { median } from '@warren/testkit/operator'
 import { withRange } from '../messages/report.ts'
-import type { Cost } from './measure.ts'
+import type { Cost } from './cost.ts'
 
 /** The samples of one system. Samples at the same index of two series were taken at the same moment. */
 export interface CostSeries {
@@ -29,7 +29,7 @@ export function compareCosts([ours, ...others]: readonly CostSeries[]): Comparis
     .sort((a, b) => median(a.ratios) - median(b.ratios))
 }
 
-export function printCosts(title: string, series: readonly CostSeries[]): void {
+export function printCosts(title: string, unit: string, series: readonly CostSeries[]): void {
   console.log(`\n${title}`)
   for (const { name, costs } of series) {
     const column = (figure: keyof Cost): string =>
@@ -38,7 +38,7 @@ export function printCosts(title: string, series: readonly CostSeries[]): void {
         2,
       )
     console.log(
-      `  ${name.padEnd(15)} CPU ${column('micros')} us per message, main threads ${column('mainThreadMicros')}`,
+      `  ${name.padEnd(15)} CPU ${column('micros')} us per ${unit}, main threads ${column('mainThreadMicros')}`,
     )
   }
 

@@ -1,37 +1,18 @@
 // Loads several systems at the same moment, and measures the CPU time that each takes for a message. Systems that share
 // one core are slowed alike by everything else on the machine. Waiting takes no CPU time, so this does not measure it.
-import { allThreadsMs, mainThreadMs, runPerf } from '@warren/testkit/nodes'
-import { resetQueue, targetFlags } from '../messages/sample.ts'
+import { runPerf } from '@warren/testkit/nodes'
+import { perfFlags, resetQueue } from '../messages/sample.ts'
 import type { Scenario } from '../messages/scenarios.ts'
 import { queueOf, type System } from '../messages/systems.ts'
+import { type Cost, costBetween, NO_READING, type Phases, readingOf } from './cost.ts'
 
 /** A phase fails if it takes this many times as long as it would with the whole core for each system in turn. */
 const SLOWDOWN_MAX = 60
 
 export type PerfScenario = Scenario & { readonly load: readonly string[] }
 
-/** The CPU time that the nodes of each system use for a phase. Unlike wall time, it means the same on a busy machine. */
-export interface Phases {
-  readonly warmUpSeconds: number
-  readonly sampleSeconds: number
-}
-
-/** The CPU time of all nodes for one delivery. */
-export interface Cost {
-  readonly micros: number
-  /** Leaves out the threads that compile, collect garbage and write to disk. */
-  readonly mainThreadMicros: number
-}
-
-/** The totals of one system at a report of its load. */
-interface Reading {
-  readonly delivered: number
-  readonly processorMs: number
-  readonly mainThreadMs: number
-}
-
 /** Returns the cost for each system. Each load runs through both phases, so that no start or end is in the sample. */
-export async function measureTogether(
+export async function measureMessages(
   scenario: PerfScenario,
   systems: readonly System[],
   phases: Phases,
@@ -57,26 +38,20 @@ async function runPhase(loads: readonly Load[], seconds: number): Promise<Cost[]
     await Promise.race(loads.map((load) => load.nextReport()))
   }
 
-  return runs.map(({ load: { latest }, first }) => {
-    const perMessage = (total: keyof Reading): number =>
-      ((latest[total] - first[total]) * 1000) / (latest.delivered - first.delivered)
-    return { micros: perMessage('processorMs'), mainThreadMicros: perMessage('mainThreadMs') }
-  })
+  return runs.map(({ load, first }) => costBetween(first, load.latest))
 }
 
 /** One warren-perf that runs until it is stopped. */
 class Load {
-  latest: Reading = { delivered: 0, processorMs: 0, mainThreadMs: 0 }
+  latest = NO_READING
   readonly started: Promise<void>
   readonly #perf: ReturnType<typeof runPerf>
   #onReport: () => void = () => {}
 
   constructor(scenario: PerfScenario, system: System) {
-    const total = (read: (processId: number | undefined) => number): number =>
-      system.processIds().reduce((sum: number, id) => sum + read(id), 0)
-    this.#perf = runPerf([...targetFlags(scenario, system), ...scenario.load])
+    this.#perf = runPerf(perfFlags(scenario, scenario.load, system))
     this.#perf.onReport((delivered) => {
-      this.latest = { delivered, processorMs: total(allThreadsMs), mainThreadMs: total(mainThreadMs) }
+      this.latest = readingOf(system, delivered)
       this.#onReport()
     })
     this.started = this.nextReport()
