@@ -1,5 +1,5 @@
-// Checks that every link in a Markdown file resolves, that no link sends an operator out of the manual, and that the
-// keys, commands, options, arguments and paths in the manual exist.
+// Checks that every link in a Markdown file resolves, that no link sends an operator out of the manual, that the
+// indexes list every page, and that the keys, commands, options, arguments and paths in the manual exist.
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { CLONE_PAGES, OPERATOR_REASONS } from '@warren/testkit/manual'
 import { type CodeBlock, type Markdown, readMarkdown, reasonNotRun } from '@warren/testkit/markdown'
 import { CAUSE_PAGE, withCauseTable } from './cause-table.ts'
-import { brokenLinks, linksOutOfManual } from './links.ts'
+import { brokenLinks, linksOutOfManual, unlistedPages } from './links.ts'
 import {
   configProblems,
   ctlProblem,
@@ -25,6 +25,7 @@ import {
 
 /** The list of metrics is generated from a scrape, and the sources compose some of its names. */
 const MANUAL = /^(?:README\.md|packages\/docs\/(?!metrics\.md).*\.md)$/
+const INDEXES = ['packages/docs/README.md', 'packages/decisions/README.md']
 const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', 'ts', ''])
 const CODE = /`([^`]+)`/g
 /** Names from other software that look like names of the product. */
@@ -48,6 +49,8 @@ for (const file of files) {
     report(file, index + 1, [...brokenLinks(join(root, file), line), ...linksOutOfManual(join(root, file), line)])
   if (MANUAL.test(file)) checkPage(file, page)
 }
+for (const index of INDEXES)
+  for (const page of unlistedPages(join(root, index))) problems.push(`${index}: add a link to ${page}`)
 const causePage = readFileSync(join(root, CAUSE_PAGE), 'utf8')
 if (withCauseTable(causePage) !== causePage)
   problems.push(

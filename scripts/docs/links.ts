@@ -1,5 +1,5 @@
 /** Checks the relative links of Markdown files. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { readMarkdown } from '@warren/testkit/markdown'
 
@@ -8,9 +8,9 @@ const ELSEWHERE = /^[a-z]+:/
 const ROOT = resolve(import.meta.dirname, '../..')
 const OPERATORS_PAGE =
   /^(?:README\.md|packages\/config\/CONFIG\.md|packages\/docs\/(?!(?:contributing|formats|ranges|recovery-model)\.md).*)$/
-/** Besides their own pages, operators may be sent to these. The README's table names the contributors' pages. */
+/** Besides their own pages, operators may be sent to these. The front pages link to the contributors' pages. */
 const ALSO_FOR_OPERATORS =
-  /^(?:packages\/docs\/.*|ARCHITECTURE\.md|\.github\/SECURITY\.md|scripts\/bench\/README\.md#commands)$/
+  /^(?:packages\/docs\/.*|ARCHITECTURE\.md|\.github\/(?:SECURITY|CONTRIBUTING)\.md|scripts\/bench\/README\.md#commands)$/
 
 /** Describes the broken links in one line of `file`, which is an absolute path. */
 export function brokenLinks(file: string, line: string): string[] {
@@ -26,6 +26,14 @@ export function linksOutOfManual(file: string, line: string): string[] {
   return targetsOf(line)
     .filter((target) => leavesManual(file, target))
     .map((target) => `${target}: operators read only the manual; state the fact in it`)
+}
+
+/** Returns the pages in the folder of `index`, which is an absolute path, to which the index has no link. */
+export function unlistedPages(index: string): string[] {
+  const folder = dirname(index)
+  const targets = readMarkdown(readFileSync(index, 'utf8')).prose.flatMap(targetsOf)
+  const listed = new Set([index, ...targets.map((target) => resolve(folder, target.replace(/#.*/, '')))])
+  return readdirSync(folder).filter((name) => name.endsWith('.md') && !listed.has(resolve(folder, name)))
 }
 
 function leavesManual(file: string, target: string): boolean {

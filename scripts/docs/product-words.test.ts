@@ -1,6 +1,8 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
-import { brokenLinks, linksOutOfManual } from './links.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { brokenLinks, linksOutOfManual, unlistedPages } from './links.ts'
 import {
   configProblems,
   ctlProblem,
@@ -51,4 +53,14 @@ test.each([
   ['packages/docs/contributing.md', '../sim/README.md', 0],
 ])('a link from %s to %s sends an operator out of the manual %i times', (page, target, count) => {
   expect(linksOutOfManual(join(import.meta.dirname, '../..', page), `[a](${target})`)).toHaveLength(count)
+})
+
+test('an index must link to every page in its folder', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-index-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  for (const name of ['linked.md', 'by-heading.md', 'only-named.md', 'elsewhere.md', 'picture.png'])
+    writeFileSync(join(folder, name), '')
+  const index = join(folder, 'README.md')
+  writeFileSync(index, '[a](linked.md), [b](by-heading.md#part), only-named.md, [c](../elsewhere.md)')
+  expect(unlistedPages(index)).toEqual(['elsewhere.md', 'only-named.md'])
 })
