@@ -24,7 +24,7 @@ type CommandLine =
 /** Fails with one sentence for the user. */
 export function parseCommandLine(argv: readonly string[], table: SettingsTable): Result<CommandLine, string> {
   const program = new Command('warren')
-    .description('A clustered AMQP 0-9-1 broker. Runs one node in the foreground.')
+    .description('A clustered message broker. Runs one node in the foreground.')
     .helpOption(false)
     .allowExcessArguments(false)
     .exitOverride()

@@ -148,7 +148,7 @@ export const RESCUED_MESSAGES = stableFlag(
 /** Older members would refuse these policies. */
 export const NEWER_POLICIES = stableFlag(
   'newer_policies',
-  'Policies for one queue type, federation-upstream-pattern and target-group-size',
+  'Policies for one queue type, and the policy key federation-upstream-pattern',
 )
 
 /** Older members would refuse these policy values and the exchange type, and would not create the event exchange. */
