@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { copyFieldReads } from './layers/copy-fields.ts'
 import { packagesThatAre } from './layers/packages.ts'
 import { checkRules } from './rules/rule-labels.ts'
 
@@ -128,6 +129,7 @@ function checkSource(file: string): void {
     problems.push(`${file}: asks for a feature flag; use hasCapability, and add a row to capabilities.ts in model`)
   if (PRODUCT_SOURCE.test(file) && !MEMBER_FIELD.allowedIn.test(file) && MEMBER_FIELD.use.test(text))
     problems.push(`${file}: reads a member's mayReturn; use member-state.ts in model`)
+  problems.push(...copyFieldReads(file, text))
   const tooNew = AFTER_NODE_20.allowedIn.test(file) ? undefined : AFTER_NODE_20.use.exec(text)?.[0]
   if (PRODUCT_SOURCE.test(file) && tooNew !== undefined)
     problems.push(`${file}: calls ${tooNew}, which an embedded broker lacks on Node.js 20`)

@@ -151,6 +151,7 @@ export {
   completeReplicas,
   initialMajority,
   isBelowMinimum,
+  isOfGroup,
   mayConfirm,
   replicasMin,
 } from './schema/quorum.ts'

@@ -13,6 +13,7 @@
  * SAVE-5 The old site's saved messages leave its log at once, unless the promoted queue has them. Otherwise a second
  * promotion would find them both in the queue and in a file.
  */
+
 import { type LogPosition, NOTES } from '@warren/broker'
 import { assert, type Disk, DiskFullError, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
 import { type Metadata, type QueueRecord, wasInSync } from '@warren/model'
@@ -29,6 +30,7 @@ import {
   savePreparedParts,
 } from './files/write-salvage-files.ts'
 import { stricterLimit } from './history/drop-limits.ts'
+import { endOf, type LostEnd } from './history/lost-end.ts'
 import {
   type DroppedMessages,
   forgetHistory,
@@ -42,7 +44,7 @@ import {
   writeHistory,
 } from './history/lost-history.ts'
 import { isDeclaredAfterFork, lostNamesOf } from './history/lost-names.ts'
-import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
+import { isSavedWhole, planAfterPromotion } from './history/promotion-plan.ts'
 import { planAfterDivergence, planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
 import { endAtPromotion, lostQueuesOf } from './history/standby-history.ts'
 import { moveMessages, type QueueToMove } from './move-messages.ts'
@@ -315,12 +317,6 @@ function factsOf(
     promotions: history.promotions,
     enqueuedParts: promotion === 'oldSite' ? enqueuedPartsOf(queue) : undefined,
   }
-}
-
-function endOf({ lineage, appliedIndex = 0 }: LostHistory, lost: LostQueue | undefined): LostEnd | undefined {
-  if (lost === undefined) return undefined
-  const { leader, epoch, epochs, extraRanges, syncSet, parted } = lost
-  return { leader, epoch, epochs, extraRanges, syncSet, parted, lineage, appliedIndex }
 }
 
 /** The common prefix of the files that are saved from this history. That of moved messages ends with a dot. */

@@ -117,10 +117,10 @@ test('a former member of the sync set is forgotten once it has compared its mess
   const { leader, queue, synchronise } = lead({ syncSet: [A, B] })
   queue.record = recordWith({ syncSet: [A] }, queue.record)
   leader.update()
-  expect(leader.parted).toHaveLength(1)
+  expect(leader.formerMembers).toHaveLength(1)
 
   synchronise()
-  expect(leader.parted).toEqual([])
+  expect(leader.formerMembers).toEqual([])
 })
 
 test('a queue that wakes uses a new session number (MIRROR-4)', () => {

@@ -239,7 +239,7 @@ describe('a removed mirror', () => {
     const { registry, replica, receive } = inSession()
     receive(KIND_MIRROR_MAY_LEAVE, EPOCH)
     expect(replica.leader).toBe(A)
-    registry.parted.consider(recordWith({ parted: [B] }, REMOVED))
+    registry.partedReplicas.consider(recordWith({ parted: [B] }, REMOVED))
     receive(KIND_MIRROR_MAY_LEAVE, EPOCH)
     expect(replica.leader).toBeUndefined()
   })

@@ -103,7 +103,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly nodeId: NodeId
-  readonly parted: PartedReplicas
+  readonly partedReplicas: PartedReplicas
   readonly replicas: ReplicaTable
   readonly slowPeers: SlowPeers
   readonly #options: MirrorRegistryOptions
@@ -142,7 +142,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
           : Number.POSITIVE_INFINITY,
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
     }
-    this.parted = new PartedReplicas({
+    this.partedReplicas = new PartedReplicas({
       nodeId: options.nodeId,
       metadata: () => options.metadata.metadata,
       leads: options.leads,
@@ -310,7 +310,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#reportDemotion() // A metadata snapshot emits no event for a demotion.
     this.#options.publisher.considerMirrors()
     this.#options.publisher.reviewDisk()
-    this.parted.tick()
+    this.partedReplicas.tick()
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
     for (const [uid, untilMs] of this.#leaving) if (untilMs <= nowMs) this.drop(uid)
     for (const replica of this.replicas.allOpen()) if (!replica.hasSession) this.#askForSession(replica.uid)
@@ -383,8 +383,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     if (kind === KIND_MIRROR_OPEN || kind === KIND_MIRROR_REQUEUES)
       return this.#open(from, kind, uid, epoch, buffer, body, end, aheadMs)
     if (kind === KIND_MIRROR_LEAVE || kind === KIND_MIRROR_MAY_LEAVE) {
-      if (kind === KIND_MIRROR_LEAVE) this.parted.asked(from, uid, epoch)
-      else if (this.parted.allowed(uid, epoch)) this.replicas.findOpen(uid)?.sessionEnded()
+      if (kind === KIND_MIRROR_LEAVE) this.partedReplicas.asked(from, uid, epoch)
+      else if (this.partedReplicas.allowed(uid, epoch)) this.replicas.findOpen(uid)?.sessionEnded()
       return true
     }
     if (kind === KIND_MIRROR_WAKE) {

@@ -91,7 +91,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       leave: call('leave'),
       deleted: call('drop replica'),
       forgetProducers: call('forget producers'),
-      parted: { consider: ({ uid, parted }: QueueRecord) => parted.includes(A) && calls.push(`parted ${uid}`) },
+      partedReplicas: { consider: ({ uid, parted }: QueueRecord) => parted.includes(A) && calls.push(`parted ${uid}`) },
     },
     local: {
       find: (uid: number) => local.get(uid),
@@ -234,7 +234,7 @@ test.each([
   ['promoted by ha-promote-on-failure', { settings: { mirroring: { promoteOnFailure: 'always' } } }, A, false],
   ['promoted by ha-promote-on-shutdown', { settings: { mirroring: { promoteOnShutdown: 'always' } } }, A, false],
 ])('whether a replica outside the sync set counts as in sync when it is %s', (_name, changes, leader, isInSync) => {
-  const before = queue({ leader: B, syncSet: [B], move: { to: A }, ...changes } as RecordChanges)
+  const before = queue({ leader: B, mirrors: [A], syncSet: [B], move: { to: A }, ...changes } as RecordChanges)
   expect(
     open({ replica: [1] })
       .change(queue({ leader }), before)

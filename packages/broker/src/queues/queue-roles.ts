@@ -10,6 +10,10 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { type Log, type NodeId, present, type QueueUid, type Timers } from '@warren/kernel'
 import {
+  awaitsRelease,
+  copyRole,
+  hasCompleteCopy,
+  hasLeftSyncSet,
   isExpiryLossless,
   isStandbyOf,
   isStream,
@@ -321,7 +325,7 @@ export class QueueRoles {
     const { metadata, leadership, mirrors, resendBuffers, local } = this.#parts
     this.openIfWaiting(record.uid)
     if (leadership.covers(record) && !this.#keepsLease(record, before)) local.renew(record)
-    mirrors.parted.consider(record)
+    mirrors.partedReplicas.consider(record)
     if (isStream(record) || this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
     // Use the latest record: if one command took the leader down and up again, buffered publishes must keep waiting.
@@ -411,7 +415,7 @@ export class QueueRoles {
     // A starting node leads no queue before it is announced, and has no replica or handle that a record could change.
     const isStarting = !leadership.isAnnounced && [...this.#inUse(), ...mirrors.uids()].length === 0
     const update = (record: QueueRecord): void =>
-      isStarting ? mirrors.parted.consider(record) : this.#update(record, true)
+      isStarting ? mirrors.partedReplicas.consider(record) : this.#update(record, true)
 
     this.#sweeps.cancelAll()
     if (metadata.metadata.queueCount > turn.sliceQueues) this.#reconcileInSlices(update, isStarting)
@@ -426,11 +430,11 @@ export class QueueRoles {
   }
 
   #reconcileInSlices(update: (record: QueueRecord) => void, isStarting: boolean): void {
-    const { local, mirrors } = this.#parts
+    const { nodeId, local, mirrors } = this.#parts
     for (const uid of [...local.uids()]) if (!this.#isKnown(uid)) this.#remove(uid, true)
 
     const open = [...this.#inActiveUse(), ...Array.from(mirrors.replicas.allOpen(), ({ uid }) => uid)]
-    const concerns = ({ parted }: QueueRecord): boolean => !isStarting || parted.length > 0
+    const concerns = (record: QueueRecord): boolean => !isStarting || awaitsRelease(record, nodeId)
     this.#sweeps.start('snapshot', { concerns, update, rest: this.#removeInSteps(this.#inUse(), true) }, open)
   }
 
@@ -504,7 +508,7 @@ function keepsReplica(record: QueueRecord, node: NodeId): boolean {
 function joinsAsLeader({ before, queue }: Extract<MetadataEvent, { kind: 'queueChanged' }>, node: NodeId): boolean {
   if (before.move?.to !== node || before.state === 'down' || queue.leader !== node) return false
   const { promoteOnFailure, promoteOnShutdown } = before.settings.mirroring ?? {}
-  return !before.quorum.includes(node) && promoteOnFailure !== 'always' && promoteOnShutdown !== 'always'
+  return copyRole(before, node) !== 'complete' && promoteOnFailure !== 'always' && promoteOnShutdown !== 'always'
 }
 
 /** The former leader of a planned move is still running, and its successor has joined the sync set in the same command. */
@@ -512,12 +516,11 @@ function isOutOfSyncFailover(
   { before, queue }: Extract<MetadataEvent, { kind: 'queueChanged' }>,
   metadata: Metadata,
 ): boolean {
-  if (queue.state !== 'running' || before.syncSet.includes(queue.leader) || before.quorum.includes(queue.leader))
-    return false
+  if (queue.state !== 'running' || hasCompleteCopy(before, queue.leader)) return false
 
   // Only a policy or the leader's removal promotes such a mirror. Otherwise its log was found to be ahead (YIELD-1).
   const { promoteOnFailure, promoteOnShutdown } = before.settings.mirroring ?? {}
   const mayLose = promoteOnFailure === 'always' || promoteOnShutdown === 'always'
-  if (!mayLose && before.parted.includes(queue.leader) && queue.mirrors.includes(before.leader)) return false
+  if (!mayLose && hasLeftSyncSet(before, queue.leader) && queue.mirrors.includes(before.leader)) return false
   return before.move?.to !== queue.leader || metadata.member(before.leader)?.running !== true
 }

@@ -4,7 +4,6 @@ import { previewRemoval } from '../dry-run/previews.ts'
 import { allFlagsExcept } from '../metadata.arbitrary.ts'
 import { WARREN_0_5 } from '../schema/feature-flags.ts'
 import { ALL, placedQueue, QUORUM } from '../state/placement.arbitrary.ts'
-import { awaitsRelease, copyRole, hostsReplica, keepsCopy, wasInSync } from './copy-role.ts'
 import { losesEveryCopy, removalLoss } from './removal-loss.ts'
 
 const EVERY_ROLE = {
@@ -16,21 +15,6 @@ const EVERY_ROLE = {
   standby: 'g',
   extraStandbys: { nodes: ['h'], movingTo: 'h' },
 }
-const NODES = [...'abcdefghi']
-
-test('each copy of a queue has one role', () => {
-  const roles = NODES.map((node) => copyRole(EVERY_ROLE, node))
-  expect(roles.join(' ')).toBe('leader inSync complete outdated unsynced parted standby newStandby none')
-})
-
-test.each([
-  [keepsCopy, 'abcdefgh'],
-  [hostsReplica, 'abcde'],
-  [wasInSync, 'abcdf'],
-  [awaitsRelease, 'f'],
-])('%o is true for the nodes %s', (question, nodes) => {
-  expect(NODES.filter((node) => question(EVERY_ROLE, node)).join('')).toBe(nodes)
-})
 
 test.each([
   ['i', { kind: 'nothing' }],
@@ -69,4 +53,9 @@ test.each(PLACEMENTS)('the loss agrees with the removal itself (REMOVAL-1): %j',
       expect(loss.kind === 'messages', 'any loss').toBe([...deleted, ...restored, ...incomplete].length > 0)
     }
   }
+})
+
+test('the removal of a yielded replica loses no message', () => {
+  const queue = { ...EVERY_ROLE, yielded: ['d'] }
+  expect(removalLoss({ featureFlags: new Set() }, queue, ['d'])).toEqual({ kind: 'replica' })
 })

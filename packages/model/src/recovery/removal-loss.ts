@@ -62,6 +62,7 @@ function lossOfCopy(cluster: Cluster, queue: QueueRecord, node: NodeId, removed:
     case 'standby':
     case 'newStandby':
       return { kind: 'standbyReplica', isLast: !settledStandbysOf(queue).some(stays) }
+    case 'yielded':
     case 'outdated':
     case 'unsynced':
       return { kind: 'replica' }

@@ -16,11 +16,16 @@ import { needsMajority } from './queue-types.ts'
 import type { QueueRecord } from './record.ts'
 import { replicaCount } from './replica-count.ts'
 
+/** QUORUM-1. True if the replica counts towards the majority. `node` must be the leader or a mirror. */
+export function isOfGroup(queue: QueueRecord, node: NodeId): boolean {
+  return queue.syncSet.includes(node) || queue.parted.includes(node)
+}
+
 /** Returns the size that the sync set must have for confirms, for a queue of any type. */
 export function replicasMin(queue: QueueRecord): number {
   if (!needsMajority(queue)) return queue.settings.mirroring?.minInSync ?? 0
   let known = 0
-  for (const node of queue.mirrors) if (queue.syncSet.includes(node) || queue.parted.includes(node)) known += 1
+  for (const node of queue.mirrors) if (isOfGroup(queue, node)) known += 1
   return Math.floor((1 + known) / 2) + 1 // QUORUM-1
 }
 

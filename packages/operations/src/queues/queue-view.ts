@@ -6,6 +6,7 @@ import { grouped, ITEM_US, itemsPerSlice, type NodeId, ok, type QueueUid } from 
 import {
   cannotForm,
   isBelowMinimum,
+  isOfGroup,
   type MemberRecord,
   MQTT_SESSION_PREFIX,
   needsMajority,
@@ -157,10 +158,10 @@ const NONE_DEGRADED: DegradedNodes = { slow: [], unusable: [] }
 
 /** The replicas with which the queue could confirm within seconds. */
 export function usableReplicas(queue: QueueRecord, { slow, unusable }: DegradedNodes): readonly NodeId[] {
-  const { syncSet, mirrors, parted } = queue
+  const { syncSet, mirrors } = queue
   if (slow.length + unusable.length === 0) return syncSet
   const readmits = needsMajority(queue) && !isBelowMinimum(queue)
-  const demoted = readmits ? slow.filter((each) => mirrors.includes(each) && parted.includes(each)) : []
+  const demoted = readmits ? slow.filter((each) => mirrors.includes(each) && isOfGroup(queue, each)) : []
   return [...new Set([...syncSet, ...demoted])].filter((member) => !unusable.includes(member))
 }
 

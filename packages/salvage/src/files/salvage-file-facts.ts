@@ -5,9 +5,9 @@ import { isCount, isRuns, type Runs } from '../copies/runs.ts'
 import { areEnqueuedParts, type EnqueuedPart } from '../copies/saved-copy.ts'
 import type { DropLimits } from '../history/drop-limits.ts'
 import type { Declaration } from '../history/lost-declaration.ts'
+import { isLostEnd, type LostEnd } from '../history/lost-end.ts'
 import type { PromotionRole } from '../history/lost-history.ts'
 import { parseObject } from '../history/parse-object.ts'
-import type { LostEnd } from '../history/promotion-plan.ts'
 import type { SalvageFileFormat } from './salvage-file.ts'
 
 export interface SalvageFileFacts {
@@ -84,6 +84,6 @@ export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | und
 
 function areAdditionsValid(facts: Partial<SalvageFileFacts>): boolean {
   const { runs = [], bytes = 0, declaration = [], lost, enqueuedParts = [] } = facts
-  const isLost = lost === undefined || [lost?.epochs, lost?.syncSet, lost?.parted].every(Array.isArray)
+  const isLost = lost === undefined || isLostEnd(lost)
   return isRuns(runs) && isCount(bytes) && Array.isArray(declaration) && isLost && areEnqueuedParts(enqueuedParts)
 }

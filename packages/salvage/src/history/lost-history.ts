@@ -8,9 +8,11 @@ import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@w
 import {
   completeReplicas,
   hasCapability,
+  hasLeftSyncSet,
   historyPointOf,
   keepsCopy,
   type Metadata,
+  primaryCopies,
   type QueueRecord,
 } from '@warren/model'
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
@@ -122,7 +124,9 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     if (record.durable) allQueues.push({ ...identity, limits })
     if (!keepsCopy(record, self)) continue
     const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
-    const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
+    const mayHaveMore = primaryCopies(record).filter(
+      (node) => node !== self && hasLeftSyncSet(record, node) && !parted.some((mirror) => mirror.node === node),
+    )
     const declaration = metadata && record.durable ? declarationOf(metadata, record) : undefined
     const isOutdated = (leaving.wasReplaced && staysComplete(record, self)) || undefined
     const fork = { isOutdated, sharedEpoch: sharedEpochOf(record, leaving) }
@@ -251,8 +255,10 @@ export function protectingLimits(
  */
 function stillHasMessages(metadata: Metadata, record: QueueRecord, { node, incarnation }: PartedMirror): boolean {
   const member = metadata.member(node)
-  const listed = hasCapability(metadata.featureFlags, 'ordersSuccessors') ? record.parted : record.mirrors
-  return member?.running === false && member.incarnation === incarnation && listed.includes(node)
+  const isListed = hasCapability(metadata.featureFlags, 'ordersSuccessors')
+    ? hasLeftSyncSet(record, node)
+    : record.mirrors.includes(node)
+  return member?.running === false && member.incarnation === incarnation && isListed
 }
 
 export async function writeHistory(disk: Disk, history: LostHistory): Promise<void> {

@@ -10,7 +10,7 @@
  * site it describes the messages of another site.
  * PLAN-7 A promoted index does not cover the messages that the new site has recorded as lost to disk damage.
  */
-import { EPOCH_INDEXES, type Lineage, type NodeId } from '@warren/kernel'
+import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
 import {
   COMMIT_QUEUE,
   commonEpoch,
@@ -21,14 +21,8 @@ import {
   historyPointOf,
   type QueueRecord,
 } from '@warren/model'
-import type { LostQueue } from './lost-history.ts'
-import { firstLackedBy, isOnlyHere, type SalvagePlan } from './salvage-plan.ts'
-
-/** The state of a queue at the end of a lost history. */
-export interface LostEnd extends Pick<LostQueue, 'leader' | 'epoch' | 'epochs' | 'extraRanges' | 'syncSet' | 'parted'> {
-  readonly lineage: Lineage
-  readonly appliedIndex: number
-}
+import { firstLackedBy, type LostEnd } from './lost-end.ts'
+import { isOnlyHere, type SalvagePlan } from './salvage-plan.ts'
 
 export function planAfterPromotion(
   lost: LostEnd | undefined,

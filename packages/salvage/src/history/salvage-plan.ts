@@ -15,6 +15,7 @@
  * PLAN-8 After a divergence, a member of the sync set may have forgotten messages, so PLAN-1 does not hold. The leader's
  * log says which messages the queue has never had (POSITION-4).
  */
+
 import { type LogPosition, restartIndexOf } from '@warren/broker'
 import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
 import {
@@ -25,6 +26,7 @@ import {
   hasOtherCopy,
   type QueueRecord,
 } from '@warren/model'
+import { firstLackedBy } from './lost-end.ts'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 
 export interface SalvagePlan {
@@ -121,11 +123,4 @@ export function isOnlyHere(queue: QueueRecord, self: NodeId): boolean {
   if (queue.leader !== self) return false
   if (promotesAnyMirror(queue)) return queue.mirrors.length === 0
   return completeReplicas(queue).every((node) => node === self)
-}
-
-/** The first index of a confirmed message that the node may lack. */
-export function firstLackedBy(node: NodeId, { syncSet, parted }: Pick<LostQueue, 'syncSet' | 'parted'>): number {
-  if (syncSet.includes(node)) return NOTHING
-  const had = parted.find((mirror) => mirror.node === node)
-  return had === undefined ? 0 : had.index + 1
 }

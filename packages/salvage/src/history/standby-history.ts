@@ -5,8 +5,8 @@
  */
 import type { Epoch, Lineage, NodeId } from '@warren/kernel'
 import { FOUNDING_LINEAGE, historyPointOf, type Metadata, type QueueRecord, standbysOf } from '@warren/model'
+import type { LostEnd } from './lost-end.ts'
 import type { LostHistory, LostQueue } from './lost-history.ts'
-import type { LostEnd } from './promotion-plan.ts'
 
 /**
  * The queues of the lost history, with those that can be reconstructed from `winner`. A standby member has led nothing,

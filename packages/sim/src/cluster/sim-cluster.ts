@@ -5,7 +5,7 @@
 
 import type { Peer } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
+import { areAllCopiesInSync, type Command, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
 import { storedTotalsDifference } from '../checkers/stored-totals-check.ts'
 import { WorkloadChoices } from '../checkers/workload-choices.ts'
 import { ControlFabric } from '../network/control-fabric.ts'
@@ -292,9 +292,7 @@ export class SimCluster {
   isSettled(): boolean {
     const committed = this.newestMetadata
     for (const { metadata } of this.nodes.values()) if (metadata?.appliedIndex !== committed.appliedIndex) return false
-    for (const { state, mirrors, parted, syncSet } of committed.queues()) {
-      if (state === 'down' || syncSet.length !== mirrors.length + 1 || parted.length > 0) return false
-    }
+    for (const queue of committed.queues()) if (queue.state === 'down' || !areAllCopiesInSync(queue)) return false
     return this.metadata.isIdle && this.areServing()
   }
 

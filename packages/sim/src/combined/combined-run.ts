@@ -5,7 +5,7 @@
  */
 
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { cannotForm } from '@warren/model'
+import { areAllCopiesInSync, cannotForm } from '@warren/model'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
@@ -163,11 +163,10 @@ export class CombinedRun {
   #hasAllReplicas(queue: string): boolean {
     const { metadata, nodes } = this.#cluster
     const record = [...metadata.committed.queues()].find(({ name }) => name === queue)
-    if (record === undefined || record.parted.length > 0) return false
+    if (record === undefined || !areAllCopiesInSync(record)) return false
     return record.mirrors.every((id) => {
       const node = nodes.get(id)
-      const isServing = node?.isServing === true && node.incarnation === metadata.committed.member(id)?.incarnation
-      return isServing && record.syncSet.includes(id)
+      return node?.isServing === true && node.incarnation === metadata.committed.member(id)?.incarnation
     })
   }
 

@@ -16,7 +16,7 @@
  */
 import { plainToTable } from '@warren/codec'
 import { type NodeId, type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { copyRole, type QueueRecord } from '@warren/model'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
@@ -113,8 +113,8 @@ export class DiskRun {
     const { nodes } = this.#deployment
     const steps = [
       (): boolean => nodes.every(({ service }) => service?.status().leader !== undefined),
-      (): boolean => cluster.newestMetadata.queuesNotAlone().some(({ yielded }) => yielded !== undefined),
-      (): boolean => cluster.newestMetadata.queuesNotAlone().some(({ yielded = [] }) => yielded.length > 1),
+      (): boolean => cluster.newestMetadata.queuesNotAlone().some((queue) => yieldedCount(queue) > 0),
+      (): boolean => cluster.newestMetadata.queuesNotAlone().some((queue) => yieldedCount(queue) > 1),
       (): boolean => node.isServing,
     ]
     const hasHappened = present(world.pick(steps))
@@ -495,4 +495,8 @@ function followsLeader({ process, service, identity }: SimNode): boolean {
 function isMajority(nodes: readonly SimNode[]): boolean {
   const leaders = new Set(nodes.flatMap(({ service }) => service?.status().leader ?? []))
   return nodes.length > Math.max(1, leaders.size)
+}
+
+function yieldedCount(queue: QueueRecord): number {
+  return queue.mirrors.filter((node) => copyRole(queue, node) === 'yielded').length
 }

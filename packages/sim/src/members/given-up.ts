@@ -4,7 +4,7 @@
  * message on it. A mirror that was never in sync does not count.
  */
 import type { NodeId } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
+import { type Metadata, type QueueRecord, wasInSync } from '@warren/model'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 import { DiskImage } from './disk-contents.ts'
@@ -128,5 +128,5 @@ async function isCountedOn({ queues }: LastState, disk: DiskImage, message: stri
   const location = await disk.locationOf(message)
   const queue = queues.find((record) => record.name === name)
   if (location !== 'log' || queue === undefined) return location !== undefined
-  return [queue.leader, ...queue.syncSet, ...queue.parted].includes(disk.node)
+  return wasInSync(queue, disk.node)
 }

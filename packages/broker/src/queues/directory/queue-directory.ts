@@ -274,7 +274,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       if (members.length > 0) byQueue.set(uid, members)
     }
 
-    for (const { uid, mirrors } of this.#parts.local.all()) add(uid, mirrors?.parted)
+    for (const { uid, mirrors } of this.#parts.local.all()) add(uid, mirrors?.formerMembers)
     for (const { uid, replication } of this.#parts.dormant.all()) add(uid, replication?.formerMembers.all)
     return byQueue
   }

@@ -36,7 +36,9 @@ export class LeaderQueue {
   }
 
   /** Undefined if the queue has had no mirrors since it was opened. */
-  get mirrors(): Pick<MirrorLeader, 'sync' | 'cancelSync' | 'syncedCount' | 'isMovePaused' | 'parted'> | undefined {
+  get mirrors():
+    | Pick<MirrorLeader, 'sync' | 'cancelSync' | 'syncedCount' | 'isMovePaused' | 'formerMembers'>
+    | undefined {
     return this.#queue.mirrors
   }
 

@@ -402,21 +402,21 @@ describe('a mirror that leaves the sync set', () => {
   }
 
   test('is listed with the index that it had reached, and the incarnation in which it had joined', () => {
-    expect(parted().leader.parted).toEqual([{ node: b, index: 2, incarnation: 1 }])
+    expect(parted().leader.formerMembers).toEqual([{ node: b, index: 2, incarnation: 1 }])
   })
 
   test('is not listed once it has compared its messages again', () => {
     const { leader } = parted()
     leader.compared(b, IndexRuns.of([]))
-    expect(leader.parted).toEqual([])
+    expect(leader.formerMembers).toEqual([])
   })
 
   test('is not listed while it is a member again, and then has its new incarnation', () => {
     const { leader, update } = parted()
     update({ syncSet: [a, b] })
-    expect(leader.parted).toEqual([])
+    expect(leader.formerMembers).toEqual([])
     update({ syncSet: [a], mirrorsChangedAt: 7 })
-    expect(leader.parted).toEqual([{ node: b, index: 0, incarnation: 2 }])
+    expect(leader.formerMembers).toEqual([{ node: b, index: 0, incarnation: 2 }])
   })
 })
 

@@ -31,6 +31,7 @@ import {
   cannotForm,
   isBelowMinimum,
   isIdOfIndex,
+  isOfGroup,
   mayConfirm,
   needsMajority,
   type QueueRecord,
@@ -105,7 +106,7 @@ export class MirrorLeader implements TimedLeader {
   }
 
   /** The mirrors that have left this leader's sync set. */
-  get parted(): readonly FormerMember[] {
+  get formerMembers(): readonly FormerMember[] {
     return this.#formerMembers.all
   }
 
@@ -138,9 +139,10 @@ export class MirrorLeader implements TimedLeader {
     const { record } = this.#queue
     if (!needsMajority(record) || this.#host.clock.nowMs() >= this.#rejoinUntilMs) return false
 
-    const isOfGroup = (node: NodeId): boolean => record.syncSet.includes(node) || record.parted.includes(node) // QUORUM-1
     const isReachable = (node: NodeId): boolean => this.#host.isRunning(node) && this.#host.lane(node) !== undefined
-    return 1 + record.mirrors.filter((node) => isOfGroup(node) && isReachable(node)).length >= replicasMin(record)
+    return (
+      1 + record.mirrors.filter((node) => isOfGroup(record, node) && isReachable(node)).length >= replicasMin(record)
+    )
   }
 
   /** VISIT-1. Whether replication has nothing left to do, so that the queue may fall asleep. */

@@ -5,7 +5,7 @@
  */
 import { type MetadataAccess, PAUSE_MS_MAX } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
-import { needsMajority, type QueueRecord, replicasMin } from '@warren/model'
+import { isOfGroup, needsMajority, type QueueRecord, replicasMin } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import type { PeerLateness } from './slow-peers/peer-lateness.ts'
@@ -29,7 +29,7 @@ export class SyncSetChanges {
   readonly #lateness: Lateness
   /** LATE-5. The members of the sync set that are not demoted, but had stopped answering at the last tick. */
   #silentCount = 0
-  /** LATE-5. The parted replicas that cannot replace those members, because their disks still hang. */
+  /** LATE-5. The mirrors outside the sync set that cannot replace those members, because their disks still hang. */
   #stillHung = NO_NODES
   /** Both are allocated by the first change, which most queues never have. */
   #growing = NOT_GROWING
@@ -89,15 +89,18 @@ export class SyncSetChanges {
 
   /** LATE-5. Called periodically, before `review`. */
   countSilent(isOverdue: (node: NodeId, timeoutMs: number) => boolean): void {
-    const { syncSet, parted } = this.#queue.record
+    const { record } = this.#queue
     this.#silentCount = 0
-    for (const node of syncSet)
+    for (const node of record.syncSet)
       if (isOverdue(node, QUORUM_TIMEOUT_MS) && !this.#lateness.isLate(node)) this.#silentCount += 1
 
     // A replica that has begun to join keeps the longer timeout, because a slow disk would otherwise never finish.
     const isStillHung = (node: NodeId): boolean =>
-      !this.isAwaited(node) && this.#lateness.isDemotedAsHung(node) && isOverdue(node, QUORUM_TIMEOUT_MS)
-    this.#stillHung = this.#silentCount === 0 ? NO_NODES : parted.filter(isStillHung)
+      isOfGroup(record, node) &&
+      !this.isAwaited(node) &&
+      this.#lateness.isDemotedAsHung(node) &&
+      isOverdue(node, QUORUM_TIMEOUT_MS)
+    this.#stillHung = this.#silentCount === 0 ? NO_NODES : record.mirrors.filter(isStillHung)
   }
 
   /**

@@ -1,6 +1,6 @@
 /** The nodes of the two sites, and the link between them. */
 import type { Clock } from '@warren/kernel'
-import { COMMIT_QUEUE } from '@warren/model'
+import { areAllCopiesInSync, COMMIT_QUEUE } from '@warren/model'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { VHOST } from '../../combined/queue-plan.ts'
@@ -100,10 +100,7 @@ export class Sites {
       if (commits !== undefined && application.broker.transactions.of(commits.uid)?.isLoaded === false) return false
       if (nodes.some((other) => !application.service.reachable(other.id))) return false
     }
-    return [...metadata.queues()].every(
-      ({ state, mirrors, parted, syncSet }) =>
-        state !== 'down' && syncSet.length === mirrors.length + 1 && parted.length === 0,
-    )
+    return [...metadata.queues()].every((queue) => queue.state !== 'down' && areAllCopiesInSync(queue))
   }
 
   hasPrimaryAllVotes(): boolean {

@@ -18,7 +18,7 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type LogIndex, type NodeId, type QueueUid, type VhostName, WORK } from '@warren/kernel'
-import { hasCapability, type QueueRecord, roleOf } from '@warren/model'
+import { hasCapability, isLeaderAlone, type QueueRecord, roleOf } from '@warren/model'
 import type { RecoveredQueue } from '@warren/storage'
 import type { MemoryRefusal } from '../../../memory-uses.ts'
 import type { DormantReplica } from '../../mirror/dormant-replica.ts'
@@ -323,10 +323,12 @@ export class DormantQueues {
   }
 
   /** Other components keep the few internal queues open. A mirror of an older version cannot ask for a session. */
-  #applies({ name, mirrors, parted }: QueueRecord): boolean {
-    const isAlone = mirrors.length === 0 && parted.length === 0
+  #applies(record: QueueRecord): boolean {
+    const isAlone = isLeaderAlone(record)
     const mayEndSessions = isAlone || hasCapability(this.#options.metadata.metadata.featureFlags, 'hasDormantReplicas')
-    return mayEndSessions && !roleOf(name).isInternal && this.#options.dormantAfterMs !== Number.POSITIVE_INFINITY
+    return (
+      mayEndSessions && !roleOf(record.name).isInternal && this.#options.dormantAfterMs !== Number.POSITIVE_INFINITY
+    )
   }
 
   #sleep(queue: LocalQueue): void {

@@ -19,7 +19,7 @@
  * Demotion decides only when a sync set changes. MIRROR-1, MIRROR-3 and STREAM-2 make every such change safe.
  */
 import type { Clock, Log, NodeId, Timer, Timers } from '@warren/kernel'
-import { type MemberRecord, needsMajority, type QueueRecord, replicasMin } from '@warren/model'
+import { isOfGroup, type MemberRecord, needsMajority, type QueueRecord, replicasMin } from '@warren/model'
 import { LatenessScore, TOLERATED_MS } from './lateness-score.ts'
 
 /** Acknowledgements wait behind the window of a copy. */
@@ -130,8 +130,7 @@ export class PeerLateness {
       return this.isDemotedAsHung(node) && countOthers(record, node, () => true) >= replicasMin(record)
 
     // A new replica joins the group by entering the sync set once (QUORUM-1), and a move waits for its replicas.
-    const isOfGroup = record.syncSet.includes(node) || record.parted.includes(node)
-    if (!isOfGroup || record.isForming || record.move !== undefined) return false
+    if (!isOfGroup(record, node) || record.isForming || record.move !== undefined) return false
     return this.#countReliable(record, node) - silentCount >= replicasMin(record)
   }
 
