@@ -8,6 +8,7 @@ import { readU32, readU64 } from '@warren/codec'
 import {
   assert,
   type Clock,
+  contentStartOf,
   type Epoch,
   type Log,
   type LogIndex,
@@ -27,6 +28,7 @@ import type { LocalQueue } from './local/local-queue.ts'
 import { flushSoon } from './local/views/cluster-views.ts'
 import type { DormantReplica } from './mirror/dormant-replica.ts'
 import type { FormerMembers } from './mirror/former-members.ts'
+import { MessageReferences, type OwnPublishes } from './mirror/message-references.ts'
 import { MirrorLeader } from './mirror/mirror-leader.ts'
 import type { MirrorLane, MirrorLeaderHost } from './mirror/mirrored-queue.ts'
 import { LeaderRounds } from './mirror/overload/leader-rounds.ts'
@@ -49,6 +51,7 @@ import {
   KIND_MIRROR_NOTE,
   KIND_MIRROR_OPEN,
   KIND_MIRROR_REQUEUES,
+  KIND_MIRROR_RESTART,
   KIND_MIRROR_SETTLE,
   KIND_MIRROR_SLEEP,
   KIND_MIRROR_SLICE_END,
@@ -58,6 +61,8 @@ import {
   MIRROR_MESSAGE_HEADER_BYTES,
   MIRROR_NUMBER_BYTES,
   MIRROR_NUMBERED,
+  MIRROR_REFERENCE,
+  MIRROR_REFERENCE_BYTES,
   readMirrorNote,
   readMirrorOpen,
   readMirrorRequeues,
@@ -85,6 +90,7 @@ interface MirrorRegistryOptions {
   readonly mirrorSyncBytesPerSecond?: number | undefined
   readonly publisher: LocalPublisher
   readonly extensionHook: ExtensionHook
+  readonly ownPublishes: OwnPublishes
   readonly localQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly dormantQueue: (uid: QueueUid) => { readonly record: QueueRecord } | undefined
   readonly localQueues: () => Iterable<LocalQueue>
@@ -105,6 +111,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly nodeId: NodeId
   readonly partedReplicas: PartedReplicas
   readonly replicas: ReplicaTable
+  readonly references: MessageReferences
   readonly slowPeers: SlowPeers
   readonly #options: MirrorRegistryOptions
   /** The replicas that the metadata no longer lists, and when each will be dropped. */
@@ -125,6 +132,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.turn = options.turn
     this.nodeId = options.nodeId
     this.replicas = new ReplicaTable(this, options.account)
+    this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
     this.slowPeers = new SlowPeers(options)
     this.#leaderHost = {
       slowPeers: this.slowPeers,
@@ -140,6 +148,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
         hasCapability(options.metadata.metadata.featureFlags, 'slicesRequeueNotes')
           ? requeueNotesPerSlice(options.turn)
           : Number.POSITIVE_INFINITY,
+      sendsReferences: () => hasCapability(options.metadata.metadata.featureFlags, 'sendsMessageReferences'),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
     }
     this.partedReplicas = new PartedReplicas({
@@ -391,7 +400,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       this.#options.sessionWanted(uid, from)
       return true
     }
-    const isForLeader = kind >= KIND_MIRROR_HAVE && kind <= KIND_MIRROR_FILL_ACK
+    const isForLeader = (kind >= KIND_MIRROR_HAVE && kind <= KIND_MIRROR_FILL_ACK) || kind === KIND_MIRROR_RESTART
     if (isForLeader) {
       const queue = this.#options.localQueue(uid)
       if (queue?.epoch === epoch) this.#toLeader(queue, from, kind, buffer, body)
@@ -469,15 +478,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #toReplica(replica: Replica, kind: number, buffer: Buffer, body: number, end: number): void {
     if (kind === KIND_MIRROR_MESSAGE) {
-      const index = readU64(buffer, body) as LogIndex
-      const flags = buffer[body + 8] as number // `isWellFormed` has checked the length.
-      let record = body - MIRROR_HEADER_BYTES + MIRROR_MESSAGE_HEADER_BYTES
-      if ((flags & MIRROR_NUMBERED) !== 0) {
-        replica.numbered(readU32(buffer, record), readU64(buffer, record + 4))
-        record += MIRROR_NUMBER_BYTES
-      }
-      replica.message(index, (flags & MIRROR_FILL) !== 0, buffer, record, end)
-      this.#options.extensionHook.mirrored(replica.vhost, buffer, end)
+      this.#takeMessage(replica, buffer, body, end)
     } else if (kind === KIND_MIRROR_SETTLE) {
       readMirrorSettle(buffer, body, replica)
     } else if (kind === KIND_MIRROR_SLICE_END) {
@@ -489,6 +490,40 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     }
   }
 
+  /** Hot. */
+  #takeMessage(replica: Replica, buffer: Buffer, body: number, end: number): void {
+    const index = readU64(buffer, body) as LogIndex
+    const flags = buffer[body + 8] as number // `isWellFormed` has checked the length.
+    let record = body - MIRROR_HEADER_BYTES + MIRROR_MESSAGE_HEADER_BYTES
+    if ((flags & MIRROR_REFERENCE) !== 0) {
+      this.#takeReference(replica, index, buffer, record)
+      return
+    }
+
+    if ((flags & MIRROR_NUMBERED) !== 0) {
+      replica.numbered(readU32(buffer, record), readU64(buffer, record + 4))
+      record += MIRROR_NUMBER_BYTES
+    }
+    replica.message(index, (flags & MIRROR_FILL) !== 0, buffer, record, end)
+    this.#options.extensionHook.mirrored(replica.vhost, buffer, end)
+  }
+
+  /** Hot. `numbers` is the offset of the producer's number. */
+  #takeReference(replica: Replica, index: LogIndex, buffer: Buffer, numbers: number): void {
+    const sequence = readU64(buffer, numbers + 4)
+    const published = this.references.resolve(replica.uid, sequence, readU32(buffer, numbers + MIRROR_NUMBER_BYTES))
+    if (published === undefined) {
+      this.#answer(replica, KIND_MIRROR_RESTART, undefined)
+      replica.sessionEnded() // REFERENCE-3
+      return
+    }
+
+    const head = numbers + MIRROR_NUMBER_BYTES + MIRROR_REFERENCE_BYTES
+    replica.numbered(readU32(buffer, numbers), sequence)
+    replica.message(index, false, buffer, head, contentStartOf(buffer, head), published)
+    this.#options.extensionHook.mirrored(replica.vhost, published.source, published.contentEnd)
+  }
+
   /** SLEEP-1. A replica that cannot fall asleep asks for another session. */
   #dormancyAnnounced(replica: Replica): void {
     const record = this.#options.metadata.metadata.queueByUid(replica.uid)
@@ -498,13 +533,14 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #toLeader(queue: LocalQueue, from: NodeId, kind: number, buffer: Buffer, body: number): void {
     const { mirrors } = queue
-    if (kind !== KIND_MIRROR_ACK)
+    if (kind === KIND_MIRROR_HAVE || kind === KIND_MIRROR_FILL_ACK)
       this.#leaders.backlogs.answered(from, kind === KIND_MIRROR_HAVE ? 'comparing' : 'closing')
     // MIRROR-4: ignore answers from an earlier replication session, because the replica may have been recreated since.
     if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return
     if (kind === KIND_MIRROR_HAVE) mirrors?.compared(from, readMirrorRuns(buffer, body + 8))
     else if (kind === KIND_MIRROR_ACK) mirrors?.acknowledged(from, readU64(buffer, body + 8))
     else if (kind === KIND_MIRROR_FILL_ACK) mirrors?.sliceAcknowledged(from)
+    else if (kind === KIND_MIRROR_RESTART) mirrors?.restartSession(from)
   }
 
   #answer(replica: Replica, kind: number, value: number | undefined): void {

@@ -56,6 +56,8 @@ function describeRecord(kind: number, record: Buffer): string | undefined {
       return 'the queue is dormant'
     case mirror.KIND_MIRROR_WAKE:
       return 'I need a replication session'
+    case mirror.KIND_MIRROR_RESTART:
+      return `stream ${readU64(record, body)}: restart`
     case resend.KIND_PRODUCE: {
       const isHandedOn = (record.readUInt8(28) & resend.PRODUCE_HAD) !== 0
       const start = resend.PRODUCE_HEADER_BYTES + (isHandedOn ? resend.PRODUCE_ORIGIN_BYTES : 0)
@@ -78,9 +80,12 @@ function describeRecord(kind: number, record: Buffer): string | undefined {
 
 function describeMirrorMessage(record: Buffer): string {
   const flags = record.readUInt8(mirror.MIRROR_HEADER_BYTES + 8)
+  const index = describeIndex(readU64(record, mirror.MIRROR_HEADER_BYTES))
+  if ((flags & mirror.MIRROR_REFERENCE) !== 0)
+    return `message ${index} is your publish #${readU64(record, mirror.MIRROR_MESSAGE_HEADER_BYTES + 4)}`
+
   const numberBytes = (flags & mirror.MIRROR_NUMBERED) === 0 ? 0 : mirror.MIRROR_NUMBER_BYTES
   const text = describeMessage(record, mirror.MIRROR_MESSAGE_HEADER_BYTES + numberBytes, record.length)
-  const index = describeIndex(readU64(record, mirror.MIRROR_HEADER_BYTES))
   return `${(flags & mirror.MIRROR_FILL) === 0 ? 'message' : 'fill'} ${index} ${text}`
 }
 

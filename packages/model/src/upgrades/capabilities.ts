@@ -63,6 +63,10 @@ const CAPABILITIES = {
   },
   sendsLargeReplies: { flag: WARREN_0_7, without: 'A direct reply above 1 MiB to another node is dropped.' },
   namesRefusalCauses: { flag: WARREN_0_7, without: 'The cause of a nack by another node is `unreported`.' },
+  sendsMessageReferences: {
+    flag: WARREN_0_7,
+    without: 'A leader sends the content of a message back to the mirror whose node has published it.',
+  },
   marksExplicitRequeues: {
     flag: WARREN_0_7,
     without: 'A message that a consumer on another node keeps requeueing stays at the head of its quorum queue.',

@@ -28,6 +28,7 @@ import { Endings } from './checks/removals/endings.ts'
 import { Losses } from './checks/removals/losses.ts'
 import { RetryDelayCheck } from './checks/retry-delay-check.ts'
 import type { ClientDependencies } from './clients.ts'
+import { loseReferencedPublishes } from './lost-publishes.ts'
 import { MirrorWorkload } from './mirror-workload.ts'
 import { RandomRules } from './random-rules.ts'
 import { RottingDisks } from './rotting-disks.ts'
@@ -213,6 +214,8 @@ export class MirrorRun {
       queuesExpired: this.#endings.queuesExpired,
       replicasSlept: directories.reduce((sum, { replicas }) => sum + replicas.counts.sleeps, 0),
       promotedDormant: directories.reduce((sum, { dormant }) => sum + dormant.counts.promotions, 0),
+      references: directories.reduce((sum, { references }) => sum + references.counts.resolved, 0),
+      missedReferences: directories.reduce((sum, { references }) => sum + references.counts.missed, 0),
       rested: this.#retryDelays.count,
       rotten: this.#rot?.count ?? 0,
       crashes,
@@ -239,6 +242,8 @@ export class MirrorRun {
   #hooks(): ClusterHooks {
     // Only messages that are paged out become corrupt, so a message can lose all its copies only if all nodes page.
     const doAllPage = this.#rot !== undefined && this.#world.chance(0.8)
+    const losesPublishes = this.#world.chance(0.5)
+    const isLosing = (): boolean => losesPublishes && this.#cluster.faults.isActive
     return {
       featureFlags: this.#cluster.faults.upgrade.isDrawn ? FEATURE_FLAG_NAMES : this.#flags,
       configure: (core) => (doAllPage ? { ...core, messageLog: { ...core.messageLog, memoryBytes: 0 } } : core),
@@ -247,7 +252,11 @@ export class MirrorRun {
         this.#ledger.forgot(which.id)
       },
       onServing: (_host, which) => {
-        if (which.application !== undefined) this.#directories.add(which.application.directory)
+        const directory = which.application?.directory
+        if (directory !== undefined && !this.#directories.has(directory)) {
+          this.#directories.add(directory)
+          loseReferencedPublishes(this.#world, directory.references, isLosing)
+        }
         this.#workload.serve(which)
       },
       onGone: (...gone) => this.#endings.gone(...gone),

@@ -7,7 +7,7 @@ const SIMULATION = 'test/sim/mirror.test.ts'
 
 export const LIMIT_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('limits', `${QUEUES}/mirror/replica.ts`, SIMULATION, {
-    'a-replica-does-not-count-its-messages': ['messageLog.countFor(this.uid, end - start)', '', 'TOTALS-1'],
+    'a-replica-does-not-count-its-messages': ['messageLog.countFor(this.uid, bytes)', '', 'TOTALS-1'],
   }),
   ...faultsIn('limits', `${QUEUES}/directory/queue-parts.ts`, SIMULATION, {
     'a-promoted-replica-still-counts-as-a-replica': ['this.stored.onEvents(events)', '', 'TOTALS-2'],

@@ -36,6 +36,7 @@ import type { UnlistedQueue } from '../local/views/noting-queue.ts'
 import type { MessageDispatcher, QueueHandle } from '../message-dispatcher.ts'
 import type { DormantReplica } from '../mirror/dormant-replica.ts'
 import type { FormerMember } from '../mirror/former-members.ts'
+import type { MessageReferences } from '../mirror/message-references.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { type LogPosition, logPositionOf } from '../mirror/replica-parts/log-position.ts'
 import type { ReplicaTable } from '../mirror/replica-table.ts'
@@ -300,6 +301,10 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** How far each peer lags in the quorum queues and streams that this node leads. */
   peerLateness(): readonly PeerLatenessFacts[] {
     return this.#parts.mirrors.slowPeers.lateness.facts()
+  }
+
+  get references(): MessageReferences {
+    return this.#parts.mirrors.references
   }
 
   get replicas(): Pick<ReplicaTable, 'counts' | 'dormantCount' | 'findDormant'> {

@@ -146,22 +146,22 @@ export class QueueParts {
       lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),
     })
     this.dormant = new DormantQueues(this.local, shared, new SummaryLog(shared.log, 'warn', NO_WAKE, this.#timers))
+    const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
+    const { buffers } = options.messageLog
+    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
     this.mirrors = new MirrorRegistry({
       ...shared,
+      ownPublishes: this.resendBuffers,
       leads: (queue) => this.leadership.covers(queue),
       claimRecovered: (uid) => this.unclaimed.claim(uid),
       sessionWanted: (uid, mirror) => this.dormant.sessionWanted(uid, mirror),
     })
 
-    const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
-    const { buffers } = options.messageLog
-    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
-    const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.mirrors, standby: this.standby, resendBuffers: this.resendBuffers }
     const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
     this.streams = options.createStreams?.({ ...streamHost, slowPeers: this.mirrors.slowPeers }) ?? NO_STREAMS
-    const served = { served: directory, streams: this.streams }
-    this.links = new PeerConnections({ ...replication, ...served, incarnation, buffers, lineage })
+    const served = { served: directory, streams: this.streams, incarnation, buffers }
+    this.links = new PeerConnections({ ...replication, ...served, lineage: () => metadata.metadata.lineage })
     this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
 
     const queues = { local: this.local, dormant: this.dormant, remote: this.remote, unclaimed: this.unclaimed }

@@ -300,6 +300,12 @@ export class MirrorLeader implements TimedLeader {
     this.#changes.stopJoining(node)
   }
 
+  /** The mirror has ended its replication session, and has ignored the later records (REFERENCE-3). */
+  restartSession(node: NodeId): void {
+    this.closed(node)
+    this.ensureSession(node)
+  }
+
   /** The lane to the node is writable again. */
   writable(node: NodeId): void {
     if (this.#mirrors.get(node)?.mayFill || this.#sessions.isOpening(node)) this.#host.mark()

@@ -63,6 +63,8 @@ export interface MirrorLeaderHost {
   incarnationOf(node: NodeId): number
   /** The most requeue notes for one record. Infinite while a node may not know `KIND_MIRROR_REQUEUES`. */
   requeueNotesMax(): number
+  /** Hot. False while a node may not know `MIRROR_REFERENCE`. */
+  sendsReferences(): boolean
   /** Schedules `MirrorLeader.flush` for the end of the turn. */
   mark(): void
   /** A proposal that had to wait is dropped unless it `isWanted` by then (SYNCLIMIT-2). */

@@ -24,13 +24,12 @@ import {
   assert,
   type Epoch,
   HEAD_PERSISTENT,
-  headArrival,
   headFlags,
   type LogIndex,
+  type MessageRef,
   type NodeId,
   type Position,
   type QueueUid,
-  writeArrival,
 } from '@warren/kernel'
 import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { IndexRuns, MESSAGE_LOGGED, type MessageFeed, ProducerTable, SettleRanges } from '@warren/queue'
@@ -45,6 +44,7 @@ import { inMirrorTime, requeueNotesPerSlice } from '../notes/return-notes.ts'
 import type { MirrorOpen, MirrorRequeues } from '../wire/mirror-codec.ts'
 import { DormantReplica } from './dormant-replica.ts'
 import { metaOf, recoveredFeed, releaseInSlices } from './recover-messages.ts'
+import { clockLeadMs, convertArrival } from './replica-parts/leader-time.ts'
 import { noteSynchronisation } from './replica-parts/log-position.ts'
 import { ReceivedRequeues } from './replica-parts/received-requeues.ts'
 import { ReplicaAcknowledgements } from './replica-parts/replica-acknowledgements.ts'
@@ -67,8 +67,6 @@ export interface ReplicaHost {
   awaitSync(replica: Replica): void
 }
 
-/** A smaller difference between the clocks is ignored, because it may be network latency. */
-const AHEAD_MS_MIN = 20
 /** Looking up this many settled indexes that the replica does not have takes about a millisecond. */
 const ABSENT_INDEXES_MAX = 65_536
 
@@ -400,8 +398,11 @@ export class Replica implements TurnMember {
     this.#producers.numberNext(producer, sequence)
   }
 
-  /** Hot. Stores a new or (`isFill`) a missing message, whose record is the range `start` to `end` of `source`. */
-  message(index: LogIndex, isFill: boolean, source: Buffer, start: number, end: number): void {
+  /**
+   * Hot. Stores a new or (`isFill`) a missing message, whose record is the range `start` to `end` of `source`. For a
+   * reference that range is only the head, and `published` has the content.
+   */
+  message(index: LogIndex, isFill: boolean, source: Buffer, start: number, end: number, published?: MessageRef): void {
     const { messageLog, turn } = this.#host
     const isPersistent = this.isAlwaysDurable || (headFlags(source, start) & HEAD_PERSISTENT) !== 0
     const isLogged = this.#isDurable && isPersistent
@@ -414,12 +415,17 @@ export class Replica implements TurnMember {
     if (this.#reused?.has(index) === true) this.#releaseReused(index, isLogged)
     if (this.#messages.has(index)) return
 
-    const position = messageLog.beginMessage(isLogged, isLogged ? 1 : 0, end - start, isNumbered, source, end)
-    source.copy(messageLog.recordBuffer, messageLog.recordOffset, start, end)
-    if (this.#aheadMs !== 0) this.#convertArrival(messageLog.recordBuffer, messageLog.recordOffset)
+    // The log must not adopt the memory of a publish, which may have to be sent again with its own head.
+    const bytes = end - start + (published === undefined ? 0 : published.contentEnd - published.contentStart)
+    const adoptable = published === undefined ? source : undefined
+    const position = messageLog.beginMessage(isLogged, isLogged ? 1 : 0, bytes, isNumbered, adoptable, end)
+    const { recordBuffer, recordOffset } = messageLog
+    source.copy(recordBuffer, recordOffset, start, end)
+    published?.source.copy(recordBuffer, recordOffset + end - start, published.contentStart, published.contentEnd)
+    if (this.#aheadMs !== 0) convertArrival(recordBuffer, recordOffset, this.#aheadMs)
     if (isLogged) messageLog.setTarget(0, this.uid, this.#loggedEpoch, index)
     messageLog.endMessage()
-    messageLog.countFor(this.uid, end - start)
+    messageLog.countFor(this.uid, bytes)
     this.hold(index, position, metaOf(source, start, isLogged ? MESSAGE_LOGGED : 0))
 
     // REPLICA-5: the message's ids follow it in the log. REPLICA-1: its acknowledgement waits for both.
@@ -531,12 +537,6 @@ export class Replica implements TurnMember {
     this.#isClosed = true
   }
 
-  /** Converts the arrival time to this node's clock, so that the TTL is still right after a promotion. */
-  #convertArrival(buffer: Buffer, at: number): void {
-    const arrivalMs = Math.max(0, headArrival(buffer, at) + this.#aheadMs)
-    writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
-  }
-
   /** Makes the next acknowledgement wait for the notes and settlements too. */
   #syncAll(): void {
     this.#logSettled()
@@ -586,10 +586,4 @@ export class Replica implements TurnMember {
   #mark(): void {
     if (!this.marked) this.#host.turn.queueDirty(this)
   }
-}
-
-/** How far this node's clock is ahead of the leader's. */
-function clockLeadMs(wallMs: number, leaderWallMs: number): number {
-  const aheadMs = wallMs - leaderWallMs
-  return Math.abs(aheadMs) < AHEAD_MS_MIN ? 0 : Math.round(aheadMs)
 }

@@ -15,6 +15,7 @@ import {
   KIND_MIRROR_SETTLE,
   KIND_MIRROR_SLEEP,
   type SessionNumbers,
+  writeMessageReference,
   writeMirrorMessage,
   writeMirrorNote,
   writeMirrorNumbers,
@@ -23,6 +24,7 @@ import {
   writeMirrorRuns,
   writeNumberedMessage,
 } from '../wire/mirror-codec.ts'
+import { REFERENCED_BYTES_MAX } from './message-references.ts'
 import { fillSlice, PacedFill } from './mirror-fill.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'
 import type { SyncSetChanges } from './sync-set-changes.ts'
@@ -167,6 +169,8 @@ export class ReplicationSessions {
       }
 
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
+      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && this.#host.sendsReferences())
+        writeMessageReference(lane.writer, this.#queue, index, source, start, end, producer.number, sequence)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
       lane.mark()
       if (isBackedUp(lane) && this.#syncSet.isAwaited(node)) congested = node

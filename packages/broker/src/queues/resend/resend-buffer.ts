@@ -331,6 +331,13 @@ export class ResendBuffer implements GateWaiter {
     this.#settle(first, first + count, failure && { ...failure, queue: this.#record })
   }
 
+  /** Hot. As in `OwnPublishes`. */
+  unanswered(sequence: number): MessageRef | undefined {
+    const unconfirmed = this.#unconfirmed
+    const isInMemory = !unconfirmed.isPagedOut(sequence) && unconfirmed.find(sequence, this.#resendBuffers.time.nowMs)
+    return isInMemory ? unconfirmed.found : undefined
+  }
+
   /** WINDOW-4. The leader reports that the queue has fallen asleep. */
   fellAsleep(): void {
     this.#isKnownOpen = false

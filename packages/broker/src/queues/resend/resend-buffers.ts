@@ -1,7 +1,7 @@
 /** The resend buffers of this node, one for each remote mirrored queue, and their shared budget. */
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
-import type { Log, NodeId, QueueUid, Refusals, Timers, VhostName } from '@warren/kernel'
+import type { Log, MessageRef, NodeId, QueueUid, Refusals, Timers, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Account } from '../../memory/account.ts'
@@ -126,6 +126,11 @@ export class ResendBuffers {
 
   find(uid: QueueUid): ResendBuffer | undefined {
     return this.#resendBuffers.get(uid)
+  }
+
+  /** Hot. As in `OwnPublishes`. */
+  unanswered(uid: QueueUid, sequence: number): MessageRef | undefined {
+    return this.#resendBuffers.get(uid)?.unanswered(sequence)
   }
 
   /** Finds or creates the buffer of a mirrored queue. It lasts as long as the queue, so that its sequences continue. */

@@ -6,8 +6,9 @@
  *   open      u64 metadata index of the last mirror change | u64 session | u64 leader's clock | runs of all messages
  *             | u32 epoch since which producers are known | u32 count | count x note. Starts a replication session.
  *   note      note, new or changed | u64 index to acknowledge as if it were a message, or 0
- *   message   u64 index | u8 flags (bit 1 sent to synchronise, bit 2 numbered by its producer)
+ *   message   u64 index | u8 flags (bit 1 sent to synchronise, bit 2 numbered by its producer, bit 3 a reference)
  *             | with bit 2: u32 producer number, u64 sequence | the record as it is in the leader's log
+ *             A reference is numbered, and has u32 content bytes and the head instead of the record. Needs `WARREN_0_7`.
  *   settle    runs of messages that have left the queue
  *   filled    u8 1 after the last missing message, 0 after a slice
  *   sleep     The queue is dormant, and the replication session ends. Needs `WARREN_0_4`.
@@ -18,6 +19,7 @@
  *   ack       u64 session | u64 index up to which the new messages are stored
  *   fillAck   u64 session. The missing messages up to the last `filled` are stored.
  *   wake      The mirror has no replication session and is not dormant. Needs `WARREN_0_4`.
+ *   restart   u64 session, which the mirror has ended because it could not resolve a reference. Needs `WARREN_0_7`.
  * Between the leader and a former mirror (parted-replicas.ts):
  *   leave     The former mirror asks whether it may drop its replica.
  *   mayLeave  The leader agrees.
@@ -27,7 +29,7 @@
  */
 
 import { ByteReader, ByteWriter, readU32, readU64, writeU32, writeU64 } from '@warren/codec'
-import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
+import { contentStartOf, type Epoch, type LogIndex, type QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
 import type { Note } from '../notes/note-kinds.ts'
 import type { BatchWriter } from './batch-writer.ts'
@@ -45,17 +47,21 @@ export const KIND_MIRROR_MAY_LEAVE = 40
 export const KIND_MIRROR_SLEEP = 41
 export const KIND_MIRROR_WAKE = 42
 export const KIND_MIRROR_REQUEUES = 43
+export const KIND_MIRROR_RESTART = 50
 
 export const MIRROR_HEADER_BYTES = 12
 export const MIRROR_MESSAGE_HEADER_BYTES = MIRROR_HEADER_BYTES + 9
 export const MIRROR_FILL = 2
 export const MIRROR_NUMBERED = 4
+export const MIRROR_REFERENCE = 8
 /** The producer number and the sequence that precede the record of a numbered message. */
 export const MIRROR_NUMBER_BYTES = 12
+/** The size of the content, which precedes the head in a reference. */
+export const MIRROR_REFERENCE_BYTES = 4
 const RUN_BYTES = 12
 
 export function isMirrorKind(kind: number): boolean {
-  return kind >= KIND_MIRROR_NOTE && kind <= KIND_MIRROR_REQUEUES
+  return (kind >= KIND_MIRROR_NOTE && kind <= KIND_MIRROR_REQUEUES) || kind === KIND_MIRROR_RESTART
 }
 
 function mayHaveTimes(kind: number): boolean {
@@ -261,12 +267,47 @@ export function writeNumberedMessage(
   sequence: number,
 ): void {
   const at = beginMirrorRecord(writer, KIND_MIRROR_MESSAGE, header, 9 + MIRROR_NUMBER_BYTES + end - start, end - start)
-  const { buffer } = writer
+  writeNumbers(writer.buffer, at, index, flags, producer, sequence)
+  writer.endWithContent(source, start, end)
+}
+
+/** Hot. As `writeNumberedMessage`, but without the content, for the producer's own node (message-references.ts). */
+export function writeMessageReference(
+  writer: BatchWriter,
+  header: MirrorHeader,
+  index: LogIndex,
+  source: Buffer,
+  start: number,
+  end: number,
+  producer: number,
+  sequence: number,
+): void {
+  const contentStart = contentStartOf(source, start)
+  const headBytes = contentStart - start
+  const bodyBytes = 9 + MIRROR_NUMBER_BYTES + MIRROR_REFERENCE_BYTES + headBytes
+  const at = beginMirrorRecord(writer, KIND_MIRROR_MESSAGE, header, bodyBytes, headBytes)
+  writeU32(
+    writer.buffer,
+    writeNumbers(writer.buffer, at, index, MIRROR_REFERENCE, producer, sequence),
+    end - contentStart,
+  )
+  writer.endWithContent(source, start, contentStart)
+}
+
+/** Hot. Writes the fields of a numbered message that precede its record, and returns the offset after them. */
+function writeNumbers(
+  buffer: Buffer,
+  at: number,
+  index: LogIndex,
+  flags: number,
+  producer: number,
+  sequence: number,
+): number {
   writeU64(buffer, at, index)
   buffer[at + 8] = flags | MIRROR_NUMBERED
   writeU32(buffer, at + 9, producer)
   writeU64(buffer, at + 13, sequence)
-  writer.endWithContent(source, start, end)
+  return at + 9 + MIRROR_NUMBER_BYTES
 }
 
 function writeBody(writer: BatchWriter, kind: number, header: MirrorHeader, body: ByteWriter): void {

@@ -18,6 +18,7 @@ const NOTES = [['key', 'text']]
 const NOTE_LIST = Buffer.concat([u32(1), longstr('key'), longstr('text')])
 const SOURCE = Buffer.from('..body..')
 const BODY = Buffer.from('body')
+const HEAD = Buffer.alloc(14, 14)
 const scattered = (length) => Array.from({ length }, (_, i) => [2 * i + 1, 1])
 const input = (...fields) => placed(record(0, ...fields))
 
@@ -64,6 +65,12 @@ test.each([
     mirror.KIND_MIRROR_MESSAGE,
     (writer) => mirror.writeNumberedMessage(writer, QUEUE, 5, 0, SOURCE, 2, 6, 8, 9),
     [u64(5), u8(4), u32(8), u64(9), BODY],
+  ],
+  [
+    'reference',
+    mirror.KIND_MIRROR_MESSAGE,
+    (writer) => mirror.writeMessageReference(writer, QUEUE, 5, Buffer.concat([HEAD, BODY]), 0, 18, 8, 9),
+    [u64(5), u8(12), u32(8), u64(9), u32(4), HEAD],
   ],
   ['dormancy', KIND_PRODUCED, (writer) => writeDormancy(QUEUE, writer), [u8(0), u32(0)]],
 ])('the record %s has its queue, its epoch and its fields', (_, kind, write, fields) => {

@@ -16,6 +16,9 @@ const publish = (message) => record(peer.KIND_PUBLISH, u64(1), u16(1), u64(7), m
 const deliver = (flags, ...rest) => record(peer.KIND_DELIVER, u32(1), u64(5), u8(flags), ...rest)
 const produce = (sequence) => record(KIND_PRODUCE, HEADER, u32(1), u64(sequence), u32(2), u8(0), MESSAGE)
 const replicated = (index, ...fields) => record(mirror.KIND_MIRROR_MESSAGE, HEADER, u64(index), ...fields, MESSAGE)
+const HEAD = MESSAGE.subarray(0, MESSAGE.length - CONTENT.length)
+const reference = (flags) =>
+  record(mirror.KIND_MIRROR_MESSAGE, HEADER, u64(5), u8(flags | mirror.MIRROR_REFERENCE), u32(1), u64(1), u32(9), HEAD)
 const settle = (...all) => record(peer.KIND_SETTLE, u64(7), u8(0), ranges(...all))
 const accepts = (received) => isWellFormed(received.kind, ...placed(received))
 
@@ -25,6 +28,8 @@ test.each([
   ['a delivery from the replica', deliver(peer.DELIVER_FROM_REPLICA, u32(9))],
   ['a replicated message', replicated(5, u8(0))],
   ['a numbered message', replicated(5, u8(mirror.MIRROR_NUMBERED), u32(1), u64(1))],
+  ['a reference', reference(mirror.MIRROR_NUMBERED)],
+  ['a request for a new session', record(mirror.KIND_MIRROR_RESTART, HEADER, u64(1))],
   ['a resent publish', produce(1)],
   ['the error of a get', record(peer.KIND_GOT_REPLY, HEADER, u8(1))],
   ['a settlement', settle([1, 2], [5, 1])],
@@ -45,6 +50,7 @@ test.each([
 
 test.each([
   ['an index that is too high', replicated(TOO_HIGH, u8(0))],
+  ['a reference without a number', reference(0)],
   ['a sequence that is too high', produce(TOO_HIGH)],
   ['a range that ends too high', settle([TOO_HIGH - 5, 5])],
   ['more settlements than a node can hold', settle([1, 2 ** 24], [2 ** 25, 1])],

@@ -41,7 +41,10 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
     }
     case mirror.KIND_MIRROR_MESSAGE: {
       const numberBytes = hasFlag(buffer, body + 8, mirror.MIRROR_NUMBERED) ? mirror.MIRROR_NUMBER_BYTES : 0
-      return isIndex(buffer, body) && isMessage(buffer, start + mirror.MIRROR_MESSAGE_HEADER_BYTES + numberBytes, end)
+      const record = start + mirror.MIRROR_MESSAGE_HEADER_BYTES + numberBytes
+      if (!isIndex(buffer, body)) return false
+      if (!hasFlag(buffer, body + 8, mirror.MIRROR_REFERENCE)) return isMessage(buffer, record, end)
+      return numberBytes > 0 && isRecord(buffer, record + mirror.MIRROR_REFERENCE_BYTES, end)
     }
     case resend.KIND_PRODUCE: {
       const header = start + resend.PRODUCE_HEADER_BYTES
@@ -99,6 +102,7 @@ function fixedBytes(kind: number): number {
     case mirror.KIND_MIRROR_REQUEUES:
       return mirror.MIRROR_HEADER_BYTES + 28
     case mirror.KIND_MIRROR_FILL_ACK:
+    case mirror.KIND_MIRROR_RESTART:
       return mirror.MIRROR_HEADER_BYTES + 8
     case mirror.KIND_MIRROR_ACK:
     case mirror.KIND_MIRROR_NOTE:

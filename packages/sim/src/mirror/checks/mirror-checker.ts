@@ -77,7 +77,21 @@ export class MirrorChecker {
     if (owed === undefined || queue.isDeleted) return
     for (const member of this.#members(queue)) {
       this.#checkOne(queue, member, id, owed.indexes)
+      this.#checkContent(queue, member, id, owed.indexes)
       if (owed.isPersistent) this.#checkSynced(queue, member, id, owed.indexes)
+    }
+  }
+
+  /** A mirror may have taken the content from its own node. Only messages in memory are read, because disks rot. */
+  #checkContent(queue: QueueLedger, member: SimNode, id: string, indexes: readonly number[]): void {
+    const { application } = member
+    if (application === undefined) return
+    for (const index of indexes) {
+      const position = application.directory.replica(queue.uid)?.positionOf(index as LogIndex)
+      if (position === undefined || !application.messageLog.isInMemory(position)) continue
+      const copy = copyAt(application.messageLog, member.messageDisk, position)
+      if (copy !== id)
+        this.#world.fail(`${member.id} has ${copy} instead of ${id} in queue ${queue.name} (REFERENCE-1)`)
     }
   }
 

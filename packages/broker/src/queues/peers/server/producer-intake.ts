@@ -3,7 +3,7 @@
  * the queue already had, and confirms each when it is safe. A replaced leader answers nothing, because the producer
  * resends to the next leader.
  */
-import type { MessageRef } from '@warren/kernel'
+import { assert, type MessageRef } from '@warren/kernel'
 import { endOfEpoch } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts, PartFailure } from '../../../confirm-parts.ts'
@@ -60,7 +60,9 @@ export class ProducerIntake implements ConfirmParts {
     }
 
     const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
+    const { serial } = message
     const admitted = queue.admit(message, isConfirmed)
+    assert(message.serial === serial, 'REFERENCE-2: the admission of a publish does not replace its content')
     if (admitted === 'duplicate' || admitted === 'discarded') {
       this.#await(sequence, this.#publisher.repeat(queue, isPersistent))
       return

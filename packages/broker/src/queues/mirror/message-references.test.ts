@@ -1,0 +1,184 @@
+/** Node `b` publishes to queues that `a` leads, and that `b` and `c` mirror. */
+import { describe, expect, test, vi } from 'vitest'
+import { consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
+import { REFERENCED_BYTES_MAX } from './message-references.ts'
+
+const BYTES = 100_000
+
+async function open(names = ['q']) {
+  const cluster = await QueueCluster.open('a', 'b', 'c')
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+  for (const name of names) {
+    const placement = { leader: 'a', mirrors: ['b', 'c'] }
+    await cluster.commit({ kind: 'declareQueue', vhost: VHOST, name, ...flags, arguments: [], ...placement })
+  }
+  const uids = names.map((name) => cluster.shared.committed.queue(VHOST, name).uid)
+  const tracker = new TestTracker()
+
+  async function publish(texts, options = {}) {
+    const handles = uids.map((uid) => cluster.handle('b', uid))
+    for (const text of texts) cluster.publish('b', handles, text, { tracker, ...options })
+    await cluster.quiet()
+  }
+
+  /** The heads and contents of a node's copy, by index. */
+  function records(node, uid = uids[0]) {
+    const { directory, messageLog } = cluster.node(node)
+    const copy = directory.replica(uid) ?? directory.localHandle(uid).queue
+    const { firsts, counts } = copy.storedRuns()
+    const indexes = [...firsts].flatMap((first, run) => Array.from({ length: counts[run] }, (_, i) => first + i))
+    return indexes.map((index) => {
+      messageLog.locate(copy.positionOf(index))
+      const { buffer, recordStart, contentEnd } = messageLog.located
+      return [index, buffer.toString('base64', recordStart, contentEnd)]
+    })
+  }
+
+  const { references } = cluster.node('b').directory
+  return { cluster, uids, uid: uids[0], tracker, publish, records, references, fromLeader: cluster.network.port('a') }
+}
+
+/** The next reference names a publish that the buffer lacks. */
+function missNext(references) {
+  const resolve = references.resolve.bind(references)
+  vi.spyOn(references, 'resolve').mockImplementationOnce((uid, _sequence, bytes) => resolve(uid, 0, bytes))
+}
+
+test('the leader sends the content only to the other mirror (REFERENCE-1)', async () => {
+  const { cluster, publish, records, tracker, fromLeader } = await open()
+  fromLeader.hold('b')
+  fromLeader.hold('c')
+  await publish(['one'], { bytes: BYTES })
+  expect(fromLeader.bytesTo('b')).toBeLessThan(1_000)
+  expect(fromLeader.bytesTo('c')).toBeGreaterThan(BYTES)
+
+  fromLeader.release('b')
+  fromLeader.release('c')
+  await cluster.quiet()
+  expect(tracker.state).toBe('a')
+  expect(records('b')).toEqual(records('a'))
+})
+
+test.each([
+  ['a transient message', { persistent: false }],
+  ['a TTL and a priority', { properties: { expiration: '60000', priority: 3 } }],
+  ['a large message with BCC keys', { hiddenKeys: ['k'.repeat(200), 'l'.repeat(20)], bytes: BYTES }],
+  ['an extension', { extension: 'mqtt' }],
+  ['a publish without a confirm', { tracker: undefined }],
+])("the mirror stores the leader's record of %s (REFERENCE-2)", async (_, options) => {
+  const { cluster, publish, records, references, fromLeader } = await open()
+  fromLeader.hold('b')
+  await publish(['one', 'two'], options)
+  cluster.time.advance(5) // The publishes age in their buffer.
+  fromLeader.release('b')
+  await cluster.quiet()
+
+  expect(references.counts).toEqual({ resolved: 2, missed: 0 })
+  expect(records('b')).toHaveLength(2)
+  expect(records('b')).toEqual(records('a'))
+})
+
+test('the queues of a fan-out take their messages from one shared body', async () => {
+  const { publish, records, references, uids } = await open(['q', 'r', 's'])
+  await publish(['one', 'two'], { bytes: BYTES })
+
+  expect(references.counts).toEqual({ resolved: 6, missed: 0 })
+  for (const uid of uids) expect(records('b', uid)).toEqual(records('a', uid))
+})
+
+test('a very large message is sent with its content', async () => {
+  const { publish, references, tracker } = await open()
+  await publish(['one'], { bytes: REFERENCED_BYTES_MAX })
+
+  expect(tracker.state).toBe('a')
+  expect(references.counts.resolved).toBe(0)
+})
+
+test('no reference is sent until the feature flag is enabled', async () => {
+  const { cluster, publish, records, references } = await open()
+  cluster.node('a').metadata.metadata.featureFlags.delete('warren_0.7.0')
+  await publish(['one'])
+
+  expect(references.counts.resolved).toBe(0)
+  expect(records('b')).toEqual(records('a'))
+})
+
+test('a reference that is lost with its lane is replaced by the content', async () => {
+  const { cluster, publish, records, references, tracker, fromLeader } = await open()
+  fromLeader.hold('b')
+  await publish(['one', 'two'])
+  cluster.network.break('a', 'b')
+  cluster.network.connect('a', 'b')
+  await publish(['three'])
+
+  expect(tracker.state).toBe('aaa')
+  expect(references.counts).toEqual({ resolved: 1, missed: 0 })
+  expect(records('b')).toEqual(records('a'))
+})
+
+test('a publish that was resolved is intact when it is resent to the next leader', async () => {
+  const { cluster, publish, records, tracker, uid, fromLeader } = await open()
+  fromLeader.hold('c')
+  await publish(['one', 'two'], { bytes: BYTES })
+  cluster.halt('a')
+  await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+  await cluster.pass(1_000)
+
+  expect(tracker.state).toBe('aa')
+  expect(records('b')).toEqual(records('c'))
+  const texts = await cluster.texts(cluster.handle('b', uid), 3, true)
+  expect(texts.map((text) => text.replace('*', ''))).toEqual(['one', 'two', ''])
+})
+
+describe('a mirror that lacks the publish (REFERENCE-3)', () => {
+  test('acknowledges no later message, until a new session has sent them all', async () => {
+    const { cluster, publish, records, references, tracker, uid, fromLeader } = await open()
+    await publish(['one'])
+    missNext(references)
+    fromLeader.hold('b')
+    await publish(['two', 'three'])
+    cluster.network.port('b').hold('a')
+    fromLeader.release('b')
+    await cluster.quiet()
+    expect(records('b')).toHaveLength(1)
+
+    fromLeader.hold('b')
+    cluster.network.port('b').release('a')
+    await cluster.quiet()
+    expect(cluster.node('a').directory.localHandle(uid).queue.mirrors.safe).toBe(records('b')[0][0])
+
+    fromLeader.release('b')
+    await cluster.quiet()
+    expect(tracker.state).toBe('aaa')
+    expect(records('b')).toEqual(records('a'))
+    expect(cluster.record('a', uid).syncSet).toContain('b')
+  })
+
+  test("keeps its node's consumer, which gets the messages in order", async () => {
+    const { cluster, publish, references, uid } = await open()
+    const sink = new TestSink()
+    consume(cluster.handle('b', uid), sink)
+    await publish(['one'])
+    missNext(references)
+    await publish(['two', 'three'])
+
+    expect(references.counts.missed).toBe(1)
+    expect(sink.cancellation).toBeUndefined()
+    expect(sink.seen.map((text) => text.replace('*', ''))).toEqual(['one', 'two', 'three'])
+  })
+
+  test('because it has learnt of the deletion of the queue resets no lane', async () => {
+    const { cluster, publish, references, tracker, uid, fromLeader } = await open()
+    consume(cluster.handle('b', uid), new TestSink()) // The replica of a deleted queue stays for the deliveries.
+    await cluster.quiet()
+    fromLeader.hold('b')
+    await publish(['one'])
+    await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', force: true })
+    fromLeader.release('b')
+    await cluster.quiet()
+
+    expect(references.counts).toEqual({ resolved: 0, missed: 1 })
+    expect(tracker.state).toBe('a')
+    expect(cluster.node('b').logLines.filter((line) => line.includes('reset'))).toEqual([])
+  })
+})
