@@ -43,6 +43,24 @@ test.each([
   },
 )
 
+test('a copy over a fast, short link queues for a few milliseconds', () => {
+  const { time, link, users } = copy({ bytesPerMs: 125_000, latencyMs: 1 })
+  time.advance(10_000)
+  expect(link.longestQueueMs).toBeLessThan(10)
+  expect(users[0].copiedBytes).toBeGreaterThan(0.8 * 10_000 * 125_000)
+})
+
+test.each([
+  ['narrow', 1250, 2, 0.95],
+  ['narrow', 12_500, 2, 0.95],
+  ['long', 50_000, 10, 0.85],
+  ['long', 25_000, 50, 0.68],
+])('a copy over a %s link of %i bytes/ms and %i ms is not held to that limit', (_, bytesPerMs, latencyMs, share) => {
+  const { time, users } = copy({ bytesPerMs, latencyMs })
+  time.advance(10_000)
+  expect(users[0].copiedBytes).toBeGreaterThan(share * 10_000 * bytesPerMs)
+})
+
 test('a copy to a disk with slow syncs sends a megabyte in its fourth round trip', () => {
   const { time, users } = copy({ bytesPerMs: 100_000, latencyMs: 100 })
   time.advance(450)

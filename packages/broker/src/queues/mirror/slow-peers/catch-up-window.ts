@@ -14,6 +14,13 @@ const BYTES_MIN = 16_384
 const BYTES_MAX = 16_777_216
 /** The window halves in each round trip that has waited longer than this, and doubles below half of it. */
 const QUEUEING_MS_MAX = 100
+/** The limit on a fast, short link, whose throughput needs no more. Other queues' confirms wait about this long. */
+const FAST_LINK_QUEUEING_MS_MAX = 6
+/** That limit shrinks no window below 6 ms of 1 Gbit/s. This is 63 ms of 100 Mbit/s, so it spares narrow links. */
+const FAST_LINK_BYTES_MIN = 786_432
+/** The limit rises between these round trips, because a link is idle while a slice waits for its acknowledgement. */
+const SHORT_LINK_LATENCY_MS_MAX = 3
+const LONG_LINK_LATENCY_MS_MIN = 10
 /** Up to this size, a window without queueing quadruples. Each round trip takes one or two syncs of the peer. */
 const FAST_GROWTH_BYTES_MAX = 1_048_576
 /** A longer round trip is taken for queueing behind other traffic, which a larger window would make worse. */
@@ -111,9 +118,11 @@ export class CatchUpWindow {
     // Bytes that arrive during a sync wait for that one and for their own.
     const queueingMs = tookMs - 2 * this.#latencyMs
     const size = this.#sizeBytes
-    const mayGrow = queueingMs < QUEUEING_MS_MAX / 2 && 2 * this.#underWayBytes >= size
-    const growsFast = queueingMs < QUEUEING_MS_MAX / 4 && size + 3 * bytes <= FAST_GROWTH_BYTES_MAX
-    if (queueingMs > QUEUEING_MS_MAX) this.#sizeBytes = Math.max(BYTES_MIN, size - Math.ceil(bytes / 2))
+    const limitMs = size < FAST_LINK_BYTES_MIN ? QUEUEING_MS_MAX : queueingLimitMs(this.#latencyMs)
+    const mayGrow = queueingMs < limitMs / 2 && 2 * this.#underWayBytes >= size
+    const growsFast = queueingMs < limitMs / 4 && size + 3 * bytes <= FAST_GROWTH_BYTES_MAX
+    const bytesMin = queueingMs > QUEUEING_MS_MAX ? BYTES_MIN : FAST_LINK_BYTES_MIN
+    if (queueingMs > limitMs) this.#sizeBytes = Math.max(bytesMin, size - Math.ceil(bytes / 2))
     else if (mayGrow) this.#sizeBytes = Math.min(BYTES_MAX, size + (growsFast ? 3 : 1) * bytes)
   }
 
@@ -148,6 +157,13 @@ export class CatchUpWindow {
     }
     this.#wakeSoon()
   }
+}
+
+/** The queueing that a window of at least `FAST_LINK_BYTES_MIN` may cause on a link with this round trip. */
+function queueingLimitMs(latencyMs: number): number {
+  const length = (latencyMs - SHORT_LINK_LATENCY_MS_MAX) / (LONG_LINK_LATENCY_MS_MIN - SHORT_LINK_LATENCY_MS_MAX)
+  const share = Math.min(1, Math.max(0, length))
+  return FAST_LINK_QUEUEING_MS_MAX + share * (QUEUEING_MS_MAX - FAST_LINK_QUEUEING_MS_MAX)
 }
 
 /** A node's windows, by peer. */
