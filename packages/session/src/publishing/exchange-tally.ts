@@ -10,7 +10,7 @@ import type { ConfirmTracker } from './confirm-tracker.ts'
 type ConfirmTotals = Pick<ConfirmTracker, 'publishedCount' | 'confirmedCount' | 'announcedUpTo'>
 
 /** A channel's counters since it was opened. */
-interface PublishTotals {
+export interface PublishTotals {
   readonly published: number
   readonly returned: number
   readonly dropped: number

@@ -17,15 +17,12 @@ import {
   UnopenedQueues,
 } from '@warren/broker'
 import {
-  bytesEqual,
   contentBitsOffset,
   contentFramesEnd,
   EXTENSION_NONE,
-  exactTopicOf,
   extensionKind,
   FRAME_HEAD_BYTES,
   PropertyScan,
-  PUBLISH_FROM_MQTT,
   PUBLISH_MANDATORY,
   readU32,
 } from '@warren/codec'
@@ -37,8 +34,8 @@ import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { LateReturns } from '../requests/late-returns.ts'
 import { addGroups, findUngrouped } from '../topology/queue-order.ts'
+import { ChannelRoutes } from './channel-routes.ts'
 import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
-import { ExchangeTally } from './exchange-tally.ts'
 import { retryAfterOpening } from './fan-out/retry-after-opening.ts'
 import { mayBeWide, pieceEndsOf, WidePublish } from './fan-out/wide-publish.ts'
 import { type RefusedRoute, routeError, sizeError } from './message-checks.ts'
@@ -59,7 +56,6 @@ import {
 } from './special-message.ts'
 import { Transaction } from './transaction.ts'
 
-const NO_ADDRESS = Buffer.alloc(0)
 /** Longer than a read barrier takes, and shorter than a client needs to declare on one node and publish on another. */
 const FRESH_MS = 2
 /** A larger message takes several reads, so the scheduler has already paced its connection. */
@@ -83,19 +79,13 @@ export class ChannelPublisher implements Publisher {
   /** Pays for a message that waits to be published. */
   readonly #waitingLease: Lease
   readonly #lateReturns: LateReturns
+  readonly #routes: ChannelRoutes
   readonly #properties = new PropertyScan()
   readonly #message = new MessageRef()
-  /** The address of the last publish, and its route. */
-  #lastAddress = NO_ADDRESS
-  #lastAddressBytes = 0
-  #lastRoute: Route | undefined = undefined
   #confirms: ConfirmTracker | undefined = undefined
   /** Holds the tracker while confirms are skipped. */
   #skippedConfirms: ConfirmTracker | undefined = undefined
   #lastSeqNo = 0
-  readonly #tally = new ExchangeTally()
-  /** The difference to the route's number of queues, summed over messages that were routed by their headers. */
-  #routedCorrection = 0
   /** The mode of the current message, including its retries. The channel takes no other message meanwhile. */
   #mode = PLAIN_PUBLISH
   /** The current message has passed the rate limits, so a retry does not count again. */
@@ -116,20 +106,18 @@ export class ChannelPublisher implements Publisher {
     this.#consumers = consumers
     this.#waitingLease = scope.host.lease('input')
     this.#lateReturns = new LateReturns(scope, this)
+    this.#routes = new ChannelRoutes(scope, this)
     this.isIntercepting = scope.broker.config.incomingInterceptors !== undefined
   }
 
   /** For operators; undefined before the first publish. */
   get lastAddress(): Pick<Route, 'exchange' | 'routingKey'> | undefined {
-    return this.#lastRoute
+    return this.#routes.last
   }
 
   /** ROUTE-CACHE-1. The address remains for `lastAddress`. */
   dropOutdatedRoute(): void {
-    const route = this.#lastRoute
-    if (route === undefined || route.targets.length === 0 || this.#scope.host.routes.isCurrent(route)) return
-    this.countRoute()
-    this.#lastRoute = { ...route, targets: [] }
+    this.#routes.dropOutdated()
   }
 
   get confirms(): ConfirmTracker | undefined {
@@ -138,31 +126,15 @@ export class ChannelPublisher implements Publisher {
 
   /** Adds the messages of the last route to its exchange's counters. */
   countRoute(): void {
-    const { broker, host } = this.#scope
-    const route = this.#lastRoute
-    if (route === undefined) return
-    this.#tally.report(
-      broker.exchangeCounts,
-      host.vhost,
-      route.exchange,
-      this,
-      route.targets.length,
-      this.#routedCorrection,
-    )
-    this.#routedCorrection = 0
+    this.#routes.count()
   }
 
   enableConfirms(sink: ConfirmSink): void {
     if (this.transaction !== undefined) throw new Refusal({ kind: 'alreadyTransactional' })
     sink.deferred?.recordIn(this.#scope.broker.refusals, this.#scope.host.identity)
     this.#confirms ??= new ConfirmTracker(this.#scope.broker.turn, sink, this.#scope.host, (seqNo) =>
-      this.#countNack(seqNo),
+      this.#routes.countNack(seqNo),
     )
-  }
-
-  #countNack(seqNo: number): void {
-    this.countRoute() // The tally may not know the publish yet.
-    this.#tally.nacked(this.#scope.broker.exchangeCounts, this.#scope.host.vhost, seqNo)
   }
 
   enableTransactions(): void {
@@ -230,7 +202,7 @@ export class ChannelPublisher implements Publisher {
       if (this.#scope.broker.meters.isOn && !this.#passesRateLimits(source, start, end)) return
 
       this.#scope.scheduler.charge(WORK.publish)
-      const route = this.#findRoute(source, start, bits, end)
+      const route = this.#routes.find(source, start, bits, end)
       if (route.outcome !== 'routed' && route.outcome !== 'unroutable') {
         this.#refuseRoute(route, source, start, end)
         return
@@ -305,7 +277,7 @@ export class ChannelPublisher implements Publisher {
     const scan = this.#properties
     const replyName = this.#consumers.replyConsumer?.name
     const message = examineMessage(this.#scope, replyName, this.containerId, scan, route, source, start, end)
-    this.#chargeRouting()
+    this.#routes.chargeRouting()
     if ('refusedKey' in message) {
       this.#refuseRoute(
         { exchange: route.exchange, routingKey: message.refusedKey, outcome: 'topicAccessRefused' },
@@ -340,7 +312,7 @@ export class ChannelPublisher implements Publisher {
     }
 
     this.#scope.usedLanes.addAll(targets)
-    this.#routedCorrection += targets.length - route.targets.length
+    this.#routes.routedCorrection += targets.length - route.targets.length
     // A topic may have subscribers by the time that the message is due.
     const mayBeRoutedLater = route.exchange !== '' && ((source[bits] as number) & PUBLISH_MANDATORY) === 0
     const isScheduled = this.#mode.isScheduling && (targets.length > 0 || mayBeRoutedLater)
@@ -458,38 +430,6 @@ export class ChannelPublisher implements Publisher {
     if (gate !== undefined) scope.host.waitAtGate(gate)
   }
 
-  #chargeRouting(): void {
-    const { scheduler, broker } = this.#scope
-    scheduler.charge(broker.metadata.metadata.router.takeExaminedCount() * WORK.binding)
-  }
-
-  #findRoute(source: Buffer, start: number, bits: number, end: number): Route {
-    const isFromMqtt = ((source[bits] as number) & PUBLISH_FROM_MQTT) !== 0
-    const exactTopic = isFromMqtt ? exactTopicOf(source, start, end) : undefined
-    const routes = this.#scope.host.routes
-    const last = this.#lastRoute
-    const bytes = bits - start
-    if (
-      last !== undefined &&
-      bytes === this.#lastAddressBytes &&
-      exactTopic === last.exactTopic &&
-      bytesEqual(source, start, bits, this.#lastAddress, 0) &&
-      routes.isCurrent(last)
-    ) {
-      return last
-    }
-
-    this.countRoute()
-    const route = routes.find(source, start, bits, exactTopic)
-    this.#chargeRouting()
-    if (bytes > this.#lastAddress.length) this.#lastAddress = Buffer.allocUnsafe(bytes)
-    source.copy(this.#lastAddress, 0, start, bits)
-    this.#lastAddressBytes = bytes
-    this.#lastRoute = route
-    this.#scope.usedLanes.addAll(route.targets)
-    return route
-  }
-
   /** True if current metadata shows the message is unroutable. Otherwise retries or rejects it, and returns false. */
   #isUnroutable(source: Buffer, start: number, bits: number, end: number): boolean {
     const nowMs = this.#scope.broker.clock.nowMs()
@@ -504,7 +444,6 @@ export class ChannelPublisher implements Publisher {
   }
 
   /** The message may have a queue that this node cannot know of, so it must not be confirmed. */
-
   #refuse(source: Buffer, start: number, bits: number, end: number): void {
     const { sink, host, broker } = this.#scope
     this.published += 1
