@@ -118,6 +118,27 @@ export class RepeatedPublish implements ConfirmParts {
   }
 }
 
+/** Lets one wait settle a part of each publish of a run. It is reported with the number of the first publish. */
+export class RunParts implements ConfirmParts {
+  readonly #tracker: ConfirmParts
+  readonly #length: number
+
+  constructor(tracker: ConfirmParts, length: number) {
+    this.#tracker = tracker
+    this.#length = length
+  }
+
+  expect(): void {}
+
+  partDone(firstSeqNo: number): void {
+    for (let i = 0; i < this.#length; i += 1) this.#tracker.partDone(firstSeqNo + i)
+  }
+
+  partFailed(firstSeqNo: number, failure: PartFailure): void {
+    for (let i = 0; i < this.#length; i += 1) this.#tracker.partFailed(firstSeqNo + i, failure)
+  }
+}
+
 /** Tracks a publish that is dispatched in several pieces, numbered from 0, and reports each piece as one part. */
 export class SplitPublish implements ConfirmParts {
   readonly #tracker: ConfirmParts

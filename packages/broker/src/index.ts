@@ -105,7 +105,7 @@ export { SUBSCRIPTION_REQUEST } from './queues/local/takeover/subscription-reque
 export { type RestoreSink, SnapshotSource } from './queues/local/views/backup-views.ts'
 export type { NotingQueue, QueueSafety, UnlistedQueue } from './queues/local/views/noting-queue.ts'
 export { type BrowsableQueue, guardAdmission } from './queues/local/views/noting-queue.ts'
-export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher.ts'
+export type { MessageDispatcher, QueueHandle, RunSource } from './queues/message-dispatcher.ts'
 export {
   asPartial,
   isAhead,

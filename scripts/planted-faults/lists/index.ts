@@ -18,6 +18,7 @@ import { UNLIKE_NODE_FAULTS } from './operations/unlike-nodes.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { BACKPRESSURE_FAULTS } from './publishing/backpressure.ts'
+import { RUN_FAULTS } from './publishing/runs.ts'
 import { DORMANT_FAULTS } from './queues/dormant.ts'
 import { DORMANT_REPLICA_FAULTS } from './queues/dormant-replicas.ts'
 import { EXPIRY_FAULTS } from './queues/expiry.ts'
@@ -78,6 +79,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STALL_FAULTS,
   ...MEMORY_FAULTS,
   ...BACKPRESSURE_FAULTS,
+  ...RUN_FAULTS,
   ...LIMIT_FAULTS,
   ...DORMANT_FAULTS,
   ...EXPIRY_FAULTS,

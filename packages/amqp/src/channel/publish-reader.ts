@@ -1,6 +1,6 @@
 /**
  * Reads the frames of basic.publish on one channel. A publish that is complete within one chunk is passed to the
- * session in place; any other is assembled first.
+ * session in place, which may read the publishes behind it too. Any other publish is assembled first.
  */
 import {
   AmqpError,
@@ -53,7 +53,8 @@ export class PublishReader implements CacheHolder {
     }
     const start = publishExchangeOffset(scanner.payloadStart)
     if (scanner.takeContent()) {
-      this.#publisher.publish(buffer, start, bits, scanner.contentEnd)
+      const following = scanner.isPublishRepeated ? scanner : undefined
+      this.#publisher.publish(buffer, start, bits, scanner.contentEnd, undefined, false, following)
       return
     }
     this.#session.holdsPublishes() // During an alarm the rest of the message is not read.

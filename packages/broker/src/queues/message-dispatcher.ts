@@ -25,6 +25,18 @@ export type QueueHandle = LocalHandle | RemoteQueue | Stream
 const TARGETS_MAX = 65_535
 /** RESEND-9. Copies of up to this size in all are cheaper than the allocation of a shared record. */
 const UNSHARED_BYTES_MAX = 32_768
+/** A run takes at most this part of a slice, so that its publisher can still count as light (SCHEDULER-2). */
+const RUN_SLICE_PART = 1 / 4
+/** The copies of a run for all its targets take at most this much for each unit of a slice, and 64 KiB in all. */
+const RUN_BYTES_PER_SLICE_UNIT = 32
+
+/** The publishes that directly follow a message in its publisher's input. */
+export interface RunSource {
+  /** An upper bound for their size. */
+  readonly unreadBytes: number
+  /** Adds those that are like `message` to its run, up to this length and this size of the whole run. */
+  extend(message: MessageRef, lengthMax: number, bytesMax: number): void
+}
 
 /** The targets of one publish, by the way in which they get the message. Reused, because this is the hot path. */
 class SortedTargets {
@@ -32,6 +44,7 @@ class SortedTargets {
   /** The numbers of the dispatcher's collected peers and buffers. */
   clientCount = 0
   resendCount = 0
+  hasStream = false
   /** The targets that get the message once their node is reachable. */
   awaited: QueueHandle[] | undefined = undefined
 
@@ -39,6 +52,7 @@ class SortedTargets {
     this.local.emptied()
     this.clientCount = 0
     this.resendCount = 0
+    this.hasStream = false
     this.awaited = undefined
     return this
   }
@@ -130,6 +144,8 @@ export class MessageDispatcher {
    *
    * Returns a shut gate if the publisher must stop reading until it opens (`FlowGate.wait`). The message was still
    * accepted (TRANSIT-1). The gate of an overload takes precedence over that of an outage.
+   *
+   * The message may be extended from `run`. Its `runLength` messages are then published with the numbers from `seqNo` on.
    */
   publish(
     targets: readonly QueueHandle[],
@@ -137,6 +153,7 @@ export class MessageDispatcher {
     message: MessageRef,
     tracker: ConfirmParts | undefined,
     seqNo: number,
+    run?: RunSource,
   ): FlowGate | undefined {
     if (targetCount > TARGETS_MAX) return this.#publishInPieces(targets.slice(0, targetCount), message, tracker, seqNo)
     if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
@@ -151,6 +168,8 @@ export class MessageDispatcher {
     const hasOthers = this.#askLocalQueues(sorted, targets, targetCount, message, tracker !== undefined)
     if (hasOthers) this.#collectOthers(sorted, targets, targetCount, message, tracker !== undefined)
     this.#spareTargets = sorted
+    if (run !== undefined) this.#extendToRun(sorted, targetCount, message, run)
+    const { runLength } = message
 
     // Write the local copy.
     const { local, awaited, clientCount, resendCount } = sorted
@@ -163,13 +182,14 @@ export class MessageDispatcher {
     const parts = publisher.publishTo(local, message)
     if (local.admittedCount < targetCount) {
       const copies = (clientCount + resendCount) * (WORK.record + copyUnits(message.bodyBytes))
-      publisher.scheduler.charge((targetCount - local.admittedCount) * WORK.target + copies)
+      publisher.scheduler.charge(runLength * ((targetCount - local.admittedCount) * WORK.target + copies))
     }
 
     // The tracker must know the number of parts before any of them is settled, which forwarding can do at once.
     const localCount = parts.count
     if (tracker !== undefined) {
-      tracker.expect(seqNo, localCount + clientCount + resendCount + (failure === undefined ? 0 : 1))
+      const partCount = localCount + clientCount + resendCount + (failure === undefined ? 0 : 1)
+      for (let i = 0; i < runLength; i += 1) tracker.expect(seqNo + i, partCount)
       if (localCount > 0) parts.reportTo(tracker, seqNo)
     }
     if (failure !== undefined) failPart(this.#refusals, tracker, seqNo, failure)
@@ -180,11 +200,39 @@ export class MessageDispatcher {
 
     // TRANSIT-1. The lanes to the mirrors of each local queue have copies of their own.
     const { vhost } = (targets[0] as QueueHandle).record // A publish without targets meets no gate.
-    const bytes = message.recordBytes * Math.max(1, localCount) + resendCount * SLOT_BYTES
+    const bytes = message.runRecordBytes * Math.max(1, localCount) + runLength * resendCount * SLOT_BYTES
     const hasOneGate = clientCount + resendCount + (localGate === undefined ? 0 : 1) <= 1
     if (hasOneGate) this.transit.charge(gate, vhost, bytes)
     else this.transit.chargeForAll(this.#gatesMet(clientCount, resendCount, localGate), vhost, bytes)
     return memoryGate ?? gate
+  }
+
+  /**
+   * Hot. The answers of the targets to the first message hold for the whole run, so a run forms only if each target simply
+   * takes the message. A stream converts each message by itself, and gains nothing.
+   */
+  #extendToRun(sorted: SortedTargets, targetCount: number, message: MessageRef, run: RunSource): void {
+    if (sorted.awaited !== undefined || sorted.hasStream || !sorted.local.isPlain) return
+
+    const { scheduler } = this.#publisher
+    const { sliceUnits, runLengthMax } = scheduler
+    const messageUnits = WORK.publish + targetCount * (WORK.target + WORK.replication)
+    const firstBytes = message.contentEnd - message.contentStart
+    let lengthMax = Math.min(runLengthMax, Math.floor((RUN_SLICE_PART * sliceUnits) / messageUnits))
+    let bytesMax = Math.min(
+      firstBytes + run.unreadBytes,
+      Math.floor((RUN_BYTES_PER_SLICE_UNIT * sliceUnits) / targetCount),
+    )
+
+    // Runs become shorter as a queue approaches its limit, so that it decides alone about each message that may not fit.
+    while (lengthMax > 1 && !sorted.local.admitsRun(lengthMax, bytesMax)) {
+      lengthMax >>= 1
+      bytesMax >>= 1
+    }
+    if (lengthMax <= 1) return
+
+    run.extend(message, lengthMax, bytesMax)
+    scheduler.onRun?.('publish', message.runLength)
   }
 
   /** The shut gates of the collected peers and buffers. A publisher waits at only one, which may be the first to open. */
@@ -241,6 +289,7 @@ export class MessageDispatcher {
     const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer
     if (resendBuffer !== undefined && target.takesPublishes) {
       this.#resendBuffers[sorted.resendCount++] = resendBuffer
+      if (target.kind === 'stream') sorted.hasStream = true
       return
     }
 
@@ -269,7 +318,7 @@ export class MessageDispatcher {
     this.#refused += 1
   }
 
-  /** Hot. Passes the message to the collected peers and buffers. Returns the gate that takes precedence. */
+  /** Hot. Passes the run to the collected peers and buffers. Returns the gate that takes precedence. */
   #forward(
     clientCount: number,
     resendCount: number,
@@ -285,12 +334,16 @@ export class MessageDispatcher {
       if (client.gate.isShut) gate = client.gate
     }
 
-    const isShared = resendCount > 1 && resendCount * message.recordBytes > UNSHARED_BYTES_MAX
+    const { runLength } = message
+    const isShared = runLength === 1 && resendCount > 1 && resendCount * message.recordBytes > UNSHARED_BYTES_MAX
     const shared: SharedRecord | undefined = isShared ? { slab: undefined } : undefined // RESEND-9
     for (let i = 0; i < resendCount; i += 1) {
       const resendBuffer = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
-      if (resendBuffer instanceof ResendBuffer) resendBuffer.publish(message, tracker, seqNo, shared)
-      else resendBuffer.publish(message, tracker, seqNo)
+      for (let position = 0; position < runLength; position += 1) {
+        message.select(position)
+        if (resendBuffer instanceof ResendBuffer) resendBuffer.publish(message, tracker, seqNo + position, shared)
+        else resendBuffer.publish(message, tracker, seqNo + position)
+      }
       const { shutGate } = resendBuffer
       if (shutGate === undefined) continue
 

@@ -7,6 +7,7 @@
  *   if (scanner.error !== undefined) close(scanner.error.amqpError)
  */
 import { assert } from '@warren/kernel'
+import { bytesEqual } from '../bytes/byte-reader.ts'
 import { readU16, readU32, readU64 } from '../bytes/integers.ts'
 import { CLASS_BASIC } from '../generated/method-ids.ts'
 import {
@@ -44,6 +45,8 @@ export class FrameScanner {
   #chunk: Buffer = NO_BYTES
   #position = 0
   #end = 0
+  /** The position before the last `takeRepeatedPublish`. */
+  #repeatStart = 0
   /** Holds the start of an incomplete frame. */
   #spill: Buffer = NO_BYTES
   #spillBytes = 0
@@ -123,6 +126,36 @@ export class FrameScanner {
     this.bodyBytes = bodyBytes
     this.#position = contentEnd
     return true
+  }
+
+  /** The bytes of the chunk after the current frame or content. */
+  get unreadBytes(): number {
+    return this.#end - this.#position
+  }
+
+  /** Hot. After `takeContent`: whether the next frame repeats the current one, with its channel, address and bits. */
+  get isPublishRepeated(): boolean {
+    const start = this.payloadStart - FRAME_HEAD_BYTES
+    const end = this.payloadEnd + 1
+    return this.unreadBytes >= end - start && bytesEqual(this.#chunk, start, end, this.#chunk, this.#position)
+  }
+
+  /**
+   * Hot. After `takeContent`: consumes the next publish if it `isPublishRepeated`, and `takeContent` succeeds for it. The
+   * current frame stays the first publish.
+   */
+  takeRepeatedPublish(): boolean {
+    if (!this.isPublishRepeated) return false
+    this.#repeatStart = this.#position
+    this.#position += FRAME_OVERHEAD_BYTES + this.payloadEnd - this.payloadStart
+    if (this.takeContent()) return true
+    this.putBackPublish()
+    return false
+  }
+
+  /** Undoes the last `takeRepeatedPublish`, so that `next` returns its method frame. */
+  putBackPublish(): void {
+    this.#position = this.#repeatStart
   }
 
   /** Frees the buffer for split frames. Call for idle connections. */

@@ -4,6 +4,9 @@
  *
  * `begin` fills it from a client's publish, which has no head yet. `read` fills it from a record, whose head is
  * forwarded with any fields that only a later version understands.
+ *
+ * Both make a run of one message. `addToRun` adds further publishes in the same `source` that differ only in their
+ * contents (decision 0105). All fields and methods then refer to the message that `select` has chosen.
  */
 import {
   contentStartOf,
@@ -36,6 +39,8 @@ const NO_HEAD = -1
 /** Keeps the serial a small integer. A receiver remembers one for far fewer messages than this. */
 const SERIAL_MASK = 0x3fffffff
 const NO_SOURCE = Buffer.alloc(0)
+/** `contentStart`, `contentEnd` and `bodyBytes`. */
+const RUN_FIELDS = 3
 
 /** A mandatory message goes back to its publisher when the last of its queues has missed it. */
 interface PendingReturn {
@@ -61,6 +66,12 @@ export class MessageRef {
   pendingReturn: PendingReturn | undefined = undefined
   /** Changes whenever the object is refilled, so that a receiver can recognise a message that it gets again. */
   serial = 0
+  /** The number of messages in the run, and the position of the selected one. */
+  runLength = 1
+  selected = 0
+  /** `RUN_FIELDS` numbers for each message. Valid only in a run of several. */
+  #run: number[] | undefined = undefined
+  #runContentBytes = 0
   /** The offset of the head in `source`, or `NO_HEAD` if a new head must be written. */
   #headStart = NO_HEAD
   #flags = 0
@@ -86,6 +97,8 @@ export class MessageRef {
     this.priority = priority
     this.ttlMs = ttlMs
     this.mayWait = false
+    this.runLength = 1
+    this.selected = 0
     this.#headStart = NO_HEAD
     this.#flags = isPersistent ? HEAD_PERSISTENT : 0
     this.#arrival = 0
@@ -102,12 +115,51 @@ export class MessageRef {
     this.priority = headPriority(source, start)
     this.ttlMs = headTtlMs(source, start)
     this.mayWait = false
+    this.runLength = 1
+    this.selected = 0
     this.#headStart = start
     this.#flags = headFlags(source, start)
     this.#arrival = headArrival(source, start)
   }
 
-  /** Refers to the same message as `other`. The caller must keep its source unchanged. */
+  /** Hot. Appends a publish to the run that `begin` has started. */
+  addToRun(contentStart: number, contentEnd: number, bodyBytes: number): void {
+    if (this.runLength === 1) {
+      this.#runContentBytes = 0
+      this.#storeInRun(0, this.contentStart, this.contentEnd, this.bodyBytes)
+    }
+    this.#storeInRun(this.runLength, contentStart, contentEnd, bodyBytes)
+    this.runLength += 1
+  }
+
+  #storeInRun(position: number, contentStart: number, contentEnd: number, bodyBytes: number): void {
+    this.#run ??= []
+    const run = this.#run
+    run[position * RUN_FIELDS] = contentStart
+    run[position * RUN_FIELDS + 1] = contentEnd
+    run[position * RUN_FIELDS + 2] = bodyBytes
+    this.#runContentBytes += contentEnd - contentStart
+  }
+
+  /** Hot. Refers to the message of the run at this position, which is below `runLength`. */
+  select(position: number): void {
+    if (position === this.selected) return
+    const run = this.#run as number[] // The run has several messages.
+    this.selected = position
+    this.serial = (this.serial + 1) & SERIAL_MASK
+    this.contentStart = run[position * RUN_FIELDS] as number // `addToRun` has stored all three.
+    this.contentEnd = run[position * RUN_FIELDS + 1] as number
+    this.bodyBytes = run[position * RUN_FIELDS + 2] as number
+  }
+
+  /** The sum of `recordBytes` over the run. */
+  get runRecordBytes(): number {
+    if (this.runLength === 1) return this.recordBytes
+    const headBytes = this.recordBytes - (this.contentEnd - this.contentStart)
+    return this.runLength * headBytes + this.#runContentBytes
+  }
+
+  /** Refers to the selected message of `other`. The caller must keep its source unchanged. */
   copyFrom(other: MessageRef): void {
     const { source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs } = other
     this.begin(source, contentStart, contentEnd, isPersistent, bodyBytes, priority, ttlMs)

@@ -1,4 +1,5 @@
 /** The publishing side of a channel, as protocols see it. `ChannelPublisher` implements it. */
+import type { FollowingInput } from './publish-run-reader.ts'
 import type { PublishMode } from './special-message.ts'
 import type { Transaction } from './transaction.ts'
 
@@ -19,8 +20,17 @@ export interface Publisher {
    * `bits` is the offset of its publish bits (`contentBitsOffset`). The channel may be busy afterwards. A refused
    * publish gets no sequence number. An extension is dropped until the cluster has enabled `PROTOCOL_EXTENSIONS`.
    * `isMetered`: the message has already passed the connection's `RateThrottle`.
+   * `following`: the call may also consume and publish further messages from this input, as one run.
    */
-  publish(source: Buffer, start: number, bits: number, end: number, mode?: PublishMode, isMetered?: boolean): void
+  publish(
+    source: Buffer,
+    start: number,
+    bits: number,
+    end: number,
+    mode?: PublishMode,
+    isMetered?: boolean,
+    following?: FollowingInput,
+  ): void
   /** While set, publishes get neither a sequence number nor a confirm, although confirms are enabled. */
   skipConfirms(isSkipping: boolean): void
   /** The protocol tracks the confirm of the next publish, but its client has not asked for the outcome. */

@@ -13,6 +13,7 @@ import {
   publishDelayed,
   type QueueHandle,
   type Route,
+  type RunSource,
   SplitPublish,
   UnopenedQueues,
 } from '@warren/broker'
@@ -40,6 +41,7 @@ import { retryAfterOpening } from './fan-out/retry-after-opening.ts'
 import { mayBeWide, pieceEndsOf, WidePublish } from './fan-out/wide-publish.ts'
 import { type RefusedRoute, routeError, sizeError } from './message-checks.ts'
 import { interceptIncoming } from './message-interceptors.ts'
+import { type FollowingInput, PublishRunReader } from './publish-run-reader.ts'
 import type { Publisher } from './publisher-api.ts'
 import { announcing, hasSchedule, prepareSchedule } from './schedule.ts'
 import {
@@ -82,6 +84,7 @@ export class ChannelPublisher implements Publisher {
   readonly #routes: ChannelRoutes
   readonly #properties = new PropertyScan()
   readonly #message = new MessageRef()
+  #runReader: PublishRunReader | undefined = undefined
   #confirms: ConfirmTracker | undefined = undefined
   /** Holds the tracker while confirms are skipped. */
   #skippedConfirms: ConfirmTracker | undefined = undefined
@@ -161,19 +164,28 @@ export class ChannelPublisher implements Publisher {
     return error === undefined
   }
 
-  publish(source: Buffer, start: number, bits: number, end: number, mode = PLAIN_PUBLISH, isMetered = false): void {
+  publish(
+    source: Buffer,
+    start: number,
+    bits: number,
+    end: number,
+    mode = PLAIN_PUBLISH,
+    isMetered = false,
+    following?: FollowingInput,
+  ): void {
     this.#mode = mode
     this.#isMetered = isMetered
     this.#hasTriedSchedule = false
     const stamped = this.isIntercepting ? this.#intercept(source, start, end) : undefined
-    if (stamped === undefined) this.#publishInTurn(source, start, bits, end)
+    if (stamped === undefined)
+      this.#publishInTurn(source, start, bits, end, this.isIntercepting ? undefined : following)
     else this.#publishInTurn(stamped, 0, bits - start, stamped.length)
   }
 
   /** REQUEST-4 */
-  #publishInTurn(source: Buffer, start: number, bits: number, end: number): void {
+  #publishInTurn(source: Buffer, start: number, bits: number, end: number, following?: FollowingInput): void {
     if (this.#scope.mayRun() || end - start > DEFERRED_BYTES_MAX) {
-      this.#publish(source, start, bits, end)
+      this.#publish(source, start, bits, end, following)
       return
     }
     this.#scope.awaitTurn(this.#publishLater(source, start, end))
@@ -184,7 +196,7 @@ export class ChannelPublisher implements Publisher {
     return interceptIncoming(this.#scope.broker, { isImpersonator }, source, start, end)
   }
 
-  #publish(source: Buffer, start: number, bits: number, contentEnd: number): void {
+  #publish(source: Buffer, start: number, bits: number, contentEnd: number, following?: FollowingInput): void {
     const end = extensionKind(source, contentEnd) === EXTENSION_NONE ? contentEnd : this.#storedEnd(source, contentEnd)
     try {
       const scan = this.#properties
@@ -208,7 +220,10 @@ export class ChannelPublisher implements Publisher {
         return
       }
 
-      const message = plainMessage(this.#message, scan, route, source, start, end)
+      const message =
+        this.#mode === PLAIN_PUBLISH
+          ? plainMessage(this.#scope, this.#message, this.containerId, scan, route, source, start, end)
+          : undefined
       if (message === undefined) {
         this.#publishSpecial(route, source, start, bits, end)
         return
@@ -226,13 +241,19 @@ export class ChannelPublisher implements Publisher {
         return
       }
       this.transaction?.routed(route)
-      this.#send(message, route.targets, bits, NO_TTL, this.#confirms, isReply)
+      const run = following === undefined || isReply ? undefined : this.#runFrom(following)
+      this.#send(message, route.targets, bits, NO_TTL, this.#confirms, isReply, undefined, run)
     } catch (thrown) {
       this.#isFresh = false
       if (thrown instanceof UnopenedQueues)
         retryAfterOpening(this.#scope, thrown, this.#publishLater(source, start, end))
       else this.#scope.failed(thrown)
     }
+  }
+
+  #runFrom(following: FollowingInput): RunSource | undefined {
+    this.#runReader ??= new PublishRunReader(this.#scope, this.#properties, following)
+    return this.#runReader.from(following)
   }
 
   /** METER-1. If this returns false, the channel is busy until the message has passed and has been published. */
@@ -351,6 +372,7 @@ export class ChannelPublisher implements Publisher {
     confirms: ConfirmParts | undefined,
     isReply: boolean,
     held?: HeldCopy,
+    run?: RunSource,
   ): void {
     const { host, tap } = this.#scope
     const { source, contentStart, contentEnd } = message
@@ -388,8 +410,13 @@ export class ChannelPublisher implements Publisher {
     if (targets.length === 0) {
       if (!isReturned && !isReply) host.record('unroutable', 'drop')
       confirms?.expect(this.#lastSeqNo, 0)
-    } else if (held === undefined) this.#dispatch(message, targets, delayMs, confirms, this.#lastSeqNo)
-    else this.#dispatchHeld(held, message, delayMs, confirms)
+    } else if (held !== undefined) this.#dispatchHeld(held, message, delayMs, confirms)
+    else {
+      const isOrdinary = !isReturned && !isDropped && message.pendingReturn === undefined
+      this.#dispatch(message, targets, delayMs, confirms, this.#lastSeqNo, isOrdinary ? run : undefined)
+      this.published += message.runLength - 1
+      if (confirms !== undefined) this.#lastSeqNo += message.runLength - 1
+    }
     message.dropSource()
   }
 
@@ -409,6 +436,7 @@ export class ChannelPublisher implements Publisher {
     delayMs: number,
     confirms: ConfirmParts | undefined,
     seqNo: number,
+    run?: RunSource,
   ): void {
     const scope = this.#scope
     const { sliceUnits } = scope.scheduler
@@ -426,7 +454,7 @@ export class ChannelPublisher implements Publisher {
       new WidePublish(scope, { targets, pieceEnds, message, delayMs, confirms, seqNo }).proceed()
       return
     }
-    const gate = publishDelayed(scope.broker.dispatcher, targets, message, delayMs, confirms, seqNo)
+    const gate = publishDelayed(scope.broker.dispatcher, targets, message, delayMs, confirms, seqNo, run)
     if (gate !== undefined) scope.host.waitAtGate(gate)
   }
 

@@ -1,6 +1,7 @@
 /**
  * Checks a published message, and is the only source of a `CheckedMessage`. Most of it is the slow path for publishes
- * whose properties the broker has to decode: user_id, expiration, reply_to, and headers.
+ * that the broker has to decode: those with a direct reply-to, with a header that concerns the broker, or with a route
+ * that reads headers.
  */
 
 import { PUBLISHER_HEADER } from '@warren/amqp10-codec'
@@ -27,10 +28,6 @@ import {
   EXTENSION_AMQP10,
   extensionKind,
   type FieldTable,
-  FLAG_EXPIRATION,
-  FLAG_HEADERS,
-  FLAG_REPLY_TO,
-  FLAG_USER_ID,
   type PropertyScan,
   readContentHeader,
   readContentHeaders,
@@ -117,24 +114,41 @@ export interface HeldCopy {
   readonly others: readonly QueueHandle[]
 }
 
-/** Properties that take a message off the fast path. */
-const SPECIAL_FLAGS = FLAG_HEADERS | FLAG_REPLY_TO | FLAG_EXPIRATION | FLAG_USER_ID
 const NO_NAMES: readonly string[] = []
 /** An authentication backend is asked about each key, and all its answers must fit the connection's cache at once. */
 const BACKEND_KEYS_MAX = 1_000
 
-/** Hot path. Fills `message`, unless the content has a property to check, or the route needs `examineMessage`. */
+/** Hot. Most applications send headers and reply addresses, and few of those concern the broker. */
+export function needsExamination(scan: PropertyScan, source: Buffer, containerId: string | undefined): boolean {
+  if (scan.replyToStart >= 0 && source[scan.replyToStart] === REPLY_QUEUE.length) return true
+  return scan.headersStart >= 0 && findSpecialHeaders(source, scan.headersStart, containerId) !== 0
+}
+
+/**
+ * Hot. Fills `message`, unless its properties or its route need `examineMessage`. Throws for a message that RabbitMQ
+ * refuses.
+ */
 export function plainMessage(
+  scope: ChannelScope,
   message: MessageRef,
+  containerId: string | undefined,
   scan: PropertyScan,
   route: Route,
   source: Buffer,
   start: number,
   end: number,
 ): CheckedMessage | undefined {
-  if ((scan.flags & SPECIAL_FLAGS) !== 0 || route.isSpecial) return undefined
-  message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.headPriority, NO_TTL)
+  if (route.isSpecial || needsExamination(scan, source, containerId)) return undefined
+  checkUserAndExpiration(scope, scan, source)
+  const ttlMs = expirationAt(source, scan.expirationStart)
+  message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.headPriority, ttlMs)
   return message as CheckedMessage
+}
+
+function checkUserAndExpiration(scope: ChannelScope, scan: PropertyScan, source: Buffer): void {
+  const { host } = scope
+  if (scan.userIdStart >= 0) checkUserId(shortstrAt(source, scan.userIdStart), host.user, publisherTags(scope))
+  if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
 }
 
 /** The message of a transaction's publish. `Transaction.publish` buffers only checked messages. */
@@ -186,8 +200,7 @@ export function examineMessage(
   const { host, broker } = scope
   const replyTo =
     scan.replyToStart >= 0 && host.hasChannelRules ? replyToOf(replyName, source, scan.replyToStart) : undefined
-  if (scan.userIdStart >= 0) checkUserId(shortstrAt(source, scan.userIdStart), host.user, publisherTags(scope))
-  if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
+  checkUserAndExpiration(scope, scan, source)
   const found = scan.headersStart < 0 ? 0 : findSpecialHeaders(source, scan.headersStart, containerId)
   if (found === HEADERS_MALFORMED) throw malformedHeaders(source, scan.headersStart)
   let { targets } = route

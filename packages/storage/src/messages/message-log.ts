@@ -437,11 +437,11 @@ export class MessageLog {
   }
 
   /**
-   * Hot. A queue or its replica has taken over a reference to a new message, which it must drop with `releaseFrom`.
-   * Recovered messages are counted already.
+   * Hot. A queue or its replica has taken over references to new messages, each of which it must drop with
+   * `releaseFrom`. `recordBytes` is their total size. Recovered messages are counted already.
    */
-  countFor(uid: QueueUid, recordBytes: number): void {
-    this.#usage.add(uid, recordBytes, 1)
+  countFor(uid: QueueUid, recordBytes: number, messages = 1): void {
+    this.#usage.add(uid, recordBytes, messages)
   }
 
   /** Hot. As `release`, for a reference that a queue or its replica holds. */

@@ -277,6 +277,17 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return this.#admit(isOverflow, isNacked, hasId, isConfirmed && this.#isUnstored)
   }
 
+  /**
+   * Hot. PUBLISHRUN-3. Whether the last answer of `ask`, which has taken a client's message, also holds for the other
+   * messages of its run.
+   */
+  admitsRun(length: number, bodyBytes: number): boolean {
+    const readsIds = this.isTransactional || this.#deduplicates || this.#dependencies.deduplicating.isOn
+    if (readsIds || this.#filter !== undefined || this.#lengthLimits.isOn) return false
+    if (!this.#mayRefuse) return true
+    return this.#queue.record.settings.messageRules === undefined && this.#hasSpaceFor(length, bodyBytes)
+  }
+
   /** Why the last `ask` or `askAll` has answered `refused` or `unsafe`. */
   get failure(): PartFailure {
     return { cause: this.#cause, queue: this.#queue.record, limit: this.#reachedLimit }

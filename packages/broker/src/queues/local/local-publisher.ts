@@ -85,6 +85,21 @@ export class AdmittedTargets {
     this.duplicates.length = 0
   }
 
+  /** Every queue that was asked is open and takes the message, and none makes the publisher wait. */
+  get isPlain(): boolean {
+    const hasGate = this.memoryGate !== undefined || this.wakeGate !== undefined
+    return this.failure === undefined && this.duplicateCount === 0 && this.dormant.length === 0 && !hasGate
+  }
+
+  /** Whether every admitted queue would also take a run of this length and size that begins with the message. */
+  admitsRun(length: number, bodyBytes: number): boolean {
+    for (let i = 0; i < this.admittedCount; i += 1) {
+      const { queue } = this.admitted[i] as AdmittedMessage // i < admittedCount.
+      if (!queue.admission.admitsRun(length, bodyBytes)) return false
+    }
+    return true
+  }
+
   /** Whether the message has a deduplication id. It is read once for all dormant targets. */
   hasId(message: MessageRef): boolean {
     this.#hasId ??= hasMessageId(message)
@@ -177,7 +192,7 @@ export class LocalPublisher {
   }
 
   /**
-   * Hot. Enqueues the message in the queues of the first `count` of `admitted`, and returns the parts. `producer` and
+   * Hot. Enqueues the run in the queues of the first `count` of `admitted`, and returns the parts. `producer` and
    * `sequence` identify a publish that may be sent again; `flags` are those of message-meta.ts. The `dormant`
    * queues get the message too.
    */
@@ -196,40 +211,48 @@ export class LocalPublisher {
     if (references === 0) return parts
 
     // The deduplication ids precede the message in the log.
-    const { recordBytes, isPersistent: persistent, source, contentEnd } = message
-    this.scheduler.charge(count * WORK.target + copyUnits(recordBytes))
+    const { runLength, isPersistent: persistent, source } = message
+    this.scheduler.charge(runLength * count * WORK.target + copyUnits(message.runRecordBytes))
     const durableDormant = dormant.length === 0 ? 0 : this.#prepareDormant(dormant, persistent)
     const durableCount = durableDormant + this.#prepareOpen(admitted, count, persistent)
-
-    // One log entry names every durable queue, with the index that the message is about to get there.
-    const messageLog = this.#messageLog
-    const isNumbered = producer !== undefined
-    const position = messageLog.beginMessage(
-      durableCount > 0,
-      durableCount,
-      recordBytes,
-      isNumbered,
-      source,
-      contentEnd,
-    )
-    const { recordBuffer, recordOffset } = messageLog
-    message.writeArrived(recordBuffer, recordOffset, this.time.wallMs)
-    if (durableCount > durableDormant) this.#setOpenTargets(admitted, count)
-    if (durableDormant > 0) this.#setDormantTargets(dormant, durableCount - durableDormant)
-    const logSequence = messageLog.endMessage()
-
-    // A queue may release its reference at once, so all references are taken before the first enqueue.
-    if (references > 1) messageLog.retain(position, references - 1)
-    if (dormant.length > 0) enqueueInDormant(dormant, position, message, recordBuffer, recordOffset)
+    parts.runLength = runLength
     parts.joinedFrom = Number.POSITIVE_INFINITY
     this.#fullMirror = undefined
-    for (let i = 0; i < count; i += 1) {
-      const { queue, isOverflow } = admitted[i] as AdmittedMessage // i < count.
-      queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags, isOverflow)
-      if (queue.record.standby !== undefined)
-        this.#sendToStandby(queue, persistent, recordBuffer, recordOffset, recordBytes)
-      if (queue.mirrors !== undefined)
-        this.#sendToMirrors(queue, recordBuffer, recordOffset, recordBytes, producer, sequence)
+
+    const messageLog = this.#messageLog
+    const isNumbered = producer !== undefined
+    const { wallMs } = this.time
+    let logSequence = 0
+    for (let selected = 0; selected < runLength; selected += 1) {
+      message.select(selected)
+      const { recordBytes, contentEnd } = message
+
+      // One log entry names every durable queue, with the index that the message is about to get there.
+      const position = messageLog.beginMessage(
+        durableCount > 0,
+        durableCount,
+        recordBytes,
+        isNumbered,
+        source,
+        contentEnd,
+      )
+      const { recordBuffer, recordOffset } = messageLog
+      message.writeArrived(recordBuffer, recordOffset, wallMs)
+      if (durableCount > durableDormant) this.#setOpenTargets(admitted, count)
+      if (durableDormant > 0) this.#setDormantTargets(dormant, durableCount - durableDormant)
+      logSequence = messageLog.endMessage()
+
+      // A queue may release its reference at once, so all references are taken before the first enqueue.
+      if (references > 1) messageLog.retain(position, references - 1)
+      if (dormant.length > 0) enqueueInDormant(dormant, position, message, recordBuffer, recordOffset)
+      for (let i = 0; i < count; i += 1) {
+        const { queue, isOverflow } = admitted[i] as AdmittedMessage // i < count.
+        queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags, isOverflow)
+        if (queue.record.standby !== undefined)
+          this.#sendToStandby(queue, persistent, recordBuffer, recordOffset, recordBytes)
+        if (queue.mirrors !== undefined)
+          this.#sendToMirrors(queue, recordBuffer, recordOffset, recordBytes, producer, sequence)
+      }
     }
 
     if (durableCount === 0) return parts
@@ -239,15 +262,19 @@ export class LocalPublisher {
     return parts
   }
 
-  /** Hot. Returns the number of the queues for which the message is logged. */
+  /** Hot. Collects the parts of the publish. Returns the number of the queues for which the message is logged. */
   #prepareOpen(admitted: readonly AdmittedMessage[], count: number, isPersistent: boolean): number {
+    const parts = this.#parts
     let durableCount = 0
     for (let i = 0; i < count; i += 1) {
       const target = admitted[i] as AdmittedMessage // i < count.
       const { queue } = target
       queue.admission.noteId(target) // DEDUP-1
       if (target.isUnstored) this.#awaitDefinition()
-      if (isPersistent && queue.isDurable) durableCount += 1
+      if (queue.mirrors !== undefined) parts.mirrored[parts.mirroredCount++] = queue
+      if (!isPersistent || !queue.isDurable) continue
+      durableCount += 1
+      parts.loggedFor = alsoLoggedFor(parts.loggedFor, queue)
     }
     return durableCount
   }
@@ -259,12 +286,11 @@ export class LocalPublisher {
       const { queue } = admitted[i] as AdmittedMessage // i < count.
       if (!queue.isDurable) continue
       this.#messageLog.setTarget(target, queue.uid, queue.epoch, queue.nextIndex as LogIndex)
-      this.#parts.loggedFor = alsoLoggedFor(this.#parts.loggedFor, queue)
       target += 1
     }
   }
 
-  /** Hot. The mirrors become a part of the publish. */
+  /** Hot. */
   #sendToMirrors(
     queue: LocalQueue,
     source: Buffer,
@@ -273,8 +299,6 @@ export class LocalPublisher {
     producer: Producer | undefined,
     sequence: number,
   ): void {
-    const parts = this.#parts
-    parts.mirrored[parts.mirroredCount++] = queue
     if (queue.isClosed) return // The queue has released the message.
 
     const full = queue.mirrors?.append(queue.lastIndex, source, start, start + bytes, producer, sequence)

@@ -378,7 +378,10 @@ export class LocalQueue {
     if (this.#record.standby !== undefined && !this.isClosed) this.standby.note(this.#record, [key, text])
   }
 
-  /** Hot. Takes over one reference to the message at `position`, under the index that `nextIndex` had. `flags` of message-meta.ts. */
+  /**
+   * Hot. Takes over one reference to the selected message, at `position`, under the index that `nextIndex` had. `flags` are
+   * those of message-meta.ts. The caller passes all messages of a run in order.
+   */
   enqueue(position: Position, message: MessageRef, flags: number, isOverflow: boolean): void {
     if (this.#closedWith !== undefined) {
       assert(this.#host.end !== 'dormant', 'DORMANT-1: no publisher keeps a queue that may fall asleep')
@@ -386,8 +389,8 @@ export class LocalQueue {
       this.#dependencies.messageLog.release(position)
       return
     }
-    this.#dependencies.messageLog.countFor(this.uid, message.recordBytes)
-    const { bodyBytes, ttlMs } = message
+    const { bodyBytes, ttlMs, selected, runLength } = message
+    if (selected === 0) this.#dependencies.messageLog.countFor(this.uid, message.runRecordBytes, runLength)
     const priority = priorityLevel(message.priority, this.#record.settings.hasStrictPriorities === true)
     if (isOverflow) {
       this.machine.enqueueRefused(position, bodyBytes, flags)
@@ -402,7 +405,7 @@ export class LocalQueue {
       const timed = ttlMs === NO_TTL ? 0 : MESSAGE_TIMED
       this.machine.enqueue(position, bodyBytes, flags | timed, priority, ttlMs, nowMs - ageMs)
     }
-    this.pump.markIfBusy()
+    if (selected === runLength - 1) this.pump.markIfBusy()
   }
 
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {

@@ -1,6 +1,6 @@
 /** What a publish to the queues of this node waits for: the log, unstored definitions, and the mirrors of each queue. */
 import type { LogIndex } from '@warren/kernel'
-import { type ConfirmParts, RepeatedPublish } from '../../../confirm-parts.ts'
+import { type ConfirmParts, RepeatedPublish, RunParts } from '../../../confirm-parts.ts'
 import { type LogWaits, NO_QUEUE } from '../takeover/log-waits.ts'
 
 interface AwaitedQueue {
@@ -10,8 +10,9 @@ interface AwaitedQueue {
 
 /** The parts of a publish. They are valid until the next publish, which reuses the object so that it allocates nothing. */
 export interface LocalParts {
+  /** For each message of the run. */
   readonly count: number
-  /** Hot. Reports each part to `tracker` once that part is safe. */
+  /** Hot. Reports each part to `tracker` once that part is safe. `seqNo` is that of the run's first message. */
   reportTo(tracker: ConfirmParts, seqNo: number): void
 }
 
@@ -20,6 +21,7 @@ export function asRepeated(tracker: ConfirmParts): ConfirmParts {
 }
 
 export class ReusedParts implements LocalParts {
+  runLength = 1
   /** The log sequence that the publish waits for, or 0. */
   logSequence = 0
   loggedFor = NO_QUEUE
@@ -42,6 +44,7 @@ export class ReusedParts implements LocalParts {
 
   /** Hot. */
   clear(): void {
+    this.runLength = 1
     this.logSequence = 0
     this.loggedFor = NO_QUEUE
     this.checkpoint = 0
@@ -53,12 +56,18 @@ export class ReusedParts implements LocalParts {
   }
 
   reportTo(tracker: ConfirmParts, seqNo: number): void {
-    if (this.checkpoint > 0) this.#unstored.add(this.checkpoint, tracker, seqNo, this.loggedFor)
-    if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo, this.loggedFor)
+    const { runLength } = this
+    const ofRun = runLength === 1 ? tracker : new RunParts(tracker, runLength)
+    if (this.checkpoint > 0) this.#unstored.add(this.checkpoint, ofRun, seqNo, this.loggedFor)
+    if (this.logSequence > 0) this.#pending.add(this.logSequence, ofRun, seqNo, this.loggedFor)
+
+    // Each message waits for the mirrors by itself, because a new leader may have only the beginning of the run.
     for (let i = 0; i < this.mirroredCount; i += 1) {
       const queue = this.mirrored[i] as AwaitedQueue // i < mirroredCount.
       const waiter = i < this.joinedFrom ? tracker : this.asDuplicate(tracker)
-      queue.mirrors?.await(queue.lastIndex, waiter, seqNo)
+      const firstIndex = queue.lastIndex - runLength + 1
+      for (let position = 0; position < runLength; position += 1)
+        queue.mirrors?.await((firstIndex + position) as LogIndex, waiter, seqNo + position)
     }
   }
 }

@@ -199,10 +199,17 @@ export class PeerClient implements ConsumerPeer {
     this.#targetCount += 1
   }
 
-  /** Hot. Sends the message, as one record, to the targets added since the last publish. */
+  /** Hot. Sends each message of the run, as one record, to the targets added since the last publish. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     const count = this.#targetCount
     this.#targetCount = 0
+    for (let position = 0; position < message.runLength; position += 1) {
+      message.select(position)
+      this.#publishSelected(count, message, tracker, seqNo + position)
+    }
+  }
+
+  #publishSelected(count: number, message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (!this.#lane.isOpen) {
       failPart(this.#refusals, tracker, seqNo, { cause: 'leaderUnreachable' })
       return
