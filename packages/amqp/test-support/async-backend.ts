@@ -20,7 +20,7 @@ export async function openWithBackend(
   service: BackendService = { questions: [] },
 ): Promise<BrokerCluster> {
   const decide = (user: never, question: Question, clientId: string | undefined): boolean | undefined => {
-    const { access } = cluster.node(names[0]).metadata.metadata
+    const { access } = cluster.node(names[0]).metadata.current
     const { vhost, name, permission, routingKey } = question as never
     service.questions.push(question)
     if (service.answer !== undefined) return service.answer(question)

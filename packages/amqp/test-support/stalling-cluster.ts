@@ -26,7 +26,7 @@ export async function openStalling({ table = {}, ...facts }: { table?: PlainTabl
     cluster,
     declare,
     client,
-    hasQueue: () => cluster.node('b').metadata.metadata.queue('/' as VhostName, 'q' as QueueName) !== undefined,
+    hasQueue: () => cluster.node('b').metadata.current.queue('/' as VhostName, 'q' as QueueName) !== undefined,
     async consumer(node: string, options: Parameters<typeof consumeOf>[2] = {}, login?: LoginOptions) {
       const opened = await client(node, login)
       await opened.call(1, consumeOf('q', 't', options))

@@ -36,7 +36,7 @@ export async function publishAll(client: TestClient, key: string, bodies: string
 
 export function streamOf(cluster: BrokerCluster, name: string, node = 'a') {
   const { broker, metadata } = cluster.node(node)
-  return broker.directory.streams.get(metadata.metadata.queue('/' as never, name as never) as never)
+  return broker.directory.streams.get(metadata.current.queue('/' as never, name as never) as never)
 }
 
 export class StreamConsumer {

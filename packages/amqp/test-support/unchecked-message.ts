@@ -17,7 +17,7 @@ export async function storeUnchecked(cluster: BrokerCluster, queue: string, part
   encodeContent({ exchange: '', routingKey: queue, properties: {}, body: Buffer.from('body'), ...parts }, writer)
   const message = new MessageRef()
   takeContent(message, damageHeader(writer.toBuffer()), 0, writer.length)
-  const record = metadata.metadata.queue('/' as VhostName, queue as QueueName)
+  const record = metadata.current.queue('/' as VhostName, queue as QueueName)
   if (record === undefined) throw new Error(`no queue ${queue}`)
   broker.directory.dispatcher.publish([broker.queue(record)], 1, message, undefined, 0)
   await cluster.quiet()

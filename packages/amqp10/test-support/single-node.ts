@@ -29,7 +29,7 @@ export async function singleNode({ config = {}, login = {}, queueArguments = {} 
     broker,
     client,
     admin,
-    queues: () => [...metadata.metadata.queues()],
+    queues: () => [...metadata.current.queues()],
     readyCount: async () => (await admin.manage('GET', Q))[1].message_count,
     connectionFacts: () => broker.listConnections().find((facts) => facts.serial === serial),
     sessionFacts: () => broker.listSessions(serial)[0],

@@ -14,7 +14,7 @@ const step = (authn, ...authz) => ({ authn, authz })
 /** The read barrier never completes, as on a node without a quorum. */
 function outcomesOf(steps, attempt = {}) {
   const authenticator = new Authenticator({ hash: { verify: () => false }, loopbackUsers: ['guest'] })
-  const chain = new AuthChain(authenticator, { metadata: topology(), barrier: () => {} }, steps)
+  const chain = new AuthChain(authenticator, { current: topology(), barrier: () => {} }, steps)
   const outcomes = []
   chain.logIn({ user: 'al', password: 'secret', peerHost: '192.0.2.1', ...attempt }, (outcome) =>
     outcomes.push(outcome),

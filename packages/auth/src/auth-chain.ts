@@ -10,7 +10,7 @@ import { joinPermissions, metadataPermissions } from './join-permissions.ts'
 import type { Principal } from './principal.ts'
 
 interface LoginSource {
-  readonly metadata: Metadata
+  readonly current: Metadata
   barrier(done: () => void): void
 }
 
@@ -77,8 +77,8 @@ export class AuthChain {
   #internal({ user, password, peerHost }: Attempt, done: (outcome: Outcome) => void): void {
     const check = (): Outcome =>
       password === undefined
-        ? this.#authenticator.admit(this.#source.metadata, user, peerHost)
-        : this.#authenticator.login(this.#source.metadata, { user, password }, peerHost)
+        ? this.#authenticator.admit(this.#source.current, user, peerHost)
+        : this.#authenticator.login(this.#source.current, { user, password }, peerHost)
     const outcome = check()
     const isPerhapsStale = !outcome.ok && ['unknownUser', 'wrongPassword'].includes(outcome.error.kind)
     if (isPerhapsStale) this.#source.barrier(() => done(check()))
@@ -118,7 +118,7 @@ export class AuthChain {
   }
 
   #internalPermissions(name: UserName, clientId: string | undefined): BackendAnswer {
-    const user = this.#source.metadata.user(name)
+    const user = this.#source.current.user(name)
     if (user === undefined) return { kind: 'refused', reason: 'no such user in the internal database' }
     return { kind: 'accepted', name, tags: user.tags, permissions: metadataPermissions(this.#source, name, clientId) }
   }

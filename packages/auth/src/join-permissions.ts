@@ -39,16 +39,16 @@ export function joinPermissions(all: readonly BackendPermissions[]): BackendPerm
 
 /** The permissions in the internal database, for a user whom another backend has authenticated. */
 export function metadataPermissions(
-  source: { readonly metadata: Metadata },
+  source: { readonly current: Metadata },
   user: UserName,
   clientId?: string,
 ): BackendPermissions {
   return {
     isUnsettled: false,
-    mayEnter: (vhost) => source.metadata.access.mayEnter(user, vhost),
-    mayAccess: (vhost, access, _, name) => source.metadata.access.mayAccess(user, vhost, access, name),
+    mayEnter: (vhost) => source.current.access.mayEnter(user, vhost),
+    mayAccess: (vhost, access, _, name) => source.current.access.mayAccess(user, vhost, access, name),
     mayAccessTopic: (vhost, exchange, access, key) =>
-      source.metadata.access.mayAccessTopic(user, vhost, exchange, access, key, clientId),
+      source.current.access.mayAccessTopic(user, vhost, exchange, access, key, clientId),
     settle: (done) => done(),
     renew: (_, done) => done(undefined),
   }

@@ -55,7 +55,7 @@ async function site(queues: Record<string, object>, names = ['a'], given?: Broke
   for (const [name, table] of Object.entries(queues))
     await client.declareQueue(1, name, { durable: true, arguments: plainToTable(table) })
   const { broker, metadata } = cluster.node()
-  const record = (name: string) => metadata.metadata.queue('/', name)
+  const record = (name: string) => metadata.current.queue('/', name)
   async function finish(running) {
     let outcome: { ok: boolean; value?; error? } | undefined
     void running.then((value) => {
@@ -471,7 +471,7 @@ test('a compacted stream is restored with its offsets, times and tracking entrie
   ])
   await source.finish(new Promise((resolve) => source.handle('s').compact(resolve)))
   async function contents(each) {
-    const stream = each.cluster.node().broker.queue(each.cluster.node().metadata.metadata.queue('/', 's'))
+    const stream = each.cluster.node().broker.queue(each.cluster.node().metadata.current.queue('/', 's'))
     const { value } = await each.finish(new Promise((resolve) => stream.tracking(resolve)))
     const reader = stream.openReader(0, { readable() {} })
     const chunks = []

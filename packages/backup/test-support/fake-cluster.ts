@@ -59,7 +59,7 @@ export class FakeCluster {
         [...this.queues.values()].find((queue) => queue.vhost === vhost && queue.name === name),
     }
     const metadata = {
-      metadata: view,
+      current: view,
       barrier: (done: (error: unknown) => void) => done(this.onBarrier()),
       onEvents: () => () => {},
     }

@@ -103,7 +103,7 @@ export class QueueCluster extends SteppedCluster {
   }
 
   record(node: string, uid: QueueUid): QueueRecord {
-    const record = this.node(node).metadata.metadata.queueByUid(uid)
+    const record = this.node(node).metadata.current.queueByUid(uid)
     if (record === undefined) throw new Error(`queue ${uid} is unknown on ${node}`)
     return record
   }

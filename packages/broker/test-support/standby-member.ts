@@ -96,7 +96,7 @@ export class StandbyMember {
     this.replicas = new StandbyReplicas(
       fake({
         nodeId: C,
-        metadata: { metadata: this.metadata, isStored: () => this.isMetadataStored },
+        metadata: { current: this.metadata, isStored: () => this.isMetadataStored },
         messageLog: this.messageLog,
         turn: this.turn,
         clock: this.time,

@@ -11,10 +11,10 @@ test.each([
   const onMessage = (peer, message) => received.includes(message.kind) && listener.onMessage(peer, message)
   c.lanes.listener = { ...listener, onMessage }
   for (const other of [a, b]) cluster.network.cut(c.id, other.id)
-  cluster.until(() => !a.service.metadata.member(c.id).running, 'c is declared down')
+  cluster.until(() => !a.service.current.member(c.id).running, 'c is declared down')
   cluster.run(500)
 
-  expect(c.service.metadata.member(c.id).running).toBe(!received.includes('raft'))
+  expect(c.service.current.member(c.id).running).toBe(!received.includes('raft'))
   expect(c.service.status()).toMatchObject({ isDeclaredDown: true, isPaused: false })
   expect(a.service.status().isDeclaredDown).toBe(false)
 })

@@ -3,7 +3,7 @@ import { addVhost, TestCluster, type TestNode } from '../test-support/test-clust
 import type { ControlMessage } from './interfaces/control.ts'
 
 function vhosts(node: TestNode): readonly string[] {
-  return [...node.service.metadata.vhosts()].map((vhost) => vhost.name).sort()
+  return [...node.service.current.vhosts()].map((vhost) => vhost.name).sort()
 }
 
 function follower(nodes: readonly TestNode[]): TestNode {
@@ -25,7 +25,7 @@ test('a founding node is a cluster of one with the bootstrap state, and is so ag
   a.crash()
   a.start()
   expect(vhosts(a)).toEqual(['/', 'kept'])
-  expect([...a.service.metadata.members()]).toMatchObject([{ name: 'rabbit@a', running: true, incarnation: 2 }])
+  expect([...a.service.current.members()]).toMatchObject([{ name: 'rabbit@a', running: true, incarnation: 2 }])
 })
 
 test('three nodes elect one leader, and a proposal on any of them shows on all', () => {
@@ -37,7 +37,7 @@ test('three nodes elect one leader, and a proposal on any of them shows on all',
     expect(vhosts(node)).toContain(node.name) // METADATA-3: the proposer's own replica shows it before it is told.
   }
   cluster.run(1000)
-  const hashes = nodes.map((node) => node.service.metadata.hash())
+  const hashes = nodes.map((node) => node.service.current.hash())
   expect(new Set(hashes).size).toBe(1)
 })
 
@@ -223,12 +223,12 @@ test('a crashed node is declared down by the leader, with the incarnation that d
   const other = nodes.find((node) => node !== victim && !node.service.isLeader) as TestNode
   const begin = cluster.time.nowMs()
   victim.crash()
-  cluster.until(() => other.service.metadata.member(victim.id)?.running === false, 'nodeDown')
+  cluster.until(() => other.service.current.member(victim.id)?.running === false, 'nodeDown')
   expect(cluster.time.nowMs() - begin).toBeLessThan(500) // Its sockets closed and nobody listens: no silence is waited for.
   expect(other.service.reachable(victim.id)).toBe(false)
   victim.start()
-  cluster.until(() => other.service.metadata.member(victim.id)?.running === true, 'nodeUp')
-  expect(other.service.metadata.member(victim.id)?.incarnation).toBe(2)
+  cluster.until(() => other.service.current.member(victim.id)?.running === true, 'nodeUp')
+  expect(other.service.current.member(victim.id)?.incarnation).toBe(2)
 })
 
 test('a node that falls silent without its sockets closing is declared down after four intervals', () => {
@@ -239,7 +239,7 @@ test('a node that falls silent without its sockets closing is declared down afte
   cluster.run(3000)
   const begin = cluster.time.nowMs()
   cluster.network.isolate(victim.id)
-  cluster.until(() => leader.service.metadata.member(victim.id)?.running === false, 'nodeDown')
+  cluster.until(() => leader.service.current.member(victim.id)?.running === false, 'nodeDown')
   expect(cluster.time.nowMs() - begin).toBeGreaterThan(1400)
   expect(cluster.time.nowMs() - begin).toBeLessThan(3000)
 })
@@ -296,7 +296,7 @@ test('the log is compacted behind snapshots, and a node that was away catches up
   expect(vhosts(away)).toHaveLength(3001)
   away.crash()
   away.start()
-  expect(away.service.metadata.hash()).toBe(leader.service.metadata.hash())
+  expect(away.service.current.hash()).toBe(leader.service.current.hash())
 })
 
 test('a proposal that a snapshot overtakes succeeds where its effect is there, and else says that it does not know', () => {

@@ -237,7 +237,7 @@ export class MetadataService implements MetadataAccess {
     })
   }
 
-  get metadata(): Metadata {
+  get current(): Metadata {
     return this.#replica.metadata
   }
 
@@ -330,7 +330,7 @@ export class MetadataService implements MetadataAccess {
     const propose = (next: Command, then: ProposeDone, max = next === command ? countMax : undefined): void =>
       this.#filter(at + 1, next, then, max)
     if (filter === undefined) this.#replica.propose(command, done, countMax)
-    else filter(command, done, { metadata: this.metadata, propose })
+    else filter(command, done, { metadata: this.current, propose })
   }
 
   /** See `appendLogMarker`. */
@@ -369,7 +369,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   confirmAbsence(done: BarrierDone): void {
-    this.barrier((error) => done(error ?? (this.metadata.apart.length > 0 ? PARTITIONED : undefined)))
+    this.barrier((error) => done(error ?? (this.current.apart.length > 0 ? PARTITIONED : undefined)))
   }
 
   onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe {
@@ -452,7 +452,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   hasExited(node: NodeId): boolean {
-    return this.#watch.detector.isGone(node, this.metadata.member(node)?.incarnation ?? 0)
+    return this.#watch.detector.isGone(node, this.current.member(node)?.incarnation ?? 0)
   }
 
   isStalled(node: NodeId): boolean {

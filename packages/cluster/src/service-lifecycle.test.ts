@@ -108,7 +108,7 @@ test('a node is not notified of the nodeDown of its own stop, and refuses a prom
   call('announce')
   call('stop')
 
-  expect(service.metadata.member('a').running).toBe(false)
+  expect(service.current.member('a').running).toBe(false)
   expect(events).toEqual([])
   expect(call('promoteSite', {})).toMatchObject([fail({ kind: 'unavailable' })])
 })
@@ -128,16 +128,16 @@ test('a node that was declared unreachable proposes its return', () => {
   call('propose', { kind: 'nodeUnreachable', node: 'a', incarnation: 1, returns: 0 })
   time.advance(200)
 
-  expect(service.metadata.member('a')).toMatchObject({ running: true, returns: 1 })
+  expect(service.current.member('a')).toMatchObject({ running: true, returns: 1 })
 })
 
 test('an absent member is declared down after the configured timeout', () => {
   const commands = [member('b'), nodeUp('b'), { kind: 'nodeUnreachable', node: 'b', incarnation: 1, returns: 0 }]
   const { service, time } = started({ recovery: foundedLog({ commands }), settings: { unreachableTimeoutMs: 200 } })
-  expect(service.metadata.member('b').mayReturn).toBe(true)
+  expect(service.current.member('b').mayReturn).toBe(true)
 
   time.advance(400)
-  expect(service.metadata.member('b').mayReturn).toBe(false)
+  expect(service.current.member('b').mayReturn).toBe(false)
 })
 
 test.each([

@@ -278,7 +278,7 @@ export class TestNode {
   }
 
   #follow({ lineage, members }: Superseded): void {
-    this.lostDefinitions ??= encodeLostDefinitions(this.service.metadata)
+    this.lostDefinitions ??= encodeLostDefinitions(this.service.current)
     this.lineage = lineage
     this.contacts = members
     this.#cluster.time.after(1, () => {

@@ -263,7 +263,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const { broker, expirySeconds } = this.#client
     const ttlMs = Math.min(1000 * expirySeconds + ID_MARGIN_MS, EXPIRY_MS_MAX)
     const [floor = 0] = serial === 0 ? [] : this.#repeatable
-    return hasCapability(broker.metadata.metadata.featureFlags, 'routesMqttExactly')
+    return hasCapability(broker.metadata.current.featureFlags, 'routesMqttExactly')
       ? withMqttPublishId(content, { id, floor, ttlMs })
       : withHeaders(content, plainToTable({ 'x-deduplication-header': id, 'x-cache-ttl': ttlMs }))
   }
@@ -402,7 +402,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
   #exceededQuota({ content }: Publish): string | undefined {
     const { broker, space } = this.#client
     const { lengthLimits } = broker.directory
-    const store = lengthLimits.isOn ? broker.metadata.metadata.queue(space.vhost, MQTT_RETAINED_QUEUE) : undefined
+    const store = lengthLimits.isOn ? broker.metadata.current.queue(space.vhost, MQTT_RETAINED_QUEUE) : undefined
     return store && lengthLimits.firstRefusing([[store, content.length]])?.reason
   }
 

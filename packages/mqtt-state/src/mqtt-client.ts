@@ -347,10 +347,7 @@ export class MqttClient implements MqttSession, ClientContext {
 
   /** Hot path. */
   #checkTopic(source: Buffer, end: number): void {
-    if (
-      hasLongMqttTopic(source, end) &&
-      !hasCapability(this.broker.metadata.metadata.featureFlags, 'acceptsLongTopics')
-    )
+    if (hasLongMqttTopic(source, end) && !hasCapability(this.broker.metadata.current.featureFlags, 'acceptsLongTopics'))
       this.end({ kind: 'longTopic', flag: flagFor('acceptsLongTopics') })
   }
 
@@ -473,7 +470,7 @@ export class MqttClient implements MqttSession, ClientContext {
   /** Deletes a session that ends now, or stores the expiry interval of the DISCONNECT. */
   #settleExpiry(isChanged: boolean, done: () => void): void {
     const { metadata } = this.broker
-    const queue = this.#queue && metadata.metadata.queueByUid(this.#queue.uid)
+    const queue = this.#queue && metadata.current.queueByUid(this.#queue.uid)
     const changes = queue !== undefined && isChanged ? [changeExpiry(queue, this.expirySeconds) ?? []].flat() : []
     const commands = queue !== undefined && this.expirySeconds === 0 ? sessionQueues(this).map(deletionOf) : changes
     whenAll(this.#state === 'takenOver' ? [] : commands, (command, ended) => metadata.propose(command, ended), done)

@@ -85,7 +85,7 @@ export class MqttOperations {
 
   /** The persistent sessions of the cluster as the metadata has them, without their connections. O(queues). */
   *persistent(selects: SessionSelector = () => true): Iterable<MqttSessionFacts> {
-    for (const queue of this.#node.broker.metadata.metadata.queues()) {
+    for (const queue of this.#node.broker.metadata.current.queues()) {
       const clientId = clientIdOf(queue.name)
       if (clientId !== undefined && selects(queue.vhost, clientId, true)) yield this.#storedFacts(clientId, queue)
     }
@@ -105,7 +105,7 @@ export class MqttOperations {
     vhost: VhostName,
     clientId: string,
   ): (MqttSessionFacts & { readonly record: QueueRecord; readonly filters: readonly MqttSubscription[] }) | undefined {
-    const { metadata } = this.#node.broker.metadata
+    const { current: metadata } = this.#node.broker.metadata
     const record = this.#queueOf(vhost, clientId)
     if (record === undefined) return undefined
     const queues = [this.#queueOf(vhost, clientId, 0) ?? [], record].flat()
@@ -167,14 +167,14 @@ export class MqttOperations {
     const { broker, retained } = this.#node
     const failed = (error: SessionError): void => done(fail(error))
     retry(broker, { subject: 'retained MQTT messages', isWanted: () => true, failed }, (again) => {
-      const uid = broker.metadata.metadata.queue(vhost, MQTT_RETAINED_QUEUE)?.uid
+      const uid = broker.metadata.current.queue(vhost, MQTT_RETAINED_QUEUE)?.uid
       if (uid === undefined) done(ok({ total: 0, messages: [] }))
       else retained.manage.askLeader({ uid, ...request }, (list) => (list === undefined ? again() : done(ok(list))))
     })
   }
 
   #queueOf(vhost: string, clientId: string, qos: 0 | 1 = 1): QueueRecord | undefined {
-    return this.#node.broker.metadata.metadata.queue(vhost as VhostName, sessionQueueName(clientId, qos)) // Only looked up.
+    return this.#node.broker.metadata.current.queue(vhost as VhostName, sessionQueueName(clientId, qos)) // Only looked up.
   }
 
   #storedFacts(clientId: string, queue: QueueRecord): MqttSessionFacts {
@@ -186,7 +186,7 @@ export class MqttOperations {
       connection: undefined,
       queue: queue.name,
       expirySeconds: Number.isFinite(expirySeconds) ? expirySeconds : undefined,
-      subscriptions: this.#node.broker.metadata.metadata.bindingsTo(queue).length,
+      subscriptions: this.#node.broker.metadata.current.bindingsTo(queue).length,
       unacknowledged: 0,
     }
   }

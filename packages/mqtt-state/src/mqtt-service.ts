@@ -114,7 +114,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     // Every persistent session has a queue.
     this.disconnects = new DisconnectHistory(
       broker.account,
-      () => this.#clients.size + broker.metadata.metadata.queueCount,
+      () => this.#clients.size + broker.metadata.current.queueCount,
     )
     this.#groups = new SharedGroups(broker)
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
@@ -150,7 +150,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const { principal, user, vhost } = session
     if (principal.permissions === undefined) {
       session.principal = { ...principal, clientId: options.clientId }
-      if (this.broker.metadata.metadata.access.dependsOnClientId(user, vhost, parts.space.exchange))
+      if (this.broker.metadata.current.access.dependsOnClientId(user, vhost, parts.space.exchange))
         session.routes = new RouteCache(this.broker, vhost, session.principal)
     }
     const client = new MqttClient(this, session, parts, options, sink)
@@ -187,7 +187,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     const { metadata, clock, nodeId } = this.broker
     const startMs = clock.nowMs()
     const connectedMs = Math.max(this.willFences.clusterMs(startMs), this.willFences.latestMs(key) + 1)
-    const [, second] = metadata.metadata.members()
+    const [, second] = metadata.current.members()
     const ticket = this.#finishing.nextTicket(nodeId, this.willFences.clusterMs(startMs))
     client.ticket = ticket
     client.connectedMs = connectedMs // For the will of an early CONNACK.
@@ -198,7 +198,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       // The answers may have advanced the cluster time, for example after this node has restarted.
       client.connectedMs = Math.max(connectedMs, this.willFences.clusterMs(startMs))
       if (client.connectedMs < client.deferredFenceMs) this.#finishOrEnd(client)
-      if (isConfirmed || !hasCapability(metadata.metadata.featureFlags, 'fencesWills')) done()
+      if (isConfirmed || !hasCapability(metadata.current.featureFlags, 'fencesWills')) done()
       else this.#raiseFence(client, answered, done)
     })
   }
@@ -247,7 +247,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     done: (answered: readonly NodeId[], isConfirmed: boolean) => void,
   ): void {
     const { metadata, nodeId } = this.broker
-    const members = [...metadata.metadata.members()]
+    const members = [...metadata.current.members()]
     const nodes = members.filter(({ id, running }) => running && id !== nodeId && metadata.reachable(id))
     const answered: NodeId[] = []
     let confirmed = 0
@@ -287,7 +287,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   #raiseFence(client: MqttClient, nodes: readonly NodeId[], done: () => void): void {
     const { metadata, clock, nodeId } = this.broker
     const { key, connectedMs } = client
-    const unaware = new Set(Array.from(metadata.metadata.members(), ({ id, running }) => (running ? id : nodeId)))
+    const unaware = new Set(Array.from(metadata.current.members(), ({ id, running }) => (running ? id : nodeId)))
     unaware.delete(nodeId)
     this.willFences.raise(key, connectedMs)
     const ask = (node: NodeId, ended: () => void): void =>
@@ -310,7 +310,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       if (answer === undefined) this.#repeatFence(client, node)
     }
     timers.after(TICK_MS, () => {
-      if (!client.isOpen || this.#timer === undefined || metadata.metadata.member(node)?.running !== true) return
+      if (!client.isOpen || this.#timer === undefined || metadata.current.member(node)?.running !== true) return
       if (metadata.reachable(node)) this.#fences.ask(node, { key, connectedMs }, answered)
       else answered(undefined)
     })
@@ -406,7 +406,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       if (!hub.isOpen) this.#hubs.delete(space)
     }
     for (const [key, { space }] of this.#vhosts) {
-      if (this.broker.metadata.metadata.vhost(space.vhost) === undefined) this.#vhosts.delete(key)
+      if (this.broker.metadata.current.vhost(space.vhost) === undefined) this.#vhosts.delete(key)
     }
   }
 }

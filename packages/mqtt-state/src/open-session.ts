@@ -28,7 +28,7 @@ export interface StoredSubscription {
 
 /** The queues of a client's persistent session that exist, the `qos1` queue last. */
 export function sessionQueues({ broker, space, queueNames }: ClientContext): readonly QueueRecord[] {
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   return queueNames.map((name) => metadata.queue(space.vhost, name)).filter((queue) => queue !== undefined)
 }
 
@@ -43,7 +43,7 @@ export function permittedSubscriptions(
   const { broker, permissions, space } = client
   const found: { readonly binding: BindingRecord; readonly subscription: MqttSubscription }[] = []
   for (const queue of sessionQueues(client)) {
-    for (const binding of broker.metadata.metadata.bindingsTo(queue))
+    for (const binding of broker.metadata.current.bindingsTo(queue))
       if (binding.source === space.exchange) found.push({ binding, subscription: subscriptionOf(binding, space) })
   }
 
@@ -80,7 +80,7 @@ export function deletionOf({ vhost, name, uid }: QueueRecord): Command {
 /** Why the client may not use the queues of the session. */
 export function sessionRefusal(client: ClientContext): SessionError | undefined {
   const { broker, permissions } = client
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   const flag = missingFlagFor(metadata.featureFlags, 'storesMqttSessions', 'storesExtensions')
   if (flag !== undefined) return { kind: 'featureFlagDisabled', flag }
   const decisions = sessionQueues(client).map(
@@ -119,7 +119,7 @@ export function openSession(
     }
     const change = (command: Command): void =>
       propose(broker, command, { again, failed }, (isChanged) => {
-        if (command.kind === 'declareQueue' && isChanged) created = broker.metadata.metadata.queue(space.vhost, name)
+        if (command.kind === 'declareQueue' && isChanged) created = broker.metadata.current.queue(space.vhost, name)
         proceed(isChanged)
       })
     const catchUp = (): void =>
@@ -141,7 +141,7 @@ export function openSession(
     const step = (): void => {
       const queues = sessionQueues(client)
       const old = queues.find(({ uid }) => uid !== created?.uid)
-      const queue = broker.metadata.metadata.queue(space.vhost, name) // It may have been renamed.
+      const queue = broker.metadata.current.queue(space.vhost, name) // It may have been renamed.
       const refusal = sessionRefusal(client) // The queue may have appeared since the first check.
       const expiry = queue !== undefined && expirySeconds > 0 ? changeExpiry(queue, expirySeconds) : undefined
       const isDeferred = client.defersQueue && queues.length === 0 && mode !== 'create'

@@ -290,7 +290,7 @@ export class MqttSubscriptions {
   /** A shared subscription is part of a queue name. */
   #hasValidLength(filter: string): boolean {
     const { space, broker } = this.#client
-    const { featureFlags } = broker.metadata.metadata
+    const { featureFlags } = broker.metadata.current
     if (isShared(filter)) return Buffer.byteLength(sharedQueueName(filter)) <= NAME_BYTES_MAX
     return (
       !isLongFilter(filter, space) ||
@@ -320,7 +320,7 @@ export class MqttSubscriptions {
   /** Until the feature flag is enabled, an older node may route by the key alone, which matches more than the filter. */
   #mayBeMisrouted({ source, start, hasExtraKeys }: OfferedMessage): boolean {
     const { broker, space } = this.#client
-    const isExact = hasCapability(broker.metadata.metadata.featureFlags, 'routesMqttExactly')
+    const isExact = hasCapability(broker.metadata.current.featureFlags, 'routesMqttExactly')
     return !isExact && !hasExtraKeys && contentExchange(source, start) === space.exchange
   }
 
@@ -348,7 +348,7 @@ export class MqttSubscriptions {
   ): void {
     const client = this.#client
     for (const subscription of subscriptions) this.#activate(subscription)
-    const retained = client.broker.metadata.metadata.queue(client.space.vhost, MQTT_RETAINED_QUEUE)
+    const retained = client.broker.metadata.current.queue(client.space.vhost, MQTT_RETAINED_QUEUE)
     const { snapshots } = client.outbound
     const finish = (stamps: readonly RetainedStamp[]): void => {
       if (snapshots !== undefined) client.outbound.skip(snapshots.finish(stamps))
@@ -419,7 +419,7 @@ export class MqttSubscriptions {
 
   #join(filter: string): void {
     const client = this.#client
-    const queue = client.broker.metadata.metadata.queue(client.space.vhost, sharedQueueName(filter))
+    const queue = client.broker.metadata.current.queue(client.space.vhost, sharedQueueName(filter))
     this.#shared ??= new Map()
     if (queue === undefined) client.end({ kind: 'sessionDeleted' })
     if (queue === undefined || this.#shared.has(filter) || !this.#byFilter.has(filter)) return

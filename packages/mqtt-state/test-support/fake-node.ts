@@ -163,7 +163,7 @@ export class FakeNode {
 
   #metadataAccess() {
     const access: Fake<MetadataAccess> = {
-      metadata: this.metadata,
+      current: this.metadata,
       servesAlone: false,
       isCurrent: () => !access.servesAlone,
       reachable: () => true,

@@ -11,7 +11,7 @@ const ALL = { configure: '.*', write: '.*', read: '.*' }
 const RETAIN = { qos: 1, retain: true } as const
 
 const open = (config = {}) => MqttWorld.open(5, config, NODES)
-const metadataOf = (world: MqttWorld) => world.cluster.node('b').metadata.metadata
+const metadataOf = (world: MqttWorld) => world.cluster.node('b').metadata.current
 const queueNames = (world: MqttWorld) => Array.from(metadataOf(world).queues(), ({ name }) => name)
 const login = (name: string) => ({ username: name, password: Buffer.from(name) })
 const commit = (world: MqttWorld, command: object) => world.cluster.commit({ vhost: '/', ...command } as never)
@@ -250,7 +250,7 @@ describe('persistent sessions', () => {
     const client = await world.connect(DEVICE)
     client.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 't', qos: 1 }] })
     await client.expectClosed(0x97)
-    const { featureFlags } = world.cluster.node('a').metadata.metadata
+    const { featureFlags } = world.cluster.node('a').metadata.current
     vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== 'mqtt_sessions')
     expect(await world.attempt().all()).toMatchObject([{ cmd: 'connack', code: 3 }])
   })
@@ -325,7 +325,7 @@ describe('retained messages', () => {
       reachableNodes: [],
       ...address,
     })
-    expect(world.cluster.node('a').metadata.metadata.queue('/', 'amq.mqtt.retained').mirrors).toEqual(['b'])
+    expect(world.cluster.node('a').metadata.current.queue('/', 'amq.mqtt.retained').mirrors).toEqual(['b'])
   })
 
   test('all arrive, in several pages, before a later message', async () => {

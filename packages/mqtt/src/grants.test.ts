@@ -55,7 +55,7 @@ test("no session is stored for a user who may not declare the session's queue", 
   const { cluster, world, deny } = await open()
   deny(`configure ${QUEUE}`)
   await world.connect({ ...ANN, ...PERSISTENT })
-  expect([...cluster.node().metadata.metadata.queues()]).toEqual([])
+  expect([...cluster.node().metadata.current.queues()]).toEqual([])
 })
 
 test('resuming a session needs the permissions for its subscriptions', async () => {

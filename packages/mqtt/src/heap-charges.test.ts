@@ -32,7 +32,7 @@ test.each(SHAPES)(
     const node = world.cluster.node('a')
     const { shares } = node.broker.memory
     // The binding of a subscription is charged as a definition.
-    const chargedBytes = (share) => share.bytes + node.metadata.metadata.definitionTotals.bytesOf('/')
+    const chargedBytes = (share) => share.bytes + node.metadata.current.definitionTotals.bytesOf('/')
     const [clean, persistent] = [await world.subscriber('first'), await world.subscriber('first', 1, PERSISTENT)]
     await world.publish('first', 'x', RETAIN)
     const texts = (prefix: number) => Array.from({ length: COUNT }, (_, i) => textOf(prefix * COUNT + i))

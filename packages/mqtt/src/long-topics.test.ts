@@ -111,7 +111,7 @@ test('a retained message of several parts reaches a subscriber on any node, betw
 
 test('without the feature flag, older nodes get no long topic and no large retained message', async () => {
   const world = await open()
-  const { featureFlags } = world.cluster.node('a').metadata.metadata
+  const { featureFlags } = world.cluster.node('a').metadata.current
   vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== 'mqtt_long_topics')
   const [client, other] = [await world.connect(), await world.connect()]
   expect(await client.subscribe(LONG, 0)).toBe(0x80)

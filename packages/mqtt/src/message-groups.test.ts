@@ -18,7 +18,7 @@ async function open(policy: object = GROUPS) {
   for (const payload of ['1', '2']) await world.publish('t', payload, { qos: 1 })
   expect(await holder.messages()).toEqual(['t 1'])
   const other = await world.subscriber(FILTER, 1, { node: 'b' })
-  const [queue] = cluster.node('a').metadata.metadata.queues()
+  const [queue] = cluster.node('a').metadata.current.queues()
   expect(queue.leader).toBe('a')
   return { cluster, holder, other, uid: queue.uid }
 }

@@ -9,7 +9,7 @@ import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-cli
 const NODES = ['a', 'b', 'c']
 const open = () => MqttWorld.open(5, {}, NODES)
 const keysOf = (world: MqttWorld) =>
-  Array.from(world.cluster.node('b').metadata.metadata.bindings('/'), ({ routingKey }) => routingKey)
+  Array.from(world.cluster.node('b').metadata.current.bindings('/'), ({ routingKey }) => routingKey)
 const codes = async (client: MqttClient) => (await client.all()).map(({ code }) => code)
 
 function setQuorum(world: MqttWorld, hasQuorum: boolean): void {
@@ -212,7 +212,7 @@ describe('a will that is under way', () => {
     const { cluster } = world
     const watcher = await world.subscriber('status', 1, { ...PERSISTENT, clientId: 'watcher', node: 'b' })
     await cluster.pass(1_000)
-    const { uid, mirrors } = cluster.node('b').metadata.metadata.queue('/', 'mqtt-subscription-watcherqos1')
+    const { uid, mirrors } = cluster.node('b').metadata.current.queue('/', 'mqtt-subscription-watcherqos1')
     const [successor, later] = mirrors
     const earlier = ['a', 'c', 'd'].find((node) => !mirrors.includes(node))
     const device = { clientId: 'device', will: { topic: 'status', payload: 'offline', qos: 1 } } as const
@@ -227,7 +227,7 @@ describe('a will that is under way', () => {
     await cluster.commit({ kind: 'transferLeader', uid, to: successor })
     cluster.network.connect(earlier, 'b')
     await cluster.pass(2_000)
-    expect(cluster.node('b').metadata.metadata.queueByUid(uid).leader).toBe(successor)
+    expect(cluster.node('b').metadata.current.queueByUid(uid).leader).toBe(successor)
     expect(await watcher.messages()).toEqual([])
   })
 })

@@ -20,7 +20,7 @@ const KINDS = [
 ] as const
 
 const open = (config = {}) => MqttWorld.open(5, config, NODES)
-const metadataOf = (world: MqttWorld) => world.cluster.node('b').metadata.metadata
+const metadataOf = (world: MqttWorld) => world.cluster.node('b').metadata.current
 const commit = (world: MqttWorld, command: object) => world.cluster.commit({ vhost: '/', ...command } as never)
 const keysOf = (world: MqttWorld) => Array.from(metadataOf(world).bindings('/'), ({ routingKey }) => routingKey)
 const keys = (...values: string[]) => ({ type: 'array', value: values.map((value) => longstr(value)) })
@@ -41,7 +41,7 @@ async function bindQueue(world: MqttWorld, name: string, source: string, routing
 function withoutFlag(world: MqttWorld): () => void {
   const spies = NODES.map((node) =>
     vi
-      .spyOn(world.cluster.node(node).metadata.metadata.featureFlags, 'has')
+      .spyOn(world.cluster.node(node).metadata.current.featureFlags, 'has')
       .mockImplementation((name) => name !== 'mqtt_exact_routing'),
   )
   return () => spies.map((spy) => spy.mockRestore())
@@ -288,7 +288,7 @@ describe('persistent sessions', () => {
   test('read none of their other bindings for a SUBSCRIBE', async () => {
     const world = await open()
     const client = await world.subscriber('t', 1, DEVICE)
-    const scans = vi.spyOn(world.cluster.node('a').metadata.metadata, 'bindingsTo')
+    const scans = vi.spyOn(world.cluster.node('a').metadata.current, 'bindingsTo')
     for (const filter of ['t', 'u']) expect(await client.subscribe(filter, 2)).toBe(2)
     expect(scans).not.toHaveBeenCalled()
     expect(keysOf(world)).toEqual(['t', 'u'])
@@ -429,7 +429,7 @@ test('an exchange that hashes a property places a will like a publish with the s
   for (const name of names) await bindQueue(world, name, 'hash', '1')
   const { broker, metadata } = world.cluster.node('a')
   const counts = () =>
-    names.map((name) => broker.directory.localQueue(metadata.metadata.queue('/', name).uid)?.readyCount ?? 0)
+    names.map((name) => broker.directory.localQueue(metadata.current.queue('/', name).uid)?.readyCount ?? 0)
   const properties = Array.from({ length: 12 }, (_, i) => ({ correlationData: Buffer.from(`device ${i}`) }))
   const publisher = await world.connect()
   for (const each of properties) await codeOf(publisher, 'status', { properties: each })

@@ -11,7 +11,7 @@ const CLOSED_BY_OPERATOR_OR_SHUTDOWN = [0x98, 0x8b]
 
 /** Turns the queue that a scenario starts with into a session, as importing RabbitMQ's definitions would give it. */
 async function adoptQueue(cluster: BrokerCluster): Promise<void> {
-  const queue = cluster.node().metadata.metadata.queue('/', 'q')
+  const queue = cluster.node().metadata.current.queue('/', 'q')
   if (queue?.name !== 'q') return
   const name = 'mqtt-subscription-qqos1'
   // A change of the queue keeps only the mirrors that a policy asks for.

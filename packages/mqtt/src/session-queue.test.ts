@@ -7,7 +7,7 @@ const SESSION = 'mqtt-subscription-deviceqos1'
 const SUBSCRIBE = { cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 't', qos: 1 }] }
 
 const open = () => MqttWorld.open(4, {}, ['a', 'b', 'c'])
-const hasQueue = (world: MqttWorld) => world.cluster.node('b').metadata.metadata.queue('/', SESSION) !== undefined
+const hasQueue = (world: MqttWorld) => world.cluster.node('b').metadata.current.queue('/', SESSION) !== undefined
 
 test('an MQTT 3 device that only publishes at QoS 0 and 1 costs no metadata change, until it subscribes', async () => {
   const world = await open()

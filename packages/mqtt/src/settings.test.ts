@@ -8,7 +8,7 @@ test('a session in a classic queue collects its messages, and resumes on another
   const device = { clientId: 'device', ...PERSISTENT }
   await (await world.subscriber('v1.0/+', 2, device)).disconnect()
   for (const topic of ['v1.0/a', 'v1/0/a']) await world.publish(topic, 'x', { qos: 2 })
-  const [queue] = world.cluster.node('a').metadata.metadata.queues()
+  const [queue] = world.cluster.node('a').metadata.current.queues()
   expect(queue.settings.type).toBe('classic')
   expect(await (await world.connect({ ...device, node: 'b' })).messages()).toEqual(['v1.0/a x'])
 })

@@ -27,7 +27,7 @@ test("a message with QoS 0 waits for its queue's stalled node", async () => {
 
 test('a session resumes when the replicas of its queue return (RESUME-1)', async () => {
   const { cluster, world, device, stall, resume } = await openRemoteSession()
-  const { metadata } = cluster.node('a').metadata
+  const metadata = cluster.node('a').metadata.current
   const sessionQueue = () => [...metadata.queues()].find(({ name }) => name.includes('device'))
 
   // The stepped cluster cannot freeze the control lanes.

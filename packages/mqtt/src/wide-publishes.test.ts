@@ -23,7 +23,7 @@ async function start(exchange: string) {
   await client.all()
 
   const { broker, metadata } = cluster.node('a')
-  const queues = names.map((name) => broker.directory.localHandle(metadata.metadata.queue('/', name).uid))
+  const queues = names.map((name) => broker.directory.localHandle(metadata.current.queue('/', name).uid))
   const total = () => queues.reduce((sum, queue) => sum + queue.readyCount, 0)
 
   /** Returns the most copies that the queues have received in one turn. */

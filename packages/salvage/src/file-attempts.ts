@@ -32,7 +32,7 @@ export interface SalvagerOptions {
   /** SALVAGE-5 */
   readonly mode: 'republish' | 'keep'
   readonly registry: CopyRegistry
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'propose' | 'request' | 'handle' | 'onEvents' | 'reachable'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'propose' | 'request' | 'handle' | 'onEvents' | 'reachable'>
   readonly port: SalvagePort
   readonly clock: Clock
   readonly timers: Timers
@@ -99,7 +99,7 @@ export class FileAttempts {
     // A leader of an older version records no cleared topics.
     const isUnchecked =
       queue?.name === MQTT_RETAINED_QUEUE &&
-      !hasCapability(this.#options.metadata.metadata.featureFlags, 'recordsClearedTopics')
+      !hasCapability(this.#options.metadata.current.featureFlags, 'recordsClearedTopics')
     return { ...preview, declares, mayRestoreKeys: preview.mayRestoreKeys || isUnchecked }
   }
 
@@ -110,7 +110,7 @@ export class FileAttempts {
   isTargetDeleted({ entry: { facts } }: TrackedFile): boolean {
     const { vhost, queue: name } = facts
     if (vhost === '' || name === '' || facts.declaration === undefined) return false
-    return isTargetDeleted(this.#options.metadata.metadata, { ...facts, vhost, name })
+    return isTargetDeleted(this.#options.metadata.current, { ...facts, vhost, name })
   }
 
   keptReason(tracked: TrackedFile): string {
@@ -250,7 +250,7 @@ export class FileAttempts {
   /** The target queue, or the reason why there is none. */
   #target({ vhost, queue: name, uid, isUnchanged, limits }: SalvageFileFacts): QueueRecord | string {
     if (vhost === '' || name === '') return 'the name of the queue is unknown'
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     const queue = salvageTarget(metadata, { uid, vhost, name, isUnchanged })
     if (queue === undefined) return NO_QUEUE
     if (!queue.durable || queue.exclusiveOwner !== undefined) return 'the queue is not durable'
@@ -261,7 +261,7 @@ export class FileAttempts {
   queueToCompare({ entry: { facts } }: TrackedFile): QueueRecord | undefined {
     const { vhost, queue: name, uid, isUnchanged } = facts
     if (vhost === '' || name === '') return undefined
-    const queue = salvageTarget(this.#options.metadata.metadata, { uid, vhost, name, isUnchanged })
+    const queue = salvageTarget(this.#options.metadata.current, { uid, vhost, name, isUnchanged })
     return queue !== undefined && uncomparedRuns(facts, queue, this.#lineage).length > 0 ? queue : undefined
   }
 
@@ -271,7 +271,7 @@ export class FileAttempts {
     const queue = this.queueToCompare(tracked)
     if (queue === undefined) return true
 
-    const held = await findStored(this.#peers, entry.facts, queue, this.#lineage, this.#options.metadata.metadata)
+    const held = await findStored(this.#peers, entry.facts, queue, this.#lineage, this.#options.metadata.current)
     if (held === undefined || this.#host.isStopped()) return false
 
     tracked.entry = { ...entry, facts: { ...entry.facts, held } }
@@ -281,7 +281,7 @@ export class FileAttempts {
 
   /** The lineage of this node's current metadata. */
   get #lineage(): number {
-    return this.#options.metadata.metadata.lineage
+    return this.#options.metadata.current.lineage
   }
 }
 

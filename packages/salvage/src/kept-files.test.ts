@@ -62,7 +62,7 @@ class KeepingNode extends SalvageNode {
 
   #access() {
     return {
-      metadata: this.cluster.metadata,
+      current: this.cluster.metadata,
       propose: (command, done) => done(this.cluster.apply(command).outcome),
       reachable: () => true,
       handle: (name, handler) => this.handlers.set(name, handler),

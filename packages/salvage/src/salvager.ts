@@ -219,9 +219,9 @@ export class Salvager implements CopySource {
   #answer(from: NodeId, question: SalvageQuestion, answer: (result: Result<SalvageAnswer, string>) => void): void {
     const { port, metadata, registry } = this.#options
     const reply = (given: SalvageAnswer): void => answer(ok(given))
-    if (question.lineage !== metadata.metadata.lineage) answer(fail('this node follows another history'))
+    if (question.lineage !== metadata.current.lineage) answer(fail('this node follows another history'))
     else if (question.kind === 'held') answerStored(question, port, reply)
-    else if (question.kind === 'promoted') reply(answerPromoted(question, port, metadata.metadata.sites))
+    else if (question.kind === 'promoted') reply(answerPromoted(question, port, metadata.current.sites))
     else {
       const files = Array.from(this.copies(question.uid), (copy) => registry.describe(copy))
       const copies = [...files, ...this.finishedCopies(question.uid)].filter(({ lineage }) => lineage === question.of)
@@ -339,7 +339,7 @@ export class Salvager implements CopySource {
   }
 
   #awaitsName({ entry: { facts } }: TrackedFile): boolean {
-    return facts.queue === '' && isDeclaredAfterFork(this.#options.metadata.metadata, facts.uid)
+    return facts.queue === '' && isDeclaredAfterFork(this.#options.metadata.current, facts.uid)
   }
 
   /** Names all files of the queue at once, to keep their order (SALVAGE-7). A restarted node asks again. */

@@ -113,7 +113,7 @@ export class SalvageNode {
       timers: this.time,
       log: { ...SILENT_LOG, warn: (_text, fields) => this.warnings.push(fields?.['reason']) },
       metadata: {
-        metadata: fake<SalvagerOptions['metadata']['metadata']>({
+        current: fake<SalvagerOptions['metadata']['current']>({
           lineage: LINEAGE,
           featureFlags: new Set(),
           member: (id: NodeId) => (this.members.has(id) ? { id, name: id } : undefined),

@@ -129,7 +129,7 @@ describe('lists and counters', () => {
     const counts = { connections: 2, channels: 3, consumers: 1, publishers: 1, published: 2, delivered: 2 }
     expect(broker.protocolSums()).toMatchObject([{ sums: { connections: 0 } }, { protocol: 'test', sums: counts }])
     const unacked: unknown[] = []
-    broker.forEachUnacked(broker.services.metadata.metadata.queue('/', 'q').uid, (each) => unacked.push(each))
+    broker.forEachUnacked(broker.services.metadata.current.queue('/', 'q').uid, (each) => unacked.push(each))
     expect(unacked).toMatchObject(Array(2).fill({ consumerTag: 't', user: 'guest' }))
   })
 
@@ -263,8 +263,8 @@ describe('metadata', () => {
   })
 
   function restore(service: ScriptedMetadata): void {
-    service.metadata = Metadata.restore(service.metadata.snapshot())
-    for (const listener of service.restoreListeners) listener(service.metadata)
+    service.current = Metadata.restore(service.current.snapshot())
+    for (const listener of service.restoreListeners) listener(service.current)
   }
 })
 

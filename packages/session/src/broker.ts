@@ -171,7 +171,7 @@ export class Broker {
 
   /** Subscribes to metadata changes; returns the function that unsubscribes. */
   #follow(metadata: MetadataAccess, nodeId: NodeId, absence: OwnAbsence): () => void {
-    metadata.metadata.router.setLocalNode(nodeId)
+    metadata.current.router.setLocalNode(nodeId)
     const stopRestores = metadata.onRestored(({ router }) => {
       router.setLocalNode(nodeId)
       this.#routeSweeper.schedule()
@@ -197,11 +197,11 @@ export class Broker {
 
   get nodeName(): string {
     const { metadata, nodeId } = this.#context
-    return metadata.metadata.member(nodeId)?.name ?? nodeId
+    return metadata.current.member(nodeId)?.name ?? nodeId
   }
 
   get clusterName(): string {
-    return this.#context.metadata.metadata.clusterName
+    return this.#context.metadata.current.clusterName
   }
 
   get isStopped(): boolean {
@@ -210,7 +210,7 @@ export class Broker {
 
   /** The JSON value of a global parameter. */
   globalParameter(name: string): string | undefined {
-    return this.#context.metadata.metadata.parameter({ component: '', vhost: '', name })?.value
+    return this.#context.metadata.current.parameter({ component: '', vhost: '', name })?.value
   }
 
   /** A buffer that sends one write per turn. `drained` is called when it has room again after refusing. */
@@ -250,14 +250,14 @@ export class Broker {
       if (login.ok || !failedLogins.note(peerHost, clock.nowMs())) done(login)
       else this.#timers.after(config.silentCloseDelayMs, () => done(login))
     }
-    if (logins === undefined) decided(authenticator.login(metadata.metadata, credentials, peerHost))
+    if (logins === undefined) decided(authenticator.login(metadata.current, credentials, peerHost))
     else logins.logIn({ ...credentials, peerHost }, decided)
   }
 
   /** Authenticates an HTTP request that has a console session. */
   admit(user: string, peerHost: string): Result<UserRecord, LoginError> {
     const { authenticator, metadata } = this.#context
-    return authenticator.admit(metadata.metadata, user, peerHost)
+    return authenticator.admit(metadata.current, user, peerHost)
   }
 
   get connectionCount(): number {
@@ -297,7 +297,7 @@ export class Broker {
   }
 
   hasCapability(capability: Capability): boolean {
-    return hasCapability(this.#context.metadata.metadata.featureFlags, capability)
+    return hasCapability(this.#context.metadata.current.featureFlags, capability)
   }
 
   listChannels(): readonly ChannelFacts[] {
@@ -369,7 +369,7 @@ export class Broker {
   /** The memory and disk space that each vhost uses on this node. O(vhosts). */
   listVhostUse(): readonly VhostUse[] {
     const { stored, messageLog } = this.directory
-    return vhostUse(this.#context.metadata.metadata.vhosts(), { memory: this.memory, stored, messageLog })
+    return vhostUse(this.#context.metadata.current.vhosts(), { memory: this.memory, stored, messageLog })
   }
 
   /** Returns false if there is no connection with that serial or name. */
@@ -510,7 +510,7 @@ export class Broker {
     const facts = connection.facts()
     this.counters.connectionClosed(facts)
     const vhost = connection.session?.vhost
-    if (vhost !== undefined && this.#context.metadata.metadata.vhost(vhost) !== undefined)
+    if (vhost !== undefined && this.#context.metadata.current.vhost(vhost) !== undefined)
       this.counters.vhostConnectionClosed(facts)
     connection.announce(false)
     this.#finishStopIfClosed()
@@ -520,10 +520,10 @@ export class Broker {
     if (this.#state === 'stopped') return
     this.#context.events.metadataChanged(event)
     if (event.kind === 'queueDeclared') {
-      if (countsChurn(this.#context.metadata.metadata, event.queue, this.#context)) this.counters.queuesCreated += 1
+      if (countsChurn(this.#context.metadata.current, event.queue, this.#context)) this.counters.queuesCreated += 1
     } else if (event.kind === 'queueDeleted') {
       this.#routeSweeper.schedule()
-      if (countsChurn(this.#context.metadata.metadata, event.queue, this.#context)) this.counters.queuesDeleted += 1
+      if (countsChurn(this.#context.metadata.current, event.queue, this.#context)) this.counters.queuesDeleted += 1
     } else if (event.kind === 'exchangeDeleted') {
       this.#context.exchangeCounts.forget(event.exchange.vhost, event.exchange.name)
     } else if (event.kind === 'vhostAdded') {
@@ -544,14 +544,14 @@ export class Broker {
   }
 
   #forgetDeletedVhosts(): void {
-    const { metadata } = this.#context.metadata
+    const { current: metadata } = this.#context.metadata
     this.refusalHistory.forgetVhosts((name) => metadata.vhost(name as VhostName) !== undefined) // Only looked up.
   }
 
   /** Deletes the connection's exclusive queues, with several commands if they are many. */
   #releaseOwner(ownerId: string, done: () => void): void {
     const { metadata } = this.#context
-    const command = metadata.metadata.connectionClosedCommand(ownerId)
+    const command = metadata.current.connectionClosedCommand(ownerId)
     metadata.propose(command, (outcome) => {
       const hasMore = outcome.ok && command.queues !== undefined
       if (hasMore && this.#state !== 'stopped') {

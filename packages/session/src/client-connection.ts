@@ -316,7 +316,7 @@ export class OpenConnection implements SessionHost {
     const { session } = this
     if (session === undefined || session.alarmReason === undefined) return true
     const bytes = this.account.bytesOf('input') - this.#transportInput.bytes + session.blockedBytes
-    const memberCount = [...this.#broker.metadata.metadata.members()].length
+    const memberCount = [...this.#broker.metadata.current.members()].length
     if (!this.#broker.alarms.takeExemption(session.vhost, bytes, memberCount)) return false
 
     session.isExemptFromAlarms = true
@@ -480,8 +480,8 @@ export class OpenConnection implements SessionHost {
     }
     const login =
       password === undefined
-        ? authenticator.admit(metadata.metadata, user, peerHost)
-        : authenticator.login(metadata.metadata, { user, password }, peerHost)
+        ? authenticator.admit(metadata.current, user, peerHost)
+        : authenticator.login(metadata.current, { user, password }, peerHost)
     const mayBeStale = !login.ok && (login.error.kind === 'unknownUser' || login.error.kind === 'wrongPassword')
     if (mayBeStale && !isFresh) this.#refresh(() => this.#logIn(claim, true, done))
     else this.#decided(login, done)
@@ -527,7 +527,7 @@ export class OpenConnection implements SessionHost {
   }
 
   #checkAccess(vhost: VhostName, isFresh: boolean, done: (session: Session) => void): void {
-    const { metadata } = this.#broker.metadata
+    const { current: metadata } = this.#broker.metadata
     const isAllowed = mayEnter(metadata, this.#user, vhost)
     const exists = metadata.vhost(vhost) !== undefined
     if (exists && isAllowed) this.#checkLimits(vhost, done)

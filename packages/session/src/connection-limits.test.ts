@@ -204,6 +204,6 @@ describe("the broker's connections", () => {
     connection.close()
     run()
 
-    expect(service.metadata.queueCount).toBe(1)
+    expect(service.current.queueCount).toBe(1)
   })
 })

@@ -77,7 +77,7 @@ test.each(['events', 'a snapshot'])(
 
     if (source !== 'events') service.eventListeners.clear()
     service.commit(UNREACHABLE)
-    if (source !== 'events') for (const restored of service.restoreListeners) restored(service.metadata)
+    if (source !== 'events') for (const restored of service.restoreListeners) restored(service.current)
     service.addExchange('later', 'direct')
 
     expect(run().filter((effect) => CLOSED.includes(effect))).toEqual(CLOSED)

@@ -39,7 +39,7 @@ export class OwnAbsence {
 
   /** As `onEvents`, for a snapshot. */
   onRestored(): void {
-    const { metadata } = this.#broker.metadata
+    const { current: metadata } = this.#broker.metadata
     this.#checkedGeneration = undefined
     this.#selectHolders()
     for (const connection of this.#connections.values()) {
@@ -68,13 +68,13 @@ export class OwnAbsence {
 
   get #isAbsent(): boolean {
     const { metadata, nodeId, incarnation } = this.#broker
-    const member = metadata.metadata.member(nodeId)
+    const member = metadata.current.member(nodeId)
     return mayMemberReturn(member) && member?.incarnation === incarnation
   }
 
   #selectHolders(): void {
     const { metadata, nodeId } = this.#broker
-    const returns = metadata.metadata.member(nodeId)?.returns ?? 0
+    const returns = metadata.current.member(nodeId)?.returns ?? 0
     if (!this.#isAbsent || returns === this.#returns) return
 
     this.#returns = returns
@@ -98,7 +98,7 @@ export class OwnAbsence {
 
   /** ABSENCE-9 */
   #recheckPermissions(): void {
-    const { generation } = this.#broker.metadata.metadata.access
+    const { generation } = this.#broker.metadata.current.access
     if (generation === this.#checkedGeneration) return
     this.#checkedGeneration = generation
     for (const connection of this.#connections.values()) connection.recheckPermissions()

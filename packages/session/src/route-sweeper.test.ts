@@ -13,7 +13,7 @@ test.each(['stays', 'leaves'])('a deleted queue is freed if its idle publisher %
   await client.declareQueue(1, 'q')
   client.publish(1, 'q', Buffer.from('m'))
   await cluster.quiet()
-  const handle = (() => new WeakRef(broker.directory.get(metadata.metadata.queue('/', 'q'))))()
+  const handle = (() => new WeakRef(broker.directory.get(metadata.current.queue('/', 'q'))))()
 
   if (how === 'leaves') client.vanish()
   await cluster.commit({ kind: 'deleteQueue', vhost: '/', name: 'q', force: true })

@@ -162,5 +162,5 @@ test('a done callback may make the next request', async () => {
     ),
   )
   expect([await client.events(), purged]).toEqual([[], 0])
-  expect([...cluster.node().metadata.metadata.bindings('/' as never)]).toMatchObject([binding])
+  expect([...cluster.node().metadata.current.bindings('/' as never)]).toMatchObject([binding])
 })

@@ -209,7 +209,7 @@ export class OpenSession implements ChannelHost {
     const max = isLimited && !mayExceedNodeChannelLimit ? config.channelsPerNodeMax : undefined
     this.#broker.turn.scheduler.charge(WORK.request)
     if (max !== undefined && counters.limitedChannels >= max) {
-      sink.refused({ kind: 'nodeChannelLimit', node: metadata.metadata.member(nodeId)?.name ?? nodeId, max })
+      sink.refused({ kind: 'nodeChannelLimit', node: metadata.current.member(nodeId)?.name ?? nodeId, max })
       return
     }
     const taken = this.takeSubscription(CHANNEL_BYTES)
@@ -262,17 +262,17 @@ export class OpenSession implements ChannelHost {
 
   /** According to this node's metadata, which may be slightly behind. */
   hasQueue(name: string): boolean {
-    return declaredQueue(this.#broker.metadata.metadata, this.vhost, name) !== undefined
+    return declaredQueue(this.#broker.metadata.current, this.vhost, name) !== undefined
   }
 
   /** Like `hasQueue`. */
   hasExchange(name: string): boolean {
-    return this.#broker.metadata.metadata.exchange(this.vhost, name as ExchangeName) !== undefined
+    return this.#broker.metadata.current.exchange(this.vhost, name as ExchangeName) !== undefined
   }
 
   /** Whether any of `otherKeys` is routed to a queue to which `routingKey` is not. Like `hasQueue`. */
   reachesMoreQueues(exchange: string, routingKey: string, otherKeys: readonly string[]): boolean {
-    const { router } = this.#broker.metadata.metadata
+    const { router } = this.#broker.metadata.current
     const route = (extraKeys?: readonly string[]): readonly QueueRecord[] => {
       const queues: QueueRecord[] = []
       router.route(this.vhost, exchange as ExchangeName, routingKey, () => undefined, queues, extraKeys)

@@ -31,7 +31,7 @@ function open(mibByVhost, messageMibByVhost = mibByVhost) {
         diskBytes: mib * MIB,
       })),
   }
-  const pressure = new VhostPressure({ broker, metadata: { metadata }, clock: time, log: SILENT_LOG })
+  const pressure = new VhostPressure({ broker, metadata: { current: metadata }, clock: time, log: SILENT_LOG })
   const blockedAt = (headroomMib, resource = 'memory') => {
     if (resource === 'memory') pressure.sampleMemory(headroomMib * MIB, WATERMARK)
     else pressure.sampleDisk(headroomMib * MIB)
@@ -179,7 +179,7 @@ test('each alarm is logged once while it lasts', () => {
   const logged: string[] = []
   const log = { warn: (_text, { vhost }) => logged.push(vhost) }
   const broker = { memory, listVhostUse: () => [{ vhost: 'large', memoryBytes: 600 * MIB, messageBytes: 600 * MIB }] }
-  const pressure = new VhostPressure({ broker, metadata: { metadata }, clock: time, log })
+  const pressure = new VhostPressure({ broker, metadata: { current: metadata }, clock: time, log })
   memory.reviewQueueOverruns = () => ['modest']
 
   for (let sample = 0; sample < 2; sample += 1) pressure.sampleMemory(MIB, WATERMARK)

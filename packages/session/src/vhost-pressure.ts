@@ -46,7 +46,7 @@ interface ResourceUse extends Pick<VhostUse, 'vhost'> {
 
 interface VhostPressureDependencies {
   readonly broker: Pick<Broker, 'listVhostUse' | 'setVhostAlarms' | 'memory'>
-  readonly metadata: Pick<MetadataAccess, 'metadata'>
+  readonly metadata: Pick<MetadataAccess, 'current'>
   readonly clock: Clock
   readonly log: Log
 }
@@ -108,7 +108,7 @@ export class VhostPressure {
     const after = new Map<string, RaisedVhostAlarm>()
     const resource = 'memory'
 
-    for (const vhost of hasCapability(access.metadata.featureFlags, 'raisesVhostAlarms') ? vhosts : []) {
+    for (const vhost of hasCapability(access.current.featureFlags, 'raisesVhostAlarms') ? vhosts : []) {
       after.set(vhost, before.get(vhost) ?? { vhost, resource, sinceMs: clock.wallMs() })
       if (!before.has(vhost))
         log.warn('vhost resource alarm set: blocking its publishers', { vhost, resource, use: 'open queues' })
@@ -123,7 +123,7 @@ export class VhostPressure {
   /** The vhosts that may be blocked, the greatest use first. */
   #greatestUses(resource: AlarmKind): readonly ResourceUse[] {
     const { broker, metadata: access } = this.#dependencies
-    const { metadata } = access
+    const { current: metadata } = access
     // An older node would not block the vhost's publishers.
     if (!hasCapability(metadata.featureFlags, 'raisesVhostAlarms')) return []
 

@@ -44,7 +44,7 @@ export const PLAIN_HASH = { verify: (stored: string, password: string) => stored
 
 /** The metadata service of node `a`, the only member. */
 export class ScriptedMetadata {
-  metadata = new Metadata()
+  current = new Metadata()
   /** While set, these are the texts of the failures of `propose`, `confirmAbsence` and `whenVisible`. */
   unavailable: string | undefined = undefined
   doubt: string | undefined = undefined
@@ -132,8 +132,8 @@ export class ScriptedMetadata {
   }
 
   #apply(command: Fake<Command>) {
-    const index = this.metadata.appliedIndex + 1
-    const { outcome, events } = this.metadata.apply(index, {
+    const index = this.current.appliedIndex + 1
+    const { outcome, events } = this.current.apply(index, {
       proposer: 'test/1',
       sequence: index,
       floor: 0,
@@ -259,7 +259,7 @@ export class ScriptedNode {
   }
 
   queue(name: string): ScriptedQueue {
-    return this.#handleOf(present(this.service.metadata.queue('/' as VhostName, name as QueueName)))
+    return this.#handleOf(present(this.service.current.queue('/' as VhostName, name as QueueName)))
   }
 
   /** Gives the queue a new handle, as a change of its leader does. */

@@ -306,7 +306,7 @@ export class SteppedCluster {
       onMetadata: (service) => {
         this.#halted.delete(node.id)
         const reachable = service.reachable.bind(service)
-        const isDown = (id: NodeId) => this.#halted.has(id) && service.metadata.member(id)?.running !== true
+        const isDown = (id: NodeId) => this.#halted.has(id) && service.current.member(id)?.running !== true
         service.reachable = (id, incarnation) => !isDown(id) && reachable(id, incarnation)
 
         this.shared.add(node.id, service, gate)

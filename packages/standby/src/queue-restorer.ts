@@ -49,7 +49,7 @@ export class QueueRestorer {
 
   /** For a start or a metadata snapshot. */
   reconcile(): void {
-    for (const queue of this.#options.cluster.metadata.queuesNotAlone()) this.#consider(queue)
+    for (const queue of this.#options.cluster.current.queuesNotAlone()) this.#consider(queue)
   }
 
   onEvents(events: readonly MetadataEvent[]): void {
@@ -93,14 +93,14 @@ export class QueueRestorer {
     const { cluster, stores, log } = this.#options
     const { uid, epoch, vhost, name: queue } = record
     const isPromotion = record.restoreCause?.kind === 'promotion'
-    const standbys = standbySourcesOf(cluster.metadata, record).filter((node) => this.#isAwaited(record, node))
+    const standbys = standbySourcesOf(cluster.current, record).filter((node) => this.#isAwaited(record, node))
     const parted = partedSourcesOf(record)
     const sources = isPromotion ? promotedReplicasOf(record) : [...standbys, ...parted]
     for (const store of stores) await store.restore(record, sources)
     if (this.#restoring(uid)?.epoch !== epoch) return
 
     await new Promise((resolve) => cluster.propose({ kind: 'finishRestore', uid, epoch }, resolve))
-    if (isPromotion || cluster.metadata.queueByUid(uid)?.state !== 'running') return
+    if (isPromotion || cluster.current.queueByUid(uid)?.state !== 'running') return
     if (parted.length > 0) log.warn('queue restored from its other replicas', { vhost, queue })
     else if (sources.length > 0) log.warn('queue restored from the standby site', { vhost, queue })
     else if (record.restoreCause?.kind === 'forcedStart' && record.standby !== undefined)
@@ -143,7 +143,7 @@ export class QueueRestorer {
   /** The queue's record, while this node must restore it. */
   #restoring(uid: QueueUid): QueueRecord | undefined {
     const { cluster, self } = this.#options
-    const record = this.#isStopped ? undefined : cluster.metadata.queueByUid(uid)
+    const record = this.#isStopped ? undefined : cluster.current.queueByUid(uid)
     return record?.isRestoring === true && record.leader === self ? record : undefined
   }
 }

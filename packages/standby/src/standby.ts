@@ -118,7 +118,7 @@ export class Standby {
   /** O(members), and asks no other node. */
   status(): StandbyStatus {
     const { cluster, self } = this.#options
-    const { metadata } = cluster
+    const { current: metadata } = cluster
     const { primary, vhosts, switchover, cancelled } = metadata.sites
     const members = Array.from(metadata.allMembers(), ({ id, name, site, isStandby, role }) => {
       return { id, name, site, isStandby, role, isReachable: cluster.reachable(id) }
@@ -155,23 +155,23 @@ export class Standby {
     if (!proposed.ok) return proposed
 
     // The response can be so late that the attempt has already ended. It has finished if it was not cancelled.
-    const { sites, appliedIndex } = this.#options.cluster.metadata
+    const { sites, appliedIndex } = this.#options.cluster.current
     return ok({ to, begunAt: (sites.switchover ?? sites.cancelled)?.begunAt ?? appliedIndex })
   }
 
   outcome(attempt: SwitchoverAttempt): SwitchoverOutcome {
-    return switchoverOutcome(this.#options.cluster.metadata, attempt)
+    return switchoverOutcome(this.#options.cluster.current, attempt)
   }
 
   /** Cancels the switchover that is in progress. The primary site then serves clients again. */
   async cancelSwitchover(): Promise<Result<undefined, SwitchoverError>> {
     const { cluster } = this.#options
-    const { switchover, primary } = cluster.metadata.sites
+    const { switchover, primary } = cluster.current.sites
     if (switchover === undefined) return fail({ kind: 'notInProgress' })
 
     const { begunAt } = switchover
     const proposed = await this.#propose({ kind: 'advanceSwitchover', begunAt, step: 'cancel', reason: 'operator' })
-    return cluster.metadata.sites.primary === primary ? proposed : fail({ kind: 'alreadyFinished' })
+    return cluster.current.sites.primary === primary ? proposed : fail({ kind: 'alreadyFinished' })
   }
 
   async #propose(command: Command): Promise<Result<undefined, SwitchoverError>> {
@@ -196,7 +196,7 @@ export class Standby {
       this.#driver.follow()
     }
 
-    const hasStandbyMembers = cluster.metadata.standbySite !== undefined
+    const hasStandbyMembers = cluster.current.standbySite !== undefined
     if (hasStandbyMembers === this.#hasStandbyMembers) return
     this.#hasStandbyMembers = hasStandbyMembers
 

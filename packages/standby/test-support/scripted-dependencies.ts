@@ -31,7 +31,7 @@ export function scriptedDependencies(sites = {}) {
     queues: () => [],
   }
   const cluster: Fake<Dependencies['cluster']> = {
-    metadata,
+    current: metadata,
     isLeader: true,
     leaderId: 'a',
     markLog: () => true,

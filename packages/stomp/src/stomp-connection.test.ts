@@ -136,7 +136,7 @@ test("the frames of Spring's broker relay work with its defaults", async () => {
   expect(await browser.bytes('DISCONNECT\nreceipt:close-2\n\n\0').summary()).toEqual(['RECEIPT close-2'])
   await cluster.pass(10_000)
   expect([await system.summary(), system.heartbeats > 0, browser.isClosed]).toEqual([[], true, true])
-  expect([...cluster.node().metadata.metadata.queues()]).toEqual([])
+  expect([...cluster.node().metadata.current.queues()]).toEqual([])
 })
 
 test('random frames get responses or errors, and affect no other client', async () => {

@@ -11,7 +11,7 @@ export async function singleNode({ config = {}, connect = {} } = {}) {
     cluster,
     broker,
     client,
-    queues: () => [...metadata.metadata.queues()],
+    queues: () => [...metadata.current.queues()],
     log: () => logLines.join('\n'),
     /** Sends to the queue `q`, and returns the frames that follow. */
     fill(...bodies: readonly string[]) {

@@ -152,7 +152,7 @@ export class HostedStream {
       const log = await replica.open()
       const own = await replica.summary()
       if (this.#term !== term || replica.record === undefined) return
-      const isPromoted = isResetDue(node.metadata.metadata, replica.record, log)
+      const isPromoted = isResetDue(node.metadata.current, replica.record, log)
       term.check = new LeadCheck(node, replica, { log, own, isPromoted }, () => this.#serveAfterReset(term, log))
       term.check.run()
     }
@@ -162,7 +162,7 @@ export class HostedStream {
   /** PROMOTED-1 */
   #serveAfterReset(term: Term, log: StreamLog): void {
     const { record } = this.replica
-    if (record === undefined || !isResetDue(this.#node.metadata.metadata, record, log)) {
+    if (record === undefined || !isResetDue(this.#node.metadata.current, record, log)) {
       this.#serve(term, log)
       return
     }
@@ -210,9 +210,7 @@ export class HostedStream {
     const { record } = this.replica
     if (record === undefined) return
     const { metadata } = this.#node
-    const to = completeReplicas(record).find(
-      (node) => node !== record.leader && metadata.metadata.member(node)?.running,
-    )
+    const to = completeReplicas(record).find((node) => node !== record.leader && metadata.current.member(node)?.running)
     if (to !== undefined) metadata.propose({ kind: 'transferLeader', uid: record.uid, to, isRescue: true }, () => {})
   }
 
@@ -229,7 +227,7 @@ export class HostedStream {
 
   /** An unlisted node was removed, because `StreamDirectory` passes on no batch of a node that may have just joined. */
   #isDown(node: NodeId, { incarnation, returns = 0 }: Batch): boolean {
-    const member = this.#node.metadata.metadata.member(node)
+    const member = this.#node.metadata.current.member(node)
     if (member?.isStandby === true) return member.incarnation > incarnation // It never runs, but republishes saved messages.
     return member === undefined || hasEnded(member, incarnation, returns)
   }

@@ -195,7 +195,7 @@ describe('the reset', () => {
 
   async function resetFrom(tracking: object, isWanted = true) {
     const node = {
-      metadata: { metadata: { featureFlags: new Set() } },
+      metadata: { current: { featureFlags: new Set() } },
       released: { indexIn: () => 0 },
       log: { info: vi.fn(), warn: vi.fn() },
     }

@@ -67,7 +67,7 @@ export async function resetPositions(
   log: StreamLog,
   isWanted: () => boolean,
 ): Promise<void> {
-  const { metadata } = node.metadata
+  const { current: metadata } = node.metadata
   if (log.endIndex === 0) await log.markVerified() // STREAM-9
   const released = await log.trackingAt(node.released.indexIn(record.uid, log))
   if (!isWanted()) return

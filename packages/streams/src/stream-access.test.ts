@@ -194,7 +194,7 @@ test.each(['restart', 'snapshot'])(
 
 test('the batch of a node that has just joined is stored once the leader lists that node (PRODUCER-4)', async () => {
   const cluster = await open()
-  const { metadata } = cluster.queues.node('a').metadata
+  const metadata = cluster.queues.node('a').metadata.current
   const member = metadata.member.bind(metadata)
   const lagging = vi.spyOn(metadata, 'member').mockImplementation((id) => (id === 'c' ? undefined : member(id)))
   await cluster.publish('c', 'x')

@@ -91,7 +91,7 @@ export class StreamDirectory implements StreamPlugin {
     }
     for (const uid of storedUids(store)) this.#host(uid)
     const find = (lost: QueueIdentity): Stream | undefined => {
-      const record = salvageTarget(host.metadata.metadata, lost)
+      const record = salvageTarget(host.metadata.current, lost)
       return record !== undefined && isStream(record) ? this.get(record) : undefined
     }
     const republishing = {
@@ -101,7 +101,7 @@ export class StreamDirectory implements StreamPlugin {
       log: host.log,
       clock: host.clock,
       timers: host.timers,
-      metadata: () => host.metadata.metadata,
+      metadata: () => host.metadata.current,
     }
     this.#republisher = new StreamRepublisher({
       ...republishing,
@@ -247,7 +247,7 @@ export class StreamDirectory implements StreamPlugin {
   }
 
   #recordOf(uid: QueueUid): QueueRecord | undefined {
-    return this.#node.metadata.metadata.queueByUid(uid)
+    return this.#node.metadata.current.queueByUid(uid)
   }
 
   #host(uid: QueueUid): HostedStream {
@@ -257,7 +257,7 @@ export class StreamDirectory implements StreamPlugin {
   }
 
   #updateAll(isLost: boolean): void {
-    const declared = Array.from(this.#node.metadata.metadata.streams(), ({ uid }) => uid)
+    const declared = Array.from(this.#node.metadata.current.streams(), ({ uid }) => uid)
     for (const uid of new Set([...declared, ...this.#hosted.keys(), ...this.#handles.keys()])) this.#update(uid, isLost)
   }
 
@@ -290,9 +290,9 @@ export class StreamDirectory implements StreamPlugin {
     const { uid, record } = replica
     if (this.#hasReplica(record) || this.#leaving.has(uid) || !leadership.isAnnounced) return
     if (record === undefined) {
-      const name = diverged.nameOf(uid) ?? diverged.placeholderFor(uid, metadata.metadata)
+      const name = diverged.nameOf(uid) ?? diverged.placeholderFor(uid, metadata.current)
       if (name !== undefined) this.#release(hosted, (isUnneeded) => replica.save(name, 0, isUnneeded))
-      else if (!metadata.metadata.mayBeDeclaredLater(uid)) this.#release(hosted)
+      else if (!metadata.current.mayBeDeclaredLater(uid)) this.#release(hosted)
     } else if (network.isOpen(record.leader) && !(record.state === 'down' && diverged.isMarked(uid))) {
       this.#release(
         hosted,
@@ -329,7 +329,7 @@ export class StreamDirectory implements StreamPlugin {
   /** Whether the sender has applied metadata that this node needs for the message. */
   #isAhead({ uid, epoch, body }: Envelope): boolean {
     if (epoch === 0) return false
-    const { metadata } = this.#node.metadata
+    const { current: metadata } = this.#node.metadata
     const record = metadata.queueByUid(uid)
     if (record === undefined) return metadata.mayBeDeclaredLater(uid)
     if (record.epoch < epoch) return true
@@ -338,13 +338,13 @@ export class StreamDirectory implements StreamPlugin {
 
   /** PRODUCER-4. The node has just joined, or a snapshot has removed it. Its batch waits until it is a member. */
   #isFromUnknownNode(peer: NodeId, { body }: Envelope): boolean {
-    if (body.kind !== 'batch' || this.#node.metadata.metadata.member(peer) !== undefined) return false
+    if (body.kind !== 'batch' || this.#node.metadata.current.member(peer) !== undefined) return false
     return body.incarnation > (this.#removedNodes.get(peer) ?? -1)
   }
 
   /** GROUP-7 */
   #isAfterUnknownReturn(peer: NodeId, { body }: Envelope): boolean {
-    const member = this.#node.metadata.metadata.member(peer)
+    const member = this.#node.metadata.current.member(peer)
     if (body.kind !== 'toCoordinator' || body.sender === undefined || member === undefined) return false
     const { incarnation, returns } = body.sender
     if (member.incarnation !== incarnation) return member.incarnation < incarnation

@@ -227,7 +227,7 @@ export class StreamHandle implements Stream, ReaderSource {
   /** The consumers on all reachable nodes. */
   consumers(done: StreamDone<readonly ConsumerFacts[]>): void {
     const { metadata, network, nodeId } = this.#node
-    const others = [...metadata.metadata.members()].filter(({ id, running }) => running && id !== nodeId)
+    const others = [...metadata.current.members()].filter(({ id, running }) => running && id !== nodeId)
     const all: ConsumerFacts[] = []
     let left = 1 + others.length
     for (const node of [nodeId, ...others.map(({ id }) => id)]) {

@@ -374,7 +374,7 @@ test('a stream whose only log cannot be opened refuses publishes and is reported
 
 async function loseHistory(cluster: StreamCluster, name: string): Promise<void> {
   const { dataDisk, metadata } = cluster.queues.node(name)
-  const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.metadata, partedOf: () => [] }
+  const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.current, partedOf: () => [] }
   await rememberHistory(dataDisk, history)
 }
 

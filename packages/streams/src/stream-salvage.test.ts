@@ -19,7 +19,7 @@ async function partitioned(lost = messages('m', 2, 3, 4), publisher = 'p') {
   for (const node of 'ea') await cluster.crash(node)
   for (const name of 'ae') {
     const { dataDisk, metadata } = cluster.queues.node(name)
-    const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.metadata, partedOf: () => [] }
+    const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.current, partedOf: () => [] }
     await rememberHistory(dataDisk, history)
   }
   const merge = async () => {

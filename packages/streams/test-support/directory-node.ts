@@ -30,7 +30,7 @@ export async function directoryNode(placement: object | undefined, options = {})
   const { time } = node
   const disk = new MemoryDisk()
   const storage = await openStreamStorage({ ...node, disk, onFailure: (error) => Promise.reject(error) })
-  const metadata = Object.assign(node.metadata.metadata, {
+  const metadata = Object.assign(node.metadata.current, {
     record: undefined as QueueRecord | undefined,
     appliedIndex: 10,
     sites: {},

@@ -129,7 +129,7 @@ class FakeNetwork implements Fake<StreamNetwork> {
 /** For a node whose peers are never late. */
 export function healthyPeers(time: ManualTime): SlowPeers {
   return new SlowPeers(
-    fake({ clock: time, timers: time, turn: {}, metadata: { metadata: { member: () => undefined } } }),
+    fake({ clock: time, timers: time, turn: {}, metadata: { current: { member: () => undefined } } }),
   )
 }
 
@@ -157,7 +157,7 @@ export function fakeNode() {
       propose: (command: Command, done: ProposeDone) => proposals.push({ ...command, done }),
       isStored: () => true,
       reachable: (node: string) => !stopped.has(node),
-      metadata: {
+      current: {
         sites: {},
         featureFlags: new Set<string>(),
         member: (node: string) => ({ running: !stopped.has(node) }),

@@ -103,7 +103,7 @@ export class StreamSites {
       time.soon(() => done(fake({ ok: this.hasQuorum })))
     }
     const metadata = {
-      metadata: this.#metadata,
+      current: this.#metadata,
       isStored: () => true,
       propose,
       onEvents: () => () => {},

@@ -58,7 +58,7 @@ export class HttpNode {
       servingBroker: this.broker,
       askPeer: (peer, query, timeoutMs) => this.#askPeer(peer, query, timeoutMs),
       get metadata() {
-        return metadata.metadata
+        return metadata.current
       },
     }
     metadata.handle(QUESTION, (_from, payload, answer) => {

@@ -197,7 +197,7 @@ export class RunPlay {
 
     const { directory, metadata } = this.#cluster.node('a')
     for (const { name } of this.#queues) {
-      const { uid } = metadata.metadata.queue('/', name)
+      const { uid } = metadata.current.queue('/', name)
       add(name, textOf([directory.observe(uid).numbers(), directory.stored.bytesOf(uid)]))
     }
     for (const { id, broker, directory } of this.#cluster.nodes) {

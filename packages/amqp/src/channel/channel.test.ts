@@ -140,7 +140,7 @@ test('what comes of a declare after its connection has gone does not stay', asyn
   await cluster.quiet()
   cluster.node().metadata.isLagging = false
   await cluster.quiet()
-  expect([...cluster.node().metadata.metadata.queues()]).toEqual([])
+  expect([...cluster.node().metadata.current.queues()]).toEqual([])
 })
 
 test('an alarm blocks who publishes, tells it once, and lets it go on afterwards', async () => {

@@ -184,5 +184,5 @@ test.each([
 
   await client.call(1, bindOf(queue, 'amq.direct', key))
 
-  expect(service.metadata.bindingsTo(service.metadata.queue('/', 'last'))).toMatchObject([{ routingKey }])
+  expect(service.current.bindingsTo(service.current.queue('/', 'last'))).toMatchObject([{ routingKey }])
 })

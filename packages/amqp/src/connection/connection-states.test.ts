@@ -217,7 +217,7 @@ describe('a close by the client (AMQP-3)', () => {
     client.connection.transportClosed()
     run()
 
-    expect(service.metadata.queue('/', 'second')).toBeDefined()
+    expect(service.current.queue('/', 'second')).toBeDefined()
     expect(broker.connectionCount).toBe(0)
   })
 

@@ -18,7 +18,7 @@ async function start(queueCount: number, { nodes = ['a'], table = {} } = {}) {
     owner.send(1, queueDeclare(name, { arguments: plainToTable(table) }), bindOf(name, 'amq.fanout', ''))
   await owner.all()
   const { directory } = cluster.node('a').broker
-  for (const { uid } of cluster.node('a').metadata.metadata.queues()) directory.localQueue(uid) // Opens them.
+  for (const { uid } of cluster.node('a').metadata.current.queues()) directory.localQueue(uid) // Opens them.
 
   const publisher = await cluster.open(nodes.at(-1))
   await publisher.channel()

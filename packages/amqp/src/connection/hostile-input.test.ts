@@ -152,7 +152,7 @@ test('a conversation cut off after any byte leaves nothing behind', async () => 
     client.bytes(whole.subarray(0, length))
     client.vanish()
     await cluster.quiet()
-    const queues = [...cluster.node().metadata.metadata.queues()].map((queue) => queue.name)
+    const queues = [...cluster.node().metadata.current.queues()].map((queue) => queue.name)
     expect(queues).not.toContain('exq')
   }
   expect(cluster.node().broker.connectionCount).toBe(1)

@@ -31,7 +31,7 @@ describe.each([
     const { scheduler } = cluster.node(nodes.at(-1)).broker.turn
     scheduler.sliceUnits = PER_SLICE * WORK.consumerRemoval
     const { broker, metadata } = cluster.node('a')
-    const queue = broker.directory.localQueue(metadata.metadata.queue('/', 'q').uid)
+    const queue = broker.directory.localQueue(metadata.current.queue('/', 'q').uid)
     return { cluster, other, client, scheduler, queue }
   }
 
@@ -69,7 +69,7 @@ test.each([
   await client.all()
 
   const { metadata } = cluster.node('a')
-  if (!isEnabled) vi.spyOn(metadata.metadata.featureFlags, 'has').mockImplementation((name) => name !== WARREN_0_4.name)
+  if (!isEnabled) vi.spyOn(metadata.current.featureFlags, 'has').mockImplementation((name) => name !== WARREN_0_4.name)
   const deleted: number[] = []
   metadata.onEvents((events) => deleted.push(events.filter(({ kind }) => kind === 'queueDeleted').length))
   client.vanish()

@@ -238,7 +238,7 @@ test('declared selectors count as definitions, and leave the memory for subscrip
   }
   tenant.publish(1, 'prices', '1', { exchange: 'amq.topic' })
   expect(await closeText(tenant)).toBeUndefined()
-  expect(cluster.node().broker.directory.publishing.metadata.metadata.definitionTotals.bytesOf('/')).toBeGreaterThan(
+  expect(cluster.node().broker.directory.publishing.metadata.current.definitionTotals.bytesOf('/')).toBeGreaterThan(
     8 * 400 * KIB,
   )
 

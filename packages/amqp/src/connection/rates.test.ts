@@ -77,7 +77,7 @@ test('short connections wait in line, and leave no debt to other publishers (MET
   const cluster = await BrokerCluster.open()
   const other = await publisher(cluster)
   await cluster.commit({ kind: 'setParameter', ...VHOST, value: '{"max-messages-per-second":2}' })
-  const stored = () => cluster.node().broker.queue(cluster.node().metadata.metadata.queue('/', 'q')).readyCount
+  const stored = () => cluster.node().broker.queue(cluster.node().metadata.current.queue('/', 'q')).readyCount
   for (let i = 0; i < 10; i += 1) (await publisher(cluster)).publish(1, 'q', 'x')
   await cluster.pass(2_000)
   expect(stored(), 'after two seconds').toBe(5)

@@ -84,7 +84,7 @@ export class Scene {
 
   /** The queue as `node` knows it, which may be behind. */
   queueAt(node: NodeId): QueueRecord {
-    const [queue] = this.cluster.node(node).metadata.metadata.queues(VHOST)
+    const [queue] = this.cluster.node(node).metadata.current.queues(VHOST)
     if (queue === undefined) throw new Error(`no queue at ${node}`)
     return queue
   }

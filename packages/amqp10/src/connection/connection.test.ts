@@ -103,7 +103,7 @@ describe('the handshake', () => {
 
   test('is refused until the feature flag is enabled', async () => {
     const cluster = await BrokerCluster.open()
-    cluster.node().metadata.metadata.featureFlags.delete('protocol_extensions')
+    cluster.node().metadata.current.featureFlags.delete('protocol_extensions')
     expect(await (await connect(cluster)).events()).toEqual(['closed amqp:not-implemented'])
   })
 })

@@ -205,7 +205,7 @@ test('a handshake that times out is logged as such', async () => {
 
 test('without its feature flag, a sole connection is neither offered nor enforced', async () => {
   const cluster = await BrokerCluster.open()
-  cluster.node().metadata.metadata.featureFlags.delete('message_selectors')
+  cluster.node().metadata.current.featureFlags.delete('message_selectors')
   const login = { open: { 8: symbols('sole-connection-for-container') } }
   await connect(cluster, 'a', login)
 

@@ -83,7 +83,7 @@ test('no input crashes a connection, leaks, or disturbs another client', async (
       await cluster.quiet()
       expect(logLines.splice(0).filter((line) => line.includes('crashed'))).toEqual([])
       expect([broker.connectionCount, broker.listChannels().length, broker.listConsumers()]).toEqual([1, 1, []])
-      expect([...cluster.node().metadata.metadata.queues('/')].filter((queue) => queue.exclusiveOwner)).toEqual([])
+      expect([...cluster.node().metadata.current.queues('/')].filter((queue) => queue.exclusiveOwner)).toEqual([])
     }),
     { numRuns: 150 },
   )

@@ -39,7 +39,7 @@ async function start(node, names = ['a', 'b', 'c']) {
 
 const notesOn = (cluster, node) => {
   const { broker, metadata } = cluster.node(node)
-  return broker.directory.get(metadata.metadata.queue('/', 'q')).awake().notes.startingWith('annotations')
+  return broker.directory.get(metadata.current.queue('/', 'q')).awake().notes.startingWith('annotations')
 }
 
 test.each(['a', 'c'])(

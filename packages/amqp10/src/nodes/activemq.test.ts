@@ -17,8 +17,8 @@ async function start(nodes = ['a']) {
   const cluster = await BrokerCluster.open(nodes)
   const node = nodes.at(-1)
   const client = await connect(cluster, node, { open: { 0: 'app' } })
-  const queue = (name) => cluster.node(node).metadata.metadata.queue('/', name)
-  const queues = () => [...cluster.node(node).metadata.metadata.queues('/')].map(({ name }) => name)
+  const queue = (name) => cluster.node(node).metadata.current.queue('/', name)
+  const queues = () => [...cluster.node(node).metadata.current.queues('/')].map(({ name }) => name)
   const declare = (name, table = []) => {
     const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
     return cluster.commit({
@@ -262,7 +262,7 @@ describe('message groups', () => {
 
   test('no queue is changed while the cluster may have an older node', async () => {
     const { cluster, queue, send } = await start()
-    const flags = cluster.node().metadata.metadata.featureFlags
+    const flags = cluster.node().metadata.current.featureFlags
     const older = new Set([...flags].filter((name) => name !== 'warren_0.4.0'))
     vi.spyOn(flags, 'has').mockImplementation((name) => older.has(name))
     expect(await send('queue://q', grouped('1'))).toEqual(['accepted'])

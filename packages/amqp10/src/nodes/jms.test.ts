@@ -61,7 +61,7 @@ test('every subscriber of a topic gets a message, and a topic without one accept
   expect((await client.events()).sort()).toEqual(['accepted 1', 'attached', 'message m', 'message m'])
   await act(() => client.detach(subscribers[0]))
   await act(() => client.frame('end', []))
-  expect([...cluster.node().metadata.metadata.queues('/')].map(({ name }) => name)).toEqual(['q'])
+  expect([...cluster.node().metadata.current.queues('/')].map(({ name }) => name)).toEqual(['q'])
 })
 
 test.each([
@@ -208,7 +208,7 @@ describe('a delayed message', () => {
     const { cluster, client, act, produce } = await start()
     const producer = await produce('q')
     await act(() => client.send(producer, later('q')))
-    const { leader } = cluster.node().metadata.metadata.queue('/', 'amq.delayed.warren.scheduled')
+    const { leader } = cluster.node().metadata.current.queue('/', 'amq.delayed.warren.scheduled')
     const others = ['a', 'b', 'c'].filter((node) => node !== leader)
     for (const node of others) cluster.network.break(leader, node)
     await cluster.commit({ kind: 'nodeDown', node: leader, incarnation: 1 })

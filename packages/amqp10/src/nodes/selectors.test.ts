@@ -53,7 +53,7 @@ async function start(declared = {}, nodes = ['a', 'b', 'c']) {
   const cluster = await BrokerCluster.open(nodes)
   if (nodes.length > 1) await declareMirrored(cluster, 'q', declared)
   const open = (node, id, login) => jms(cluster, node, id, login)
-  const queues = () => [...cluster.node(nodes.at(-1)).metadata.metadata.queues('/')].map(({ name }) => name)
+  const queues = () => [...cluster.node(nodes.at(-1)).metadata.current.queues('/')].map(({ name }) => name)
   const lengths = () =>
     nodes.flatMap((node) =>
       [...cluster.node(node).broker.directory.localHandles()].map((queue) => queue.awake().storedRuns().total),
@@ -196,7 +196,7 @@ describe('a selector on a queue', () => {
 
   test('it is refused until the feature flag is enabled, as a consumer argument and as a queue argument', async () => {
     const { cluster, client } = await start()
-    const flags = cluster.node('c').metadata.metadata.featureFlags
+    const flags = cluster.node('c').metadata.current.featureFlags
     const older = new Set([...flags].filter((name) => name !== 'message_selectors'))
     vi.spyOn(flags, 'has').mockImplementation((name) => older.has(name))
     client.receiver(source('q', { selector: 'n = 1' }))

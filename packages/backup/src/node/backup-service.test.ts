@@ -26,7 +26,7 @@ async function setUp(table = {}) {
     mirrors: [],
     ...flags,
   })
-  const record = metadata.metadata.queue('/', 'q')
+  const record = metadata.current.queue('/', 'q')
   const { uid, epoch } = record
   const time = new ManualTime()
   const broker = { directory: real.directory, commits: real.commits, transactions: real.transactions, isStopped: false }
@@ -212,8 +212,8 @@ test('questions about a queue that this node does not lead may be repeated elsew
 
 test('a paused switchover delays all changes of a restore, but not a backup', async () => {
   const { ask, metadata } = await setUp()
-  const { sites } = metadata.metadata
-  vi.spyOn(metadata.metadata, 'sites', 'get').mockReturnValue({ ...sites, switchover: { phase: 'paused' } })
+  const { sites } = metadata.current
+  vi.spyOn(metadata.current, 'sites', 'get').mockReturnValue({ ...sites, switchover: { phase: 'paused' } })
 
   for (const kind of RESTORING)
     expect(await ask(kind), kind).toMatchObject({

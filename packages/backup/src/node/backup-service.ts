@@ -90,7 +90,7 @@ export class BackupService {
     if (this.dependencies.broker.isStopped) throw new Error('the node is stopping')
     const { head, data } = decodeRecord(bytes)
     const question = head as { readonly kind: QuestionKind } // Only authenticated members of the cluster ask.
-    const isPaused = this.dependencies.metadata.metadata.sites.switchover?.phase === 'paused'
+    const isPaused = this.dependencies.metadata.current.sites.switchover?.phase === 'paused'
     if (isPaused && RESTORING.includes(question.kind)) return encodeRecord(SWITCHING_OVER, undefined)
 
     const answer = await this.#handlers[question.kind](question as never, data)
@@ -114,7 +114,7 @@ export class BackupService {
       const snapshot = this.#renewed(backup)
       if (snapshot === undefined || this.dependencies.broker.isStopped) return NO_SNAPSHOT
       const value = queues.map(([uid, epoch]) => {
-        const record = this.dependencies.metadata.metadata.queueByUid(uid)
+        const record = this.dependencies.metadata.current.queueByUid(uid)
         return record === undefined || waiting.has(uid) ? null : (snapshot.seal(record, epoch) ?? null)
       })
       return { kind: 'answered', value }
@@ -128,7 +128,7 @@ export class BackupService {
       return DONE
     },
     read: async ({ backup, uid, after, received }) => {
-      const page = await this.#renewed(backup)?.queue(uid)?.read(after, received, this.dependencies.metadata.metadata)
+      const page = await this.#renewed(backup)?.queue(uid)?.read(after, received, this.dependencies.metadata.current)
       if (page === undefined) return NO_SNAPSHOT
       if (!page.ok) return { kind: 'refused', text: page.error }
       const { bytes, ...value } = page.value
@@ -234,7 +234,7 @@ export class BackupService {
     const retained =
       sink.queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
     const transactions = broker.transactions.of(uid)
-    const allowsLongHeads = hasCapability(metadata.metadata.featureFlags, 'storesLongHeads')
+    const allowsLongHeads = hasCapability(metadata.current.featureFlags, 'storesLongHeads')
     return new QueueRestore(sink, restore, { directory, clock, retained, transactions, allowsLongHeads })
   }
 }

@@ -34,7 +34,7 @@ export class ClusterAccess {
   }
 
   get metadata(): Metadata {
-    return this.service.dependencies.metadata.metadata
+    return this.service.dependencies.metadata.current
   }
 
   nodeName(node: NodeId): string {

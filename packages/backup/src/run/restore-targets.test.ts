@@ -37,8 +37,8 @@ function setUp({ rules = {}, settings = undefined, record = {}, target = {}, pol
   const { service } = cluster
   const { metadata } = service.dependencies
   const commands = []
-  metadata.metadata.vhost = (name) => (name === '/' ? {} : undefined)
-  metadata.metadata.exchange = (_, name) => (name === 'taken' ? {} : undefined)
+  metadata.current.vhost = (name) => (name === '/' ? {} : undefined)
+  metadata.current.exchange = (_, name) => (name === 'taken' ? {} : undefined)
   metadata.propose = (command, done) => {
     commands.push(command)
     Object.assign(cluster.declare(command.kind === 'declareQueue' ? command.name : SCHEDULE_QUEUE, policy), {

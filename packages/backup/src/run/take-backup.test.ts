@@ -31,7 +31,7 @@ function setUp(queues: Record<string, object> = { q: {} }) {
   const cluster = new FakeCluster()
   const { service, answers, time } = cluster
   const leader = { name: 'warren@a', running: true }
-  service.dependencies.metadata.metadata.member = () => leader
+  service.dependencies.metadata.current.member = () => leader
   for (const [name, settings] of Object.entries(queues))
     Object.assign(cluster.declare(name, settings), {
       durable: true,

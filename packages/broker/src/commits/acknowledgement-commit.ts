@@ -48,14 +48,14 @@ export class AcknowledgementCommit {
 
     // Only consuming frees a full disk, so the caller then settles the messages without waiting for the disk.
     const isCommitted = answer.kind === 'done' || answer.kind === 'deleted' || this.#obstacle === 'diskFull'
-    const isDown = metadata.metadata.queueByUid(this.#acknowledgements.uid)?.state === 'down'
+    const isDown = metadata.current.queueByUid(this.#acknowledgements.uid)?.state === 'down'
     if (isCommitted) this.#end(COMMITTED)
     else if (isDown) this.#giveUp()
     else timers.after(RETRY_MS, () => this.send())
   }
 
   #giveUp(): void {
-    const record = this.#dependencies.metadata.metadata.queueByUid(this.#acknowledgements.uid)
+    const record = this.#dependencies.metadata.current.queueByUid(this.#acknowledgements.uid)
     if (record === undefined)
       this.#end(COMMITTED) // The messages were deleted with their queue.
     else this.#end(this.#doubtfulCount > 0 ? UNANSWERED : rolledBack(record, this.#obstacle))

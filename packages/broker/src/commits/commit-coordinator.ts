@@ -144,7 +144,7 @@ export class CommitCoordinator {
     const stored = (isSafe: boolean): void => this.#stored(isSafe)
 
     // An older mirror can drop the decision without its messages (`Replica`, REPLICA-8).
-    const areMirrorsCurrent = hasCapability(this.#host.metadata.metadata.featureFlags, 'shortensCommits')
+    const areMirrorsCurrent = hasCapability(this.#host.metadata.current.featureFlags, 'shortensCommits')
     if (areMirrorsCurrent && part.isInvisibleUntilSafe) part.storeAndApply(text, stored)
     else part.store(text, stored)
   }
@@ -214,7 +214,7 @@ export class CommitCoordinator {
     if (this.#mayHaveSplit()) return false
 
     // The link to a stream repeats a request by itself after a broken connection.
-    const record = this.#host.metadata.metadata.queueByUid(uid)
+    const record = this.#host.metadata.current.queueByUid(uid)
     return !this.#unasked.has(uid) || (record !== undefined && isStream(record))
   }
 

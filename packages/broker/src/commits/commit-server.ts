@@ -79,7 +79,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   /** The parts of these queues that are neither applied nor aborted, unless their coordinator's queue is down. */
   pendingParts(uids: ReadonlySet<QueueUid>): readonly Pick<PreparedPart, 'queue' | 'isPending'>[] {
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     return this.parts().filter(
       ({ queue, isPending, head }) =>
         isPending && !queue.isClosed && uids.has(queue.uid) && metadata.queueByUid(head.coordinator)?.state !== 'down',
@@ -88,7 +88,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   readonly ask: Ask = (uid, request, done) => {
     if (this.#isStopped) return
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     const answered: Answered = (answer) => this.later(() => done(answer))
     const record = metadata.queueByUid(uid)
     const queue = record && this.#directory.get(record)
@@ -111,7 +111,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
     done: (isAborted: boolean) => void,
   ): void {
     const { metadata } = this.#dependencies
-    const isMissing = (): boolean => metadata.metadata.queueByUid(coordinator) === undefined
+    const isMissing = (): boolean => metadata.current.queueByUid(coordinator) === undefined
     this.ask(coordinator, { kind: 'inquire', id, attempt, epoch }, ({ kind }) => {
       if (kind === 'refused' || this.isDeleted(coordinator)) done(true)
       else if (!isMissing()) done(false)
@@ -122,7 +122,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   /** EXPIRY-7. As in `CheckDependencies`. */
   askStaged({ uid: target, vhost }: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     const queue = metadata.queue(vhost, COMMIT_QUEUE)
     if (queue === undefined || !hasCapability(metadata.featureFlags, 'expiresLosslessly')) return false
 
@@ -133,7 +133,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 
   isDeleted(uid: QueueUid): boolean {
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)
   }
 

@@ -114,7 +114,7 @@ export class Committer {
       return
     }
 
-    const plan = planOf(this.#shapeOf(commit, targets, size), this.#dependencies.metadata.metadata.featureFlags)
+    const plan = planOf(this.#shapeOf(commit, targets, size), this.#dependencies.metadata.current.featureFlags)
     const awaitsStreams = plan.kind !== 'singlePublish' && plan.kind !== 'notAtomic'
     const unsafe = awaitsStreams ? this.#streamsOf(commit, targets).find((record) => isBelowMinimum(record)) : undefined
     if (unsafe === undefined) this.#carryOut(plan, commit, demands, done)
@@ -234,14 +234,14 @@ export class Committer {
     for (const [uid, removed] of removals) {
       const deliveries = removed.acks.length + removed.discards.length
       const isRepeated = deliveries > 1 && removedBy(removed).size < deliveries
-      const record = isRepeated ? this.#dependencies.metadata.metadata.queueByUid(uid) : undefined
+      const record = isRepeated ? this.#dependencies.metadata.current.queueByUid(uid) : undefined
       if (record !== undefined) return rolledBack(record, 'repeated')
     }
     return undefined
   }
 
   #recordsOf(uids: Iterable<QueueUid>): readonly QueueRecord[] {
-    return [...uids].flatMap((uid) => this.#dependencies.metadata.metadata.queueByUid(uid) ?? [])
+    return [...uids].flatMap((uid) => this.#dependencies.metadata.current.queueByUid(uid) ?? [])
   }
 
   #mayRefuse(record: QueueRecord): boolean {

@@ -5,7 +5,7 @@ import { mayHaveSplitSince, splitMark } from './split-mark.ts'
 test.each([true, false])(
   'with unchanged metadata, a split is possible only if one is suspected: %s',
   (suspectsSplit) => {
-    const access = { metadata: metadataWithQueue().metadata, suspectsSplit }
+    const access = { current: metadataWithQueue().metadata, suspectsSplit }
 
     expect(mayHaveSplitSince(splitMark(access), access)).toBe(suspectsSplit)
   },

@@ -8,7 +8,7 @@ import { possibleSplits } from '@warren/model'
 const ONGOING = 'ongoing'
 
 /** A text that changes with every possible split. It is stored with a decision. O(members). */
-export function splitMark({ metadata, suspectsSplit }: MetadataAccess): string {
+export function splitMark({ current: metadata, suspectsSplit }: MetadataAccess): string {
   const { version, isOngoing } = possibleSplits(metadata)
   const mayBeSplit = isOngoing || suspectsSplit || metadata.apart.length > 0
   return mayBeSplit ? ONGOING : `${metadata.lineage} ${version}`

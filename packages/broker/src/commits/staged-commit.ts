@@ -221,7 +221,7 @@ export class StagedCommit {
 
   /** The queue may have changed its leader, or been deleted, since the commit began. */
   #current({ uid }: QueueRecord): readonly QueueHandle[] {
-    const record = this.#host.metadata.metadata.queueByUid(uid)
+    const record = this.#host.metadata.current.queueByUid(uid)
     return record === undefined ? [] : [this.#host.directory.get(record)]
   }
 }
@@ -234,11 +234,11 @@ export function withCommitQueue(
   use: (queue: QueueRecord) => void,
 ): void {
   const proceed = (): void => {
-    const queue = metadata.metadata.queue(vhost, COMMIT_QUEUE)
+    const queue = metadata.current.queue(vhost, COMMIT_QUEUE)
     if (queue === undefined) done(rolledBack({ name: COMMIT_QUEUE }, 'unavailable'))
     else use(queue)
   }
-  if (metadata.metadata.queue(vhost, COMMIT_QUEUE) !== undefined) proceed()
+  if (metadata.current.queue(vhost, COMMIT_QUEUE) !== undefined) proceed()
   else metadata.propose(declareCommitQueue(vhost, directory.nodeId), proceed)
 }
 

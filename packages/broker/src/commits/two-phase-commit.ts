@@ -75,7 +75,7 @@ export class TwoPhaseCommit {
   #refusal: Omit<Refused, 'kind'> | undefined = undefined
 
   constructor(dependencies: CommitDependencies, ask: Ask, id: string, commit: Commit, done: CommitDone) {
-    const { metadata } = dependencies.metadata
+    const { current: metadata } = dependencies.metadata
     this.#dependencies = dependencies
     this.#ask = ask
     this.#id = id
@@ -110,7 +110,7 @@ export class TwoPhaseCommit {
       return
     }
 
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     const isRepeated = this.#isInDoubt
 
     const expired = isRepeated ? undefined : this.#required.find(({ uid }) => this.#isGone(uid))
@@ -148,7 +148,7 @@ export class TwoPhaseCommit {
   }
 
   #mayPrepare(coordinator: QueueUid, others: readonly QueuePart[]): boolean {
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     const isLedHere = (uid: QueueUid): boolean =>
       metadata.queueByUid(uid)?.leader === this.#dependencies.directory.nodeId
     const savesRoundTrip = others.length > 0 && !isLedHere(coordinator) && others.every(([uid]) => isLedHere(uid))
@@ -188,7 +188,7 @@ export class TwoPhaseCommit {
   /** The queue was deleted, or serves the clean MQTT sessions of a node that has ended (`ResendBuffer`, RESEND-5). */
   #isGone(uid: QueueUid): boolean {
     const { metadata, directory } = this.#dependencies
-    const record = metadata.metadata.queueByUid(uid)
+    const record = metadata.current.queueByUid(uid)
     const queue = record && directory.get(record)
     return queue === undefined || (queue.kind === 'remote' && queue.resendBuffer?.discardsPublishes === true)
   }
@@ -211,7 +211,7 @@ export class TwoPhaseCommit {
     const settlesUnstored = obstacle === 'diskFull' && !this.#hasPublishes
     // A stream that is the only part keeps no decision, and may have applied this request before it was resent (SETTLE-5).
     const mayBeApplied = obstacle === 'reassigned' && uid === coordinator
-    const isDown = metadata.metadata.queueByUid(uid)?.state === 'down'
+    const isDown = metadata.current.queueByUid(uid)?.state === 'down'
     const isDecisionLost = answer.kind === 'deleted' && wasInDoubt
     if (settlesUnstored) this.#end(COMMITTED)
     else if (mayBeApplied) this.#end(REASSIGNED)
@@ -221,7 +221,7 @@ export class TwoPhaseCommit {
 
   #giveUp(): void {
     const { uid = this.#parts[0]?.[0], obstacle = 'unavailable', cause } = this.#refusal ?? {}
-    const record = uid === undefined ? undefined : this.#dependencies.metadata.metadata.queueByUid(uid)
+    const record = uid === undefined ? undefined : this.#dependencies.metadata.current.queueByUid(uid)
     if (this.#isInDoubt) this.#end(UNANSWERED)
     else if (record === undefined)
       this.#end({ kind: 'rolledBack', reason: 'a queue is unavailable', cause: 'leaderUnreachable' })

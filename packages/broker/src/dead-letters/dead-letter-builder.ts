@@ -101,7 +101,7 @@ export class DeadLetterBuilder {
     const { uid: schedule, name, vhost } = this.#source.record
     if (name !== SCHEDULE_QUEUE) return []
     return addressedQueueUids(headers, schedule).map((uid) => {
-      const queue = this.#dependencies.metadata.metadata.queueByUid(uid)
+      const queue = this.#dependencies.metadata.current.queueByUid(uid)
       return queue?.vhost === vhost && queue.former !== undefined ? queue.name : undefined
     })
   }
@@ -130,7 +130,7 @@ export class DeadLetterBuilder {
       this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
     } else if (
       isBacklog &&
-      returnsToSource(this.#dependencies.metadata.metadata, this.#source.record, target, deadLetter)
+      returnsToSource(this.#dependencies.metadata.current, this.#source.record, target, deadLetter)
     ) {
       this.#warnOnce(
         'dead-letter target leads back to the expired queue: its messages are not sent to this target',

@@ -107,7 +107,7 @@ test('no retention queue is declared while the dead-letter target takes everythi
   client.publish(1, 'q', 'm')
   await cluster.pass(500)
   expect(await drain(client, 'dead')).toEqual(['m'])
-  expect(Array.from(cluster.node().metadata.metadata.queues(vhost), ({ name }) => name)).toEqual(['dead', 'q'])
+  expect(Array.from(cluster.node().metadata.current.queues(vhost), ({ name }) => name)).toEqual(['dead', 'q'])
 })
 
 test.each([
@@ -260,7 +260,7 @@ test.each([
       await cluster.pass(2_000)
     }
     const { broker, metadata } = cluster.node()
-    const waiting = () => broker.queue(metadata.metadata.queue('/', 'source')).awake().machine.endings.table.size
+    const waiting = () => broker.queue(metadata.current.queue('/', 'source')).awake().machine.endings.table.size
     expect([waiting(), broker.listLimitUsage().map(({ lengthBytes }) => Math.floor(lengthBytes / 1_000))]).toEqual([
       2,
       [8, 8],

@@ -13,7 +13,7 @@ async function open(declared: Readonly<Record<string, string | number>>, nodes: 
   const uid = await cluster.declare('q', 'a', { arguments: declared })
   const [last = 'a'] = nodes.slice(-1)
   /** Undefined before there was something to keep. */
-  const kept = () => cluster.node(last).metadata.metadata.queue(VHOST, KEPT)
+  const kept = () => cluster.node(last).metadata.current.queue(VHOST, KEPT)
   return {
     cluster,
     kept,

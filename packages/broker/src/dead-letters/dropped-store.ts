@@ -45,7 +45,7 @@ export class DroppedStore {
    * queue.
    */
   get settings(): KeepDroppedSettings | undefined {
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     const { record } = this.#source
     const isOn = hasCapability(metadata.featureFlags, 'retainsDropped') && metadata.queueByUid(record.uid) !== undefined
     return isOn ? keepDroppedOf(metadata, record) : undefined
@@ -54,7 +54,7 @@ export class DroppedStore {
   /** False while the queue is being declared; the source is marked when it exists. */
   isReady(): boolean {
     const { record } = this.#source
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     if (metadata.queue(record.vhost, droppedQueueName(record.name)) !== undefined) return true
     const { settings } = this
     if (settings !== undefined && !this.#isDeclaring) this.#declare(withSizeLimit(record, metadata))

@@ -58,7 +58,7 @@ function open() {
   const limiters = (NODES as NodeId[]).map((nodeId) => {
     const requests = new Requests(nodeId, replicas)
     replicas.push(requests)
-    const access = { ...requests, metadata, reachable: () => true, onEvents() {}, onRestored() {} }
+    const access = { ...requests, current: metadata, reachable: () => true, onEvents() {}, onRestored() {} }
     return new ConnectionLimiter({ nodeId, metadata: access, limits: new LimitTable(access), timers: time })
   })
   const step = () => replicas.map((requests) => requests.step()).includes(true)

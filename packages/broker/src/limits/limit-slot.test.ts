@@ -15,7 +15,7 @@ function nodeWith(...peers) {
   const requests = []
   let handler = (_from, _payload, _respond): void => {}
   const metadata = {
-    metadata: { members: () => peers.map((id) => ({ id, running: true })) },
+    current: { members: () => peers.map((id) => ({ id, running: true })) },
     reachable: () => true,
     handle: (_name, registered) => {
       handler = registered

@@ -6,7 +6,7 @@ function open() {
   const parameters = []
   const listeners = {}
   const table = new LimitTable({
-    metadata: { parameters: () => parameters },
+    current: { parameters: () => parameters },
     onEvents: (events) => Object.assign(listeners, { events }),
     onRestored: (restored) => Object.assign(listeners, { restored }),
   })

@@ -25,10 +25,10 @@ export class LimitTable {
   hasRates = false
   readonly #vhosts = new Map<string, OwnerLimits>()
   readonly #users = new Map<string, OwnerLimits>()
-  readonly #metadata: Pick<MetadataAccess, 'metadata'>
+  readonly #metadata: Pick<MetadataAccess, 'current'>
   readonly #listeners: (() => void)[] = []
 
-  constructor(metadata: Pick<MetadataAccess, 'metadata' | 'onEvents' | 'onRestored'>) {
+  constructor(metadata: Pick<MetadataAccess, 'current' | 'onEvents' | 'onRestored'>) {
     this.#metadata = metadata
     this.#read()
     metadata.onEvents((events) => {
@@ -60,7 +60,7 @@ export class LimitTable {
     this.#vhosts.clear()
     this.#users.clear()
     this.generation += 1
-    for (const { component, vhost, name, value } of this.#metadata.metadata.parameters()) {
+    for (const { component, vhost, name, value } of this.#metadata.current.parameters()) {
       if (component === VHOST_LIMITS) this.#vhosts.set(vhost, limitsIn(value))
       else if (component === USER_LIMITS) this.#users.set(name, limitsIn(value))
     }

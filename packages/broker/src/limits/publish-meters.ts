@@ -135,7 +135,7 @@ export class PublishMeters {
   }
 
   #evenShareOf({ messagesPerSecond, bytesPerSecond }: MeterRates): MeterRates {
-    const nodes = Math.max(1, [...this.#options.metadata.metadata.members()].filter(({ running }) => running).length)
+    const nodes = Math.max(1, [...this.#options.metadata.current.members()].filter(({ running }) => running).length)
     return { messagesPerSecond: messagesPerSecond / nodes, bytesPerSecond: bytesPerSecond / nodes }
   }
 

@@ -293,7 +293,7 @@ export class StorageQuotas {
   #reportGrowth(quota: Quota): void {
     if (!this.#isRunning || quota.unreportedBytes < quota.maxBytes * REPORTED_FRACTION) return
     quota.unreportedBytes = 0
-    if (!hasCapability(this.#options.metadata.metadata.featureFlags, 'reportsQuotaGrowth')) return
+    if (!hasCapability(this.#options.metadata.current.featureFlags, 'reportsQuotaGrowth')) return
     askUsage(this.#options, REQUESTS[quota.here.kind].grown, [quota.here.name], () => {})
   }
 

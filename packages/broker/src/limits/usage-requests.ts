@@ -31,7 +31,7 @@ export function askUsage(
   question: readonly string[],
   done: (answers: readonly MemberAnswer[]) => void,
 ): void {
-  const others = [...metadata.metadata.members()].filter(
+  const others = [...metadata.current.members()].filter(
     ({ id, running }) => running && id !== nodeId && metadata.reachable(id),
   )
   const answers: MemberAnswer[] = []

@@ -39,7 +39,7 @@ export class BindingHistory {
   /** Called for every new binding. */
   bound(binding: BindingRecord): void {
     const { vhost, source, destination } = binding
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     if (metadata.exchange(vhost, source)?.type !== 'x-recent-history') return
     const record = metadata.queue(vhost, historyQueueName(source))
     const history = record === undefined ? undefined : this.#localQueue(record.uid)

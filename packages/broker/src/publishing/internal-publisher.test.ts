@@ -19,7 +19,7 @@ test.each([undefined, { kind: 'unavailable' }])(
   (outcome) => {
     const barriers: ((error: unknown) => void)[] = []
     const metadata = {
-      metadata: { router: { routeInternally: () => 'unroutable', takeExaminedCount: () => 0 } },
+      current: { router: { routeInternally: () => 'unroutable', takeExaminedCount: () => 0 } },
       barrier: (done: (error: unknown) => void) => barriers.push(done),
     }
     // An unroutable message needs no other dependency.

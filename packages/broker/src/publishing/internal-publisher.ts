@@ -270,7 +270,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     end: number,
   ): QueueRecord[] | undefined {
     const records: QueueRecord[] = []
-    const { router } = this.#options.metadata.metadata
+    const { router } = this.#options.metadata.current
     const extra = extraKeys?.length === 0 ? undefined : extraKeys
     const partOf = routingSource(source, start, headers && (() => headers))
     const topic = exactTopicOf(source, start, end)
@@ -379,7 +379,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     if (isDeadLetter === true) message.markAsDeadLetter(recentDeaths)
     if (publication.isReplacement === true) message.markAsReplacement()
     if (hiddenKeys !== undefined && hiddenKeys.length > 0) {
-      message.hideKeys(hiddenKeys, hasCapability(this.#options.metadata.metadata.featureFlags, 'storesLongHeads'))
+      message.hideKeys(hiddenKeys, hasCapability(this.#options.metadata.current.featureFlags, 'storesLongHeads'))
     }
   }
 

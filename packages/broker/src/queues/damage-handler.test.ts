@@ -145,7 +145,7 @@ test.each([
   'a mirror that is drained leads only if no other has the message, and only until another has (%s)',
   async (nodes, leader) => {
     const [cluster, uid] = await filled(nodes)
-    const incarnation = cluster.node('a').metadata.metadata.member('b' as NodeId)?.incarnation as Incarnation
+    const incarnation = cluster.node('a').metadata.current.member('b' as NodeId)?.incarnation as Incarnation
     await cluster.commit({ kind: 'setDraining', node: 'b' as NodeId, incarnation, isDraining: true })
     damage(cluster, 'a', 0)
     await cluster.texts(cluster.handle('a', uid), 1)
@@ -174,7 +174,7 @@ test('each message waits for a mirror as long as any other, however long ago one
     nodeId: 'a',
     messageLog,
     log: SILENT_LOG,
-    metadata: { metadata: { member: () => undefined } },
+    metadata: { current: { member: () => undefined } },
     clock: { nowMs: () => nowMs, wallMs: () => 0 },
     localQueue: () => queue,
     replica: () => undefined,

@@ -93,7 +93,7 @@ export class DamageHandler {
   #logStrays(messages: Iterable<DamagedMessage>): void {
     const { log, metadata } = this.#options
     for (const { file, offset, targets } of messages) {
-      const isStray = targets.length > 0 && !targets.some(({ uid }) => metadata.metadata.queueByUid(uid) !== undefined)
+      const isStray = targets.length > 0 && !targets.some(({ uid }) => metadata.current.queueByUid(uid) !== undefined)
       if (isStray) log.error('a message of an unknown queue is damaged on disk and lost', { file, offset })
     }
   }
@@ -122,7 +122,7 @@ export class DamageHandler {
       while (lost[from + count]?.index === first + count) count += 1
       from += count
       const { file, offset } = message
-      const node = metadata.metadata.member(nodeId)?.name ?? nodeId
+      const node = metadata.current.member(nodeId)?.name ?? nodeId
       queue.note(...lostNote({ first, count, node, file, offset, foundMs: clock.wallMs() }))
       log.error('messages are damaged on disk and lost', { vhost, queue: name, first, count, file, offset })
     }
@@ -134,7 +134,7 @@ export class DamageHandler {
     if (mirrors === undefined || isUnacked(queue, index)) return false
     const holders = mirrors.holdersOf(index)
     if (holders === 'untold') return this.#waitedMs(uid, epoch, index) < PATIENCE_MS
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     const holder = holders.find((node) => metadata.member(node)?.isDraining !== true) ?? holders[0]
     if (holder !== undefined && this.#asked.get(uid) !== epoch) this.#handOver(queue, holder)
     return holder !== undefined
@@ -155,7 +155,7 @@ export class DamageHandler {
       queue: name,
       to,
     })
-    const rescue = hasCapability(metadata.metadata.featureFlags, 'rescuesMessages') ? { isRescue: true as const } : {}
+    const rescue = hasCapability(metadata.current.featureFlags, 'rescuesMessages') ? { isRescue: true as const } : {}
     metadata.propose({ kind: 'transferLeader', uid, to, ...rescue }, (outcome) => {
       if (!outcome.ok) this.#asked.delete(uid) // The next report of the damage retries.
     })

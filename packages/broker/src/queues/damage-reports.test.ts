@@ -34,7 +34,7 @@ function open({ holders = [] as string[], state = 'ready' } = {}) {
     messageLog: { damage },
     log,
     metadata: {
-      metadata: { member: () => undefined, queueByUid: localQueue, featureFlags: new Set() },
+      current: { member: () => undefined, queueByUid: localQueue, featureFlags: new Set() },
       propose: (command: unknown, done: (outcome: unknown) => void) => proposals.push({ command, done }),
     },
     clock: new ManualTime(),

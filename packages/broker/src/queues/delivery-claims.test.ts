@@ -51,7 +51,7 @@ function open(singleActiveConsumer = true, sliceMessages = 65_536) {
   const lane = { isOpen: true, client, lane: { continueRecord: (slice: () => boolean) => slices.push(slice) } }
   const claims = new DeliveryClaims({
     nodeId: A,
-    metadata: { metadata } as MetadataAccess,
+    metadata: { current: metadata } as MetadataAccess,
     clock: time,
     timers: time,
     turn: Object.assign(new Turn(time), { sliceMessages }),

@@ -129,7 +129,7 @@ export class DeliveryClaims {
 
   #runningPeers(): readonly { readonly id: NodeId }[] {
     const { nodeId, metadata } = this.#options
-    return [...metadata.metadata.members()].filter(({ id, running }) => running && id !== nodeId)
+    return [...metadata.current.members()].filter(({ id, running }) => running && id !== nodeId)
   }
 
   /** CLAIM-2. The session with `node` has ended while it held these messages. */
@@ -154,7 +154,7 @@ export class DeliveryClaims {
 
   /** CLAIM-3. Undefined until this node has applied the epoch. */
   answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     if (record === undefined) return metadata.mayBeDeclaredLater(uid) ? undefined : []
     if (record.epoch !== epoch) return record.epoch < epoch ? undefined : []
@@ -234,7 +234,7 @@ export class DeliveryClaims {
     )
     const poll = (): void => {
       if (isOver()) return
-      const member = metadata.metadata.member(node)
+      const member = metadata.current.member(node)
       const isLate = member?.running === true && clock.nowMs() >= deadlineMs
       if (isLate) {
         const fields = { vhost: queue.record.vhost, queue: queue.record.name, node: member.name }

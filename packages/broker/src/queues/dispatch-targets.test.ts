@@ -62,7 +62,7 @@ function node(isStopped = false) {
   )
   const publishing = publishingThrough(dispatcher, {
     turn,
-    metadata: { metadata: { router: { takeExaminedCount: () => 50 } } },
+    metadata: { current: { router: { takeExaminedCount: () => 50 } } },
     handleOf: (target) => target,
     isStopped: () => isStopped,
   })

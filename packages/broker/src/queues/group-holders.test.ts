@@ -15,7 +15,7 @@ function open(changes: RecordChanges) {
     unackedSources: () => [{ queue, isMoved: state.isMoved }],
     groupsLost: () => (state.closes += 1),
   }
-  const metadata = { metadata: { queueByUid: () => state.record } } as unknown as MetadataAccess
+  const metadata = { current: { queueByUid: () => state.record } } as unknown as MetadataAccess
   const holders = new GroupHolders(new Set([holder]), { nodeId: A, metadata, clock: time, handleOf: () => queue })
   /** Lets the time pass, and returns how often the client has been closed. */
   const tick = (ms: number, generation = 1): number => {

@@ -71,7 +71,7 @@ export class GroupHolders {
 
   /** Reads the metadata, because the handle of a former leader keeps an outdated record. */
   #groupedQueue({ queue }: UnackedSource): QueueRecord | undefined {
-    const record = this.#options.metadata.metadata.queueByUid(queue.record.uid)
+    const record = this.#options.metadata.current.queueByUid(queue.record.uid)
     return record?.settings.groupKey === undefined ? undefined : record
   }
 }

@@ -144,7 +144,7 @@ test('a transient queue goes with its node, and its consumers are told', async (
   cluster.shared.commit({ kind: 'nodeDown', node: B, incarnation: 1 as never })
   await cluster.quiet()
   expect(sink.cancellation).toBe('leaderDown')
-  expect(cluster.node('a').metadata.metadata.queueByUid(uid)).toBeUndefined()
+  expect(cluster.node('a').metadata.current.queueByUid(uid)).toBeUndefined()
   expect(cluster.node('b').directory.localQueue(uid)).toBeUndefined()
 })
 

@@ -418,7 +418,7 @@ export function publishingThrough(
       const targets = queues.map(handleOf)
       return (message, tracker, seqNo) => {
         const unitsBefore = scheduler.units
-        scheduler.charge(WORK.internalPublish + metadata.metadata.router.takeExaminedCount() * WORK.binding)
+        scheduler.charge(WORK.internalPublish + metadata.current.router.takeExaminedCount() * WORK.binding)
         const gate = dispatcher.publish(targets, targets.length, message, tracker, seqNo)
         const paced = pacer.published(queues[0]?.vhost ?? '', scheduler.units - unitsBefore)
         return gate ?? paced

@@ -43,7 +43,7 @@ function lead(changes = {}, { isDraining = false, hasFlag = true, returnsCount =
   const member = (node) => (node === 'removed' ? undefined : { running: true, incarnation: 2, isDraining })
   const registry = new MirrorRegistry({
     nodeId: A,
-    metadata: { metadata: { member, featureFlags: { has: () => hasFlag } }, propose },
+    metadata: { current: { member, featureFlags: { has: () => hasFlag } }, propose },
     messageLog: {},
     turn: new Turn(time),
     clock: time,

@@ -60,7 +60,7 @@ function open(changes: RecordChanges = {}) {
     catchUp() {},
     nodeId: B,
     account: new NodeMemory(time).open(),
-    metadata: { metadata, isStored: () => state.isStored, propose() {} } as unknown as MetadataAccess,
+    metadata: { current: metadata, isStored: () => state.isStored, propose() {} } as unknown as MetadataAccess,
     messageLog: messageLog as unknown as MessageLog,
     turn,
     clock: time,

@@ -20,7 +20,7 @@ test('a stream that opens before the former leader is demoted leaves no extra me
   await cluster.quiet()
 
   // Deliver the replication session after the metadata has changed, but before the queue receives its event.
-  const { metadata } = former.metadata
+  const metadata = former.metadata.current
   const apply = metadata.apply.bind(metadata)
   vi.spyOn(metadata, 'apply').mockImplementationOnce((index, proposal) => {
     const applied = apply(index, proposal)

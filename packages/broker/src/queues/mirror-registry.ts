@@ -142,18 +142,18 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       timers: options.timers,
       syncBytesPerSecond: options.mirrorSyncBytesPerSecond,
       lane: (node) => this.#lane(node),
-      isRunning: (node) => options.metadata.metadata.member(node)?.running === true,
-      incarnationOf: (node) => options.metadata.metadata.member(node)?.incarnation ?? 0,
+      isRunning: (node) => options.metadata.current.member(node)?.running === true,
+      incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
       requeueNotesMax: () =>
-        hasCapability(options.metadata.metadata.featureFlags, 'slicesRequeueNotes')
+        hasCapability(options.metadata.current.featureFlags, 'slicesRequeueNotes')
           ? requeueNotesPerSlice(options.turn)
           : Number.POSITIVE_INFINITY,
-      sendsReferences: () => hasCapability(options.metadata.metadata.featureFlags, 'sendsMessageReferences'),
+      sendsReferences: () => hasCapability(options.metadata.current.featureFlags, 'sendsMessageReferences'),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
     }
     this.partedReplicas = new PartedReplicas({
       nodeId: options.nodeId,
-      metadata: () => options.metadata.metadata,
+      metadata: () => options.metadata.current,
       leads: options.leads,
       lane: (node) => this.#lane(node),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose, // Confirms must not wait behind these.
@@ -175,7 +175,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
     // `forgetProducers` skips dormant queues. The mirrors take over the leader's table when their sessions start.
     queue.notes.forgetProducers((node, incarnation) => {
-      const member = this.#options.metadata.metadata.member(node as NodeId) // The producer was added with a node id.
+      const member = this.#options.metadata.current.member(node as NodeId) // The producer was added with a node id.
       return member === undefined || incarnation < member.incarnation
     })
     return new MirrorLeader(queue, host, { formerMembers, lastSession: this.#lastDormantSession })
@@ -195,7 +195,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   #proposeFor(queue: LocalQueue, ...[command, done, isWanted]: Parameters<MirrorLeaderHost['propose']>): void {
     const { move, leader } = queue.record
     const nextLeader = move?.isRequested === true || move?.from === leader ? move.to : undefined
-    const isDrained = this.#options.metadata.metadata.member(leader)?.isDraining === true
+    const isDrained = this.#options.metadata.current.member(leader)?.isDraining === true
     if (command.kind !== 'growSyncSet' || !(isDrained || command.node === nextLeader)) {
       this.#leaderHost.propose(command, done, isWanted)
       return
@@ -279,7 +279,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Discards the replica and its messages. */
   drop(uid: QueueUid): void {
-    this.release(uid)?.discard(this.#options.metadata.metadata.queueByUid(uid) === undefined)
+    this.release(uid)?.discard(this.#options.metadata.current.queueByUid(uid) === undefined)
   }
 
   /** Forgets the producers of a node's incarnations below `before`, which will never resend a publish. */
@@ -327,7 +327,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** SLEEP-3. A leader whose queue is open ignores the request, because it starts its sessions by itself. */
   #askForSession(uid: QueueUid): void {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     const isMirror = record?.state === 'running' && record.mirrors.includes(this.nodeId)
     if (!isMirror || !hasCapability(metadata.featureFlags, 'hasDormantReplicas')) return
@@ -348,7 +348,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #reportDemotion(): void {
     const { publisher, metadata } = this.#options
-    publisher.setDemotion(metadata.metadata.member(this.nodeId)?.demotion)
+    publisher.setDemotion(metadata.current.member(this.nodeId)?.demotion)
   }
 
   opened(node: NodeId): void {
@@ -438,7 +438,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     end: number,
     aheadMs?: number,
   ): boolean {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     if (record === undefined) return !metadata.mayBeDeclaredLater(uid)
     // Metadata that this node has not applied yet may remove the replica or name another leader.
@@ -526,7 +526,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** SLEEP-1. A replica that cannot fall asleep asks for another session. */
   #dormancyAnnounced(replica: Replica): void {
-    const record = this.#options.metadata.metadata.queueByUid(replica.uid)
+    const record = this.#options.metadata.current.queueByUid(replica.uid)
     if (record !== undefined && replica.canSleep) this.replicas.sleep(replica, record)
     else replica.sessionEnded()
   }

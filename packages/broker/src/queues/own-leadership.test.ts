@@ -5,7 +5,7 @@ import { A, B, metadataWithQueue, recordWith } from '../../test-support/queue-fa
 import { OwnLeadership } from './own-leadership.ts'
 
 const { metadata, record } = metadataWithQueue()
-const access = { metadata } as MetadataAccess
+const access = { current: metadata } as MetadataAccess
 
 test.each([
   ['that it leads', 1, {}, true],
@@ -30,7 +30,7 @@ test.each([
 
 test('SLICED-4: a starting node leads only the queues that its announcement has reached', () => {
   const unfinished = { index: record.mirrorsChangedAt + 1, startingNode: A }
-  const leadership = new OwnLeadership(A, 1, { metadata: { unfinished, member: (id) => metadata.member(id) } })
+  const leadership = new OwnLeadership(A, 1, { current: { unfinished, member: (id) => metadata.member(id) } })
   expect(leadership.covers(record), "the previous incarnation's epoch").toBe(false)
   expect(leadership.covers(recordWith({ mirrorsChangedAt: unfinished.index }, record))).toBe(true)
   expect(leadership.isAnnounced).toBe(false)

@@ -21,14 +21,14 @@ export class OwnLeadership {
   }
 
   covers({ leader, state, mirrorsChangedAt }: QueueRecord): boolean {
-    const { unfinished } = this.#metadata.metadata
+    const { unfinished } = this.#metadata.current
     const awaitsEpoch = unfinished?.startingNode === leader && mirrorsChangedAt !== unfinished.index // SLICED-4
     return leader === this.#nodeId && state !== 'down' && !awaitsEpoch && this.#isRecorded
   }
 
   /** As `LedQueues.epochState`. */
   epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
-    const { metadata } = this.#metadata
+    const { current: metadata } = this.#metadata
     if (metadata.mayBeDeclaredLater(uid)) return 'toCome'
     const record = metadata.queueByUid(uid)
     if (record === undefined) return 'deleted'
@@ -38,12 +38,12 @@ export class OwnLeadership {
 
   /** Whether this incarnation's announcement has been applied to all queues. */
   get isAnnounced(): boolean {
-    return this.#isRecorded && this.#metadata.metadata.unfinished?.startingNode !== this.#nodeId
+    return this.#isRecorded && this.#metadata.current.unfinished?.startingNode !== this.#nodeId
   }
 
   get #isRecorded(): boolean {
     return (
-      this.#incarnation === undefined || this.#metadata.metadata.member(this.#nodeId)?.incarnation === this.#incarnation
+      this.#incarnation === undefined || this.#metadata.current.member(this.#nodeId)?.incarnation === this.#incarnation
     )
   }
 }

@@ -65,7 +65,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
   }
   const roles = new QueueRoles({
     nodeId: A,
-    metadata: { metadata },
+    metadata: { current: metadata },
     leadership,
     log,
     turn: { sliceMessages: SLICE_MESSAGES },

@@ -138,7 +138,7 @@ export class QueueRoles {
         this.#sweeps.catchUp(event.queue.uid, event.before.leader === nodeId ? event.queue : event.before)
         // Without this step the replica would not trust its delivery watermark, and mark every message as redelivered.
         if (joinsAsLeader(event, nodeId)) mirrors.replicas.follow({ ...event.before, syncSet: [nodeId] })
-        if (event.queue.leader === nodeId && isOutOfSyncFailover(event, metadata.metadata))
+        if (event.queue.leader === nodeId && isOutOfSyncFailover(event, metadata.current))
           this.#outOfSyncLog.add({ vhost: event.queue.vhost, queue: event.queue.name })
         this.#changed(event.queue, event.before)
         break
@@ -158,7 +158,7 @@ export class QueueRoles {
         this.#followNode(event.member.id)
         break
       case 'nodeDown': // Skipped if a later event of the batch has restarted or removed the node.
-        if (metadata.metadata.member(event.member.id) === event.member) this.#followNode(event.member.id)
+        if (metadata.current.member(event.member.id) === event.member) this.#followNode(event.member.id)
         break
       case 'memberRemoved':
         links.forget(event.member.id)
@@ -250,7 +250,7 @@ export class QueueRoles {
   /** The node has started or stopped. Its queues that `livesAlone` selects get no events for that. */
   #followNode(node: NodeId): void {
     const { nodeId, metadata, turn } = this.#parts
-    const { aloneCount, queueCount } = metadata.metadata
+    const { aloneCount, queueCount } = metadata.current
     if (aloneCount > 0 && queueCount > turn.sliceQueues) {
       const concerns = (record: QueueRecord): boolean => record.leader === node && livesAlone(record)
       this.#sweeps.start(node, { concerns, update: (record) => this.#update(record) }, this.#inActiveUse())
@@ -265,7 +265,7 @@ export class QueueRoles {
   #updateAlone(node: NodeId | 'any'): void {
     const isRestored = node === 'any'
     const isAffected = (known: QueueRecord): boolean => (isRestored || node === known.leader) && !this.isIdle(known)
-    for (const record of this.#parts.metadata.metadata.queuesAlone(isAffected)) this.#update(record, isRestored)
+    for (const record of this.#parts.metadata.current.queuesAlone(isAffected)) this.#update(record, isRestored)
   }
 
   /** The handle of a queue that this node leads. The queue begins dormant if it can. */
@@ -298,7 +298,7 @@ export class QueueRoles {
   #beginLeading(record: QueueRecord): LocalHandle {
     const { metadata, messageLog, mirrors, local, dormant, unclaimed } = this.#parts
     const claimed = unclaimed.claim(record.uid)
-    const recovered = claimed && takeOverStandby(record, claimed, metadata.metadata.sites.lastChange, messageLog)
+    const recovered = claimed && takeOverStandby(record, claimed, metadata.current.sites.lastChange, messageLog)
     const replica = mirrors.release(record.uid)
     const handle = replica === undefined ? dormant.begin(record, recovered) : undefined
     return handle ?? local.open(record, recovered, replica).handle
@@ -329,7 +329,7 @@ export class QueueRoles {
     if (isStream(record) || this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
     // Use the latest record: if one command took the leader down and up again, buffered publishes must keep waiting.
-    resendBuffers.update(metadata.metadata.queueByUid(record.uid) ?? record)
+    resendBuffers.update(metadata.current.queueByUid(record.uid) ?? record)
   }
 
   #updateQueue(record: QueueRecord, isRestored: boolean): void {
@@ -363,7 +363,7 @@ export class QueueRoles {
       remote.promoted(record.uid)
       this.lead(record)
     }
-    remote.update(record, mayMemberReturn(this.#parts.metadata.metadata.member(record.leader)))
+    remote.update(record, mayMemberReturn(this.#parts.metadata.current.member(record.leader)))
     if (leadership.isAnnounced) unclaimed.releaseIfStray(record, nodeId)
     changed()
   }
@@ -418,9 +418,9 @@ export class QueueRoles {
       isStarting ? mirrors.partedReplicas.consider(record) : this.#update(record, true)
 
     this.#sweeps.cancelAll()
-    if (metadata.metadata.queueCount > turn.sliceQueues) this.#reconcileInSlices(update, isStarting)
+    if (metadata.current.queueCount > turn.sliceQueues) this.#reconcileInSlices(update, isStarting)
     else {
-      for (const record of metadata.metadata.queuesNotAlone()) update(record)
+      for (const record of metadata.current.queuesNotAlone()) update(record)
       this.#updateAlone('any')
       this.#renewAlone()
       this.#removeGone(true) // A snapshot does not say why a queue is gone.
@@ -443,7 +443,7 @@ export class QueueRoles {
     const { nodeId, metadata, leadership, local } = this.#parts
     const hasLease = ({ leader, settings }: QueueRecord): boolean =>
       leader === nodeId && settings.expiresMs !== undefined
-    for (const record of metadata.metadata.queuesAlone(hasLease)) if (leadership.covers(record)) local.renew(record)
+    for (const record of metadata.current.queuesAlone(hasLease)) if (leadership.covers(record)) local.renew(record)
   }
 
   /**
@@ -475,7 +475,7 @@ export class QueueRoles {
       yield
     }
     for (const uid of [...unclaimed.uids(), ...mirrors.uids()]) {
-      if (!this.#isKnown(uid) && !metadata.metadata.mayBeDeclaredLater(uid)) this.#remove(uid, isLost)
+      if (!this.#isKnown(uid) && !metadata.current.mayBeDeclaredLater(uid)) this.#remove(uid, isLost)
       yield
     }
   }
@@ -492,7 +492,7 @@ export class QueueRoles {
   }
 
   #isKnown(uid: QueueUid): boolean {
-    return this.#parts.metadata.metadata.queueByUid(uid) !== undefined
+    return this.#parts.metadata.current.queueByUid(uid) !== undefined
   }
 }
 

@@ -27,7 +27,7 @@ interface RunningSweep extends Sweep {
 }
 
 interface QueueSweepsDependencies {
-  readonly metadata: Pick<MetadataAccess, 'metadata'>
+  readonly metadata: Pick<MetadataAccess, 'current'>
   readonly turn: Turn
   readonly timers: Timers
   readonly links: { metadataAdvanced(): void }
@@ -53,7 +53,7 @@ export class QueueSweeps {
   /** Hot. SWEEP-2. `eventRecord` replaces the current record, which a later event of the same command may have produced. */
   catchUp(uid: QueueUid, eventRecord?: QueueRecord): void {
     if (this.#running.size === 0) return
-    const record = eventRecord ?? this.#dependencies.metadata.metadata.queueByUid(uid)
+    const record = eventRecord ?? this.#dependencies.metadata.current.queueByUid(uid)
     if (record !== undefined) this.#update(record)
   }
 
@@ -75,7 +75,7 @@ export class QueueSweeps {
   }
 
   *#steps({ rest = [] }: Sweep): Iterator<undefined> {
-    for (const record of this.#dependencies.metadata.metadata.queues()) {
+    for (const record of this.#dependencies.metadata.current.queues()) {
       this.#update(record)
       yield
     }

@@ -344,7 +344,7 @@ test('purge, statistics, consumers and delete are answered by the owner', async 
   await cluster.quiet()
   expect([deleted.value, deleted.count]).toEqual([0, 1])
   expect(sink.cancellation).toBe('queueDeleted')
-  expect(cluster.node('a').metadata.metadata.queueByUid(uid)).toBeUndefined()
+  expect(cluster.node('a').metadata.current.queueByUid(uid)).toBeUndefined()
 })
 
 test('two deletes at once: one counts, the other finds nothing', async () => {
@@ -378,7 +378,7 @@ test('an auto-delete queue goes with its last remote consumer', async () => {
   await cluster.quiet()
   sink.handle?.cancel(() => {})
   await cluster.quiet()
-  expect(cluster.node('b').metadata.metadata.queueByUid(uid)).toBeUndefined()
+  expect(cluster.node('b').metadata.current.queueByUid(uid)).toBeUndefined()
 })
 
 test('records for a queue that the owner has not heard of wait until it has (PEERSERVER-4)', async () => {

@@ -36,7 +36,7 @@ function open(notes: readonly Note[], { indexes = [4, 5], wasLagging = false, is
     queues,
     messageLog as unknown as MessageLog,
     turn,
-    { metadata },
+    { current: metadata },
     () => isConnected,
   )
   return { unclaimed, logged, queues }

@@ -24,7 +24,7 @@ export class UnclaimedMessages {
   readonly #messageLog: MessageLog
   readonly #turn: Turn
   readonly #queues: RecoveredQueues
-  readonly #metadata: Pick<MetadataAccess, 'metadata'>
+  readonly #metadata: Pick<MetadataAccess, 'current'>
   readonly #isConnected: (node: NodeId) => boolean
   /** The queues that `releaseStrays` has yet to check in its current round. */
   #unchecked: Iterator<QueueUid, undefined> | undefined = undefined
@@ -33,7 +33,7 @@ export class UnclaimedMessages {
     recovered: RecoveredQueues,
     messageLog: MessageLog,
     turn: Turn,
-    metadata: Pick<MetadataAccess, 'metadata'>,
+    metadata: Pick<MetadataAccess, 'current'>,
     isConnected: (node: NodeId) => boolean,
   ) {
     this.#queues = recovered
@@ -128,7 +128,7 @@ export class UnclaimedMessages {
   #isOfEndedProducer(key: string, text: string): boolean {
     const producer = readProducerNote(key, text)
     if (producer === undefined) return false
-    const member = this.#metadata.metadata.member(producer.node as NodeId) // The note was written from a node id.
+    const member = this.#metadata.current.member(producer.node as NodeId) // The note was written from a node id.
     return member === undefined || producer.incarnation < member.incarnation
   }
 }

@@ -7,7 +7,8 @@ import { NodeMemory } from '../memory/node-memory.ts'
 import { RouteCache, UnopenedQueues } from './route-cache.ts'
 
 function open(isShared = false) {
-  const access = metadataWithQueue()
+  const { metadata, record } = metadataWithQueue()
+  const access = { current: metadata, record }
   const time = new ManualTime()
   const account = new NodeMemory(time).open()
   const directory = { generation: 0, remoteCount: 0, get: (record) => ({ record }) }
@@ -18,7 +19,7 @@ function open(isShared = false) {
     return cache.find(source, 0, source.length, topic)
   }
   const routeTo = (records) => {
-    access.metadata.router.route = (_vhost, _exchange, _key, _headers, out) => {
+    access.current.router.route = (_vhost, _exchange, _key, _headers, out) => {
       out.push(...records)
       return 'routed'
     }
@@ -31,7 +32,7 @@ test('a route is cached until a snapshot replaces the metadata', () => {
   const route = find()
   expect(find()).toBe(route)
 
-  access.metadata = metadataWithQueue().metadata
+  access.current = metadataWithQueue().metadata
 
   expect(find()).not.toBe(route)
 })
@@ -133,7 +134,7 @@ test('ROUTE-CACHE-2: a very wide route looks up only the handles that have becom
   const { access, directory, cache, find } = open()
   const { record } = access
   const handles = new Array(70_000).fill({ kind: 'local', record })
-  access.metadata.router.route = (_vhost, _exchange, _key, _headers, out) => {
+  access.current.router.route = (_vhost, _exchange, _key, _headers, out) => {
     for (const i of handles.keys()) out[i] = record
     return 'routed'
   }

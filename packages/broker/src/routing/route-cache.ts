@@ -91,7 +91,7 @@ export interface Route {
 
 interface RouteSource {
   /** Read on every use, because a snapshot replaces the metadata. */
-  readonly metadata: { readonly metadata: Metadata }
+  readonly metadata: { readonly current: Metadata }
   readonly directory: {
     readonly generation: number
     readonly remoteCount: number
@@ -133,7 +133,7 @@ export class RouteCache implements CacheHolder {
   }
 
   isCurrent(route: Route): boolean {
-    const metadata = this.#source.metadata.metadata
+    const metadata = this.#source.metadata.current
     return (
       route.metadataGeneration === metadata.generation &&
       route.directoryGeneration === this.#source.directory.generation &&
@@ -192,7 +192,7 @@ export class RouteCache implements CacheHolder {
 
   /** Routes one message by its headers and its additional keys. `find` has checked the permissions. */
   routeMessage(route: Route, headers: HeadersSource, extraKeys: readonly string[] | undefined): readonly QueueHandle[] {
-    const { router } = this.#source.metadata.metadata
+    const { router } = this.#source.metadata.current
     const outcome = router.route(
       this.#vhost,
       route.exchange,
@@ -233,7 +233,7 @@ export class RouteCache implements CacheHolder {
   }
 
   #make(exchangeText: string, routingKey: string, exactTopic: string | undefined): Route {
-    const metadata = this.#source.metadata.metadata
+    const metadata = this.#source.metadata.current
     const exchange = exchangeText as ExchangeName // Only used for a lookup.
     let dependsOnHeaders = false
     let outcome: Route['outcome'] | undefined = publishRefusal(

@@ -60,7 +60,7 @@ export class ScheduleRequests {
 
   /** EXPIRY-11. As `AskSchedule`. */
   askSchedule({ uid: target, vhost }: QueueRecord, done: (isAwaited: boolean) => void): boolean {
-    const schedule = this.#dependencies.metadata.metadata.queue(vhost, SCHEDULE_QUEUE)
+    const schedule = this.#dependencies.metadata.current.queue(vhost, SCHEDULE_QUEUE)
     if (schedule === undefined) return false
 
     if (this.#hasOlderLeader(schedule)) this.#dependencies.timers.soon(() => done(true))
@@ -97,7 +97,7 @@ export class ScheduleRequests {
 
   #announceTo(queue: QueueRecord, deadlineMs: number, done: Announced): void {
     const { metadata, timers } = this.#dependencies
-    const current = metadata.metadata.queueByUid(queue.uid)
+    const current = metadata.current.queueByUid(queue.uid)
     const retry = (): void => {
       if (this.#directory.publishing.isStopped()) return // The publishers' connections have ended with the application.
       if (this.#directory.publishing.clock.nowMs() >= deadlineMs) done({ cause: 'leaderUnreachable', queue })
@@ -109,7 +109,7 @@ export class ScheduleRequests {
     else if (current.state === 'down') {
       // A queue that is down cannot expire. It returns in a new epoch, which voids a proposed deletion (DELETE-1).
       metadata.barrier((error) => {
-        if (error === undefined && metadata.metadata.queueByUid(queue.uid)?.state === 'down') done(undefined)
+        if (error === undefined && metadata.current.queueByUid(queue.uid)?.state === 'down') done(undefined)
         else retry()
       })
     } else {
@@ -121,7 +121,7 @@ export class ScheduleRequests {
   }
 
   #hasOlderLeader({ leader }: QueueRecord): boolean {
-    return !supportsCapability(this.#dependencies.metadata.metadata.member(leader), 'tracksDelayedMessages')
+    return !supportsCapability(this.#dependencies.metadata.current.member(leader), 'tracksDelayedMessages')
   }
 
   /** `use` gets the queue if this node leads it. The read barrier keeps a leader that has been replaced from answering. */
@@ -135,7 +135,7 @@ export class ScheduleRequests {
     const index = this.#indexes.get(schedule) ?? new ScheduleIndex(schedule, this.#directory.turn.scheduler)
     this.#indexes.set(schedule, index)
     index.catchUp(() => {
-      const target = this.#dependencies.metadata.metadata.queueByUid(uid)
+      const target = this.#dependencies.metadata.current.queueByUid(uid)
       done(target === undefined || schedule.isClosed ? undefined : index.hasMessageFor(target))
     })
   }

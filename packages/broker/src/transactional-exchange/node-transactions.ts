@@ -49,7 +49,7 @@ export class NodeTransactions {
     if (queue === undefined || queue.isClosed || !isTransactionQueue(queue.record.name)) return undefined
     const holdsCommits = queue.record.name === COMMIT_QUEUE
     const name = (servedResource(queue.record.name)?.name ?? DEFAULT_EXCHANGE) as ExchangeName // Only looked up.
-    const exchange = metadata.metadata.exchange(queue.record.vhost, name)
+    const exchange = metadata.current.exchange(queue.record.vhost, name)
     const settings = holdsCommits ? COMMIT_SETTINGS : exchange && transactionSettings(exchange.arguments)
     if (settings === undefined) return undefined
     const stored = new TransactionMessages(queue, name, settings, this.#dependencies)

@@ -172,7 +172,7 @@ export class Releaser {
   #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
     const { queue, dependencies } = this.#stored
     const first = Math.max(Number(queue.notes.get(NOTES.releaseSequence) ?? 1), baseIndexOf(queue.record)) // RELEASE-4
-    const plan = new ReleasePlan(first, dependencies.metadata.metadata.lineage)
+    const plan = new ReleasePlan(first, dependencies.metadata.current.lineage)
     this.#table.decided.splice(0, routes.length)
     for (const [at, targets] of routes.entries()) {
       const message = messages[at] as DecidedMessage // There are no more routes than messages.
@@ -248,7 +248,7 @@ export class Releaser {
     this.#hasWarned = true
     if (outcome !== 'commit' || !dropped.isReady()) return undefined
     this.#counts.unroutable += 1
-    const kept = dependencies.metadata.metadata.queue(queue.record.vhost, droppedQueueName(queue.record.name))
+    const kept = dependencies.metadata.current.queue(queue.record.vhost, droppedQueueName(queue.record.name))
     return isDropped || kept === undefined ? [] : [kept.uid]
   }
 }

@@ -133,7 +133,7 @@ export class TargetFeed {
       return
     }
 
-    const { metadata } = this.#stored.dependencies.metadata
+    const { current: metadata } = this.#stored.dependencies.metadata
     const record = metadata.queueByUid(this.#uid)
     if (record !== undefined) this.#sendBatch(record)
     else if (!metadata.mayBeDeclaredLater(this.#uid))

@@ -147,7 +147,7 @@ export class TransactionMessages {
     if (exchange === undefined) return records
     const restored = this.#restoredTargets(message.index)
     if (restored !== undefined) return restored
-    const { metadata } = this.dependencies.metadata
+    const { current: metadata } = this.dependencies.metadata
     const { vhost } = this.queue.record
     if (message.targets !== undefined) return queuesOf(message.targets, metadata, vhost, isFresh) ?? records
     const hasCopies = readContentHeader(source, contentStart, 'CC') !== undefined
@@ -180,7 +180,7 @@ export class TransactionMessages {
   }
 
   #queuesNamed(names: readonly QueueName[]): readonly QueueRecord[] {
-    return names.flatMap((name) => this.dependencies.metadata.metadata.queue(this.queue.record.vhost, name) ?? [])
+    return names.flatMap((name) => this.dependencies.metadata.current.queue(this.queue.record.vhost, name) ?? [])
   }
 
   warn(text: string, fields: Readonly<Record<string, string | number>> = {}): void {

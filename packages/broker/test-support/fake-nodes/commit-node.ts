@@ -269,7 +269,7 @@ export class CommitNode {
     metadata: {
       barrier: (done: (error?: object) => void) => this.barriers.push(done),
       propose: (command: Command, done: () => void) => this.proposals.push({ command, done }),
-      metadata: this.metadata,
+      current: this.metadata,
     },
     directory: {
       nodeId: 'a',

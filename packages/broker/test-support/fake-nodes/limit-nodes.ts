@@ -18,7 +18,7 @@ export function limitNodes(...names: string[]) {
 
   const nodes = (names as NodeId[]).map((nodeId) => {
     const metadata = fake<MetadataAccess>({
-      metadata: { featureFlags, members, parameters: () => parameters.values() },
+      current: { featureFlags, members, parameters: () => parameters.values() },
       reachable: () => true,
       onEvents: (listener) => {
         listeners.push((events) => listener(fake(events), 0))

@@ -68,7 +68,7 @@ export class PublishingNode {
     timers: this.time,
     log: { ...SILENT_LOG, warn: (text: string, fields = {}) => this.warnings.push([text, fields]) },
     messageLog: { buffers: new BufferPool() },
-    metadata: { metadata: this.metadata, barrier: (done: () => void) => this.barriers.push(done), propose: () => {} },
+    metadata: { current: this.metadata, barrier: (done: () => void) => this.barriers.push(done), propose: () => {} },
     publisherTo: (queues: readonly QueueRecord[]) => this.#dispatchTo(queues),
     streamPublisherTo: (queue: QueueRecord, publisher: string, id: number) =>
       queue.settings.type === 'stream' ? this.#dispatchTo([queue], `${publisher} ${id}`) : undefined,

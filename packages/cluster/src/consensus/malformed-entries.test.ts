@@ -43,8 +43,8 @@ test.each([
   cluster.run(1000)
   for (const { service, failures, disk } of nodes) {
     expect(failures).toEqual([])
-    expect([...service.metadata.vhosts()].map(({ name }) => name)).toEqual(['/', 'before', 'after'])
-    expect(service.metadata.hash()).toBe(nodes[0]?.service.metadata.hash())
+    expect([...service.current.vhosts()].map(({ name }) => name)).toEqual(['/', 'before', 'after'])
+    expect(service.current.hash()).toBe(nodes[0]?.service.current.hash())
     expect(disk.recover().entries.map((entry) => entry.data)).toContainEqual(data)
   }
 })

@@ -19,7 +19,7 @@ function failing(turnMs = TURN_MS) {
   for (let i = 0; i < QUEUE_COUNT; i += 1) victim.commit({ ...plain, ...QUORUM, name: `q${i}`, leader: victim.id })
 
   const { time } = cluster
-  const isUnfinished = ({ service }) => service.metadata.unfinished !== undefined
+  const isUnfinished = ({ service }) => service.current.unfinished !== undefined
   time.soon = (callback) => void time.after(survivors.some(isUnfinished) ? turnMs : 0, callback)
   for (const node of survivors) node.events.length = 0
   victim.crash()
@@ -38,7 +38,7 @@ test('DRIVER-11: a turn applies one slice, and no other node is declared down', 
 
   expect(Math.max(...changesByTurn.values())).toBe(SLICE_QUEUES)
   for (const { service, events } of survivors) {
-    expect(service.metadata.leaderCount(victim.id)).toBe(0)
+    expect(service.current.leaderCount(victim.id)).toBe(0)
     expect(events.filter((kind) => kind === 'nodeDown')).toHaveLength(1)
   }
 })
@@ -53,7 +53,7 @@ test('DRIVER-11: the Raft leader keeps its followers during the slices', () => {
 
 test('VISIBLE-6: the nodes keep serving their clients during the slices', () => {
   const { cluster, survivors } = failing(TURN_MS / 4)
-  const isUnfinished = ({ service }) => service.metadata.unfinished !== undefined
+  const isUnfinished = ({ service }) => service.current.unfinished !== undefined
   const isCurrent = ({ service }) => service.isCurrent(cluster.time.nowMs())
   const beganMs = cluster.time.nowMs()
   cluster.until(() => !survivors.some(isUnfinished) || !survivors.every(isCurrent), 'the last slice')
@@ -71,7 +71,7 @@ test('VISIBLE-6: a follower whose lease has ended gets a new one before the last
 
   cluster.network.loses = () => false
   cluster.until(isCurrent, 'the follower has a lease')
-  expect(follower.service.metadata.unfinished).toBeDefined()
+  expect(follower.service.current.unfinished).toBeDefined()
 })
 
 test('VISIBLE-6: a leader that is cut off during the slices loses its lease, and so does its follower', () => {
@@ -80,13 +80,13 @@ test('VISIBLE-6: a leader that is cut off during the slices loses its lease, and
   cluster.network.isolate(follower.id)
   cluster.run(LEASE_MS)
 
-  expect(follower.service.metadata.unfinished).toBeDefined()
+  expect(follower.service.current.unfinished).toBeDefined()
   expect(survivors.map(({ service }) => service.isCurrent(cluster.time.nowMs()))).toEqual([false, false])
 })
 
 test('SLICED-3: a barrier and a proposal wait for the last slice, beyond their usual deadline', () => {
   const { cluster, victim, follower } = failing()
-  const { metadata } = follower.service
+  const metadata = follower.service.current
   expect(follower.service.status().appliedIndex).toBe(metadata.unfinished.index - 1)
   const [beganMs, barrier, outcome] = [cluster.time.nowMs(), follower.barrier(), follower.propose(addVhost('late'))]
   cluster.until(() => barrier() !== undefined || outcome() !== undefined, 'a response')
@@ -101,11 +101,11 @@ test('SLICED-3: a barrier and a proposal wait for the last slice, beyond their u
 test('the metadata of a node that stops between two slices has the whole command', () => {
   const { victim, follower } = failing()
   follower.stop()
-  expect(follower.service.metadata.leaderCount(victim.id)).toBe(0)
+  expect(follower.service.current.leaderCount(victim.id)).toBe(0)
 })
 
 test('the end of a losing history has the whole command', () => {
   const { victim, follower } = failing()
   const { service, disk } = follower
-  expect(endOfHistory(service.metadata, service.status().appliedIndex, disk.recover()).leaderCount(victim.id)).toBe(0)
+  expect(endOfHistory(service.current, service.status().appliedIndex, disk.recover()).leaderCount(victim.id)).toBe(0)
 })

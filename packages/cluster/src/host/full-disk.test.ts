@@ -18,7 +18,7 @@ function fill(node: TestNode): void {
 }
 
 function vhostsOf({ service }: TestNode): string[] {
-  return Array.from(service.metadata.vhosts(), ({ name }) => name).filter((name) => name !== '/')
+  return Array.from(service.current.vhosts(), ({ name }) => name).filter((name) => name !== '/')
 }
 
 test.each([

@@ -106,7 +106,7 @@ export type EventsListener = (events: readonly MetadataEvent[], index: number) =
 
 export interface MetadataAccess {
   /** The local replica. Do not cache it, because a snapshot replaces the object. */
-  readonly metadata: Metadata
+  readonly current: Metadata
   readonly isLeader: boolean
   readonly leaderId: NodeId | undefined
   /**

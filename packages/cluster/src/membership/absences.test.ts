@@ -12,7 +12,7 @@ function withAbsentNode(names: readonly string[], options: ConstructorParameters
   const nodes = cluster.running(...names)
   const leader = cluster.leader()?.node as TestNode
   const [absent, witness] = nodes.filter((node) => node !== leader) as [TestNode, TestNode]
-  const record = () => witness.service.metadata.member(absent.id)
+  const record = () => witness.service.current.member(absent.id)
   cluster.network.isolate(absent.id)
   cluster.until(() => record()?.running === false, 'it is declared down')
   return { cluster, leader, absent, record }
@@ -82,7 +82,7 @@ function withLeftBehindNode() {
   const [a, b] = cluster.running('a', 'b') as readonly [TestNode, TestNode]
   const { lineage, commitIndex, voters } = a.service.status()
   cluster.network.cut(a.id, b.id)
-  cluster.until(() => b.service.metadata.member(a.id)?.running === false, 'b continues alone')
+  cluster.until(() => b.service.current.member(a.id)?.running === false, 'b continues alone')
   return { cluster, a, b, lineage, position: { incarnation: 1, commitIndex, voters } }
 }
 
@@ -91,20 +91,20 @@ test('one of two disc nodes follows the lineage of the other without a restart (
   expect(b.commit(addVhost('meanwhile')).ok).toBe(true)
   cluster.network.heal()
   cluster.until(
-    () => a.service.status().voters.length === 2 && a.service.metadata.member(a.id)?.returns === 1,
+    () => a.service.status().voters.length === 2 && a.service.current.member(a.id)?.returns === 1,
     'a is back',
   )
   cluster.run(3000)
   expect([a.incarnation, b.incarnation]).toEqual([1, 1])
   expect([...a.partition, ...b.partition].filter((event) => event !== 'refusing')).toEqual([])
   expect(a.service.status().lineage).toBe(b.service.status().lineage)
-  expect([...a.service.metadata.vhosts()].map(({ name }) => name)).toContain('meanwhile')
-  expect(b.service.metadata.apart).toEqual([])
+  expect([...a.service.current.vhosts()].map(({ name }) => name)).toContain('meanwhile')
+  expect(b.service.current.apart).toEqual([])
 })
 
 test('a node whose log may differ from that of a follower does not follow in place (LINEAGE-2)', () => {
   const { a, b, lineage, position } = withLeftBehindNode()
-  const { metadata } = b.service
+  const metadata = b.service.current
   const since = metadata.lineages.at(-1)?.since ?? 0
   expect(mayFollow(metadata, a.id, lineage, position)).toBe(true)
   expect(mayFollow(metadata, a.id, 77 as never, position), 'a lineage of its own').toBe(false)

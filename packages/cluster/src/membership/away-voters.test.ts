@@ -32,7 +32,7 @@ test('two of three disc nodes decide, whichever was stopped while the third one 
   cluster.run(3000)
   b.start()
   expect(b.commit(addVhost('by b and c')).ok).toBe(true)
-  cluster.until(() => [...c.service.metadata.vhosts()].some(({ name }) => name === 'by b and c'), 'c hears of it')
+  cluster.until(() => [...c.service.current.vhosts()].some(({ name }) => name === 'by b and c'), 'c hears of it')
 })
 
 test('a member may leave while another one with a vote is away', () => {
@@ -47,7 +47,7 @@ test('a member may leave while another one with a vote is away', () => {
 test('a reset while another voter starts waits for that voter, and keeps the quorum', () => {
   const cluster = new TestCluster()
   const [a, b, c] = cluster.running('a', 'b', 'c') as readonly [TestNode, TestNode, TestNode]
-  const isDown = ({ id }: TestNode): boolean => a.service.metadata.member(id)?.running === false
+  const isDown = ({ id }: TestNode): boolean => a.service.current.member(id)?.running === false
   c.stop()
   cluster.until(() => isDown(c), 'c is down')
   b.crash()

@@ -12,7 +12,7 @@ function voters(node: TestNode): readonly string[] {
 }
 
 function memberNames(node: TestNode): readonly string[] {
-  return [...node.service.metadata.members()].map((member) => member.name).sort()
+  return [...node.service.current.members()].map((member) => member.name).sort()
 }
 
 test('a disc node that joins learns everything and becomes a voter', () => {
@@ -26,7 +26,7 @@ test('a disc node that joins learns everything and becomes a voter', () => {
   expect(voters(a)).toEqual([a.id])
   b.start()
   cluster.until(() => voters(b).length === 2, 'it becomes a voter')
-  expect([...b.service.metadata.vhosts()].map((vhost) => vhost.name)).toContain('before')
+  expect([...b.service.current.vhosts()].map((vhost) => vhost.name)).toContain('before')
   expect(b.service.status().members.every((member) => member.reachable)).toBe(true)
 })
 
@@ -69,7 +69,7 @@ test('a ram node follows without a vote, and comes back after a restart with not
     r.crash()
     expect(a.commit(addVhost(`while-down-${restart}`)).ok).toBe(true)
     r.start()
-    expect(r.service.metadata.hash()).toBe(a.service.metadata.hash())
+    expect(r.service.current.hash()).toBe(a.service.current.hash())
   }
 })
 
@@ -130,7 +130,7 @@ test('a forgotten node that starts again is told so', () => {
   cluster.until(() => forgotten !== undefined, 'a refusal')
   expect(forgotten).toMatchObject({ ok: false, error: { kind: 'running', node: 'rabbit@c' } })
   c.stop()
-  cluster.until(() => a.service.metadata.member(c.id)?.running === false, 'the others know')
+  cluster.until(() => a.service.current.member(c.id)?.running === false, 'the others know')
   forgotten = undefined
   b.service.forget(c.id, (result) => {
     forgotten = result
@@ -152,7 +152,7 @@ test('two disc nodes: when one is stopped the other decides alone, and it is a v
     [b, a],
   ] as const) {
     stopped.stop()
-    expect(other.service.metadata.member(stopped.id)?.running).toBe(false)
+    expect(other.service.current.member(stopped.id)?.running).toBe(false)
     expect(voters(other)).toEqual([other.id])
     expect(other.commit(addVhost(`without ${stopped.name}`)).ok).toBe(true)
     stopped.start()
@@ -167,9 +167,9 @@ test('a ram node hears of the planned stop of the last disc node', () => {
   expect(r.join(a, 'ram').ok).toBe(true)
   r.start()
   a.stop()
-  expect(r.service.metadata.member(a.id)?.running).toBe(false)
+  expect(r.service.current.member(a.id)?.running).toBe(false)
   a.start()
-  cluster.until(() => r.service.metadata.member(a.id)?.running === true, 'it is back')
+  cluster.until(() => r.service.current.member(a.id)?.running === true, 'it is back')
 })
 
 test('three disc nodes stop one after the other; the last to stop must be the first to start', () => {
@@ -187,7 +187,7 @@ test('three disc nodes stop one after the other; the last to stop must be the fi
   a.start()
   b.start()
   cluster.until(() => [a, b, c].every((node) => voters(node).length === 3), 'all are voters again')
-  expect([...a.service.metadata.vhosts()].map((vhost) => vhost.name)).toContain('alone')
+  expect([...a.service.current.vhosts()].map((vhost) => vhost.name)).toContain('alone')
 })
 
 test('all disc nodes lose power together and find each other again', () => {
@@ -202,7 +202,7 @@ test('all disc nodes lose power together and find each other again', () => {
     node.service.announce(() => {})
   }
   cluster.until(
-    () => nodes.every((node) => [...node.service.metadata.members()].every((m) => m.running && m.incarnation === 2)),
+    () => nodes.every((node) => [...node.service.current.members()].every((m) => m.running && m.incarnation === 2)),
     'all are up in their new incarnations',
   )
 })
@@ -214,7 +214,7 @@ test('a planned stop of the leader costs no election timeout', () => {
   const other = nodes.find((node) => node !== leader) as TestNode
   const begin = cluster.time.nowMs()
   leader.stop()
-  cluster.until(() => other.service.metadata.member(leader.id)?.running === false, 'the others know')
+  cluster.until(() => other.service.current.member(leader.id)?.running === false, 'the others know')
   expect(cluster.time.nowMs() - begin).toBeLessThan(500)
   expect(other.commit(addVhost('at once')).ok).toBe(true)
   expect(cluster.time.nowMs() - begin).toBeLessThan(600)
@@ -247,7 +247,7 @@ test('a node that was away while others joined finds a leader that it has never 
   const known = d.service.isLeader ? a : [a, b].find((node) => !node.service.isLeader)
   known?.crash()
   cluster.network.heal()
-  cluster.until(() => c.service.metadata.member(d.id) !== undefined, 'it catches up')
+  cluster.until(() => c.service.current.member(d.id) !== undefined, 'it catches up')
   expect(c.commit(addVhost('heard')).ok).toBe(true)
 })
 
@@ -302,7 +302,7 @@ test.each(['disc', 'ram'] as const)(
     c.service.onDeclaredDown((reason) => told.push(reason))
     cluster.run(3000)
     cluster.network.isolate(c.id)
-    cluster.until(() => a.service.metadata.member(c.id)?.running === false, 'it is declared down')
+    cluster.until(() => a.service.current.member(c.id)?.running === false, 'it is declared down')
     let forgotten: unknown
     a.service.forget(c.id, (result) => {
       forgotten = result
@@ -349,7 +349,7 @@ test('a node that was taken out before it could announce itself is told', () => 
   const [a, , c] = cluster.running('a', 'b', 'c')
   if (a === undefined || c === undefined) throw new Error('three nodes')
   c.stop()
-  cluster.until(() => a.service.metadata.member(c.id)?.running === false, 'c is down')
+  cluster.until(() => a.service.current.member(c.id)?.running === false, 'c is down')
   const started = c.boot()
   cluster.until(() => started() !== undefined, 'c has caught up')
   expect(started()?.ok).toBe(true)

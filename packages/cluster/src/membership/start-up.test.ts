@@ -60,7 +60,7 @@ test('a reset asks the cluster, not a former member that runs on its own', () =>
   c.contacts = contacts
   cluster.run(5000)
   expect(c.leave()).toEqual({ ok: true, value: undefined })
-  expect([...a.service.metadata.members()].map(({ name }) => name)).not.toContain('rabbit@c')
+  expect([...a.service.current.members()].map(({ name }) => name)).not.toContain('rabbit@c')
 })
 
 test('a node of another name at the address of the only peer does not end the start (STARTUP-1)', () => {

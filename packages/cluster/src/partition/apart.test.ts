@@ -30,7 +30,7 @@ test('while the link is cut neither side can say what does not exist, before and
   expect([doubt(cluster, a), doubt(cluster, b)].every((text) => text?.includes('the other side'))).toBe(true)
   cluster.network.heal()
   cluster.until(() => a.service.status().lineage === b.service.status().lineage, 'one of them yields')
-  const isOver = (): boolean => a.service.metadata.apart.length === 0 && b.service.metadata.apart.length === 0
+  const isOver = (): boolean => a.service.current.apart.length === 0 && b.service.current.apart.length === 0
   cluster.until(() => isOver() && [a, b].every(({ service }) => service.status().leader !== undefined), 'both are back')
   expect([doubt(cluster, a), doubt(cluster, b)]).toEqual([undefined, undefined])
 })
@@ -54,7 +54,7 @@ test('a side that is started again still cannot know', () => {
 
 test('both sides record a possible split, which changes its version and ends with the merge (SPLIT-1)', () => {
   const { cluster, a, b } = twoNodes()
-  const splits = () => [a, b].map(({ service }) => possibleSplits(service.metadata))
+  const splits = () => [a, b].map(({ service }) => possibleSplits(service.current))
   cluster.network.isolate(a.id)
   cluster.until(() => splits().every(({ isOngoing }) => isOngoing), 'both sides have recorded it')
   const during = splits().map(({ version }) => version)
@@ -76,9 +76,9 @@ test.each([
     a.service.onReachable(() => suspicions.push(a.service.suspectsSplit))
     if (fault === 'crashes') c.crash()
     else cluster.network.isolate(c.id)
-    cluster.until(() => a.service.metadata.member(c.id).running === false, 'the member is down')
+    cluster.until(() => a.service.current.member(c.id).running === false, 'the member is down')
     expect(suspicions).toEqual([isRecorded])
-    expect(possibleSplits(a.service.metadata).isOngoing).toBe(isRecorded)
+    expect(possibleSplits(a.service.current).isOngoing).toBe(isRecorded)
   },
 )
 
@@ -87,7 +87,7 @@ test('a leader that cannot record a possible split logs a warning (SPLIT-1)', ()
   const cluster = new TestCluster({ handling: { kind: 'autoheal' }, featureFlags })
   const [a, , c] = cluster.running('a', 'b', 'c')
   cluster.network.isolate(c.id)
-  cluster.until(() => a.service.metadata.member(c.id).running === false, 'the member is down')
+  cluster.until(() => a.service.current.member(c.id).running === false, 'the member is down')
   expect(a.loggedWarnings).toContainEqual(expect.stringContaining('cannot record a possible partition'))
 })
 
@@ -138,7 +138,7 @@ test('a lineage is confirmed if the member stops its application meanwhile, and 
   cluster.network.loses = (_from, _to, { name }) => name === 'cluster.position'
   const answer = confirmLineage(cluster, a)
   b.service.stop(() => {})
-  expect([answer(), a.service.metadata.member(b.id).running]).toEqual([true, false])
+  expect([answer(), a.service.current.member(b.id).running]).toEqual([true, false])
 })
 
 test('a lineage is not confirmed if the member is declared down meanwhile, because it is unreachable', () => {
@@ -146,7 +146,7 @@ test('a lineage is not confirmed if the member is declared down meanwhile, becau
   const [a, , c] = cluster.running('a', 'b', 'c')
   cluster.network.isolate(c.id)
   cluster.until(() => a.service.suspectsSplit, 'the member is suspected')
-  expect([confirmLineage(cluster, a)(), a.service.metadata.member(c.id).running]).toEqual([false, false])
+  expect([confirmLineage(cluster, a)(), a.service.current.member(c.id).running]).toEqual([false, false])
 })
 
 test('all callers share the failure of a member that does not respond, which is logged once', () => {
@@ -162,7 +162,7 @@ test('all callers share the failure of a member that does not respond, which is 
 function merge(cluster: TestCluster, nodes: readonly TestNode[]): void {
   cluster.until(() => nodes.every(isAlone), 'both sides serve')
   cluster.network.heal()
-  const isWhole = ({ service }: TestNode) => nodes.every(({ id }) => service.metadata.member(id)?.running === true)
+  const isWhole = ({ service }: TestNode) => nodes.every(({ id }) => service.current.member(id)?.running === true)
   cluster.until(() => nodes.every(isWhole), 'the merge has ended')
 }
 
@@ -171,7 +171,7 @@ test('a split by a firewall that refuses connections is recorded when the losing
   cluster.network.refuse(a.id, b.id)
   cluster.network.refuse(b.id, a.id)
   merge(cluster, [a, b])
-  expect(possibleSplits(a.service.metadata).version).not.toBe('')
+  expect(possibleSplits(a.service.current).version).not.toBe('')
 })
 
 test('sides that cannot store parameters merge without that record (SPLIT-2)', () => {
@@ -179,7 +179,7 @@ test('sides that cannot store parameters merge without that record (SPLIT-2)', (
   const nodes = cluster.running('a', 'b')
   cluster.network.isolate(nodes[0].id)
   merge(cluster, nodes)
-  expect(possibleSplits(nodes[0].service.metadata).version).toBe('')
+  expect(possibleSplits(nodes[0].service.current).version).toBe('')
 })
 
 test.each([
@@ -193,11 +193,11 @@ test.each([
   merge(cluster, [a, b])
   cluster.run(2000)
   const [node, other] = number === 0 ? [a, b] : [b, a]
-  const before = possibleSplits(other.service.metadata)
+  const before = possibleSplits(other.service.current)
   node[end]()
-  cluster.until(() => other.service.metadata.member(node.id).running === false, 'the member is down')
-  const during = possibleSplits(other.service.metadata)
+  cluster.until(() => other.service.current.member(node.id).running === false, 'the member is down')
+  const during = possibleSplits(other.service.current)
   node.startOver()
-  cluster.until(() => other.service.metadata.member(node.id).running, 'the member has returned')
-  expect([during, possibleSplits(other.service.metadata)]).toEqual([before, before])
+  cluster.until(() => other.service.current.member(node.id).running, 'the member has returned')
+  expect([during, possibleSplits(other.service.current)]).toEqual([before, before])
 })

@@ -20,7 +20,7 @@ test.each(PHASES_MS.flatMap((phaseMs) => [true, false].map((isLeader) => ({ phas
     const { cluster, nodes, isolated, inRole } = start(phaseMs)
     const cutOff = inRole(isLeader)
     cluster.network.isolate(cutOff.id)
-    const isDown = () => nodes.some(({ service }) => service.metadata.member(cutOff.id)?.running === false)
+    const isDown = () => nodes.some(({ service }) => service.current.member(cutOff.id)?.running === false)
     cluster.until(() => isolated.length > 0, 'the node is isolated')
     cluster.run(100)
     expect(isDown()).toBe(false)

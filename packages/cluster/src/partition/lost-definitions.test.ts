@@ -22,7 +22,7 @@ function parted(featureFlags = FEATURE_FLAG_NAMES): { readonly cluster: TestClus
 /** Merges the first node's definitions on the second, and returns the kinds of the proposed commands in order. */
 function mergedKinds(cluster: TestCluster, [a, b]: Pair): readonly string[] {
   const propose = vi.spyOn(b.service, 'propose')
-  const bytes = encodeLostDefinitions(a.service.metadata)
+  const bytes = encodeLostDefinitions(a.service.current)
   mergeLostDefinitions(
     { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false },
     () => {},
@@ -32,11 +32,11 @@ function mergedKinds(cluster: TestCluster, [a, b]: Pair): readonly string[] {
 }
 
 function vhosts({ service }: TestNode): readonly string[] {
-  return Array.from(service.metadata.vhosts(), ({ name }) => name as string).sort()
+  return Array.from(service.current.vhosts(), ({ name }) => name as string).sort()
 }
 
 function isWhole(nodes: readonly TestNode[]): boolean {
-  const running = nodes.every(({ service, id }) => service.metadata.member(id)?.running === true)
+  const running = nodes.every(({ service, id }) => service.current.member(id)?.running === true)
   const lineages = new Set(nodes.map(({ service }) => service.status().lineage))
   return running && lineages.size === 1 && nodes.every(({ service }) => service.status().partitioned.length === 0)
 }
@@ -86,7 +86,7 @@ test('what cannot be read is passed over, and what cannot be proposed is for lat
   const nodes = cluster.running('a', 'b') as Pair
   const [a] = nodes
   expect(a.commit(addVhost('v')).ok).toBe(true)
-  const bytes = encodeLostDefinitions(a.service.metadata)
+  const bytes = encodeLostDefinitions(a.service.current)
   const merge = (part: Uint8Array, isOver = false): string | undefined => {
     let result: string | undefined
     const options = { access: a.service, bytes: part, timers: cluster.time, log: SILENT_LOG, isOver: () => isOver }
@@ -99,7 +99,7 @@ test('what cannot be read is passed over, and what cannot be proposed is for lat
   expect(merge(bytes)).toBe('merged')
   expect(merge(bytes.subarray(0, bytes.length - 1))).toBe('merged')
   expect(merge(bytes, true)).toBe('unavailable')
-  expect(encodeLostDefinitions(cluster.add('blank').service.metadata)).toHaveLength(0)
+  expect(encodeLostDefinitions(cluster.add('blank').service.current)).toHaveLength(0)
 })
 
 test('a node that merges after the winning side has forgotten a deletion does not undo it (MERGE-1)', () => {
@@ -107,7 +107,7 @@ test('a node that merges after the winning side has forgotten a deletion does no
   const [a, b] = nodes
   expect(a.commit({ kind: 'setUserTags', name: 'guest', tags: [] }).ok).toBe(true)
   expect(b.commit({ kind: 'deleteUser', name: 'guest' }).ok).toBe(true)
-  const bytes = encodeLostDefinitions(a.service.metadata)
+  const bytes = encodeLostDefinitions(a.service.current)
   cluster.network.heal()
   cluster.until(() => isWhole(nodes), 'one cluster again')
   cluster.run(80_000)
@@ -115,19 +115,19 @@ test('a node that merges after the winning side has forgotten a deletion does no
   const log = { ...SILENT_LOG, error: (text) => errors.push(text) }
   mergeLostDefinitions({ access: a.service, bytes, timers: cluster.time, log, isOver: () => false }, () => undefined)
   cluster.run(1000)
-  expect([b.service.metadata.user('guest'), errors]).toEqual([undefined, [expect.stringContaining('not merged')]])
+  expect([b.service.current.user('guest'), errors]).toEqual([undefined, [expect.stringContaining('not merged')]])
 })
 
 test('a deletion is proposed again if a change on the winning side overtakes it (MERGE-2)', () => {
   const { cluster, nodes } = parted()
   const [a, b] = nodes
   expect(a.commit({ kind: 'deleteUser', name: 'guest' }).ok).toBe(true)
-  const bytes = encodeLostDefinitions(a.service.metadata)
+  const bytes = encodeLostDefinitions(a.service.current)
   b.service.propose({ kind: 'setUserTags', name: 'guest', tags: [] }, () => undefined)
   const options = { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false }
   mergeLostDefinitions(options, () => undefined)
   cluster.run(1000)
-  expect(b.service.metadata.user('guest')).toBeUndefined()
+  expect(b.service.current.user('guest')).toBeUndefined()
 })
 
 test.each(['Policy', 'OperatorPolicy'])('a merge clears a %s only after it has set the replacement', (kind) => {
@@ -149,7 +149,7 @@ test('a merge renames a queue between the same policy changes as the losing side
   a.commit({ kind: 'declareQueue', vhost: '/', name: 'old', ...flags, arguments: [], leader: a.id, mirrors: [] })
   a.commit({ ...policy, name: 'cleared', pattern: '^new$' })
   a.commit({ kind: 'clearPolicy', vhost: '/', name: 'cleared' })
-  const { uid } = a.service.metadata.queue('/', 'old')
+  const { uid } = a.service.current.queue('/', 'old')
   a.commit({ kind: 'changeQueue', uid, name: 'new', arguments: [], forgets: false })
   a.commit({ ...policy, name: 'set', pattern: '^old$' })
   expect(mergedKinds(cluster, nodes)).toEqual(['addVhost', 'clearPolicy', 'changeQueue', 'setPolicy', 'changeQueue'])

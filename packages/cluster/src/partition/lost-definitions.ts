@@ -81,7 +81,7 @@ function isMergeOrigin(json: unknown): json is MergeOrigin {
 }
 
 interface MergeOptions {
-  readonly access: Pick<MetadataAccess, 'metadata' | 'propose'>
+  readonly access: Pick<MetadataAccess, 'current' | 'propose'>
   readonly bytes: Uint8Array
   readonly timers: Timers
   readonly log: Log
@@ -101,7 +101,7 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
       reason: decoded.error,
     })
   const { definitions = [], origin } = decoded.ok ? decoded.value : {}
-  const { proposed, revocations: overriding, skipped } = access.metadata.prepareMerge(definitions, origin)
+  const { proposed, revocations: overriding, skipped } = access.current.prepareMerge(definitions, origin)
   if (overriding.length > 0) {
     log.warn('both sides of a partition changed a user: only the access that both allow remains', {
       count: overriding.length,
@@ -126,7 +126,7 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
     if (waves.length === 0 && rechecks < RECHECKS_MAX) {
       // A change to a user on the winning side can overtake a proposal, which then has no effect (MERGE-2).
       rechecks += 1
-      const { revocations } = access.metadata.prepareMerge(definitions, origin)
+      const { revocations } = access.current.prepareMerge(definitions, origin)
       if (revocations.length > 0) waves.push([...revocations])
     }
     const wave = waves.shift()

@@ -17,7 +17,7 @@ function saved(origin, definitions = [VHOST, VHOST]) {
 function merging(plan, { bytes = new Uint8Array(0), isOver = () => false } = {}) {
   const { time, log, proposals, replica } = new ScriptedNode()
   const prepareMerge = vi.fn(() => ({ proposed: [], revocations: [], skipped: [], ...plan }))
-  const access = { metadata: { prepareMerge }, propose: replica.propose }
+  const access = { current: { prepareMerge }, propose: replica.propose }
   const results = []
   mergeLostDefinitions({ access, bytes, timers: time, log, isOver }, (result) => results.push(result))
 

@@ -24,17 +24,17 @@ function split(cluster: TestCluster, left: readonly TestNode[], right: readonly 
 /** Every node serves, all in one history, with the same metadata. */
 function reunited(nodes: readonly TestNode[]): boolean {
   const [first] = nodes
-  const hash = first?.service.metadata.hash()
+  const hash = first?.service.current.hash()
   return nodes.every(({ service, id, incarnation }) => {
     const status = service.status()
-    const record = service.metadata.member(id)
+    const record = service.current.member(id)
     const isUp = record?.running === true && record.incarnation === incarnation
-    return isUp && status.leader !== undefined && status.partitioned.length === 0 && service.metadata.hash() === hash
+    return isUp && status.leader !== undefined && status.partitioned.length === 0 && service.current.hash() === hash
   })
 }
 
 function has(node: TestNode, vhost: string): boolean {
-  return node.service.metadata.vhost(vhost as never) !== undefined
+  return node.service.current.vhost(vhost as never) !== undefined
 }
 
 test('two disc nodes: the survivor of a crash goes on, and the other finds its way back', () => {
@@ -157,7 +157,7 @@ test('autoheal: entries that the majority replaces are not mistaken for its entr
     leader: node.id,
     ...flags,
   })
-  const uidsOf = ({ service }: TestNode) => Array.from(service.metadata.queues(), ({ uid }) => uid)
+  const uidsOf = ({ service }: TestNode) => Array.from(service.current.queues(), ({ uid }) => uid)
   const numbers = [1, 2, 3, 4, 5, 6]
   split(cluster, [leader], [other, third])
   const outcomes = numbers.map((number) => leader.propose(declare(leader, `minority ${number}`)))
@@ -257,7 +257,7 @@ test('pause_if_all_down: a listed node that is no member any more is not waited 
   const [a, b, c] = all
   a.crash()
   cluster.until(() => [b, c].every(({ partition }) => partition.at(-1) === 'paused'), 'b and c pause')
-  cluster.until(() => b.service.metadata.member(a.id)?.running === false, 'a is down')
+  cluster.until(() => b.service.current.member(a.id)?.running === false, 'a is down')
   let forgotten: unknown
   b.service.forget(a.id, (outcome) => {
     forgotten = outcome
@@ -275,7 +275,7 @@ test('a forced start goes on from one node; who was not forgotten comes back, wh
   a.startOver({ forget: [c.id] })
   cluster.until(() => reunited([a]), 'the forced node serves')
   expect(has(a, 'before')).toBe(true)
-  expect(a.service.metadata.member(c.id)).toBeUndefined()
+  expect(a.service.current.member(c.id)).toBeUndefined()
   b.startOver()
   c.startOver()
   cluster.until(() => reunited([a, b]), 'the other is taken in again')
@@ -290,7 +290,7 @@ test('a forced start of a node that holds nothing waits like any other', () => {
   expect(c.join(a).ok).toBe(true)
   c.startOver({ forget: [a.id] })
   cluster.until(() => reunited([a, b, c]), 'it is filled like any other')
-  expect(c.service.metadata.member(a.id)).toBeDefined()
+  expect(c.service.current.member(a.id)).toBeDefined()
 })
 
 test('where a member may be older than forced histories, nobody goes on alone', () => {
@@ -343,7 +343,7 @@ test('a side is told to yield although neither leader has ever heard of the othe
 
 test('a node that went on alone stops when it meets the cluster that has taken it out', () => {
   const { cluster, a, b } = twoSides()
-  cluster.until(() => a.service.metadata.member(b.id)?.running === false, 'b is down for a')
+  cluster.until(() => a.service.current.member(b.id)?.running === false, 'b is down for a')
   let isForgotten = false
   a.service.forget(b.id, ({ ok }) => {
     isForgotten = ok
@@ -477,7 +477,7 @@ test('a plain split does not move the leadership of the side that has the majori
   const { term } = leader.service.status()
   cluster.run(130) // The nodes look at one another at different times.
   split(cluster, [leader, ...others.slice(0, 2)], others.slice(2))
-  const isDown = ({ id }: TestNode) => leader.service.metadata.member(id)?.running === false
+  const isDown = ({ id }: TestNode) => leader.service.current.member(id)?.running === false
   cluster.until(() => others.slice(2).every(isDown), 'the others are down')
   expect(leader.service.status().term).toBe(term)
 })
@@ -488,9 +488,6 @@ test('a leader whose process has ended is followed by another without waiting ou
   const others = nodes.filter((node) => node !== leader)
   leader.crash()
   const diedAtMs = cluster.time.nowMs()
-  cluster.until(
-    () => others.every(({ service }) => service.metadata.member(leader.id)?.running === false),
-    'it is down',
-  )
+  cluster.until(() => others.every(({ service }) => service.current.member(leader.id)?.running === false), 'it is down')
   expect(cluster.time.nowMs() - diedAtMs).toBeLessThan(800) // Virtual time: elections alone take 1000 to 2000.
 })

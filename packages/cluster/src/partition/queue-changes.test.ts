@@ -22,15 +22,15 @@ function part(featureFlags = FEATURE_FLAG_NAMES): void {
   winner.connections = 3
   cluster.network.cut(loser.id, winner.id)
   cluster.network.cut(winner.id, loser.id)
-  cluster.until(() => [loser, winner].every(({ service }) => service.metadata.apart.length > 0), 'both run alone')
+  cluster.until(() => [loser, winner].every(({ service }) => service.current.apart.length > 0), 'both run alone')
   cluster.until(() => queue('orders')?.state === 'down', 'the winner knows that the loser is down')
 }
 
 function heal(): void {
   cluster.network.heal()
-  cluster.until(() => winner.service.metadata.member(loser.id)?.running === true, 'the loser has rejoined')
+  cluster.until(() => winner.service.current.member(loser.id)?.running === true, 'the loser has rejoined')
   cluster.run(1000)
-  expect(loser.service.metadata.hash()).toBe(winner.service.metadata.hash())
+  expect(loser.service.current.hash()).toBe(winner.service.current.hash())
 }
 
 function commit(command: object, node = loser): void {
@@ -48,11 +48,11 @@ function changing(from: string, name: string, fields: object = {}): Command {
 }
 
 function queue(name: string, node = winner): QueueRecord | undefined {
-  return node.service.metadata.queue(vhost, name as QueueName)
+  return node.service.current.queue(vhost, name as QueueName)
 }
 
 function names(): readonly string[] {
-  const queues = [...winner.service.metadata.queues()]
+  const queues = [...winner.service.current.queues()]
   return queues.map(({ name, former }) => [name, ...(former?.names ?? [])].join(' ')).sort()
 }
 
@@ -78,7 +78,7 @@ test.each([false, true])('a queue declared and renamed there is merged with its 
   heal()
   expect(names()).toEqual([forgets ? 'newer' : 'newer new', 'orders', 'other'])
   expect(queue('newer')?.arguments).toEqual([])
-  expect([...winner.service.metadata.bindings(vhost)]).toMatchObject([{ destination: { name: 'newer' } }])
+  expect([...winner.service.current.bindings(vhost)]).toMatchObject([{ destination: { name: 'newer' } }])
 })
 
 test('a binding that is removed under the new name is gone', () => {
@@ -86,7 +86,7 @@ test('a binding that is removed under the new name is gone', () => {
   commit(changing('orders', 'second'))
   commit(binding('unbind', 'second', 'key'))
   heal()
-  expect([...winner.service.metadata.bindings(vhost)]).toEqual([])
+  expect([...winner.service.current.bindings(vhost)]).toEqual([])
 })
 
 test('a queue takes the name that another one has given up, whichever was changed last', () => {
@@ -108,7 +108,7 @@ test('two queues swap their names, each with its own bindings', () => {
   heal()
   expect(names()).toEqual(['orders', 'other'])
   expect([queue('orders')?.uid, queue('other')?.uid]).toEqual(uids)
-  expect([...winner.service.metadata.bindings(vhost)]).toMatchObject([{ destination: { name: 'other' } }])
+  expect([...winner.service.current.bindings(vhost)]).toMatchObject([{ destination: { name: 'other' } }])
 })
 
 test('a queue that was renamed and then deleted is gone', () => {

@@ -15,9 +15,9 @@ function cut(cluster: TestCluster, one: TestNode, other: TestNode): void {
 }
 
 function forget(cluster: TestCluster, by: TestNode, { id }: TestNode): void {
-  cluster.until(() => by.service.metadata.member(id)?.running === false, 'the node is down')
+  cluster.until(() => by.service.current.member(id)?.running === false, 'the node is down')
   by.service.forget(id, () => undefined)
-  cluster.until(() => by.service.metadata.member(id) === undefined, 'the node is removed')
+  cluster.until(() => by.service.current.member(id) === undefined, 'the node is removed')
 }
 
 function addNode(cluster: TestCluster, seed: TestNode, otherSide: TestNode): TestNode {
@@ -181,7 +181,7 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     idle.startOver()
     meet(cluster)
     expectUndisturbed(busy, idle)
-    expect(idle.service.metadata.user('guest')).toBeUndefined()
+    expect(idle.service.current.user('guest')).toBeUndefined()
   })
 
   test('a side that has forgotten a change does not join an older version, which sends no lineages', () => {
@@ -227,7 +227,7 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     forget(cluster, idle, busy)
     meet(cluster)
     for (const node of [idle, follower]) forget(cluster, busy, node)
-    expect(idle.service.metadata.member(follower.id)?.running).toBe(true)
+    expect(idle.service.current.member(follower.id)?.running).toBe(true)
     cluster.network.loses = (from) => from === busy.id
     cut(cluster, follower, idle)
     cluster.run(10_000)

@@ -13,7 +13,7 @@ function settle() {
   a.commit({ kind: 'addUser', name: 'u', passwordHash: 'old', tags: [] })
   const snapshots = new Map()
   cluster.until(() => {
-    const { metadata } = b.service
+    const metadata = b.service.current
     if (!snapshots.has(metadata.appliedIndex)) snapshots.set(metadata.appliedIndex, metadata.snapshot())
     return metadata.recentChanges.count === 0
   }, 'the changes are discarded')
@@ -67,7 +67,7 @@ test('an idle cluster proposes nothing once the changes are discarded', () => {
   const cluster = new TestCluster()
   const [a] = cluster.running('a', 'b')
   a.commit(addVhost('v'))
-  cluster.until(() => a.service.metadata.recentChanges.count === 0, 'the changes are discarded')
+  cluster.until(() => a.service.current.recentChanges.count === 0, 'the changes are discarded')
   const { lastIndex } = a.service.status()
   cluster.run(12_000)
   expect(a.service.status().lastIndex).toBe(lastIndex)
@@ -81,9 +81,9 @@ test('a change counts as shared only once every member knows that it is committe
   a.propose(addVhost('v'))
   cluster.run(12_000)
   expect(e.service.status()).toMatchObject({ lastIndex: index, commitIndex: index - 1 })
-  expect(a.service.metadata.forgottenUpTo).toBeLessThan(index)
+  expect(a.service.current.forgottenUpTo).toBeLessThan(index)
   cluster.network.loses = () => false
-  cluster.until(() => a.service.metadata.forgottenUpTo >= index, 'the change is shared')
+  cluster.until(() => a.service.current.forgottenUpTo >= index, 'the change is shared')
 })
 
 describe('a change that a member has acknowledged without storing it is not shared (DRIVER-7)', () => {
@@ -96,8 +96,8 @@ describe('a change that a member has acknowledged without storing it is not shar
     full.disk.fill()
     leader.commit(addVhost('v'))
     cluster.run(3_000)
-    expect(full.service.metadata.vhost('v')).toBeDefined()
-    return { cluster, other, full, isShared: () => leader.service.metadata.forgottenUpTo >= index }
+    expect(full.service.current.vhost('v')).toBeDefined()
+    return { cluster, other, full, isShared: () => leader.service.current.forgottenUpTo >= index }
   }
 
   test.each([0, 250, 500, 750])('before the next regular heartbeat reports the full disk (offset %i ms)', (delayMs) => {
@@ -138,7 +138,7 @@ test.each([0, 70_000])(
     cluster.network.cut(b.id, a.id)
     cluster.until(() => lineageOf(a) !== 0 && lineageOf(b) !== 0, 'both continue alone')
     a.commit({ kind: 'deleteUser', name: 'u' })
-    const lateNode = Metadata.restore(b.service.metadata.snapshot())
+    const lateNode = Metadata.restore(b.service.current.snapshot())
     apply(lateNode, addVhost('late'))
     cluster.network.heal()
     cluster.until(() => lineageOf(b) === lineageOf(a), 'the losing side yields')
@@ -147,12 +147,12 @@ test.each([0, 70_000])(
     b.startOver()
     cluster.run(30_000)
     expect(lineageOf(b)).toBe(lineageOf(a))
-    const winner = Metadata.restore(a.service.metadata.snapshot())
+    const winner = Metadata.restore(a.service.current.snapshot())
     merge(lateNode, winner)
     expect(winner.user('u')).toBeUndefined()
     // A winner that had discarded its changes would also keep the user deleted, but would skip the vhost (MERGE-1).
     expect(winner.vhost('late')).toBeDefined()
     cluster.run(45_000)
-    expect(a.service.metadata.recentChanges.count).toBe(0)
+    expect(a.service.current.recentChanges.count).toBe(0)
   },
 )

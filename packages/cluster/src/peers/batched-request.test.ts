@@ -7,7 +7,7 @@ const ECHO = { name: 'echo', batchMax: 3, question: jsonPayload(Array.isArray) }
 
 function batching() {
   const node = new ScriptedNode()
-  const metadata = { ...node.watch.requests, metadata: { queueByUid: () => ({ state: 'down', leader: 'b' }) } }
+  const metadata = { ...node.watch.requests, current: { queueByUid: () => ({ state: 'down', leader: 'b' }) } }
   return {
     node,
     batched: new BatchedRequest({ metadata, timers: node.time }, ECHO, (question, done) => done(question)),

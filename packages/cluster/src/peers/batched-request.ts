@@ -77,7 +77,7 @@ export class BatchedRequest<Question, Answer> {
 
   /** Asks the node that leads the queue. */
   askLeader(question: Question & { readonly uid: QueueUid }, done: Answered<Answer>): void {
-    const record = this.#dependencies.metadata.metadata.queueByUid(question.uid)
+    const record = this.#dependencies.metadata.current.queueByUid(question.uid)
     if (record?.state === 'running') this.ask(record.leader, question, done)
     else this.#dependencies.timers.soon(() => done(undefined))
   }

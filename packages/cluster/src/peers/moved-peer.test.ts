@@ -14,5 +14,5 @@ test.each(['stop', 'crash'] as const)('a member comes back at another port after
     isUp = ok
   })
   cluster.until(() => isUp, 'it is up')
-  cluster.until(() => a.service.metadata.member(c.id)?.clusterPort === 30_000, 'the others know')
+  cluster.until(() => a.service.current.member(c.id)?.clusterPort === 30_000, 'the others know')
 })

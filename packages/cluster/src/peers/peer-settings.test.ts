@@ -64,11 +64,11 @@ test('MIXED-4: a majority with pause_minority allows for a node that continues a
   const cluster = new TestCluster({ handling: { kind: 'pauseMinority' } })
   const [a, , c] = cluster.running('a', 'b', 'c')
   restart(c, { partitionHandling: { kind: 'autoheal' } })
-  cluster.until(() => a.service.metadata.member(c.id).running, 'c is up')
+  cluster.until(() => a.service.current.member(c.id).running, 'c is up')
   expect(a.service.timing.settings.mayPeerStartLineage).toBe(true)
   cluster.network.isolate(c.id)
-  cluster.until(() => !a.service.metadata.member(c.id).running, 'c is down')
-  expect(possibleSplits(a.service.metadata).isOngoing).toBe(true)
+  cluster.until(() => !a.service.current.member(c.id).running, 'c is down')
+  expect(possibleSplits(a.service.current).isOngoing).toBe(true)
 })
 
 test('only the node with the wrong clock reports an offset, until the clock is corrected', () => {

@@ -7,7 +7,7 @@ const AT_ONCE_MS = 40
 function running(...names: string[]) {
   const cluster = new TestCluster()
   const nodes = cluster.running(...names) as [TestNode, TestNode, TestNode, ...TestNode[]]
-  const isDown = (node: TestNode, at: TestNode) => at.service.metadata.member(node.id)?.running === false
+  const isDown = (node: TestNode, at: TestNode) => at.service.current.member(node.id)?.running === false
   const terms = () => nodes.map(({ service }) => service.status().term)
   return { cluster, nodes, isDown, terms }
 }
@@ -64,7 +64,7 @@ test('two nodes that refuse each other briefly do not split', () => {
   cluster.network.heal()
   cluster.run(5000)
   for (const node of [a, b]) {
-    expect(node.service.metadata.lineages).toEqual([])
+    expect(node.service.current.lineages).toEqual([])
     expect(node.events).not.toContain('nodeDown')
   }
 })

@@ -44,12 +44,12 @@ export class SettingsComparison {
       if (isReachable) this.#exchange(node)
       else this.#byNode.delete(node)
     })
-    for (const { id } of cluster.metadata.allMembers()) if (id !== self) this.#exchange(id)
+    for (const { id } of cluster.current.allMembers()) if (id !== self) this.#exchange(id)
   }
 
   /** The first node of a node group stands for the others, which have its configuration. */
   differences(): readonly SettingDifference[] {
-    const members = [...this.#cluster.metadata.allMembers()].filter(({ firstNode }) => firstNode === undefined)
+    const members = [...this.#cluster.current.allMembers()].filter(({ firstNode }) => firstNode === undefined)
     return Object.keys(this.#own).flatMap((setting) => {
       const known = members.flatMap(({ id, name }) => {
         const value = this.#byNode.get(id)?.[setting]
@@ -69,7 +69,7 @@ export class SettingsComparison {
     const settings = Object.entries(this.#own).flatMap(([key, value]) => ((other[key] ?? value) === value ? [] : key))
     if (settings.length > 0 && !this.#byNode.has(node))
       this.#log.info('settings differ from those of another node', {
-        node: this.#cluster.metadata.member(node)?.name,
+        node: this.#cluster.current.member(node)?.name,
         settings,
       })
     this.#byNode.set(node, other)

@@ -19,7 +19,7 @@ function three(options) {
   }
   /** A machine with the name of `c` and an empty disk. */
   const wiped = Object.assign(cluster.add('c'), { id: 'blank' })
-  return { cluster, a, b, c, wiped, declare, queue: () => a.service.metadata.queue('/', 'q') }
+  return { cluster, a, b, c, wiped, declare, queue: () => a.service.current.queue('/', 'q') }
 }
 
 test.each(['quorum', 'stream'])('WIPED-1: a wiped node gets a new id, and a %s replica that is not in sync', (type) => {
@@ -32,7 +32,7 @@ test.each(['quorum', 'stream'])('WIPED-1: a wiped node gets a new id, and a %s r
   wiped.start()
   cluster.until(() => queue().mirrors.includes(wiped.id), 'the replica is restored')
   expect(queue().syncSet).not.toContain(wiped.id)
-  cluster.until(() => !a.service.metadata.parameter(replacementRecord(c.name)), 'the replacement has ended')
+  cluster.until(() => !a.service.current.parameter(replacementRecord(c.name)), 'the replacement has ended')
 
   c.startOver()
   cluster.until(() => c.partition.includes('replaced'), 'the old disk does not start as a member')
@@ -47,13 +47,13 @@ test.each(['classic', 'quorum'])('WIPED-1: an unreplicated %s queue continues on
   cluster.run(500)
   expect(queue()).toMatchObject({ uid: before.uid, state: 'running', mirrors: [], syncSet: [queue().leader] })
   expect(queue().epoch).toBeGreaterThan(before.epoch)
-  expect(wasReplaced(a.service.metadata, c.id)).toBe(true)
+  expect(wasReplaced(a.service.current, c.id)).toBe(true)
 
   expect(c.join(a).value.kind, 'join_cluster keeps the old disk').toBe('alreadyMember')
   const lanes = cluster.network.open(c.self, c.port)
   joinCluster({ lanes, self: c.self, formerId: c.id, seed: a.peer }, () => {})
-  cluster.until(() => a.service.metadata.member(c.id) !== undefined, 'the old disk has returned')
-  expect(wasReplaced(a.service.metadata, c.id), 'a later removal is final').toBe(false)
+  cluster.until(() => a.service.current.member(c.id) !== undefined, 'the old disk has returned')
+  expect(wasReplaced(a.service.current, c.id), 'a later removal is final').toBe(false)
 })
 
 test.each([
@@ -90,7 +90,7 @@ test('WIPED-6: an old disk waits while its successor has the only replica of a q
 
   expect(Object.assign(cluster.add('c'), { id: 'empty' }).join(a).ok).toBe(true)
   joinCluster({ lanes: cluster.network.open(c.self, c.port), self: c.self, formerId: c.id, seed: a.peer }, () => {})
-  cluster.until(() => a.service.metadata.member(c.id) !== undefined, 'the old disk returns after an empty one')
+  cluster.until(() => a.service.current.member(c.id) !== undefined, 'the old disk returns after an empty one')
   expect(queue().state).toBe('running')
 })
 
@@ -177,7 +177,7 @@ test('a node that replaced a member on the losing side stops, and can be started
   const { incarnation } = wiped
   cluster.network.isolate(wiped.id)
   wiped.startOver({ forget: [] })
-  cluster.until(() => wiped.service.metadata.member(wiped.id)?.incarnation > incarnation, 'the node runs alone')
+  cluster.until(() => wiped.service.current.member(wiped.id)?.incarnation > incarnation, 'the node runs alone')
 })
 
 test('WIPED-2: many queues are scanned in slices, and again if another member fails meanwhile', () => {

@@ -22,7 +22,8 @@ const REBUILD = { afterMs: 0 }
 function scanned(queues, settings, ...changes) {
   const metadata = { queues: vi.fn(() => queues), evaluate: () => undefined }
   const node = new ScriptedNode({ members: { c: { running: false }, d: {} }, metadata }, ...changes)
-  const rebuilder = new ReplicaRebuilder(node.host, settings, node.log)
+  const { host } = node
+  const rebuilder = new ReplicaRebuilder({ ...host, current: host.metadata }, settings, node.log)
   const tick = (ms) => rebuilder.tick(node.after(ms), node.raft.role === 'leader')
   tick(0)
   return { node, tick }

@@ -24,7 +24,7 @@ function withQueue(rebuild, size = 3) {
     leader: first.id,
     mirrors: [],
   })
-  return { cluster, nodes, queue: () => first.service.metadata.queue('/', 'q') }
+  return { cluster, nodes, queue: () => first.service.current.queue('/', 'q') }
 }
 
 test('a replica is rebuilt only after its node has been down for the whole time', () => {
@@ -43,7 +43,7 @@ test('a replica is rebuilt only after its node has been down for the whole time'
 test('no repair is evaluated for a queue that has a replica on every running node', () => {
   const { cluster, nodes } = withQueue({ afterMs: 1000, targetGroupSize: 5 }, 4)
   nodes[3].stop()
-  const evaluate = vi.spyOn(cluster.leader().node.service.metadata, 'evaluate')
+  const evaluate = vi.spyOn(cluster.leader().node.service.current, 'evaluate')
   cluster.run(3000)
   expect(evaluate.mock.calls.filter(([{ kind }]) => /Replica/.test(kind))).toEqual([])
 })
@@ -51,7 +51,7 @@ test('no repair is evaluated for a queue that has a replica on every running nod
 test('a node warns once if the feature flag keeps it from rebuilding replicas', () => {
   const log = { warn: vi.fn() }
   for (const settings of [{}, { afterMs: 1000 }, { targetGroupSize: 3 }]) {
-    const rebuilder = new ReplicaRebuilder({ metadata: new Metadata() }, settings, log)
+    const rebuilder = new ReplicaRebuilder({ current: new Metadata() }, settings, log)
     for (const nowMs of [0, 5000]) rebuilder.tick(nowMs, false)
   }
   expect(log.warn).toHaveBeenCalledTimes(2)
@@ -72,7 +72,7 @@ test('labels wait for their feature flag, and a restart changes or removes them'
     node.labels = labels
     node.start()
   }
-  const member = () => node.service.metadata.member(node.id)
+  const member = () => node.service.current.member(node.id)
   featureFlags.push('failure_domains')
   restartWith({ zone: 'x', machine: 'm' })
   cluster.run(1000)

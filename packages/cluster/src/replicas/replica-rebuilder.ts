@@ -35,7 +35,7 @@ export interface RebuildSettings {
   readonly targetGroupSize?: number | undefined
 }
 
-type Access = Pick<MetadataAccess, 'metadata' | 'propose'>
+type Access = Pick<MetadataAccess, 'current' | 'propose'>
 
 export class ReplicaRebuilder {
   readonly #access: Access
@@ -64,7 +64,7 @@ export class ReplicaRebuilder {
 
   #considerScan(nowMs: number, isLeader: boolean): void {
     this.#scannedMs = nowMs
-    const { metadata } = this.#access
+    const { current: metadata } = this.#access
     const gone = this.#goneNodes(metadata, nowMs)
     const replaced = replacedNodes(metadata)
     if (!this.#isEnabled(metadata, replaced) || !isLeader || this.#pending > 0 || this.#scan !== undefined) return
@@ -150,7 +150,7 @@ export class ReplicaRebuilder {
       this.#pending -= 1
       if (!outcome.ok || !outcome.value.changed) return
       if (command.kind === 'rebuildReplica') {
-        const node = this.#access.metadata.member(command.node)?.name
+        const node = this.#access.current.member(command.node)?.name
         this.#log.info('node has been down too long: rebuilding its replica elsewhere', { vhost, queue, node })
       } else this.#log.info('quorum queue or stream is below its target group size: adding replicas', { vhost, queue })
     })

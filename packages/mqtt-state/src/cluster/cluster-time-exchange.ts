@@ -28,7 +28,7 @@ export class ClusterTimeExchange {
 
   /** Called every second. */
   tick(): void {
-    const { metadata } = this.#dependencies.metadata
+    const { current: metadata } = this.#dependencies.metadata
     for (const id of this.#asked.keys()) if (metadata.member(id) === undefined) this.#asked.delete(id)
     for (const member of metadata.members()) {
       const { id, incarnation, running } = member

@@ -27,7 +27,7 @@ export function declareQuorumQueue(
     autoDelete: false,
     exclusive: false,
     serverNamed: isMqttQueue(name),
-    ...(user === undefined ? {} : declarer(broker.metadata.metadata.featureFlags, user)),
+    ...(user === undefined ? {} : declarer(broker.metadata.current.featureFlags, user)),
     arguments: table,
     leader: placeQueue(broker, { exclusive: false, arguments: table }, vhost, name),
     mirrors: [],

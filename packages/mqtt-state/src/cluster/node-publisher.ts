@@ -72,7 +72,7 @@ export class NodePublisher {
   /** The largest body of a retained message. */
   get retainedBytesMax(): number {
     const { config, metadata } = this.#broker
-    const isFlagged = hasCapability(metadata.metadata.featureFlags, 'acceptsLongTopics')
+    const isFlagged = hasCapability(metadata.current.featureFlags, 'acceptsLongTopics')
     return isFlagged ? config.messageBytesMax : Math.min(UNFLAGGED_RETAINED_BYTES_MAX, config.messageBytesMax)
   }
 
@@ -217,7 +217,7 @@ export class NodePublisher {
 
   #route({ vhost, exchange }: TopicSpace, content: Buffer): QueueRecord[] {
     const records: QueueRecord[] = []
-    const { router } = this.#broker.metadata.metadata
+    const { router } = this.#broker.metadata.current
     const topic = exactTopicOf(content, 0, content.length) ?? '' // The will of an older node is not marked.
     router.route(vhost, exchange, contentRoutingKey(content, 0), routingSource(content, 0), records, undefined, topic)
     this.#broker.turn.scheduler.charge(router.takeExaminedCount() * WORK.binding)
@@ -227,13 +227,13 @@ export class NodePublisher {
   /** RETAINED-8 */
   #expiryHeaders(ttlMs: number): FieldTable {
     const { metadata, clock } = this.#broker
-    const isConverted = hasCapability(metadata.metadata.featureFlags, 'convertsRetainedExpiry')
+    const isConverted = hasCapability(metadata.current.featureFlags, 'convertsRetainedExpiry')
     return plainToTable({ [EXPIRES_AT_HEADER]: clock.wallMs() + ttlMs, ...(isConverted && { [TTL_HEADER]: ttlMs }) })
   }
 
   #stamped(content: Buffer): Buffer {
     const { metadata, random } = this.#broker
-    if (!hasCapability(metadata.metadata.featureFlags, 'stampsRetained')) return content
+    if (!hasCapability(metadata.current.featureFlags, 'stampsRetained')) return content
     if (this.#stamp.serial === STAMPS_PER_SOURCE)
       this.#stamp = { source: random.below(HALF_SOURCE) * HALF_SOURCE + random.below(HALF_SOURCE), serial: 0 }
     this.#stamp.serial += 1
@@ -241,7 +241,7 @@ export class NodePublisher {
   }
 
   #retainedQueue(vhost: VhostName): QueueRecord | undefined {
-    return this.#broker.metadata.metadata.queue(vhost, MQTT_RETAINED_QUEUE)
+    return this.#broker.metadata.current.queue(vhost, MQTT_RETAINED_QUEUE)
   }
 }
 

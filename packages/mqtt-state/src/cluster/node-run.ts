@@ -11,11 +11,11 @@ export interface NodeRun {
 }
 
 export function ownRun({ metadata, nodeId: id, incarnation }: BrokerContext): NodeRun {
-  const member = metadata.metadata.member(id)
+  const member = metadata.current.member(id)
   return { id, incarnation, returns: member?.incarnation === incarnation ? member.returns : 0 }
 }
 
 export function hasRunEnded({ metadata }: BrokerContext, { id, incarnation, returns = 0 }: NodeRun): boolean {
-  const member = metadata.metadata.member(id)
+  const member = metadata.current.member(id)
   return member === undefined || hasEnded(member, incarnation, returns)
 }

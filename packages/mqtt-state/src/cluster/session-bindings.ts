@@ -48,7 +48,7 @@ export class SessionBindings {
       if (binding !== undefined) this.#byFilter.set(filter, [...others, binding])
     }
 
-    const exists = (binding: BindingRecord): boolean => this.#broker.metadata.metadata.hasBinding(binding)
+    const exists = (binding: BindingRecord): boolean => this.#broker.metadata.current.hasBinding(binding)
     return {
       next: () => {
         const changes = [
@@ -63,7 +63,7 @@ export class SessionBindings {
           this.#byFilter.delete(filter)
         }
         // The session retains the metadata's record instead of a copy.
-        const { metadata } = this.#broker.metadata
+        const { current: metadata } = this.#broker.metadata
         for (const [filter, binding] of wanted) this.#byFilter.set(filter, [metadata.findBinding(binding) ?? binding])
       },
     }

@@ -77,7 +77,7 @@ export class SessionStore {
           for (const done of waiting) if (owner.isOpen) done(answer.missing, answer.lastIndex)
           this.#writeNext()
         } else if (answer !== undefined) owner.end({ kind: 'takenOver' })
-        else if (this.#broker.metadata.metadata.queueByUid(uid) === undefined) owner.end({ kind: 'sessionDeleted' })
+        else if (this.#broker.metadata.current.queueByUid(uid) === undefined) owner.end({ kind: 'sessionDeleted' })
         else again()
       })
     })

@@ -25,7 +25,7 @@ export function groupCommand(
   filter: string,
 ): Command | undefined {
   const { vhost, exchange: source } = space
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   const name = sharedQueueName(filter)
   const seconds = Math.max(GRACE_SECONDS, expirySeconds)
   const queue = metadata.queue(vhost, name)
@@ -46,7 +46,7 @@ export class SharedGroups {
     const { metadata } = broker
     this.#broker = broker
     const addAll = (): void => {
-      for (const queue of metadata.metadata.queues()) this.#add(queue)
+      for (const queue of metadata.current.queues()) this.#add(queue)
     }
     metadata.onEvents((events) => {
       for (let i = 0; i < events.length; i += 1) {
@@ -63,13 +63,13 @@ export class SharedGroups {
     const { metadata, directory, nodeId, clock } = this.#broker
     const isCurrent = metadata.isCurrent(clock.nowMs())
     for (const [uid, seconds] of this.#groups) {
-      const record = metadata.metadata.queueByUid(uid)
+      const record = metadata.current.queueByUid(uid)
       if (record?.name.startsWith(MQTT_GROUP_PREFIX) !== true) {
         this.#groups.delete(uid)
         continue
       }
       const isLed = isCurrent && record.leader === nodeId && record.state === 'running'
-      const hasMember = metadata.metadata.hasMqttGroupMember(record.vhost, sharedFilterOf(record.name))
+      const hasMember = metadata.current.hasMqttGroupMember(record.vhost, sharedFilterOf(record.name))
       const queue = isLed && !hasMember ? directory.get(record) : undefined
       const isEmpty = queue?.kind === 'local' && queue.numbers().consumers === 0
       this.#groups.set(uid, isEmpty && seconds < GRACE_SECONDS ? seconds + 1 : 0)

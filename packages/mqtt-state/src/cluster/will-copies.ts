@@ -110,7 +110,7 @@ export class WillCopies {
   /** Removes the copies whose node has ended, and passes each to `take`. O(copies). */
   takeOrphans(take: (key: string, will: CopiedWill) => void): void {
     if (this.#held.size === 0) return
-    const group = groupNodes(this.#broker.metadata.metadata, this.#broker.nodeId)
+    const group = groupNodes(this.#broker.metadata.current, this.#broker.nodeId)
     const isAlone = this.#isAlone()
     if (isAlone && this.#awaitsGroup(group)) return
 
@@ -129,7 +129,7 @@ export class WillCopies {
     const { metadata, clock } = this.#broker
     if (others.length === 0 || this.#groupDeadlineMs === undefined) return false
     const hasStarted = (id: NodeId): boolean => {
-      const member = metadata.metadata.member(id)
+      const member = metadata.current.member(id)
       return member?.running === true && metadata.reachable(id, member.incarnation)
     }
     if (others.every(hasStarted) || clock.nowMs() >= this.#groupDeadlineMs) this.#groupDeadlineMs = undefined
@@ -137,7 +137,7 @@ export class WillCopies {
   }
 
   #isAlone(): boolean {
-    return nodeGroupCount(this.#broker.metadata.metadata.members()) === 1
+    return nodeGroupCount(this.#broker.metadata.current.members()) === 1
   }
 
   /** WILL-7. The backup learns of no change, because it must keep its copies. */
@@ -215,7 +215,7 @@ export class WillCopies {
   #store(): void {
     if (this.#isStopped) return
     const { metadata, nodeId: id, incarnation } = this.#broker
-    const isAlone = this.#isAlone() && metadata.metadata.member(id)?.firstNode === undefined
+    const isAlone = this.#isAlone() && metadata.current.member(id)?.firstNode === undefined
 
     // A change of the cluster's size, or of the log's capacity, concerns unchanged wills too.
     if (!isAlone) for (const key of this.#stored.keys()) this.#changed.add(key)
@@ -237,14 +237,14 @@ export class WillCopies {
   /** The backup stays the same for as long as it runs. A new one is the next running node in the order of their ids. */
   #currentBackup(): NodeRun | undefined {
     const { metadata, nodeId } = this.#broker
-    const group = groupNodes(metadata.metadata, nodeId)
+    const group = groupNodes(metadata.current, nodeId)
     const isAlone = this.#isAlone()
     const isSuitable = ({ id }: { readonly id: NodeId }): boolean =>
-      isAlone ? id !== nodeId && metadata.metadata.member(id)?.firstNode === undefined : !group.includes(id) // WILL-9
+      isAlone ? id !== nodeId && metadata.current.member(id)?.firstNode === undefined : !group.includes(id) // WILL-9
     const backup = this.#backup
     if (backup !== undefined && !hasRunEnded(this.#broker, backup) && isSuitable(backup)) return backup
 
-    const others = [...metadata.metadata.members()].filter((member) => member.running && isSuitable(member))
+    const others = [...metadata.current.members()].filter((member) => member.running && isSuitable(member))
     others.sort((one, other) => (one.id < other.id ? -1 : 1))
     const next = others.find(({ id }) => id > nodeId) ?? others[0]
     this.#backup = next && { id: next.id, incarnation: next.incarnation, returns: next.returns }

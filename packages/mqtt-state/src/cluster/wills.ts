@@ -371,7 +371,7 @@ export class Wills {
     const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `mqttClientKey`.
 
     // WILL-6
-    const hasFencing = hasCapability(this.#broker.metadata.metadata.featureFlags, 'fencesWills')
+    const hasFencing = hasCapability(this.#broker.metadata.current.featureFlags, 'fencesWills')
     const named =
       connectedMs !== undefined && hasFencing
         ? withMqttOrigin(content, 0, content.length, { clientId, connectedMs, isWill: true })
@@ -390,7 +390,7 @@ export class Wills {
   #fence(key: string, decided: Parameters<Fence>[0]): void {
     const { metadata } = this.#broker
     const self = ownRun(this.#broker)
-    const members = [...metadata.metadata.members()]
+    const members = [...metadata.current.members()]
     if (members.length === 1) {
       decided('current')
       return

@@ -113,7 +113,7 @@ export class HubBindings {
 
   /** Called periodically: repeats failed changes, restores bindings that were removed, and follows the feature flag. */
   repair(): void {
-    const { metadata } = this.#broker.metadata
+    const { current: metadata } = this.#broker.metadata
     const queue = metadata.queue(this.#space.vhost, this.#name)
     const mayHaveLost = queue !== undefined && metadata.bindingsTo(queue).length !== this.#entries.size
     const isExact = this.#isExact
@@ -137,7 +137,7 @@ export class HubBindings {
   }
 
   get #isExact(): boolean {
-    return hasCapability(this.#broker.metadata.metadata.featureFlags, 'routesMqttExactly')
+    return hasCapability(this.#broker.metadata.current.featureFlags, 'routesMqttExactly')
   }
 
   get #hasQuorum(): boolean {
@@ -167,7 +167,7 @@ export class HubBindings {
 
   #bindLocally({ entries, done }: Request): void {
     const { vhost, exchange: name } = this.#space
-    if (this.#broker.metadata.metadata.exchange(vhost, name) === undefined) {
+    if (this.#broker.metadata.current.exchange(vhost, name) === undefined) {
       done({ kind: 'notFound', entity: 'exchange', name, vhost })
       return
     }
@@ -194,7 +194,7 @@ export class HubBindings {
 
   /** An operator may have removed the binding, or deleted its exchange. */
   #verify(entry: Entry): boolean {
-    if (entry.binding !== undefined && !this.#broker.metadata.metadata.hasBinding(entry.binding))
+    if (entry.binding !== undefined && !this.#broker.metadata.current.hasBinding(entry.binding))
       entry.binding = undefined
     return entry.binding !== undefined
   }
@@ -272,7 +272,7 @@ export class HubBindings {
 
   #consume(again: () => void, done: () => void): void {
     const { metadata, directory } = this.#broker
-    const record = metadata.metadata.queue(this.#space.vhost, this.#name)
+    const record = metadata.current.queue(this.#space.vhost, this.#name)
     if (!this.isOpen)
       this.#broker.releaseOwner(this.#ownerId, again) // The declaration may have followed `close`.
     else if (record === undefined) again()

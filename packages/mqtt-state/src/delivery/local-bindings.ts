@@ -69,7 +69,7 @@ export class LocalBindings {
   #install(): void {
     const { metadata, directory } = this.#broker
     const local = this.isEmpty ? undefined : { filters: this.#filters, queue: this.#listed ?? this.#openUnlisted() }
-    metadata.metadata.router.setLocalSubscriptions(this.#space, local)
+    metadata.current.router.setLocalSubscriptions(this.#space, local)
     directory.changed()
   }
 
@@ -77,7 +77,7 @@ export class LocalBindings {
     const broker = this.#broker
     if (this.#unlisted?.isClosed === false) return this.#unlisted.record
     const uid = (Number.MAX_SAFE_INTEGER - broker.nextSerial()) as QueueUid // Above the uids from Raft indexes.
-    this.#unlisted = broker.directory.openUnlisted(broker.metadata.metadata.unlistedQueue(this.#declaration, uid))
+    this.#unlisted = broker.directory.openUnlisted(broker.metadata.current.unlistedQueue(this.#declaration, uid))
     this.#unlisted.consume(this.#consumer, () => {}) // A new queue refuses no consumer.
     return this.#unlisted.record
   }

@@ -134,7 +134,7 @@ export class QueueSource implements ConsumerSink {
 
   #consume(isWanted: () => boolean, again: () => void, done: () => void): void {
     const { broker, session, receiveMaximum } = this.#client
-    const record = broker.metadata.metadata.queueByUid(this.#uid)
+    const record = broker.metadata.current.queueByUid(this.#uid)
     if (record === undefined) {
       this.#client.end({ kind: 'sessionDeleted' })
       return

@@ -209,7 +209,7 @@ export class RetainedReplay {
       ask((answer) => {
         if (!isWanted()) return
         if (answer !== undefined) done(answer)
-        else if (broker.metadata.metadata.queueByUid(this.#uid) === undefined) done(ifDeleted)
+        else if (broker.metadata.current.queueByUid(this.#uid) === undefined) done(ifDeleted)
         else again()
       })
     })

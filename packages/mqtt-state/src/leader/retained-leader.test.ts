@@ -14,7 +14,7 @@ function open() {
   const state = { isLeader: true, barrierError: undefined, onRequest: () => {} }
   const handlers = new Map()
   const metadata = {
-    metadata: {
+    current: {
       featureFlags: new Set(),
       vhosts: () => [{ name: '/' }, { name: 'empty' }],
       queue: (vhost) => (vhost === '/' ? { uid } : undefined),

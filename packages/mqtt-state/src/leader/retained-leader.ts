@@ -143,7 +143,7 @@ export class RetainedLeader {
   /** Fetches the contents of the first indexes from the queue's leader. Undefined stands for a message that is gone. */
   fetch(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly (FetchedMessage | undefined)[]>): void {
     const { metadata, clock } = this.#dependencies
-    const withTtl = hasCapability(metadata.metadata.featureFlags, 'convertsRetainedExpiry')
+    const withTtl = hasCapability(metadata.current.featureFlags, 'convertsRetainedExpiry')
     this.#parts.askLeader({ uid, indexes, offset: 0, withTtl }, (answers) => {
       const receivedAtMs = clock.nowMs()
       const withExpiry = (content: Buffer | undefined, at: number): FetchedMessage | undefined => {
@@ -186,8 +186,8 @@ export class RetainedLeader {
     if (isExpiryDue) this.#expiryCheckedAtMs = clock.nowMs()
     this.count = 0
     const sizes: [VhostName, number][] = []
-    for (const { name } of metadata.metadata.vhosts()) {
-      const record = metadata.metadata.queue(name, MQTT_RETAINED_QUEUE)
+    for (const { name } of metadata.current.vhosts()) {
+      const record = metadata.current.queue(name, MQTT_RETAINED_QUEUE)
       const index = record && this.indexOf(record.uid)
       this.count += index?.size ?? 0
       const stored = record === undefined ? 0 : (index?.queue.readyCount ?? this.#directory.replicaSize(record.uid))
@@ -212,7 +212,7 @@ export class RetainedLeader {
     this.#indexes.set(queue, index)
     // RETAINED-5. The previous leader may have been of a version that records no cleared topics.
     const { metadata, clock } = this.#dependencies
-    if (!hasCapability(metadata.metadata.featureFlags, 'recordsClearedTopics'))
+    if (!hasCapability(metadata.current.featureFlags, 'recordsClearedTopics'))
       index.cleared.raiseHorizon(clock.wallMs())
     const limits = this.#dependencies.config?.retainedLimits
     if (limits !== undefined) this.#quotas.set(index, new RetainedQuota(index, limits, queue.readyCount))

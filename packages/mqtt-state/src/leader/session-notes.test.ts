@@ -93,7 +93,7 @@ describe('after a possible split (SESSION-5)', () => {
       { kind: 'incoming', packetId: 2, text: 'routed' },
     ]
     await ask({ kind: 'write', sequence: 1, changes })
-    const { metadata } = cluster.node('a').metadata
+    const metadata = cluster.node('a').metadata.current
     const split = (value) =>
       vi
         .spyOn(metadata, 'parameter')
@@ -153,7 +153,7 @@ describe('after a possible split (SESSION-5)', () => {
 
   test('a session that is created afterwards has no unknown ids', async () => {
     const { cluster, ask } = await open()
-    vi.spyOn(cluster.node('a').metadata.metadata, 'parameter').mockReturnValue({ value: '0' })
+    vi.spyOn(cluster.node('a').metadata.current, 'parameter').mockReturnValue({ value: '0' })
     await ask({ kind: 'claim', generation: 0 })
     expect((await ask({ kind: 'claim', owner: 'next', generation: 1 })).state).toEqual({ incoming: [], outgoing: [] })
   })

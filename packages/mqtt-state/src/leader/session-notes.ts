@@ -115,7 +115,7 @@ function answer(
 }
 
 /** A replica can leave the sync set before its node is declared down, so the local view of the members counts too. */
-function splitsOf({ metadata, suspectsSplit }: MetadataAccess, assumesSplit: boolean): PossibleSplits {
+function splitsOf({ current: metadata, suspectsSplit }: MetadataAccess, assumesSplit: boolean): PossibleSplits {
   const { version, isOngoing } = possibleSplits(metadata)
   return { version, isOngoing: isOngoing || suspectsSplit || assumesSplit }
 }

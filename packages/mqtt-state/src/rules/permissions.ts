@@ -93,7 +93,7 @@ export class MqttPermissions {
   #toPublish(content: Buffer): PublishDecision {
     const { vhost, exchange: name } = this.#space
     const { principal, grants } = this.#session
-    const { metadata } = this.#broker.metadata
+    const { current: metadata } = this.#broker.metadata
     const routingKey = fullRoutingKey(contentRoutingKey(content, 0), exactTopicOf(content, 0, content.length))
     const required: Permission[] = [{ access: 'write', kind: 'exchange', name }]
     if (metadata.exchange(vhost, name)?.type === 'topic')

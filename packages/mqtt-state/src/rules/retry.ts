@@ -49,7 +49,7 @@ export function retry(
 
 /** For `Attempts.isSuspended`. Without a quorum, no node returns. */
 export function awaitsNode(
-  { metadata: { metadata, servesAlone } }: Pick<BrokerContext, 'metadata'>,
+  { metadata: { current: metadata, servesAlone } }: Pick<BrokerContext, 'metadata'>,
   uid: QueueUid,
 ): boolean {
   return !servesAlone && awaitsReturn(metadata, metadata.queueByUid(uid))

@@ -14,7 +14,7 @@ test.each([
     clock.wallMs = () => 1_100
     done(ok(Buffer.from(JSON.stringify({ wallMs }))))
   }
-  const metadata = { metadata: { featureFlags: new Set([WARREN_0_5.name]) }, request }
+  const metadata = { current: { featureFlags: new Set([WARREN_0_5.name]) }, request }
 
   const times = await askClearedHorizon({ metadata, clock }, { name: MQTT_RETAINED_QUEUE, uid: 1 }, knownAheadMs)
 

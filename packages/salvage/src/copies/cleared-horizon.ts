@@ -16,7 +16,7 @@ const HORIZON_REQUEST: RequestType<{ readonly uid: QueueUid }, { readonly ageMs?
 }
 
 interface Dependencies {
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'request' | 'handle'>
   readonly port: { clearedHorizon(uid: QueueUid): number | undefined }
   readonly clock: Clock
 }
@@ -46,7 +46,7 @@ export async function askClearedHorizon(
   queue: QueueRecord,
   knownAheadMs = 0,
 ): Promise<LeaderTimes | undefined> {
-  if (queue.name !== MQTT_RETAINED_QUEUE || !hasCapability(metadata.metadata.featureFlags, 'recordsClearedTopics'))
+  if (queue.name !== MQTT_RETAINED_QUEUE || !hasCapability(metadata.current.featureFlags, 'recordsClearedTopics'))
     return { horizonMs: NO_HORIZON }
 
   const askedMs = clock.wallMs()

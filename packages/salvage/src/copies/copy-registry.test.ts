@@ -18,7 +18,7 @@ async function open(copies = [savedCopy('b')]) {
   let handler: (from: string, payload: Uint8Array, done: unknown) => void
   const members = [{ id: 'a' }, { id: 'b' }]
   const metadata = {
-    metadata: { featureFlags: new Set([WARREN_0_4.name]), allMembers: () => members, member: () => undefined },
+    current: { featureFlags: new Set([WARREN_0_4.name]), allMembers: () => members, member: () => undefined },
     reachable: () => true,
     handle: (_name, given) => {
       handler = given

@@ -126,7 +126,7 @@ export interface CopyRegistryOptions {
   /** The data directory. */
   readonly disk: Disk
   readonly self: NodeId
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle' | 'reachable'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'request' | 'handle' | 'reachable'>
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
@@ -178,7 +178,7 @@ export class CopyRegistry {
 
   /** False while older nodes may be members. They do not report their copies. */
   get isEnabled(): boolean {
-    return hasCapability(this.#options.metadata.metadata.featureFlags, 'reportsSavedCopies')
+    return hasCapability(this.#options.metadata.current.featureFlags, 'reportsSavedCopies')
   }
 
   decisionOn(id: string): Decision | undefined {
@@ -193,7 +193,7 @@ export class CopyRegistry {
 
   /** Asks the members of both sites, including this node. */
   async gather(filter: CopyFilter): Promise<GatheredCopies> {
-    const nodes = Array.from(this.#options.metadata.metadata.allMembers(), ({ id }) => id)
+    const nodes = Array.from(this.#options.metadata.current.allMembers(), ({ id }) => id)
     const answers = await Promise.all(nodes.map((node) => this.#copiesOn(node, filter)))
     for (const [at, node] of nodes.entries()) if (answers[at] !== undefined) this.#unansweredSinceMs.delete(node)
 
@@ -203,7 +203,7 @@ export class CopyRegistry {
 
   /** Asks the members for the name of a copy that was saved without one. */
   async findName(uid: QueueUid): Promise<LostName | undefined> {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     if (!hasCapability(metadata.featureFlags, 'coordinatesRepublishing')) return undefined
     const answers = Array.from(metadata.allMembers(), ({ id }) => this.#request(id, NAME_REQUEST, { uid }))
     const names = (await Promise.all(answers)).flatMap((answer) => answer?.found ?? [])
@@ -214,7 +214,7 @@ export class CopyRegistry {
   async dutyFor(local: LocalCopy, options: DutyOptions = {}): Promise<Duty> {
     const isAutomatic = options.isAutomatic === true
     const isMirror = local.lost !== undefined && local.lost.leader !== this.self
-    const leader = isMirror ? this.#options.metadata.metadata.member(local.lost.leader) : undefined
+    const leader = isMirror ? this.#options.metadata.current.member(local.lost.leader) : undefined
     const ofLeader = leader === undefined ? [] : await this.#copiesOfLeader(leader.id, local, options)
     if (isAutomatic && ofLeader === undefined)
       return { kind: 'waiting', reason: `${leader?.name}, which led the queue, does not answer` }
@@ -248,7 +248,7 @@ export class CopyRegistry {
     local: LocalCopy,
     { isAutomatic, olderPeers }: DutyOptions,
   ): Promise<readonly SavedCopy[] | undefined> {
-    const { featureFlags, lineage } = this.#options.metadata.metadata
+    const { featureFlags, lineage } = this.#options.metadata.current
     if (olderPeers !== undefined && !hasCapability(featureFlags, 'coordinatesRepublishing')) {
       const implied = await copiesOfOlderLeader(olderPeers, leader, local, lineage)
       return implied?.filter(({ isFinished }) => isAutomatic || isFinished)
@@ -355,7 +355,7 @@ export class CopyRegistry {
   }
 
   get #lineage(): number {
-    return this.#options.metadata.metadata.lineage
+    return this.#options.metadata.current.lineage
   }
 
   #local(uid: QueueUid | undefined): readonly LocalCopy[] {
@@ -416,7 +416,7 @@ export class CopyRegistry {
   async #prune(): Promise<void> {
     const { metadata } = this.#options
     if (this.#decisions.records.size === 0) return
-    if ([...metadata.metadata.allMembers()].some(({ id }) => !metadata.reachable(id))) return
+    if ([...metadata.current.allMembers()].some(({ id }) => !metadata.reachable(id))) return
     const { copies, unanswered } = await this.gather({})
     if (unanswered.length > 0 || this.#isStopped) return
 

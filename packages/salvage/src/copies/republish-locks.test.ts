@@ -9,7 +9,7 @@ function twoNodes(flags = [WARREN_0_5.name]) {
   const handlers = new Map()
   const [one, two] = ['one', 'two'].map((self) => {
     const metadata = {
-      metadata: { featureFlags: new Set(flags) },
+      current: { featureFlags: new Set(flags) },
       handle: (_name, handler) => handlers.set(self, handler),
       request: (node, _name, payload, done) => handlers.get(node)(self, payload, done),
     }

@@ -25,7 +25,7 @@ const LOCK_REQUEST: RequestType<LockQuestion, { readonly isGranted: boolean }> =
 }
 
 interface Dependencies {
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'request' | 'handle'>
   readonly clock: Clock
 }
 
@@ -60,7 +60,7 @@ export class RepublishLocks {
 
   #ask({ uid, leader }: QueueRecord, isRelease: boolean): Promise<boolean> {
     const { metadata } = this.#dependencies
-    if (!hasCapability(metadata.metadata.featureFlags, 'coordinatesRepublishing')) return Promise.resolve(true)
+    if (!hasCapability(metadata.current.featureFlags, 'coordinatesRepublishing')) return Promise.resolve(true)
     return new Promise((resolve) => {
       askPeer(metadata, leader, LOCK_REQUEST, { uid, isRelease }, (answer) =>
         resolve(answer.ok && answer.value.isGranted),

@@ -22,7 +22,7 @@ async function clusterOf(copies: Record<string, object[]>, featureFlags = new Se
   const start = async (self) => {
     await registries.get(self)?.stop()
     const access = {
-      metadata,
+      current: metadata,
       reachable: (node) => !down.has(node),
       handle: (_name, handler) => handlers.set(self, handler),
       request: (node, _name, payload, done) =>

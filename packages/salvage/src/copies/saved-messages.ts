@@ -57,7 +57,7 @@ export type SavedOutcome = Promise<Result<SavedList, SavedRefusal>>
 
 interface SavedMessagesOptions {
   readonly registry: CopyRegistry
-  readonly metadata: Pick<MetadataAccess, 'metadata'>
+  readonly metadata: Pick<MetadataAccess, 'current'>
   readonly clock: Clock
 }
 
@@ -214,7 +214,7 @@ export class SavedMessages {
   }
 
   #nameOf(node: NodeId): string {
-    return this.#options.metadata.metadata.member(node)?.name ?? node
+    return this.#options.metadata.current.member(node)?.name ?? node
   }
 }
 

@@ -13,11 +13,11 @@ function lostQueue(facts = {}) {
 
 function declareIn(winner, declaration) {
   const propose = (command, done) => done(winner.apply(command).outcome)
-  return declareAgain({ metadata: winner.metadata, propose }, declaration)
+  return declareAgain({ current: winner.metadata, propose }, declaration)
 }
 
 function refusing({ metadata }) {
-  return { metadata, propose: (_command, done) => done(fail({ kind: 'timeout' })) }
+  return { current: metadata, propose: (_command, done) => done(fail({ kind: 'timeout' })) }
 }
 
 test('a queue is declared with its arguments, user and defaults, on the node that leads the fewest', async () => {

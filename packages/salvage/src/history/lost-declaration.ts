@@ -41,13 +41,13 @@ export function declarationOf(metadata: Metadata, queue: QueueRecord): Declarati
 
 /** Declares whatever is missing. Returns the reason if that fails. */
 export async function declareAgain(
-  access: Pick<MetadataAccess, 'metadata' | 'propose'>,
+  access: Pick<MetadataAccess, 'current' | 'propose'>,
   declaration: Declaration,
 ): Promise<string | undefined> {
   for (const text of declaration) {
     const proposal = decodeProposal(Buffer.from(text, 'base64'))
     if (!proposal.ok) return 'the saved declaration cannot be read: declare the queue'
-    const command = neededIn(access.metadata, proposal.value.command)
+    const command = neededIn(access.current, proposal.value.command)
     if (command === undefined) continue
 
     const outcome = await new Promise<ProposeOutcome>((resolve) => access.propose(command, resolve))

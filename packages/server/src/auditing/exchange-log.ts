@@ -41,7 +41,7 @@ export class ExchangeLog {
     logControl.exchange = new LogExchange({ ...this.#broker, nodeName: config.nodeName, vhost, isJson })
     this.#timer = setInterval(() => void this.#declare(), CHECK_MS).unref()
     await this.#declare()
-    if (this.#broker.metadata.metadata.exchange(vhost, LOG_EXCHANGE) === undefined)
+    if (this.#broker.metadata.current.exchange(vhost, LOG_EXCHANGE) === undefined)
       log.warn('log exchange not created yet: it needs its vhost, its feature flag and a majority', {
         vhost,
         flag: flagFor('hasLogExchange'),
@@ -58,8 +58,8 @@ export class ExchangeLog {
   /** The next check repeats a command that has failed. */
   async #declare(): Promise<void> {
     const { metadata } = this.#broker
-    if (metadata.metadata.vhost(this.#vhost) === undefined) return
-    for (const command of logExchangeCommands(metadata.metadata, this.#vhost))
+    if (metadata.current.vhost(this.#vhost) === undefined) return
+    for (const command of logExchangeCommands(metadata.current, this.#vhost))
       await new Promise((resolve) => metadata.propose(command, resolve))
   }
 }

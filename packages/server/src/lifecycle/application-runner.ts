@@ -325,7 +325,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     if (event.kind !== 'superseded') return
     const { log, identity, disk } = this.#options
     log.warn('node is on the losing side of a partition: restarting the application', { node: identity.now.name })
-    const { metadata } = service // The final state of the losing side.
+    const { current: metadata } = service // The final state of the losing side.
     const partedOf = this.#partedMirrors()
     this.#setStopCause('nodeIsolated')
     const follow = () => retryWhileFull(disk, () => identity.follow(event, { metadata, partedOf }))

@@ -14,7 +14,7 @@ test.each([
     timing: { settings: { shortestMs: 500 } },
     mayServe: () => true,
     barrier: (done) => done(),
-    metadata: { member: () => self },
+    current: { member: () => self },
   }
   const clock = { nowMs: () => time.nowMs(), wallMs: () => 0 }
   const options = { self, clock, timers: time, log: SILENT_LOG }

@@ -117,13 +117,13 @@ export class IdentityStore {
     service.onMembers((members) => {
       // An additional node never leads the cluster, and a node with only its own group is not clustered.
       const isContact = ({ id }: Peer): boolean =>
-        id !== this.#now.id && service.metadata.member(id)?.firstNode === undefined
+        id !== this.#now.id && service.current.member(id)?.firstNode === undefined
       const contacts = members.filter(isContact)
-      const isOnlyDisc = isOnlyDiscNode(service.metadata, this.#now.id)
+      const isOnlyDisc = isOnlyDiscNode(service.current, this.#now.id)
       const { lineage, promotions: count } = service.status()
       // A cluster without a standby site stores neither field.
       const promotions = count > 0 ? count : undefined
-      const isStandby = service.metadata.member(this.#now.id)?.isStandby || undefined
+      const isStandby = service.current.member(this.#now.id)?.isStandby || undefined
       const isSameSite = promotions === this.#now.promotions && isStandby === this.#now.isStandby
       const { contacts: known, isOnlyDisc: wasOnlyDisc, lineage: followed, lacksMetadata } = this.#now
       const isSame = isOnlyDisc === wasOnlyDisc && lineage === followed && sameContacts(contacts, known)

@@ -131,7 +131,7 @@ export class NodeDiscovery {
     broker.refuseConnections(AWAITS_PEER)
     metadata.onMembers((members) => {
       const isPeer = ({ id }: Peer): boolean =>
-        id !== identity.now.id && metadata.metadata.member(id)?.firstNode === undefined
+        id !== identity.now.id && metadata.current.member(id)?.firstNode === undefined
       if (broker.connectionRefusal !== AWAITS_PEER || !members.some(isPeer)) return
       log.info('a peer has joined the cluster: clients are accepted')
       broker.refuseConnections(undefined)

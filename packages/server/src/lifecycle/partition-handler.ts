@@ -120,7 +120,7 @@ export function openFence(
       new Promise((resolve) => {
         if (metadata.isStandby) return resolve(true) // It has no clients, and cannot be declared down.
         metadata.barrier((error) => {
-          const record = metadata.metadata.member(self.id)
+          const record = metadata.current.member(self.id)
           const isSameIncarnation = record?.running === true && record.incarnation === self.incarnation
           if (error === undefined && isSameIncarnation) whenLinked(() => resolve(true))
           else if (error === undefined) resolve(false)

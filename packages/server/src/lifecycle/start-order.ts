@@ -224,7 +224,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const metadata = started.value
   raft.releaseRecovery()
   await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
-  await sumSharedLimits(disk, metadata.metadata)
+  await sumSharedLimits(disk, metadata.current)
   const registry = await CopyRegistry.open({
     disk,
     self: options.self.id,
@@ -306,7 +306,7 @@ async function startMetadata(
     ...(lineage === undefined ? {} : { lineage }),
     ...(forced === undefined ? {} : { forced }),
     hasLostHistory,
-    checkStandbyStart: (done) => checkStandbyStart(service.metadata, options, done),
+    checkStandbyStart: (done) => checkStandbyStart(service.current, options, done),
     promotions: options.promotions,
     readLag: (done) => void readStoredLag(options.disk, log).then(done, onFailure),
     vitals,
@@ -327,7 +327,7 @@ async function startMetadata(
   })
   waiting.cancel()
   if (started.ok) {
-    const restored = findRestoredNode(service.metadata, self, options.startRecord)
+    const restored = findRestoredNode(service.current, self, options.startRecord)
     if (restored === undefined && !service.isStandby) await options.startRecord.storeAnnouncement()
     return restored === undefined ? ok(service) : fail(restored)
   }
@@ -339,7 +339,7 @@ async function startMetadata(
     case 'replaced':
     case 'superseded': {
       const { appliedIndex } = service.status()
-      return fail({ ...started.error, metadata: endOfHistory(service.metadata, appliedIndex, source.recovery) })
+      return fail({ ...started.error, metadata: endOfHistory(service.current, appliedIndex, source.recovery) })
     }
     case 'timeout':
       return self.role === 'ram'
@@ -370,20 +370,20 @@ async function openStreams(
   queueWrites: () => number,
 ): Promise<StreamOptions> {
   const { disk, crc32, clock, timers, log, onFailure } = options
-  const mayReverseTime = (): boolean => hasCapability(service.metadata.featureFlags, 'reversesChunkTimes')
+  const mayReverseTime = (): boolean => hasCapability(service.current.featureFlags, 'reversesChunkTimes')
   const ports = { disk, crc32, clock, mayReverseTime, log: log.scope('storage'), onFailure }
   const storage = await openStreamStorage({ ...options.streams, ...ports, sharing: { timers, queueWrites } })
   onStop('stream logs', async () => {
     await storage.released.close()
     await storage.store.close()
   })
-  if (markers.provesLoss(service.metadata)) {
+  if (markers.provesLoss(service.current)) {
     log
       .scope('storage')
       .error('data directory restored from an older copy: recovering its queues from their other replicas')
     await reportLogLoss(service, options.self, false)
   }
-  await markers.markStreams(service.metadata, storage.store)
+  await markers.markStreams(service.current, storage.store)
   return storage
 }
 
@@ -418,7 +418,7 @@ async function openMessageLog(
   })
   const isOfOtherRun = options.startRecord.isOutdated || (await readLostHistory(disk)) !== undefined
   const hasMarked = markUnreliableLogs(
-    { metadata: service.metadata, self: self.id, isOfOtherRun },
+    { metadata: service.current, self: self.id, isOfOtherRun },
     opened.log,
     opened.recovered,
   )
@@ -428,7 +428,7 @@ async function openMessageLog(
     disk,
     crc32,
     self: self.id,
-    metadata: service.metadata,
+    metadata: service.current,
     messageLog: opened.log,
     recovered: opened.recovered,
     log,
@@ -518,7 +518,7 @@ async function settled(service: MetadataService, broker: Broker, options: CoreOp
 function isLinked(service: MetadataService, { directory }: Broker): boolean {
   const isUnlinked = ({ id, running }: MemberRecord): boolean =>
     id !== directory.nodeId && running && service.reachable(id) && !directory.links.get(id).client.isOpen
-  return ![...service.metadata.members()].some(isUnlinked)
+  return ![...service.current.members()].some(isUnlinked)
 }
 
 async function unwind(steps: Parameters<OnStop>[], log: Log): Promise<void> {

@@ -79,8 +79,8 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
     random: NODE_RANDOM,
     self,
     mayRun,
-    clusterName: () => metadata.metadata.clusterName,
-    metadata: () => metadata.metadata,
+    clusterName: () => metadata.current.clusterName,
+    metadata: () => metadata.current,
   }
   const shovels = new Shovels({
     ...parts,
@@ -96,7 +96,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
   const federationLinks = new FederationLinks({
     ...parts,
     log: log.scope('federation'),
-    isHungry: (vhost, queue) => isHungry(broker, metadata.metadata, vhost, queue),
+    isHungry: (vhost, queue) => isHungry(broker, metadata.current, vhost, queue),
   })
   const refresh = new CoalescedTask(() => {
     shovels.follow()
@@ -136,7 +136,7 @@ function deleteFinished(metadata: MetadataService, { component, vhost, name }: P
 }
 
 function allowsLinks(service: MetadataService, broker: Broker): boolean {
-  const isSuspended = service.metadata.parameter(SUSPENDED_LINKS) !== undefined // DETACH-3
+  const isSuspended = service.current.parameter(SUSPENDED_LINKS) !== undefined // DETACH-3
   return !isSuspended && !service.status().isPaused && broker.connectionRefusal === undefined
 }
 

@@ -223,7 +223,7 @@ export class NodeRuntime implements NodeControl {
   async lastMetadata(): Promise<Metadata | undefined> {
     const { disk, log } = this.#options
     if (this.#runner.state.kind === 'running') return this.#runner.state.control.metadata
-    if (this.#runner.state.kind === 'booting') return this.#runner.state.service?.metadata
+    if (this.#runner.state.kind === 'booting') return this.#runner.state.service?.current
     return this.#runner.inTurn(async () => {
       if (this.#runner.state.kind !== 'stopped') return this.app()?.metadata
       if (this.#identity.now.role === 'ram') return this.#ramMetadata

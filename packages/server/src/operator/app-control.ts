@@ -108,7 +108,7 @@ export class RunningApp implements AppControl {
   }
 
   get metadata(): Metadata {
-    return this.#application.metadata.metadata
+    return this.#application.metadata.current
   }
 
   /** True while partition handling refuses clients. */
@@ -443,6 +443,6 @@ function sightOf(queue: ObservedQueue, { directory, transactions }: Broker): Lea
     isOneServed: record.settings.singleActiveConsumer,
     lost: queue.lostMessages(),
     transactions: transactions.of(queue.uid)?.summary,
-    blockingQueues: blocking.flatMap((uid) => directory.publishing.metadata.metadata.queueByUid(uid)?.name ?? []),
+    blockingQueues: blocking.flatMap((uid) => directory.publishing.metadata.current.queueByUid(uid)?.name ?? []),
   }
 }

@@ -135,7 +135,7 @@ async function checkDefinitions(
       settings: { vhostsMax, defaultQueueType, passwordProblem: (password) => passwordProblem(config, password) },
     },
     app: {
-      metadata: service.metadata,
+      metadata: service.current,
       propose: (command) => new Promise((resolve) => service.propose(command, resolve)),
     },
   }
@@ -145,7 +145,7 @@ async function checkDefinitions(
     await applyConfiguredTopology(place, options)
     const into = vhost === undefined ? {} : { vhost: await withVhost(place, vhost as VhostName) } // Validated there.
     if (definitions !== undefined) await importPath(place, definitions, { ...options, ...into }, contents)
-    const counts = definitionSections(service.metadata).map(({ name, items }) => `${name}: ${[...items].length}`)
+    const counts = definitionSections(service.current).map(({ name, items }) => `${name}: ${[...items].length}`)
     return `A new cluster would have ${counts.join(', ').replaceAll('_', ' ')}.`
   } finally {
     await new Promise<void>((resolve) => service.stop(resolve))

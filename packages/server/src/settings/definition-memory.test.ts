@@ -24,7 +24,11 @@ function node({ isHeapFull = false } = {}) {
   replica.do(inTenant(declareQueue('events')))
   const nodeMemory = new NodeMemory(timers)
   nodeMemory.setLimit('definition', SHARE_BYTES)
-  const memory = new DefinitionMemory({ account: nodeMemory.open(), metadata: replica, isHeapFull: () => isHeapFull })
+  const memory = new DefinitionMemory({
+    account: nodeMemory.open(),
+    metadata: { current: replica.metadata },
+    isHeapFull: () => isHeapFull,
+  })
   const filter = definitionMemoryFilter(() => memory, timers)
   const pending = []
   /** Returns the text of the refusal, if any. The proposal stays pending until `applyAll`. */

@@ -27,7 +27,7 @@ const CLUSTER_WIDE_RESERVE = 1 / 16
 interface DefinitionDependencies {
   /** The account of the node's services. */
   readonly account: Account
-  readonly metadata: { readonly metadata: Metadata }
+  readonly metadata: { readonly current: Metadata }
   /** The heap of a reachable node is near its limit, whatever has filled it. */
   isHeapFull(): boolean
 }
@@ -49,7 +49,7 @@ export class DefinitionMemory {
 
   /** Follows the changes that other nodes have proposed. O(vhosts). */
   updateAll(): void {
-    const vhosts = this.#dependencies.metadata.metadata.vhosts()
+    const vhosts = this.#dependencies.metadata.current.vhosts()
     this.#vhostLeases.resizeAllAdmitted(Array.from(vhosts, ({ name }) => [name, this.#bytesOf(name)] as const))
     this.#update(CLUSTER_WIDE)
   }
@@ -96,11 +96,11 @@ export class DefinitionMemory {
 
   /** A command for an unknown vhost fails when it is applied, and must not open an account meanwhile. */
   #exists(owner: DefinitionOwner): boolean {
-    return owner === CLUSTER_WIDE || this.#dependencies.metadata.metadata.vhost(owner) !== undefined
+    return owner === CLUSTER_WIDE || this.#dependencies.metadata.current.vhost(owner) !== undefined
   }
 
   #bytesOf(owner: DefinitionOwner): number {
-    return this.#dependencies.metadata.metadata.definitionTotals.bytesOf(owner) + this.#pending.bytesOf(owner)
+    return this.#dependencies.metadata.current.definitionTotals.bytesOf(owner) + this.#pending.bytesOf(owner)
   }
 
   /** DEFINITIONS-2 */

@@ -273,7 +273,7 @@ export class Consumers implements Holding {
     if (queue.kind !== 'stream') refuseStreamArguments(spec, record)
     // The queue's leader applies a selector, and an older one would ignore it.
     const hasSelector = queue.kind !== 'stream' && tableLookup(spec.arguments, SELECTOR_ARGUMENT) !== undefined
-    if (hasSelector && !hasCapability(this.#scope.broker.metadata.metadata.featureFlags, 'appliesSelectors'))
+    if (hasSelector && !hasCapability(this.#scope.broker.metadata.current.featureFlags, 'appliesSelectors'))
       throw new Refusal({ kind: 'featureFlagDisabled', flag: flagFor('appliesSelectors') })
     if (!allows.globalPrefetch && this.deliveries.globalPrefetch > 0)
       throw new Refusal({ kind: 'globalPrefetchUnsupported', queue: record })
@@ -333,7 +333,7 @@ export class Consumers implements Holding {
     _grants: Iterable<Grant>,
     done: Parameters<QueueHandle['consume']>[1],
   ): void {
-    consumer.leader = this.#scope.broker.metadata.metadata.member(queue.record.leader)
+    consumer.leader = this.#scope.broker.metadata.current.member(queue.record.leader)
     this.#scope.usedLanes.add(queue)
     queue.consume(this.#subscription(consumer), done)
   }
@@ -341,7 +341,7 @@ export class Consumers implements Holding {
   /** The queue has dropped the consumer, which is suspended unless the queue was deleted on request. */
   #dropped(consumer: Consumer, reason: CancelReason): void {
     const { broker, host } = this.#scope
-    const { metadata } = broker.metadata
+    const { current: metadata } = broker.metadata
     const subscription: SuspendedSubscription = {
       isSubscribed: () => this.byTag.get(consumer.options.tag) === consumer,
       consume: (queue, done) => {

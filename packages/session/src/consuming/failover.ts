@@ -102,7 +102,7 @@ export function followQueue(broker: BrokerContext, consumer: Consumer, subscript
 }
 
 function nextStep({ metadata: service, directory, clock, nodeId }: BrokerContext, consumer: Consumer): Step {
-  const { metadata, servesAlone } = service
+  const { current: metadata, servesAlone } = service
   const record = metadata.queueByUid(consumer.options.record.uid)
   if (record === undefined) return stepWithoutQueue(metadata, consumer)
 

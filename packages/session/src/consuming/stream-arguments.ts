@@ -100,7 +100,7 @@ export function streamSelectorBytes(consumer: {
 
 /** Empty unless the consumer is in a group, and names a super stream. A queue of the same name takes precedence. */
 function groupPartitions({ broker, host }: ChannelScope, spec: StreamConsumerSpec): readonly string[] {
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   // The names are only looked up.
   if (tableLookup(spec.arguments, GROUP) === undefined || metadata.queue(host.vhost, spec.queue as QueueName)) return []
   return metadata.router.partitionsOf(host.vhost, spec.queue as ExchangeName)?.map(({ name }) => name) ?? []
@@ -126,7 +126,7 @@ function groupOptions(
   }
   if (exchange !== undefined) {
     grants.push(host.grants.authorize('write', 'exchange', exchange))
-    if (broker.metadata.metadata.exchange(vhost, exchange) === undefined) {
+    if (broker.metadata.current.exchange(vhost, exchange) === undefined) {
       throw new Refusal({ kind: 'notFound', entity: 'exchange', name: exchange, vhost })
     }
   }

@@ -53,7 +53,7 @@ export class EventExchange {
 
   /** Finds the vhosts that have the exchange. */
   readVhosts(): void {
-    const parameters = [...this.#options.metadata.metadata.parameters()]
+    const parameters = [...this.#options.metadata.current.parameters()]
     const own = parameters.filter(({ component }) => component === EVENT_EXCHANGE_PARAMETER)
     this.#vhosts = own.map(({ vhost }) => vhost as VhostName) // A parameter's vhost exists.
   }
@@ -131,7 +131,7 @@ export class EventExchange {
 
   #isReporter(): boolean {
     let first: NodeId | undefined
-    for (const { id, running } of this.#options.metadata.metadata.members()) {
+    for (const { id, running } of this.#options.metadata.current.members()) {
       if (running && (first === undefined || id < first)) first = id
     }
     return first === this.#options.nodeId

@@ -76,7 +76,7 @@ export class Firehose {
 
   #read(): void {
     this.#vhosts.clear()
-    for (const { component, vhost } of this.#options.metadata.metadata.parameters()) {
+    for (const { component, vhost } of this.#options.metadata.current.parameters()) {
       if (component === TRACING) this.#vhosts.add(vhost)
     }
     this.isOn = this.#vhosts.size > 0

@@ -184,7 +184,7 @@ test('a firehose follows the parameters that exist at its start, and those of a 
 
   service.eventListeners.clear()
   service.commit({ ...switchedOn(TRACING), kind: 'clearParameter' })
-  for (const restored of service.restoreListeners) restored(service.metadata)
+  for (const restored of service.restoreListeners) restored(service.current)
 
   expect(firehose.isOn).toBe(false)
 })

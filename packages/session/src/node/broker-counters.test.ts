@@ -36,7 +36,7 @@ test.each([
   ['an internal queue', SCHEDULE_QUEUE, 1],
   ['a change that a starting node applies again', 'q', 2],
 ])('%s is no churn', (_, name, incarnation) => {
-  const { metadata } = new ScriptedNode().service
+  const metadata = new ScriptedNode().service.current
 
   expect(countsChurn(metadata, { name, leader: 'a' }, { nodeId: 'a', incarnation })).toBe(false)
 })

@@ -14,7 +14,7 @@ function start() {
   const warn = vi.fn()
   const [a, b] = ['a', 'b'].map((nodeId) => {
     const metadata = {
-      metadata: { featureFlags: new Set() },
+      current: { featureFlags: new Set() },
       handle: (type, handler) => handlers.set(`${nodeId} ${type}`, handler),
       request(node, type, payload, done) {
         const request = { isAnswered: false }

@@ -106,7 +106,7 @@ export class DirectReplies {
   isAddress(name: string): boolean {
     if (this.#sinks.has(name)) return true
     const node = nodeOf(name)
-    return node !== undefined && this.#metadata.metadata.member(node) !== undefined
+    return node !== undefined && this.#metadata.current.member(node) !== undefined
   }
 
   /** Delivers a reply to the channel of each address, or drops it if there is none. Returns the gates of REPLY-3. */
@@ -140,7 +140,7 @@ export class DirectReplies {
     }
 
     const isLarge = contentEnd - contentStart > REMOTE_BYTES_MAX
-    const isSplit = isLarge && hasCapability(this.#metadata.metadata.featureFlags, 'sendsLargeReplies')
+    const isSplit = isLarge && hasCapability(this.#metadata.current.featureFlags, 'sendsLargeReplies')
     if (isSplit || this.#large.hasWaiting(node, name)) return this.#large.send(node, name, sharedCopy())
     if (isLarge) {
       this.#log.warn('direct reply dropped', { reason: 'too large for another node', bytes: contentEnd - contentStart })

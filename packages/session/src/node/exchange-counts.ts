@@ -33,7 +33,7 @@ export class ExchangeCounts {
   }
 
   #enter(vhost: VhostName, exchange: ExchangeName): Count | undefined {
-    if (this.#metadata.metadata.exchange(vhost, exchange) === undefined) return undefined
+    if (this.#metadata.current.exchange(vhost, exchange) === undefined) return undefined
     const count: Count = { published: 0, routed: 0, confirmed: 0, nacked: 0, returned: 0, dropped: 0 }
     const exchanges = this.#byVhost.get(vhost)
     if (exchanges === undefined) this.#byVhost.set(vhost, new Map([[exchange, count]]))

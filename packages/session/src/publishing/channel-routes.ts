@@ -56,7 +56,7 @@ export class ChannelRoutes {
 
   chargeRouting(): void {
     const { scheduler, broker } = this.#scope
-    scheduler.charge(broker.metadata.metadata.router.takeExaminedCount() * WORK.binding)
+    scheduler.charge(broker.metadata.current.router.takeExaminedCount() * WORK.binding)
   }
 
   /** ROUTE-CACHE-1. The address remains in `last`. */

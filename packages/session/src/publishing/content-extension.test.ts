@@ -55,7 +55,7 @@ test('an extension survives tracing and a move', async () => {
   await declareMirrored(cluster, 'moved', { 'x-trace-sampling-rate': 1 })
   await client.publish('q', 'm', { extension })
   const { broker, metadata } = cluster.node('a')
-  const queue = broker.directory.localQueue(metadata.metadata.queue('/', 'q').uid)
+  const queue = broker.directory.localQueue(metadata.current.queue('/', 'q').uid)
   const target = { exchange: '', routingKey: 'moved', extraKeys: [], headers: plainToTable({ moved: true }) }
   queue.operator.mover.move({ index: queue.lastIndex, isCopy: true, targetOf: () => target, done() {} })
   for (const name of ['q', 'moved']) await client.subscribe(name)
@@ -66,7 +66,7 @@ test('an extension survives tracing and a move', async () => {
 
 test('an extension is not stored until the feature flag is enabled', async () => {
   const { cluster, client } = await start()
-  const flags = cluster.node('c').metadata.metadata.featureFlags as Set<string>
+  const flags = cluster.node('c').metadata.current.featureFlags as Set<string>
   flags.delete('protocol_extensions')
   await client.publish('q', 'm', { extension })
   await client.subscribe('q')

@@ -5,7 +5,7 @@ import { ExchangeCounts } from '../node/exchange-counts.ts'
 import { ExchangeTally } from './exchange-tally.ts'
 
 test('a confirm that arrives after the channel has turned to another exchange counts for the first one', () => {
-  const counts = new ExchangeCounts({ metadata: { exchange: () => ({}) } } as unknown as MetadataAccess)
+  const counts = new ExchangeCounts({ current: { exchange: () => ({}) } } as unknown as MetadataAccess)
   const tally = new ExchangeTally()
   const report = (exchange: string, published: number, confirmedCount: number, dropped: number): void => {
     const totals = {
@@ -27,7 +27,7 @@ test('a confirm that arrives after the channel has turned to another exchange co
 })
 
 test('a nack counts for the exchange of its publish, even after later publishes were confirmed', () => {
-  const counts = new ExchangeCounts({ metadata: { exchange: () => ({}) } } as unknown as MetadataAccess)
+  const counts = new ExchangeCounts({ current: { exchange: () => ({}) } } as unknown as MetadataAccess)
   const tally = new ExchangeTally()
   const report = (exchange: string, published: number, confirmedCount: number, announcedUpTo: number): void => {
     const confirms = { publishedCount: published, confirmedCount, announcedUpTo }

@@ -21,7 +21,7 @@ export function interceptIncoming(
   if (config.incomingInterceptors === undefined) return undefined
   const { timestamp, routingNode, stampsClientId } = config.incomingInterceptors
   const nowMs = Math.floor(clock.wallMs())
-  const nodeName = metadata.metadata.member(nodeId)?.name ?? ''
+  const nodeName = metadata.current.member(nodeId)?.name ?? ''
   const added: Stamp[] = []
   if (timestamp !== undefined) added.push(timeStamp(nowMs, timestamp.overwrites))
   if (routingNode !== undefined) added.push(textStamp('x-routed-by', nodeName, routingNode.overwrites))

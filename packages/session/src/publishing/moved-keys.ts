@@ -26,7 +26,7 @@ export function currentPartitions(
   { route, extraKeys, targets }: RoutedPublish,
   { source, contentStart }: MessageRef,
 ): readonly QueueHandle[] {
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   const headers = readContentHeaders(source, contentStart)
   const partsOf: HeadersSource = (part) =>
     part === undefined ? (headers.ok ? headers.value : undefined) : routingPart(source, contentStart, part)

@@ -282,7 +282,7 @@ export class ChannelPublisher implements Publisher {
   }
 
   #storedEnd(source: Buffer, end: number): number {
-    const { featureFlags } = this.#scope.broker.metadata.metadata
+    const { featureFlags } = this.#scope.broker.metadata.current
     return hasCapability(featureFlags, 'storesExtensions') ? end : contentFramesEnd(source, end)
   }
 

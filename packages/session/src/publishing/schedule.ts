@@ -28,11 +28,11 @@ export function prepareSchedule(scope: ChannelScope, done: () => void): void {
 }
 
 export function hasSchedule({ broker, host }: ChannelScope): boolean {
-  return broker.metadata.metadata.queue(host.vhost, SCHEDULE_QUEUE) !== undefined
+  return broker.metadata.current.queue(host.vhost, SCHEDULE_QUEUE) !== undefined
 }
 
 export function scheduleQueue({ broker, host: { vhost } }: ChannelScope): QueueHandle {
-  const record = broker.metadata.metadata.queue(vhost, SCHEDULE_QUEUE)
+  const record = broker.metadata.current.queue(vhost, SCHEDULE_QUEUE)
   if (record === undefined) throw new Refusal({ kind: 'notFound', entity: 'queue', name: SCHEDULE_QUEUE, vhost })
   return broker.directory.get(record)
 }

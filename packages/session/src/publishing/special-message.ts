@@ -176,7 +176,7 @@ export function examinedMessage(
     message.begin(changed, 0, changed.length, isPersistent, bodyBytes, priority, ttlMs)
   }
   if (hiddenKeys.length > 0) {
-    const mayBeLong = hasCapability(scope.broker.metadata.metadata.featureFlags, 'storesLongHeads')
+    const mayBeLong = hasCapability(scope.broker.metadata.current.featureFlags, 'storesLongHeads')
     message.hideKeys(mayBeLong ? hiddenKeys : keysOfShortHead(hiddenKeys), mayBeLong)
   }
   return message as CheckedMessage
@@ -257,7 +257,7 @@ export function examineMessage(
   const changes = replyTo === undefined && shownHeaders === undefined ? undefined : { headers: shownHeaders, replyTo }
   // An older node delivers the message at once, and a delay must not depend on the node that the publisher reaches.
   const mayWait =
-    (found & HAS_DELIVERY_TIME) !== 0 && hasCapability(broker.metadata.metadata.featureFlags, 'appliesDeliveryTimes')
+    (found & HAS_DELIVERY_TIME) !== 0 && hasCapability(broker.metadata.current.featureFlags, 'appliesDeliveryTimes')
   const deliveryTimeMs = mayWait ? futureDeliveryTime(headersOf(source, start), broker.clock.wallMs()) : undefined
   return { source, start, end, changes, targets, extraKeys, replyNames, hiddenKeys, delayMs, deliveryTimeMs, trace }
 }
@@ -328,7 +328,7 @@ function rewritten(source: Buffer, start: number, end: number, changes: ContentC
 
 /** Shovels, federation links and users of an authentication backend have no user record: their login has the tags. */
 export function publisherTags({ host, broker }: ChannelScope): readonly string[] | undefined {
-  return (host.principal.permissions === undefined ? broker.metadata.metadata.user(host.user) : host.principal)?.tags
+  return (host.principal.permissions === undefined ? broker.metadata.current.user(host.user) : host.principal)?.tags
 }
 
 /**
@@ -336,7 +336,7 @@ export function publisherTags({ host, broker }: ChannelScope): readonly string[]
  * `queues` are the targets that the message names. They are unknown unless it is for the default exchange.
  */
 export function scheduled(scope: ChannelScope, message: ExaminedMessage): ExaminedMessage & Pick<HeldCopy, 'queues'> {
-  const { metadata } = scope.broker.metadata
+  const { current: metadata } = scope.broker.metadata
   const schedule = scheduleQueue(scope)
   const isDirect = contentExchange(message.source, message.start) === ''
   const queues = isDirect ? message.targets.map(({ record }) => record) : []
@@ -418,7 +418,7 @@ function refusedTopic(
   { exchange }: Route,
   keys: readonly string[],
 ): string | undefined {
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   if (metadata.exchange(host.vhost, exchange)?.type !== 'topic') return undefined
   if (host.principal.permissions !== undefined && host.user !== '' && keys.length > BACKEND_KEYS_MAX)
     throw new Refusal({ kind: 'tooManyRoutingKeys', max: BACKEND_KEYS_MAX })

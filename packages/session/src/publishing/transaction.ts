@@ -286,9 +286,9 @@ export class Transaction {
 
     // HELD-1. A queue that has taken the name of a deleted one gets its messages.
     const queues = [...this.#awaiting.values()].map(
-      (queue) => metadata.metadata.queueByUid(queue.uid) ?? metadata.metadata.queue(queue.vhost, queue.name) ?? queue,
+      (queue) => metadata.current.queueByUid(queue.uid) ?? metadata.current.queue(queue.vhost, queue.name) ?? queue,
     )
-    const deleted = queues.find(({ uid }) => metadata.metadata.queueByUid(uid) === undefined)
+    const deleted = queues.find(({ uid }) => metadata.current.queueByUid(uid) === undefined)
     if (deleted !== undefined) {
       done({ kind: 'rolledBack', reason: `queue '${deleted.name}' has expired or was deleted`, cause: 'queueDeleted' })
       return
@@ -329,7 +329,7 @@ export class Transaction {
   }
 
   #settled(): Pick<Commit, 'removals' | 'groups'> {
-    const { metadata } = this.#scope.broker.metadata
+    const { current: metadata } = this.#scope.broker.metadata
     const removals = new Map<QueueUid, Removals>()
     const ofStreams = new Map<number, SettleOutcome>()
     for (const { tag, outcome } of this.#settlements) {
@@ -385,7 +385,7 @@ export class Transaction {
   }
 
   #withMovedKeys(): readonly BufferedPublish[] {
-    const { metadata } = this.#scope.broker.metadata
+    const { current: metadata } = this.#scope.broker.metadata
     return this.#publishes.map((publish) => {
       if (!mayHaveMoved(publish, metadata)) return publish
       return { ...publish, targets: currentPartitions(this.#scope, publish, bufferedMessage(publish)) }
@@ -437,7 +437,7 @@ export class Transaction {
   #current(targets: readonly QueueHandle[]): readonly QueueHandle[] {
     const { directory, metadata } = this.#scope.broker
     const current = targets.flatMap(({ record }) => {
-      const now = metadata.metadata.queueByUid(record.uid)
+      const now = metadata.current.queueByUid(record.uid)
       return now === undefined ? [] : directory.get(now)
     })
     return targets.every((target, index) => target === current[index]) ? targets : current

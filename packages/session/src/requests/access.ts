@@ -46,7 +46,7 @@ function existingQueue(scope: ChannelScope, name: string, isOfAnyOwner = false):
 
 function lookUpQueue(scope: ChannelScope, name: string, isOfAnyOwner = false): QueueHandle | undefined {
   const { host, broker } = scope
-  const record = declaredQueue(broker.metadata.metadata, host.vhost, name)
+  const record = declaredQueue(broker.metadata.current, host.vhost, name)
   if (record === undefined) return undefined
   if (!isOfAnyOwner && record.exclusiveOwner !== undefined && record.exclusiveOwner !== host.ownerId) {
     throw new Refusal({ kind: 'resourceLocked', queue: name, vhost: host.vhost })
@@ -61,7 +61,7 @@ export function queueRefusal(scope: ChannelScope, queue: QueueRecord, error: Que
   const entity = { entity: 'queue', name: queue.name, vhost: queue.vhost } as const
   switch (kind) {
     case 'leaderDown': {
-      const node = scope.broker.metadata.metadata.member(queue.leader)?.name ?? queue.leader
+      const node = scope.broker.metadata.current.member(queue.leader)?.name ?? queue.leader
       return new Refusal({ kind: 'leaderDown', queue, node })
     }
     case 'selectorRefused':

@@ -287,7 +287,7 @@ export class ChannelScope {
   ): void {
     const command = authorize()
     const service = this.broker.metadata
-    const known = service.metadata.evaluate(command)
+    const known = service.current.evaluate(command)
     if (known === undefined) {
       this.#mayBeStale = false // The outcome of a proposal is current.
       this.begin()

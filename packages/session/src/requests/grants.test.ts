@@ -186,11 +186,11 @@ test.each(REQUESTS)('%s needs: %s', async (_, permissions, act) => {
     await cluster.pass(500)
     return [isDone, ...client.errors.map(({ kind }) => kind)]
   }
-  const { generation } = cluster.node().metadata.metadata
+  const { generation } = cluster.node().metadata.current
   for (const missing of needed) {
     const refusal = missing.includes(' topic ') ? 'topicAccessRefused' : 'accessRefused'
     expect(await attempt(needed.filter((one) => one !== missing)), `without ${missing}`).toEqual([false, refusal])
-    expect(cluster.node().metadata.metadata.generation).toBe(generation)
+    expect(cluster.node().metadata.current.generation).toBe(generation)
   }
   expect(await attempt(needed)).toEqual([true])
 })
@@ -281,10 +281,10 @@ describe.each([
     missed(admin, nothing)
     await cluster.quiet()
     service.answer = (question) => !denied.includes(textOf(question))
-    const { generation } = cluster.node('a').metadata.metadata
+    const { generation } = cluster.node('a').metadata.current
     act(client, nothing)
     await cluster.quiet()
-    expect(cluster.node('a').metadata.metadata.generation).toBe(generation)
+    expect(cluster.node('a').metadata.current.generation).toBe(generation)
     expect([admin.errors, client.errors]).toMatchObject([[], [{ kind: refusal }]])
   })
 })

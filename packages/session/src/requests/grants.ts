@@ -52,27 +52,27 @@ function withArgument(queue: QueueRecord, name: string, value: FieldValue): Comm
 
 /** Checks the permissions of one session, and rechecks those that its long-lived operations hold. */
 export class Grants {
-  readonly #source: { readonly metadata: Metadata }
+  readonly #source: { readonly current: Metadata }
   readonly #owner: GrantOwner
   #held: Map<unknown, Held> | undefined = undefined
   /** The state of the internal database at the last recheck. Undefined if a grant has been added since. */
   #checked: { readonly access: Metadata['access']; readonly generation: number } | undefined = undefined
 
-  constructor(source: { readonly metadata: Metadata }, owner: GrantOwner) {
+  constructor(source: { readonly current: Metadata }, owner: GrantOwner) {
     this.#source = source
     this.#owner = owner
   }
 
   /** For a decision that allows no operation, such as whether a name is visible. */
   has(permission: Permission): boolean {
-    return hasPermission(this.#source.metadata, this.#owner.principal, this.#owner.vhost, permission)
+    return hasPermission(this.#source.current, this.#owner.principal, this.#owner.vhost, permission)
   }
 
   /** A backend refuses what it has not been asked about yet: see `whenSettled`. */
   check<const Required extends Permission>(
     required: readonly Required[],
   ): Result<readonly Grant<Required>[], SessionError> {
-    const missing = missingPermission(this.#source.metadata, this.#owner.principal, this.#owner.vhost, required)
+    const missing = missingPermission(this.#source.current, this.#owner.principal, this.#owner.vhost, required)
     return missing === undefined ? ok(required as readonly Grant<Required>[]) : fail(this.#refusalOf(missing))
   }
 
@@ -94,7 +94,7 @@ export class Grants {
   }
 
   authorizeCommand(command: TopologyCommand): GrantedCommand {
-    this.authorizeAll(permissionsToApply(this.#source.metadata, command))
+    this.authorizeAll(permissionsToApply(this.#source.current, command))
     return command as GrantedCommand
   }
 
@@ -142,7 +142,7 @@ export class Grants {
 
   /** Deliveries check nothing, so `ConnectionTimer` calls this every few seconds. O(held grants). */
   recheck(): void {
-    const { metadata } = this.#source
+    const { current: metadata } = this.#source
     const { principal, vhost } = this.#owner
     const { access } = metadata
     principal.permissions?.refresh?.(vhost)
@@ -165,7 +165,7 @@ export class Grants {
   revocationOf(permissions: Iterable<Permission>): SessionError | undefined {
     const { principal, vhost } = this.#owner
     for (const permission of permissions) {
-      if (isRevoked(this.#source.metadata, principal, vhost, permission))
+      if (isRevoked(this.#source.current, principal, vhost, permission))
         return { kind: 'accessRevoked', permission, vhost, user: principal.name }
     }
     return undefined

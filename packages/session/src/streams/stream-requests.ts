@@ -102,7 +102,7 @@ export class OpenStreams {
       return !isStream(record) ? 'missing' : record.state === 'down' ? 'unavailable' : 'available'
     }
     const answer = (): void => {
-      const running = [...scope.broker.metadata.metadata.members()].filter((member) => member.running)
+      const running = [...scope.broker.metadata.current.members()].filter((member) => member.running)
       done(
         names.map((name) => ({ name, state: stateOf(name) })),
         nodeGroupCount(running), // The nodes of a group have one address.
@@ -184,7 +184,7 @@ export class OpenStreams {
       const field = 'the name of a single active consumer'
       if (name === undefined) throw new Refusal({ kind: 'invalidCommand', field, problem: 'is missing' })
       checkReference(field, name)
-      const { router } = this.scope.broker.metadata.metadata
+      const { router } = this.scope.broker.metadata.current
       // The names are only looked up. As in RabbitMQ, the group of an unknown super stream is an ordinary one.
       const partitions = superStream ? router.boundStreams(this.scope.host.vhost, superStream as ExchangeName) : []
       const partitionIndex = partitions?.indexOf(spec.stream as QueueName) ?? -1

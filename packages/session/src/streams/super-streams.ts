@@ -42,7 +42,7 @@ export function createSuperStream(scope: ChannelScope, spec: SuperStreamSpec, do
     {
       nodeId: broker.nodeId,
       timers: broker.timers,
-      metadata: () => broker.metadata.metadata,
+      metadata: () => broker.metadata.current,
       propose: (command) => new Promise((resolve) => broker.metadata.propose(command, resolve)),
     },
     {
@@ -73,7 +73,7 @@ export function deleteSuperStream(scope: ChannelScope, name: string, done: () =>
   grants.authorize('configure', 'exchange', name)
   if (name === '' || isReservedName(name)) throw new Refusal({ kind: 'systemExchange', name, vhost: scope.host.vhost })
   const partitions = [...new Set(partitionNames(scope, name))]
-  const { router } = scope.broker.metadata.metadata
+  const { router } = scope.broker.metadata.current
   // The name is only looked up. RabbitMQ would delete every stream that is bound to an ordinary exchange.
   if (partitions.length > 0 && router.partitionsOf(scope.host.vhost, name as ExchangeName) === undefined)
     throw new Refusal({ kind: 'invalidCommand', field: `exchange '${name}'`, problem: 'is not a super stream' })
@@ -100,7 +100,7 @@ export function visiblePartitions(scope: ChannelScope, name: string): readonly s
 export function routeInSuperStream(scope: ChannelScope, routingKey: string, name: string): readonly string[] {
   visiblePartitions(scope, name)
   const targets: QueueRecord[] = []
-  const { router } = scope.broker.metadata.metadata
+  const { router } = scope.broker.metadata.current
   router.route(scope.host.vhost, name as ExchangeName, routingKey, () => EMPTY_TABLE, targets) // Only looked up.
   return targets.filter(isStream).map((target) => target.name)
 }
@@ -111,7 +111,7 @@ function mayUse({ host }: ChannelScope, kind: 'queue' | 'exchange', name: string
 }
 
 function partitionNames({ broker, host: { vhost } }: ChannelScope, name: string): readonly string[] {
-  const partitions = broker.metadata.metadata.router.boundStreams(vhost, name as ExchangeName) // Only looked up.
+  const partitions = broker.metadata.current.router.boundStreams(vhost, name as ExchangeName) // Only looked up.
   if (partitions === undefined) throw new Refusal({ kind: 'notFound', entity: 'exchange', name, vhost })
   return partitions
 }
@@ -130,7 +130,7 @@ function problemOf(
 }
 
 export function queueNamed({ broker, host }: ChannelScope, name: string): QueueRecord | undefined {
-  return broker.metadata.metadata.queue(host.vhost, name as QueueName) // Only looked up.
+  return broker.metadata.current.queue(host.vhost, name as QueueName) // Only looked up.
 }
 
 function runSteps(scope: ChannelScope, steps: readonly Step[], done: () => void, index = 0): void {

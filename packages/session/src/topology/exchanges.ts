@@ -39,7 +39,7 @@ export interface BindingSpec {
 
 export function declareExchange(scope: ChannelScope, spec: ExchangeSpec, done: () => void): void {
   const { vhost, user, grants } = scope.host
-  const { metadata } = scope.broker.metadata
+  const { current: metadata } = scope.broker.metadata
   if (spec.passive === true) {
     const name = exchangeName(spec.exchange)
     if (metadata.exchange(vhost, name) === undefined)
@@ -111,7 +111,7 @@ export function changeBinding(scope: ChannelScope, kind: 'bind' | 'unbind', spec
 
 /** The grants that a subscription to an exchange holds, besides the one for its queue. */
 export function bindingGrants({ broker, host }: ChannelScope, { source, routingKey }: BindingSpec): readonly Grant[] {
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   return host.grants.authorizeAll(permissionsToReadExchange(metadata, host.vhost, exchangeName(source), routingKey))
 }
 

@@ -9,16 +9,16 @@ import type { BindingSpec } from './exchanges.ts'
 
 /** The names of the nodes of a queue, its leader first. */
 export function replicaNames({ broker }: ChannelScope, { leader, mirrors }: QueueRecord): readonly string[] {
-  return [leader, ...mirrors].map((node) => broker.metadata.metadata.member(node)?.name ?? node)
+  return [leader, ...mirrors].map((node) => broker.metadata.current.member(node)?.name ?? node)
 }
 
 export function findQueue({ broker, host }: ChannelScope, name: string): QueueRecord | undefined {
-  return declaredQueue(broker.metadata.metadata, host.vhost, name)
+  return declaredQueue(broker.metadata.current, host.vhost, name)
 }
 
 export function hasBindings(scope: ChannelScope, name: string): boolean {
   const queue = findQueue(scope, name)
-  return queue !== undefined && scope.broker.metadata.metadata.bindingsTo(queue).length > 0
+  return queue !== undefined && scope.broker.metadata.current.bindingsTo(queue).length > 0
 }
 
 /** Needs the same permissions as creating the bindings. O(bindings of the vhost). */
@@ -33,7 +33,7 @@ export function listBindings(
   grants.authorize('read', 'exchange', source)
   scope.refresh(() => {
     const found: BindingRecord[] = []
-    const { metadata } = scope.broker.metadata
+    const { current: metadata } = scope.broker.metadata
     const queue = kind === 'queue' ? metadata.queue(vhost, name as QueueName) : undefined // Only looked up.
     for (const binding of queue?.state === 'running' ? metadata.bindingsTo(queue) : metadata.bindings(vhost)) {
       const { destination } = binding
@@ -51,7 +51,7 @@ export function checkTarget(scope: ChannelScope, exchange: string, routingKey: s
     if (isReplyName(routingKey) || findQueue(scope, routingKey) !== undefined) return
     throw new Refusal({ kind: 'notFound', entity: 'queue', name: routingKey, vhost })
   }
-  const record = scope.broker.metadata.metadata.exchange(vhost, exchange as ExchangeName) // Only looked up.
+  const record = scope.broker.metadata.current.exchange(vhost, exchange as ExchangeName) // Only looked up.
   if (record === undefined) throw new Refusal({ kind: 'notFound', entity: 'exchange', name: exchange, vhost })
   if (record.internal) throw new Refusal({ kind: 'internalExchange', exchange, vhost })
 }

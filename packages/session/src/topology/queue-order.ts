@@ -23,7 +23,7 @@ export function findUngrouped(
   exchange: string,
   targets: readonly QueueHandle[],
 ): QueueUid | undefined {
-  const { metadata } = scope.broker.metadata
+  const { current: metadata } = scope.broker.metadata
   // An older leader would cancel the consumers that have a selector.
   if (!hasCapability(metadata.featureFlags, 'groupsJmsMessages')) return undefined
   if (scope.broker.metadata.servesAlone) return undefined // ACTIVEMQ-3
@@ -46,7 +46,7 @@ export function addGroups(scope: ChannelScope, uid: QueueUid, done: (hasFailed: 
   const service = scope.broker.metadata
   // The command repeats the queue's name and arguments, so they have to be current.
   scope.refresh(() => {
-    const queue = service.metadata.queueByUid(uid)
+    const queue = service.current.queueByUid(uid)
     if (queue === undefined || !needsGroups(queue) || !mayGetGroups(scope, queue)) {
       done(false)
       return

@@ -63,7 +63,7 @@ function place(argument?: string, more: More = {}): NodeId {
       argument === undefined ? [] : [{ name: `x-queue-${more.by ?? 'master'}-locator`, value: longstr(argument) }],
   }
   const config = { ...DEFAULT_BROKER_CONFIG, queueMasterLocator: more.configured ?? 'client-local' }
-  const broker = { nodeId: A, config, metadata: { metadata }, random: new SeededRandom(index) }
+  const broker = { nodeId: A, config, metadata: { current: metadata }, random: new SeededRandom(index) }
   return placeQueue(broker, queueDeclare, '/' as VhostName, 'q' as QueueName)
 }
 

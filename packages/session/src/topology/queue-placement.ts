@@ -5,7 +5,7 @@ import { type Metadata, queueTypeOf } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 
 type PlacementContext = Pick<BrokerContext, 'nodeId' | 'config' | 'random'> & {
-  readonly metadata: Pick<BrokerContext['metadata'], 'metadata'>
+  readonly metadata: Pick<BrokerContext['metadata'], 'current'>
 }
 
 /** RabbitMQ's words for the node that leads the fewest queues. */
@@ -24,7 +24,7 @@ export function placeQueue(
   if (declare.exclusive) return broker.nodeId
   const argument =
     tableLookup(declare.arguments, 'x-queue-leader-locator') ?? tableLookup(declare.arguments, 'x-queue-master-locator')
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   const policy = metadata.matchPolicy(vhost, `new ${queueTypeOf(declare.arguments)}`, name)?.definition
   const byPolicy = policy?.['queue-leader-locator'] ?? policy?.['queue-master-locator']
   const locator = argument?.type === 'longstr' ? argument.value : (byPolicy ?? broker.config.queueMasterLocator)

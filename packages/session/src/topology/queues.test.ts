@@ -166,7 +166,7 @@ describe('the queue of an unreachable node', () => {
     while (channel.isBusy && node.time.step());
 
     expect(node.take().at(-1)).toEqual({ done: [0] })
-    expect(node.service.metadata.queue('/', 'far')).toBeUndefined()
+    expect(node.service.current.queue('/', 'far')).toBeUndefined()
   })
 
   test.each([

@@ -78,13 +78,13 @@ export function declareQueue(scope: ChannelScope, spec: QueueSpec, done: Declare
 export function checkNewQueue({ broker, host }: ChannelScope, name: string, table: FieldTable): void {
   const { vhost } = host
   host.grants.authorizeAll(permissionsToDeclareQueue(name, table, true))
-  const problem = checkQueueArguments(table, broker.metadata.metadata.featureFlags)
+  const problem = checkQueueArguments(table, broker.metadata.current.featureFlags)
   if (problem !== undefined) throw new Refusal({ ...problem, entity: 'queue', name, vhost })
 }
 
 function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: Declared): void {
   const { broker, host } = scope
-  const { metadata } = broker.metadata
+  const { current: metadata } = broker.metadata
   const { vhost } = host
   const { exclusive } = spec
   const typed = withDefaultType(
@@ -126,7 +126,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
       broker.counters.queuesDeclared += 1
       if (exclusive && outcome.kind === 'queueDeclared') {
         // The node may have stalled between the declaration and this response.
-        if (isReplaced(broker.metadata.metadata, outcome.queue))
+        if (isReplaced(broker.metadata.current, outcome.queue))
           throw new Refusal({ kind: 'resourceLocked', queue: name, vhost })
         host.holdings.takeQueue(outcome.queue.uid)
       }
@@ -169,7 +169,7 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
     // Deleting a missing queue succeeds, but only current metadata shows that it is missing.
     scope.refresh(() => {
       const subject = entityText({ entity: 'queue', name, vhost: scope.host.vhost })
-      const waiting = scope.broker.metadata.metadata.queue(scope.host.vhost, name as QueueName) // Only looked up.
+      const waiting = scope.broker.metadata.current.queue(scope.host.vhost, name as QueueName) // Only looked up.
       if (queueToDelete(scope, grant) !== undefined) deleteQueue(scope, deletion, done)
       else if (waiting !== undefined) deleteWaitingQueue(scope, waiting, deletion, done)
       else if (scope.doubt !== undefined) throw new Refusal({ kind: 'timedOut', subject, reason: scope.doubt })

@@ -25,7 +25,7 @@ export function relaxDeclaration(scope: ChannelScope, declaration: Declaration):
 
   const relaxed = { ...declaration, durable: queue.durable, autoDelete: queue.autoDelete }
   // A queue that was changed in place accepts its former arguments.
-  const { featureFlags } = scope.broker.metadata.metadata
+  const { featureFlags } = scope.broker.metadata.current
   if (differenceInPlace(declaration.arguments, queue, featureFlags) === undefined) return relaxed
   const compared = declaration.arguments.filter(({ name }) => COMPARED.has(name))
   const others = queue.arguments.filter(({ name }) => !COMPARED.has(name))

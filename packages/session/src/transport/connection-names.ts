@@ -12,7 +12,7 @@ export function nameOf(
   serial: number,
 ): string {
   if (facts.peerPort > 0) return `${facts.peerHost}:${facts.peerPort} -> ${facts.host}:${facts.port}`
-  return `<${metadata.metadata.member(nodeId)?.name ?? nodeId}.${incarnation}.${serial}.0>`
+  return `<${metadata.current.member(nodeId)?.name ?? nodeId}.${incarnation}.${serial}.0>`
 }
 
 /** The name or id that the client has given itself, or an empty text. */

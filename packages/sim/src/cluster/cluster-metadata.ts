@@ -49,7 +49,7 @@ export class ClusterMetadata {
         return apply(index, proposal, sliceQueues)
       }
     }
-    wrap(service.metadata)
+    wrap(service.current)
     service.onRestored(wrap)
   }
 

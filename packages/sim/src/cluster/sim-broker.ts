@@ -104,7 +104,7 @@ export class SimBroker {
   }
 
   metadata(): Metadata {
-    return this.service.metadata
+    return this.service.current
   }
 
   end(): void {

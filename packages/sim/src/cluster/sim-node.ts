@@ -460,7 +460,7 @@ export class SimNode {
         hooks.onMetadata?.(service)
       },
     }
-    const sliced = withSlices(core, world, () => this.service?.metadata)
+    const sliced = withSlices(core, world, () => this.service?.current)
     return startInOrder(hooks.configure?.(sliced) ?? sliced, {
       openServices: (parts, onStop) => {
         const host = this.#openBroker(parts, onStop)

@@ -53,7 +53,7 @@ export class StreamSyncCheck {
   follow(node: NodeId, service: MetadataService): void {
     service.onRestored(({ lineage }) => this.#lineages.set(node, lineage))
     service.onEvents((events, index) => {
-      const { lineage } = service.metadata
+      const { lineage } = service.current
       this.#lineages.set(node, lineage)
       if (index <= (this.#appliedIndexes.get(lineage) ?? 0)) return
       this.#appliedIndexes.set(lineage, index)
@@ -65,7 +65,7 @@ export class StreamSyncCheck {
     const openLog = store.openLog.bind(store)
     store.openLog = async (name, settings) => {
       const log = await openLog(name, settings)
-      const metadata = this.#onlyHistory?.committed ?? this.#nodeOf(node)?.service?.metadata
+      const metadata = this.#onlyHistory?.committed ?? this.#nodeOf(node)?.service?.current
       const record = metadata?.queueByUid(Number(name) as QueueUid)
       if (record !== undefined) this.#opened(node, record, log)
       return log

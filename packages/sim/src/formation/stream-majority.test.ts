@@ -32,9 +32,9 @@ async function withoutThirdNode(idleMs = MARKERS_MS) {
   const { appliedIndex } = leader.metadata
   scenario.cutPower([leader, mirror])
 
-  const isAnnounced = ({ service, incarnation, id }) => service?.metadata.member(id)?.incarnation === incarnation
+  const isAnnounced = ({ service, incarnation, id }) => service?.current.member(id)?.incarnation === incarnation
   const moments = {
-    'has the Raft log': () => mirror.service?.metadata.appliedIndex >= appliedIndex,
+    'has the Raft log': () => mirror.service?.current.appliedIndex >= appliedIndex,
     'is announced': () => isAnnounced(mirror),
   }
   return { scenario, leader, outdated, mirror, restore, moments }

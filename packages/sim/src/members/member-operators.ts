@@ -278,7 +278,7 @@ export class MemberOperators {
   /** Deletes a queue with its messages, in all histories. */
   #deleteQueue(): void {
     const { service } = this.#serving() ?? {}
-    const queue: QueueRecord | undefined = this.#world.pick([...(service?.metadata.queues() ?? [])])
+    const queue: QueueRecord | undefined = this.#world.pick([...(service?.current.queues() ?? [])])
     if (service === undefined || queue === undefined) return
     this.counts.deleted += 1
     this.deletions.push(queue)

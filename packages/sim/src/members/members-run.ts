@@ -213,18 +213,18 @@ export class MembersRun {
     const salvaged = this.#members().flatMap(({ node }) => node.application?.salvager?.facts() ?? [])
     const [node] = this.#members()
     const missing = new Set(salvaged.map(({ queue }) => queue as QueueName))
-    for (const { name } of node?.service?.metadata.queues() ?? []) missing.delete(name)
+    for (const { name } of node?.service?.current.queues() ?? []) missing.delete(name)
     if (missing.has('' as QueueName))
       this.#world.fail('SIM-MEMBER-2: salvaged messages belong to a queue whose name is unknown')
     await this.#declare([...missing])
     await this.#cluster.poll('all queues run', RECOVERY_MS_MAX, () => {
-      return [...(node?.service?.metadata.queues() ?? [])].every(({ state }) => state === 'running')
+      return [...(node?.service?.current.queues() ?? [])].every(({ state }) => state === 'running')
     })
     await this.#cluster.poll('all salvaged messages are republished', RECOVERY_MS_MAX, () => {
       return this.#members().every((member) => member.node.application?.salvager?.facts().length === 0)
     })
     await this.#cluster.pass(LAST_TAKEN_MS)
-    for (const record of node?.service?.metadata.queues() ?? []) {
+    for (const record of node?.service?.current.queues() ?? []) {
       const leader = this.#members().find(({ id }) => id === record.leader)
       const local = leader?.node.application?.directory.localQueue(record.uid)
       if (local === undefined) throw this.#world.fail(`${record.leader} does not lead queue ${record.name}`)

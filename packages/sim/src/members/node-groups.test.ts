@@ -109,7 +109,7 @@ test('a machine has one vote, and is forgotten as a whole once it has stopped', 
     ['cc', { ok: true }],
   ]) {
     machines.node(id).stopApp(async () => {})
-    await machines.until(`${id} is down`, () => !service.metadata.member(id).running)
+    await machines.until(`${id} is down`, () => !service.current.member(id).running)
     expect(await forget()).toMatchObject(outcome)
   }
   await machines.until('both nodes are gone', () => machines.memberIds.join() === 'a,aa,b,bb')

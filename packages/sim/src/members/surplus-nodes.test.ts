@@ -44,7 +44,7 @@ function supervise({ disk, process, service, identity }) {
   const ports = { disk, clock: process, crc32: checksum, log: SILENT_LOG, isNeeded }
   const surplus = new SurplusNodes({ config, ...ports })
   const app = {
-    metadata: service.metadata,
+    metadata: service.current,
     barrier: () =>
       new Promise((resolve, reject) => service.barrier((error) => (error ? reject(error) : resolve(ok())))),
     forgetMember: (id) => new Promise((resolve) => service.forget(id, resolve)),

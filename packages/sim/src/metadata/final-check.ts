@@ -63,7 +63,7 @@ export class FinalCheck {
 
   #isOneState(): boolean {
     const states = this.#options.members().map(({ service }) => {
-      return service === undefined ? 'none' : `${service.status().appliedIndex} ${service.metadata.hash()}`
+      return service === undefined ? 'none' : `${service.status().appliedIndex} ${service.current.hash()}`
     })
     return new Set(states).size === 1
   }
@@ -102,7 +102,7 @@ export class FinalCheck {
       this.#world.note(node.name, 'final outcome', outcome)
       if (!outcome.ok) return done(false)
       service.barrier((error) => {
-        if (error === undefined) check(node, service.metadata)
+        if (error === undefined) check(node, service.current)
         done(error === undefined)
       })
     })

@@ -172,7 +172,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   get isReady(): boolean {
     const { service } = this
     if (!this.takesClients || this.#isRefusing || service?.leaderId === undefined) return false
-    const record = service.metadata.member(this.id)
+    const record = service.current.member(this.id)
     if (record?.running !== true || record.incarnation !== this.identity.incarnation) return false
     return service.status().partitioned.length === 0
   }
@@ -180,13 +180,13 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   mayGoAlone(): string | undefined {
     if (this.#isForced) return 'forced'
     let discNodes = 0
-    for (const { role } of this.service?.metadata.members() ?? []) if (role === 'disc') discNodes += 1
+    for (const { role } of this.service?.current.members() ?? []) if (role === 'disc') discNodes += 1
     return mayGoAlone(this.#options.handling, discNodes) ? `policy, ${discNodes} disc nodes` : undefined
   }
 
   /** Whether this node lists the other one as a member. */
   lists(id: NodeId): boolean {
-    return this.service?.metadata.member(id) !== undefined
+    return this.service?.current.member(id) !== undefined
   }
 
   crash(): void {
@@ -368,8 +368,8 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     this.#world.note(this.name, 'starts', { incarnation: this.identity.incarnation, isForced: this.#isForced })
     safety.started(this)
     service.onEvents((events, index) => {
-      if (service.metadata.unfinished === undefined) safety.applied(this, index, service.metadata)
-      for (const queue of events.flatMap((event) => [...changedQueues(event, service.metadata)]))
+      if (service.current.unfinished === undefined) safety.applied(this, index, service.current)
+      for (const queue of events.flatMap((event) => [...changedQueues(event, service.current)]))
         safety.metadata.queueLed(safety.lineageOf(this), index, queue)
     })
     service.onRestored((metadata) => safety.applied(this, service.status().appliedIndex, metadata))

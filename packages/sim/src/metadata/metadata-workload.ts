@@ -147,7 +147,7 @@ export class MetadataWorkload {
    */
   #mustShow(node: MetadataNode, command: Command): void {
     if (command.kind !== 'addUser' || !command.name.startsWith(ONCE)) return
-    if (node.service?.metadata.user(command.name) === undefined)
+    if (node.service?.current.user(command.name) === undefined)
       this.#world.fail(`${node.name} reports ${command.name} added and does not show it`)
   }
 
@@ -174,7 +174,7 @@ export class MetadataWorkload {
   /** Revokes the oldest user's access while a node of another side changes that user's tags (MERGE-2). */
   #revoke(node: MetadataNode): void {
     const other = this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage))
-    const name = [...this.#toRevoke].find((user) => [node, other].every((each) => each?.service?.metadata.user(user)))
+    const name = [...this.#toRevoke].find((user) => [node, other].every((each) => each?.service?.current.user(user)))
     if (other === undefined || name === undefined) return
     this.#toRevoke.delete(name)
     this.#propose(other, { kind: 'setUserTags', name, tags: ['monitoring'] }, () => {})
@@ -187,8 +187,8 @@ export class MetadataWorkload {
 
   /** A node renames its own queues, and keeps some in reserve: they are still available when it is cut off. */
   #declareOrRename(node: MetadataNode): void {
-    const own = [...this.#toRename].filter((name) => node.service?.metadata.queue(ROOT, name)?.leader === node.id)
-    const first = own.length > 0 && (own.length > 2 || node.service?.metadata.apart.length !== 0) ? own[0] : undefined
+    const own = [...this.#toRename].filter((name) => node.service?.current.queue(ROOT, name)?.leader === node.id)
+    const first = own.length > 0 && (own.length > 2 || node.service?.current.apart.length !== 0) ? own[0] : undefined
     if (first === undefined) {
       this.#serial += 1
       const name = `${ONCE}${this.#serial}` as QueueName
@@ -200,7 +200,7 @@ export class MetadataWorkload {
       return
     }
     this.#toRename.delete(first)
-    const uid = node.service?.metadata.queue(ROOT, first)?.uid
+    const uid = node.service?.current.queue(ROOT, first)?.uid
     if (uid === undefined) return
     const name = `${first}-renamed` as QueueName
     this.#propose(node, { kind: 'changeQueue', uid, name, arguments: [], forgets: false }, (changed) => {
@@ -219,14 +219,14 @@ export class MetadataWorkload {
       // A node that has continued alone cannot know the other side's changes.
       if (this.#safety.lineageOf(node) !== lineage) return
       this.#safety.metadata.barrierPassed(node.name, floor, service.status().appliedIndex)
-      check(node, service.metadata)
+      check(node, service.current)
     })
   }
 
   /** A reset, a removal and an unfinished upgrade give up the guarantee that a merge restores no access. */
   #whereRevoked(node: MetadataNode): Revocation {
     const isUpgraded = ({ service }: MetadataNode): boolean =>
-      FEATURE_FLAG_NAMES.every((flag) => service?.metadata.featureFlags.has(flag) !== false)
+      FEATURE_FLAG_NAMES.every((flag) => service?.current.featureFlags.has(flag) !== false)
     const wereUpgraded = this.#members().every(isUpgraded)
     const side = this.#members().filter(({ lineage }) => lineage === node.lineage)
     const identities = [node, ...side].map(({ identity }) => identity)

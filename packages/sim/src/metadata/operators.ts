@@ -86,7 +86,7 @@ export class Operators {
     const members = this.#members()
     const served = members.find(({ isReady }) => isReady)
     for (const node of members) {
-      if (node.isServing || served?.service === undefined || served.service.metadata.member(node.id)) continue
+      if (node.isServing || served?.service === undefined || served.service.current.member(node.id)) continue
       if (node.identity.contacts.some(({ id }) => members.some((member) => member.id === id))) continue
       this.#world.note(node.name, 'is given up')
       node.retire()
@@ -98,7 +98,7 @@ export class Operators {
     // A paused node still responds to ctl.
     const node = this.#world.pick(this.#members().filter(({ isServing }) => isServing))
     if (node?.service === undefined) return
-    for (const { id, name } of node.service.metadata.members()) {
+    for (const { id, name } of node.service.current.members()) {
       if (this.#members().some((member) => member.id === id)) continue
       node.service.forget(id, (forgotten) => this.#world.note(node.name, 'forgets', name, id, forgotten))
     }
@@ -137,7 +137,7 @@ export class Operators {
   }
 
   #rename(node: MetadataNode | undefined): void {
-    const isPossible = node?.service?.metadata.featureFlags.has('cluster_member_rename') === true
+    const isPossible = node?.service?.current.featureFlags.has('cluster_member_rename') === true
     if (isPossible) node.stopGracefully(this.#world.between(100, 2000), () => node.rename())
   }
 
@@ -156,7 +156,7 @@ export class Operators {
   /** This may come too early, in which case it is refused. */
   #enableFlag(): void {
     const node = this.#world.pick(this.#members().filter(({ takesClients }) => takesClients))
-    const flag = FEATURE_FLAG_NAMES.find((name) => node?.service?.metadata.featureFlags.has(name) === false)
+    const flag = FEATURE_FLAG_NAMES.find((name) => node?.service?.current.featureFlags.has(name) === false)
     if (node?.service === undefined || flag === undefined) return
     node.service.propose({ kind: 'enableFeatureFlag', name: flag }, (outcome) => {
       this.#world.note(node.name, 'enables', flag, outcome)
@@ -187,7 +187,7 @@ export class Operators {
     if (node.role === 'disc' && others.length < VOTERS_TO_BREAK_ONE) return
     // Without a majority only a forced start helps.
     const left = voters.filter((voter) => voter !== node.id && this.#members().some(({ id }) => id === voter))
-    const mayBeForced = node.service?.metadata.featureFlags.has(FORCED_LINEAGE.name) === true
+    const mayBeForced = node.service?.current.featureFlags.has(FORCED_LINEAGE.name) === true
     if (left.length * 2 <= voters.length && !mayBeForced) return
     this.#world.note(node.name, 'breaks')
     node.retire()

@@ -43,8 +43,8 @@ export class VisibilityReads {
     if (node === undefined || service === undefined) return
     const nowMs = node.process.nowMs()
     if (!service.mayServe(nowMs)) this.deferred += 1
-    if (!service.metadata.featureFlags.has(VISIBLE_CHANGES.name) || !service.isCurrent(nowMs)) return
+    if (!service.current.featureFlags.has(VISIBLE_CHANGES.name) || !service.isCurrent(nowMs)) return
     this.checked += 1
-    check(node, service.metadata)
+    check(node, service.current)
   }
 }

@@ -35,7 +35,7 @@ export class ZoneOperator {
       world.schedule(world.between(0, COMMIT_MS_MAX), () => metadata.propose(command, done))
     }
     const settings = { afterMs: world.between(0, REBUILD_MS_MAX), targetGroupSize: undefined }
-    this.#rebuilder = new ReplicaRebuilder({ metadata: metadata.committed, propose }, settings, SILENT_LOG)
+    this.#rebuilder = new ReplicaRebuilder({ current: metadata.committed, propose }, settings, SILENT_LOG)
     metadata.onCommitted((command, events) => {
       for (const event of events) this.#check(command, event)
     })

@@ -71,7 +71,7 @@ test('a site that has just switched over knows that it has every earlier message
   const scenario = await Scenario.withSites(1)
   const { cluster, east, west } = scenario
   await scenario.propose(east[0], { kind: 'beginSwitchover' })
-  await cluster.until('the roles have changed', WAIT_MS, () => east[0].service.metadata.sites.primary === 'west')
+  await cluster.until('the roles have changed', WAIT_MS, () => east[0].service.current.sites.primary === 'west')
   west[0].crash()
   await cluster.pass(5_000)
 

@@ -270,7 +270,7 @@ describe('after a switchover', () => {
 
     for (const { service } of west) {
       expect([...service.status().standbyVoters].sort()).toEqual(idsOf(east))
-      expect(service.metadata.lineages).toEqual([])
+      expect(service.current.lineages).toEqual([])
     }
     cluster.network.healAll()
     await cluster.settle('the votes have moved')

@@ -11,7 +11,7 @@ const RESOURCES = ['memory', 'disk'] as const
 const MISMATCHES = ['diverged', 'unauthenticated', 'otherVersion'] as const
 
 export function standbyAlarms({ cluster }: View): readonly StandbyAlarm[] {
-  return [...cluster.metadata.standbyMembers()].flatMap(({ id, name: node }) => {
+  return [...cluster.current.standbyMembers()].flatMap(({ id, name: node }) => {
     const raised = RESOURCES.filter((resource) => cluster.vitals(id)?.alarms.includes(resource))
     return raised.map((resource) => ({ node, resource }))
   })
@@ -22,8 +22,8 @@ export function withKnownCause(lag: StandbyLag, view: View): StandbyLag {
   const { cluster, self } = view
   if (lag.obstacle === undefined) return lag
 
-  const ownSite = cluster.metadata.member(self)?.site
-  const otherSite = [...cluster.metadata.allMembers()].filter(({ site }) => site !== ownSite)
+  const ownSite = cluster.current.member(self)?.site
+  const otherSite = [...cluster.current.allMembers()].filter(({ site }) => site !== ownSite)
   for (const mismatch of MISMATCHES) {
     const nodes = otherSite.filter(({ id }) => cluster.mismatch(id) === mismatch).map(({ name }) => name)
     if (nodes.length === 0) continue

@@ -64,7 +64,7 @@ export class LagTracker {
     }
 
     answerPeers(cluster, LAG, (_question, respond) => {
-      const { assignedAt } = cluster.metadata.sites
+      const { assignedAt } = cluster.current.sites
       respond(cluster.isLeader ? ok({ ...this.lag(), assignedAt }) : fail('this node is not the Raft leader'))
     })
   }
@@ -82,7 +82,7 @@ export class LagTracker {
   lag(): StandbyLag {
     const { cluster, clock } = this.#options
     const nowMs = clock.nowMs()
-    const point = this.#point?.assignedAt === cluster.metadata.sites.assignedAt ? this.#point : undefined // AGE-2
+    const point = this.#point?.assignedAt === cluster.current.sites.assignedAt ? this.#point : undefined // AGE-2
     return {
       ageMs: isDated(point) ? Math.ceil(nowMs - point.atMs) : undefined,
       confirmedBeforeMs: point?.confirmedBeforeMs,
@@ -148,7 +148,7 @@ export class LagTracker {
   #advance(point: SafePoint): void {
     const { cluster } = this.#options
     const { assignedAt, confirmedBeforeMs, atMs } = point
-    if (assignedAt !== cluster.metadata.sites.assignedAt) return // AGE-2
+    if (assignedAt !== cluster.current.sites.assignedAt) return // AGE-2
 
     const known = this.#point?.assignedAt === assignedAt ? this.#point : undefined
     const isNewer = !isDated(known) || (atMs > known.atMs && confirmedBeforeMs !== known.confirmedBeforeMs)

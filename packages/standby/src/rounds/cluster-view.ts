@@ -21,18 +21,16 @@ export function viewOf(metadata: Metadata): string {
 
 /** Finds a reason why confirmed messages may exist that no running node answers for. */
 export function uncoveredMessages(cluster: MetadataAccess): Obstacle | undefined {
-  const queues = cluster.metadata.coveredDownCount
+  const queues = cluster.current.coveredDownCount
   return queues > 0 ? { kind: 'queuesDown', queues } : possiblePartition(cluster)
 }
 
-export function possiblePartition({ metadata, suspectsSplit }: MetadataAccess): Obstacle | undefined {
+export function possiblePartition({ current: metadata, suspectsSplit }: MetadataAccess): Obstacle | undefined {
   const mayBeSplit = metadata.apart.length > 0 || possibleSplits(metadata).isOngoing || suspectsSplit
   return mayBeSplit ? { kind: 'partition' } : undefined
 }
 
 export function unreachableStandbys(cluster: MetadataAccess): Obstacle | undefined {
-  const nodes = [...cluster.metadata.standbyMembers()]
-    .filter(({ id }) => !cluster.reachable(id))
-    .map(({ name }) => name)
+  const nodes = [...cluster.current.standbyMembers()].filter(({ id }) => !cluster.reachable(id)).map(({ name }) => name)
   return nodes.length === 0 ? undefined : { kind: 'standbyUnreachable', nodes }
 }

@@ -68,7 +68,7 @@ export class MarkResponder {
   /** MARK-1 */
   #markWhenApplied(pending: PendingMark): void {
     const { cluster, timers } = this.#options
-    const { lineage, appliedIndex } = cluster.metadata
+    const { lineage, appliedIndex } = cluster.current
     const isApplied = lineage === pending.question.lineage && appliedIndex >= pending.question.index
     if (isApplied) this.#mark(pending)
     else pending.poll = timers.after(APPLY_POLL_MS, () => this.#markWhenApplied(pending))

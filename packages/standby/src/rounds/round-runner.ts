@@ -99,7 +99,7 @@ export class RoundRunner {
 
   #ask(start: Pick<Round, 'startedAtMs' | 'startedAtWallMs'>): void {
     const { cluster } = this.#options
-    const { metadata } = cluster
+    const { current: metadata } = cluster
     const members = [...metadata.members()].filter(({ running }) => running)
     if (members.length === 0) {
       this.#skip()
@@ -153,7 +153,7 @@ export class RoundRunner {
   #markNewMessages({ answers }: Round): void {
     const { cluster } = this.#options
     const writes = answers.map((answer) => answer?.writeCount).join()
-    const hasStandby = [...cluster.metadata.standbyMembers()].some(({ id }) => cluster.reachable(id))
+    const hasStandby = [...cluster.current.standbyMembers()].some(({ id }) => cluster.reachable(id))
     if (writes === this.#markedWrites || !hasStandby) return
 
     const isMarked = cluster.markLog()
@@ -172,7 +172,7 @@ export class RoundRunner {
 
     const { isClean, behindCount } = combine(answers)
     if (!isClean && behindCount > 0) return { kind: 'catchingUp', queues: behindCount }
-    if (viewOf(cluster.metadata) !== round.view) return { kind: 'changing' }
+    if (viewOf(cluster.current) !== round.view) return { kind: 'changing' }
     if (isClean) return undefined
 
     const hasTimedOut = this.#options.clock.nowMs() - round.startedAtMs >= MARK_TIMEOUT_MS

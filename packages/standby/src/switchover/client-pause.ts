@@ -57,7 +57,7 @@ export class ClientPause {
   /** Call it whenever the sites may have changed. */
   follow(): void {
     const { cluster, self } = this.#dependencies
-    const { metadata } = cluster
+    const { current: metadata } = cluster
     const hasFinished = metadata.member(self)?.isStandby === true // QUIESCE-3
     const mustPause = metadata.sites.switchover?.phase === 'paused' || hasFinished
     if (mustPause && this.isServing) this.#pause()

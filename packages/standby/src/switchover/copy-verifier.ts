@@ -79,7 +79,7 @@ export class CopyVerifier {
   /** On the Raft leader. Asks every standby member. */
   async isSiteVerified(begunAt: number): Promise<boolean> {
     const { cluster } = this.#options
-    const members = [...cluster.metadata.standbyMembers()]
+    const members = [...cluster.current.standbyMembers()]
     const answers = await Promise.all(
       members.map(
         ({ id, incarnation }) =>
@@ -123,7 +123,7 @@ export class CopyVerifier {
   }
 
   #isInProgress(begunAt: number): boolean {
-    return !this.#isStopped && this.#options.cluster.metadata.sites.switchover?.begunAt === begunAt
+    return !this.#isStopped && this.#options.cluster.current.sites.switchover?.begunAt === begunAt
   }
 
   #begin(begunAt: number): Attempt {

@@ -50,7 +50,7 @@ export class SwitchoverDriver {
 
   /** Call it whenever the sites may have changed. SWITCH-4 */
   follow(): void {
-    const { switchover } = this.#options.cluster.metadata.sites
+    const { switchover } = this.#options.cluster.current.sites
     const begunAt = switchover?.phase === 'paused' ? switchover.begunAt : undefined
     if (begunAt === this.#deadline?.begunAt) return
 
@@ -106,7 +106,7 @@ export class SwitchoverDriver {
 
   /** An older member cannot read these reasons, so it gets the closest one that it knows. */
   #cancelFor(reason: 'cannotServe' | 'queuesAtRisk'): Step {
-    if (hasCapability(this.#options.cluster.metadata.featureFlags, 'checksSwitchoverReadiness'))
+    if (hasCapability(this.#options.cluster.current.featureFlags, 'checksSwitchoverReadiness'))
       return { step: 'cancel', reason }
     return { step: 'cancel', reason: reason === 'cannotServe' ? 'membership' : 'nonDurableMessages' }
   }

@@ -109,7 +109,7 @@ export class SwitchoverPlanner {
     const { cluster } = this.#options
     // A standby member may lack confirmed definitions. If the barrier fails, the switchover cannot be proposed either.
     if (cluster.leaderId !== undefined) await new Promise((resolve) => cluster.barrier(resolve))
-    const { sites, standbySite } = cluster.metadata
+    const { sites, standbySite } = cluster.current
     const effects = await this.#effects()
     const plan = { from: sites.primary, to: standbySite, ...effects }
 
@@ -120,8 +120,8 @@ export class SwitchoverPlanner {
 
     const [load, primaries, standbys] = await Promise.all([
       this.siteLoad(),
-      this.#readinessOf([...cluster.metadata.members()].filter(({ running }) => running)),
-      this.#readinessOf([...cluster.metadata.standbyMembers()]),
+      this.#readinessOf([...cluster.current.members()].filter(({ running }) => running)),
+      this.#readinessOf([...cluster.current.standbyMembers()]),
     ])
     const { connections, nonDurableMessages } = load
     const refusals = [...(await this.#refusals(load, standbys)), ...(isForced ? [] : lossesOf(effects, load))]
@@ -141,13 +141,13 @@ export class SwitchoverPlanner {
 
   /** SWITCH-6. Undefined while a standby member does not answer, or has an alarm. */
   async listenerProblems(): Promise<readonly string[] | undefined> {
-    const standbys = await this.#readinessOf([...this.#options.cluster.metadata.standbyMembers()])
+    const standbys = await this.#readinessOf([...this.#options.cluster.current.standbyMembers()])
     return standbys.some(({ readiness }) => readiness?.hasAlarm !== false) ? undefined : problemsOf(standbys)
   }
 
   /** Asks every running primary node. */
   async siteLoad(): Promise<SiteLoad> {
-    const running = [...this.#options.cluster.metadata.members()].filter((member) => member.running)
+    const running = [...this.#options.cluster.current.members()].filter((member) => member.running)
     const loads = await Promise.all(running.map((member) => this.#ask(member, LOAD)))
 
     const sum = (field: keyof NodeLoad): number => loads.reduce((total, load) => total + (load?.[field] ?? 0), 0)
@@ -157,7 +157,7 @@ export class SwitchoverPlanner {
 
   async #effects(): Promise<Effects> {
     const { cluster, nextSlice } = this.#options
-    const previewed = await previewSwitchover(cluster.metadata, nextSlice)
+    const previewed = await previewSwitchover(cluster.current, nextSlice)
     return effectsOf(previewed.ok ? previewed.value : NO_EFFECTS) // `#refusals` names the cause of a refusal.
   }
 
@@ -178,14 +178,14 @@ export class SwitchoverPlanner {
   /** The refusals that no operator can override. */
   async #refusals(load: SiteLoad, answers: readonly NodeReadiness[]): Promise<readonly SwitchoverError[]> {
     const { cluster } = this.#options
-    const standbys = [...cluster.metadata.standbyMembers()]
+    const standbys = [...cluster.current.standbyMembers()]
     let downCount = 0
     await this.#forEachQueue(({ durable, state }) => {
       if (durable && state === 'down') downCount += 1
     })
 
     const refusals: SwitchoverError[] = []
-    if (cluster.metadata.sites.switchover !== undefined) refusals.push({ kind: 'inProgress' })
+    if (cluster.current.sites.switchover !== undefined) refusals.push({ kind: 'inProgress' })
     if (!standbys.some(({ role }) => role === 'disc')) refusals.push({ kind: 'noStandbyDisc' })
     for (const obstacle of [unreachableStandbys(cluster) ?? unanswered(answers), possiblePartition(cluster)]) {
       if (obstacle !== undefined) refusals.push({ kind: 'obstacle', obstacle })
@@ -211,7 +211,7 @@ export class SwitchoverPlanner {
 
   async #forEachQueue(visit: (queue: QueueRecord) => void): Promise<void> {
     const { cluster, nextSlice } = this.#options
-    await new AsyncSlices(nextSlice).each(cluster.metadata.queues(), ITEM_US.queueRecord, visit)
+    await new AsyncSlices(nextSlice).each(cluster.current.queues(), ITEM_US.queueRecord, visit)
   }
 }
 

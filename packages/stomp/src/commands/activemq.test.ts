@@ -10,7 +10,7 @@ async function start(nodes = ['a']) {
   const cluster = await BrokerCluster.open(nodes)
   const open = (headers: HeaderValues = {}) => StompClient.open(cluster, headers, { node: nodes.at(-1) })
   const sender = await StompClient.open(cluster)
-  const queues = () => [...cluster.node().metadata.metadata.queues('/')].map(({ name }) => name)
+  const queues = () => [...cluster.node().metadata.current.queues('/')].map(({ name }) => name)
   const send = async (destination: string, bodies: readonly string[], headers: HeaderValues = {}) => {
     for (const body of bodies) sender.send('SEND', { destination, n: body, ...headers }, body)
     expect(await sender.summary()).toEqual([])
@@ -337,7 +337,7 @@ describe('the distribution of messages', () => {
     const ann = await open({ login: 'ann', passcode: 'ann' })
     for (const queue of ['classic', 'quorum']) ann.send('SEND', { destination: `/amq/queue/${queue}`, ...GROUP })
     expect(await ann.frames()).toMatchObject([{ command: 'ERROR', body: expect.stringContaining('configure') }])
-    const { metadata } = cluster.node().metadata
+    const metadata = cluster.node().metadata.current
     expect(metadata.queue('/', 'classic').settings.groupKey).toBe('JMSXGroupID')
     expect(metadata.queue('/', 'quorum').settings.hasStrictPriorities).toBe(true)
   })
@@ -389,7 +389,7 @@ describe('the distribution of messages', () => {
     propose.mockRestore()
     await cluster.pass(31_000)
     await send('/queue/q', ['4'], GROUP)
-    expect(service.metadata.queue('/', 'q').settings.groupKey).toBe('JMSXGroupID')
+    expect(service.current.queue('/', 'q').settings.groupKey).toBe('JMSXGroupID')
   })
 
   test('a transaction may contain the first message of a group', async () => {

@@ -6,7 +6,7 @@ import { type HeaderValues, StompClient } from '../../test-support/stomp-client.
 async function start(config = {}) {
   const cluster = await BrokerCluster.open(['a'], config)
   const open = (headers: HeaderValues = {}) => StompClient.open(cluster, headers)
-  const queues = () => [...cluster.node().metadata.metadata.queues()]
+  const queues = () => [...cluster.node().metadata.current.queues()]
   const declare = (name: string, declared = {}) => {
     const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
     const queue = { vhost: '/', name, arguments: plainToTable(declared), leader: 'a', mirrors: [] }

@@ -107,7 +107,7 @@ test('a declaration that a full disk delays is refused in the end, and succeeds 
 
 test('a publisher that was declared before the feature flag was enabled is fenced afterwards (PUBLISHER-3)', async () => {
   const { cluster } = await withStream({ nodes })
-  const { featureFlags } = cluster.node('b').metadata.metadata
+  const { featureFlags } = cluster.node('b').metadata.current
   const withoutFlags = vi.spyOn(featureFlags, 'has').mockReturnValue(false)
   const earlier = await declare(cluster, 'b')
   expect(await earlier.publish(0, entries(1))).toEqual([1])

@@ -140,7 +140,7 @@ test("an operator's activation makes the active consumer choose its offset again
   await client.subscribe(0, 's', 'next', 9, GROUP)
   await client.answerConsumerUpdate()
   const { broker, metadata } = cluster.node()
-  const stream = broker.directory.streams.get(metadata.metadata.queue('/', 's'))
+  const stream = broker.directory.streams.get(metadata.current.queue('/', 's'))
   broker.streamGroups.request(stream, { kind: 'activate', group: 'g' }, () => {})
   expect(await client.answerConsumerUpdate()).toMatchObject({ isActive: false })
   expect(await client.answerConsumerUpdate('first')).toMatchObject({ isActive: true })

@@ -17,7 +17,7 @@ async function createAfterWait(cluster, client, name, partitions) {
 }
 
 function namesOf(cluster) {
-  const { metadata } = cluster.node().metadata
+  const metadata = cluster.node().metadata.current
   const names = [...metadata.queues(), ...metadata.exchanges('/')].map(({ name }) => name)
   return names.filter((name) => name !== '' && !name.startsWith('amq.')).sort()
 }
@@ -26,7 +26,7 @@ test('the leaders of the partitions are spread', async () => {
   const { cluster, client } = await withStream({ nodes: ['a', 'b', 'c'] })
   const partitions = ['x-0', 'x-1', 'x-2']
   await create(client, 'x', partitions)
-  const { metadata } = cluster.node().metadata
+  const metadata = cluster.node().metadata.current
   expect(partitions.map((name) => metadata.queue('/', name).leader).sort()).toEqual(['a', 'b', 'c'])
 })
 

@@ -134,7 +134,7 @@ describe('questions', () => {
 
 test('relayed messages try the other reachable nodes in turn', () => {
   const { link, metadata, network } = setUp()
-  metadata.metadata.members = () => [...'abcd'].map((id) => ({ id }))
+  metadata.current.members = () => [...'abcd'].map((id) => ({ id }))
   network.unreachable.add('b')
   for (let i = 0; i < 4; i += 1) link.relay({})
   expect(network.sent.map(({ to }) => to).sort()).toEqual([...'ccdd'])

@@ -91,7 +91,7 @@ export class LeaderLink {
   relay(message: unknown): void {
     const { metadata, network, nodeId } = this.#node
     const { uid, epoch, leader } = this.record
-    const relays = [...metadata.metadata.members()].filter(({ id }) => id !== nodeId && network.isOpen(id))
+    const relays = [...metadata.current.members()].filter(({ id }) => id !== nodeId && network.isOpen(id))
     this.#relayed += 1
     const relay = relays[this.#relayed % relays.length]
     if (relay !== undefined) network.send(relay.id, { uid, epoch }, { kind: 'relay', leader, message })

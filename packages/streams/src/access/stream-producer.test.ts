@@ -334,7 +334,7 @@ describe('memory', () => {
 describe("a claim of a publisher's name", () => {
   function claiming(hasFeatureFlag = true) {
     const parts = setUp()
-    parts.node.metadata.metadata.featureFlags = { has: () => hasFeatureFlag }
+    parts.node.metadata.current.featureFlags = { has: () => hasFeatureFlag }
     const claim = () => {
       const claimant = { claimed: vi.fn(), fenced: vi.fn() }
       return { ...claimant, release: parts.producer.claim('p', claimant) }

@@ -236,7 +236,7 @@ export class StreamProducer {
     this.seal()
 
     this.#claimCount += 1
-    const isStored = hasCapability(metadata.metadata.featureFlags, 'storesPublisherClaims')
+    const isStored = hasCapability(metadata.current.featureFlags, 'storesPublisherClaims')
     const claim = { id: `${nodeId} ${incarnation} ${this.#claimCount}`, isStored, claimant }
     this.#claims.set(name, claim)
     this.#claimDeadlinesMs.set(claim, clock.nowMs() + LEADERLESS_MS_MAX)
@@ -303,7 +303,7 @@ export class StreamProducer {
 
     if (this.#waitingEntries > 0) this.seal()
     const waiting = this.gate.isShut ? [] : this.#unanswered.filter(({ mayWait }) => mayWait)
-    const keepsWaiting = waiting.length > 0 && awaitsReturn(this.#node.metadata.metadata, record) // PRODUCER-6
+    const keepsWaiting = waiting.length > 0 && awaitsReturn(this.#node.metadata.current, record) // PRODUCER-6
     if (this.#unanswered.length > (keepsWaiting ? waiting.length : 0)) {
       const fields = { vhost: record.vhost, stream: record.name }
       this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)

@@ -58,7 +58,7 @@ function setUp(options = {}) {
     groups,
     turn: new Turn(node.time),
     contents: { formatOf() {} },
-    metadata: { metadata },
+    metadata: { current: metadata },
     streamOf: ({ name }) => streams[name],
   }
   const stopped = vi.fn()

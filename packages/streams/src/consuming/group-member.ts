@@ -18,7 +18,7 @@ interface OpenPartition extends Pick<StreamPartition, 'parent'> {
 export function partitionsOf(
   first: Stream,
   { superStream }: GroupOptions,
-  { metadata: { metadata }, streamOf }: ConsumerDependencies,
+  { metadata: { current: metadata }, streamOf }: ConsumerDependencies,
 ): readonly OpenPartition[] {
   const { vhost, uid } = first.record
   if (metadata.queueByUid(uid) === undefined) return []

@@ -40,7 +40,7 @@ function setUp() {
     turn: new Turn(node.time),
     groups,
     streamOf: ({ name }) => streams[name],
-    metadata: { metadata, onRestored: listen('restored'), onEvents: listen('events') },
+    metadata: { current: metadata, onRestored: listen('restored'), onEvents: listen('events') },
   })
   const results = []
   const delivered = []

@@ -135,7 +135,7 @@ export class StreamConsumers {
    * a group stores nothing, and so has no part.
    */
   settlementsOf(outcomes: ReadonlyMap<number, SettleOutcome>): ReadonlyMap<QueueUid, readonly GroupSettlement[]> {
-    const { featureFlags } = this.#dependencies.metadata.metadata
+    const { featureFlags } = this.#dependencies.metadata.current
     const parts = new Map<QueueUid, GroupSettlement[]>()
     if (!hasCapability(featureFlags, 'commitsAtomically') || !hasCapability(featureFlags, 'commitsGroupAcks'))
       return parts

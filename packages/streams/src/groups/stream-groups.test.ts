@@ -51,7 +51,7 @@ function setUp() {
     isCurrent: () => metadata.hasLease,
     onRestored: listen('restored'),
     onEvents: listen('events'),
-    metadata: { member: (node) => members.get(node) },
+    current: { member: (node) => members.get(node) },
   }
   const groups = new StreamGroups({ metadata, nodeId: 'self', incarnation: 5, clock: time, timers: time })
   const stream = new LinkedStream()

@@ -163,7 +163,7 @@ export class StreamGroups {
   /** GROUP-7 */
   #greetIfReturned(): void {
     const { metadata, nodeId } = this.#dependencies
-    const returns = metadata.metadata.member(nodeId)?.returns ?? 0
+    const returns = metadata.current.member(nodeId)?.returns ?? 0
     if (returns === this.#returns) return
     this.#returns = returns
     for (const link of this.#links.values()) link.greetAgain()
@@ -185,7 +185,7 @@ export class StreamGroups {
 
   /** An incarnation that the local metadata does not know yet is not down. */
   #isDown(node: NodeId, incarnation: number): boolean {
-    const member = this.#dependencies.metadata.metadata.member(node)
+    const member = this.#dependencies.metadata.current.member(node)
     return member === undefined || hasEnded(member, incarnation)
   }
 

@@ -320,7 +320,7 @@ describe('at the limit of names', () => {
   /** Retention has passed the offsets n0 and n1. */
   function full(flags = ['warren_0.6.0']) {
     const parts = setUp()
-    for (const flag of flags) parts.node.metadata.metadata.featureFlags.add(flag)
+    for (const flag of flags) parts.node.metadata.current.featureFlags.add(flag)
     parts.intake.track(offsets(2))
     parts.intake.seal()
     parts.tracking.offsets.unlisted = 65_534

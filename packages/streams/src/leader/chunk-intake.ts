@@ -237,7 +237,7 @@ export class ChunkIntake {
 
   /** An older leader would take a consumer whose offset was dropped for a new one. */
   #dropObsolete(count: number): number {
-    if (!hasCapability(this.#node.metadata.metadata.featureFlags, 'dropsObsoleteOffsets')) return 0
+    if (!hasCapability(this.#node.metadata.current.featureFlags, 'dropsObsoleteOffsets')) return 0
     const dropped = this.#obsolete.drop(count)
     if (dropped > 0) this.seal() // The next count of the names then reflects the deletions.
     return dropped

@@ -193,7 +193,7 @@ test.each([
   ['may never have had a file', lost(0), []],
 ])('the only replica of a stream %s (RESORT-11)', (_, own, proposed) => {
   const { node, check, lead } = setUp(own, { epoch: 2, mirrors: [], syncSet: ['a'], quorum: ['a'] })
-  node.metadata.metadata.featureFlags.add('warren_0.5.0')
+  node.metadata.current.featureFlags.add('warren_0.5.0')
 
   check.run()
 
@@ -207,7 +207,7 @@ test('LEAD-5: refusals and timeouts do not replace the comparison with a second 
     quorum: ['a', 'b', 'c'],
     parted: ['b', 'c'],
   })
-  node.metadata.metadata.featureFlags.add('warren_0.6.0')
+  node.metadata.current.featureFlags.add('warren_0.6.0')
   node.network.unreachable.add('c')
   node.metadata.reachable = (id) => id !== 'c'
 

@@ -76,7 +76,7 @@ export class LeadCheck {
     this.#candidate = candidate
     this.#lead = lead
     this.#startedMs = node.clock.nowMs()
-    this.#earlierRestores = node.metadata.metadata.sites.streamRestores ?? 0
+    this.#earlierRestores = node.metadata.current.sites.streamRestores ?? 0
   }
 
   /** Acts if the answers suffice, and otherwise asks for the missing ones. Call it until `lead` has been called. */
@@ -118,7 +118,7 @@ export class LeadCheck {
     if (to === nodeId) {
       this.#isClosed = true
       this.#lead()
-    } else if (to !== undefined && !this.#isProposing && metadata.metadata.member(to)?.running === true) {
+    } else if (to !== undefined && !this.#isProposing && metadata.current.member(to)?.running === true) {
       log.warn('stream replica may lack confirmed messages: handing the stream to another', this.#replica.logFields)
       this.#isProposing = true
       const { uid, epoch } = record
@@ -134,7 +134,7 @@ export class LeadCheck {
 
   /** RESORT-11. Without a standby replica, a stream that has no file left cannot be told from a new one. */
   #needsRestore(record: QueueRecord): boolean {
-    const { metadata } = this.#node.metadata
+    const { current: metadata } = this.#node.metadata
     const { own, isPromoted } = this.#candidate
     if (!isLost(own) || record.epoch === 1 || isPromoted) return false
     if (!completeReplicas(record).every((node) => isLost(this.#answers.get(node) ?? own))) return false
@@ -158,7 +158,7 @@ export class LeadCheck {
   #furthestReplica(record: QueueRecord): NodeId | undefined {
     const { nodeId, metadata, clock } = this.#node
     const isExempt = this.#replica.isCompared || record.epoch === 1 || this.#candidate.isPromoted
-    if (isExempt || !hasCapability(metadata.metadata.featureFlags, 'comparesLogs')) return nodeId
+    if (isExempt || !hasCapability(metadata.current.featureFlags, 'comparesLogs')) return nodeId
 
     const reachable = record.mirrors.filter((node) => wasInSync(record, node) && metadata.reachable(node))
     const isAwaited = (node: NodeId): boolean =>
@@ -182,12 +182,12 @@ export class LeadCheck {
 
     // The chunks of another history are republished instead (STREAM-6).
     const lastEpoch = this.#lastEpochOf(other)
-    if (!this.#node.metadata.metadata.includes(lastEpoch)) return false
+    if (!this.#node.metadata.current.includes(lastEpoch)) return false
     return other.commonIndex >= own.endIndex || lastEpoch.index > this.#lastEpochOf(own).index
   }
 
   #lastEpochOf({ epochs }: LogSummary): HistoryPoint {
-    return historyPointOf(this.#node.metadata.metadata, epochs.at(-1)?.epoch ?? 0)
+    return historyPointOf(this.#node.metadata.current, epochs.at(-1)?.epoch ?? 0)
   }
 
   /** Undefined while answers are missing. */

@@ -98,7 +98,7 @@ export class LogRestore {
     for (const node of sources) logs.push({ ...(await this.#ask<LogShape>(node, { kind: 'restoreShape' }))[0], node })
 
     const isPromotion = this.#record.restoreCause?.kind === 'promotion'
-    const candidates = isPromotion ? inNewestEpoch(this.#node.metadata.metadata, log, logs) : logs
+    const candidates = isPromotion ? inNewestEpoch(this.#node.metadata.current, log, logs) : logs
     const [longest, ...others] = candidates.sort((one, other) => other.endIndex - one.endIndex)
     if (longest !== undefined)
       await this.#copy(
@@ -155,7 +155,7 @@ export class LogRestore {
     const isUnused = hasSource && log.endIndex === 0 && this.#record.restoreCause?.kind === 'logLoss'
     if (!isUnused && log.epochs.at(-1)?.epoch !== epoch) {
       const builder = new ChunkBuilder()
-      const { sites, featureFlags } = this.#node.metadata.metadata
+      const { sites, featureFlags } = this.#node.metadata.current
       builder.track(offsetFloorEntry(log, sites, 'restore', initialOffsetOf(this.#record, featureFlags)))
       log.append(builder, epoch)
     }

@@ -95,7 +95,7 @@ export class StreamLeader implements TimedLeader {
     this.uid = record.uid
     this.epoch = record.epoch
     this.#epochId = epochIdOf(record)
-    this.#firstOffset = firstOffsetOf(node.metadata.metadata, record)
+    this.#firstOffset = firstOffsetOf(node.metadata.current, record)
     const { lateness } = node.slowPeers
     this.#changes = new SyncSetChanges(this, proposeWith(node.metadata), () => this.#advance(), lateness)
     this.#rescue = new DamageRescue(node, this, this.#feeds)
@@ -143,12 +143,12 @@ export class StreamLeader implements TimedLeader {
   get nextOffset(): number {
     const offset = nextOffsetOf(this.log)
     if (offset > 0) return offset
-    return initialOffsetOf(this.record, this.#node.metadata.metadata.featureFlags) || this.#firstOffset
+    return initialOffsetOf(this.record, this.#node.metadata.current.featureFlags) || this.#firstOffset
   }
 
   /** For operators and clients: the log's first offset, behind the gap that precedes an initial offset (OFFSETGAP-5). */
   get firstMessageOffset(): number {
-    const initialOffset = initialOffsetOf(this.record, this.#node.metadata.metadata.featureFlags)
+    const initialOffset = initialOffsetOf(this.record, this.#node.metadata.current.featureFlags)
     const [start, end] = this.replica.committed.gaps?.[0] ?? []
     return start === 0 && end === initialOffset ? Math.max(this.log.firstOffset, end) : this.log.firstOffset
   }
@@ -287,7 +287,7 @@ export class StreamLeader implements TimedLeader {
       const hasLostData = feed.isPartial || lacksCommitted
       const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node), isAppendWaiting)
       // The command that has declared a node down removes it from every sync set, possibly in a later slice (SLICED-2).
-      const hasTimedOut = isOverdue && this.#node.metadata.metadata.member(node)?.running !== false
+      const hasTimedOut = isOverdue && this.#node.metadata.current.member(node)?.running !== false
       this.#changes.review(node, feed, { mayStay: !hasTimedOut && !hasLostData, mayJoin: !isOverdue })
     }
     this.dropLateReplicas()

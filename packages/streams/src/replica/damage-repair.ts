@@ -95,7 +95,7 @@ export class DamageRepair {
     damage: StreamDamage,
     { foundAtMs }: Attempt,
   ): Promise<'repaired' | 'waiting' | 'lost'> {
-    const standbys = standbySourcesOf(this.#node.metadata.metadata, record)
+    const standbys = standbySourcesOf(this.#node.metadata.current, record)
     const awaitsStandbys = this.#node.clock.nowMs() - foundAtMs < STANDBY_PATIENCE_MS
     let outcome: 'waiting' | 'lost' = 'lost'
     const partialCopies: IntactChunks[] = []

@@ -49,7 +49,7 @@ function setUp(facts = {}) {
     save: async (_stream, fork, chunks) => saved.push(`${fork.offset}:${textsOf(chunks)}`),
   }
   const node = { ...fakeNode(), store, diverged, released: { forget() {} }, turn: { hurry: vi.fn() } }
-  node.metadata = { ...node.metadata, metadata: { queue() {}, queueByUid() {} } }
+  node.metadata = { ...node.metadata, current: { queue() {}, queueByUid() {} } }
   const replica = new LocalReplica(node, 7)
   replica.update(streamRecord())
   const wake = vi.fn()
@@ -85,7 +85,7 @@ describe('after a start', () => {
     [['a', 'b', 'c'], []],
   ])('a log that is behind, with the complete replicas %j, gets the marks %j (LEAD-6)', async (syncSet, marks) => {
     const { node, replica, calls } = await opened()
-    node.metadata.metadata.featureFlags = new Set(['warren_0.6.0'])
+    node.metadata.current.featureFlags = new Set(['warren_0.6.0'])
     replica.update(streamRecord({ syncSet, parted: ['c'].filter((id) => !syncSet.includes(id)) }))
     await replica.markIfBehind({ confirmableIndex: 11 })
     expect(calls).toEqual(marks)

@@ -126,7 +126,7 @@ export class LocalReplica {
 
   /** DIVERGED-6 */
   async #cutDiverged(log: StreamLog, name: StreamName, divergedAt: number): Promise<void> {
-    const { metadata } = this.#node.metadata
+    const { current: metadata } = this.#node.metadata
     const first = log.epochs.find(({ epoch }) => historyPointOf(metadata, epoch).index >= divergedAt)
     if (first === undefined) return
     const saved = await this.#saveFrom(log, name, first.firstIndex, () => true)
@@ -210,7 +210,7 @@ export class LocalReplica {
 
     const { record } = this
     const mayLeadAlone = record !== undefined && completeReplicas(record).includes(nodeId) && !hasSpareReplica(record)
-    if (mayLeadAlone && hasCapability(metadata.metadata.featureFlags, 'comparesLogs')) await log.markUnverified('cut')
+    if (mayLeadAlone && hasCapability(metadata.current.featureFlags, 'comparesLogs')) await log.markUnverified('cut')
   }
 
   /**
@@ -222,8 +222,8 @@ export class LocalReplica {
     if (index < log.commitIndex) return true
     if (index >= log.endIndex || !isStandbyOf(this.record, nodeId)) return false
 
-    const raftIndexOf = (begunAt = 0): number => historyPointOf(metadata.metadata, begunAt).index
-    const wasFed = raftIndexOf(log.epochs.at(-1)?.epoch) >= raftIndexOf(metadata.metadata.sites.lastChange?.begunAt)
+    const raftIndexOf = (begunAt = 0): number => historyPointOf(metadata.current, begunAt).index
+    const wasFed = raftIndexOf(log.epochs.at(-1)?.epoch) >= raftIndexOf(metadata.current.sites.lastChange?.begunAt)
     return wasFed || index === 0 || index < released.indexIn(this.uid, log)
   }
 
@@ -270,7 +270,7 @@ export class LocalReplica {
       await this.#discard(log, saved, false)
       this.#isReplacing = isHidden
     }
-    const hadTarget = name === this.record || salvageTarget(this.#node.metadata.metadata, name) !== undefined
+    const hadTarget = name === this.record || salvageTarget(this.#node.metadata.current, name) !== undefined
     return saveTail(this.#node, { log, stream: { ...name, hadTarget }, index, cutOff })
   }
 

@@ -29,6 +29,6 @@ export interface StreamNode extends StreamPluginHost, StreamStorage {
 
 /** How often this incarnation has returned after it was declared unreachable. */
 export function ownReturns({ metadata, nodeId, incarnation }: StreamNode): number {
-  const member = metadata.metadata.member(nodeId)
+  const member = metadata.current.member(nodeId)
   return member?.incarnation === incarnation ? member.returns : 0
 }

@@ -29,7 +29,7 @@ async function setUp({ mode = 'keep', header = {}, disk = new MemoryDisk(), ...i
     dutyFor: vi.fn(async () => state.duty),
   }
   const metadata = {
-    metadata: { sites: { promotions: 1 }, includes: () => false, queueByUid() {}, queue: () => state.queue },
+    current: { sites: { promotions: 1 }, includes: () => false, queueByUid() {}, queue: () => state.queue },
   }
   const saved = new SavedStreams({ ...node, diverged, registry, mode, metadata, isBlocked: () => state.isBlocked })
   return {

@@ -40,7 +40,7 @@ export interface SavedStreamsOptions {
   readonly diverged: DivergedStreams
   readonly registry: CopyRegistry
   readonly mode: 'republish' | 'keep'
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'propose'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'propose'>
   /** Whether a resource alarm blocks publishers. */
   readonly isBlocked: (vhost: string) => boolean
   readonly timers: Timers
@@ -178,15 +178,15 @@ export class SavedStreams implements CopySource, RepublishGate {
 
   #isOfOldSite({ stream: { sites } }: SavedSet): boolean {
     const { metadata, registry } = this.#options
-    return sites !== undefined && promotionRole(sites, metadata.metadata, registry.self) === 'oldSite'
+    return sites !== undefined && promotionRole(sites, metadata.current, registry.self) === 'oldSite'
   }
 
   #isMissing({ stream }: SavedSet): boolean {
-    return stream.declaration !== undefined && salvageTarget(this.#options.metadata.metadata, stream) === undefined
+    return stream.declaration !== undefined && salvageTarget(this.#options.metadata.current, stream) === undefined
   }
 
   #isDeleted({ stream }: SavedSet): boolean {
-    return isTargetDeleted(this.#options.metadata.metadata, stream)
+    return isTargetDeleted(this.#options.metadata.current, stream)
   }
 
   /** DECISION-4. The set needs another decision. */

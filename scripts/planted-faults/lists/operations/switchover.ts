@@ -95,7 +95,7 @@ export const SWITCHOVER_FAULTS: readonly PlantedFault[] = [
     name: 'rounds/lag-outlives-its-assignment',
     rules: ['AGE-2'],
     ...TRACKER,
-    original: 'this.#point?.assignedAt === cluster.metadata.sites.assignedAt',
+    original: 'this.#point?.assignedAt === cluster.current.sites.assignedAt',
     faulty: 'true',
   },
   {

@@ -22,7 +22,7 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', PUBLISHING, {
     'enqueues-a-copy-after-a-restart': ['hasRestarted ? firstUnsent : this.#next', 'this.#next', 'REPLAY-2'],
-    'replays-to-a-queue-that-is-down': ['mayMemberReturn(metadata.metadata.member(nodeId))', 'false', 'REPLAY-3'],
+    'replays-to-a-queue-that-is-down': ['mayMemberReturn(metadata.current.member(nodeId))', 'false', 'REPLAY-3'],
   }),
   ...faultsIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', 'packages/stomp/src/stalls.test.ts', {
     'confirms-a-refused-repetition': ['this.#next >= this.#firstAccepted', 'true', 'REPLAY-4'],

@@ -74,7 +74,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/start-order.ts', CATCH_UP, {
-    'queues-ignore-the-markers': ['markers.provesLoss(service.metadata)', 'false', 'MARKER-1'],
+    'queues-ignore-the-markers': ['markers.provesLoss(service.current)', 'false', 'MARKER-1'],
   }),
   ...faultsIn('majority', 'packages/cluster/src/membership/leader-duties.ts', CATCH_UP, {
     'restarted-members-go-down-in-turn': ['if (restarted.length > 0)', 'if (false)', 'OUTAGE-1'],

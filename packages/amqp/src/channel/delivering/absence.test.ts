@@ -80,5 +80,5 @@ test('a transient queue that is deleted during an absence does not return with i
   client.send(1, { kind: 'queue.delete', queue: 'q', ifUnused: false, ifEmpty: false, noWait: false })
   expect(await client.kinds()).toEqual(['queue.delete-ok'])
   await comeBack(cluster)
-  expect([...cluster.node(a).metadata.metadata.queues()]).toEqual([])
+  expect([...cluster.node(a).metadata.current.queues()]).toEqual([])
 })

@@ -30,7 +30,7 @@ async function open(declared = QUORUM) {
     arguments: plainToTable(declared),
     ...placement,
   })
-  const [{ uid }] = cluster.node('a').metadata.metadata.queues(vhost)
+  const [{ uid }] = cluster.node('a').metadata.current.queues(vhost)
   const publisher = await cluster.open('a')
   await publisher.channel(1)
   const properties = { deliveryMode: 2, headers: plainToTable({ group: 'g' }) }

@@ -28,7 +28,7 @@ async function open(mirrors: readonly NodeId[], autoDelete = false): Promise<Sce
     leader: a,
     mirrors,
   })
-  const [queue] = cluster.node(a).metadata.metadata.queues(vhost)
+  const [queue] = cluster.node(a).metadata.current.queues(vhost)
   return { cluster, uid: queue?.uid as QueueUid } // Just declared.
 }
 
@@ -70,7 +70,7 @@ test.each([a, b, c])('a consumer at %s follows to a leader without mirrors', asy
     definition: '{"ha-mode":"nodes","ha-params":["rabbit@b"],"ha-sync-mode":"automatic"}',
   })
   await cluster.pass(10_000)
-  expect([...cluster.node(a).metadata.metadata.queues(vhost)]).toMatchObject([{ leader: b, mirrors: [] }])
+  expect([...cluster.node(a).metadata.current.queues(vhost)]).toMatchObject([{ leader: b, mirrors: [] }])
   const bodies = await publish(cluster, 1)
   expect(shown(await consumer.all())).toEqual(bodies)
 })
@@ -143,7 +143,7 @@ test('an auto-delete queue outlives a break of the lane to its consumers, and no
   const consumer = await clientOf(cluster, c)
   consumer.send(1, consumeOf('q', 't'))
   await consumer.all()
-  const queues = () => [...cluster.node(a).metadata.metadata.queues(vhost)]
+  const queues = () => [...cluster.node(a).metadata.current.queues(vhost)]
   cluster.network.break(a, c)
   await cluster.pass(2_000)
   cluster.network.connect(a, c)

@@ -30,7 +30,7 @@ async function open(declared: PlainTable, mirrorAheadMs = 0, durable = true) {
     leader: a,
     mirrors: [b],
   })
-  const uid = [...cluster.node(a).metadata.metadata.queues(vhost)][0]?.uid as QueueUid // Just declared.
+  const uid = [...cluster.node(a).metadata.current.queues(vhost)][0]?.uid as QueueUid // Just declared.
   const publisher = await cluster.open(b)
   await publisher.channel(1)
   return {

@@ -11,7 +11,7 @@ async function open(declared = {}) {
   const owner = await cluster.open('a')
   await owner.channel(1)
   await owner.declareQueue(1, 'q', { durable: true, arguments: plainToTable({ ...QUORUM, ...declared }) })
-  const { uid, name } = cluster.node('a').metadata.metadata.queue('/', 'q')
+  const { uid, name } = cluster.node('a').metadata.current.queue('/', 'q')
   const client = await cluster.open('c')
   await client.channel(1)
   return {

@@ -142,7 +142,7 @@ test('with neither queue nor key the last declared queue stands for both', async
   const { cluster, client } = await open()
   await client.declareQueue(1, 'last')
   expect((await client.call(1, bindOf('', 'amq.direct', ''))).method.kind).toBe('queue.bind-ok')
-  const bindings = [...cluster.node().metadata.metadata.bindings('/' as VhostName)]
+  const bindings = [...cluster.node().metadata.current.bindings('/' as VhostName)]
   expect(bindings.find((binding) => binding.source === 'amq.direct')?.routingKey).toBe('last')
 })
 

@@ -25,7 +25,7 @@ test.each([
   const { cluster, client } = await open()
   const name = await client.declareQueue(1, '', prefixed(prefix))
   expect(name.slice(0, -22)).toBe(`${start}-`)
-  expect(cluster.node('a').broker.services.metadata.metadata.queue('/', name).arguments).toEqual([])
+  expect(cluster.node('a').broker.services.metadata.current.queue('/', name).arguments).toEqual([])
 })
 
 test('a named queue keeps its name', async () => {
@@ -45,6 +45,6 @@ test.each([
 
 test('until the feature flag is enabled the prefix has no effect, as on an older node', async () => {
   const { cluster, client } = await open()
-  cluster.node('a').metadata.metadata.featureFlags.delete(WARREN_0_6.name)
+  cluster.node('a').metadata.current.featureFlags.delete(WARREN_0_6.name)
   expect(await client.declareQueue(1, '', prefixed('replies'))).toMatch(/^amq\.gen-/)
 })

@@ -62,7 +62,7 @@ test('a vhost says what type queues have that are declared without one, where th
   await cluster.commit({ kind: 'setParameter', ...place, value: '"quorum"' })
   for (let time = 0; time < 2; time += 1) await client.declareQueue(1, 'q', { durable: true })
   await client.declareQueue(1, 'plain', { durable: false })
-  const metadata = cluster.node().metadata.metadata
+  const metadata = cluster.node().metadata.current
   const typeOf = (name: string) => metadata.queue('/' as VhostName, name as QueueName)?.settings.type
   expect([typeOf('q'), typeOf('plain')]).toEqual(['quorum', 'classic'])
   const named = await client.call(1, queueDeclare('', { durable: true }))

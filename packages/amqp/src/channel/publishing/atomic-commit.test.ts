@@ -43,7 +43,7 @@ async function open(places: Record<string, string>, declared: Record<string, Arg
         node,
       ),
     drain: (...queues: string[]) => drainQueues(other, queues),
-    uidOf: (name: string) => cluster.node().metadata.metadata.queue(vhost, name as QueueName)?.uid as never,
+    uidOf: (name: string) => cluster.node().metadata.current.queue(vhost, name as QueueName)?.uid as never,
   }
 }
 

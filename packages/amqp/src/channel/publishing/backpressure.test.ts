@@ -307,7 +307,7 @@ describe('a message for 20 quorum queues', () => {
     client.publish(1, '', BODY, FANOUT)
     await cluster.quiet()
     const { directory, metadata } = cluster.node('b')
-    const { resendBuffer } = directory.get(metadata.metadata.queue('/', 'q0'))
+    const { resendBuffer } = directory.get(metadata.current.queue('/', 'q0'))
     expect(resendBuffer.vhostBytes).toBeLessThan(1.1 * BODY.length)
 
     resume()
@@ -355,7 +355,7 @@ describe('a message for 20 quorum queues', () => {
 
     client.publish(1, 'source', BODY)
     await cluster.pass(500)
-    const { resendBuffer } = directory.get(metadata.metadata.queue('/', 'q0'))
+    const { resendBuffer } = directory.get(metadata.current.queue('/', 'q0'))
     expect(resendBuffer.vhostBytes).toBeGreaterThan(BODY.length)
     expect(resendBuffer.vhostBytes).toBeLessThan(5 * BODY.length)
 

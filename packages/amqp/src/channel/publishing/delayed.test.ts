@@ -173,7 +173,7 @@ test('what waits is replicated, and nobody deletes its queue but with the exchan
   const { cluster, client, consumer } = await open('topic', ['a', 'b', 'c'])
   publish(client, 'm', delay(MS))
   await cluster.quiet()
-  const own = cluster.node('b').metadata.metadata.queue('/' as never, 'amq.delayed.later' as never)
+  const own = cluster.node('b').metadata.current.queue('/' as never, 'amq.delayed.later' as never)
   expect(own).toMatchObject({ settings: { type: 'quorum' } })
   expect(own?.syncSet).toHaveLength(3)
   const other = await cluster.open()
@@ -189,7 +189,7 @@ test('what waits is replicated, and nobody deletes its queue but with the exchan
   await cluster.pass(1_000)
   expect(await bodies(consumer)).toEqual(['m'])
   await client.call(1, { kind: 'exchange.delete', exchange: 'later', ifUnused: false, noWait: false })
-  expect(cluster.node('b').metadata.metadata.queue('/' as never, 'amq.delayed.later' as never)).toBeUndefined()
+  expect(cluster.node('b').metadata.current.queue('/' as never, 'amq.delayed.later' as never)).toBeUndefined()
 })
 
 test.each<[FieldTable, string]>([

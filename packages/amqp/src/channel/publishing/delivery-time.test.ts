@@ -109,7 +109,7 @@ test.each([1e300, Number.MAX_SAFE_INTEGER, '9'.repeat(400), '9999-12-31T23:59:59
     await cluster.restart('a', true)
     await cluster.pass(2_000)
     const { directory, metadata } = cluster.node('a').broker.services
-    const schedule = directory.localQueue(metadata.metadata.queue('/', SCHEDULE_QUEUE).uid)
+    const schedule = directory.localQueue(metadata.current.queue('/', SCHEDULE_QUEUE).uid)
     expect(schedule.storedRuns().total).toBe(1)
   },
 )
@@ -155,7 +155,7 @@ test("a publisher cannot set the headers that keep a waiting message's address",
 
 test('until the feature flag is enabled the header has no effect, as on an older node', async () => {
   const { cluster, consumer, publish, inOneSecond } = await open()
-  cluster.node('a').metadata.metadata.featureFlags.delete(WARREN_0_6.name)
+  cluster.node('a').metadata.current.featureFlags.delete(WARREN_0_6.name)
   publish(inOneSecond)
   expect(await receivers(consumer)).toEqual(['classic', 'q1', 'q2'])
 })

@@ -32,7 +32,7 @@ async function open() {
   await publishAll(second, 's', 'a b c d')
   const join = (node: string, given = {}, stream = 's') =>
     StreamConsumer.open(cluster, stream, { 'x-stream-group': 'g', 'x-stream-offset': 'first', ...given }, { node })
-  const recordOf = (name: string) => cluster.node('c').metadata.metadata.queue(vhost, name as QueueName)
+  const recordOf = (name: string) => cluster.node('c').metadata.current.queue(vhost, name as QueueName)
   return {
     cluster,
     third,
@@ -327,7 +327,7 @@ test('a temporary queue does not store the decision', async () => {
 test('until its feature flag is enabled, a commit sends nothing to the stream', async () => {
   const { cluster, begin, join } = await open()
   const { client } = await begin([1], ['out'])
-  const { featureFlags } = cluster.node('a').metadata.metadata
+  const { featureFlags } = cluster.node('a').metadata.current
   vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== 'atomic_group_commits')
   const requests = vi.spyOn(cluster.node('c').broker.streamGroups, 'request')
   expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')

@@ -149,7 +149,7 @@ test('a rollback between the commit and the release discards the messages, and b
 
 test('a transactional exchange on another node takes one message above 16 MiB', async () => {
   const { cluster, other, drain } = await open(['a', 'b'])
-  const { leader } = cluster.node().metadata.metadata.queue('/', 'amq.transactions.tx')
+  const { leader } = cluster.node().metadata.current.queue('/', 'amq.transactions.tx')
   const client = await beginTransaction(cluster, undefined, [], leader === 'a' ? 'b' : 'a')
   publish(client, LARGE.repeat(3))
   expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')

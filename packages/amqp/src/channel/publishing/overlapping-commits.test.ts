@@ -54,7 +54,7 @@ test('a transaction can be consumed while a full disk cannot store the next one'
 test("a transactional exchange's message can be consumed while a full disk cannot store the next one", async () => {
   const { cluster, consumeAfter } = await open()
   const { broker, metadata } = cluster.node('a')
-  const target = broker.directory.get(metadata.metadata.queue('/', 'q'))
+  const target = broker.directory.get(metadata.current.queue('/', 'q'))
   const commits = ['safe', LARGE].map((body, index) => () => {
     const content = new ByteWriter()
     const properties = { ...PERSISTENT, headers: plainToTable({ 'x-transaction-sequence': `7.0 ${index + 1} 1` }) }

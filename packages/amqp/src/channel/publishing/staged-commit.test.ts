@@ -30,7 +30,7 @@ async function open(nodes = ['a', 'b', 'c']) {
   await declareStream(third, 't')
   own.publish(1, 'in', 'order', PERSISTENT)
   await cluster.pass(1_000)
-  const commitQueue = () => cluster.node().metadata.metadata.queue(vhost, COMMIT_QUEUE)
+  const commitQueue = () => cluster.node().metadata.current.queue(vhost, COMMIT_QUEUE)
   return {
     cluster,
     own,
@@ -218,7 +218,7 @@ test.each(['stream', 'queue'])(
     client.send(1, COMMIT)
     while (commitQueue() === undefined || stagedCount() === 0) await cluster.step()
     const rename = (from: QueueName, to: string): Command => {
-      const { uid, arguments: declared } = cluster.node().metadata.metadata.queue(vhost, from)
+      const { uid, arguments: declared } = cluster.node().metadata.current.queue(vhost, from)
       return { kind: 'changeQueue', uid, name: to as QueueName, arguments: declared, forgets: true }
     }
     await Promise.all([rename(name, 'renamed'), rename(other, name)].map((command) => cluster.commit(command)))

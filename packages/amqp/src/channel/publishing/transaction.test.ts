@@ -164,7 +164,7 @@ test.each(['a', 'b'])(
     client.send(1, { kind: 'tx.select' })
     for (const name of ['moved', 'gone']) client.publish(1, name, 'x', { properties: { deliveryMode: 2 } })
     await client.all()
-    for (const { name, uid } of [...cluster.node('a').metadata.metadata.queues(vhost)]) {
+    for (const { name, uid } of [...cluster.node('a').metadata.current.queues(vhost)]) {
       if (name === 'moved') await cluster.commit({ kind: 'transferLeader', uid, to: 'b' as NodeId })
       else await cluster.commit({ kind: 'deleteQueue', vhost, name, uid, force: false })
     }

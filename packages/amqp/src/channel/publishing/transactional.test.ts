@@ -190,7 +190,7 @@ test.each([
   await client.call(1, consumeOf('q', 'c'))
   const { broker, metadata } = cluster.node()
   const { directory } = broker
-  const target = directory.get(metadata.metadata.queue('/', 'q'))
+  const target = directory.get(metadata.current.queue('/', 'q'))
   cluster.node(slow).disk.hold()
   for (const sequence of [1, 2]) {
     const message = messageOf({ 'x-transaction-sequence': `7.0 ${sequence} 1` })
@@ -251,7 +251,7 @@ test("a leader that lacks its predecessor's last sequence still uses higher ones
   }
   await cluster.pass(3_000)
   const { broker, metadata } = cluster.node()
-  broker.directory.localQueue(metadata.metadata.queue('/', PENDING).uid).note('transaction sequence', '')
+  broker.directory.localQueue(metadata.current.queue('/', PENDING).uid).note('transaction sequence', '')
   await cluster.restart()
   await cluster.pass(1_000)
   const again = await connect(cluster)
@@ -277,7 +277,7 @@ test('a queue keeps the sequences of only its last batches', async () => {
   }
   const { broker, metadata } = cluster.node()
   expect(await bodies('q')).toEqual([...'aaaabc'])
-  expect(broker.directory.get(metadata.metadata.queue('/', 'q')).awake().notes.startingWith('id ')).toHaveLength(1)
+  expect(broker.directory.get(metadata.current.queue('/', 'q')).awake().notes.startingWith('id ')).toHaveLength(1)
 })
 
 test('a sequence header of the publisher is replaced', async () => {
@@ -383,7 +383,7 @@ test('the alternate exchange gets no undecided message while the internal queue 
   const { cluster, client } = await open({ 'alternate-exchange': 'amq.fanout' })
   await client.call(1, bindOf('dead', 'amq.fanout', ''))
   cluster.shared.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
-  const { metadata } = cluster.node().metadata
+  const metadata = cluster.node().metadata.current
   await cluster.shared.step()
   const targets = []
   metadata.router.route('/', 'tx', 'orders.new', () => [], targets)
@@ -481,14 +481,14 @@ async function salvage(cluster, queue, headers, body = '') {
   if (queue !== PENDING) message.markAsCommitted()
   const done = vi.fn()
   const port = new DirectorySalvagePort(broker.directory, () => false)
-  port.publish(metadata.metadata.queue('/', queue), message, new SinglePublish(done), 0)
+  port.publish(metadata.current.queue('/', queue), message, new SinglePublish(done), 0)
   await cluster.quiet()
   return done.mock.lastCall[0]
 }
 
 test.each([1, 2 ** 50])('the sequence %i of a salvaged message makes no message a repetition', async (sequence) => {
   const { cluster, prepare, decide, bodies } = await open()
-  const { uid } = cluster.node().metadata.metadata.queue('/', PENDING)
+  const { uid } = cluster.node().metadata.current.queue('/', PENDING)
   for (const id of ['before', 'after']) await prepare(id, id)
   await decide('before', 'commit')
   await salvage(cluster, 'q', { 'x-transaction-sequence': `${uid}.0 ${sequence} ${sequence}` }, 'salvaged')
@@ -501,7 +501,7 @@ test('the sequences of a lost history make no message a repetition', async () =>
   const { broker, metadata } = cluster.node()
   await prepare('a', 'a')
   await decide('a', 'commit')
-  const queue = broker.directory.localQueue(metadata.metadata.queue('/', 'q').uid)
+  const queue = broker.directory.localQueue(metadata.current.queue('/', 'q').uid)
   const [[key]] = queue.notes.startingWith('floor ')
   queue.note(key, String(2 ** 50)) // As if the exchange had run on elsewhere.
   await cluster.restart()
@@ -633,7 +633,7 @@ test('a contrary decision that precedes an AMQP transaction rolls all of it back
 test('an AMQP transaction that crosses the limit of pending transactions keeps all its messages', async () => {
   const { cluster, decide, bodies } = await open()
   const { broker, metadata } = cluster.node()
-  const { pending } = broker.transactions.of(metadata.metadata.queue('/', PENDING).uid).table
+  const { pending } = broker.transactions.of(metadata.current.queue('/', PENDING).uid).table
   const full = vi.spyOn(pending, 'size', 'get').mockImplementation(() => (pending.has('a') ? 4_000_000 : 0))
   const client = await cluster.open()
   await client.channel(1)

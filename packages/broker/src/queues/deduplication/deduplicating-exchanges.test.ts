@@ -16,7 +16,7 @@ function open(exchanges) {
   const [onEvents, onRestored, onChange] = [vi.fn(), vi.fn(), vi.fn()]
   return {
     onChange,
-    deduplicating: new DeduplicatingExchanges({ metadata, onEvents, onRestored }, onChange),
+    deduplicating: new DeduplicatingExchanges({ current: metadata, onEvents, onRestored }, onChange),
     emit: (event) => onEvents.mock.calls[0][0]([event]),
     restore: () => onRestored.mock.calls[0][0](),
   }

@@ -14,14 +14,14 @@ export type ExchangesOnTheWay = ReadonlyMap<string, ExchangeRecord>
 export class DeduplicatingExchanges {
   /** Hot. Whether the cluster has any deduplicating exchange. */
   isOn = false
-  readonly #metadata: Pick<MetadataAccess, 'metadata'>
+  readonly #metadata: Pick<MetadataAccess, 'current'>
   readonly #onChange: () => void
 
   /** `onChange` is called when a deduplicating exchange may have been declared or deleted. */
-  constructor(metadata: Pick<MetadataAccess, 'metadata' | 'onEvents' | 'onRestored'>, onChange: () => void) {
+  constructor(metadata: Pick<MetadataAccess, 'current' | 'onEvents' | 'onRestored'>, onChange: () => void) {
     this.#metadata = metadata
     this.#onChange = onChange
-    this.isOn = isAny(metadata.metadata)
+    this.isOn = isAny(metadata.current)
     metadata.onEvents((events) => {
       for (let i = 0; i < events.length; i += 1) {
         if (!concerns(events[i] as MetadataEvent)) continue // Within bounds.
@@ -34,12 +34,12 @@ export class DeduplicatingExchanges {
 
   /** Increases when the result of `exchangesLeadingTo` may have changed. */
   get generation(): number {
-    return this.#metadata.metadata.routingGeneration
+    return this.#metadata.current.routingGeneration
   }
 
   /** Whether the queue's own deduplication ignores the id in a message's header. */
   ignoresHeader(queue: QueueRecord): boolean {
-    return ignoresDeduplicationHeader(queue, this.#metadata.metadata)
+    return ignoresDeduplicationHeader(queue, this.#metadata.current)
   }
 
   /**
@@ -47,7 +47,7 @@ export class DeduplicatingExchanges {
    * the queue).
    */
   exchangesLeadingTo({ vhost, name }: QueueRecord): ExchangesOnTheWay {
-    const { metadata } = this.#metadata
+    const { current: metadata } = this.#metadata
     const found = new Map<string, ExchangeRecord>()
     const passed = Array.from(metadata.router.sourcesOf(vhost, name), (source) => metadata.exchange(vhost, source))
     const deduplicating = passed.filter((exchange) => exchange?.deduplication !== undefined)
@@ -62,7 +62,7 @@ export class DeduplicatingExchanges {
   }
 
   #refresh(): void {
-    this.isOn = isAny(this.#metadata.metadata)
+    this.isOn = isAny(this.#metadata.current)
     this.#onChange()
   }
 }

@@ -65,7 +65,7 @@ async function reopenedWithoutMessage(): Promise<BrokerCluster> {
   cluster.network.break(a, b)
   expect(await publish(client, 'lost')).toBe('')
   cluster.network.connect(a, b)
-  const [record] = cluster.node(b).metadata.metadata.queues(QUEUE.vhost)
+  const [record] = cluster.node(b).metadata.current.queues(QUEUE.vhost)
   const replica = record && cluster.node(b).broker.directory.replica(record.uid)
   const session = replica?.session
   while (replica?.session === session) await cluster.step()

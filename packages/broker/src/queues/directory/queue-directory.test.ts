@@ -52,7 +52,7 @@ async function open({ nodeId = A as NodeId, incarnation = 1, hasRecovered = fals
     vi.spyOn(part as Record<string, () => void>, method).mockImplementation(call(`${name}.${method}`))
   }
   const access = {
-    metadata,
+    current: metadata,
     handle() {},
     health: () => ({ syncMs: 0 }),
     ownDisk: { storeLag: 'none', diskStall: 'none', checkpoints: { next: 1, stored: 0 } },

@@ -140,7 +140,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     if (local !== undefined) return local
     const known = this.#parts.remote.find(record.uid)
     if (known !== undefined) return known
-    const current = this.#metadata.metadata.queueByUid(record.uid)
+    const current = this.#metadata.current.queueByUid(record.uid)
     if (current === undefined) return this.#parts.local.gone(record)
     if (this.#parts.leadership.covers(current)) return this.#parts.roles.lead(current)
     return this.#parts.remote.open(current)
@@ -176,7 +176,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#parts.roles.openIfWaiting(uid)
     const known = this.#parts.local.handle(uid)
     if (known !== undefined) return known
-    const record = this.#metadata.metadata.queueByUid(uid)
+    const record = this.#metadata.current.queueByUid(uid)
     if (record === undefined || isStream(record)) return undefined
     return this.#parts.leadership.covers(record) ? this.#parts.roles.lead(record) : undefined
   }
@@ -324,7 +324,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   receivedAtSiteChange(uid: QueueUid): number | undefined {
     const handle = this.localHandle(uid)
     const notes = handle?.queue?.notes ?? handle?.dormant?.notes()
-    return notes && receivedAtSiteChange(notes, this.#metadata.metadata.sites.lastChange?.begunAt ?? 0)
+    return notes && receivedAtSiteChange(notes, this.#metadata.current.sites.lastChange?.begunAt ?? 0)
   }
 
   /** The position of this node's log of the queue. A dormant queue is not woken. */
@@ -341,7 +341,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   isKnown(uid: QueueUid): boolean {
-    return this.#metadata.metadata.queueByUid(uid) !== undefined
+    return this.#metadata.current.queueByUid(uid) !== undefined
   }
 
   /** The number of messages in this node's mirror of the queue. */
@@ -354,17 +354,17 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   isOver(node: NodeId, incarnation: number): boolean {
-    return incarnation < (this.#metadata.metadata.member(node)?.incarnation ?? 0)
+    return incarnation < (this.#metadata.current.member(node)?.incarnation ?? 0)
   }
 
   /** Hot. */
   hasProducer({ notes: { producers } }: LocalQueue, node: NodeId): boolean {
-    const member = producers.size === 0 ? undefined : this.#metadata.metadata.member(node)
+    const member = producers.size === 0 ? undefined : this.#metadata.current.member(node)
     return member?.running === true && producers.find(node, member.incarnation) !== undefined
   }
 
   isNotAppliedYet(uid: QueueUid): boolean {
-    return this.#metadata.metadata.mayBeDeclaredLater(uid)
+    return this.#metadata.current.mayBeDeclaredLater(uid)
   }
 
   /** The application stops. Closes the peer sessions and stops listening. Queues stay as they are in the log. */

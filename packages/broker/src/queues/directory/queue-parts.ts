@@ -146,7 +146,7 @@ export class QueueParts {
       lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),
     })
     this.dormant = new DormantQueues(this.local, shared, new SummaryLog(shared.log, 'warn', NO_WAKE, this.#timers))
-    const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
+    const incarnation = options.incarnation ?? metadata.current.member(nodeId)?.incarnation ?? 0
     const { buffers } = options.messageLog
     this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
     this.mirrors = new MirrorRegistry({
@@ -161,7 +161,7 @@ export class QueueParts {
     const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
     this.streams = options.createStreams?.({ ...streamHost, slowPeers: this.mirrors.slowPeers }) ?? NO_STREAMS
     const served = { served: directory, streams: this.streams, incarnation, buffers }
-    this.links = new PeerConnections({ ...replication, ...served, lineage: () => metadata.metadata.lineage })
+    this.links = new PeerConnections({ ...replication, ...served, lineage: () => metadata.current.lineage })
     this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
 
     const queues = { local: this.local, dormant: this.dormant, remote: this.remote, unclaimed: this.unclaimed }
@@ -232,7 +232,7 @@ export class QueueParts {
     this.#unsubscribe.push(
       this.#metadata.onEvents(
         (events) => {
-          activity.onEvents(events, this.#nodeId, this.#metadata.metadata, this.#clock)
+          activity.onEvents(events, this.#nodeId, this.#metadata.current, this.#clock)
           this.standby.onEvents(events)
           this.roles.onEvents(events)
           this.mirrors.onEvents(events)
@@ -255,7 +255,7 @@ export class QueueParts {
       }),
     )
 
-    const others = Array.from(this.#metadata.metadata.allMembers(), ({ id }) => id).filter((id) => id !== this.#nodeId)
+    const others = Array.from(this.#metadata.current.allMembers(), ({ id }) => id).filter((id) => id !== this.#nodeId)
     this.links.open(others)
   }
 
@@ -317,7 +317,7 @@ export class QueueParts {
   #createTotals(): StoredTotals {
     return new StoredTotals({
       nodeId: this.#nodeId,
-      recordOf: (uid) => this.#metadata.metadata.queueByUid(uid) ?? this.local.find(uid)?.record,
+      recordOf: (uid) => this.#metadata.current.queueByUid(uid) ?? this.local.find(uid)?.record,
       streamSizes: () => this.streams.sizes(),
     })
   }
@@ -338,7 +338,7 @@ export class QueueParts {
       this.#messageLog.maintain()
       this.#messageLog.lag.maintain(this.#messageLog.durableSequence)
       // The cast is safe, because the name is only looked up.
-      const exists = (vhost: string): boolean => this.#metadata.metadata.vhost(vhost as VhostName) !== undefined
+      const exists = (vhost: string): boolean => this.#metadata.current.vhost(vhost as VhostName) !== undefined
       this.#turn.scheduler.usage.sample(exists)
       this.#account.node.forgetDeletedVhosts(exists)
       this.mirrors.tick(this.#stalledMs)
@@ -354,7 +354,7 @@ export class QueueParts {
       this.groupHolders.tick(this.#directory.generation)
       this.#transactions?.tick()
       this.#commits?.tick()
-      if (this.leadership.isAnnounced) this.unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)
+      if (this.leadership.isAnnounced) this.unclaimed.releaseStrays(this.#metadata.current, this.#nodeId)
       this.#maintainLater()
     })
   }

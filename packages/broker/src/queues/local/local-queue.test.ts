@@ -206,7 +206,7 @@ test('an auto-delete queue goes with its last consumer, and the cancel is answer
   expect(refused.refused).toEqual({ kind: 'notFound' })
   await cluster.quiet()
   expect(answered).toEqual(['first', 'second'])
-  expect(cluster.node('a').metadata.metadata.queueByUid(uid)).toBeUndefined()
+  expect(cluster.node('a').metadata.current.queueByUid(uid)).toBeUndefined()
 })
 
 test('an auto-delete that finds no majority is tried again while nobody consumes', async () => {
@@ -223,7 +223,7 @@ test('an auto-delete that finds no majority is tried again while nobody consumes
   cluster.shared.isUnavailable = false
   cluster.time.advance(5_000)
   await cluster.quiet()
-  expect(cluster.node('a').metadata.metadata.queueByUid(uid)).toBeUndefined()
+  expect(cluster.node('a').metadata.current.queueByUid(uid)).toBeUndefined()
 })
 
 test('a look at the contents tells of persistent messages, and how old the first one is', async () => {

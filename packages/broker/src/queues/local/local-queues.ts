@@ -185,7 +185,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   hasUnfinishedCommand(): boolean {
-    return this.#options.metadata.metadata.unfinished !== undefined
+    return this.#options.metadata.current.unfinished !== undefined
   }
 
   get disk(): LocalQueueDependencies['disk'] {
@@ -197,7 +197,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   isDeleted(uid: QueueUid): boolean {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)
   }
 
@@ -354,7 +354,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   isSwitchingOver(): boolean {
-    return this.#options.metadata.metadata.sites.switchover?.phase === 'paused'
+    return this.#options.metadata.current.sites.switchover?.phase === 'paused'
   }
 
   deleteRecord(record: QueueRecord, cause: DeletionCause, done: (result: Result<void, QueueError>) => void): void {
@@ -364,7 +364,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
       return
     }
     const { vhost, name, uid } = record
-    const isFenced = hasCapability(this.#options.metadata.metadata.featureFlags, 'fencesDeletions')
+    const isFenced = hasCapability(this.#options.metadata.current.featureFlags, 'fencesDeletions')
     const conditions = isFenced ? conditionsOf(record, cause) : {}
     this.#options.metadata.propose(
       { kind: 'deleteQueue', vhost, name, uid, force: false, ...conditions },

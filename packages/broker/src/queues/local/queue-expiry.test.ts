@@ -10,7 +10,7 @@ async function expiring(names: readonly string[], declared: PlainTable = { 'x-ex
   return {
     cluster,
     uid,
-    isThere: (node = 'a') => cluster.node(node).metadata.metadata.queueByUid(uid) !== undefined,
+    isThere: (node = 'a') => cluster.node(node).metadata.current.queueByUid(uid) !== undefined,
     async after(ms: number): Promise<void> {
       cluster.time.advance(ms)
       await cluster.quiet()

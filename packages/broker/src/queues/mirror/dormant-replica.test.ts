@@ -136,7 +136,7 @@ describe('falling asleep', () => {
 
   test('nothing sleeps before the feature flag is enabled', async () => {
     const { cluster, states, rest } = await open()
-    for (const { metadata } of cluster.nodes) metadata.metadata.featureFlags.delete(WARREN_0_4.name)
+    for (const { metadata } of cluster.nodes) metadata.current.featureFlags.delete(WARREN_0_4.name)
     await rest()
     expect(states()).toEqual(['open leader', 'open replica', 'open replica'])
   })
@@ -242,7 +242,7 @@ describe('waking', () => {
     }
     await cluster.pass(1000)
     const { directory, turn, metadata } = cluster.node('a')
-    const ledByA = [...metadata.metadata.queues()].filter(({ leader }) => leader === a)
+    const ledByA = [...metadata.current.queues()].filter(({ leader }) => leader === a)
     expect(ledByA.length).toEqual(count / 2)
     expect(directory.dormant.size).toEqual(count / 2)
 
@@ -341,7 +341,7 @@ describe('a change of leader', () => {
     await cluster.commit({ kind: 'transferLeader', uid, to: b })
 
     // The session arrives after the metadata has changed, but before the queue receives its event.
-    const { metadata } = former.metadata
+    const metadata = former.metadata.current
     const apply = metadata.apply.bind(metadata)
     vi.spyOn(metadata, 'apply').mockImplementationOnce((index, proposal) => {
       const applied = apply(index, proposal)

@@ -96,7 +96,7 @@ test('a very large message is sent with its content', async () => {
 
 test('no reference is sent until the feature flag is enabled', async () => {
   const { cluster, publish, records, references } = await open()
-  cluster.node('a').metadata.metadata.featureFlags.delete('warren_0.7.0')
+  cluster.node('a').metadata.current.featureFlags.delete('warren_0.7.0')
   await publish(['one'])
 
   expect(references.counts.resolved).toBe(0)

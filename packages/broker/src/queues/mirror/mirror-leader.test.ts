@@ -45,7 +45,7 @@ function open(record: object = {}, count = 0) {
     messageLog: { isInMemory: () => true, locate() {}, located },
     clock: time,
     timers: time,
-    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { metadata: { member() {} } } }),
+    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { current: { member() {} } } }),
     lane: (node) => (lanes.get(node).isOpen ? lanes.get(node) : undefined),
     isRunning: (node) => !nodes.down.includes(node),
     requeueNotesMax: () => Number.POSITIVE_INFINITY,

@@ -224,7 +224,7 @@ describe('a mirrored queue', () => {
     await cluster.pass(100)
     cluster.node('a').metadata.isLagging = false
     await cluster.pass(1000)
-    for (const { uid, leader } of cluster.node('b').metadata.metadata.queues(vhost)) {
+    for (const { uid, leader } of cluster.node('b').metadata.current.queues(vhost)) {
       expect(leader).toBe('b')
       const { directory } = cluster.node('a').broker
       const held = cluster.node('b').broker.directory.localQueue(uid)?.storedRuns()
@@ -258,14 +258,14 @@ describe('a mirrored queue', () => {
     cluster.network.port('b' as NodeId).release('a' as NodeId)
     expect(shown(await consumer.all())).toEqual(['m0', 'm1', 'm2'])
     await cluster.pass(10_000)
-    const [queue] = cluster.node('b').metadata.metadata.queues(vhost)
+    const [queue] = cluster.node('b').metadata.current.queues(vhost)
     expect(cluster.node('b').broker.directory.replica(queue?.uid as QueueUid)).toBeUndefined()
   })
 
   test('fills by itself a mirror that returns, and a new one only when the policy says so, then or later', async () => {
     const cluster = await open(['a', 'b', 'c'], ['b'])
     const client = await clientOf(cluster, 'a')
-    const queue = () => [...cluster.node('a').metadata.metadata.queues(vhost)][0]
+    const queue = () => [...cluster.node('a').metadata.current.queues(vhost)][0]
     client.publish(1, 'q', 'one', PERSISTENT)
     await client.all()
     cluster.network.break('a' as NodeId, 'b' as NodeId)
@@ -288,7 +288,7 @@ describe('a mirrored queue', () => {
     const consumer = await clientOf(cluster, 'b')
     consumer.send(1, consumeOf('q', 't'))
     await consumer.all()
-    const [queue] = cluster.node('a').metadata.metadata.queues(vhost)
+    const [queue] = cluster.node('a').metadata.current.queues(vhost)
     await cluster.commit({ kind: 'transferLeader', uid: queue?.uid as QueueUid, to: 'b' as NodeId })
     await cluster.pass(1000)
     const client = await clientOf(cluster, 'c')
@@ -305,7 +305,7 @@ describe('a mirrored queue', () => {
     // The old leader says that it is none any more, before this node knows who is.
     cluster.node('c').metadata.isLagging = true
     cluster.network.port('c' as NodeId).hold('a' as NodeId)
-    const [queue] = cluster.node('a').metadata.metadata.queues(vhost)
+    const [queue] = cluster.node('a').metadata.current.queues(vhost)
     await cluster.commit({ kind: 'transferLeader', uid: queue?.uid as QueueUid, to: 'b' as NodeId })
     await cluster.pass(1000)
     cluster.node('c').metadata.isLagging = false

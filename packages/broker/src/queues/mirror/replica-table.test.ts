@@ -75,7 +75,7 @@ class Mirror {
     this.registry = new MirrorRegistry({
       catchUp() {},
       nodeId: B,
-      metadata: { metadata, isStored: () => true },
+      metadata: { current: metadata, isStored: () => true },
       account: { ofVhost: () => ({ lease: () => ({ resizeAdmitted, release: () => resizeAdmitted(0) }) }) },
       messageLog: this.log,
       turn: this.turn,

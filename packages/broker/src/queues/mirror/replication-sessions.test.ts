@@ -38,7 +38,7 @@ function lead({ syncSet = [A], returnsCount = 0, history = undefined, notes = ne
     nodeId: A,
     clock: time,
     timers: time,
-    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { metadata: { member() {} } } }),
+    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { current: { member() {} } } }),
     messageLog: {
       isInMemory: () => true,
       locate() {},

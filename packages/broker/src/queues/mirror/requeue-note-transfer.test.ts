@@ -98,7 +98,7 @@ test('a transfer whose lane breaks starts again, and the mirror can then lead wi
 
 test('without the feature flag, the record that opens the session has all notes', async () => {
   const { cluster, replica, reconnect, stepUntil } = await missedRequeues()
-  const { featureFlags } = cluster.node('a').metadata.metadata
+  const { featureFlags } = cluster.node('a').metadata.current
   vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== WARREN_0_4.name)
   reconnect()
   await stepUntil(() => replica.notes.returnsCount > 1)

@@ -140,7 +140,7 @@ test.each(['transferLeader', 'removeReplica'])('a sealed backup keeps the backlo
   if (kind === 'transferLeader') await move('b')
   else await apply({ kind: 'removeReplica', uid, node: 'a' as NodeId })
   expect(directory.localQueue(uid)).toBeUndefined()
-  const reading = present(backup.queue(uid)).read(0, {}, metadata.metadata) // Before the slices have ended.
+  const reading = present(backup.queue(uid)).read(0, {}, metadata.current) // Before the slices have ended.
   await cluster.quiet()
   expect(await reading).toMatchObject({ ok: true, value: { messages: 12 } })
 })

@@ -14,7 +14,7 @@ import { KIND_LOG_BACKLOG } from '../wire/peer-codec.ts'
 const LIMIT_FACTOR = 1.5
 
 export interface LogBacklogOptions {
-  readonly metadata: Pick<MetadataAccess, 'metadata'>
+  readonly metadata: Pick<MetadataAccess, 'current'>
   readonly messageLog: Pick<MessageLog, 'unsyncedBytes'>
   readonly unsyncedBytesMax: number
 }
@@ -32,7 +32,7 @@ export class LogBacklog {
   received(lane: MirrorLane): void {
     const { messageLog, unsyncedBytesMax, metadata } = this.#options
     if (messageLog.unsyncedBytes <= LIMIT_FACTOR * unsyncedBytesMax || this.#reported.has(lane)) return
-    if (!hasCapability(metadata.metadata.featureFlags, 'reportsLogBacklog')) return
+    if (!hasCapability(metadata.current.featureFlags, 'reportsLogBacklog')) return
     this.#reported.add(lane)
     report(lane, true)
   }

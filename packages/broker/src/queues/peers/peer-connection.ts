@@ -40,7 +40,7 @@ export interface PeerConnectionOptions {
   readonly peer: NodeId
   readonly lanes: DataLanes
   readonly buffers: BufferPool
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'isStalled'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'isStalled'>
   /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
   readonly served: ServedQueues & LedQueues
@@ -134,7 +134,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       timers,
       log,
       replicas: options.mirrors,
-      canRewind: () => hasCapability(options.metadata.metadata.featureFlags, 'rewindsConsumers'),
+      canRewind: () => hasCapability(options.metadata.current.featureFlags, 'rewindsConsumers'),
       marksExplicitRequeues: () => this.#has('marksExplicitRequeues'),
       isPeerStalled: () => options.metadata.isStalled(peer),
       afterPublishes,
@@ -272,7 +272,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   #has(capability: Capability): boolean {
-    return hasCapability(this.#options.metadata.metadata.featureFlags, capability)
+    return hasCapability(this.#options.metadata.current.featureFlags, capability)
   }
 
   #logBacklogReported(hasBacklog: boolean): void {

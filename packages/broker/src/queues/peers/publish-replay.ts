@@ -43,7 +43,7 @@ const REPORT_TICKS_MAX = 2
 interface ReplayOptions {
   readonly nodeId: NodeId
   readonly incarnation: number
-  readonly metadata: Pick<MetadataAccess, 'metadata'>
+  readonly metadata: Pick<MetadataAccess, 'current'>
   readonly lane: PeerLane
   /** Schedules the lane's flush for the end of the turn. */
   readonly mark: () => void
@@ -91,7 +91,7 @@ export class ReplaySender implements ConfirmParts {
 
   /** Hot. */
   get isEnabled(): boolean {
-    return this.#isNumbering || hasCapability(this.#options.metadata.metadata.featureFlags, 'replaysPublishes')
+    return this.#isNumbering || hasCapability(this.#options.metadata.current.featureFlags, 'replaysPublishes')
   }
 
   /** Hot. As `writePublish`. The session must be open. */
@@ -104,13 +104,13 @@ export class ReplaySender implements ConfirmParts {
   ): void {
     const { lane, metadata, track } = this.#options
     const isDeferrable =
-      tracker?.deferred !== undefined && hasCapability(metadata.metadata.featureFlags, 'confirmsReplays')
+      tracker?.deferred !== undefined && hasCapability(metadata.current.featureFlags, 'confirmsReplays')
     let sequence = 0
     if (isDeferrable)
       sequence = track(this, this.#copies.next) // REPLAY-4
     else if (tracker !== undefined) sequence = track(tracker, seqNo)
 
-    if (this.#copies.isEmpty) this.#peerIncarnation = metadata.metadata.member(lane.peer)?.incarnation ?? 0
+    if (this.#copies.isEmpty) this.#peerIncarnation = metadata.current.member(lane.peer)?.incarnation ?? 0
     if (!this.#isNumbering) this.#writeNumbering()
     writePublish(lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, message)
 
@@ -188,7 +188,7 @@ export class ReplaySender implements ConfirmParts {
   tick(): void {
     const { lane, metadata } = this.#options
     if (!this.#copies.isEmpty) this.#unreportedTicks += 1
-    if (!lane.isOpen) this.#wait?.count(outageOfMember(metadata.metadata.member(lane.peer)), TICK_MS)
+    if (!lane.isOpen) this.#wait?.count(outageOfMember(metadata.current.member(lane.peer)), TICK_MS)
   }
 
   /** The session must be closed. `wasOpen`: the caller has just closed it. */
@@ -255,7 +255,7 @@ export class ReplayReceiver {
   /** Hot. REPLAY-3 */
   get mustPark(): boolean {
     const { metadata, nodeId } = this.#options
-    return mayMemberReturn(metadata.metadata.member(nodeId))
+    return mayMemberReturn(metadata.current.member(nodeId))
   }
 
   /** Handles a numbering record. */

@@ -41,7 +41,7 @@ async function open(isConfirming = true, mirrors: readonly NodeId[] = [b, c], cl
   await client.channel(1)
   if (isConfirming) client.send(1, { kind: 'confirm.select', noWait: true })
   await client.all()
-  const [queue] = cluster.node('a').metadata.metadata.queues(vhost)
+  const [queue] = cluster.node('a').metadata.current.queues(vhost)
   const uid = queue?.uid as QueueUid
   return { cluster, client, pass: (to) => cluster.shared.commit({ kind: 'transferLeader', uid, to }) }
 }

@@ -43,7 +43,7 @@ function open(declared: object = {}) {
   const peers = { b: connection('b'), c: connection('c') }
   const publisher = scriptedPublisher(events)
   const metadata = {
-    metadata: { member() {} },
+    current: { member() {} },
     servesAlone: false,
     isExited: false,
     hasExited: () => metadata.isExited,

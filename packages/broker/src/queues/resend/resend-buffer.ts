@@ -387,7 +387,7 @@ export class ResendBuffer implements GateWaiter {
         ? this.#returnWait
         : new Wait<ResendBuffer, NodeWaitEnd>(this, ResendBuffer.#returnEndings)
     this.#returnWait = wait
-    wait.count(outageOfQueue(this.#resendBuffers.metadata.metadata, this.#record), RETURN_CHECK_MS)
+    wait.count(outageOfQueue(this.#resendBuffers.metadata.current, this.#record), RETURN_CHECK_MS)
     if (wait.hasEnded) return
 
     const unconfirmed = this.#unconfirmed

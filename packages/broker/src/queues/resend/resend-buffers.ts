@@ -40,7 +40,7 @@ interface ResendBuffersOptions {
   readonly timers: Timers
   readonly log: Log
   readonly refusals: Refusals
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'servesAlone' | 'hasExited'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'servesAlone' | 'hasExited'>
   readonly localHandle: (uid: QueueUid) => LocalHandle | undefined
   /** The connection to a peer, if its session is open. */
   readonly openLane: (node: NodeId) => PeerConnection | undefined

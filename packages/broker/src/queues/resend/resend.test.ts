@@ -205,7 +205,7 @@ describe('publishes of another node to a mirrored queue', () => {
     for (const node of [a, ...mirrors]) cluster.network.port(node).hold(c)
     await publish(client, 'one')
     for (const id of [...mirrors, a]) await cluster.commit({ kind: 'removeMember', id })
-    expect(cluster.node('c').metadata.metadata.queue(vhost, name)).toBeUndefined()
+    expect(cluster.node('c').metadata.current.queue(vhost, name)).toBeUndefined()
     expect(answers(await client.all())).toBe('nack 1')
   })
 
@@ -310,14 +310,14 @@ function policyOf(definition: object) {
 }
 
 function uidOf(cluster: BrokerCluster) {
-  const [record] = cluster.node('c').metadata.metadata.queues(vhost)
+  const [record] = cluster.node('c').metadata.current.queues(vhost)
   if (record === undefined) throw new Error('no queue')
   return record.uid
 }
 
 test('a late confirm from the former leader does not count, because its successor may lack the message (RESEND-3)', async () => {
   const { cluster, client } = await open()
-  const { uid } = cluster.node('c').metadata.metadata.queue(vhost, name)
+  const { uid } = cluster.node('c').metadata.current.queue(vhost, name)
   for (const [from, to] of [
     [a, c],
     [b, c],

@@ -65,7 +65,7 @@ type BacklogEnd = NodeWaitEnd | 'queueDeleted'
 type BacklogWait = Wait<Backlog, BacklogEnd>
 
 interface WaitingPublishesOptions {
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'hasExited'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'hasExited'>
   readonly account: Account
   readonly turn: Turn
   readonly clock: Clock
@@ -113,7 +113,7 @@ export class WaitingPublishes {
   /** For a queue that takes no publishes. A replicated one that is not down has already waited for a leader. */
   mayReturn(queue: QueueRecord): boolean {
     const { metadata } = this.#options
-    if (queue.state === 'down') return awaitsReturn(metadata.metadata, queue)
+    if (queue.state === 'down') return awaitsReturn(metadata.current, queue)
     return queue.mirrors.length === 0 && !isStream(queue) && !metadata.hasExited(queue.leader)
   }
 
@@ -210,14 +210,14 @@ export class WaitingPublishes {
   /** Undefined unless the backlog has a message, and its queue takes publishes. */
   #readyTarget({ queue: { uid }, messages }: Backlog): Target | undefined {
     const { metadata, handleOf } = this.#options
-    const queue = metadata.metadata.queueByUid(uid)
+    const queue = metadata.current.queueByUid(uid)
     const target = queue?.state === 'running' && messages.size > 0 ? handleOf(queue) : undefined
     return target?.takesPublishes === true ? target : undefined
   }
 
   /** WAITING-3 */
   #keepOrDrop(wait: BacklogWait): void {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     const queue = metadata.queueByUid(wait.held.queue.uid)
     if (queue === undefined) wait.end('queueDeleted')
     else wait.count(outageOfQueue(metadata, queue), CHECK_MS)

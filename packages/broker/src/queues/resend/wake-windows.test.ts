@@ -132,7 +132,7 @@ describe('while a broadcast waits for queues whose mirror does not respond', () 
     }
     return { sameVhost, otherVhost, pausesOf }
   }
-  const nameOf = (cluster) => (node) => cluster.node('a').metadata.metadata.member(node).name
+  const nameOf = (cluster) => (node) => cluster.node('a').metadata.current.member(node).name
   const NEVER = { beforeAnswer: false, afterAnswer: false }
 
   test.each(['a', 'b'])('another vhost is not delayed on node %s (VISIT-4, WINDOW-2)', async (node) => {

@@ -172,7 +172,7 @@ describe('a queue that is behind', () => {
 
     feed.fallBehindWithAll()
     expect(feed.behindCount, 'one slice has been listed').toBe(1)
-    feed.forget(cluster.node().metadata.metadata.queue(VHOST, 'q').uid)
+    feed.forget(cluster.node().metadata.current.queue(VHOST, 'q').uid)
     expect(cluster.ask().report).toMatchObject({ isClean: false })
 
     cluster.network.break('a', STANDBY)

@@ -91,7 +91,7 @@ export class PrimaryPeer {
 
   /** ANSWER-2. A record of the queue was discarded, or a message is damaged. */
   lacks(uid: QueueUid): void {
-    const appliedIndex = begunIndex(this.#host.metadata.metadata)
+    const appliedIndex = begunIndex(this.#host.metadata.current)
     const known = this.#lacking.get(uid)
     if (known === undefined) this.#lacking.set(uid, { appliedIndex, hasAsked: false })
     else known.appliedIndex = appliedIndex
@@ -104,7 +104,7 @@ export class PrimaryPeer {
   /** Asks once for a new session of each queue that lacks something. */
   askForSessions(): void {
     for (const [uid, lack] of this.#lacking) {
-      const record = this.#host.metadata.metadata.queueByUid(uid)
+      const record = this.#host.metadata.current.queueByUid(uid)
       if (lack.hasAsked || !this.feeds(record)) continue
 
       lack.hasAsked = true
@@ -115,7 +115,7 @@ export class PrimaryPeer {
 
   /** `isStandby` is false if the sites have changed their roles, which the sender does not know yet. */
   addMark({ id, appliedIndex }: SentMark, isStandby: boolean): void {
-    const { metadata } = this.#host.metadata
+    const { current: metadata } = this.#host.metadata
     for (const [uid, lack] of this.#lacking) {
       const isOver = appliedIndex >= lack.appliedIndex && !this.feeds(metadata.queueByUid(uid)) // ANSWER-2
       if (isOver) this.#lacking.delete(uid)
@@ -137,7 +137,7 @@ export class PrimaryPeer {
     const { metadata, messageLog } = this.#host
     for (let mark = this.#marks[0]; mark !== undefined; mark = this.#marks[0]) {
       const isSynced = mark.sequence !== undefined && mark.sequence <= messageLog.durableSequence
-      const hasMetadata = mark.appliedIndex <= metadata.metadata.appliedIndex && metadata.isStored(NO_QUEUE)
+      const hasMetadata = mark.appliedIndex <= metadata.current.appliedIndex && metadata.isStored(NO_QUEUE)
       if (!isSynced || !hasMetadata) return
 
       this.#marks.shift()

@@ -23,7 +23,7 @@ function start(nodeId) {
   }
   const standby = new QueueStandby({
     nodeId,
-    metadata: { metadata, isStored: () => true },
+    metadata: { current: metadata, isStored: () => true },
     leadership: { covers: () => nodeId === A },
     messageLog: { appendedSequence: 0, durableSequence: 0 },
     turn: new Turn(time),

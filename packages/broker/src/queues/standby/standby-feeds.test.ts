@@ -67,7 +67,7 @@ class Primary {
     this.metadata = metadata
     this.feeds = new StandbyFeeds({
       nodeId: A,
-      metadata: { metadata },
+      metadata: { current: metadata },
       leadership: this.leadership,
       messageLog: this.log,
       turn: this.turn,

@@ -175,11 +175,11 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   }
 
   begunIndex(): number {
-    return begunIndex(this.#options.metadata.metadata)
+    return begunIndex(this.#options.metadata.current)
   }
 
   appliedIndex(): number {
-    return this.#options.metadata.metadata.appliedIndex
+    return this.#options.metadata.current.appliedIndex
   }
 
   requeueNotesMax(): number {
@@ -217,7 +217,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   /** Adds and removes feeds, and has all queues compared again when a switchover begins. O(members) otherwise. */
   #followSites(): void {
     const { nodeId, openLane } = this.#options
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     const isPrimary = metadata.member(nodeId)?.isStandby !== true
 
     for (const [node, feed] of this.#feeds) {
@@ -275,13 +275,13 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
     const { metadata, isIdle, localHandle } = this.#options
     const isFed = (record: QueueRecord): boolean => isStandbyOf(record, node) && this.#leads(record)
     const recordOf = (uid: QueueUid): QueueRecord | undefined => {
-      const record = metadata.metadata.queueByUid(uid)
+      const record = metadata.current.queueByUid(uid)
       return record !== undefined && isFed(record) ? record : undefined
     }
 
     return {
       *candidates(): Generator<QueueUid, undefined> {
-        for (const { uid } of metadata.metadata.queues()) yield uid
+        for (const { uid } of metadata.current.queues()) yield uid
       },
       has: (uid) => recordOf(uid) !== undefined,
       find: (uid) => {

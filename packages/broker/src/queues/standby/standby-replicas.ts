@@ -99,7 +99,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
       return true
     }
     if (kind === KIND_MIRROR_OPEN) {
-      if (this.#options.metadata.metadata.appliedIndex < readU64(buffer, body)) return false
+      if (this.#options.metadata.current.appliedIndex < readU64(buffer, body)) return false
       this.#open(peer, uid, epoch, readMirrorOpen(buffer, body + 8, end))
       return true
     }
@@ -146,7 +146,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   /** This node's replica for a leader's fetch, also if it has had no session since the start. */
   find(uid: QueueUid): Replica | undefined {
     const { nodeId, metadata, registry } = this.#options
-    const record = metadata.metadata.queueByUid(uid)
+    const record = metadata.current.queueByUid(uid)
     if (record === undefined || !isRestoreSource(record, nodeId) || isStream(record)) return undefined
 
     const copy = this.#copies.get(uid)
@@ -194,7 +194,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
   /** As `onEvents`, for a start or a metadata snapshot. */
   reconcile(): void {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     this.#followRole()
     for (const uid of this.#copies.keys()) this.#follow(uid, metadata.queueByUid(uid))
   }
@@ -231,7 +231,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
   #open(peer: PrimaryPeer, uid: QueueUid, epoch: Epoch, opened: MirrorOpen): void {
     const { metadata, clock, registry } = this.#options
-    const record = metadata.metadata.queueByUid(uid)
+    const record = metadata.current.queueByUid(uid)
     const leaderNotes = peer.takeRequeues(opened.session)
     if (!peer.feeds(record) || record.epoch !== epoch || isStream(record)) {
       this.#discarded(peer, uid)
@@ -302,7 +302,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
   /** STANDBYCOPY-2. The record belongs to no session. Nothing is lost if its queue has been deleted. */
   #discarded(peer: PrimaryPeer, uid: QueueUid): void {
-    const { metadata } = this.#options.metadata
+    const { current: metadata } = this.#options.metadata
     if (metadata.queueByUid(uid) !== undefined || metadata.mayBeDeclaredLater(uid)) peer.lacks(uid)
   }
 
@@ -311,7 +311,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     const { metadata, registry, dormantAfterMs } = this.#options
     const { replicas } = registry()
     const replica = this.#awake.has(copy) ? replicas.findOpen(copy.uid) : undefined
-    const record = metadata.metadata.queueByUid(copy.uid)
+    const record = metadata.current.queueByUid(copy.uid)
     if (replica === undefined || record === undefined || dormantAfterMs === Number.POSITIVE_INFINITY) return
     if (replica.size > DORMANT_MESSAGES_MAX || replica.notes.size > DORMANT_NOTES_MAX) return
 
@@ -321,7 +321,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
   #followRole(): void {
     const { nodeId, metadata } = this.#options
-    this.isStandby = metadata.metadata.member(nodeId)?.isStandby === true
+    this.isStandby = metadata.current.member(nodeId)?.isStandby === true
   }
 
   /** Forgets the copy if the queue has been deleted, or its standby replica is no longer on this node. */
@@ -335,7 +335,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     this.#awake.delete(copy)
 
     // STANDBYCOPY-3. The application restarts next, and recovers the watermark as its own.
-    const isSwitchedOver = record?.leader === nodeId && metadata.metadata.sites.lastChange?.isPlanned === true
+    const isSwitchedOver = record?.leader === nodeId && metadata.current.sites.lastChange?.isPlanned === true
     if (!isSwitchedOver || copy.watermark === undefined) return
     this.messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.delivered, inNextEpoch(copy.watermark, record))
     this.turn.logDirty()

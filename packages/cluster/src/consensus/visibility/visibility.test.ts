@@ -21,7 +21,7 @@ function threeNodes(options: ConstructorParameters<typeof TestCluster>[0] = {}):
 }
 
 function shows(node: TestNode, vhost: string): boolean {
-  return node.service.metadata.vhost(vhost as never) !== undefined
+  return node.service.current.vhost(vhost as never) !== undefined
 }
 
 function mayServe({ cluster }: { readonly cluster: TestCluster }, node: TestNode): boolean {
@@ -146,7 +146,7 @@ test('while a member may be of older software nobody is waited for', () => {
 test('an unreachable member is declared down only when its lease has ended (VISIBLE-5)', () => {
   const { cluster, nodes } = threeNodes()
   const [leader, , cutOff] = nodes
-  const isRunning = () => leader.service.metadata.member(cutOff.id)?.running
+  const isRunning = () => leader.service.current.member(cutOff.id)?.running
   // A lease is normally shorter than the time until a node counts as unreachable.
   const isLeased = vi.spyOn(LeaseBook.prototype, 'isLeased').mockReturnValue(true)
   onTestFinished(() => isLeased.mockRestore())

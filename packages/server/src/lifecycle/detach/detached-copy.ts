@@ -53,14 +53,14 @@ export async function detachData(disk: Disk, detached: Detached, crc32: Crc32, i
 export async function completeDetach(service: MetadataService, identity: IdentityStore, log: Log): Promise<void> {
   const { detached } = identity.now
   const record = detached && { ...SUSPENDED_LINKS, name: detached.copyId }
-  if (record !== undefined && !service.isStandby && service.metadata.parameter(record) === undefined) {
+  if (record !== undefined && !service.isStandby && service.current.parameter(record) === undefined) {
     for (const place of [SUSPENDED_LINKS, record]) {
       const command = { kind: 'setParameter', ...place, value: 'true' } as const
       const outcome = await new Promise<ProposeOutcome>((resolve) => service.propose(command, resolve))
       if (!outcome.ok) throw new Error(`cannot suspend the shovels of this copy: ${outcome.error.kind}`)
     }
   }
-  if (service.metadata.parameter(SUSPENDED_LINKS) !== undefined) {
+  if (service.current.parameter(SUSPENDED_LINKS) !== undefined) {
     log.warn('this cluster is a detached copy: its shovels and federation links are stopped', {
       help: "change or delete those that connect to other brokers, and run 'ctl resume_links'",
     })
@@ -71,7 +71,7 @@ export async function completeDetach(service: MetadataService, identity: Identit
     const { name, clusterPort } = relocated(member, detached)
     return name !== member.name || clusterPort !== member.clusterPort
   }
-  if ([...service.metadata.allMembers()].some(isOutdated)) return
+  if ([...service.current.allMembers()].some(isOutdated)) return
   await identity.keep({ ...identity.now, detached: { ...detached, names: [] } })
 }
 

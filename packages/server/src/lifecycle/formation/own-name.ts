@@ -5,7 +5,7 @@ import type { Log, NodeName } from '@warren/kernel'
 /** Updates the cluster's record of this node after a rename. */
 export function takeOwnName(service: MetadataService, name: NodeName, log: Log): void {
   const { self: id } = service.status()
-  const record = service.metadata.member(id)
+  const record = service.current.member(id)
   if (record === undefined || record.name === name) return
   service.propose({ kind: 'renameMember', id, name }, (outcome) => {
     if (outcome.ok) log.info('node name updated in the cluster metadata', { from: record.name, to: name })

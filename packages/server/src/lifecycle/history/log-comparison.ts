@@ -87,7 +87,7 @@ export class LogComparison {
   /** POSITION-4. Call it before the broker takes `recovered`. */
   async noteRestarts(messageLog: MessageLog, recovered: RecoveredQueues): Promise<void> {
     const service = this.#service
-    if (![...service.metadata.members()].some(({ id, role }) => role === 'disc' && !service.reachable(id))) return
+    if (![...service.current.members()].some(({ id, role }) => role === 'disc' && !service.reachable(id))) return
 
     for (const [at, { uid, epoch }] of this.#queuesWhere((queue) => this.#isLeaderless(queue)).entries()) {
       const queue = recovered.get(uid)
@@ -155,7 +155,7 @@ export class LogComparison {
     let timer: Timer | undefined
     let isStopped = false
     const check = (): void => {
-      queues = queues.flatMap(({ uid }) => this.#service.metadata.queueByUid(uid) ?? []).filter(hasYielded)
+      queues = queues.flatMap(({ uid }) => this.#service.current.queueByUid(uid) ?? []).filter(hasYielded)
       void this.#takeOver(
         own,
         queues.filter((queue) => this.#mayTakeOver(queue)),
@@ -213,7 +213,7 @@ export class LogComparison {
 
   /** The matching queues among the replicated ones that this node has had in sync. */
   #queuesWhere(matches: (queue: QueueRecord) => boolean): readonly QueueRecord[] {
-    const { metadata, isStandby } = this.#service
+    const { current: metadata, isStandby } = this.#service
     if (isStandby || !hasCapability(metadata.featureFlags, 'comparesLogs')) return []
     return metadata.queuesNotAlone().filter((queue) => {
       const isReplicated = queue.durable && queue.syncSet.length + queue.parted.length > 1
@@ -246,7 +246,7 @@ export class LogComparison {
     queues: readonly QueueRecord[],
     isAsked: (queue: QueueRecord, node: NodeId) => boolean,
   ): Promise<(uid: QueueUid) => readonly (readonly [NodeId, LogPosition])[]> {
-    const peers = [...this.#service.metadata.members()].filter(({ id }) => id !== this.#dependencies.self.id)
+    const peers = [...this.#service.current.members()].filter(({ id }) => id !== this.#dependencies.self.id)
     const answers = await Promise.all(
       peers.map(async ({ id }) => {
         const held = queues.flatMap((queue) => (isAsked(queue, id) ? queue.uid : []))
@@ -261,7 +261,7 @@ export class LogComparison {
   }
 
   async #compare(own: OwnLogs, uids: readonly QueueUid[]): Promise<readonly Yield[]> {
-    const { metadata } = this.#service
+    const { current: metadata } = this.#service
     const { id: node } = this.#dependencies.self
     const queues = uids.flatMap((uid) => metadata.queueByUid(uid) ?? []).filter((queue) => this.#mayHaveToLead(queue))
     const answers = await this.#askReplicas(queues, (queue, id) => this.#mayYieldTo(queue, id))
@@ -310,7 +310,7 @@ export class LogComparison {
       if (unavailable < UNAVAILABLE_MAX && clock.nowMs() < deadlineMs) await this.#pause(RETRY_MS)
       else {
         this.#unresponsive.add(node)
-        const name = this.#service.metadata.member(node)?.name
+        const name = this.#service.current.member(node)?.name
         log.warn('node did not respond: starting without a comparison with its replicas', { node: name })
       }
     }
@@ -320,6 +320,6 @@ export class LogComparison {
 
 /** Whether the node is reachable in the incarnation that the metadata lists as running. */
 export function isThere(service: MetadataService, node: NodeId): boolean {
-  const member = service.metadata.member(node)
+  const member = service.current.member(node)
   return member?.running === true && service.reachable(node, member.incarnation)
 }

@@ -33,7 +33,7 @@ export function markLogWhileDegraded(service: MetadataService, timers: Timers, w
     const current = writes()
     if (current !== knownWrites) [lastIndex, requestsLeft] = [service.status().lastIndex, REQUESTS_MAX]
     knownWrites = current
-    const { isLeader, leaderId, metadata } = service
+    const { isLeader, leaderId, current: metadata } = service
     if (requestsLeft === 0 || metadata.markedIndex > lastIndex || leaderId === undefined) return
 
     requestsLeft -= 1
@@ -56,7 +56,7 @@ export function markLogWhileDegraded(service: MetadataService, timers: Timers, w
 }
 
 /** With fewer than three disc nodes, every majority includes the newest disk. */
-function isDegraded({ metadata }: MetadataService): boolean {
+function isDegraded({ current: metadata }: MetadataService): boolean {
   const discNodes = [...metadata.members()].filter(({ role }) => role === 'disc')
   const absent = discNodes.filter(isMemberAbsent).length
   const hasMajority = discNodes.length > 2 && discNodes.length - absent > 1

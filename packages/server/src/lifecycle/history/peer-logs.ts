@@ -102,7 +102,7 @@ export class PeerLogs {
 
 /** PEERLOG-1. The last block of this node's log that a reachable member knows of. Call it before announcing the start. */
 export async function askSyncedBlock(cluster: MetadataAccess, self: NodeId, log: Log): Promise<number> {
-  const announced = cluster.metadata.member(self)?.incarnation ?? 0
+  const announced = cluster.current.member(self)?.incarnation ?? 0
   const ask = (node: NodeId): Promise<number | undefined> =>
     new Promise((resolve) =>
       askPeer(cluster, node, SYNCED_BLOCK, announced, (answer) => resolve(answer.ok ? answer.value : undefined)),
@@ -116,6 +116,6 @@ export async function askSyncedBlock(cluster: MetadataAccess, self: NodeId, log:
     return 0
   }
 
-  const peers = [...cluster.metadata.allMembers()].filter(({ id }) => id !== self && cluster.reachable(id))
+  const peers = [...cluster.current.allMembers()].filter(({ id }) => id !== self && cluster.reachable(id))
   return Math.max(0, ...(await Promise.all(peers.map(askWhileReachable))))
 }

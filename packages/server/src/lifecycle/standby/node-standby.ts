@@ -72,7 +72,7 @@ function watchSalvage(salvager: Salvager): () => boolean {
   }
 }
 
-function messageCount({ directory }: Broker, { metadata }: MetadataService, uid: QueueUid): number {
+function messageCount({ directory }: Broker, { current: metadata }: MetadataService, uid: QueueUid): number {
   const record = metadata.queueByUid(uid)
   if (record === undefined || directory.isIdle(record)) return 0
 

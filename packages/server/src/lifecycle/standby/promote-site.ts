@@ -48,5 +48,5 @@ export async function promoteSite(
 function runsAsPrimary({ service, isRunning }: PromotedNode): boolean {
   if (service === undefined || !isRunning) return false
   const { self, isPaused } = service.status()
-  return !isPaused && service.metadata.member(self)?.running === true
+  return !isPaused && service.current.member(self)?.running === true
 }

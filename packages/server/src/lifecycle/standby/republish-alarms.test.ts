@@ -9,7 +9,7 @@ test.each([
   [true, { vhostAlarms: [{ vhost: '/' }] }, true],
   [true, { vhostAlarms: [{ vhost: 'other' }] }, false],
 ])('a node with an alarm (standby: %s) and a primary node with %j is blocked: %s', (isStandby, vitals, isBlocked) => {
-  const service = { isStandby, metadata: { members: () => [{ id: 'a' }] }, reachable: () => true, vitals: () => vitals }
+  const service = { isStandby, current: { members: () => [{ id: 'a' }] }, reachable: () => true, vitals: () => vitals }
 
   expect(isRepublishingBlocked(service, { isBlocked: () => true }, '/')).toBe(isBlocked)
 })

@@ -8,7 +8,7 @@ import type { Broker } from '@warren/session'
 export function isRepublishingBlocked(service: MetadataService, broker: Broker, vhost: string): boolean {
   if (!service.isStandby) return broker.isBlocked(vhost)
 
-  return [...service.metadata.members()].some(({ id }) => {
+  return [...service.current.members()].some(({ id }) => {
     const { alarms = [], vhostAlarms = [] } = (service.reachable(id) ? service.vitals(id) : undefined) ?? {}
     return alarms.includes('memory') || alarms.includes('disk') || vhostAlarms.some((alarm) => alarm.vhost === vhost)
   })

@@ -5,7 +5,7 @@ import { watchLogLoss } from './start-restores.ts'
 
 test('a snapshot whose streams cannot be marked on a full disk fails the start with advice (STREAM-8)', async () => {
   const replica = clusterAfter([queueWith('stream', { 'x-queue-type': 'stream' })])
-  const service = { metadata: replica.metadata, propose: vi.fn() }
+  const service = { current: replica.metadata, propose: vi.fn() }
   const streams = { markUnverified: () => Promise.reject(new DiskFullError('full')) }
   const self = { id: replica.queue('stream').leader, incarnation: 2 }
   const watcher = watchLogLoss(service, streams, { self, startRecord: {}, log: { error() {} } })
@@ -17,7 +17,7 @@ test('a snapshot whose streams cannot be marked on a full disk fails the start w
 test('POSITION-2: holes are noted even if the start that found them was interrupted', async () => {
   const queue = { durable: true, leader: 'a', mirrors: ['b'], syncSet: ['a', 'b'], parted: [] }
   const metadata = { queuesNotAlone: () => [queue], queueByUid: () => queue }
-  const service = { metadata, propose: (_command, done) => done({ ok: true }) }
+  const service = { current: metadata, propose: (_command, done) => done({ ok: true }) }
   const startRecord = { hasHoles: false, storeHoles: async (hasHoles) => Object.assign(startRecord, { hasHoles }) }
   const start = () => watchLogLoss(service, {}, { self: { id: 'a' }, startRecord, log: { error: () => {} } })
   await start().report('files')

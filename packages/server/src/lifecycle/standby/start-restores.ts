@@ -35,11 +35,11 @@ export function watchLogLoss(
   const { id: node } = self
   let { hasHoles } = startRecord
   const isActive = (): boolean =>
-    hasCapability(service.metadata.featureFlags, 'reportsLogLoss') && [...service.metadata.allMembers()].length > 1
+    hasCapability(service.current.featureFlags, 'reportsLogLoss') && [...service.current.allMembers()].length > 1
   const isAffected = (queue: QueueRecord): boolean => hasOtherCopy(queue) && wasInSync(queue, node)
-  const isNeeded = (): boolean => service.metadata.queuesNotAlone().some(isAffected)
+  const isNeeded = (): boolean => service.current.queuesNotAlone().some(isAffected)
   const ownStreams = (): readonly QueueRecord[] =>
-    [...service.metadata.queues()].filter((queue) => isStream(queue) && completeReplicas(queue).includes(node))
+    [...service.current.queues()].filter((queue) => isStream(queue) && completeReplicas(queue).includes(node))
   const syncedBlock = async (): Promise<number> =>
     isNeeded() || ownStreams().length > 0 ? askSyncedBlock(service, node, log) : 0
 
@@ -48,7 +48,7 @@ export function watchLogLoss(
     if (hasHoles && isNeeded()) await startRecord.storeHoles(true) // Recovery removes the evidence before it ends.
 
     // A damaged entry is often obsolete. Without a standby site, it is not worth the availability of all replicated queues.
-    const isMinor = lost === 'entries' && [...service.metadata.standbyMembers()].length === 0
+    const isMinor = lost === 'entries' && [...service.current.standbyMembers()].length === 0
     const doubtful = lost === 'end' ? ownStreams() : []
     if (isMinor || !(isNeeded() || doubtful.length > 0)) return
     log.error('message log has lost data: recovering its queues from their other replicas or the standby site')
@@ -59,7 +59,7 @@ export function watchLogLoss(
 
   const recovered: LogLossWatcher['recovered'] = async (messageLog, queues) => {
     for (const [uid, queue] of hasHoles ? queues : []) {
-      const record = service.metadata.queueByUid(uid)
+      const record = service.current.queueByUid(uid)
       if (record !== undefined && hasOtherCopy(record)) queues.set(uid, asPartial(messageLog, uid, queue)) // POSITION-2
     }
     if (hasHoles && (await trySync(messageLog, timers))) await startRecord.storeHoles(false)
@@ -118,11 +118,11 @@ export async function awaitPromotedQueues(
   service: MetadataService,
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
 ): Promise<void> {
-  if (service.isStandby || service.metadata.sites.promotions === 0) return
+  if (service.isStandby || service.current.sites.promotions === 0) return
   const pause = (): Promise<void> => new Promise((resolve) => timers.after(POLL_MS, resolve))
   const deadlineMs = clock.nowMs() + PROMOTED_WAIT_MS
-  for (const { uid } of service.metadata.queuesNotAlone()) {
-    const isPending = (): boolean => service.metadata.queueByUid(uid)?.restoreCause?.kind === 'promotion'
+  for (const { uid } of service.current.queuesNotAlone()) {
+    const isPending = (): boolean => service.current.queueByUid(uid)?.restoreCause?.kind === 'promotion'
     while (isPending() && clock.nowMs() < deadlineMs) await pause()
   }
 }

@@ -109,6 +109,6 @@ export class ClusterUpgrade {
   }
 
   #nextFlag({ isServing, service }: UpgradedNode): string | undefined {
-    return isServing ? this.#withheld.find((flag) => service?.metadata.featureFlags.has(flag) === false) : undefined
+    return isServing ? this.#withheld.find((flag) => service?.current.featureFlags.has(flag) === false) : undefined
   }
 }

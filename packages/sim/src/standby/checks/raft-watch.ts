@@ -72,8 +72,8 @@ export class RaftWatch implements WatchedNode {
     const safety = this.#safety
     safety.started(this)
     service.onEvents((events, index) => {
-      if (service.metadata.unfinished === undefined) safety.applied(this, index, service.metadata)
-      for (const queue of events.flatMap((event) => changedQueues(event, service.metadata)))
+      if (service.current.unfinished === undefined) safety.applied(this, index, service.current)
+      for (const queue of events.flatMap((event) => changedQueues(event, service.current)))
         safety.metadata.queueLed(safety.lineageOf(this), index, queue)
     })
     service.onRestored((metadata) => safety.applied(this, service.status().appliedIndex, metadata))

@@ -45,7 +45,7 @@ export class SiteCheck {
 
   /** Checks each state that the node applies. Call it before the service starts. */
   observe(service: MetadataService): void {
-    service.onEvents(() => this.#applied(service.metadata))
+    service.onEvents(() => this.#applied(service.current))
     service.onRestored((metadata) => this.#applied(metadata))
   }
 

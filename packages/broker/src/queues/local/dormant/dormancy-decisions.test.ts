@@ -29,7 +29,7 @@ function open({ flags = [WARREN_0_4.name], dormantAfterMs = 1_000, isClaimed = f
     times: { ...services.times, forget: (uid) => services.deadlines.delete(uid) },
     wake: ({ uid }) => woken.push(uid),
   }
-  const metadata = { metadata: { featureFlags: new Set(flags), member: (node) => members.get(node) } }
+  const metadata = { current: { featureFlags: new Set(flags), member: (node) => members.get(node) } }
   const queues = new DormantQueues(
     local,
     { metadata, dormantAfterMs, canReach: () => true, lateness: () => NO_LATE_PEERS, mayBeClaimed: () => isClaimed },

@@ -86,9 +86,9 @@ export class DormantQueues {
       turn: local.turn,
       dormantAfterMs: options.dormantAfterMs,
       canReach: options.canReach,
-      hasUnfinishedCommand: () => options.metadata.metadata.unfinished !== undefined,
+      hasUnfinishedCommand: () => options.metadata.current.unfinished !== undefined,
       stateOf: (node) => {
-        const member = options.metadata.metadata.member(node)
+        const member = options.metadata.current.member(node)
         if (member === undefined) return 'removed'
         return member.running ? 'running' : 'down'
       },
@@ -234,7 +234,7 @@ export class DormantQueues {
 
   /** The sync set may have changed. No member acknowledges anything while the queue is dormant. */
   #reviewMirrors({ record, replication }: DormantQueue): void {
-    const incarnationOf = (node: NodeId): number => this.#options.metadata.metadata.member(node)?.incarnation ?? 0
+    const incarnationOf = (node: NodeId): number => this.#options.metadata.current.member(node)?.incarnation ?? 0
     replication?.formerMembers.syncSetChanged(record.syncSet, incarnationOf, () => 0)
     this.visits.review(record, 'syncSet')
   }
@@ -325,7 +325,7 @@ export class DormantQueues {
   /** Other components keep the few internal queues open. A mirror of an older version cannot ask for a session. */
   #applies(record: QueueRecord): boolean {
     const isAlone = isLeaderAlone(record)
-    const mayEndSessions = isAlone || hasCapability(this.#options.metadata.metadata.featureFlags, 'hasDormantReplicas')
+    const mayEndSessions = isAlone || hasCapability(this.#options.metadata.current.featureFlags, 'hasDormantReplicas')
     return (
       mayEndSessions && !roleOf(record.name).isInternal && this.#options.dormantAfterMs !== Number.POSITIVE_INFINITY
     )

@@ -25,7 +25,7 @@ async function open(table, { kind = 'classic', dormantAfterMs = Number.POSITIVE_
 
   const tracker = new TestTracker()
   const handle = (node = 'a', name = 'q') =>
-    cluster.handle(node, cluster.node(node).metadata.metadata.queue(VHOST, name).uid)
+    cluster.handle(node, cluster.node(node).metadata.current.queue(VHOST, name).uid)
   const send = (text, node = 'a') => cluster.publish(node, [handle(node)], text, { tracker })
   return {
     cluster,

@@ -114,7 +114,7 @@ function reviewed(featureFlags: string[], isListed: boolean) {
   const record = recordWith({})
   const metadata = { featureFlags: new Set(featureFlags), queueByUid: () => (isListed ? record : undefined) }
   const [propose, warn] = [vi.fn(), vi.fn()]
-  const reservations = new IndexReservations({ metadata, propose }, { ...SILENT_LOG, warn })
+  const reservations = new IndexReservations({ current: metadata, propose }, { ...SILENT_LOG, warn })
   const queue = { record, lastIndex: 0, admission: { isOutOfIndexes: false }, pins: 0 }
   for (const ranges of [1.5, 3, 4]) reservations.review(Object.assign(queue, { lastIndex: ranges * RANGE }))
   return { queue, propose, warn }

@@ -71,13 +71,13 @@ interface Shortage {
 }
 
 export class IndexReservations {
-  readonly #metadata: Pick<MetadataAccess, 'metadata' | 'propose'>
+  readonly #metadata: Pick<MetadataAccess, 'current' | 'propose'>
   readonly #log: Log
   readonly #shortages = new WeakMap<ReservingQueue, Shortage>()
   /** RESERVE-4. The queues that the log has named. */
   readonly #reported = new Set<QueueUid>()
 
-  constructor(metadata: Pick<MetadataAccess, 'metadata' | 'propose'>, log: Log) {
+  constructor(metadata: Pick<MetadataAccess, 'current' | 'propose'>, log: Log) {
     this.#metadata = metadata
     this.#log = log
   }
@@ -96,7 +96,7 @@ export class IndexReservations {
       queue.admission.isOutOfIndexes = false
       return
     }
-    const { metadata } = this.#metadata
+    const { current: metadata } = this.#metadata
     if (metadata.queueByUid(record.uid) === undefined) return // RESERVE-6
     if (!hasCapability(metadata.featureFlags, 'reservesIndexes')) {
       this.#reportMissingFlag(record) // RESERVE-4

@@ -73,7 +73,7 @@ test('deliveries wait while a drain has yet to reach the queue (HANDOVER-1)', as
     .directory.localQueue(uid)
     .prepareHandOver(() => {})
   cluster.publish(a, [cluster.handle(a, uid)], 'waits')
-  const unfinished = vi.spyOn(cluster.node(a).metadata.metadata, 'unfinished', 'get').mockReturnValue({})
+  const unfinished = vi.spyOn(cluster.node(a).metadata.current, 'unfinished', 'get').mockReturnValue({})
   await cluster.pass(5_000)
   expect(sink.seen).toEqual([])
 

@@ -18,7 +18,7 @@ afterEach(() => {
 async function open(declared: PlainTable = {}, dormantAfterMs = Number.POSITIVE_INFINITY) {
   const cluster = await QueueCluster.sleeping(dormantAfterMs, [A, B, C])
   const node = cluster.node(A)
-  const names = [A, B].map((id) => present(node.metadata.metadata.member(id)).name)
+  const names = [A, B].map((id) => present(node.metadata.current.member(id)).name)
   const definition = JSON.stringify({ ...POLICY, 'ha-params': names })
   const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '^q$', applyTo: 'queues', priority: 0 } as const
   await cluster.commit({ kind: 'setPolicy', ...policy, definition })

@@ -17,7 +17,7 @@ export const SUBSCRIPTION_REQUEST: RequestType<ConsumerIdentity, boolean> = {
 }
 
 export interface SubscriptionDependencies {
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'request'>
+  readonly metadata: Pick<MetadataAccess, 'current' | 'request'>
   readonly clock: Clock
   readonly timers: Timers
 }
@@ -31,7 +31,7 @@ export function askIfSubscribed(
   done: (isSubscribed: boolean) => void,
 ): void {
   const ask = (): void => {
-    if (clock.nowMs() >= untilMs || metadata.metadata.member(node)?.running !== true) {
+    if (clock.nowMs() >= untilMs || metadata.current.member(node)?.running !== true) {
       done(true)
       return
     }

@@ -79,7 +79,7 @@ export class SuspendedConsumers {
   /** The queue has removed the consumer. An absent node cancels the consumers of the connections that it closes. */
   removed(queue: AwaitingQueue, consumer: ConsumeOptions, cause: 'cancelled' | 'lost'): void {
     const { metadata, nodeId } = this.#options
-    const member = metadata.metadata.member(consumer.sink.node ?? nodeId)
+    const member = metadata.current.member(consumer.sink.node ?? nodeId)
     if (this.#isStopped || member === undefined) return
     const { autoDelete, mirrors } = queue.record
     const graceMs = cause === 'lost' && autoDelete && mirrors.length > 0 ? RETURN_MS : 0
@@ -174,7 +174,7 @@ export class SuspendedConsumers {
 
   /** Whether the consumer's node has been declared unreachable or down. */
   #hasLeft({ member: { id, incarnation, returns } }: Place): boolean {
-    const member = this.#options.metadata.metadata.member(id)
+    const member = this.#options.metadata.current.member(id)
     return member === undefined || hasEnded(member, incarnation, returns)
   }
 
@@ -204,7 +204,7 @@ export class SuspendedConsumers {
   /** SUSPENDED-3 */
   #check(suspension: Suspension): void {
     const {
-      metadata: { metadata },
+      metadata: { current: metadata },
       nodeId,
       isConnected,
     } = this.#options

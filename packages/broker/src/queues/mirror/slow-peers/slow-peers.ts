@@ -29,10 +29,10 @@ export class SlowPeers {
       clock,
       timers,
       log,
-      member: (node) => metadata.metadata.member(node),
+      member: (node) => metadata.current.member(node),
       isBusy: () => this.#load.isBusy,
       isCopyingTo: (node) => this.windows.of(node).isInUse,
-      mayDemote: () => hasCapability(metadata.metadata.featureFlags, 'reportsLogBacklog'),
+      mayDemote: () => hasCapability(metadata.current.featureFlags, 'reportsLogBacklog'),
       changed: (late) => metadata.reportLateNodes(late),
     })
   }
@@ -40,6 +40,6 @@ export class SlowPeers {
   tick(): void {
     this.#load.tick()
     this.lateness.tick()
-    this.windows.tick((node) => this.#metadata.metadata.member(node) !== undefined)
+    this.windows.tick((node) => this.#metadata.current.member(node) !== undefined)
   }
 }

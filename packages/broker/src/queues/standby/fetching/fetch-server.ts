@@ -59,7 +59,7 @@ export class FetchServer {
   receive(from: NodeId, buffer: Buffer, start: number): boolean {
     const { metadata, openLane, turn } = this.#dependencies
     const body = start + MIRROR_HEADER_BYTES
-    if (metadata.metadata.appliedIndex < readU64(buffer, body)) return false
+    if (metadata.current.appliedIndex < readU64(buffer, body)) return false
     const lane = openLane(from)
     if (lane === undefined) return true
 

@@ -19,7 +19,7 @@ test('REPAIR-7: a repair names only the queues that still hold the message at it
   const messageLog = { repair: vi.fn(), damage: { has: () => true, wakeReaders: resolve } }
   const repairs = new MessageRepair({
     metadata: {
-      metadata: { featureFlags: new Set([flagFor('restoresFromStandby')]), member: () => ({ isStandby: true }) },
+      current: { featureFlags: new Set([flagFor('restoresFromStandby')]), member: () => ({ isStandby: true }) },
     },
     messageLog,
     turn: { logDirty() {} },

@@ -58,7 +58,7 @@ export class MessageRepair {
 
   /** Asks for the message, and returns whether a standby replica may have it. Each report of the damage asks again. */
   request(queue: LedQueue, index: LogIndex, message: DamagedMessage): boolean {
-    if (standbySourcesOf(this.#dependencies.metadata.metadata, queue.record).length === 0) return false
+    if (standbySourcesOf(this.#dependencies.metadata.current, queue.record).length === 0) return false
     const repairs = this.#repairsOf(queue)
     if (repairs.unavailable.has(index)) return false
 
@@ -93,7 +93,7 @@ export class MessageRepair {
     repairs.wanted = new Map()
 
     let haveAllAnswered = true
-    for (const source of standbySourcesOf(metadata.metadata, queue.record)) {
+    for (const source of standbySourcesOf(metadata.current, queue.record)) {
       const hasAnswered = await this.#fetchFrom(source, queue, wanted)
       haveAllAnswered &&= hasAnswered
     }

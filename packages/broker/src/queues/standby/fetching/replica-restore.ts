@@ -81,7 +81,7 @@ export class ReplicaRestore {
 
   /** RESORT-13. Older versions do not note their holes. */
   #unsettled(runs: IndexRuns, listed: readonly ListedCopy[]): IndexRuns {
-    if (!hasCapability(this.#dependencies.metadata.metadata.featureFlags, 'comparesLogs')) return runs
+    if (!hasCapability(this.#dependencies.metadata.current.featureFlags, 'comparesLogs')) return runs
     return listed
       .filter((copy) => this.#isParted(copy) && copy.index > 0 && isWholeLog(new Map(copy.notes)))
       .filter(({ source }) => provesSettlements(this.#record, source))
@@ -106,7 +106,7 @@ export class ReplicaRestore {
   /** RESORT-10. The notes stay, because all standby replicas have been released alike. */
   async #mergePromoted(copies: readonly ListedCopy[]): Promise<void> {
     // RECEIVED-1. The own index is fixed first, because each fetched message would raise it, even beyond a hole.
-    const begunAt = this.#dependencies.metadata.metadata.sites.lastChange?.begunAt ?? 0
+    const begunAt = this.#dependencies.metadata.current.sites.lastChange?.begunAt ?? 0
     const { notes, lastIndex } = this.#replica()
     let receivedIndex = Math.max(readReceived(notes, lastIndex).index, receivedAtSiteChange(notes, begunAt))
     this.#noteSiteChange(begunAt, receivedIndex)
@@ -134,7 +134,7 @@ export class ReplicaRestore {
   }
 
   #unreachable(source: NodeId): Error {
-    return new Error(`node ${this.#dependencies.metadata.metadata.member(source)?.name ?? source} is unreachable`)
+    return new Error(`node ${this.#dependencies.metadata.current.member(source)?.name ?? source} is unreachable`)
   }
 
   #logMissing(copies: readonly ListedCopy[]): void {
@@ -210,7 +210,7 @@ export class ReplicaRestore {
   /** Whatever ends a restore also ends its epoch. */
   get #isWanted(): boolean {
     const { metadata, isStopped } = this.#dependencies
-    return !isStopped() && metadata.metadata.queueByUid(this.#record.uid)?.epoch === this.#record.epoch
+    return !isStopped() && metadata.current.queueByUid(this.#record.uid)?.epoch === this.#record.epoch
   }
 
   #replica(): Replica {
