@@ -6,11 +6,7 @@ const MENTION = /\b(?:parted|quorum|yielded)\b/
 const CHECKED = /^packages\/(?!model\/|recovery\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.tsx?$)/
 
 /** The codecs of stored formats that have a field of such a name. */
-export const CODECS: readonly string[] = [
-  'packages/salvage/src/history/lost-end.ts',
-  // This file is about to move to the package `recovery`.
-  'packages/server/src/lifecycle/history/log-comparison.ts',
-]
+export const CODECS: readonly string[] = ['packages/salvage/src/history/lost-end.ts']
 
 /** The fields of ESTree nodes that are used here. Each exists only in nodes of certain types. */
 interface Node {

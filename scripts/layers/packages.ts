@@ -21,19 +21,20 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
   queue: { traits: ['pure'], imports: ['kernel'] },
   storage: { traits: ['pure'], imports: ['kernel', 'codec'] },
   model: { traits: ['pure'], imports: ['kernel', 'codec', 'amqp10-codec'] },
-  cluster: { traits: ['pure'], imports: ['kernel', 'raft', 'model', 'storage'] },
+  recovery: { traits: ['pure'], imports: ['kernel', 'raft', 'model'] },
+  cluster: { traits: ['pure'], imports: ['kernel', 'raft', 'model', 'recovery', 'storage'] },
   auth: { traits: ['pure', 'charged'], imports: ['codec', 'kernel', 'model'] },
   broker: {
     traits: ['pure', 'charged'],
-    imports: ['kernel', 'codec', 'amqp10-codec', 'model', 'queue', 'storage', 'cluster', 'auth'],
+    imports: ['kernel', 'codec', 'amqp10-codec', 'model', 'queue', 'recovery', 'storage', 'cluster', 'auth'],
   },
   salvage: {
     traits: ['pure', 'charged'],
-    imports: ['broker', 'cluster', 'codec', 'kernel', 'model', 'queue', 'storage'],
+    imports: ['broker', 'cluster', 'codec', 'kernel', 'model', 'queue', 'recovery', 'storage'],
   },
   streams: {
     traits: ['pure', 'charged'],
-    imports: ['amqp10-codec', 'broker', 'cluster', 'codec', 'kernel', 'model', 'storage', 'salvage'],
+    imports: ['amqp10-codec', 'broker', 'cluster', 'codec', 'kernel', 'model', 'recovery', 'storage', 'salvage'],
   },
   standby: { traits: ['pure'], imports: ['kernel', 'model', 'cluster', 'broker'] },
   backup: {
@@ -162,6 +163,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'rpc',
       'auth',
       'streams',
+      'recovery',
       'salvage',
       'standby',
     ],

@@ -108,12 +108,7 @@ export { type BrowsableQueue, guardAdmission } from './queues/local/views/noting
 export type { MessageDispatcher, QueueHandle, RunSource } from './queues/message-dispatcher.ts'
 export {
   asPartial,
-  isAhead,
-  isNotBehind,
-  type LogPosition,
-  provesSettlements,
   restartIndexOf,
-  wholePart,
   withRestart,
 } from './queues/mirror/replica-parts/log-position.ts'
 export type { CatchUpWindow } from './queues/mirror/slow-peers/catch-up-window.ts'

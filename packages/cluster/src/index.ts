@@ -1,4 +1,5 @@
 export type { Configuration as RaftConfiguration, Entry as RaftEntry, Message as RaftMessage } from '@warren/raft'
+export type { LogHistory } from '@warren/recovery'
 export { foundCluster } from './consensus/found-cluster.ts'
 export { endOfHistory } from './consensus/recovered-node.ts'
 export type {
@@ -12,7 +13,6 @@ export type {
   DisconnectReason,
   DuplicateRefusal,
   Heartbeat,
-  LogHistory,
   OwnVitals,
   Peer,
   PeerAddress,

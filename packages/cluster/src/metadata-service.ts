@@ -519,12 +519,8 @@ export class MetadataService implements MetadataAccess {
 
   /** DIVERGENCE-4 */
   #divergedFrom(leader: NodeId, heartbeat: Heartbeat): void {
-    const { self, isStandby, isReplaying, isInOtherCluster, hasLeader } = this.#host
-    // The node's site is known only when its log has been replayed. The next heartbeat repeats the call.
-    if (isReplaying() || isStandby(self.id) || isInOtherCluster(leader)) return
-    if (this.#standing.isAnnounced && hasLeader()) return
-    if (this.majority.resolves(leader)) return
-    if (this.#promotions.leadOf(heartbeat) < 0) return // That leader is outranked, and serves no client (PROMOTE-1).
+    const isOutranked = this.#promotions.leadOf(heartbeat) < 0
+    if (!this.majority.mustStopFor(leader, { isAnnounced: this.#standing.isAnnounced, isOutranked })) return
 
     this.#standing.leaves()
     if (this.#startUp === undefined) this.#standing.declareDown('diverged')

@@ -14,10 +14,11 @@
  * promotion would find them both in the queue and in a file.
  */
 
-import { type LogPosition, NOTES } from '@warren/broker'
+import { NOTES } from '@warren/broker'
 import { assert, type Disk, DiskFullError, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
 import { type Metadata, type QueueRecord, wasInSync } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
+import type { LogPosition } from '@warren/recovery'
 import type { Crc32, MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import { type Runs, runsBelow, toRuns } from './copies/runs.ts'
 import { dropFromLog, offsetOf } from './drop-from-log.ts'

@@ -2,6 +2,7 @@
 import type { PlantedFault } from '../planted-fault.ts'
 
 const LOG = 'packages/storage/src/streams'
+const VERDICT = 'packages/recovery/src/replicas/stream-verdict.ts'
 const BROKER = 'packages/streams/src'
 const SIMULATION = 'test/sim/stream.test.ts'
 const STORE_TEST = `${LOG}/stream-store.test.ts`
@@ -140,7 +141,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/unverified-log-leads-although-another-is-longer',
     rules: ['LEAD-2', 'STREAM-8'],
-    file: `${BROKER}/leader/lead-check.ts`,
+    file: VERDICT,
     original: 'isUnverified && isExtension(other, own, other.commonIndex)',
     faulty: 'false',
     test: SIMULATION,
@@ -148,15 +149,15 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/unverified-log-leads-without-answers',
     rules: ['LEAD-1'],
-    file: `${BROKER}/leader/lead-check.ts`,
-    original: 'if (answers.length < others.length && !this.#mayDecideAmongCuts(others, answers)) return undefined',
+    file: VERDICT,
+    original: 'if (isAnyMissing && !mayDecideAmongCuts(evidence, answers)) return undefined',
     faulty: '',
     test: RECOVERY_TEST,
   },
   {
     name: 'stream/log-with-a-damaged-state-leads',
     rules: ['LEAD-3'],
-    file: `${BROKER}/leader/lead-check.ts`,
+    file: VERDICT,
     original: 'if (!isUnverified && !isDamaged(own))',
     faulty: 'if (!isUnverified)',
     test: RECOVERY_TEST,
@@ -164,16 +165,16 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/missing-log-is-trusted',
     rules: ['LEAD-4'],
-    file: `${BROKER}/leader/lead-check.ts`,
+    file: VERDICT,
     original: 'record.epoch === 1 && own.endIndex === 0',
     faulty: 'own.endIndex === 0',
     test: RECOVERY_TEST,
   },
   {
     name: 'stream/first-empty-answer-decides',
-    file: `${BROKER}/leader/lead-check.ts`,
-    original: 'others.flatMap((node) => this.#answers.get(node) ?? [])',
-    faulty: '[...this.#answers.values()]',
+    file: VERDICT,
+    original: 'const answers = answersOf(evidence, otherCompleteReplicas(evidence))',
+    faulty: 'const answers = answersOf(evidence, [...evidence.answers.keys()])',
     test: RECOVERY_TEST,
   },
   {
@@ -201,8 +202,8 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/lost-log-replaces-a-damaged-one',
-    file: `${BROKER}/leader/lead-check.ts`,
-    original: '(isIntact || isLost(shorter))',
+    file: 'packages/recovery/src/logs/stream-logs.ts',
+    original: 'isIntact || isLost(shorter)',
     faulty: 'isIntact',
     test: RECOVERY_TEST,
   },

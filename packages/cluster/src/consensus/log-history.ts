@@ -9,7 +9,7 @@ import {
   termStartsAfter,
 } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
-import type { LogHistory } from '../interfaces/control.ts'
+import type { LogHistory } from '@warren/recovery'
 
 const TERM_IDS = 2 ** 32
 

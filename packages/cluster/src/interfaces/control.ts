@@ -3,8 +3,8 @@
  * are dropped if the peer is not connected. `rpc` implements the port over gRPC, and `sim` over a simulated network.
  */
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
-import type { TermStart } from '@warren/model'
 import type { Message } from '@warren/raft'
+import type { LogHistory } from '@warren/recovery'
 import type { HealthReport } from './health.ts'
 
 /** The address of a node's inter-node listener. */
@@ -109,19 +109,6 @@ export interface SharedSettings {
   readonly peerStartsLineages: boolean
 }
 
-/** Identifies a node's Raft log (peers/divergence.ts). */
-export interface LogHistory {
-  /** The latest terms of the log, committed or not, oldest first. */
-  readonly starts: readonly TermStart[]
-  readonly commitIndex: number
-  readonly term: number
-  readonly isLeader: boolean
-  /** Whether the log reaches the entry that started the node's lineage. */
-  readonly isWhole: boolean
-  /** Older versions omit it. */
-  readonly lastIndex?: number
-}
-
 /** A member's report to the leader of how far it has applied the log (see consensus/visibility). */
 export interface AppliedMessage extends AppliedReport {
   readonly kind: 'applied'
@@ -158,7 +145,7 @@ export type ControlMessage =
  */
 export type DisconnectReason = 'refused' | 'unreachable' | 'closed' | 'otherVersion' | 'unauthenticated' | 'rejected'
 
-/** Why a peer counts as unreachable although it responds. `diverged`: see peers/divergence.ts. */
+/** Why a peer counts as unreachable although it responds. `diverged`: see DIVERGENCE-1. */
 export type PeerMismatch = 'otherVersion' | 'unauthenticated' | 'diverged'
 
 export type AskError =

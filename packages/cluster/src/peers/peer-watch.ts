@@ -14,6 +14,7 @@ import {
 } from '@warren/kernel'
 import { groupNodes, type Metadata } from '@warren/model'
 import type { Message } from '@warren/raft'
+import { haveDiverged, type LogHistory } from '@warren/recovery'
 import type {
   AppliedMessage,
   ControlLanes,
@@ -21,7 +22,6 @@ import type {
   ControlResponse,
   DisconnectReason,
   Heartbeat,
-  LogHistory,
   Peer,
   PeerIdentity,
   PeerMismatch,
@@ -31,7 +31,6 @@ import type {
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import { NON_MEMBER_REQUESTS } from '../protocol/membership-messages.ts'
-import { haveDiverged } from './divergence.ts'
 import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
 import { PeerClocks } from './peer-clocks.ts'

@@ -16,7 +16,7 @@
  * log says which messages the queue has never had (POSITION-4).
  */
 
-import { type LogPosition, restartIndexOf } from '@warren/broker'
+import { restartIndexOf } from '@warren/broker'
 import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
 import {
   commonEpoch,
@@ -26,6 +26,7 @@ import {
   hasOtherCopy,
   type QueueRecord,
 } from '@warren/model'
+import type { LogPosition } from '@warren/recovery'
 import { firstLackedBy } from './lost-end.ts'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 

@@ -26,7 +26,7 @@ import type { IdentityStore, LeftHistory } from './identity-store.ts'
 import type { OwnMembership } from './own-membership.ts'
 import { promoteSite } from './standby/promote-site.ts'
 import type { ApplicationCore, ApplicationRefusal, CoreOptions } from './start-order.ts'
-import { sleep } from './waits.ts'
+import { sleep } from './timing/waits.ts'
 
 const START_AGAIN_MS = 1000
 
@@ -220,10 +220,6 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
   /** RESTORED-2 */
   async #startRestored(restored: RestoredNode, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
     const { identity, log } = this.#options
-    if (restored.refusalText !== undefined) {
-      return this.#notStarted({ kind: 'diverged', text: restored.refusalText }, stopAsked)
-    }
-
     log.error('data directory restored from an older copy: queues without another replica lack their newer messages', {
       node: identity.now.name,
     })

@@ -11,7 +11,7 @@ import {
 import type { Disk, Timers } from '@warren/kernel'
 import { Metadata } from '@warren/model'
 import { type Crc32, RaftLog } from '@warren/storage'
-import { nextTurn } from './waits.ts'
+import { nextTurn } from './timing/waits.ts'
 
 export interface RaftSource {
   readonly store: RaftStore

@@ -2,6 +2,8 @@
  * The order in which the application starts: Raft, the stream logs, the message log, the broker, the announcement and
  * the client listeners. A stop undoes the steps in reverse order. A start can be interrupted, and logs why it is waiting.
  * A standby member takes the same steps, except that it is not announced and its listeners stay closed.
+ *
+ * The package `recovery` takes the decisions about an older or damaged disk, and lists them in their order in its index.ts.
  */
 
 import { takeContent } from '@warren/broker'
@@ -51,26 +53,25 @@ import { DiskWatch } from './disk/disk-watch.ts'
 import { WatchedDisk } from './disk/watched-disk.ts'
 import type { Fence } from './fence.ts'
 import { type HeartbeatRecord, recordHeartbeat } from './former-heartbeat.ts'
-import { isThere, LogComparison } from './history/log-comparison.ts'
-import { markLogWhileDegraded } from './history/log-markers.ts'
+import { DiskRecovery } from './history/disk-recovery.ts'
+import { requestMarkersWhileDegraded } from './history/log-markers.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
-import { MarkerCheck } from './history/marker-check.ts'
 import { PeerLogs } from './history/peer-logs.ts'
+import { isThere, QueueRecovery } from './history/queue-recovery.ts'
 import type { ReplacedNode } from './history/replaced-node.ts'
 import {
+  checkIncarnation,
   checkStandbyStart,
   divergedText,
-  findRestoredNode,
   type RestoredNode,
   type StartRecord,
 } from './history/restored-node.ts'
-import { markUnreliableLogs } from './history/unreliable-logs.ts'
+import { storeStartIndex } from './history/start-index.ts'
 import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
 import { startStandby } from './standby/node-standby.ts'
 import { isRepublishingBlocked } from './standby/republish-alarms.ts'
-import { reportLogLoss, trySync, watchLogLoss } from './standby/start-restores.ts'
-import { nextTurn, sleep } from './waits.ts'
+import { nextTurn, sleep } from './timing/waits.ts'
 
 /** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
 const WAITING_LOG_MS = 15_000
@@ -218,25 +219,19 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   onStop('raft log', () => raft.close())
   options.onRaftSource?.(raft)
   await nextTurn(timers) // In a large cluster each of these steps takes several milliseconds.
-  const markers = await MarkerCheck.open({ ...options, log: log.scope('storage') }, raft.recovery)
+  const startIndex = await storeStartIndex(options, raft.recovery)
   const started = await startMetadata(options, raft, () => vitals(), onStop)
   if (!started.ok) return started
   const metadata = started.value
   raft.releaseRecovery()
   await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
   await sumSharedLimits(disk, metadata.current)
-  const registry = await CopyRegistry.open({
-    disk,
-    self: options.self.id,
-    metadata,
-    clock: options.clock,
-    timers,
-    log: log.scope('queue'),
-  })
-  onStop('saved copies', () => registry.stop())
+  const registry = await openCopyRegistry(options, metadata, onStop)
   let queueWrites = (): number => 0
   const brokerOptions = { ...options, ...options.brokerTime, data: metadata.guardLanes(options.data) }
-  const storage = await openStreams(brokerOptions, { metadata, markers }, onStop, () => queueWrites())
+  const storage = await openStreams(brokerOptions, metadata, onStop, () => queueWrites())
+  const diskRecovery = new DiskRecovery(metadata, storage.store, { ...options, log: log.scope('storage') })
+  await diskRecovery.checkMarkers(startIndex)
   const savedStreams = new SavedStreams({
     diverged: storage.diverged,
     registry,
@@ -247,8 +242,8 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
     log: log.scope('queue'),
   })
   const streams = { ...storage, salvage: savedStreams }
-  const comparison = new LogComparison(metadata, { ...options, log: log.scope('queue') })
-  const { messageLog, recovered } = await openMessageLog(options, metadata, storage.store, comparison, onStop)
+  const queueRecovery = new QueueRecovery(metadata, { ...options, log: log.scope('queue') })
+  const { messageLog, recovered } = await openMessageLog(options, metadata, diskRecovery, queueRecovery, onStop)
   queueWrites = () => messageLog.durableSequence
   const stored = { metadata, messageLog, streams }
   const opened = host.openServices(
@@ -258,7 +253,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const { broker } = opened
   vitals = () => ({ ...opened.vitals(), syncedBlock: messageLog.syncedBlock })
   await nextTurn(timers)
-  await enterCluster(options, { ...stored, broker, comparison }, onStop)
+  await enterCluster(options, { ...stored, broker, queueRecovery }, onStop)
   const fence = openFence(metadata, broker.turn.scheduler, options, () => isLinked(metadata, broker))
   onStop('fence', () => fence.stop())
   const clientListeners = host.createListeners(opened, fence, onStop)
@@ -327,7 +322,7 @@ async function startMetadata(
   })
   waiting.cancel()
   if (started.ok) {
-    const restored = findRestoredNode(service.current, self, options.startRecord)
+    const restored = checkIncarnation(service.current, self, options.startRecord)
     if (restored === undefined && !service.isStandby) await options.startRecord.storeAnnouncement()
     return restored === undefined ? ok(service) : fail(restored)
   }
@@ -363,9 +358,20 @@ function memberStates(service: MetadataService, contacts: readonly Peer[]): read
   return known.map(({ record, reachable }) => `${record.name} ${reachable ? 'reachable' : 'unreachable'}`)
 }
 
+async function openCopyRegistry(
+  options: CoreOptions,
+  metadata: MetadataService,
+  onStop: OnStop,
+): Promise<CopyRegistry> {
+  const { disk, self, clock, timers, log } = options
+  const registry = await CopyRegistry.open({ disk, self: self.id, metadata, clock, timers, log: log.scope('queue') })
+  onStop('saved copies', () => registry.stop())
+  return registry
+}
+
 async function openStreams(
   options: CoreOptions,
-  { metadata: service, markers }: { readonly metadata: MetadataService; readonly markers: MarkerCheck },
+  service: MetadataService,
   onStop: OnStop,
   queueWrites: () => number,
 ): Promise<StreamOptions> {
@@ -377,13 +383,6 @@ async function openStreams(
     await storage.released.close()
     await storage.store.close()
   })
-  if (markers.provesLoss(service.current)) {
-    log
-      .scope('storage')
-      .error('data directory restored from an older copy: recovering its queues from their other replicas')
-    await reportLogLoss(service, options.self, false)
-  }
-  await markers.markStreams(service.current, storage.store)
   return storage
 }
 
@@ -391,14 +390,13 @@ async function openStreams(
 async function openMessageLog(
   options: CoreOptions,
   service: MetadataService,
-  streams: StreamOptions['store'],
-  comparison: LogComparison,
+  diskRecovery: DiskRecovery,
+  queueRecovery: QueueRecovery,
   onStop: OnStop,
 ): Promise<Pick<BrokerOptions, 'recovered'> & { readonly messageLog: MessageLog }> {
   const { self, disk, crc32, onFailure } = options
   const { clock, timers } = options.brokerTime ?? options
   const log = options.log.scope('storage')
-  const lossWatcher = watchLogLoss(service, streams, { ...options, log })
   const opened = await MessageLog.open({
     ...options.messageLog,
     disk: await disk.subdirectory('messages'),
@@ -409,21 +407,14 @@ async function openMessageLog(
     pause: () => nextTurn(timers),
     takeContent,
     nowMs: clock.wallMs(),
-    lossWatcher,
+    lossWatcher: diskRecovery.lossWatcher(),
     onFailure,
   })
   onStop('message log', async () => {
     await opened.log.close()
     service.sendVitals() // PEERLOG-1
   })
-  const isOfOtherRun = options.startRecord.isOutdated || (await readLostHistory(disk)) !== undefined
-  const hasMarked = markUnreliableLogs(
-    { metadata: service.current, self: self.id, isOfOtherRun },
-    opened.log,
-    opened.recovered,
-  )
-  if (hasMarked) await trySync(opened.log, options.timers)
-  await lossWatcher.recovered(opened.log, opened.recovered)
+  await diskRecovery.checkQueueLogs(opened.log, opened.recovered)
   const recovered = await saveForSalvage({
     disk,
     crc32,
@@ -433,10 +424,10 @@ async function openMessageLog(
     recovered: opened.recovered,
     log,
     peers: salvagePeers(service),
-    askPositions: (node, uids) => comparison.positionsOn(node, uids),
+    askPositions: (node, uids) => queueRecovery.positions.positionsOn(node, uids),
     isThere: (node) => isThere(service, node),
   })
-  await comparison.noteRestarts(opened.log, recovered)
+  await queueRecovery.noteRestarts(opened.log, recovered)
   return { messageLog: opened.log, recovered }
 }
 
@@ -474,21 +465,21 @@ async function startSalvage(
 /** Compares the logs with those of the other nodes, and then announces the start. */
 async function enterCluster(
   options: CoreOptions,
-  parts: Pick<StoredParts, 'metadata' | 'messageLog' | 'streams'> & { broker: Broker; comparison: LogComparison },
+  parts: Pick<StoredParts, 'metadata' | 'messageLog' | 'streams'> & { broker: Broker; queueRecovery: QueueRecovery },
   onStop: OnStop,
 ): Promise<void> {
-  const { metadata, messageLog, streams, broker, comparison } = parts
+  const { metadata, messageLog, streams, broker, queueRecovery } = parts
   if (metadata.isStandby) return
   const writes = (): number => messageLog.syncedBlock + streams.store.diskBytes
-  onStop('log markers', markLogWhileDegraded(metadata, options.timers, writes))
-  onStop('log comparison', comparison.serve(broker.directory))
-  await comparison.yieldToNewerLogs(broker.directory)
+  onStop('log markers', requestMarkersWhileDegraded(metadata, options.timers, writes))
+  onStop('log comparison', queueRecovery.positions.serve(broker.directory))
+  await queueRecovery.yieldToNewerLogs(broker.directory)
   await announce(metadata)
-  onStop('yielded queues', comparison.watchYieldedQueues(broker.directory))
+  onStop('yielded queues', queueRecovery.watchYieldedQueues(broker.directory))
   await settled(metadata, broker, options)
 }
 
-/** Marks this node as running before it accepts clients. From then on, other nodes forward requests to it. */
+/** Records this node as running before it accepts clients. From then on, other nodes forward requests to it. */
 async function announce(service: MetadataService): Promise<void> {
   let text = ''
   for (let attempt = 0; attempt < ANNOUNCE_ATTEMPTS; attempt += 1) {

@@ -130,7 +130,7 @@ test('the longest log continues without a sole voter, whose disk may still retur
   first.start()
   await scenario.cluster.pass(3_000)
   expect(first.service.majority.awaitedVoter(), 'its log still has three voters').toBeUndefined()
-  second.service.majority.continueWithout(second.service.majority.awaitedVoter())
+  second.service.majority.voterProbed(second.service.majority.awaitedVoter(), { kind: 'blank' })
   await scenario.start([first, second])
   expect(await scenario.consume(first, 'quorum')).toEqual(OLD)
   await scenario.start([last])

@@ -94,7 +94,7 @@ export interface Have {
   readonly syncedIndex: number
   /** The replica may lack confirmed chunks, until it has synced up to the session's `confirmableIndex`. */
   readonly isPartial: boolean
-  /** As in `LogSummary`. */
+  /** As in `StreamLogSummary`. */
   readonly isOnlyCut?: boolean
 }
 
@@ -119,18 +119,6 @@ export interface LogShape {
   readonly firstIndex: number
   readonly commitIndex: number
   readonly endIndex: number
-}
-
-/** The answer to `logSummary`, from a replica that no longer follows any earlier leader. */
-export interface LogSummary extends Pick<LogShape, 'epochs' | 'endIndex'> {
-  /** The replica may lack confirmed chunks. */
-  readonly isUnverified: boolean
-  /** The replica is unverified only because it has removed what may have been a torn write. */
-  readonly isOnlyCut?: boolean
-  /** The end of the last damage that no replica can repair, and that is not known to be committed. */
-  readonly gapEndIndex?: number
-  /** Set if damage may hide epochs and tracking entries: the index at which the last damage ends. */
-  readonly damageEndIndex?: number | undefined
 }
 
 /** The leader starts a replication session. */

@@ -87,7 +87,7 @@ describe('after a start', () => {
     const { node, replica, calls } = await opened()
     node.metadata.current.featureFlags = new Set(['warren_0.6.0'])
     replica.update(streamRecord({ syncSet, parted: ['c'].filter((id) => !syncSet.includes(id)) }))
-    await replica.markIfBehind({ confirmableIndex: 11 })
+    await replica.unverifyIfBehind({ confirmableIndex: 11 })
     expect(calls).toEqual(marks)
   })
 

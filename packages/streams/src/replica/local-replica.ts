@@ -8,17 +8,11 @@
 
 import type { CommitPoint, ReplicaLogFacts } from '@warren/broker'
 import { errorMessage, type QueueUid } from '@warren/kernel'
-import {
-  completeReplicas,
-  hasCapability,
-  historyPointOf,
-  isStandbyOf,
-  type QueueRecord,
-  replicasMin,
-} from '@warren/model'
+import { historyPointOf, isStandbyOf, type QueueRecord } from '@warren/model'
+import { mustUnverifyFollower, type StreamLogSummary } from '@warren/recovery'
 import { isSameQueue, salvageTarget } from '@warren/salvage'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
-import type { LogSummary, Open } from '../protocol/stream-messages.ts'
+import type { Open } from '../protocol/stream-messages.ts'
 import type { StreamName } from '../salvage/diverged-streams.ts'
 import { DamageRepair, type IntactChunks } from './damage-repair.ts'
 import { logSettings } from './log-settings.ts'
@@ -34,11 +28,6 @@ const REPAIR_BYTES_MAX = 536_870_912
 const STORED_CHECK_MS = 1_000
 /** A cut-off standby member fails its proposals at once, so it pauses between them. */
 const PROPOSE_AGAIN_MS = 1_000
-
-/** Whether more than a majority of the replicas are complete, so that every majority has two of them (LEAD-5). */
-export function hasSpareReplica(record: QueueRecord): boolean {
-  return completeReplicas(record).length > replicasMin(record)
-}
 
 export class LocalReplica {
   readonly uid: QueueUid
@@ -155,7 +144,7 @@ export class LocalReplica {
   }
 
   /** Only for a task. A corrupt log counts as one that has lost everything. */
-  async summary(): Promise<LogSummary> {
+  async summary(): Promise<StreamLogSummary> {
     try {
       const { epochs, endIndex, commitIndex, isUnverified, isOnlyCut, isStateIncomplete, damaged } = await this.open()
       const gaps = damaged.filter((damage) => damage.endIndex > commitIndex && this.#repair?.isLost(damage) === true)
@@ -202,15 +191,15 @@ export class LocalReplica {
     if (isWanted()) await this.#discard(log, saved, isWhole)
   }
 
-  /** Only for a task, after `match`. LEAD-6. A full disk would delay the mark, and with it all later tasks. */
-  async markIfBehind({ confirmableIndex }: Open): Promise<void> {
+  /** Only for a task, after `match`. LEAD-6. A full disk would delay the write, and with it all later tasks. */
+  async unverifyIfBehind({ confirmableIndex }: Open): Promise<void> {
     const { metadata, nodeId, store } = this.#node
     const log = await this.open()
-    if (this.isCompared || log.endIndex >= confirmableIndex || log.isUnverified || store.isDiskFull) return
+    const { record, isCompared } = this
+    if (record === undefined || log.isUnverified || store.isDiskFull) return
 
-    const { record } = this
-    const mayLeadAlone = record !== undefined && completeReplicas(record).includes(nodeId) && !hasSpareReplica(record)
-    if (mayLeadAlone && hasCapability(metadata.current.featureFlags, 'comparesLogs')) await log.markUnverified('cut')
+    const evidence = { metadata: metadata.current, record, self: nodeId, isCompared, confirmableIndex }
+    if (mustUnverifyFollower({ ...evidence, endIndex: log.endIndex })) await log.markUnverified('cut')
   }
 
   /**

@@ -33,7 +33,7 @@ export class StreamFollower {
     this.#change(async () => {
       await replica.open().catch((error: unknown) => this.#setAside(error))
       await replica.match(leader, this.#isWanted)
-      await replica.markIfBehind(leader)
+      await replica.unverifyIfBehind(leader)
     })
   }
 

@@ -99,10 +99,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('disks', 'packages/server/src/lifecycle/history/replaced-node.ts', {
     'republishes-outdated-replicas': ['[], wasReplaced: true })', '[] })', 'WIPED-5'],
   }),
-  ...onlyIn('disks', 'packages/server/src/lifecycle/history/log-comparison.ts', {
-    'no-yielded-replica-takes-over': ['return node !== undefined && isFurthest ?', 'return false ?', 'COMPARE-4'],
+  ...onlyIn('disks', 'packages/recovery/src/replicas/queue-verdict.ts', {
+    'no-yielded-replica-takes-over': ['witness === undefined || isOvertaken', 'true', 'COMPARE-4'],
   }),
-  ...onlyIn('disks', 'packages/server/src/lifecycle/history/log-markers.ts', {
+  ...onlyIn('disks', 'packages/recovery/src/disk/marker-verdict.ts', {
     'a-lagging-node-causes-no-marker': ['metadata.outOfSyncCount > 0', 'false', 'MAJORITY-4'],
   }),
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {

@@ -25,7 +25,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('history', 'packages/model/src/history/lineage.ts', ERAS, {
     'index-overflows-into-the-lineage': ['if (eraOf(index) === 0) return', 'if (true) return', 'ERA-4'],
   }),
-  ...faultsIn('history', 'packages/cluster/src/peers/divergence.ts', PROMOTED, {
+  ...faultsIn('history', 'packages/recovery/src/raft/divergence.ts', PROMOTED, {
     'a-promotion-counts-as-a-restore': [', ...forks)', ')', 'DIVERGENCE-2'],
   }),
   ...faultsIn('history', 'packages/cluster/src/peers/peer-watch.ts', RESTORED, {
@@ -54,15 +54,15 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('history', 'packages/streams/src/protocol/offset-gaps.ts', PROMOTED, {
     'offsets-are-used-again': ['String(step * OFFSET_STEP)', "'0'", 'OFFSETGAP-1'],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', MAJORITY, {
-    'an-older-queue-leads': ['isAhead(position, compared, provesSettlements(queue, id))', 'false', 'COMPARE-1'],
+  ...faultsIn('majority', 'packages/recovery/src/replicas/queue-verdict.ts', MAJORITY, {
+    'an-older-queue-leads': ["(queue, node)) === 'ahead'", "(queue, node)) === 'never'", 'COMPARE-1'],
     'an-older-mirror-stays-complete': ['needsMajority(queue) ?', 'false ?', 'COMPARE-3'],
-    'a-lost-history-is-ahead': ['if (answer.epoch > epoch) continue', '', 'COMPARE-1'],
+    'a-lost-history-is-ahead': ['position.epoch <= epoch', 'position !== undefined', 'COMPARE-1'],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-comparison.ts', CATCH_UP, {
+  ...faultsIn('majority', 'packages/recovery/src/replicas/queue-verdict.ts', CATCH_UP, {
     'any-yielded-replica-takes-over': [
-      'const position = wholePart(own.logPosition(uid))',
-      'const position = { ...wholePart(own.logPosition(uid)), epoch: Infinity }',
+      'const own = wholePart(logs.own)',
+      'const own = { ...wholePart(logs.own), epoch: Infinity }',
       'COMPARE-4',
     ],
   }),
@@ -73,8 +73,8 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
       'POSITION-8',
     ],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/start-order.ts', CATCH_UP, {
-    'queues-ignore-the-markers': ['markers.provesLoss(service.current)', 'false', 'MARKER-1'],
+  ...faultsIn('majority', 'packages/recovery/src/disk/marker-verdict.ts', CATCH_UP, {
+    'queues-ignore-the-markers': ['storedIndex > (isReported ? lastIndex : firstStart.index)', 'false', 'MARKER-1'],
   }),
   ...faultsIn('majority', 'packages/cluster/src/membership/leader-duties.ts', CATCH_UP, {
     'restarted-members-go-down-in-turn': ['if (restarted.length > 0)', 'if (false)', 'OUTAGE-1'],
@@ -82,35 +82,33 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', MAJORITY, {
     'a-mark-lasts-for-the-epoch': ['index > this.notes.unprovenIndex', 'false', 'POSITION-7'],
   }),
-  ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', STREAM_MAJORITY, {
-    'an-older-stream-leads': ['ahead[0]?.node ?? nodeId', 'nodeId', 'LEAD-5'],
+  ...faultsIn('majority', 'packages/recovery/src/replicas/stream-verdict.ts', STREAM_MAJORITY, {
+    'an-older-stream-leads': ['furthest?.node ?? self', 'self', 'LEAD-5'],
   }),
-  ...faultsIn('majority', 'packages/cluster/src/membership/intact-majority.ts', MAJORITY, {
+  ...faultsIn('majority', 'packages/recovery/src/raft/raft-verdicts.ts', MAJORITY, {
     'a-learner-keeps-its-log': ["? 'always' :", "? 'asVoter' :", 'MAJORITY-2'],
   }),
-  ...faultsIn('majority', 'packages/cluster/src/membership/intact-majority.ts', EMPTY_VOTER, {
-    'a-shorter-log-becomes-the-sole-voter': [
-      'return lead === 0 ? self.id < id : lead > 0',
-      'return true',
-      'MAJORITY-5',
-    ],
+  ...faultsIn('majority', 'packages/recovery/src/raft/raft-verdicts.ts', EMPTY_VOTER, {
+    'a-shorter-log-becomes-the-sole-voter': ['if (!hasLongestLog)', 'if (false)', 'MAJORITY-5'],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/empty-voter.ts', EMPTY_VOTER, {
-    'a-voter-that-is-down-is-overridden': ['isEmpty && isWaiting()', 'isWaiting()', 'MAJORITY-5'],
+  ...faultsIn('majority', 'packages/recovery/src/raft/raft-verdicts.ts', EMPTY_VOTER, {
+    'a-voter-that-is-down-is-overridden': ['isEmptyNode(probe.answer)', 'true', 'MAJORITY-5'],
   }),
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MAJORITY, {
     'a-fork-leaves-no-marker': ['service.markLog()', 'true', 'MAJORITY-4'],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MISSING_REPLICA, {
+  ...faultsIn('majority', 'packages/recovery/src/disk/marker-verdict.ts', MISSING_REPLICA, {
     'a-late-replica-causes-no-marker': ['metadata.outOfSyncCount > 0', 'false', 'MAJORITY-4'],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/log-markers.ts', MISSING_REPLICA, {
     'only-the-raft-leader-causes-markers': ['else askPeer(', 'else if (false) askPeer(', 'MAJORITY-4'],
   }),
   ...faultsIn('majority', 'packages/cluster/src/sites/log-marker.ts', MISSING_REPLICA, {
     'a-hung-node-empties-the-markers': ['isExemptFromMarkers(metadata, member)', 'false', 'MARKER-4'],
     'a-hung-node-counts-as-restored': ['members.map(', '[...metadata.members()].map(', 'MARKER-4'],
   }),
-  ...faultsIn('majority', 'packages/streams/src/leader/lead-check.ts', STREAM_MAJORITY, {
-    'two-torn-writes-stop-a-stream': ['!this.#mayDecideAmongCuts(others, answers)', 'true', 'LEAD-1'],
+  ...faultsIn('majority', 'packages/recovery/src/replicas/stream-verdict.ts', STREAM_MAJORITY, {
+    'two-torn-writes-stop-a-stream': ['!mayDecideAmongCuts(evidence, answers)', 'true', 'LEAD-1'],
   }),
   ...faultsIn('majority', 'packages/salvage/src/history/salvage-plan.ts', MAJORITY, {
     'consumed-messages-are-republished': ['plan(restartIndex)', 'plan(0)', 'PLAN-8'],
@@ -124,19 +122,23 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', STREAM_MAJORITY, {
     'an-older-replica-stays-verified': ["await log.markUnverified('cut')", 'return', 'LEAD-6'],
   }),
+  ...faultsIn('majority', 'packages/recovery/src/replicas/stream-verdict.ts', LOCAL_REPLICA, {
+    'unverifies-a-replica-that-has-a-spare': [' && !hasSpareReplica(record)', '', 'LEAD-6'],
+  }),
   ...faultsIn('majority', 'packages/streams/src/replica/local-replica.ts', LOCAL_REPLICA, {
-    'marks-a-replica-that-has-a-spare': [' && !hasSpareReplica(record)', '', 'LEAD-6'],
     'a-session-counts-as-a-comparison': [
       'this.isCurrent = true\n',
       'this.isCurrent = this.isCompared = true\n',
       'LEAD-5',
     ],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', STREAM_MAJORITY, {
-    'markers-show-no-older-disk': ['metadata.markedIndexOf(self.id) > this.#start.index', 'false', 'MARKER-1'],
+  ...faultsIn('majority', 'packages/recovery/src/disk/marker-verdict.ts', STREAM_MAJORITY, {
+    'markers-show-no-older-disk': ['storedIndex > firstStart.index', 'false', 'MARKER-1'],
+  }),
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/start-index.ts', STREAM_MAJORITY, {
     'an-interrupted-start-hides-an-older-disk': ['stored ?? start', 'start', 'MARKER-2'],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/marker-check.ts', MAJORITY, {
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/start-index.ts', MAJORITY, {
     'a-refused-start-leaves-its-index': ['await removeStartIndex(directory).catch(ignoreFullDisk)', '', 'MARKER-3'],
   }),
   ...faultsIn('membership', 'packages/server/src/lifecycle/detach/detached-copy.ts', DETACHED, {

@@ -47,8 +47,8 @@ export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('streams/src/leader/log-restore.ts', SHORT_LOG_TEST, {
     'stream-without-source-is-unused': ['hasSource && ', '', 'RESORT-11'],
   }),
-  ...faultsOf('streams/src/leader/lead-check.ts', LEADER_TEST, {
-    'lost-stream-reuses-offsets': ['this.#needsRestore(record)', 'false', 'RESORT-11'],
+  ...faultsOf('recovery/src/replicas/stream-verdict.ts', LEADER_TEST, {
+    'lost-stream-reuses-offsets': ['!needsRestore(evidence)', 'true', 'RESORT-11'],
   }),
   ...faultsOf('model/src/state/placement.ts', MODEL_TEST, {
     'listed-nodes-leave-no-mirror': ['if (isOfThisSite ||', 'if (true ||', 'PLACE-13'],

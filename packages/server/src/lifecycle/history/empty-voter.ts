@@ -29,9 +29,7 @@ export async function watchForEmptyVoter({ runner, probePeer, timers }: Dependen
     const voter = isWaiting() ? start.service?.majority.awaitedVoter() : undefined
     if (voter === undefined) continue
 
-    // Without peer discovery, an empty node forms a cluster of its own.
-    const peer = await probePeer(`${voter.name}:${voter.clusterPort}` as NodeName)
-    const isEmpty = peer.kind === 'blank' || (peer.kind === 'member' && peer.membership?.contacts.length === 0)
-    if (isEmpty && isWaiting()) start.service?.majority.continueWithout(voter)
+    const answer = await probePeer(`${voter.name}:${voter.clusterPort}` as NodeName)
+    if (isWaiting()) start.service?.majority.voterProbed(voter, answer)
   }
 }

@@ -1,24 +1,13 @@
-/**
- * Recognises a data directory that was restored from an older copy while the cluster kept its newer data (decision 0077).
- *
- * RESTORED-1 Before a node announces a start, it records that in its data directory. So if the metadata has a later
- * incarnation, the directory is older than the node's last start. Interrupted and refused starts do not change that.
- * RESTORED-2 Such a node reports that its logs have lost data, so its queues wait for their other replicas (RESORT-9).
- * Until the cluster has `comparesLogs`, it does not start while it would lead a queue that has another replica.
- */
+/** Carries out the verdict on a starting node's incarnation: step 2 in the package `recovery` (RESTORED-1). */
 import type { LocalMember } from '@warren/cluster'
-import { DiskFullError, type Incarnation, type NodeName } from '@warren/kernel'
-import { completeReplicas, hasCapability, type Metadata } from '@warren/model'
-
-/** Peers ignore an incarnation below one that they have seen, and the metadata omits the starts that have failed. */
-const FAILED_STARTS_MAX = 1000
+import { assertNever, DiskFullError, type Incarnation, type NodeName } from '@warren/kernel'
+import type { Metadata } from '@warren/model'
+import { decideIncarnation } from '@warren/recovery'
 
 export interface RestoredNode {
   readonly kind: 'restored'
   /** An incarnation that is later than all that the node has had. */
   readonly unusedIncarnation: Incarnation
-  /** Set if the node must not start (RESTORED-2). */
-  readonly refusalText: string | undefined
 }
 
 /** The data directory's part of RESTORED-1. */
@@ -35,28 +24,26 @@ export interface StartRecord {
   storeHoles(hasHoles: boolean): Promise<void>
 }
 
-/** Must be called before the node announces its start. */
-export function findRestoredNode(
+/** Must be called before the node announces its start. Returns undefined if the start may continue. */
+export function checkIncarnation(
   metadata: Metadata,
-  { id, name, incarnation }: LocalMember,
+  self: LocalMember,
   { firstUnannounced }: StartRecord,
-): RestoredNode | undefined {
-  const recorded = metadata.member(id)?.incarnation ?? 0
-  if (recorded < firstUnannounced) return undefined // RESTORED-1
-
-  const unusedIncarnation = (Math.max(recorded, incarnation) + FAILED_STARTS_MAX) as Incarnation
-  if (hasCapability(metadata.featureFlags, 'comparesLogs'))
-    return { kind: 'restored', unusedIncarnation, refusalText: undefined }
-
-  const endangered = [...metadata.queues()].filter((queue) => {
-    const wouldLead = queue.leader === id || (queue.state === 'down' && completeReplicas(queue).includes(id))
-    return queue.durable && wouldLead && (queue.mirrors.length > 0 || queue.standby !== undefined)
-  })
-  const [first] = endangered
-  const refusalText =
-    first &&
-    `this node's data directory was restored from an older copy. Starting it would replace the newer replicas that other nodes have of ${endangered.length} of its queues, such as '${first.name}' in vhost '${first.vhost}'. Start all other nodes first. If this error remains: ${rejoinAdvice(name)}`
-  return { kind: 'restored', unusedIncarnation, refusalText }
+): RestoredNode | { readonly kind: 'diverged'; readonly text: string } | undefined {
+  const verdict = decideIncarnation({ metadata, self, firstUnannounced })
+  switch (verdict.kind) {
+    case 'continue':
+      return undefined
+    case 'restart':
+      return { kind: 'restored', unusedIncarnation: verdict.incarnation }
+    case 'refuse': {
+      const { count, example } = verdict
+      const text = `this node's data directory was restored from an older copy. Starting it would replace the newer replicas that other nodes have of ${count} of its queues, such as '${example.name}' in vhost '${example.vhost}'. Start all other nodes first. If this error remains: ${rejoinAdvice(self.name)}`
+      return { kind: 'diverged', text }
+    }
+    default:
+      return assertNever(verdict)
+  }
 }
 
 interface StandbyStart {
@@ -71,7 +58,7 @@ export function checkStandbyStart(
   { self, startRecord, onFailure }: StandbyStart,
   done: (result: 'passed' | 'restored' | 'failed') => void,
 ): void {
-  if (findRestoredNode(metadata, self, startRecord) !== undefined) {
+  if (checkIncarnation(metadata, self, startRecord) !== undefined) {
     done('restored')
     return
   }

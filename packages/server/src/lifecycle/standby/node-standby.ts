@@ -4,7 +4,7 @@ import { type Clock, type Disk, errorMessage, type Log, type QueueUid, type Time
 import type { Salvager } from '@warren/salvage'
 import type { Broker } from '@warren/session'
 import { type PausableClients, type Readiness, Standby } from '@warren/standby'
-import { awaitPromotedQueues } from './start-restores.ts'
+import { awaitPromotedQueues } from './promoted-queues.ts'
 
 const OPEN_AGAIN_MS = 1000
 const CLOSE_TEXT = 'the cluster is switching over to its other site'

@@ -1,46 +1,28 @@
 /**
- * Compares two replicas of a queue by their logs alone (decision 0088). A replica logs its leader's operations in order,
- * so of two logs without holes, one is an earlier state of the other.
+ * Reads the position of a queue's log, and writes the notes from which it is derived. The package `recovery` compares
+ * these positions (decision 0088).
  *
- * POSITION-1 A log is ahead if it has passed every message of the other, and has a later message or has settled more.
- * POSITION-2 A log that may have holes is never ahead. It has the note `partial` from before a synchronisation, a salvage,
- * a release or a loss of entries, until it has all messages of its leader again.
+ * A log that may have holes has the note `partial` (POSITION-2). Its text is `LOST_EPOCH`, or during a synchronisation
+ * `LOST_EPOCH EPOCH LAST_INDEX NEWEST_INDEX COUNT`. The first field is the last epoch that the log may have from another
+ * history, or 0. The other fields are the end of the log when it was last whole (POSITION-8).
+ *
  * POSITION-3 A log records its epoch before a synced note, so that no log of an earlier epoch is ahead of that note.
  * POSITION-4 A queue that restarts while a disc node is absent notes its last index. If that node returns with a diverged
- * history, its messages after that index are the ones that the queue has never had.
- * POSITION-5 A conversion to a quorum queue logs the transient messages. A former mirror may have missed it, so the absence
- * of a message from its log proves no settlement.
+ * history, its messages after that index are the ones that the queue has never had. For example, A and B restart a queue
+ * at index 5, and C returns with the messages 1 to 8. C republishes only 6 to 8.
  * POSITION-7 A log whose last entry may be from another history (POSITION-6) is whole once it is synchronised, and its
  * leader has passed that entry: in a later epoch, or with a later message of the same epoch.
- * POSITION-8 A synchronisation removes from a log only messages that its leader lacks. A log that had no holes when the
- * synchronisation began can therefore still be compared at the position of that moment, which its note `partial` records.
  */
 
-import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
-import { completeReplicas, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import type { IndexRuns } from '@warren/queue'
+import type { LogEnd, LogPosition } from '@warren/recovery'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import { NOTES } from '../../notes/note-kinds.ts'
 import type { QueueNotes } from '../../notes/queue-notes.ts'
 
 /** A node that misses more restarts of all other nodes republishes messages that may have been consumed. */
 const RESTARTS_MAX = 8
-
-interface LogEnd {
-  readonly epoch: number
-  readonly lastIndex: number
-  /** The highest index of an unsettled message, or 0. */
-  readonly newestIndex: number
-  readonly count: number
-}
-
-export interface LogPosition extends LogEnd {
-  readonly isWhole: boolean
-  /** POSITION-8 */
-  readonly lastWhole?: LogEnd | undefined
-  /** The text of `NOTES.restarts`. */
-  readonly restarts: string
-}
 
 type Stored = IndexRuns | Float64Array | 'leader'
 
@@ -76,39 +58,13 @@ export function isWholeLog(notes: Pick<ReadonlyMap<string, string>, 'has'>): boo
 export function noteSynchronisation(messageLog: MessageLog, uid: QueueUid, notes: QueueNotes, stored: IndexRuns): void {
   if (!isWholeLog({ has: (key) => notes.get(key) !== undefined })) return
   const { epoch, lastIndex, newestIndex, count } = logEndOf(messageLog, uid, stored)
-  notes.markPartial(`0 ${epoch} ${lastIndex} ${newestIndex} ${count}`)
+  const lostEpoch = 0 // A whole log has no entry from another history.
+  notes.markPartial(`${lostEpoch} ${epoch} ${lastIndex} ${newestIndex} ${count}`)
 }
 
 function lastWholeOf(notes: Pick<ReadonlyMap<string, string>, 'get' | 'has'>): LogEnd | undefined {
   const [, epoch, lastIndex = 0, newestIndex = 0, count = 0] = notes.get(NOTES.partial)?.split(' ').map(Number) ?? []
   return epoch === undefined || notes.has(NOTES.standbyReceived) ? undefined : { epoch, lastIndex, newestIndex, count }
-}
-
-/** POSITION-8. The part of the log that is known to have no holes, or else `position` itself. */
-export function wholePart(position: LogPosition): LogPosition {
-  return position.lastWhole === undefined ? position : { ...position, ...position.lastWhole, isWhole: true }
-}
-
-/** YIELD-3. Whether `one` has every unsettled message of `other`, and every settlement. */
-export function isNotBehind(one: LogPosition, other: LogPosition): boolean {
-  // Two empty logs are equal even if neither is proven whole, as before a queue's first message.
-  if (one.count === 0 && other.count === 0) return true
-  return one.isWhole && !isAhead({ ...other, isWhole: true }, one)
-}
-
-/** POSITION-5. Whether the messages that the node's whole log has passed, and lacks, are settled. */
-export function provesSettlements(queue: QueueRecord, node: NodeId): boolean {
-  const mayBeConverted = queue.former !== undefined && QUEUE_TYPES[queue.settings.type].isAlwaysDurable
-  return !mayBeConverted || completeReplicas(queue).includes(node)
-}
-
-/** POSITION-1. `countsSettled` is `provesSettlements` for the node of `one`. */
-export function isAhead(one: LogPosition, other: LogPosition, countsSettled = true): boolean {
-  if (!one.isWhole || one.epoch < other.epoch) return false
-
-  // The leader of a later epoch had every confirmed message of the earlier ones.
-  const hasPassedAll = one.lastIndex >= other.newestIndex || one.epoch > other.epoch
-  return hasPassedAll && (one.newestIndex > other.lastIndex || (countsSettled && one.count < other.count))
 }
 
 type NoteLog = Pick<MessageLog, 'appendNote'>

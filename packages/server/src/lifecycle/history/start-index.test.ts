@@ -1,6 +1,7 @@
 import { DiskFullError, SILENT_LOG } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { MarkerCheck } from './marker-check.ts'
+import { DiskRecovery } from './disk-recovery.ts'
+import { storeStartIndex } from './start-index.ts'
 
 const STREAM = { uid: 7, syncSet: ['a'], quorum: [] }
 
@@ -21,8 +22,8 @@ async function start({
     syncDirectory: async () => {},
   }
   const disk = { subdirectory: async () => directory, readFile: async () => lostHistory }
-  const dependencies = { disk, self: { id: 'a', incarnation }, contacts: ['b', 'c'], log: SILENT_LOG }
-  const check = await MarkerCheck.open(dependencies, { entries: [{ index: lastIndex }] })
+  const dependencies = { disk, self: { id: 'a', incarnation }, contacts: ['b', 'c'], startRecord: {}, log: SILENT_LOG }
+  const startIndex = await storeStartIndex(dependencies, { entries: [{ index: lastIndex }] })
 
   const metadata = {
     member: () => ({ incarnation: announced }),
@@ -30,56 +31,54 @@ async function start({
     streams: () => [STREAM],
   }
   return {
-    provesLoss: check.provesLoss(metadata),
-    async markStreams({ isDiskFull = false } = {}) {
-      const marked = []
-      const markUnverified = async (name) => {
-        if (isDiskFull) throw new DiskFullError('no space')
-        marked.push(name)
+    /** Resolves with the commands that were proposed, and the streams that became unverified. */
+    async check({ isDiskFull = false } = {}) {
+      const effects = []
+      const propose = ({ kind }, done) => {
+        effects.push(kind)
+        done({ ok: true })
       }
-      await check.markStreams(metadata, { markUnverified })
-      return marked
+      const markUnverified = async (name, file) => {
+        if (isDiskFull) throw new DiskFullError('no space')
+        effects.push(`${name} ${file}`)
+      }
+      await new DiskRecovery({ current: metadata, propose }, { markUnverified }, dependencies).checkMarkers(startIndex)
+      return effects
     },
   }
 }
 
 test('a marker proves a loss only if it names an index beyond the recovered log (MARKER-1)', async () => {
   const intact = await start({ lastIndex: 10, markedIndex: 10 })
-  expect([intact.provesLoss, await intact.markStreams()]).toEqual([false, []])
+  expect(await intact.check()).toEqual([])
 
   const restored = await start({ lastIndex: 10, markedIndex: 11 })
-  expect([restored.provesLoss, await restored.markStreams()]).toEqual([true, ['7']])
+  expect(await restored.check()).toEqual(['reportLogLoss', '7 cut'])
 })
 
-test('the index that a full disk has left repeats the marks of the streams, but proves no loss (MARKER-2)', async () => {
+test('the index that a full disk has left makes the streams unverified, but proves no loss (MARKER-2)', async () => {
   const files = new Map()
   const first = await start({ lastIndex: 10, markedIndex: 11, files })
-  await first.markStreams({ isDiskFull: true })
+  await first.check({ isDiskFull: true })
 
-  const { provesLoss, markStreams } = await start({
-    lastIndex: 20,
-    markedIndex: 19,
-    incarnation: 3,
-    announced: 2,
-    files,
-  })
+  const second = await start({ lastIndex: 20, markedIndex: 19, incarnation: 3, announced: 2, files })
 
-  expect(provesLoss).toBe(false)
-  expect(await markStreams()).toEqual(['7'])
+  expect(await second.check()).toEqual(['7 cut'])
+  expect(files.size).toBe(0)
 })
 
 test('the index of a start that was never announced still proves a loss (MARKER-2)', async () => {
   const files = new Map()
   await start({ lastIndex: 10, files })
 
-  const { provesLoss } = await start({ lastIndex: 20, markedIndex: 19, incarnation: 3, files })
+  const second = await start({ lastIndex: 20, markedIndex: 19, incarnation: 3, files })
 
-  expect(provesLoss).toBe(true)
+  expect(await second.check()).toContain('reportLogLoss')
 })
 
 test('a node that has left a lineage proves no loss with a part of its new log', async () => {
   const lostHistory = Buffer.from('{"formatVersion":1}')
-  const { provesLoss, markStreams } = await start({ lastIndex: 10, markedIndex: 19, lostHistory })
+  const rejoining = await start({ lastIndex: 10, markedIndex: 19, lostHistory })
 
-  expect([provesLoss, await markStreams()]).toEqual([false, []])
+  expect(await rejoining.check()).toEqual([])
 })

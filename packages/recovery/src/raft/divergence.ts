@@ -7,12 +7,21 @@
  * DIVERGENCE-2 Logs of different lineages are compared only up to their fork.
  * DIVERGENCE-3 A diverged peer counts as unreachable, and only heartbeats pass between the two nodes. Neither changes the
  * other's metadata or messages, because the same uid may name different queues.
- * DIVERGENCE-4 Where no majority can decide (MAJORITY-3), a primary node that has diverged from a leader stops, unless it
- * already serves under another leader. A standby member keeps running, because its site may have to be promoted. A leader
- * with fewer promotions stops no node.
  */
 import type { TermStart } from '@warren/model'
-import type { LogHistory } from '../interfaces/control.ts'
+
+/** Identifies a node's Raft log. Each heartbeat has one. */
+export interface LogHistory {
+  /** The latest terms of the log, committed or not, oldest first. */
+  readonly starts: readonly TermStart[]
+  readonly commitIndex: number
+  readonly term: number
+  readonly isLeader: boolean
+  /** Whether the log reaches the entry that started the node's lineage. */
+  readonly isWhole: boolean
+  /** Older versions omit it. */
+  readonly lastIndex?: number
+}
 
 /** False if the known terms do not prove a divergence. */
 export function haveDiverged(own: LogHistory, theirs: LogHistory, isSameLineage: boolean): boolean {
