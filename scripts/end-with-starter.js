@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
 
-const LOOK_MS = 250
+/** Each check wakes an idle node, whose own timer does so only four times a second. */
+const LOOK_MS = 1000
 
 if (isMainThread && process.execArgv.some((flag) => flag.endsWith('/end-with-starter.js'))) endWith(() => true)
 

@@ -141,12 +141,13 @@ export class MetadataService implements MetadataAccess {
       this.#replica.wake()
     })
     const { tickMs } = this.#settings
-    this.#ticker = new Ticker({ clock, timers, tickMs, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
+    const isAlone = (): boolean => this.isLeader && this.#standing.isAnnounced && this.#watch.peers().length === 0
+    this.#ticker = new Ticker({ clock, timers, tickMs, isAlone, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
     this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#watch.settings)
     this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
-    this.#health = new HealthWatch(this.#host, { ...options, tickMs, sendHeartbeats: () => this.#watch.beat() })
+    this.#health = new HealthWatch(this.#host, { ...options, sendHeartbeats: () => this.#watch.beat() })
     this.#demotions = new Demotions(this.#host, this.#health)
     this.majority = new IntactMajority(this.#host, (by) => this.#partitionNotifier.superseded(by))
     this.#labels = new OwnLabels(this.#host)
@@ -564,9 +565,9 @@ export class MetadataService implements MetadataAccess {
     const ticks = this.isLeader ? Math.max(1, Math.min(owed, TICKS_OWED_MAX)) : 1
     if (this.#state === 'started') this.majority.tick(this.#startUp !== undefined)
     if (this.#host.isVoterStalled() || this.#health.isQuorumPaused)
-      this.#replica.postpone(Math.max(1, owed) * this.#settings.tickMs)
+      this.#replica.postpone(Math.max(this.#ticker.periodMs, owed * this.#settings.tickMs))
     this.#replica.tick(nowMs, ticks)
-    this.#health.tick(nowMs)
+    this.#health.tick(nowMs, this.#ticker.periodMs)
     this.#watch.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#absences.tick(nowMs)

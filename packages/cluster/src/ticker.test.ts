@@ -17,3 +17,30 @@ test.each(['inside a tick', 'between ticks'])('a ticker that is stopped %s leave
   expect(owed).toEqual([1])
   expect(time.pendingTimers).toBe(0)
 })
+
+test('a node uses the shared tick only while it is alone', () => {
+  const time = new ManualTime()
+  const timers = {
+    after: (delayMs, callback) => time.after(delayMs, callback),
+    onSharedTick: (_delayMs, callback) => time.after(250 - ((time.nowMs() - startMs) % 250), callback),
+  }
+  const startMs = time.nowMs()
+  const ticks = []
+  let isAlone = false
+  const onTick = (nowMs) => ticks.push([nowMs - startMs, ticker.periodMs])
+  const ticker = new Ticker({ clock: time, timers, tickMs: 100, isAlone: () => isAlone, onTick })
+  ticker.start()
+  isAlone = true
+  time.advance(600)
+  isAlone = false
+  time.advance(350)
+
+  expect(ticks).toEqual([
+    [100, 100],
+    [250, 250],
+    [500, 250],
+    [750, 250],
+    [850, 100],
+    [950, 100],
+  ])
+})

@@ -15,9 +15,22 @@ export interface Timer {
   cancel(): void
 }
 
+/** The period of the timer that the periodic work of a process shares, so that an idle node rarely wakes up. */
+export const SHARED_TICK_MS = 250
+
 export interface Timers {
   /** Calls back once, after at least `delayMs`, which may have any length. */
   after(delayMs: number, callback: () => void): Timer
+  /**
+   * Calls back once, at the first shared tick that is at least `delayMs` away. A delay that begins during a tick counts
+   * from the start of that tick. Virtual time has no shared tick.
+   */
+  onSharedTick?(delayMs: number, callback: () => void): Timer
   /** Calls back after the current turn's input is handled (setImmediate). */
   soon(callback: () => void): void
+}
+
+/** Like `timers.after`, for periodic work that may run up to `SHARED_TICK_MS` later. */
+export function afterOnSharedTick(timers: Timers, delayMs: number, callback: () => void): Timer {
+  return timers.onSharedTick?.(delayMs, callback) ?? timers.after(delayMs, callback)
 }

@@ -1,5 +1,5 @@
 export { assert, assertNever, InvariantError, present } from './assert.ts'
-export type { Clock, Timer, Timers } from './clock.ts'
+export { afterOnSharedTick, type Clock, SHARED_TICK_MS, type Timer, type Timers } from './clock.ts'
 export { ClockOffset } from './clock-offset.ts'
 export { Fifo } from './collections/fifo.ts'
 export { grouped } from './collections/grouped.ts'

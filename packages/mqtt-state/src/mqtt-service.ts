@@ -7,7 +7,7 @@
 
 import { RouteCache } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
-import type { ExchangeName, NodeId, Timer, UserName } from '@warren/kernel'
+import { afterOnSharedTick, type ExchangeName, type NodeId, type Timer, type UserName } from '@warren/kernel'
 import { hasCapability } from '@warren/model'
 import { type BrokerContext, type BrokerExtension, whenAll } from '@warren/session'
 import { ClusterTimeExchange } from './cluster/cluster-time-exchange.ts'
@@ -387,7 +387,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   }
 
   #tickLater(): void {
-    this.#timer = this.broker.timers.after(TICK_MS, () => {
+    this.#timer = afterOnSharedTick(this.broker.timers, TICK_MS, () => {
       this.#ticks += 1
       this.retained.tick()
       this.wills.tick()

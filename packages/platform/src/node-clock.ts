@@ -2,6 +2,7 @@
 import { randomFillSync, randomInt } from 'node:crypto'
 import { afterLongDelay, type Clock, type Random, type Secrets, type Timer, type Timers } from '@warren/kernel'
 import { cgroupCpuQuotaMs } from './cgroup-limits.ts'
+import { onSharedTick } from './shared-tick.ts'
 
 /** Read once, because the walk through the parent cgroups is too slow for every heartbeat. */
 let cpuQuotaMs: number | undefined
@@ -23,6 +24,7 @@ export const NODE_CLOCK: Clock = {
 
 export const NODE_TIMERS: Timers = {
   after: (delayMs, callback) => afterLongDelay(startTimer, delayMs, callback),
+  onSharedTick,
   soon(callback: () => void): void {
     setImmediate(callback)
   },

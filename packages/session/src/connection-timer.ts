@@ -1,5 +1,5 @@
 /** Checks all connections of a node twice a second: heartbeats, deadlines, delivery timeouts and revoked permissions. */
-import type { Clock, Timer, Timers } from '@warren/kernel'
+import { afterOnSharedTick, type Clock, type Timer, type Timers } from '@warren/kernel'
 import type { OpenConnection } from './client-connection.ts'
 import { TIMEOUT_CHECK_MS } from './consuming/delivery-timeout.ts'
 
@@ -52,7 +52,7 @@ export class ConnectionTimer {
   }
 
   #later(): void {
-    this.#timer = this.#timers.after(ROUND_MS, () => this.#beginRound())
+    this.#timer = afterOnSharedTick(this.#timers, ROUND_MS, () => this.#beginRound())
   }
 
   #beginRound(): void {

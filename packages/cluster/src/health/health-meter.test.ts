@@ -9,7 +9,7 @@ test.each([
 ])('if a process %s, its slow part is %s', (_, part, { gapMs, cpuMs, ticks }) => {
   let tick = 0
   const clock = { nowMs: () => tick * gapMs, cpuMs: () => tick * cpuMs }
-  const meter = new HealthMeter({ clock, tickMs: 100, disk: { sample: () => ({ syncMs: 0, writtenAtMs: 0 }) } })
-  for (tick = 1; tick <= ticks; tick += 1) meter.tick(clock.nowMs())
+  const meter = new HealthMeter({ clock, disk: { sample: () => ({ syncMs: 0, writtenAtMs: 0 }) } })
+  for (tick = 1; tick <= ticks; tick += 1) meter.tick(clock.nowMs(), 100)
   expect(faultOf(meter.report(clock.nowMs())).part).toBe(part)
 })

@@ -8,7 +8,6 @@ const PERIODS = 5
 interface HealthMeterOptions {
   readonly disk: DiskActivity
   readonly clock: Clock
-  readonly tickMs: number
 }
 
 /** About a second. A stall makes one period longer, so a single stall never looks like a lasting delay. */
@@ -78,8 +77,9 @@ export class HealthMeter {
     return this.#sample.writeFailure
   }
 
-  tick(nowMs: number): void {
-    const { disk, clock, tickMs } = this.#options
+  /** `tickMs` is the time for which this tick was scheduled. */
+  tick(nowMs: number, tickMs: number): void {
+    const { disk, clock } = this.#options
     const elapsedMs = nowMs - this.#sampledAtMs
     const stalledMs = Math.max(0, elapsedMs - tickMs)
     const usedCpuMs = clock.cpuMs?.() ?? 0

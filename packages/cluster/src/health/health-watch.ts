@@ -31,7 +31,6 @@ const IDLE_PROBE_MS = 10_000
 interface HealthWatchOptions {
   /** Without it, this node reports nothing, like one of an older version. */
   readonly diskActivity?: DiskActivity | undefined
-  readonly tickMs: number
   readonly sendHeartbeats: () => void
 }
 
@@ -45,9 +44,9 @@ export class HealthWatch implements OwnDisk {
   #hadOtherWork = false
   #loggedFault = NO_FAULT
 
-  constructor(host: ClusterHost, { diskActivity: disk, tickMs, sendHeartbeats }: HealthWatchOptions) {
+  constructor(host: ClusterHost, { diskActivity: disk, sendHeartbeats }: HealthWatchOptions) {
     this.#host = host
-    this.#meter = disk && new HealthMeter({ disk, clock: host.clock, tickMs })
+    this.#meter = disk && new HealthMeter({ disk, clock: host.clock })
     this.#sendHeartbeats = sendHeartbeats
   }
 
@@ -149,10 +148,10 @@ export class HealthWatch implements OwnDisk {
     return areEnough(this.witnessesAgainst(self.id).filter(isWithLeader).length, this.#voters.length)
   }
 
-  tick(nowMs: number): void {
+  tick(nowMs: number, tickMs: number): void {
     const meter = this.#meter
     if (meter === undefined) return
-    meter.tick(nowMs)
+    meter.tick(nowMs, tickMs)
     const own = meter.report(nowMs)
     this.#logChange(own)
 

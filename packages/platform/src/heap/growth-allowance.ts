@@ -10,7 +10,9 @@
  * memory watermark.
  */
 import { setFlagsFromString } from 'node:v8'
+import type { Timer } from '@warren/kernel'
 import { residentBytes } from '../resources/process-memory.ts'
+import { everySharedTick } from '../shared-tick.ts'
 import { oldHeapBytes } from './heap-limit.ts'
 
 const SAMPLE_MS = 1000
@@ -35,7 +37,7 @@ export function growthPercent(liveBytes: number): number {
 }
 
 export class GrowthAllowance {
-  readonly #timer: NodeJS.Timeout
+  readonly #timer: Timer
   readonly #watermarkBytes: () => number
   #percent = 0
   #areBuffersInShare = false
@@ -43,12 +45,11 @@ export class GrowthAllowance {
   constructor(watermarkBytes: () => number) {
     this.#watermarkBytes = watermarkBytes
     this.#set()
-    this.#timer = setInterval(() => this.#set(), SAMPLE_MS)
-    this.#timer.unref()
+    this.#timer = everySharedTick(SAMPLE_MS, () => this.#set())
   }
 
   stop(): void {
-    clearInterval(this.#timer)
+    this.#timer.cancel()
   }
 
   #set(): void {

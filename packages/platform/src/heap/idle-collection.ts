@@ -11,6 +11,7 @@ import { performance } from 'node:perf_hooks'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { memoryUsage } from '../resources/process-memory.ts'
+import { everySharedTick } from '../shared-tick.ts'
 
 const SAMPLE_MS = 5_000
 const GROWN_BYTES = 32 * 1024 * 1024
@@ -69,7 +70,7 @@ export class IdleCollection {
 
   constructor() {
     this.#process.isDue(0, memoryUsage().rss, 1) // Load may begin before the first sample.
-    setInterval(() => this.#sample(), SAMPLE_MS).unref()
+    everySharedTick(SAMPLE_MS, () => this.#sample())
   }
 
   #sample(): void {

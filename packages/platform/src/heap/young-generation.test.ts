@@ -51,11 +51,12 @@ test('a young generation that V8 has shrunk returns to its size only when the pr
     import { limitYoungGeneration } from ${JSON.stringify(MODULE)}
     const kept = []
     const allocate = () => kept.push(Array.from({ length: 500_000 }, (_, i) => ({ name: 'queue-' + i })))
-    let sample
-    globalThis.setInterval = (callback) => ({ unref: () => (sample = callback) })
+    let tick
+    globalThis.setInterval = (callback) => ({ unref: () => (tick = callback) })
+    performance.now = () => 0
     function sizeAfterSample(utilization) {
       performance.eventLoopUtilization = () => ({ utilization })
-      sample()
+      for (let i = 0; i < 4; i += 1) tick()
       allocate()
       const space = getHeapSpaceStatistics().find((each) => each.space_name === 'new_space')
       return Math.round((space.space_used_size + space.space_available_size) / 2 ** 20)

@@ -4,6 +4,7 @@
  */
 import { performance } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { everySharedTick } from '../shared-tick.ts'
 import { collectGarbage, IDLE_SHARE } from './idle-collection.ts'
 
 /** The size of each of the two semi-spaces. A smaller one promotes the objects of short-lived connections. */
@@ -32,13 +33,13 @@ export function limitYoungGeneration(): void {
 function restoreWhenBusy(bytes: number): void {
   let before = performance.eventLoopUtilization()
   let busySamples = 0
-  const timer = setInterval(() => {
+  const timer = everySharedTick(SAMPLE_MS, () => {
     const now = performance.eventLoopUtilization()
     busySamples = performance.eventLoopUtilization(now, before).utilization > IDLE_SHARE ? busySamples + 1 : 0
     before = now
     // A failed attempt allocates the most, so it is not repeated.
-    if (busySamples >= BUSY_SAMPLES && !growTo(bytes)) clearInterval(timer)
-  }, SAMPLE_MS).unref()
+    if (busySamples >= BUSY_SAMPLES && !growTo(bytes)) timer.cancel()
+  })
 }
 
 /**

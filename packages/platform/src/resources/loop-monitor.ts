@@ -5,8 +5,9 @@
  * time in the same period distinguishes a busy node from one that was starved of CPU.
  */
 import { performance } from 'node:perf_hooks'
-import type { Log, WorkUsage } from '@warren/kernel'
+import type { Log, Timer, WorkUsage } from '@warren/kernel'
 import { NODE_CLOCK } from '../node-clock.ts'
+import { everySharedTick } from '../shared-tick.ts'
 import { type Stall, StallRecorder } from './stall-recorder.ts'
 
 /** The sampling period of a busy node, which is also the most by which a stall is overestimated. */
@@ -40,7 +41,7 @@ const NOTHING: Longest = { delayMs: 0, cpuMs: 0 }
 
 export class LoopMonitor {
   readonly #log: Log
-  readonly #secondTimer: NodeJS.Timeout
+  readonly #secondTimer: Timer
   readonly #timer: NodeJS.Timeout
   #wakeUp: NodeJS.Immediate | undefined = undefined
   #seconds: Longest[] = []
@@ -55,7 +56,7 @@ export class LoopMonitor {
 
   constructor(log: Log) {
     this.#log = log
-    this.#secondTimer = setInterval(() => this.#endSecond(), SECOND_MS).unref()
+    this.#secondTimer = everySharedTick(SECOND_MS, () => this.#endSecond())
     this.#timer = setTimeout(this.#poll, PERIOD_MS).unref()
   }
 
@@ -78,7 +79,7 @@ export class LoopMonitor {
   }
 
   stop(): void {
-    clearInterval(this.#secondTimer)
+    this.#secondTimer.cancel()
     clearTimeout(this.#timer)
     clearImmediate(this.#wakeUp)
   }

@@ -12,6 +12,7 @@ import { MqttService } from '@warren/mqtt-state'
 import {
   decompress,
   errorWithAdvice,
+  everySharedTick,
   fastCrc32,
   hashPassword,
   type LogControl,
@@ -236,8 +237,8 @@ function chargeDefinitions(
 ): DefinitionMemory {
   const isHeapFull = (): boolean => resources.isHeapFull
   const definitions = new DefinitionMemory({ account: broker.memory.open(), metadata, isHeapFull })
-  const timer = setInterval(() => definitions.updateAll(), DEFINITIONS_UPDATE_MS).unref()
-  onStop('memory of definitions', () => clearInterval(timer))
+  const timer = everySharedTick(DEFINITIONS_UPDATE_MS, () => definitions.updateAll())
+  onStop('memory of definitions', () => timer.cancel())
   return definitions
 }
 

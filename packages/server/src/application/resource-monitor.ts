@@ -10,9 +10,10 @@
 
 import type { Alarm, MetadataService, OwnVitals, VhostAlarm } from '@warren/cluster'
 import { type Config, relativeWatermarkBytes } from '@warren/config'
-import { type Log, type NodeId, SILENT_LOG } from '@warren/kernel'
+import { type Log, type NodeId, SILENT_LOG, type Timer } from '@warren/kernel'
 import {
   collectGarbage,
+  everySharedTick,
   freeDiskSpace,
   heapLimitBytes,
   memoryUsage,
@@ -118,7 +119,7 @@ const NO_OTHERS: OtherNodes = { alarms: () => new Set(), vhostAlarms: () => [], 
 export class ResourceMonitor {
   readonly #limits: ResourceLimits
   readonly #broker: Pick<Broker, 'setAlarm' | 'setWatermark'>
-  readonly #timer: NodeJS.Timeout
+  readonly #timer: Timer
   readonly #stores: Stores
   readonly #others: OtherNodes
   readonly #vhosts: VhostPressure | undefined
@@ -171,8 +172,7 @@ export class ResourceMonitor {
     this.#watermarkChanged = watermarkChanged
     this.#vhosts = vhosts
     this.#log = log
-    this.#timer = setInterval(() => this.#periodEnded(), SAMPLE_MS)
-    this.#timer.unref()
+    this.#timer = everySharedTick(SAMPLE_MS, () => this.#periodEnded())
     void this.sample()
   }
 
@@ -234,7 +234,7 @@ export class ResourceMonitor {
 
   stop(): void {
     this.#isStopped = true
-    clearInterval(this.#timer)
+    this.#timer.cancel()
   }
 
   /** Sampling would be a quarter of an idle node's CPU time. The alarms of other nodes apply in every period. */

@@ -18,7 +18,16 @@
  * A logged-in client's orderly close follows that input, unless the node writes to the closed socket first
  * (`SocketTransport.socketClosed`).
  */
-import { type Cause, Fifo, type Log, type Scheduler, type Timer, type Timers, WorkSource } from '@warren/kernel'
+import {
+  type Cause,
+  Fifo,
+  type Log,
+  type Scheduler,
+  SHARED_TICK_MS,
+  type Timer,
+  type Timers,
+  WorkSource,
+} from '@warren/kernel'
 
 interface FenceOptions {
   /** In milliseconds. A sleeping machine stops some clocks but not others, and a false alarm costs only one check. */
@@ -116,11 +125,16 @@ export class Fence {
 
   #beatLater(): Timer {
     const { timers, staleMs, clocks } = this.#options
-    return timers.after(Math.min(staleMs() / BEATS, BEAT_MS_MAX), () => {
+    const beat = (): void => {
       this.#timer = this.#beatLater()
       this.#detectStall()
       this.#beatsAtMs = clocks.map((clock) => clock())
-    })
+    }
+
+    // A late beat would look like a stall, so the next shared tick is used only if it comes soon enough.
+    const beatMs = Math.min(staleMs() / BEATS, BEAT_MS_MAX)
+    const shared = beatMs >= SHARED_TICK_MS ? timers.onSharedTick?.(0, beat) : undefined
+    return shared ?? timers.after(beatMs, beat)
   }
 
   #detectStall(): void {

@@ -6,7 +6,7 @@
  * discarded only by an operator's decision.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { errorMessage, type Log, type QueueUid, type Timer, type Timers } from '@warren/kernel'
+import { afterOnSharedTick, errorMessage, type Log, type QueueUid, type Timer, type Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
   type Contents,
@@ -71,7 +71,7 @@ export class SavedStreams implements CopySource, RepublishGate {
   }
 
   start(): void {
-    this.#timer = this.#options.timers.after(TICK_MS, () => {
+    this.#timer = afterOnSharedTick(this.#options.timers, TICK_MS, () => {
       this.#settleDue()
       this.start()
     })

@@ -4,7 +4,17 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import type { Clock, LogIndex, NodeId, Position, QueueUid, Timer, Timers, VhostName } from '@warren/kernel'
+import {
+  afterOnSharedTick,
+  type Clock,
+  type LogIndex,
+  type NodeId,
+  type Position,
+  type QueueUid,
+  type Timer,
+  type Timers,
+  type VhostName,
+} from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { slotOf } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
@@ -330,7 +340,7 @@ export class QueueParts {
 
   #maintainLater(): void {
     const dueMs = this.#clock.nowMs() + MAINTENANCE_MS
-    this.#maintenance = this.#timers.after(MAINTENANCE_MS, () => {
+    this.#maintenance = afterOnSharedTick(this.#timers, MAINTENANCE_MS, () => {
       const lateMs = this.#clock.nowMs() - dueMs
       if (lateMs >= STALL_MS) this.#stalledMs += lateMs + MAINTENANCE_MS / 2
 

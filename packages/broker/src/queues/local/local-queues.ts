@@ -3,6 +3,7 @@
 import { ContentMatcher } from '@warren/amqp10-codec'
 import type { MetadataAccess } from '@warren/cluster'
 import {
+  afterOnSharedTick,
   type Clock,
   fail,
   type Log,
@@ -375,7 +376,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   #watch(): void {
-    this.timers.after(TREND_MS, () => {
+    afterOnSharedTick(this.timers, TREND_MS, () => {
       if (this.#isStopped) return
       this.counts.trends.sample(this.#queues.values(), this.clock.nowMs())
       for (const queue of this.#queues.values()) queue.reviewIndexes()

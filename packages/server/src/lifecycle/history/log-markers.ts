@@ -1,6 +1,6 @@
 /** Has the Raft leader append the markers that later show an older disk. The package `recovery` explains them (MAJORITY-4). */
 import { answerPeers, askPeer, type MetadataService, NO_PAYLOAD, type RequestType } from '@warren/cluster'
-import { ok, type Timers } from '@warren/kernel'
+import { afterOnSharedTick, ok, type Timers } from '@warren/kernel'
 import { needsMarkers } from '@warren/recovery'
 
 const INTERVAL_MS = 500
@@ -39,7 +39,7 @@ export function requestMarkersWhileDegraded(
     else askPeer(service, leaderId, APPEND_MARKER, undefined, () => {}) // The next tick repeats a request that is lost.
   }
   const tick = (): void => {
-    timer = timers.after(INTERVAL_MS, tick)
+    timer = afterOnSharedTick(timers, INTERVAL_MS, tick)
     if (needsMarkers(service.current)) requestMarker()
     if (isRequested) service.markLog()
     isRequested = false
@@ -49,6 +49,6 @@ export function requestMarkersWhileDegraded(
     isRequested = true
     answer(ok(undefined))
   })
-  let timer = timers.after(INTERVAL_MS, tick)
+  let timer = afterOnSharedTick(timers, INTERVAL_MS, tick)
   return () => timer.cancel()
 }
