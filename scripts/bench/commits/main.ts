@@ -82,6 +82,5 @@ async function compare(row: CommitRow, clients: number, systems: readonly System
     return { system: system.name, samples, residentMib: sizes.join('+') }
   })
   const text = describeCommits(row, clients)
-  const options = { seconds, json: flags.json, showsCpuRate: true }
-  report({ name: `${row.name}-${clients}`, text, figure: 'rate' }, series, options)
+  report({ name: `${row.name}-${clients}`, text, figure: 'rate' }, series, { seconds, json: flags.json })
 }

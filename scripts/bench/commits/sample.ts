@@ -1,14 +1,13 @@
 // Takes one sample of the `commits` benchmark. The source is filled first, so that only the commits are measured.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { processorMs } from '@warren/testkit/nodes'
-import type { Sample } from '../messages/sample.ts'
+import { processTreeMs } from '@warren/testkit/nodes'
+import { NO_FIGURES, type Sample } from '../messages/sample.ts'
 import type { System } from '../messages/systems.ts'
 import { connectCommitClients, SPARE_MESSAGES, type Worker } from './clients.ts'
 import type { CommitRow } from './rows.ts'
 
 /** The brokers finish rebalancing a group, or the work of filling the source, within this time. */
 const SETTLE_MS = 500
-const NO_FIGURES = { confirmP50Ms: 0, confirmP99Ms: 0, longestGapMs: 0, toolCoreShare: 0 }
 
 export interface CommitLoad {
   readonly row: CommitRow
@@ -36,7 +35,7 @@ export async function takeCommitSample(system: System, load: CommitLoad): Promis
 
 /** Ends after `seconds`, or when the first worker has made `quota` commits. */
 async function measure(system: System, workers: readonly Worker[], quota: number, seconds: number): Promise<Sample> {
-  const [startMs, cpuBeforeMs] = [performance.now(), processorMs(system.processIds())]
+  const [cpuBeforeMs, startMs] = [processTreeMs(system.processIds()), performance.now()]
   let commits = 0
   let isOver = false
   const run = async (commitNext: Worker): Promise<void> => {
@@ -49,6 +48,6 @@ async function measure(system: System, workers: readonly Worker[], quota: number
   await Promise.all(workers.map(run))
 
   const rate = (commits * 1000) / (performance.now() - startMs)
-  const cpuMs = processorMs(system.processIds()) - cpuBeforeMs
+  const cpuMs = processTreeMs(system.processIds()) - cpuBeforeMs
   return { ...NO_FIGURES, rate, processorMicros: (cpuMs * 1000) / commits }
 }

@@ -24,6 +24,7 @@ const USAGE = `Usage: npm run bench -- [OPTIONS]. npm run bench -- list shows th
   --pairs N         pairs of samples per start (default 5)
   --starts N        starts of both brokers (default 1); the speed of a process varies by a few percent between starts
   --seconds N       length of a sample (default 6)
+  --warm-up N       the longest warm-up of a broker for a row (default 4 to 20, depending on the row)
   --only NAME,...   some of ${NAMES.join(', ')}
   --together        loads both brokers at the same time, so that other work on the machine affects both alike
 ${CLOUD_USAGE}; the default rows are ${CLOUD_ROWS.join(', ')}
@@ -39,6 +40,7 @@ const values = readFlags(USAGE, {
   pairs: { type: 'string', default: '5' },
   starts: { type: 'string', default: '1' },
   seconds: { type: 'string', default: '6' },
+  'warm-up': { type: 'string' },
   only: { type: 'string' },
   cloud: { type: 'boolean', default: false },
   together: { type: 'boolean', default: false },
@@ -51,6 +53,7 @@ const values = readFlags(USAGE, {
 })
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 1000, usage: USAGE })
 const [pairs, starts, seconds] = [count(values.pairs), count(values.starts), count(values.seconds)]
+const warmUpMax = values['warm-up'] === undefined ? Number.POSITIVE_INFINITY : count(values['warm-up'])
 const only = values.only?.split(',') ?? (values.cloud ? CLOUD_ROWS : NAMES)
 if (!only.every((name) => NAMES.includes(name))) stop(USAGE)
 const queueArguments = Object.keys(ARGUMENTS).find((name): name is keyof typeof ARGUMENTS => name === values.arguments)
@@ -112,7 +115,7 @@ async function runScenario(scenario: Scenario, systems: readonly System[], allSe
   const killsNodes = scenario.figure === 'longestGapMs'
   if (!killsNodes) await forEachRun(async ({ system }) => disconnects.push(await connectIdleClients(scenario, system)))
 
-  const warmUp = scenario.warmUpSeconds ?? WARM_UP_SECONDS[scenario.figure]
+  const warmUp = Math.min(warmUpMax, scenario.warmUpSeconds ?? WARM_UP_SECONDS[scenario.figure])
   if (warmUp > 0) await forEachRun(({ system }) => takeSample(scenario, system, warmUp))
   for (let pair = 0; pair < pairs; pair += 1) {
     await forEachRun(async ({ system, series }) => series.samples.push(await takeSample(scenario, system, seconds)))

@@ -2,7 +2,7 @@
 // Each pair has brokers of its own. They are loaded one at a time, so their minutes of waiting overlap. It then measures
 // the CPU time of the idle brokers.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { processorMs, residentMib } from '@warren/testkit/nodes'
+import { processTreeMs, residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
 import { withRange } from './report.ts'
@@ -68,9 +68,9 @@ function printRow(text: string, own: readonly number[], other: readonly number[]
 }
 
 async function idleCpuMs({ system }: Broker): Promise<number> {
-  const beforeMs = processorMs(system.processIds())
+  const beforeMs = processTreeMs(system.processIds())
   await sleep(IDLE_CPU_SECONDS * 1000)
-  return (processorMs(system.processIds()) - beforeMs) / IDLE_CPU_SECONDS
+  return (processTreeMs(system.processIds()) - beforeMs) / IDLE_CPU_SECONDS
 }
 
 function idle(system: System): Broker {

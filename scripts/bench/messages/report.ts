@@ -14,7 +14,7 @@ export interface Series {
 export function report(
   scenario: Pick<Scenario, 'name' | 'text' | 'figure' | 'neighbour'>,
   series: readonly Series[],
-  options: { seconds: number; json: boolean; showsCpuRate?: boolean },
+  options: { seconds: number; json: boolean },
 ): void {
   const { name, text, figure } = scenario
   const [ours = [], theirs = []] = series.map(({ samples }) => samples)
@@ -35,7 +35,7 @@ export function report(
       each.system.padEnd(15),
       figure === 'rate' ? `${withRange(values, 0)} /s` : `${withRange(values, 2)} ms`,
       scenario.neighbour === undefined ? '' : `neighbour ${deliverRateMedian} /s`,
-      options.showsCpuRate === true ? `${withRange(cpuRates, 0)} per CPU second` : '',
+      figure === 'rate' ? `${withRange(cpuRates, 0)} per CPU second` : '',
       processorMicros > 0 ? `CPU ${processorMicros.toFixed(processorMicros < 2 ? 2 : 1)} us each` : '',
       confirmP50Ms > 0 ? `confirm p50 ${confirmP50Ms.toFixed(2)} ms, p99 ${confirmP99Ms.toFixed(2)} ms` : '',
       deliverP99Ms > 0 ? `delivery p99 ${deliverP99Ms.toFixed(2)} ms` : '',
@@ -45,7 +45,7 @@ export function report(
   }
   for (const { system, samples } of series.slice(1)) {
     const { ratios, cpuRatios } = compare(ours, samples, figure)
-    const cpu = cpuRatios.some((ratio) => ratio > 0) ? `; by CPU time ${withRange(cpuRatios, 2)}` : ''
+    const cpu = cpuRatios.some((ratio) => ratio > 0) ? `; per CPU second ${withRange(cpuRatios, 2)}` : ''
     console.log(`  ratio ${series.length > 2 ? `to ${system} ` : ''}${withRange(ratios, 2)}${cpu}`)
   }
 }
@@ -66,18 +66,21 @@ function compare(
 interface Summary extends Omit<Required<Sample>, 'rate'> {
   readonly system: string
   readonly deliverRateMedian: number
+  readonly perCpuSecond: number
   readonly deliverRateRange: readonly number[]
   readonly residentMib: string
 }
 
 function summary({ system, samples, residentMib }: Series): Summary {
   const medianOf = (figure: keyof Sample): number => median(samples.map((sample) => sample[figure] ?? 0))
+  const processorMicros = medianOf('processorMicros')
   const rates = samples.map(({ rate }) => rate)
   return {
     system,
     deliverRateMedian: Math.round(median(rates)),
     deliverRateRange: [Math.min(...rates), Math.max(...rates)],
-    processorMicros: medianOf('processorMicros'),
+    processorMicros,
+    perCpuSecond: processorMicros === 0 ? 0 : Math.round(1_000_000 / processorMicros),
     confirmP50Ms: medianOf('confirmP50Ms'),
     confirmP99Ms: medianOf('confirmP99Ms'),
     deliverP99Ms: medianOf('deliverP99Ms'),

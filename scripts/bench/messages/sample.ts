@@ -1,7 +1,7 @@
 // Takes one sample: runs a scenario's load on one system for a given time.
 import { readFileSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
-import { processorMs, runPerf } from '@warren/testkit/nodes'
+import { processTreeMs, runPerf } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { amqplibVisit, bareVisit, openConnections } from './connections.ts'
 import { measureFailover } from './failover.ts'
@@ -16,25 +16,35 @@ export interface Sample {
   readonly confirmP99Ms: number
   readonly deliverP99Ms?: number
   readonly longestGapMs: number
-  /** CPU time of all nodes per delivery or connection. */
+  /** CPU time of all processes of all nodes per delivery or connection. */
   readonly processorMicros: number
   readonly toolCoreShare: number
 }
 
+/** The totals at one of warren-perf's reports. */
+type Reading = { readonly delivered: number; readonly usedMs: number }
+
 type Result = Partial<Sample> & { readonly count: number }
 
-const EMPTY = { rate: 0, confirmP50Ms: 0, confirmP99Ms: 0, longestGapMs: 0, toolCoreShare: 0 }
+export const NO_FIGURES: Sample = {
+  rate: 0,
+  confirmP50Ms: 0,
+  confirmP99Ms: 0,
+  longestGapMs: 0,
+  processorMicros: 0,
+  toolCoreShare: 0,
+}
 
 export async function takeSample(scenario: Scenario, system: System, seconds: number): Promise<Sample> {
   const queue = queueOf(scenario.replicas)
   await resetQueue(system, queue, scenario)
   const endWatch = watch(system)
-  const beforeMs = processorMs(system.processIds())
+  const beforeMs = processTreeMs(system.processIds())
   const { count, ...figures } = await besideNeighbour(scenario, system, () => runLoad(scenario, system, queue, seconds))
-  const usedMs = processorMs(system.processIds()) - beforeMs
+  const usedMs = processTreeMs(system.processIds()) - beforeMs
   endWatch()
   await resetQueue(system, queue)
-  return { ...EMPTY, ...figures, processorMicros: count === 0 ? 0 : (usedMs * 1000) / count }
+  return { ...NO_FIGURES, processorMicros: count === 0 ? 0 : (usedMs * 1000) / count, ...figures }
 }
 
 /** With a neighbour, the sample's rate and CPU time are those of the neighbour's deliveries. */
@@ -72,8 +82,12 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
   }
   if ('kills' in load) return { count: 0, longestGapMs: await measureFailover(system, load.kills, queue, seconds) }
   const flags = [...perfFlags(scenario, load, system), '--time', String(seconds)]
-  const { deliverRate, confirmLatencyMs, deliverLatencyMs, coreShare, totals } = await runPerf(flags, system.authority)
-    .done
+  const perf = runPerf(flags, system.authority)
+  const readings: Reading[] = []
+  if (scenario.queueCount !== undefined)
+    perf.onReport((delivered) => readings.push({ delivered, usedMs: processTreeMs(system.processIds()) }))
+
+  const { deliverRate, confirmLatencyMs, deliverLatencyMs, coreShare, totals } = await perf.done
   return {
     count: totals.delivered,
     rate: deliverRate,
@@ -81,7 +95,18 @@ async function runLoad(scenario: Scenario, system: System, queue: string, second
     confirmP99Ms: confirmLatencyMs?.p99 ?? 0,
     deliverP99Ms: deliverLatencyMs?.p99 ?? 0,
     toolCoreShare: coreShare,
+    ...costBetweenReports(readings),
   }
+}
+
+/**
+ * A load with many queues declares and deletes them itself. Its cost is therefore taken between its first and last
+ * report, which leaves that work out. A sample with fewer than two reports keeps the cost of the whole run.
+ */
+function costBetweenReports(readings: readonly Reading[]): Partial<Sample> {
+  const [first, last] = [readings[0], readings.at(-1)]
+  if (first === undefined || last === undefined || last.delivered === first.delivered) return {}
+  return { processorMicros: ((last.usedMs - first.usedMs) * 1000) / (last.delivered - first.delivered) }
 }
 
 /** The options of warren-perf for a scenario's load. A single queue must have been declared by `resetQueue`. */

@@ -158,6 +158,9 @@ export function rabbitmqOf(members: RabbitmqCluster, nodes: 1 | 3): System {
     },
     uris: [0, 1, 2].map((i) => (members.nodes[i] ?? members.first).uri),
     processIds: () => members.nodes.map((node) => node.processId),
-    stop: () => members.stop(),
+    async stop() {
+      await Promise.all(members.nodes.map((node) => node.kill())) // An orderly stop takes seconds for each node.
+      await members.stop()
+    },
   }
 }

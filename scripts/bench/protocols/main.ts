@@ -1,7 +1,9 @@
 // Measures throughput and broker CPU time per delivery for STOMP, MQTT and AMQP 1.0, in alternating samples of each broker.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { processorMs } from '@warren/testkit/nodes'
+import { processTreeMs, residentMib } from '@warren/testkit/nodes'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
+import { report } from '../messages/report.ts'
+import { NO_FIGURES, type Sample } from '../messages/sample.ts'
 import { AMQP10_ROWS } from './amqp10-load.ts'
 import { type PeerName, type RunningBroker, startPeer, startWarren } from './brokers.ts'
 import { MQTT_ROWS } from './mqtt-load.ts'
@@ -16,8 +18,8 @@ const ROWS: Readonly<Record<string, Row>> = {
 
 const USAGE = `Usage: npm run bench -- protocols [--only PREFIX] [--seconds N] [--rounds N] [--alone]
 --alone measures only Warren. Rows: ${Object.keys(ROWS).join(', ')}`
-/** Lets the compilers of the broker and the load generator settle. */
-const WARM_UP_MS = 1_500
+/** In the first round of a row, the compilers of the broker and the load generator settle. Later, only the load does. */
+const WARM_UP_MS = { first: 1_500, later: 500 }
 
 const flags = readFlags(USAGE, {
   only: { type: 'string', default: '' },
@@ -29,11 +31,6 @@ const seconds = wholeNumber(flags.seconds, { min: 1, max: 600, usage: USAGE })
 const rounds = wholeNumber(flags.rounds, { min: 1, max: 100, usage: USAGE })
 const rows = Object.entries(ROWS).filter(([name]) => name.startsWith(flags.only))
 if (rows.length === 0) stop(USAGE)
-
-interface Sample {
-  readonly perSecond: number
-  readonly cpuMicroseconds: number
-}
 
 const warren = await startWarren()
 const peers = new Map<PeerName, RunningBroker>()
@@ -50,40 +47,37 @@ try {
 }
 
 async function compare(name: string, row: Row, brokers: readonly RunningBroker[]): Promise<void> {
-  const samples = new Map(brokers.map((broker): [RunningBroker, Sample[]] => [broker, []]))
+  const runs = brokers.map((broker) => ({ broker, samples: [] as Sample[] }))
   for (let round = 1; round <= rounds; round += 1) {
-    for (const [broker, taken] of samples) taken.push(await sample(row, broker, `${name}-${round}`))
+    const warmUpMs = round === 1 ? WARM_UP_MS.first : WARM_UP_MS.later
+    // A sample leaves work behind, such as dirty pages, so the order alternates.
+    for (const { broker, samples } of round % 2 === 1 ? runs : runs.toReversed())
+      samples.push(await sample(row, broker, `${name}-${round}`, warmUpMs))
   }
-  console.log(`${name}: ${row.title}`)
-  const own = medianOf(samples.get(warren) ?? [])
-  for (const [broker, taken] of samples) {
-    const { perSecond, cpuMicroseconds } = medianOf(taken)
-    const figures = `${Math.round(perSecond).toLocaleString('en').padStart(10)}/s ${cpuMicroseconds.toFixed(1).padStart(7)} µs of CPU each`
-    const ratios = `Warren: ${(own.perSecond / perSecond).toFixed(1)}x the rate, ${(own.cpuMicroseconds / cpuMicroseconds).toFixed(2)}x the CPU`
-    console.log(`  ${broker.name.padEnd(16)}${figures}${broker === warren ? '' : `   ${ratios}`}`)
-  }
+
+  const series = runs.map(({ broker, samples }) => {
+    const id = broker.processId()
+    return { system: broker.name, samples, residentMib: id === undefined ? '-' : residentMib(id).toFixed(0) }
+  })
+  report({ name, text: row.title, figure: 'rate' }, series, { seconds, json: false })
 }
 
-async function sample(row: Row, { ports, processId }: RunningBroker, name: string): Promise<Sample> {
+async function sample(row: Row, { ports, processId }: RunningBroker, name: string, warmUpMs: number): Promise<Sample> {
   const load = await row.start(ports, name)
+  const read = () => ({ cpuMs: processTreeMs([processId()]), deliveries: load.deliveries(), atMs: performance.now() })
   try {
-    await sleep(WARM_UP_MS)
-    const before = { deliveries: load.deliveries(), cpuMs: processorMs([processId()]), atMs: performance.now() }
+    await sleep(warmUpMs)
+    const before = read()
     await sleep(seconds * 1000)
-    const deliveries = load.deliveries() - before.deliveries
+    const after = read()
+
+    const deliveries = after.deliveries - before.deliveries
     return {
-      perSecond: (deliveries * 1000) / (performance.now() - before.atMs),
-      cpuMicroseconds: ((processorMs([processId()]) - before.cpuMs) * 1000) / deliveries,
+      ...NO_FIGURES,
+      rate: (deliveries * 1000) / (after.atMs - before.atMs),
+      processorMicros: ((after.cpuMs - before.cpuMs) * 1000) / deliveries,
     }
   } finally {
     await load.stop()
-  }
-}
-
-function medianOf(samples: readonly Sample[]): Sample {
-  const median = (values: number[]): number => values.sort((a, b) => a - b)[values.length >> 1] ?? Number.NaN
-  return {
-    perSecond: median(samples.map(({ perSecond }) => perSecond)),
-    cpuMicroseconds: median(samples.map(({ cpuMicroseconds }) => cpuMicroseconds)),
   }
 }

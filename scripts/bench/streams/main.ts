@@ -1,11 +1,11 @@
 // The `streams` benchmark: Warren and RabbitMQ take turns under the same load.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { processorMs, residentMib, runPerf } from '@warren/testkit/nodes'
+import { processTreeMs, residentMib, runPerf } from '@warren/testkit/nodes'
 import { median } from '@warren/testkit/operator'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
 import { report, type Series } from '../messages/report.ts'
-import type { Sample } from '../messages/sample.ts'
+import { NO_FIGURES, type Sample } from '../messages/sample.ts'
 import { BATCHED, type PublishLoad, STREAM, type StreamSystem } from './load.ts'
 import { startRabbitmq, startWarren } from './stream-brokers.ts'
 
@@ -16,7 +16,6 @@ const REPLAYED_BYTES = 250_000_000
 const LEAD_IN_MS = 1000
 /** A node finishes the work of a load within this time, so that none of it falls into the next sample alone. */
 const LEAD_OUT_MS = 1000
-const NO_FIGURES = { rate: 0, processorMicros: 0, confirmP50Ms: 0, confirmP99Ms: 0, longestGapMs: 0, toolCoreShare: 0 }
 
 type Row = RateRow | InterferenceRow
 
@@ -140,9 +139,9 @@ function seriesOf(name: string, { processId }: StreamSystem, samples: Sample[]):
 
 async function sampleRate(row: RateRow, system: StreamSystem, sampleSeconds: number): Promise<Sample> {
   const isPublishing = row.replayedBytes === undefined
-  const [startMs, usedBeforeMs] = [performance.now(), processorMs([system.processId])]
+  const [usedBeforeMs, startMs] = [processTreeMs([system.processId]), performance.now()]
   const { messages, rate = (messages * 1000) / (performance.now() - startMs) } = await row.run(system, sampleSeconds)
-  const usedMs = processorMs([system.processId]) - usedBeforeMs
+  const usedMs = processTreeMs([system.processId]) - usedBeforeMs
   if (isPublishing) await system.reset()
   return { ...NO_FIGURES, rate, processorMicros: (usedMs * 1000) / messages }
 }
@@ -181,7 +180,7 @@ function publishing(shape: Omit<PublishLoad, 'messagesMax' | 'endMs'>): RateRow 
 async function publishOverAmqp({ amqpUri }: StreamSystem, sampleSeconds: number): ReturnType<RateRow['run']> {
   const target = ['--uri', amqpUri, '--queue', STREAM, '--no-declare', '--no-delete', '--consumers', '0']
   const load = ['--size', '100', '--persistent', '--confirm', '1000', '--time', String(Math.ceil(sampleSeconds))]
-  const { confirmRate, totals } = await runPerf([...target, ...load]).done
+  const { confirmRate, totals } = await runPerf([...target, '--properties', ...load]).done
   return { messages: totals.confirmed, rate: confirmRate }
 }
 

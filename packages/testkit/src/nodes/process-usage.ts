@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
 const MS_PER_TICK = 10 // /proc uses this unit regardless of the kernel's tick rate.
+/** The place of `ppid` after the name in a `stat` file. */
+const PARENT = 1
 /** The places of `utime` and `cutime` after the name in a `stat` file, each followed by the system time. See proc(5). */
 const OWN_TIMES = 11
 const CHILDREN_TIMES = 13
@@ -9,6 +11,18 @@ const CHILDREN_TIMES = 13
 /** The total user and system time of these processes. A process that cannot be read counts as 0. */
 export function processorMs(processIds: readonly (number | undefined)[]): number {
   return processIds.reduce((sum: number, id) => sum + (id === undefined ? 0 : ticks(id)), 0) * MS_PER_TICK
+}
+
+/**
+ * Like `processorMs`, with all descendants of these processes, running or ended. RabbitMQ's VM has helper processes, and
+ * starts `df` to watch the disk. This reads every process of the machine, which takes a few milliseconds.
+ */
+export function processTreeMs(processIds: readonly (number | undefined)[]): number {
+  const all = readdirSync('/proc').map(Number).filter(Number.isInteger)
+  const children = Map.groupBy(all, (id) => Number(statFields(id)?.[PARENT]))
+  const treeTicks = (id: number): number =>
+    (children.get(id) ?? []).reduce((sum, child) => sum + treeTicks(child), ticks(id) + ticks(id, CHILDREN_TIMES))
+  return processIds.reduce((sum: number, id) => sum + (id === undefined ? 0 : treeTicks(id)), 0) * MS_PER_TICK
 }
 
 /** The CPU time of a running process's main thread. */
@@ -45,12 +59,17 @@ export function childrenProcessorMs(): number {
 }
 
 function ticks(processId: number, field = OWN_TIMES): number {
+  const fields = statFields(processId)
+  return fields === undefined ? 0 : Number(fields[field]) + Number(fields[field + 1])
+}
+
+/** The fields after the process's name, which may hold spaces. */
+function statFields(processId: number): readonly string[] | undefined {
   try {
     const stat = readFileSync(`/proc/${processId}/stat`, 'latin1')
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ') // The name before it may hold spaces.
-    return Number(fields[field]) + Number(fields[field + 1])
+    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   } catch {
-    return 0 // The process has exited, or the system has no /proc.
+    return undefined // The process has exited, or the system has no /proc.
   }
 }
 
