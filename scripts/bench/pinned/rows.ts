@@ -7,8 +7,8 @@ import { measureCommits } from './commits.ts'
 import { type Cost, costBetween, type Phases, readingOf } from './cost.ts'
 import { measureMessages, type PerfScenario } from './messages.ts'
 
-/** A node collects the garbage of its start within this time. */
-const IDLE_AFTER_MS = 20_000
+/** V8 and the node collect the garbage of the start within this time. One such collection could double a sample. */
+const IDLE_AFTER_MS = 45_000
 /** The sample spans at least two periods of an idle node's frequent timers. */
 const IDLE_SAMPLE_MS = 10_000
 
