@@ -104,7 +104,7 @@ class ScriptedNode {
   clients = new ScriptedClients()
   standby: Standby | undefined
   alarms: Alarm[] = []
-  metadata = new Metadata()
+  current = new Metadata()
   disk = new MemoryDisk()
   handlers = new Map()
   listeners = new Set<EventsListener>()
@@ -141,7 +141,7 @@ class ScriptedNode {
     this.standby = await Standby.start({
       self: this.id,
       incarnation: this.incarnation,
-      isStandby: present(this.metadata.member(this.id)).isStandby,
+      isStandby: present(this.current.member(this.id)).isStandby,
       cluster: fake(this),
       disk: this.disk,
       clock: { nowMs: () => time.nowMs(), wallMs: () => time.wallMs() + this.wallOffsetMs },
@@ -160,9 +160,9 @@ class ScriptedNode {
   catchUp() {
     const { commands } = this.sites
     let outcome: ProposeOutcome | undefined
-    for (let index = this.metadata.appliedIndex + 1; index <= commands.length; index += 1) {
+    for (let index = this.current.appliedIndex + 1; index <= commands.length; index += 1) {
       const proposal = { proposer: 'test', sequence: index, floor: index - 1, command: present(commands[index - 1]) }
-      const applied = this.metadata.apply(index, proposal)
+      const applied = this.current.apply(index, proposal)
       for (const listener of this.listeners) listener(applied.events, index)
       outcome = applied.outcome
     }
@@ -238,7 +238,7 @@ export class ScriptedSites {
     sites.commit(declareQueue('jobs', { leader: sites.b.id }))
     if (hasStandby) {
       sites.commit(Object.assign(addMember(sites.s.id), { site: 'west', featureFlags }))
-      sites.s.incarnation = present(sites.s.metadata.member(sites.s.id)).incarnation
+      sites.s.incarnation = present(sites.s.current.member(sites.s.id)).incarnation
     }
 
     for (const node of hasStandby ? [sites.a, sites.b, sites.s] : [sites.a, sites.b]) await node.start()
@@ -250,7 +250,7 @@ export class ScriptedSites {
   }
 
   get record() {
-    return this.a.metadata.sites
+    return this.a.current.sites
   }
 
   commit(command: Command) {

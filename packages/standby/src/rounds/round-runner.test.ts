@@ -114,7 +114,7 @@ test('a late request of an earlier round gets no mark (MARK-2)', async () => {
   await sites.rounds(2)
   const { marks } = sites.b.queues
 
-  const question = { ...marks[0], lineage: sites.a.metadata.lineage, index: 1, incarnation: 1 }
+  const question = { ...marks[0], lineage: sites.a.current.lineage, index: 1, incarnation: 1 }
   const answer = await sites.time.until(new Promise((resolve) => askPeer(sites.a, 'b', MARK, question, resolve)))
 
   expect(answer.value.isClean).toBe(false)

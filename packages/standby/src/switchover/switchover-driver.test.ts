@@ -95,7 +95,7 @@ test('a standby member that has restarted unknown to the rounds verifies nothing
 
 test('every node reports the standby members whose verification delays a switchover', async () => {
   const sites = await ScriptedSites.start()
-  const nodes = [sites.s.metadata.member('s').name]
+  const nodes = [sites.s.current.member('s').name]
   sites.s.store.unreadCount = 150
   sites.s.store.isIntact = false
   await begin(sites)
