@@ -50,6 +50,7 @@ export {
   comparedQueues,
   decideQueue,
   decideYieldedQueue,
+  mustCompareAgain,
   type QueueDecision,
   queuesThatRestart,
 } from './replicas/queue-verdict.ts'

@@ -1,6 +1,12 @@
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { describe, expect, test } from 'vitest'
-import { comparedQueues, decideQueue, decideYieldedQueue, queuesThatRestart } from './queue-verdict.ts'
+import {
+  comparedQueues,
+  decideQueue,
+  decideYieldedQueue,
+  mustCompareAgain,
+  queuesThatRestart,
+} from './queue-verdict.ts'
 
 /** All three replicas were in sync when their nodes failed. */
 const MIRRORED = {
@@ -149,4 +155,13 @@ describe('COMPARE-4: after a and b have yielded to c', () => {
     const command = kind === 'lead' ? { kind: 'yieldReplica', uid: 7, epoch: 5, node: 'b', to: 'a' } : undefined
     expect(decideYieldedQueue(viewOf({ reachable: 'b' }), YIELDED, logsOf(own, answers))).toEqual({ kind, command })
   })
+})
+
+test.each([
+  ['the same node', false, [{ node: 'b', incarnation: 2 }]],
+  ['no node', false, []],
+  ['another node', true, [{ node: 'c', incarnation: 2 }]],
+  ['that node after a restart', true, [{ node: 'b', incarnation: 3 }]],
+])('COMPARE-5: a node that has compared with b, and then reaches %s, compares again: %s', (_title, expected, now) => {
+  expect(mustCompareAgain([{ node: 'b', incarnation: 2 }], now)).toBe(expected)
 })

@@ -8,6 +8,9 @@
  * node could succeed the leader before it has caught up, so it also compares its log with the other complete replicas.
  * COMPARE-4 A node that has yielded a queue watches it until it can confirm again. If all its complete replicas fail before
  * that, the node compares its log with the other replicas that have yielded, and takes over unless it is behind (YIELD-3).
+ * COMPARE-5 A comparison needs no majority, but the announcement does. A node compares again if, once it has a majority, it
+ * can reach a node that missed the comparison. For example, restored A starts with B, and B fails before it answers. A's
+ * announcement then waits for C, so A must compare its logs with C's first.
  */
 import type { NodeId } from '@warren/kernel'
 import {
@@ -110,6 +113,13 @@ function yieldToFurthest(self: NodeId, queue: QueueRecord, logs: QueueLogs): Ver
     kind: 'yield',
     command: { kind: 'yieldReplica', uid, epoch, node: self, to: furthest.node, reachableNodes, notBehind },
   }
+}
+
+/** COMPARE-5. `compared` were reachable throughout the comparison, and `reachable` are so now that there is a majority. */
+export function mustCompareAgain(compared: readonly NodeIncarnation[], reachable: readonly NodeIncarnation[]): boolean {
+  return reachable.some(
+    (peer) => !compared.some(({ node, incarnation }) => node === peer.node && incarnation === peer.incarnation),
+  )
 }
 
 /** COMPARE-4. The verdict `follow` ends the watch. */

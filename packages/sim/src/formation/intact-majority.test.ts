@@ -336,3 +336,30 @@ test('a log from an epoch that the metadata has not reached is never ahead (COMP
 
   expect(await scenario.consume(leader, 'mirrored')).toEqual(NEWER)
 })
+
+test('a restored node compares again if its majority has changed since the comparison (COMPARE-5)', async () => {
+  const scenario = await threeNodes()
+  const { east } = scenario
+  const [restored, failing, late] = east
+  const restore = restored.snapshotDisk()
+  await replace(scenario, restored, NEWER)
+  scenario.cutPower(east)
+  restore()
+
+  // The second node gives the restored one a majority, and fails before it has answered the question about its logs.
+  const { disk } = failing
+  disk.find('messages').extraDelayMs = 10 * SLOW_DISK_MS
+  for (const node of [restored, failing]) node.start()
+  await scenario.until('the node starts', () => restored.service !== undefined)
+  const request = vi.spyOn(restored.service, 'request')
+  await scenario.until('the node compares', () => request.mock.calls.some(([, name]) => name === 'log-positions'))
+  failing.crash()
+  disk.find('messages').extraDelayMs = 0
+  await scenario.until('the failure is detected', () => !restored.service.reachable(failing.id))
+  await scenario.cluster.pass(500)
+  late.start()
+  await scenario.serving([restored, late])
+  await scenario.start(east)
+
+  expect(await contents(scenario)).toEqual(REPLACED)
+})

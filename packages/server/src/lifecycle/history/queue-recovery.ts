@@ -3,7 +3,7 @@
  * gets its verdict when it is about to lead (lead-check.ts in the package `streams`).
  */
 import { withRestart } from '@warren/broker'
-import type { MetadataService } from '@warren/cluster'
+import type { MetadataService, Unavailable } from '@warren/cluster'
 import type { Clock, Log, NodeId, QueueUid, Timer, Timers } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import {
@@ -11,6 +11,7 @@ import {
   comparedQueues,
   decideQueue,
   decideYieldedQueue,
+  mustCompareAgain,
   type QueueDecision,
   queuesThatRestart,
 } from '@warren/recovery'
@@ -23,6 +24,8 @@ const YIELD_MS_MAX = 60_000
 const YIELD_RETRY_MS = 200
 /** As many as for the announcement of the start. */
 const PROPOSAL_ATTEMPTS = 6
+/** COMPARE-5. Enough for both other nodes of three to restart. A node that keeps restarting must not prevent this start. */
+const COMPARISONS_MAX = 4
 /** COMPARE-4. Short beside the time in which a failure is detected. */
 const WATCH_MS = 500
 
@@ -55,24 +58,20 @@ export class QueueRecovery {
 
   /** Step 6 (COMPARE-1). Rejects if the cluster does not record the result. */
   async yieldToNewerLogs(own: OwnLogs): Promise<void> {
-    const { clock, timers, log } = this.#dependencies
+    const service = this.#service
     let queues = 0
-    let failures = 0
-    for (const batch of this.#batchesToCompare(decideQueue, comparedQueues(this.#view()))) {
-      let yields = await this.#compare(decideQueue, own, batch)
-      queues += yields.size
+    for (let pass = 0; pass < COMPARISONS_MAX; pass += 1) {
+      const batches = this.#batchesToCompare(decideQueue, comparedQueues(this.#view()))
+      if (batches.length === 0) break
+      const peers = service.reachablePeers()
+      queues += await this.#yield(own, batches)
 
-      // YIELD-2. A command has no effect while the failure of the other nodes is still changing the queue.
-      for (const deadlineMs = clock.nowMs() + YIELD_MS_MAX; yields.size > 0; ) {
-        const areApplied = await this.#propose(yields)
-        if (!areApplied) failures += 1
-        if (failures >= PROPOSAL_ATTEMPTS || clock.nowMs() > deadlineMs)
-          throw new Error('cannot announce this node to the cluster: other nodes have newer replicas of its queues')
-        if (!areApplied) continue // A new comparison could miss a replica that has become unreachable.
-        yields = await this.#compare(decideQueue, own, [...yields.keys()])
-        if (yields.size > 0) await sleep(timers, YIELD_RETRY_MS)
-      }
+      // COMPARE-5
+      const compared = peers.filter(({ node, incarnation }) => service.reachable(node, incarnation))
+      await this.#awaitMajority()
+      if (!mustCompareAgain(compared, service.reachablePeers())) break
     }
+    const { log } = this.#dependencies
     if (queues > 0) log.warn('other nodes have newer replicas: this node will synchronise with them', { queues })
   }
 
@@ -95,6 +94,40 @@ export class QueueRecovery {
       isStopped = true
       timer?.cancel()
     }
+  }
+
+  /** Resolves with the number of queues that this node has yielded. */
+  async #yield(own: OwnLogs, batches: readonly (readonly QueueUid[])[]): Promise<number> {
+    const { clock, timers } = this.#dependencies
+    let queues = 0
+    let failures = 0
+    for (const batch of batches) {
+      let yields = await this.#compare(decideQueue, own, batch)
+      queues += yields.size
+
+      // YIELD-2. A command has no effect while the failure of the other nodes is still changing the queue.
+      for (const deadlineMs = clock.nowMs() + YIELD_MS_MAX; yields.size > 0; ) {
+        const areApplied = await this.#propose(yields)
+        if (!areApplied) failures += 1
+        if (failures >= PROPOSAL_ATTEMPTS || clock.nowMs() > deadlineMs)
+          throw new Error('cannot announce this node to the cluster: other nodes have newer replicas of its queues')
+        if (!areApplied) continue // A new comparison could miss a replica that has become unreachable.
+        yields = await this.#compare(decideQueue, own, [...yields.keys()])
+        if (yields.size > 0) await sleep(timers, YIELD_RETRY_MS)
+      }
+    }
+    return queues
+  }
+
+  /** Waits as long as the announcement would, and then rejects. */
+  async #awaitMajority(): Promise<void> {
+    let text = ''
+    for (let attempt = 0; attempt < PROPOSAL_ATTEMPTS; attempt += 1) {
+      const error = await new Promise<Unavailable | undefined>((resolve) => this.#service.barrier(resolve))
+      if (error === undefined) return
+      text = error.text
+    }
+    throw new Error(`cannot announce this node to the cluster: ${text}`)
   }
 
   /** YIELD-3. The next check repeats a proposal that fails. */
