@@ -180,6 +180,7 @@ export const LONG: readonly string[] = [
   'packages/queue/src/order/group-order.test.ts',
   'packages/queue/src/queue-machine.property.test.ts',
   'packages/queue/src/selectors/selective-dispatch.test.ts',
+  'packages/recovery/src/three-nodes.test.ts',
   'packages/rpc/src/client/control-client.test.ts',
   'packages/rpc/src/connect/odd-requests.test.ts',
   'packages/rpc/src/lanes/grpc-data-lanes.test.ts',

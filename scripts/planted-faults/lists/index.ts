@@ -31,6 +31,7 @@ import { SLICE_FAULTS } from './queues/slices.ts'
 import { STALL_FAULTS } from './queues/stalls.ts'
 import { STANDBY_REPLICA_FAULTS } from './queues/standby-replicas.ts'
 import { RAFT_FAULTS } from './raft.ts'
+import { RECOVERY_FAULTS } from './recovery.ts'
 import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
 import { STANDBY_DAMAGE_FAULTS } from './standby/damage.ts'
 import { HISTORY_FAULTS } from './standby/history.ts'
@@ -45,6 +46,7 @@ import { TRANSACTIONAL_FAULTS } from './transactional.ts'
 
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...RAFT_FAULTS,
+  ...RECOVERY_FAULTS,
   ...CLUSTER_FAULTS,
   ...MERGE_FAULTS,
   ...POLICY_FAULTS,
