@@ -376,6 +376,7 @@ export class ThreeNodes {
     const { record } = this
     const { kind, command } = isStream(record) ? recovery.decideStream(this.#streamEvidence(node)) : { kind: 'lead' }
     if (kind === 'wait') return false
+    this.#noteMissedMessages(node)
     if (kind !== 'lead') {
       this.#propose(command)
       return this.record !== record && this.#did(`${node.id}: ${kind} ${command.to}`)
@@ -383,7 +384,6 @@ export class ThreeNodes {
 
     Object.assign(node.memory, { leads: record.epoch, isCompared: true })
     this.#becomeWhole(node)
-    this.#noteMissedMessages(node)
     return this.#did(`${node.id} leads`)
   }
 

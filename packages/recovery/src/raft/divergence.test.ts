@@ -19,6 +19,12 @@ test.each([
   ['lists that do not overlap', false, log(9, FIRST), leader(25, THIRD)],
   ['an uncommitted term', false, log(9, FIRST, SECOND), leader(25, FIRST, THIRD)],
   ['a deposed leader', false, leader(9, FIRST, SECOND), log(25, FIRST, THIRD)],
+  [
+    'a leader that lacks a committed term of a node that follows it',
+    true,
+    { ...log(10, FIRST, SECOND), term: 4 },
+    leader(5, FIRST, THIRD),
+  ],
   ['a longer committed term', true, log(10, FIRST), log(10, FIRST, SECOND)],
   ['a new leader that lacks committed entries', true, log(10, FIRST), leader(5, FIRST, SECOND)],
   ['a committed term that the leader lacks', true, log(10, FIRST, SECOND), leader(5, FIRST, THIRD)],
