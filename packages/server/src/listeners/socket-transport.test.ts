@@ -63,17 +63,23 @@ async function openPair() {
   return { client, fence, transport }
 }
 
-test('a direct write reports the bytes that a full socket accepted, and the client receives exactly those', async () => {
-  const { client, transport } = await openPair()
-  const block = Buffer.alloc(MIB)
-  let accepted = 0
-  for (let written = -1; written !== 0; accepted += written) written = transport.writeNow(block, MIB)
-  transport.end()
-  let received = 0
-  for await (const chunk of client) received += chunk.length
-  expect(accepted).toBeGreaterThan(0)
-  expect(received).toBe(accepted)
-})
+test.each([
+  ['writeNow', Buffer.alloc(MIB)],
+  ['writeAllNow', Array(2048).fill(Buffer.alloc(512))], // More parts than one system call takes.
+])(
+  '%s reports the bytes that a full socket accepted, and the client receives exactly those',
+  async (method, output) => {
+    const { client, transport } = await openPair()
+    let accepted = 0
+    for (let written = -1; written !== 0; accepted += written) written = transport[method](output, MIB)
+    transport.end()
+    let received = 0
+    for await (const chunk of client) received += chunk.length
+    expect(accepted).toBeGreaterThan(0)
+    expect(received).toBe(accepted)
+    expect(transport.directBytes).toBe(accepted)
+  },
+)
 
 test.each(['fence', 'end', 'destroy'])('nothing is written directly after: %s', async (cause) => {
   const { fence, transport } = await openPair()
@@ -81,6 +87,7 @@ test.each(['fence', 'end', 'destroy'])('nothing is written directly after: %s', 
   if (cause === 'fence') fence.isShut = true
   else transport[cause]()
   expect(transport.writeNow(Buffer.from('ab'), 1)).toBe(0)
+  expect(transport.writeAllNow([Buffer.from('ab')])).toBe(0)
 })
 
 test('reading continues only when the fence has released every chunk of the connection', async () => {

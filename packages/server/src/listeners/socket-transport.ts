@@ -1,5 +1,5 @@
 /** The broker's Transport over one accepted socket or WebSocket. */
-import { writeSync } from 'node:fs'
+import { writeSync, writevSync } from 'node:fs'
 import type { Credentials } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
 import type { Cause } from '@warren/kernel'
@@ -43,6 +43,8 @@ export class SocketTransport implements Transport {
   outputProgress?: () => number
   /** The file descriptor of a plain TCP socket, for `writeNow`. Negative for other sockets, and after `end`. */
   descriptor = -1
+  /** The bytes that were written to `descriptor`, which the socket's own counts leave out. */
+  directBytes = 0
   /** If set, it closes the socket in `destroy`. */
   reset: (() => void) | undefined = undefined
   tlsRecords: TlsRecords | undefined = undefined
@@ -130,13 +132,31 @@ export class SocketTransport implements Transport {
   }
 
   writeNow(buffer: Buffer, bytes: number): number {
-    // A destroyed socket has closed its descriptor, whose number may belong to another file by now.
-    if (this.descriptor < 0 || this.#socket.destroyed || this.#fence.isShut) return 0
+    if (!this.#mayWriteNow) return 0
     try {
-      return writeSync(this.descriptor, buffer, 0, bytes)
+      return this.#countDirect(writeSync(this.descriptor, buffer, 0, bytes))
     } catch {
       return 0 // The socket is full or broken. The caller's `write` waits, or reports the error.
     }
+  }
+
+  writeAllNow(parts: readonly Buffer[]): number {
+    if (!this.#mayWriteNow) return 0
+    try {
+      return this.#countDirect(writevSync(this.descriptor, parts))
+    } catch {
+      return 0 // The socket is full or broken. The caller's `writeAll` waits, or reports the error.
+    }
+  }
+
+  /** A destroyed socket has closed its descriptor, whose number may belong to another file by now. */
+  get #mayWriteNow(): boolean {
+    return this.descriptor >= 0 && !this.#socket.destroyed && !this.#fence.isShut
+  }
+
+  #countDirect(bytes: number): number {
+    this.directBytes += bytes
+    return bytes
   }
 
   pauseReading(): void {

@@ -367,7 +367,7 @@ export class TcpListener {
   #serve(client: Client, transport: SocketTransport, socket: Socket): void {
     const { broker } = this.#dependencies
     const { protocol, amqp10, sendTimeoutMs } = this.spec
-    transport.outputProgress = () => acceptedBytesOf(socket)
+    transport.outputProgress = () => acceptedBytesOf(socket) + transport.directBytes
     if (sendTimeoutMs !== undefined)
       enforceSendTimeout(socket, sendTimeoutMs, transport.outputProgress, (reason) =>
         transport.recordClose('stalledReader', reason),

@@ -15,6 +15,8 @@ export class GatheredWrite {
   readonly #callbacks: (() => void)[] = []
   /** The end of the last range of the outbox's buffer. */
   #copiedEnd = 0
+  /** The bytes that `sendNow` has written, which are no longer in `#parts`. */
+  #writtenBytes = 0
 
   constructor(pool: OutboxPool, account: Account) {
     this.#pool = pool
@@ -38,21 +40,42 @@ export class GatheredWrite {
     this.#pool.holdBody(view, this.#account)
   }
 
+  /** Returns the bytes that the operating system has accepted. Unless that is all of them, `send` must follow. */
+  sendNow(transport: Transport): number {
+    const written = transport.writeAllNow?.(this.#parts) ?? 0
+    if (written === this.bytes) this.#release()
+    else this.#skip(written)
+    return written
+  }
+
   send(transport: Transport, done: () => void): void {
-    const pool = this.#pool
     const lease = this.#account.lease('output')
     let writesLeft = transport.writeAll === undefined ? this.#parts.length : 1
     const written = (): void => {
       writesLeft -= 1
       if (writesLeft > 0) return
       lease.release()
-      for (const view of this.#bodies) pool.releaseBody(view)
-      for (const sent of this.#callbacks) sent()
-      pool.resumeWaiters()
+      this.#release()
+      this.#pool.resumeWaiters()
       done()
     }
     lease.resize(this.#parts.length * PART_BYTES)
-    if (transport.writeAll !== undefined) transport.writeAll(this.#parts, this.bytes, written)
+    if (transport.writeAll !== undefined) transport.writeAll(this.#parts, this.bytes - this.#writtenBytes, written)
     else for (const part of this.#parts) transport.write(part, written)
+  }
+
+  /** Removes the first `bytes`, which are fewer than all, from the parts. */
+  #skip(bytes: number): void {
+    const parts = this.#parts
+    let left = bytes
+    let first = 0
+    for (; left >= (parts[first] as Buffer).length; first += 1) left -= (parts[first] as Buffer).length
+    parts.splice(0, first + 1, (parts[first] as Buffer).subarray(left))
+    this.#writtenBytes = bytes
+  }
+
+  #release(): void {
+    for (const view of this.#bodies) this.#pool.releaseBody(view)
+    for (const sent of this.#callbacks) sent()
   }
 }

@@ -85,6 +85,11 @@ export class OutboxPool {
     return bytes < limitBytes ? 'none' : bytes < 2 * limitBytes ? 'full' : 'overdrawn'
   }
 
+  /** Whether the end of a large write may have to resume other connections (OUTBOX-2). */
+  get isContended(): boolean {
+    return this.waiters.size > 0 || this.exceeding !== undefined || this.pressure !== 'none'
+  }
+
   /** The unsent bytes up to which a connection gets deliveries in advance. It falls as the share fills (GUARD-7). */
   get aheadBytes(): number {
     const freeBytes = this.account.node.shares.output.limitBytes - this.countedBytes

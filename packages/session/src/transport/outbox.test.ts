@@ -52,6 +52,103 @@ function start(transport = {}) {
   }
 }
 
+describe('large direct writes', () => {
+  /** The socket takes `room` further bytes directly. */
+  function withSocket(room = Number.POSITIVE_INFINITY) {
+    const socket = { room, direct: [] as Buffer[] }
+    const writeAllNow = (parts: Buffer[]) => {
+      const accepted = Buffer.concat(parts).subarray(0, socket.room)
+      socket.room -= accepted.length
+      socket.direct.push(accepted)
+      return accepted.length
+    }
+    const writeNow = (buffer: Buffer, bytes: number) => writeAllNow([buffer.subarray(0, bytes)])
+    return { ...start({ writeNow, writeAllNow }), socket }
+  }
+
+  test('a client that takes a large message at once has credit again, and holds no memory', () => {
+    const { outbox, writes, heldBytes } = withSocket()
+    const sent: string[] = []
+    outbox.append(Buffer.from('head'))
+    outbox.appendView(bytesOf(2 * MIB), () => sent.push('body'))
+
+    expect(outbox.hasCapacity()).toBe(true)
+    expect(outbox.sentBytes).toBe(2 * MIB + 4)
+    expect(sent).toEqual(['body'])
+    expect(writes).toEqual([])
+    expect(heldBytes()).toBe(0)
+  })
+
+  test.each([0, 1, 2, 3, 5, 6, 7])(
+    'the rest after %i bytes is queued, and later output behind it (OUTBOX-1)',
+    (room) => {
+      const { outbox, socket, writes, accept, heldBytes } = withSocket(room)
+      const sent: string[] = []
+      outbox.append(Buffer.from('ab'))
+      outbox.appendView(Buffer.from('cdef'), () => sent.push('body'))
+      outbox.append(Buffer.from('gh'))
+      outbox.flush()
+      expect(outbox.unsentBytes).toBe(8 - room)
+
+      socket.room = 100
+      outbox.appendView(Buffer.from('ij'))
+      outbox.flush()
+      expect(String(Buffer.concat([...socket.direct, ...writes]))).toBe('abcdefghij')
+      expect(sent, 'the body is held until the write ends').toEqual([])
+
+      accept()
+      expect(sent).toEqual(['body'])
+      expect(outbox.unsentBytes).toBe(0)
+      expect(heldBytes()).toBe(0)
+    },
+  )
+
+  test('a client that stops reading loses its credit, and is charged for the body until it reads on', () => {
+    const { outbox, send, accept, heldBytes, client } = withSocket(MIB)
+    send(3 * MIB)
+    expect(outbox.hasCapacity()).toBe(false)
+    expect(heldBytes()).toBeGreaterThanOrEqual(3 * MIB)
+
+    accept()
+    expect(client.drains).toBe(1)
+    expect(heldBytes()).toBe(0)
+  })
+
+  test('deliveries that wait for unsent output resume after its write, and not during it (OUTBOX-2)', () => {
+    const { outbox, accept, client } = withSocket()
+    outbox.append(bytesOf(2 * MIB))
+    expect(outbox.hasCapacity()).toBe(false)
+    outbox.flush()
+    expect(client.drains).toBe(0)
+
+    accept()
+    expect(client.drains).toBe(1)
+  })
+
+  test('a connection that waits for memory resumes after the write of another (OUTBOX-2)', () => {
+    const { pool, send, accept } = withSocket()
+    const resumed: string[] = []
+    pool.waiters.add({ resume: () => resumed.push('waiter') })
+    send(MIB)
+    expect(resumed).toEqual([])
+
+    accept()
+    expect(resumed).toEqual(['waiter'])
+  })
+
+  test('a huge message is written directly only in part, and the next turn starts afresh (OUTBOX-3)', () => {
+    const { send, socket, writes, accept, turn } = withSocket()
+    for (let part = 0; part < 10; part += 1) send(MIB)
+    expect(socket.direct).toHaveLength(4)
+    expect(writes).toHaveLength(6)
+
+    accept()
+    turn.run()
+    send(MIB)
+    expect(socket.direct).toHaveLength(5)
+  })
+})
+
 test('small output is written directly, but never ahead of the rest of a partial write', () => {
   const writes: string[] = []
   const pending: (() => void)[] = []
@@ -162,7 +259,7 @@ describe('writes', () => {
   test.each([
     [SMALL, SMALL, 0],
     [SMALL, 0, 1],
-    [SMALL + 1, SMALL + 1, 1],
+    [SMALL + 1, SMALL + 1, 0],
   ])('%i bytes, of which the socket would take %i directly, need %i queued writes', (bytes, taken, count) => {
     const { outbox, send, writes, accept, heldBytes } = start({ writeNow: () => taken })
     send(bytes)

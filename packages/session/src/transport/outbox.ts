@@ -9,6 +9,14 @@
  * unsent. Small ones then always pass, so slow subscribers cannot starve other consumers. Large ones wait, unless the
  * reserve has room and the client has shown that it reads, has its turn to show it, or has nothing to work on. `MemoryGuard` closes the
  * connections that hold the memory. None of this applies to a delivery that fits in its vhost's reserved minimum.
+ *
+ * A direct write passes output straight to the operating system. The bytes that it accepts count as sent at once, so the
+ * client has credit again in the same turn. The rest is queued in the transport, which reports its end in a later turn.
+ *
+ * OUTBOX-1 A direct write never overtakes queued output.
+ * OUTBOX-2 A direct write resumes no client, because it can happen in the middle of a frame. Output is therefore queued
+ * if deliveries or other connections wait for its end.
+ * OUTBOX-3 The direct writes of one step are limited, so that a huge message to a fast client does not stall the node.
  */
 import type { Account, BodyHolder, Lease, Turn, TurnMember } from '@warren/broker'
 import type { BufferPool } from '@warren/storage'
@@ -35,6 +43,8 @@ const PROVEN_BYTES = 16_777_216
 const UNPROVEN_AFTER_MS = 1_000
 /** Another node may send this many times as much ahead as the socket gets, which covers the round trip of the credit. */
 const WINDOW_FACTOR = 4
+/** OUTBOX-3. The kernel takes one or two milliseconds to copy this much. */
+const DIRECT_BYTES_MAX = 4 * OUTBOX_BYTES_MAX
 const NO_BUFFER = Buffer.alloc(0)
 
 /** The source of the next delivery. It is asked only while the node's memory for output is used up. */
@@ -103,6 +113,9 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #progressAtMs = 0
   /** `sentBytes` when the client was last found stalled. */
   #stalledAtBytes = 0
+  /** The bytes of large direct writes in the round `#directRound` of the turn (OUTBOX-3). */
+  #directBytes = 0
+  #directRound = -1
   /** The output of this turn, once it includes a view. */
   #gathered: GatheredWrite | undefined = undefined
 
@@ -261,11 +274,10 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
       this.#pool.giveBack(buffer, this.#lease)
       return
     }
-    // For small output, a stream's request object, callback and tick cost as much as the system call.
-    // A congested outbox needs the callback, which resumes its deliveries.
-    const isDirect = bytes <= OUTPUT_BYTES_SMALL && this.inFlightBytes === 0 && !this.#wasCongested
+    const isDirect = this.#mayWriteNow(bytes, this.inFlightBytes)
     const written = isDirect ? (this.#transport.writeNow?.(buffer, bytes) ?? 0) : 0
     if (written > 0) this.#countWrite(written)
+    if (written > OUTPUT_BYTES_SMALL) this.#countDirect(written)
     if (written === bytes) this.#pool.giveBack(buffer, this.#lease)
     else this.#send(buffer.subarray(written, bytes), buffer)
   }
@@ -305,6 +317,21 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     return false
   }
 
+  /** `queuedBytes` is the earlier output that the operating system has not accepted yet. */
+  #mayWriteNow(bytes: number, queuedBytes: number): boolean {
+    if (queuedBytes > 0) return false // OUTBOX-1
+    if (this.#wasCongested) return false // OUTBOX-2
+    if (bytes <= OUTPUT_BYTES_SMALL) return true
+    if (this.#pool.isContended) return false // OUTBOX-2
+    return this.#directRound !== this.#turn.round || this.#directBytes < DIRECT_BYTES_MAX // OUTBOX-3
+  }
+
+  #countDirect(bytes: number): void {
+    const { round } = this.#turn
+    this.#directBytes = round === this.#directRound ? this.#directBytes + bytes : bytes
+    this.#directRound = round
+  }
+
   #send(view: Buffer, pooled: Buffer): void {
     const bytes = view.length
     this.inFlightBytes += bytes
@@ -320,8 +347,15 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     this.offset = 0
     this.#lastBytes = offset
     this.inFlightBytes += offset
-    this.#countWrite(gathered.bytes)
-    gathered.send(this.#transport, () => this.#written(gathered.bytes, buffer))
+    const { bytes } = gathered
+    this.#countWrite(bytes)
+    // Even a small view releases the memory of its body, for which other connections may wait.
+    const isDirect = !this.#pool.isContended && this.#mayWriteNow(bytes, this.inFlightBytes - bytes)
+    const written = isDirect ? gathered.sendNow(this.#transport) : 0
+    this.inFlightBytes -= written
+    this.#countDirect(written)
+    if (written === bytes) this.#pool.giveBack(buffer, this.#lease)
+    else gathered.send(this.#transport, () => this.#written(bytes - written, buffer))
   }
 
   #countWrite(bytes: number): void {

@@ -52,6 +52,8 @@ export interface Transport extends ClientTransport {
    * must `write` the rest. Call it only while no earlier write is pending.
    */
   writeNow?(buffer: Buffer, bytes: number): number
+  /** Like `writeNow`, for `parts`. The caller must pass the rest to `writeAll`. */
+  writeAllNow?(parts: readonly Buffer[]): number
   /** A count that changes whenever the operating system accepts output, also a part of a write. */
   outputProgress?(): number
   /** Sends the queued output, then closes. */
