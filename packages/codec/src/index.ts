@@ -79,6 +79,7 @@ export {
   SETTLEMENT_MULTIPLE,
   settlementBits,
   settlementTag,
+  takeAckRun,
   writeAck,
   writeNack,
 } from './methods/settlement.ts'

@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest'
-import { selecting, TestQueue } from '../test-support/test-queue.ts'
+import { describe, expect, test } from 'vitest'
+import { range, selecting, TestQueue } from '../test-support/test-queue.ts'
 
 test('an interrupted pump continues with the rest of its budget', () => {
   const queue = new TestQueue().publish(9)
@@ -129,4 +129,61 @@ test('a paged-out message at position 0 is not delivered (QUEUE-10)', () => {
   queue.pagedOut.add(0)
 
   expect(queue.get()).toEqual([])
+})
+
+describe('runs (ENDINGS-1)', () => {
+  test('messages that need no acknowledgement leave together, before the pump returns', () => {
+    const queue = new TestQueue().publish(300)
+    queue.consume(299, { noAck: true })
+
+    queue.pump()
+
+    expect(queue.goneRuns).toEqual([128, 128, 43])
+    expect(queue.ended).toEqual(range(1, 299).map((index) => `${index} acknowledged`))
+  })
+
+  test('each message of a run has its own consumer and uses its credit', () => {
+    const queue = new TestQueue().publish(7)
+    const [first, second] = [queue.consume(2, { noAck: true }), queue.consume(4)]
+
+    queue.pump()
+
+    expect(first.sink.received).toEqual([1, 3])
+    expect(second.sink.received).toEqual([2, 4, 5, 6])
+    expect(queue.ended).toEqual(['1 acknowledged', '3 acknowledged'])
+    expect(queue.machine.counts).toMatchObject({ delivered: 6, deliveredNoAck: 2 })
+  })
+
+  test('a message that is rejected during a run keeps its place and its own reason', () => {
+    const queue = new TestQueue().publish(3)
+    queue.get()
+
+    queue.machine.endings.beginRun()
+    queue.settle('ack', [1])
+    queue.settle('discard', [2])
+    queue.settle('ack', [3])
+    queue.machine.endings.endRun()
+
+    expect(queue.ended).toEqual(['1 acknowledged', '2 rejected', '3 acknowledged'])
+  })
+
+  test('an acknowledgement after a run is reported at once', () => {
+    const queue = new TestQueue().publish(1)
+    queue.consume()
+    queue.pump()
+
+    queue.settle('ack', [1])
+
+    expect(queue.ended).toEqual(['1 acknowledged'])
+  })
+
+  test('a run that exceeds the capacity of its arrays loses no message', () => {
+    const queue = new TestQueue().publish(300)
+    queue.runLengthMax = 1000
+    queue.consume(300, { noAck: true })
+
+    queue.pump()
+
+    expect(queue.ended).toEqual(range(1, 300).map((index) => `${index} acknowledged`))
+  })
 })

@@ -1,4 +1,9 @@
-/** Moves ready messages to consumers and to `basic.get`, as far as the rules in `queue-machine.ts` allow. */
+/**
+ * Moves ready messages to consumers and to `basic.get`, as far as the rules in `queue-machine.ts` allow.
+ *
+ * Deliveries are made in runs. Each message of a run passes every rule and gets its own consumer, so clients cannot
+ * tell how long the runs are. The counting, and the removal of messages that need no acknowledgement, happen once per run.
+ */
 
 import type { LogIndex, Position } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
@@ -18,6 +23,9 @@ import type { SelectiveDispatch } from './selectors/selective-dispatch.ts'
 
 /** The cap for `withheldCount`, which bounds the cost of summing the consumers' credit. */
 const WITHHELD_MAX = 4096
+
+/** Why a run has ended. `blocked`: a rule allows no further delivery now. `behind`: group order has more to read. */
+type RunEnd = 'full' | 'sliceUsed' | 'blocked' | 'behind'
 
 /** The public part of the `QueueMachine` that the dispatcher reads. */
 interface DispatchedQueue<Request extends ConsumerRequest<CreditSource>> {
@@ -50,6 +58,8 @@ export class Dispatcher<Request extends ConsumerRequest<CreditSource>> {
   withheldCount = 0
   /** The rest of the budget if the host has interrupted the last `handOut`, and otherwise 0. */
   interruptedBudget = 0
+  /** The deliveries of the last run. */
+  #runLength = 0
   readonly #queue: DispatchedQueue<Request>
   readonly #host: QueueHost<Request>
   readonly #contents: MessageContents
@@ -69,9 +79,7 @@ export class Dispatcher<Request extends ConsumerRequest<CreditSource>> {
   /** Hot. Delivers at most `budget` messages, or the rest of an interrupted budget. Returns false if that ran out. */
   handOut(newBudget: number, nowMs: number): boolean {
     const queue = this.#queue
-    const { counts, reach, deliverer, rate } = queue
-    const { ready } = queue.stored
-    const { groups } = this.#roster
+    const { counts, endings, rate } = queue
     const budget = this.interruptedBudget || newBudget
     this.interruptedBudget = 0
     this.withheldCount = 0
@@ -81,44 +89,73 @@ export class Dispatcher<Request extends ConsumerRequest<CreditSource>> {
     rate?.refill(nowMs)
     if (queue.isPaused) return true
     if (!this.#succession.complete()) return true // QUEUE-11
-    const selective = queue.selective?.consumerCount === 0 ? undefined : queue.selective
-    const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
-    // The watermark must not cover more than the limit lets through, or a crash would mark the backlog as redelivered.
-    const withheldMax = rate === undefined ? WITHHELD_MAX : Math.min(rate.burst, WITHHELD_MAX)
     queue.groups?.renewReadBudget()
 
-    for (let left = budget; left > 0; left -= 1) {
-      if (ready.size === 0 || rate?.isExhausted === true) return true
+    for (let left = budget; left > 0; ) {
+      let end: RunEnd
+      endings.beginRun()
+      try {
+        end = this.#deliverRun(Math.min(left, this.#host.runLengthMax ?? 1))
+      } finally {
+        endings.endRun()
+      }
+
+      const count = this.#runLength
+      left -= count
+      counts.delivered += count
+      if (count > 0) this.#host.delivered?.(count)
+      if (end === 'blocked' || end === 'behind') return end === 'blocked'
+      if (end === 'full') continue
+      if (queue.canPump) this.interruptedBudget = left
+      break
+    }
+    return !queue.canPump
+  }
+
+  /** Hot. Delivers at most `max` messages, and sets `#runLength`. */
+  #deliverRun(max: number): RunEnd {
+    const queue = this.#queue
+    const { counts, reach, deliverer, rate, endings } = queue
+    const { ready } = queue.stored
+    const { groups } = this.#roster
+    const selective = queue.selective?.consumerCount === 0 ? undefined : queue.selective
+    const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
+
+    for (this.#runLength = 0; this.#runLength < max; ) {
+      if (ready.size === 0 || rate?.isExhausted === true) return 'blocked'
       let consumer: QueueConsumer<Request> | undefined
       if (selective === undefined) {
         if (reach.mayWithhold && !reach.allows(ready.nextIndex, ready.nextPriority)) {
-          this.withheldCount = groups.totalCredit(withheldMax)
-          return true
+          this.withheldCount = groups.totalCredit(this.#withheldMax)
+          return 'blocked'
         }
-        if (hasPagedOut && queue.isFirstPagedOut) return true
+        if (hasPagedOut && queue.isFirstPagedOut) return 'blocked'
         consumer = ready.next(groups)
       } else {
         consumer = selective.next(queue.lastIndex)
-        if (consumer === undefined) this.withheldCount = Math.min(selective.withheld?.credit ?? 0, withheldMax)
+        if (consumer === undefined) this.withheldCount = Math.min(selective.withheld?.credit ?? 0, this.#withheldMax)
       }
-      if (consumer === undefined) return queue.groups?.isBehind !== true
+      if (consumer === undefined) return queue.groups?.isBehind === true ? 'behind' : 'blocked'
 
       const { takenIndex: index, takenPosition: position, takenMeta: meta } = ready
       const isRedelivered = (meta & MESSAGE_REDELIVERED) !== 0
+      this.#runLength += 1
       reach.advance(index, ready.takenPriority)
       rate?.take()
-      counts.delivered += 1
       if (isRedelivered) counts.redelivered += 1
       if (consumer.noAck) counts.deliveredNoAck += 1
       else this.#unacked.add(index, position, meta, ready.takenPriority, ready.takenDeadlineMs)
       deliverer.deliver(consumer, index as LogIndex, position as Position, isRedelivered)
-      if (consumer.noAck) queue.endings.end(index, position, meta, 'acknowledged')
-
-      if (this.#host.isSliceUsed !== true) continue
-      if (queue.canPump) this.interruptedBudget = left - 1
-      break
+      if (consumer.noAck) endings.end(index, position, meta, 'acknowledged')
+      if (this.#host.isSliceUsed === true) return 'sliceUsed'
     }
-    return !queue.canPump
+    return 'full'
+  }
+
+  /** The watermark must not cover more than the rate limit lets through, or a crash would mark the backlog as redelivered. */
+  get #withheldMax(): number {
+    const { rate } = this.#queue
+    return rate === undefined ? WITHHELD_MAX : Math.min(rate.burst, WITHHELD_MAX)
   }
 
   /** Implements `QueueMachine.get`. The message is in the `taken` fields of the ready order. */

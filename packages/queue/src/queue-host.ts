@@ -12,6 +12,10 @@ import type { QueueCounts } from './queue-counters.ts'
 /** The callbacks of the state machine. A callback may settle, enqueue or remove a consumer, but must not pump. */
 export interface QueueHost<Request extends ConsumerRequest<CreditSource>> extends EndingHost, ReturnsHost {
   deliver(consumer: QueueConsumer<Request>, index: LogIndex, position: Position, redelivered: boolean): void
+  /** Follows a run of `count` calls of `deliver`. */
+  delivered?(count: number): void
+  /** The most deliveries in one run. If absent, each delivery is a run of its own. */
+  readonly runLengthMax?: number
   /** Reads the priority level of a message that is moved to the back. If absent, no message has a priority. */
   priorityAt?(position: Position): number
   /** Checked after each delivery. While it is true, `pump` interrupts its deliveries. */

@@ -1,6 +1,7 @@
 import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { indexesOf } from '../test-support/test-queue.ts'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
 import { NO_RULES, type QueueRules, retryDelayMs } from './lifecycle/queue-rules.ts'
 import { QueueMachine } from './queue-machine.ts'
@@ -284,7 +285,7 @@ class Pair {
         consumer.sink.credit -= 1
         log.push(`${consumer.sink.id}<${at}${redelivered ? '*' : ''}`)
       },
-      gone: (at: LogIndex, _position: Position, _logged: boolean, ending: string) => log.push(`${at} ${ending}`),
+      gone: (run, ending: string) => log.push(...indexesOf(run).map((at) => `${at} ${ending}`)),
       returned: () => {},
     }
     this.machine = new QueueMachine<Request>({ singleActiveConsumer: false, priorityMax, host })

@@ -1,5 +1,6 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { indexesOf } from '../test-support/test-queue.ts'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
 import { QueueMachine } from './queue-machine.ts'
@@ -35,9 +36,11 @@ function open(singleActiveConsumer = false) {
       consumer.sink.credit -= 1
       delivered.push(`${consumer.sink.name}${index}${redelivered ? '*' : ''}`)
     },
-    gone(index: LogIndex, position: Position, logged: boolean): void {
-      expect(position).toBe(index * 1000)
-      gone.push(`${index}${logged ? '' : '-'}`)
+    gone(run): void {
+      for (const [i, index] of indexesOf(run).entries()) {
+        expect(run.positions[i]).toBe(index * 1000)
+        gone.push(`${index}${run.metas[i] & MESSAGE_LOGGED ? '' : '-'}`)
+      }
     },
   }
   const machine = new QueueMachine<Request>({ host: { ...host, returned: () => {} }, singleActiveConsumer })

@@ -485,7 +485,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /** Empties a deleted queue (see `StoredMessages.clear`). The removed messages need no settle records. */
   clear(readyMax = Number.POSITIVE_INFINITY): boolean {
-    return this.stored.clear(readyMax, (index, at) => this.#host.gone(index, at, false, 'deleted'))
+    return this.stored.clear(readyMax, (index, at) => this.endings.deleted(index, at))
   }
 
   /** Takes all messages out of a closed queue in O(1), so that a late settlement or request cannot change them. */

@@ -2,6 +2,7 @@
 import { assert, type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import type { ConsumerRequest, QueueConsumer, Selector } from '../src/consumers/consumer-groups.ts'
 import { NO_RULES, type QueueRules } from '../src/lifecycle/queue-rules.ts'
+import type { MessageRun } from '../src/messages/message-run.ts'
 import type { OrderOptions } from '../src/order/order-choice.ts'
 import type { MachineOutcome } from '../src/queue-host.ts'
 import { QueueMachine } from '../src/queue-machine.ts'
@@ -37,6 +38,10 @@ export function range(first: number, last: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, offset) => first + offset)
 }
 
+export function indexesOf({ indexes, count }: MessageRun): number[] {
+  return [...indexes.subarray(0, count)]
+}
+
 export function selecting(isMatch: (index: number) => boolean, cost = 0): Selector {
   return { cost, matches: (position) => isMatch(position / 10) }
 }
@@ -49,6 +54,9 @@ export class TestQueue {
   readonly pagedOut = new Set<number>()
   readonly #priorities = new Map<number, number>()
   isSliceUsed = false
+  runLengthMax = 128
+  /** The length of each run that was reported as gone. */
+  readonly goneRuns: number[] = []
 
   constructor(options: Partial<OrderOptions> = {}, rules: Partial<QueueRules> = {}) {
     this.machine = new QueueMachine<Request>({ host: this, contents: this, singleActiveConsumer: false, ...options })
@@ -72,8 +80,9 @@ export class TestQueue {
     sink.received.push(index)
   }
 
-  gone(index: number, _position: number, _isLogged: boolean, ending: string): void {
-    this.ended.push(`${index} ${ending}`)
+  gone(run: MessageRun, ending: string): void {
+    this.goneRuns.push(run.count)
+    for (const index of indexesOf(run)) this.ended.push(`${index} ${ending}`)
   }
 
   returned(): void {}

@@ -269,14 +269,27 @@ export class OpenChannel {
     this.#scope.request(() => this.#consumers.get(queue, noAck, done))
   }
 
-  /** Hot path. `isMultiple` includes all earlier deliveries; with tag 0 it means all. */
-  settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+  /** The most settlements that a protocol should pass to `settle` at once. */
+  get runLengthMax(): number {
+    return this.#scope.scheduler.runLengthMax
+  }
+
+  /**
+   * Hot path. `isMultiple` includes all earlier deliveries; with tag 0 it means all. Without it, `count` stands for that
+   * many settlements with consecutive tags.
+   */
+  settle(tag: number, isMultiple: boolean, outcome: SettleOutcome, count = 1): void {
     const { transaction } = this.#publisher
-    this.#scope.scheduler.beginStep()
-    this.#scope.scheduler.charge(WORK.settlement)
+    const { scheduler } = this.#scope
     try {
-      if (transaction === undefined) this.#deliveries.settle(tag, isMultiple, outcome)
-      else transaction.settle(tag, isMultiple, outcome)
+      for (let done = 0; done < count; ) {
+        let settled = 1
+        scheduler.beginStep()
+        if (transaction === undefined) settled = this.#deliveries.settle(tag + done, isMultiple, outcome, count - done)
+        else transaction.settle(tag + done, isMultiple, outcome)
+        scheduler.charge(settled * WORK.settlement)
+        done += settled
+      }
     } catch (thrown) {
       this.#scope.failed(thrown)
     }

@@ -111,6 +111,9 @@ export class ScriptedQueue {
   estimateNextBytes = () => 0
   deliverNow = () => this.onDeliverNow()
   settle = (index: number, outcome: string) => this.#note(`${outcome} ${index}`)
+  acknowledge = (indexes: Float64Array, count: number) => {
+    for (const index of indexes.subarray(0, count)) this.settle(index, 'ack')
+  }
   takeBack = (indexes: Iterable<number>) => this.#note(`take back ${[...indexes]}`)
   annotate = (index: number, annotations: Buffer) => this.#note(`annotate ${index} ${annotations}`)
   countGotNoAck = () => this.#note('count get')

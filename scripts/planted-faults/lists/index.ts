@@ -19,6 +19,7 @@ import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { BACKPRESSURE_FAULTS } from './publishing/backpressure.ts'
 import { RUN_FAULTS } from './publishing/runs.ts'
+import { DELIVERY_FAULTS } from './queues/deliveries.ts'
 import { DORMANT_FAULTS } from './queues/dormant.ts'
 import { DORMANT_REPLICA_FAULTS } from './queues/dormant-replicas.ts'
 import { EXPIRY_FAULTS } from './queues/expiry.ts'
@@ -73,6 +74,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...MAINTENANCE_FAULTS,
   ...SWITCHOVER_FAULTS,
   ...RATE_FAULTS,
+  ...DELIVERY_FAULTS,
   ...LINK_FAULTS,
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,

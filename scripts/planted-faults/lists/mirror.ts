@@ -402,8 +402,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     name: 'mirror/converted-queue-recovers-settled-messages',
     rules: ['BACKLOG-1'],
     file: 'packages/broker/src/queues/local/pump/machine-host.ts',
-    original: 'logged || messageLog.mayHaveAdded(this.#queue.uid, index)',
-    faulty: 'logged',
+    original: 'isLogged || messageLog.mayHaveAdded(uid, index)',
+    faulty: 'isLogged',
     test: 'packages/broker/src/queues/local/changed-queue.test.ts',
   },
   {

@@ -28,6 +28,7 @@ import {
   secondChannelOpen,
   settlementBits,
   settlementTag,
+  takeAckRun,
   undecodableMethod,
 } from '@warren/codec'
 import type { Cause } from '@warren/kernel'
@@ -96,7 +97,7 @@ export class Channel implements ChannelSink {
   receive(scanner: FrameScanner): void {
     const mustWait = this.#channel.isBusy || !this.#backlog.isEmpty || this.#host.outbox.isFull()
     if (mustWait && this.#state !== 'closing' && !this.#passesBlockedPublishes(scanner)) this.#hold(scanner)
-    else this.#frame(scanner)
+    else this.#frame(scanner, mustWait)
   }
 
   /** ALARM-2. A settlement that would be an error waits, so that it cannot close the channel before the publishes. */
@@ -159,7 +160,8 @@ export class Channel implements ChannelSink {
     this.#drain()
   }
 
-  #frame(scanner: FrameScanner): void {
+  /** `isOvertaking`: the frame passes others that wait, which the frames behind it may not be allowed to do. */
+  #frame(scanner: FrameScanner, isOvertaking = false): void {
     if (this.#state !== 'open') {
       this.#frameWhileClosing(scanner)
       return
@@ -180,7 +182,10 @@ export class Channel implements ChannelSink {
       const isRequeue = (bits & (id === BASIC_REJECT ? REJECT_REQUEUE : NACK_REQUEUE)) !== 0
       const requeue = id === BASIC_REJECT ? 'explicitRequeue' : 'explicitRelease'
       const outcome = id === BASIC_ACK ? 'ack' : isRequeue ? requeue : 'discard'
-      this.#channel.settle(settlementTag(buffer, payloadStart), isMultiple, outcome)
+      const tag = settlementTag(buffer, payloadStart)
+      const mayBeginRun = id === BASIC_ACK && !isMultiple && !isOvertaking
+      const count = mayBeginRun ? takeAckRun(scanner, tag, this.#channel.runLengthMax) : 1
+      this.#channel.settle(tag, isMultiple, outcome, count)
     } else this.#method(scanner)
   }
 

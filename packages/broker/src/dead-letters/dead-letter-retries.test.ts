@@ -14,7 +14,11 @@ import { DeadLetterWriter } from './dead-letter-writer.ts'
 class Source extends PublishingNode {
   /** The indexes of the messages that have left the queue. */
   readonly gone: number[] = []
-  readonly endings = new Endings({ gone: (index) => this.gone.push(index) }, { forget: () => {} } as never, undefined)
+  readonly endings = new Endings(
+    { gone: ({ indexes }) => this.gone.push(indexes[0]) },
+    { forget: () => {} } as never,
+    undefined,
+  )
   /** The turns of the messages that are recorded for the next leader. */
   readonly recorded = new Set<number>()
   readonly notes = {

@@ -158,6 +158,11 @@ export class FrameScanner {
     this.#position = this.#repeatStart
   }
 
+  /** The part of `unreadBytes` that is in `buffer`. It is none after a frame that was split between chunks. */
+  get bytesAhead(): number {
+    return this.buffer === this.#chunk ? this.unreadBytes : 0
+  }
+
   /** Frees the buffer for split frames. Call for idle connections. */
   trim(): void {
     if (this.#spillBytes === 0) this.#spill = NO_BYTES

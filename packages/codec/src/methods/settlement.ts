@@ -1,6 +1,7 @@
 /** Hot path: reads and writes basic.ack, nack and reject in place. Each has a delivery tag and one byte of bits. */
-import { readU64, writeU16, writeU32, writeU64 } from '../bytes/integers.ts'
+import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../bytes/integers.ts'
 import { FRAME_END, FRAME_METHOD } from '../frames/frame.ts'
+import type { FrameScanner } from '../frames/frame-scanner.ts'
 import { BASIC_ACK, BASIC_NACK, BASIC_REJECT } from '../generated/method-ids.ts'
 
 const SETTLEMENT_PAYLOAD_BYTES = 13 // class, method, u64 tag, bits
@@ -26,6 +27,33 @@ export function settlementTag(buffer: Buffer, payloadStart: number): number {
 
 export function settlementBits(buffer: Buffer, payloadStart: number): number {
   return buffer[payloadStart + 12] as number
+}
+
+/**
+ * Hot. The scanner's frame is a basic.ack of the single delivery `tag`. Moves on over the complete frames that directly
+ * follow it and acknowledge the next tags of its channel in the same way. Returns the number of all these frames, which
+ * is at most `max`.
+ */
+export function takeAckRun(scanner: FrameScanner, tag: number, max: number): number {
+  const { buffer, channel } = scanner
+  let count = 1
+  for (; count < max && scanner.bytesAhead >= SETTLEMENT_FRAME_BYTES; count += 1) {
+    if (!isSingleAck(buffer, scanner.payloadEnd + 1, channel, tag + count)) break
+    scanner.next()
+  }
+  return count
+}
+
+function isSingleAck(buffer: Buffer, at: number, channel: number, tag: number): boolean {
+  return (
+    buffer[at] === FRAME_METHOD &&
+    readU16(buffer, at + 1) === channel &&
+    readU32(buffer, at + 3) === SETTLEMENT_PAYLOAD_BYTES &&
+    readU32(buffer, at + 7) === BASIC_ACK &&
+    readU64(buffer, at + 11) === tag &&
+    buffer[at + 19] === 0 &&
+    buffer[at + 20] === FRAME_END
+  )
 }
 
 /** Writes a frame of `SETTLEMENT_FRAME_BYTES` at `at` and returns the end offset. */

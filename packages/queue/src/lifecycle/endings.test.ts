@@ -1,12 +1,13 @@
 import type { LogIndex } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { indexesOf } from '../../test-support/test-queue.ts'
 import { Endings } from './endings.ts'
 import { Returns } from './returns.ts'
 
 test('how often a message has come back is known until its dead letter is safe', () => {
   const told: string[] = []
   const host = {
-    gone: (index: LogIndex) => told.push(`${index} is gone`),
+    gone: (run) => told.push(`${indexesOf(run)} is gone`),
     returned: (index: LogIndex) => told.push(`${index} has come back ${returns.of(index)} times`),
   }
   const returns = new Returns(host)

@@ -2,9 +2,12 @@
  * Removes messages from a queue. A message that must be dead-lettered stays in the `leaving` state until its dead
  * letter is confirmed, so no failure can lose it on the way. Dead letters are published in the order in which the
  * messages ended.
+ *
+ * ENDINGS-1 Between `beginRun` and `endRun`, acknowledged messages are reported to the host together. The host still
+ * learns of all messages in the order in which they left, and of the last one before `endRun` returns.
  */
-import { type LogIndex, NumberRing, type Position } from '@warren/kernel'
-import { MESSAGE_LOGGED } from '../messages/message-meta.ts'
+import { type LogIndex, NumberRing } from '@warren/kernel'
+import { MessageRun } from '../messages/message-run.ts'
 import { MessageTable } from '../messages/message-table.ts'
 import type { GroupOrder } from '../order/group-order.ts'
 import type { ExemptMessages } from './exempt-messages.ts'
@@ -19,10 +22,10 @@ export type DeadEnding = 'rejected' | 'expired' | 'overflow' | 'deliveryLimit'
 
 export interface EndingHost {
   /**
-   * Reports that the message has left for good and its storage can be released. If `logged`, the log needs a settle
-   * record.
+   * Reports that the messages have left for good and their storage can be released. Those with `MESSAGE_LOGGED` need a
+   * settle record. The run is valid during the call only.
    */
-  gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void
+  gone(run: MessageRun, ending: Ending): void
 }
 
 const DEAD_ENDINGS: readonly Ending[] = ['rejected', 'expired', 'overflow', 'deliveryLimit'] satisfies DeadEnding[]
@@ -67,6 +70,9 @@ export class Endings {
   readonly #retries: DeadMessage[] = []
   #restored: RestoredEndings | undefined = undefined
   #lastTurn = 0
+  /** The messages that have left, and that the host has yet to learn of (ENDINGS-1). */
+  #run: MessageRun | undefined = undefined
+  #isInRun = false
   /** The message that `next` selected. */
   nextIndex = 0 as LogIndex
   nextEnding: DeadEnding = 'rejected'
@@ -99,6 +105,22 @@ export class Endings {
     this.table.set(index, position, meta)
     this.#waiting.push(index)
     this.#waitingEndings.push(endingCode)
+  }
+
+  /** Hot. ENDINGS-1 */
+  beginRun(): void {
+    this.#isInRun = true
+  }
+
+  /** Hot. ENDINGS-1 */
+  endRun(): void {
+    this.#isInRun = false
+    this.#reportRun('acknowledged')
+  }
+
+  /** Reports a message of a deleted queue, which needs no settle record. */
+  deleted(index: number, position: number): void {
+    this.#report(index, position, 0, 'deleted')
   }
 
   /** Adds a message that was waiting under an earlier leader. `next` must not be called before `finishRestoring`. */
@@ -221,6 +243,22 @@ export class Endings {
    */
   #gone(index: number, position: number, meta: number, ending: Ending): void {
     this.#returns.forget(index)
-    this.#host.gone(index as LogIndex, position as Position, (meta & MESSAGE_LOGGED) !== 0, ending)
+    this.#report(index, position, meta, ending)
+  }
+
+  #report(index: number, position: number, meta: number, ending: Ending): void {
+    const isAcknowledged = ending === 'acknowledged'
+    if (!isAcknowledged) this.#reportRun('acknowledged') // ENDINGS-1
+    this.#run ??= MessageRun.borrow()
+    this.#run.push(index, position, meta)
+    if (!isAcknowledged || !this.#isInRun || this.#run.isFull) this.#reportRun(ending)
+  }
+
+  #reportRun(ending: Ending): void {
+    const run = this.#run
+    if (run === undefined) return
+    this.#run = undefined
+    this.#host.gone(run, ending)
+    run.release()
   }
 }

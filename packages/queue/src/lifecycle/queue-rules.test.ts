@@ -1,5 +1,6 @@
 import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { indexesOf } from '../../test-support/test-queue.ts'
 import type { QueueConsumer } from '../consumers/consumer-groups.ts'
 import { QueueMachine } from '../queue-machine.ts'
 import type { Ending } from './endings.ts'
@@ -24,8 +25,8 @@ function open(rules: Partial<QueueRules>, priorityMax?: number) {
       consumer.sink.credit -= 1
       log.push(`${index}${redelivered ? '*' : ''}`)
     },
-    gone(index: LogIndex, _position: Position, _logged: boolean, ending: Ending): void {
-      if (ending !== 'acknowledged') log.push(`${index} ${ending}`)
+    gone(run, ending: Ending): void {
+      if (ending !== 'acknowledged') log.push(...indexesOf(run).map((index) => `${index} ${ending}`))
     },
   }
   const machine = new QueueMachine<Request>({

@@ -1,6 +1,7 @@
 import type { LogIndex, Position } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { indexesOf } from '../../test-support/test-queue.ts'
 import { MessageFeed } from '../messages/message-feed.ts'
 import { MESSAGE_LOGGED, messageMeta } from '../messages/message-meta.ts'
 import { MessageTable } from '../messages/message-table.ts'
@@ -21,7 +22,7 @@ function open() {
   const gone: number[] = []
   const host = {
     deliver: (_: unknown, index: number) => delivered.push(index),
-    gone: (index: number) => gone.push(index),
+    gone: (run) => gone.push(...indexesOf(run)),
     returned: () => {},
   }
   const machine = new QueueMachine({ host, singleActiveConsumer: false, priorityMax: 2 })

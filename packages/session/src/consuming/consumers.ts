@@ -80,7 +80,13 @@ export class Consumers implements Holding {
     const { host } = scope
     this.#scope = scope
     this.#abort = abort
-    this.deliveries = new Deliveries(scope.sink.output ?? host.output, host.account, scope.tap, host.counters.ofQuorum)
+    this.deliveries = new Deliveries(
+      scope.sink.output ?? host.output,
+      host.account,
+      scope.tap,
+      host.counters.ofQuorum,
+      scope.scheduler,
+    )
     const prefetch = host.hasChannelRules ? config.defaultConsumerPrefetch : 0
     this.prefetch = config.isDefaultPrefetchGlobal ? 0 : prefetch
     if (config.isDefaultPrefetchGlobal) this.deliveries.limit(prefetch)

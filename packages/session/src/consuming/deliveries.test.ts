@@ -307,7 +307,7 @@ test('the table of sources does not grow when consumers come and go', () => {
 
 describe('lookups by tag', () => {
   function create() {
-    const deliveries = new Deliveries({}, new NodeMemory().open(), {}, undefined)
+    const deliveries = new Deliveries({}, new NodeMemory().open(), {}, undefined, {})
     const queue = { record: { uid: 7, settings: {} }, settle() {}, annotate: () => expect.unreachable() }
     const source = deliveries.addSource(queue, { unacked: 0, creditReturned() {} })
     for (let index = 11; index <= 26; index += 1) deliveries.nextTag(source, index)

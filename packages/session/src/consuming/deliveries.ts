@@ -6,6 +6,9 @@
  * REVOKE-2 Settling a revoked tag is no error and has no effect on its message, which another consumer may hold by then.
  * Only the highest such tag is remembered, so every settled tag below it counts as revoked too.
  * REVOKE-3 A commit fails if it would remove a revoked delivery, and nothing is revoked during a commit.
+ *
+ * ACKRUN-1 Adjacent deliveries of one source on this node are acknowledged as one run, with the same effect as one by
+ * one. A run of single acknowledgements includes only the tags that they name.
  */
 
 import {
@@ -19,7 +22,7 @@ import {
   type SettleOutcome,
 } from '@warren/broker'
 import { contentWithFront } from '@warren/codec'
-import { assert, type LogIndex, MinHeap, present, type QueueUid } from '@warren/kernel'
+import { assert, type LogIndex, MinHeap, present, type QueueUid, type Scheduler } from '@warren/kernel'
 import type { ChannelTap } from '../events/channel-tap.ts'
 import type { DeliveryCounts } from '../node/delivery-counts.ts'
 import { Refusal } from '../node/session-error.ts'
@@ -48,6 +51,9 @@ interface DeliveredId {
   readonly uid: QueueUid
   readonly id: string
 }
+
+type RunLimits = Pick<Scheduler, 'runLengthMax' | 'onRun'>
+
 /** A slot takes 20 bytes in `Unacked`, and as many again in a protocol that has its own table. */
 const SLOT_BYTES = 40
 /** The map entry of a deduplication id, without its text. */
@@ -56,6 +62,8 @@ const ID_BYTES = 128
 const GET_SOURCE_BYTES = 8_192
 /** A channel can always have this many unacknowledged deliveries, whatever others have taken. */
 const UNACKED_ALLOWANCE = 256
+/** The indexes of the run that is being settled. All channels share it, because a queue calls none of them meanwhile. */
+const RUN_INDEXES = new Float64Array(128)
 
 export class Deliveries {
   readonly tap: ChannelTap
@@ -76,6 +84,7 @@ export class Deliveries {
   /** Pays for the table, the remembered ids and the sources of gets. */
   readonly #lease: Lease
   readonly #ofQuorum: DeliveryCounts
+  readonly #runs: RunLimits
   readonly #unacked = new Unacked()
   readonly #sources: (DeliverySource | undefined)[] = []
   /** The empty slots in `#sources`. */
@@ -97,12 +106,13 @@ export class Deliveries {
   /** The source that is woken first. It rotates, so that no queue is always last. */
   #firstWoken = 0
 
-  constructor(output: Backpressure, account: Account, tap: ChannelTap, ofQuorum: DeliveryCounts) {
+  constructor(output: Backpressure, account: Account, tap: ChannelTap, ofQuorum: DeliveryCounts, runs: RunLimits) {
     this.#output = output
     this.#account = account
     this.#lease = account.lease('unacknowledged')
     this.tap = tap
     this.#ofQuorum = ofQuorum
+    this.#runs = runs
   }
 
   /** The prefetch limit for all consumers of the channel together; 0 is no limit. */
@@ -314,28 +324,32 @@ export class Deliveries {
     return tag
   }
 
-  /** Tag 0 with `isMultiple` settles all outstanding deliveries. */
-  settle(tag: number, isMultiple: boolean, outcome: SettleOutcome): void {
+  /**
+   * Hot. Tag 0 with `isMultiple` settles all outstanding deliveries. `count` stands for that many single settlements with
+   * consecutive tags. Returns how many of them were applied, which is at least one.
+   */
+  settle(tag: number, isMultiple: boolean, outcome: SettleOutcome, count = 1): number {
     const unacked = this.#unacked
     if (isRequeue(outcome)) {
       this.#requeue(tag, isMultiple, outcome)
-      return
+      return 1
     }
     if (isMultiple && tag === 0) {
       this.#settleUpTo(unacked.span - 1, outcome)
-      return
+      return 1
     }
     const offset = unacked.find(tag)
     if (offset < 0) {
       this.#settleRevoked(tag, isMultiple, outcome)
-      return
+      return 1
     }
     if (isMultiple) {
       this.#settleUpTo(offset, outcome)
-      return
+      return 1
     }
-    this.#settleAt(offset, outcome)
+    const settled = this.#settleRun(offset, count, false, outcome)
     this.#trim()
+    return settled
   }
 
   /** A stream's messages never change. */
@@ -440,7 +454,7 @@ export class Deliveries {
       return
     }
     this.#sources[unacked.sourceAt(offset)]?.queue.deliverNow()
-    this.#settleAt(unacked.find(last), outcome)
+    this.#settleRun(unacked.find(last), 1, false, outcome)
     this.#trim()
   }
 
@@ -449,39 +463,42 @@ export class Deliveries {
   }
 
   #settleUpTo(last: number, outcome: SettleOutcome): void {
-    for (let offset = 0; offset <= last; offset += 1) {
-      if (this.#unacked.sourceAt(offset) >= 0) this.#settleAt(offset, outcome)
+    for (let offset = 0; offset <= last; ) {
+      const isHole = this.#unacked.sourceAt(offset) < 0
+      offset += isHole ? 1 : this.#settleRun(offset, last - offset + 1, true, outcome)
     }
     this.#trim()
   }
 
-  #settleAt(offset: number, outcome: SettleOutcome): void {
+  /** Hot. Settles the delivery at `offset`, in a run of at most `max` (ACKRUN-1). Returns the length of the run. */
+  #settleRun(offset: number, max: number, isMultiple: boolean, outcome: SettleOutcome): number {
     const unacked = this.#unacked
-    const slot = unacked.sourceAt(offset)
-    const index = unacked.indexAt(offset) as LogIndex // `nextTag` was given a LogIndex.
-    if (this.#ids.size > 0) this.#forgetId(unacked.tagAt(offset))
-    unacked.remove(offset)
-    const source = present(this.#sources[slot], 'an unacknowledged delivery has a source')
-    source.unacked -= 1
+    const source = present(this.#sources[unacked.sourceAt(offset)], 'an unacknowledged delivery has a source')
+    const { queue, consumer } = source
+    const isLocalAck = outcome === 'ack' && queue.kind === 'local'
+    const lengthMax = isLocalAck ? Math.min(max, this.#runs.runLengthMax) : 1
+    const count = unacked.removeRun(offset, lengthMax, !isMultiple, RUN_INDEXES)
+    if (this.#ids.size > 0) for (let i = 0; i < count; i += 1) this.#forgetId(unacked.tagAt(offset + i))
+    source.unacked -= count
     assert(source.unacked >= 0, 'a source never settles more deliveries than it made')
-    const consumer = source.consumer
+    this.#runs.onRun?.('settle', count)
+
     if (outcome === 'ack') {
-      this.acknowledged += 1
-      if (consumer !== undefined) consumer.acknowledged += 1
-      if (source.typeCounts !== undefined) source.typeCounts.acknowledged += 1
-    } else this.#rejectedOrRequeued += 1
-    if (outcome === 'ack' || outcome === 'discard') source.queue.settle(index, outcome)
-    else if (!source.isMoved) {
-      const staysInPlace = isRequeue(outcome) && consumer?.options.keepsOrder === true
-      source.queue.settle(index, staysInPlace ? requeueKindOf(outcome) : outcome)
-    }
+      this.acknowledged += count
+      if (consumer !== undefined) consumer.acknowledged += count
+      if (source.typeCounts !== undefined) source.typeCounts.acknowledged += count
+    } else this.#rejectedOrRequeued += count
+    if (isLocalAck) queue.acknowledge(RUN_INDEXES, count)
+    else settleAtSource(source, RUN_INDEXES[0] as LogIndex, outcome) // `nextTag` was given a LogIndex.
+
     if (consumer !== undefined) {
-      consumer.unacked -= 1
-      this.#consumed -= 1
+      consumer.unacked -= count
+      this.#consumed -= count
       if (source.isRetired && consumer.unacked === 0) this.#releaseCancelled(consumer)
       if (!this.#isBlocked) consumer.creditReturned()
     }
     if (source.isRetired && source.unacked === 0) this.#free(source)
+    return count
   }
 
   #free(source: DeliverySource): void {
@@ -550,6 +567,14 @@ export class Deliveries {
     source.isRetired = true // The slot is freed when the last message is settled.
     this.#lease.grow(GET_SOURCE_BYTES)
     return source
+  }
+}
+
+function settleAtSource({ queue, consumer, isMoved }: DeliverySource, index: LogIndex, outcome: SettleOutcome): void {
+  if (outcome === 'ack' || outcome === 'discard') queue.settle(index, outcome)
+  else if (!isMoved) {
+    const staysInPlace = isRequeue(outcome) && consumer?.options.keepsOrder === true
+    queue.settle(index, staysInPlace ? requeueKindOf(outcome) : outcome)
   }
 }
 

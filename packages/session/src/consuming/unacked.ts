@@ -104,6 +104,31 @@ export class Unacked {
     this.#count -= 1
   }
 
+  /**
+   * Hot. Removes the entry at `offset` and those that directly follow it with the same source, at most `max`. Copies their
+   * indexes to `into`, and returns their number. With `hasDenseTags`, a gap in the tags ends the run too.
+   */
+  removeRun(offset: number, max: number, hasDenseTags: boolean, into: Float64Array): number {
+    const tags = this.#tags
+    const indexes = this.#indexes
+    const sources = this.#sources
+    const mask = tags.length - 1
+    const source = this.sourceAt(offset)
+    const firstTag = this.tagAt(offset)
+    const limit = Math.min(max, this.#span - offset, into.length)
+    assert(source !== HOLE, 'a delivery is settled once')
+
+    let count = 0
+    for (; count < limit; count += 1) {
+      const slot = (this.#head + offset + count) & mask
+      if (sources[slot] !== source || (hasDenseTags && tags[slot] !== firstTag + count)) break
+      into[count] = indexes[slot] as number // Within bounds by the mask.
+      sources[slot] = HOLE
+    }
+    this.#count -= count
+    return count
+  }
+
   /** Drops the holes at the head; call it after the last `remove` of a run. */
   trim(): void {
     if (this.#count === 0) {

@@ -449,6 +449,13 @@ export class MessageLog {
     this.#usage.add(uid, -this.#memory.release(position), -1)
   }
 
+  /** Hot. As `releaseFrom`, for the first `count` of `positions`. */
+  releaseRunFrom(uid: QueueUid, positions: Float64Array, count: number): void {
+    let bytes = 0
+    for (let i = 0; i < count; i += 1) bytes += this.#memory.release(positions[i] as Position) // i < count.
+    this.#usage.add(uid, -bytes, -count)
+  }
+
   /**
    * Reports the recovered messages to `usage`, and from now on every `countFor` and `releaseFrom`.
    * Returns true if more than `queuesMax` recovered queues were left, so that the call must be repeated.

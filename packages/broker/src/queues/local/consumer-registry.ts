@@ -190,6 +190,19 @@ export class ConsumerRegistry implements AwaitingQueue {
     return true
   }
 
+  /** Hot. As `settle` with `ack` for the first `count` of `indexes`, and marks the pump. */
+  acknowledge(indexes: Float64Array, count: number): void {
+    const { endings } = this.#machine
+    let hasSettled = false
+    endings.beginRun()
+    for (let i = 0; i < count; i += 1) {
+      const isSettled = this.settle(indexes[i] as LogIndex, 'ack') // i < count.
+      hasSettled ||= isSettled
+    }
+    endings.endRun()
+    if (hasSettled) this.#pump.markIfBusy()
+  }
+
   /** Keeps a ready or unacknowledged message from being delivered or settled until `unlock`. */
   lock(index: LogIndex): void {
     this.#claimed?.applyIfDeferred(index)

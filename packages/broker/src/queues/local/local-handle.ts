@@ -180,6 +180,11 @@ export class LocalHandle implements QueueOperations {
     this.queue?.settle(index, outcome)
   }
 
+  /** Hot. As `settle` with `ack` for the first `count` of `indexes`. */
+  acknowledge(indexes: Float64Array, count: number): void {
+    this.queue?.consumerRegistry.acknowledge(indexes, count)
+  }
+
   takeBack(indexes: Float64Array): void {
     this.queue?.takeBack(indexes)
   }

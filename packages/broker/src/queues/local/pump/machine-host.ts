@@ -1,5 +1,5 @@
 /**
- * Carries out the queue machine's decisions about single messages: passes a message to its consumer, records a requeue,
+ * Carries out the queue machine's decisions about messages: passes a message to its consumer, records a requeue,
  * and removes a finished message from the log and the mirrors. `QueuePump` decides when the machine runs.
  */
 import { ByteWriter, contentFrontEnd } from '@warren/codec'
@@ -15,7 +15,9 @@ import {
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
 import {
   type Ending,
+  MESSAGE_LOGGED,
   type MessageFeed,
+  type MessageRun,
   type QueueConsumer,
   type QueueCounts,
   type QueueHost,
@@ -129,6 +131,10 @@ export class MachineHost implements QueueHost<LocalRequest> {
     return this.#scheduler.units >= this.#sliceEndUnits
   }
 
+  get runLengthMax(): number {
+    return this.#scheduler.runLengthMax
+  }
+
   /** The deliveries from now on are interrupted after this many units. */
   beginSlice(units: number): void {
     this.#sliceEndUnits = this.#scheduler.units + units
@@ -155,7 +161,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** Hot. */
   deliver(consumer: QueueConsumer<LocalRequest>, index: LogIndex, position: Position, redelivered: boolean): void {
     const { sink } = consumer
-    const content = this.locate(index, position, redelivered, false, redelivered && sink.acceptsFront === true)
+    const content = this.#contentOf(index, position, redelivered, false, redelivered && sink.acceptsFront === true)
     const { located } = this.#dependencies.messageLog
     const { buffer, contentStart, contentEnd, front } = content
     const ttlLeftMs = this.waits.ttlLeftMs(located)
@@ -164,11 +170,14 @@ export class MachineHost implements QueueHost<LocalRequest> {
     sink.deliver(index, redelivered, buffer, contentStart, contentEnd, content === located, ttlLeftMs, front, failures)
   }
 
-  /**
-   * Hot. Counts a delivery, and returns the content as the client receives it, valid until the next call. It has the
-   * header `x-delivery-count` if the queue has counted a requeue, or if `alwaysCounts` is set. As in RabbitMQ 4.2, the
-   * header includes releases.
-   */
+  /** Hot. */
+  delivered(count: number): void {
+    const { counts, time } = this.#dependencies
+    counts.activity.delivered(this.#queue.uid, time.wholeMs)
+    this.#scheduler.onRun?.('deliver', count)
+  }
+
+  /** Counts a delivery by `basic.get`, and returns its content as `#contentOf` does. */
   locate(
     index: LogIndex,
     position: Position,
@@ -176,8 +185,23 @@ export class MachineHost implements QueueHost<LocalRequest> {
     alwaysCounts: boolean,
     acceptsFront: boolean,
   ): ClientContent {
-    const { messageLog, counts, time } = this.#dependencies
-    counts.activity.delivered(this.#queue.uid, time.wholeMs)
+    this.delivered(1)
+    return this.#contentOf(index, position, redelivered, alwaysCounts, acceptsFront)
+  }
+
+  /**
+   * Hot. Ends the message's wait, and returns the content as the client receives it, valid until the next call. It has
+   * the header `x-delivery-count` if the queue has counted a requeue, or if `alwaysCounts` is set. As in RabbitMQ 4.2,
+   * the header includes releases.
+   */
+  #contentOf(
+    index: LogIndex,
+    position: Position,
+    redelivered: boolean,
+    alwaysCounts: boolean,
+    acceptsFront: boolean,
+  ): ClientContent {
+    const { messageLog } = this.#dependencies
     messageLog.locate(position)
     const { located } = messageLog
     const { returns } = this.machine
@@ -199,23 +223,41 @@ export class MachineHost implements QueueHost<LocalRequest> {
   }
 
   /** Hot. */
-  gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void {
+  gone(run: MessageRun, ending: Ending): void {
     const { messageLog, watchEndings, departureListeners } = this.#dependencies
-    for (let i = 0; i < departureListeners.length; i += 1)
-      departureListeners[i]?.(this.#queue, index, position, ending, this.machine.endings.isDeadLettering)
-    if (ending !== 'acknowledged') this.#countEnding(ending)
-    if (this.end === undefined || this.end === 'deleted') {
+    const isWatched = departureListeners.length > 0 || this.traces !== undefined || watchEndings !== undefined
+    if (isWatched) this.#reportToWatchers(run, ending)
+    if (ending !== 'acknowledged') for (let i = 0; i < run.count; i += 1) this.#countEnding(ending)
+    if (this.end === undefined) this.#recordSettled(run)
+    if (this.end !== 'demoted') messageLog.releaseRunFrom(this.#queue.uid, run.positions, run.count)
+    if (this.#hasCountedDeadLetters) this.countDeadLetters()
+  }
+
+  #reportToWatchers({ count, indexes, positions }: MessageRun, ending: Ending): void {
+    const { watchEndings, departureListeners } = this.#dependencies
+    for (let i = 0; i < count; i += 1) {
+      const index = indexes[i] as LogIndex // i < count, as below.
+      const position = positions[i] as Position
+      for (let listener = 0; listener < departureListeners.length; listener += 1)
+        departureListeners[listener]?.(this.#queue, index, position, ending, this.machine.endings.isDeadLettering)
+      if (this.end !== undefined && this.end !== 'deleted') continue
       this.traces?.ended(index, position, ending)
       watchEndings?.(this.#queue, index, position, ending)
     }
-    if (this.end === undefined) {
-      this.#queue.mirrors?.settled(index)
-      if (this.record.standby !== undefined) this.#queue.standby.settled(this.record, index)
-      if (logged || messageLog.mayHaveAdded(this.#queue.uid, index)) this.settled.add(index)
+  }
+
+  /** Hot. Removes the messages from the replicas, the log and the notes. */
+  #recordSettled({ count, indexes, metas }: MessageRun): void {
+    const { messageLog } = this.#dependencies
+    const { uid, record, mirrors } = this.#queue
+    for (let i = 0; i < count; i += 1) {
+      const index = indexes[i] as LogIndex // i < count, as below.
+      const isLogged = ((metas[i] as number) & MESSAGE_LOGGED) !== 0
+      mirrors?.settled(index)
+      if (record.standby !== undefined) this.#queue.standby.settled(record, index)
+      if (isLogged || messageLog.mayHaveAdded(uid, index)) this.settled.add(index)
       this.#annotations.forget(index)
     }
-    if (this.end !== 'demoted') messageLog.releaseFrom(this.#queue.uid, position)
-    if (this.#hasCountedDeadLetters) this.countDeadLetters()
   }
 
   #countEnding(ending: Exclude<Ending, 'acknowledged'>): void {
