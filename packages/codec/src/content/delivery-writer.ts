@@ -148,17 +148,18 @@ function writeFrames(
   contentEnd: number,
 ): number {
   source.copy(target, at, endMarker, contentEnd)
-  const end = at + contentEnd - endMarker
+  const shift = at - endMarker
   const high = prefix[1] as number // A prefix begins with type and channel.
   const low = prefix[2] as number
-  let frame = at + 1
-  repairHeaders(target, frame)
-  while (frame < end) {
-    target[frame + 1] = high
-    target[frame + 2] = low
-    frame += FRAME_OVERHEAD_BYTES + readU32(target, frame + 3)
+  // Only `source` is read, because reading the bytes that were just copied makes the CPU wait for the copy.
+  let frame = endMarker + 1
+  repairHeaders(source, frame, target, shift)
+  while (frame < contentEnd) {
+    target[frame + shift + 1] = high
+    target[frame + shift + 2] = low
+    frame += FRAME_OVERHEAD_BYTES + readU32(source, frame + 3)
   }
-  return end
+  return contentEnd + shift
 }
 
 function copyShort(source: Buffer, start: number, end: number, target: Buffer, at: number): void {

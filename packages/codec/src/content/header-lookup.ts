@@ -32,12 +32,14 @@ export function readFrameHeader(buffer: Buffer, frame: number, name: string): Fi
 
 /**
  * Hot. Makes the headers readable in the caller's own copy of the header frame at `frame`. Older versions accepted
- * malformed tables and arrays in headers, on which the connection of every consumer would fail.
+ * malformed tables and arrays in headers, on which the connection of every consumer would fail. With `copy`, in which
+ * the frame lies `shift` bytes further on, `buffer` is only read.
  */
-export function repairHeaders(buffer: Buffer, frame: number): void {
+export function repairHeaders(buffer: Buffer, frame: number, copy = buffer, shift = 0): void {
   const flagsAt = frame + FRAME_HEAD_BYTES + 12 // The flags follow the class, weight and body size.
   if ((readU16(buffer, flagsAt) & FLAG_HEADERS) === 0) return
-  repairTable(buffer, headersOffset(buffer, flagsAt), frame + FRAME_HEAD_BYTES + readU32(buffer, frame + 3))
+  const frameEnd = frame + FRAME_HEAD_BYTES + readU32(buffer, frame + 3)
+  repairTable(buffer, headersOffset(buffer, flagsAt), frameEnd, copy, shift)
 }
 
 function isNamed(buffer: Buffer, entry: number, name: string): boolean {

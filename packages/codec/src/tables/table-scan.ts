@@ -25,17 +25,21 @@ export function tableEntryEnd(buffer: Buffer, at: number, end: number): number {
  * nested too deeply. `end` is the result of `tableEntryEnd`, and must be within the table.
  */
 export function hasMalformedValue(buffer: Buffer, at: number, end: number): boolean {
-  return !isWellFormed(buffer, entryTag(buffer, at), end, 1)
+  const tag = entryTag(buffer, at)
+  return isContainer(buffer, tag) && !isWellFormed(buffer, tag, end, 1)
 }
 
-/** Hot. Turns each such value of the length-prefixed table at `start` into a byte array, which has the same layout. */
-export function repairTable(buffer: Buffer, start: number, limit: number): void {
+/**
+ * Hot. Turns each such value of the length-prefixed table at `start` into a byte array, which has the same layout. It
+ * changes `copy`, in which the table lies `shift` bytes further on.
+ */
+export function repairTable(buffer: Buffer, start: number, limit: number, copy = buffer, shift = 0): void {
   const end = start + 4 + readU32(buffer, start)
   if (end > limit) return
   for (let at = start + 4; at < end; ) {
-    const next = tableEntryEnd(buffer, at, end)
-    if (next <= end && hasMalformedValue(buffer, at, next)) buffer[entryTag(buffer, at)] = TAG_BINARY
-    at = next
+    const tag = entryTag(buffer, at)
+    at = valueEnd(buffer, tag, end)
+    if (at <= end && isContainer(buffer, tag) && !isWellFormed(buffer, tag, at, 1)) copy[tag + shift] = TAG_BINARY
   }
 }
 
@@ -50,15 +54,19 @@ function valueEnd(buffer: Buffer, tag: number, end: number): number {
   return tag + 1 + (bytes === VALUE_HAS_LENGTH ? 4 + readU32(buffer, tag + 1) : bytes)
 }
 
-/** The value from `tag` to `end` belongs to a table or array at `depth`. */
+function isContainer(buffer: Buffer, tag: number): boolean {
+  const type = buffer[tag]
+  return type === TAG_TABLE || type === TAG_ARRAY
+}
+
+/** The table or array from `tag` to `end` belongs to one at `depth`. */
 function isWellFormed(buffer: Buffer, tag: number, end: number, depth: number): boolean {
   const isTable = buffer[tag] === TAG_TABLE
-  if (!isTable && buffer[tag] !== TAG_ARRAY) return true
   if (depth === TABLE_DEPTH_MAX) return false
   for (let at = tag + 5; at < end; ) {
     const item = isTable ? entryTag(buffer, at) : at
     at = valueEnd(buffer, item, end)
-    if (at > end || !isWellFormed(buffer, item, at, depth + 1)) return false
+    if (at > end || (isContainer(buffer, item) && !isWellFormed(buffer, item, at, depth + 1))) return false
   }
   return true
 }

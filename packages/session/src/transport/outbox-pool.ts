@@ -6,7 +6,7 @@
  * much more. A large body is sent from where it is stored, and is charged once however many connections wait for it.
  */
 
-import type { Account, Lease } from '@warren/broker'
+import type { Account, Lease, Share } from '@warren/broker'
 import type { BufferPool } from '@warren/storage'
 
 /** Fits confirms, heartbeats and a few small deliveries. */
@@ -58,6 +58,7 @@ export class OutboxPool {
   isMemoryNeeded = false
   /** `MemoryGuard` sets it. */
   connectionCount = 0
+  readonly #share: Share
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
   readonly #bulk: Buffer[] = []
@@ -71,17 +72,18 @@ export class OutboxPool {
   constructor(buffers: BufferPool, account: Account) {
     this.buffers = buffers
     this.account = account
+    this.#share = account.node.shares.output
   }
 
   /** The bytes that count towards the pressure. */
   get countedBytes(): number {
-    return this.account.node.shares.output.bytes - this.#exemptBytes
+    return this.#share.bytes - this.#exemptBytes
   }
 
   /** Hot path. */
   get pressure(): OutputPressure {
     const bytes = this.countedBytes
-    const { limitBytes } = this.account.node.shares.output
+    const { limitBytes } = this.#share
     return bytes < limitBytes ? 'none' : bytes < 2 * limitBytes ? 'full' : 'overdrawn'
   }
 
@@ -92,19 +94,19 @@ export class OutboxPool {
 
   /** The unsent bytes up to which a connection gets deliveries in advance. It falls as the share fills (GUARD-7). */
   get aheadBytes(): number {
-    const freeBytes = this.account.node.shares.output.limitBytes - this.countedBytes
+    const freeBytes = this.#share.limitBytes - this.countedBytes
     return Math.max(AHEAD_BYTES_MIN, Math.min(OUTBOX_BYTES_MAX, freeBytes * AHEAD_PART))
   }
 
   /** The part of the free share that every connection could take at once. */
   get equalPartBytes(): number {
-    const freeBytes = this.account.node.shares.output.limitBytes - this.countedBytes
+    const freeBytes = this.#share.limitBytes - this.countedBytes
     return freeBytes / Math.max(CONNECTIONS_MIN, this.connectionCount)
   }
 
   /** Whether a consumer that has nothing to work on may get a large delivery (GUARD-7). */
   get hasIdleReserve(): boolean {
-    return this.countedBytes < this.account.node.shares.output.limitBytes * IDLE_LIMIT_FACTOR
+    return this.countedBytes < this.#share.limitBytes * IDLE_LIMIT_FACTOR
   }
 
   /** Whether `take(OUTPUT_BYTES_BULK)` is allowed. Slow clients can therefore hold only a few such buffers. */
