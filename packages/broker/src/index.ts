@@ -2,6 +2,7 @@ export { type CounterField, countersListedAs, isRequeue, requeueKindOf } from '@
 export type { StreamTracking } from '@warren/storage'
 export type * from './client-facts.ts'
 export { type Commit, type CommitOutcome, type CommitPublish, type Removals, readPublish } from './commits/commit.ts'
+export { ALONE_MAX, type GroupCounts } from './commits/commit-grouper.ts'
 export { CommitServer } from './commits/commit-server.ts'
 export { Committer } from './commits/committer.ts'
 export {

@@ -146,7 +146,12 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     metadata,
     directory,
     dispatcher: directory.dispatcher,
-    committer: new Committer({ directory, metadata, timers }, limits, commits.ask, `${nodeId}.${options.incarnation}`),
+    committer: new Committer(
+      { directory, metadata, clock, timers },
+      limits,
+      commits.ask,
+      `${nodeId}.${options.incarnation}`,
+    ),
     schedule,
     turn,
     account: directory.account,

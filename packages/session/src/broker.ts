@@ -98,6 +98,8 @@ export class Broker {
   readonly decompress: Decompress | undefined
   readonly transactions: NodeTransactions
   readonly commits: CommitServer
+  /** For the simulator's reports. */
+  readonly commitGroups: BrokerContext['committer']['groupCounts']
   /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   /** Whether the memory alarm is raised on this node, and not only on another. The node replaces it. */
@@ -156,6 +158,7 @@ export class Broker {
     this.decompress = context.decompress
     this.transactions = transactions
     this.commits = commits
+    this.commitGroups = context.committer.groupCounts
     this.services = context
     answerSubscriptions(metadata, this.#connections)
     // Listeners are called in the order of their subscription, and the directory subscribes when it opens.

@@ -536,6 +536,7 @@ export class OpenChannel {
   }
 
   #stop(): void {
+    if (this.#deliveries.isCommitting) this.#scope.broker.committer.clientClosing(this.#scope)
     this.#scope.broker.directory.claims.holders.delete(this)
     this.#publisher.close()
     this.#streams?.close()

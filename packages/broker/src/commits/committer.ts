@@ -13,9 +13,11 @@
  * COMMIT-6 A stream whose consumer groups settle messages is a part of the `TwoPhaseCommit`. It cannot store the decision
  * for other parts, so the vhost's commit queue does, unless the commit has a queue that outlives a crash.
  * COMMIT-7 One block and two phases each write all messages in one turn, so a commit with more messages is staged.
+ *
+ * Concurrent two-phase commits on the same queues are made as one (`CommitGrouper`).
  */
 
-import { assertNever, MessageRef, present, type QueueUid, type Timer } from '@warren/kernel'
+import { assertNever, type Clock, MessageRef, present, type QueueUid, type Timer } from '@warren/kernel'
 import {
   isBelowMinimum,
   isExpiryLossless,
@@ -45,6 +47,7 @@ import {
   removedBy,
   rolledBack,
 } from './commit.ts'
+import { CommitGrouper, type GroupCounts } from './commit-grouper.ts'
 import { type CommitPlan, type CommitShape, type CommitSize, planOf } from './commit-plan.ts'
 import type { Ask, CommitDependencies } from './commit-protocol.ts'
 import { StagedCommit, type StagingHost, withCommitQueue } from './staged-commit.ts'
@@ -81,10 +84,16 @@ export class Committer {
   readonly #idPrefix: string
   readonly #message = new MessageRef()
   readonly #stagingHost: StagingHost
+  readonly #grouper: CommitGrouper
   #lastId = 0
 
   /** `idPrefix` is unique to this node and its incarnation. */
-  constructor(dependencies: CommitDependencies, limits: LimitTable, ask: Ask, idPrefix: string) {
+  constructor(
+    dependencies: CommitDependencies & { readonly clock: Clock },
+    limits: LimitTable,
+    ask: Ask,
+    idPrefix: string,
+  ) {
     this.#dependencies = dependencies
     this.#directory = dependencies.directory
     this.#limits = limits
@@ -96,6 +105,22 @@ export class Committer {
       commitRest: (commit, done) => this.commit(commit, done),
       mayRefuse: (record) => this.#mayRefuse(record) || isExpiryLossless(record),
     }
+    this.#grouper = new CommitGrouper({
+      ...dependencies,
+      start: (commit, terms, done) => {
+        // A commit can still be waiting for its group when the application stops.
+        if (this.#directory.isOpen) new TwoPhaseCommit(dependencies, ask, this.#nextId(), commit, done, terms).send()
+      },
+    })
+  }
+
+  get groupCounts(): Readonly<GroupCounts> {
+    return this.#grouper.counts
+  }
+
+  /** Call it before a channel with a commit under way requeues its messages (GROUPED-7). */
+  clientClosing(client: Commit['client']): void {
+    this.#grouper.startWaitingOf(client)
   }
 
   /** Calls `done` once, possibly during this call. After a commit, the caller still settles all its deliveries. */
@@ -117,11 +142,11 @@ export class Committer {
     const plan = planOf(this.#shapeOf(commit, targets, size), this.#dependencies.metadata.current.featureFlags)
     const awaitsStreams = plan.kind !== 'singlePublish' && plan.kind !== 'notAtomic'
     const unsafe = awaitsStreams ? this.#streamsOf(commit, targets).find((record) => isBelowMinimum(record)) : undefined
-    if (unsafe === undefined) this.#carryOut(plan, commit, demands, done)
+    if (unsafe === undefined) this.#carryOut(plan, commit, demands, size, done)
     else done(rolledBack(unsafe, 'unsafe'))
   }
 
-  #carryOut(plan: CommitPlan, commit: Commit, demands: Demands, done: CommitDone): void {
+  #carryOut(plan: CommitPlan, commit: Commit, demands: Demands, size: CommitSize, done: CommitDone): void {
     const dependencies = this.#dependencies
     switch (plan.kind) {
       case 'oneBlock':
@@ -136,9 +161,11 @@ export class Committer {
         new AcknowledgementCommit(dependencies, this.#ask, { id: this.#nextId(), uid, indexes: acks }, done).send()
         break
       }
-      case 'twoPhase':
-        new TwoPhaseCommit(dependencies, this.#ask, this.#nextId(), commit, done).send()
+      case 'twoPhase': {
+        const targets = Array.from(demands.keys(), ({ record }) => record)
+        this.#grouper.add(commit, targets, size, done)
         break
+      }
       case 'twoPhaseInCommitQueue': {
         const { vhost } = present(this.#streamsOf(commit, [])[0], 'COMMIT-6: the commit has a consumer group')
         withCommitQueue(dependencies, vhost, done, ({ uid }) => {

@@ -52,11 +52,21 @@ const INCOMPLETE: CommitOutcome = {
 /** As much as a connection may always use for transactions. */
 const ADMITTED_BYTES_MAX = 65_536
 
+export interface CommitTerms {
+  /** The commit is repeated for this long. */
+  readonly timeoutMs: number
+  /** The commit is made of the commits of several clients (`CommitGrouper`). */
+  readonly isGroup: boolean
+}
+
+export const ALONE: CommitTerms = { timeoutMs: DEADLINE_MS, isGroup: false }
+
 export class TwoPhaseCommit {
   readonly #dependencies: CommitDependencies
   readonly #ask: Ask
   readonly #id: string
   readonly #hasPublishes: boolean
+  readonly #isGroup: boolean
   /** Pays for the texts of the parts, each of which has its own copy of a message. */
   readonly #lease: Lease
   /** Defined if the texts do not fit in the vhost's memory. */
@@ -74,12 +84,13 @@ export class TwoPhaseCommit {
   /** Why the last attempt has not succeeded. */
   #refusal: Omit<Refused, 'kind'> | undefined = undefined
 
-  constructor(dependencies: CommitDependencies, ask: Ask, id: string, commit: Commit, done: CommitDone) {
+  constructor(dependencies: CommitDependencies, ask: Ask, id: string, commit: Commit, done: CommitDone, terms = ALONE) {
     const { current: metadata } = dependencies.metadata
     this.#dependencies = dependencies
     this.#ask = ask
     this.#id = id
     this.#done = done
+    this.#isGroup = terms.isGroup
     this.#splits = splitMark(dependencies.metadata)
     this.#hasPublishes = commit.publishes.some(({ targets }) => targets.length > 0)
 
@@ -100,7 +111,7 @@ export class TwoPhaseCommit {
     if (addsCopies && bytes > ADMITTED_BYTES_MAX) this.#memoryRefusal = this.#lease.growUnlessFull(bytes)
     else this.#lease.resizeAdmitted(bytes)
 
-    this.#deadline = dependencies.timers.after(DEADLINE_MS, () => this.#giveUp())
+    this.#deadline = dependencies.timers.after(terms.timeoutMs, () => this.#giveUp())
   }
 
   send(): void {
@@ -204,6 +215,7 @@ export class TwoPhaseCommit {
     // COMMIT-2. A refusal proves that no earlier attempt was decided, unless that happened on another side of a partition.
     const endsDoubt = answer.kind === 'refused' && !mayHaveSplitSince(this.#splits, metadata)
     this.#isInDoubt = answer.kind === 'unknown' || (wasInDoubt && !endsDoubt)
+    const wasBusy = this.#refusal?.obstacle === 'busy'
     this.#refusal = answer.kind === 'refused' ? answer : { uid: coordinator, obstacle: 'unavailable' }
     const { uid, obstacle } = this.#refusal
 
@@ -213,9 +225,11 @@ export class TwoPhaseCommit {
     const mayBeApplied = obstacle === 'reassigned' && uid === coordinator
     const isDown = metadata.current.queueByUid(uid)?.state === 'down'
     const isDecisionLost = answer.kind === 'deleted' && wasInDoubt
+    // GROUPED-3. A lock that outlasts one repetition is not that of an aborted attempt, and may concern one member only.
+    const blocksGroup = this.#isGroup && obstacle === 'busy' && wasBusy && !this.#isInDoubt
     if (settlesUnstored) this.#end(COMMITTED)
     else if (mayBeApplied) this.#end(REASSIGNED)
-    else if (!TEMPORARY.has(obstacle) || isDown || isDecisionLost) this.#giveUp()
+    else if (!TEMPORARY.has(obstacle) || isDown || isDecisionLost || blocksGroup) this.#giveUp()
     else timers.after(RETRY_MS, () => this.send())
   }
 

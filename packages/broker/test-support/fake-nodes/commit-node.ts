@@ -1,6 +1,7 @@
 /** One node as the commit code sees it. The test decides when a write is safe, and what other nodes answer. */
 
 import {
+  type Clock,
   fail,
   type LogIndex,
   MessageRef,
@@ -264,7 +265,8 @@ export class CommitNode {
     queue: (_vhost: string, name: string) => [...this.queues.values()].find((q) => q.record.name === name)?.record,
     mayBeDeclaredLater: (uid: number) => uid > this.appliedIndex,
   }
-  readonly dependencies = fake<CommitDependencies>({
+  readonly dependencies = fake<CommitDependencies & { clock: Clock }>({
+    clock: this.time,
     timers: this.time,
     metadata: {
       barrier: (done: (error?: object) => void) => this.barriers.push(done),

@@ -17,6 +17,7 @@ function start(table = {}, config = {}) {
   node.take()
   const commits: { publishes: object[]; removals: object[] }[] = []
   const committer = {
+    clientClosing() {},
     outcome: COMMITTED,
     commit({ publishes, removals }, decided) {
       const shown = publishes.map(({ targets, isReplacement }) =>

@@ -14,7 +14,7 @@ const HOPS_MAX = 40
 afterEach(() => vi.restoreAllMocks())
 
 /** A queue is `type node`, with the node that leads it. The workers use node a. */
-async function costOf(source: string | undefined, targets: readonly string[], workerCount = 1) {
+async function open(source: string | undefined, targets: readonly string[], workerCount: number) {
   const cluster = await BrokerCluster.open(['a', 'b', 'c'])
   for (const name of new Set([source ?? [], targets].flat())) {
     const [type, node] = name.split(' ')
@@ -26,22 +26,29 @@ async function costOf(source: string | undefined, targets: readonly string[], wo
   while (workers.length < workerCount) workers.push(await openWorker(cluster, source))
   await cluster.pass(1_000)
 
-  const nextHop = deliverInHops(cluster)
   const completions = vi.spyOn(MemoryDisk.prototype, 'complete')
+  const commit = (worker, deliveryTag: number): void => {
+    if (source !== undefined) worker.send(1, { kind: 'basic.ack', deliveryTag, multiple: false })
+    for (const target of targets) worker.publish(1, target, 'result', PERSISTENT)
+    worker.send(1, COMMIT)
+  }
+  const syncCount = () => completions.mock.calls.filter(([, kind]) => kind === 'sync').length
+  return { cluster, workers, commit, syncCount, nextHop: deliverInHops(cluster) }
+}
+
+async function costOf(source: string | undefined, targets: readonly string[]) {
+  const { cluster, workers, commit, syncCount, nextHop } = await open(source, targets, 1)
+  const [worker] = workers
+  let syncsBefore = 0
   let hops = 0
   for (let deliveryTag = 1; deliveryTag <= WARM_UP + MEASURED; deliveryTag += 1) {
-    if (deliveryTag === WARM_UP + 1) completions.mockClear()
-    for (const worker of workers) {
-      if (source !== undefined) worker.send(1, { kind: 'basic.ack', deliveryTag, multiple: false })
-      for (const target of targets) worker.publish(1, target, 'result', PERSISTENT)
-      worker.send(1, COMMIT)
-    }
+    if (deliveryTag === WARM_UP + 1) syncsBefore = syncCount()
+    commit(worker, deliveryTag)
     await cluster.quiet()
-    for (hops = 0; workers.some(({ received }) => received.length === 0) && hops < HOPS_MAX; hops += 1) await nextHop()
-    for (const worker of workers) expect(await worker.kinds()).toEqual(['tx.commit-ok'])
+    for (hops = 0; worker.received.length === 0 && hops < HOPS_MAX; hops += 1) await nextHop()
+    expect(await worker.kinds()).toEqual(['tx.commit-ok'])
   }
-  const syncs = completions.mock.calls.filter(([, kind]) => kind === 'sync').length
-  return { syncs: syncs / MEASURED, roundTrips: hops / 2 }
+  return { syncs: (syncCount() - syncsBefore) / MEASURED, roundTrips: hops / 2 }
 }
 
 /** The worker holds the messages of all its commits. A stream is consumed in a group. */
@@ -82,6 +89,34 @@ test.each([
   expect(await costOf(source, targets)).toEqual({ syncs, roundTrips })
 })
 
-test('the concurrent commits of eight workers share their syncs', async () => {
-  expect(await costOf('quorum a', ['quorum b'], 8)).toEqual({ syncs: 9.5, roundTrips: 5 })
+test('sixteen workers that commit without a pause need the syncs and round trips of one', async () => {
+  const { cluster, workers, commit, syncCount, nextHop } = await open('quorum a', ['quorum b'], 16)
+  const { commitGroups: counts } = cluster.node().broker
+  const sent = new Map(workers.map((worker) => [worker, 1]))
+  for (const worker of workers) commit(worker, 1)
+  await cluster.quiet()
+
+  /** Returns the hops until that many groups have started. */
+  const runUntil = async (groups: number): Promise<number> => {
+    let hops = 0
+    for (; counts.commitGroups < groups && hops < HOPS_MAX; hops += 1) {
+      await nextHop()
+      for (const worker of workers.filter(({ received }) => received.length > 0)) {
+        expect(await worker.kinds()).toEqual(['tx.commit-ok'])
+        sent.set(worker, sent.get(worker) + 1)
+        commit(worker, sent.get(worker))
+      }
+      await cluster.quiet()
+    }
+    return hops
+  }
+  await runUntil(2)
+  const [syncsBefore, commitsBefore] = [syncCount(), counts.groupedCommits]
+  const hops = await runUntil(3)
+  const cost = {
+    commits: counts.groupedCommits - commitsBefore,
+    syncs: syncCount() - syncsBefore,
+    roundTrips: hops / 2,
+  }
+  expect(cost).toEqual({ commits: 16, syncs: 9, roundTrips: 5 })
 })
