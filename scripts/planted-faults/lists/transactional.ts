@@ -8,6 +8,7 @@ const ACKNOWLEDGEMENT_TEST = 'packages/amqp/src/channel/publishing/committed-ack
 const STAGED_TEST = 'packages/amqp/src/channel/publishing/staged-commit.test.ts'
 const LARGE_TEST = 'packages/amqp/src/channel/publishing/large-commit.test.ts'
 const GROUP_TEST = 'packages/amqp/src/channel/publishing/group-commit.test.ts'
+const CONCURRENT_TEST = 'packages/amqp/src/channel/publishing/concurrent-commits.test.ts'
 const GROUPS = 'packages/streams/src/groups'
 const BACKUP_TEST = 'packages/backup/src/backup.test.ts'
 const COMMITS = 'packages/broker/src/commits'
@@ -149,6 +150,39 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
     'delivers-before-the-sync': ['queue.withholdFrom(queue.nextIndex)', '', 'COMMIT-3', 'DELIVERY-8'],
     'splits-the-block': ['messageLog.beginGroup()', '', 'COMMIT-3'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/commit-grouper.ts`, COMMIT_SIMULATION, {
+    'groups-without-later-acknowledgements': [
+      'all.acks.push(...acks)',
+      'if (all.acks.length === 0) all.acks.push(...acks)',
+    ],
+    'groups-two-removals-of-one-message': ['[...removals].some(isRemoved)', 'false', 'GROUPED-5'],
+    'groups-answer-their-members-early': [
+      'else for (const { done } of members) done(outcome) // GROUPED-8\n    })',
+      "else if (!isGroup) first.done(outcome)\n    })\n    if (isGroup) for (const { done } of members) this.#dependencies.timers.soon(() => done({ kind: 'committed' }))",
+      'GROUPED-8',
+    ],
+  }),
+  ...faultsIn('commits', `${COMMITS}/commit-grouper.ts`, 'test/sim/backup.test.ts', {
+    'groups-are-repeated-beside-a-backup': ["isGroup && outcome.kind === 'rolledBack'", 'isGroup', 'GROUPED-4'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/commit-grouper.ts`, 'test/sim/standby.test.ts', {
+    'groups-lose-a-message-beside-a-standby-site': [
+      'publishes: members.flatMap(',
+      'publishes: members.slice(1).flatMap(',
+    ],
+  }),
+  ...faultsIn('commits', `${COMMITS}/commit-grouper.ts`, CONCURRENT_TEST, {
+    'groups-share-a-rollback': ["isGroup && outcome.kind === 'rolledBack'", 'false', 'GROUPED-3'],
+    'groups-are-repeated-in-doubt': [
+      "const mayRepeat = isGroup && outcome.kind === 'rolledBack' // GROUPED-3, GROUPED-4\n      if (mayRepeat && first.deadlineMs - nowMs >= REPEAT_MS_MIN)",
+      "if (isGroup && outcome.kind !== 'committed')",
+      'GROUPED-4',
+    ],
+    'groups-start-after-a-requeue': ['if (round !== undefined) this.#startWaiting(round)', '', 'GROUPED-7'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/two-phase-commit.ts`, CONCURRENT_TEST, {
+    'groups-wait-for-the-lock-of-a-member': [' || blocksGroup', '', 'GROUPED-3'],
   }),
   ...faultsIn('commits', 'packages/session/src/publishing/transaction.ts', COMMIT_SIMULATION, {
     'acknowledges-a-group-afterwards': ['removals, groups, client', 'removals, client', 'COMMIT-6'],

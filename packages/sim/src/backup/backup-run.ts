@@ -1,6 +1,6 @@
 /**
  * One seed of the backup workload. Whole brokers take a backup while clients publish, messages are dead-lettered and
- * transactions commit. Then the queues are replaced by empty ones, and the backup is restored. Finally some queues are
+ * transactions commit, some of them in groups. Then the queues are replaced by empty ones, and the backup is restored. Finally some queues are
  * restored again under other names. During each step, nodes crash, leaders move and links break, and the operator
  * repeats a command that fails. The rules are in `backup-ledger.ts`.
  */
@@ -13,9 +13,11 @@ import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { CROWD_SIZE, countGroups } from '../commits/group-counts.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
 import { BackupPublisher, readContents } from './backup-clients.ts'
+import { BackupCommitter } from './backup-committer.ts'
 import {
   BackupLedger,
   COPIED_QUEUES,
@@ -31,6 +33,13 @@ const TRAFFIC_MS = 700
 const FAULT_MS = 1_500
 const RECOVERY_MS_MAX = 180_000
 const PUBLISH_GAP_MS_MAX = 40
+const COMMIT_GAP_MS_MAX = 300
+/** The clients of a crowd commit to one of these pairs of queues at the same moment. */
+const COMMIT_TARGETS = [
+  ['classic', 'quorum'],
+  ['mirrored', 'quorum'],
+  ['classic', 'mirrored'],
+]
 const TRANSFER_GAP_MS_MAX = 120
 /** The file is read and written with pauses of up to this length. */
 const FILE_PAUSE_MS_MAX = 25
@@ -63,12 +72,15 @@ export class BackupRun {
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster] = [this.#world, this.#cluster]
+    const groupCounts = countGroups(cluster)
     await this.#form()
     declareTopology(cluster, world)
     await cluster.settle('all nodes know the queues')
     this.#isPublishing = true
     await cluster.pass(TRAFFIC_MS)
+    const groupsBefore = groupCounts().commitGroups
     const records = await this.#underFaults('the backup', (host) => this.#backUp(host))
+    const groupsInBackup = groupCounts().commitGroups - groupsBefore
     const original = await this.#readAll()
     deleteTopology(cluster)
     await cluster.settle('the queues are deleted')
@@ -85,7 +97,15 @@ export class BackupRun {
     }
     this.#ledger.checkCopies(restored, await this.#readAll([COPY_QUEUE, COPY_STREAM]))
     const crashes = cluster.faults.crashes
-    return { seed: world.seed, events: world.ran, ...world.dormancy, ...this.#ledger.counts, crashes }
+    return {
+      seed: world.seed,
+      events: world.ran,
+      ...world.dormancy,
+      ...this.#ledger.counts,
+      ...groupCounts(),
+      groupsInBackup,
+      crashes,
+    }
   }
 
   #form(): Promise<void> {
@@ -96,6 +116,7 @@ export class BackupRun {
         const service = new BackupService({ nodeId, incarnation, metadata, broker, retained, clock, timers })
         this.#hosts.set(nodeId, { sim, service })
         this.#publishOn(sim)
+        this.#commitOn(sim)
       },
       onEnded: ({ id }) => this.#hosts.delete(id),
     })
@@ -107,6 +128,17 @@ export class BackupRun {
       if (!this.#isPublishing) return
       if (publisher?.isClosed !== false) publisher = new BackupPublisher(host, this.#world, this.#ledger)
       else publisher.publishAny()
+    })
+  }
+
+  #commitOn(host: SimBroker): void {
+    let crowd: BackupCommitter[] = []
+    host.repeat(COMMIT_GAP_MS_MAX, () => {
+      if (!this.#isPublishing) return
+      const queues = this.#world.pick(COMMIT_TARGETS) ?? []
+      crowd = crowd.filter(({ isClosed }) => !isClosed)
+      for (const committer of crowd) committer.commitTo(queues)
+      while (crowd.length < CROWD_SIZE) crowd.push(new BackupCommitter(host, this.#world, this.#ledger))
     })
   }
 
@@ -216,7 +248,8 @@ export class BackupRun {
     const queue = waiting && this.#hosts.get(waiting.leader)?.sim.broker.directory.localQueue(waiting.uid)
     const transactions = pending && this.#hosts.get(pending.leader)?.sim.broker.transactions.of(pending.uid)
     const isDrained = queue !== undefined && queue.machine.stored.first() === undefined
-    return isDrained && transactions?.isLoaded === true && transactions.summary.backlog === 0
+    const isCommitting = [...this.#hosts.values()].some(({ sim }) => sim.broker.memory.shares.transaction.bytes > 0)
+    return isDrained && !isCommitting && transactions?.isLoaded === true && transactions.summary.backlog === 0
   }
 
   async #readAll(others: readonly string[] = []): Promise<Contents> {

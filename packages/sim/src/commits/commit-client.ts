@@ -5,6 +5,8 @@
  * - A `batching` worker publishes one result for each delivery and acknowledges it at once, but commits much later. A
  *   leader can therefore change, and deliver the same messages again, within one of its transactions.
  * - A `relaying` worker commits often. Each commit settles up to 30 deliveries, and publishes to other queues than theirs.
+ * - A `crowding` worker commits at the same moment as others. It consumes its first queue, and each commit settles one
+ *   delivery and publishes to all its queues, so that the commits form groups.
  */
 import type { Method } from '@warren/codec'
 import { AmqpClient, type Content } from '../clients/amqp-client.ts'
@@ -18,7 +20,7 @@ export const FROM_FIRST = { 'x-stream-offset': 'first' }
 export const IN_GROUP = { ...FROM_FIRST, 'x-stream-group': 'workers' }
 /** Large enough for a commit to cross the end of a log segment. */
 const BODY_BYTES_MAX = 3_000
-const PREFETCH = { mixing: 2, batching: 8, relaying: 30 } as const
+const PREFETCH = { mixing: 2, batching: 8, relaying: 30, crowding: 2 } as const
 
 export type WorkerStyle = keyof typeof PREFETCH
 
@@ -70,6 +72,7 @@ export class CommitClient {
     if (!this.#isReady) return
     if (this.#options.style === 'mixing') this.#mix()
     if (this.#options.style === 'relaying') this.#relay()
+    if (this.#options.style === 'crowding') this.#crowd()
     const commit = this.#open
     if (commit === undefined) return
 
@@ -95,8 +98,9 @@ export class CommitClient {
     this.#subscribedAtMs = this.#world.nowMs
     this.#client.send(1, { kind: 'channel.open' })
     this.#client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: PREFETCH[style], global: false })
+    const sources = style === 'crowding' ? targets.slice(0, 1) : targets
     for (const queue of QUEUES)
-      if (targets.includes(queue) && this.#world.chance(consumeChance)) this.#client.send(1, consumeMethod(queue))
+      if (sources.includes(queue) && this.#world.chance(consumeChance)) this.#client.send(1, consumeMethod(queue))
     if (targets.some((name) => name.startsWith(GROUPED)) && this.#world.chance(consumeChance))
       this.#client.send(1, consumeMethod(GROUPED, IN_GROUP))
     this.#client.send(1, { kind: 'tx.select' })
@@ -120,6 +124,12 @@ export class CommitClient {
     const isSource = (name: string): boolean => commit.acknowledged.some(({ id }) => id.endsWith(`.${name}`))
     const targets = this.#options.targets.filter((name) => !isSource(name))
     for (let left = 1 + random.below(5); left > 0; left -= 1) this.#publish(commit, targets)
+  }
+
+  #crowd(): void {
+    const commit = this.#begin()
+    for (const [deliveryTag, message] of this.#held.splice(0, 1)) this.#settle(commit, deliveryTag, message)
+    for (const target of this.#options.targets) this.#publish(commit, [target])
   }
 
   #extendBatch(): void {

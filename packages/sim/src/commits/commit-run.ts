@@ -2,7 +2,7 @@
  * One seed of the commit workload: real nodes, whose clients consume and publish in AMQP transactions, also with streams
  * and a consumer group. One queue is often full. Clients and nodes crash, leaders move and links break, and the nodes of
  * a pair are partitioned in the middle of commits. At the end all queues are read, and the group's remaining messages.
- * The rules are in `commit-ledger.ts`.
+ * Each node has a crowd of workers whose commits form groups. The rules are in `commit-ledger.ts`.
  */
 
 import type { QueueName } from '@warren/kernel'
@@ -30,6 +30,7 @@ import {
   TRIO_TARGETS,
   UNREPLICATED,
 } from './commit-plan.ts'
+import { CROWD_SIZE, countGroups } from './group-counts.ts'
 import { StallAndOutage } from './stall-and-outage.ts'
 
 /** The clients connect and commit before the first fault, so that no seed is without commits. */
@@ -38,7 +39,12 @@ const FAULT_MS = 2_000
 /** Includes the two minutes for which a coordinator remembers a commit whose client's node has crashed. */
 const RECOVERY_MS_MAX = 240_000
 /** A batch stays open for longer than a leader transfer or the failover after a crash takes. */
-const COMMIT_GAP_MS_MAX: Readonly<Record<WorkerStyle, number>> = { mixing: 40, batching: 500, relaying: 10 }
+const COMMIT_GAP_MS_MAX: Readonly<Record<WorkerStyle, number>> = {
+  mixing: 40,
+  batching: 500,
+  relaying: 10,
+  crowding: 300,
+}
 const TRANSFER_GAP_MS_MAX = 400
 const WORKERS: readonly WorkerStyle[] = ['mixing', 'mixing', 'batching']
 const TRIO_WORKERS: readonly WorkerStyle[] = ['relaying', 'relaying']
@@ -91,6 +97,7 @@ export class CommitRun {
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { layout, faults }] = [this.#world, this.#cluster, this.plan]
     world.note('plan', this.plan)
+    const groupCounts = countGroups(cluster)
     await cluster.form({ onServing: (host) => this.#onServing(host) }, NODE_COUNTS[layout])
     declareTargets(world, cluster, this.plan)
     await cluster.settle('all nodes know the queues')
@@ -124,6 +131,7 @@ export class CommitRun {
       events: world.ran,
       ...world.dormancy,
       ...this.#ledger.counts,
+      ...groupCounts(),
       crashes,
       stops,
       cuts,
@@ -194,7 +202,34 @@ export class CommitRun {
 
   #onServing(host: SimBroker): void {
     const styles = this.plan.layout === 'trio' ? TRIO_WORKERS : WORKERS
-    if (this.#phase === 'running') for (const style of styles) this.#work(host, style)
+    if (this.#phase !== 'running') return
+    for (const style of styles) this.#work(host, style)
+    this.#workInCrowd(host)
+  }
+
+  /** Until the faults end, the workers of a crowd commit at the same moments on the same two queues. */
+  #workInCrowd(host: SimBroker): void {
+    const world = this.#world
+    const queues = this.plan.layout === 'pair' ? CLASSIC_TARGETS : QUEUES
+    const source = world.pick(queues) ?? ''
+    const targets = [source, world.pick(queues.filter((name) => name !== source)) ?? '']
+    const options = { style: 'crowding', targets, consumeChance: Number(!this.plan.hasOneConsumer) } as const
+    let crowd: CommitClient[] = []
+    const step = (): void => {
+      if (this.#phase !== 'running') {
+        for (const client of crowd) this.#leave(host, client)
+        return
+      }
+
+      crowd = crowd.filter(({ isClosed }) => !isClosed)
+      if (!this.#trioFaults.isWaiting) for (const client of crowd) client.commit()
+      // The crash may meet a commit that waits for its group.
+      const crashing = world.chance(0.2) ? world.pick(crowd) : undefined
+      if (crashing !== undefined) host.timers.after(world.between(0, BURST_MS), () => crashing.crash())
+      while (crowd.length < CROWD_SIZE) crowd.push(new CommitClient(host, world, this.#ledger, options))
+      host.timers.after(world.between(1, COMMIT_GAP_MS_MAX.crowding), step)
+    }
+    step()
   }
 
   /** Runs one worker after another until the faults end. */

@@ -13,6 +13,7 @@ import type { SimBroker } from '../cluster/sim-broker.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { VHOST } from '../combined/queue-plan.ts'
+import { countGroups } from '../commits/group-counts.ts'
 import { LOSS_VHOST } from '../losses/probe-queues.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
@@ -125,6 +126,7 @@ export class StandbyRun {
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger, deliveries, answers, offsets }] = [this.#world, this.#cluster, this.#context]
     world.note('plan', this.plan)
+    const groupCounts = countGroups(cluster)
     await this.#setUp()
     this.#cluster.faults.upgrade.schedule()
     for (const episode of this.plan.episodes) await this.#play(episode)
@@ -148,6 +150,7 @@ export class StandbyRun {
       ...ledger.counts,
       ...deliveries.counts,
       ...answers.counts,
+      ...groupCounts(),
       ...this.#receipts.counts,
       inheritedOffsets: [...offsets.values()].reduce((sum, { counts }) => sum + counts.inheritedOffsets, 0),
       ...this.#faults.counts,

@@ -1,12 +1,14 @@
 /** The applications that use one site during one of its tenures. They connect to any of its nodes that accepts them. */
 import { EMPTY_TABLE } from '@warren/codec'
-import type { QueueName, VhostName } from '@warren/kernel'
+import { present, type QueueName, type VhostName } from '@warren/kernel'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 import { VHOST } from '../../combined/queue-plan.ts'
+import { CROWD_SIZE } from '../../commits/group-counts.ts'
 import type { Root } from '../checks/work-ledger.ts'
 import type { Tenure } from '../scenario/site-history.ts'
 import {
   DEDUPLICATED,
+  drawCrowdRoute,
   drawRoute,
   drawTransientRoute,
   STREAMS,
@@ -54,6 +56,7 @@ export class SiteClients {
     if (activity !== 'audit' && rate === 'low' && world.chance(0.85)) return
     if (activity === 'work' || activity === 'audit') this.#runConsumers(anyHost)
     if (activity === 'work' || activity === 'backlog') this.#publishRoots(anyHost)
+    if (activity === 'work' && world.chance(0.3)) this.#publishForCrowd(anyHost)
     if (activity === 'work' && world.chance(0.03)) this.#declareOrDelete(anyHost())
     this.#mqtt.act(this.#tenure, anyHost())
   }
@@ -64,7 +67,10 @@ export class SiteClients {
     for (const queue of WORK_QUEUES) {
       const consumer = this.#consumers.get(queue)
       // A queue that stays without a consumer for a while falls asleep.
-      const isWanted = isAudit || (queue.consumption !== 'sink' && (rate === 'burst' || world.chance(0.2)))
+      const isWanted =
+        isAudit ||
+        queue.consumption === 'crowd' ||
+        (queue.consumption !== 'sink' && (rate === 'burst' || world.chance(0.2)))
       if (consumer?.isClosed === false) {
         if (!isAudit && world.chance(0.01)) consumer.leave()
       } else if (isWanted) this.#consumers.set(queue, startConsumer(anyHost(), queue, this.#context))
@@ -86,6 +92,14 @@ export class SiteClients {
       const [hop] = root.route
       if (hop !== undefined) this.#publisherFor(hop.queue.vhost, anyHost).publish(root, hop)
     }
+  }
+
+  #publishForCrowd(anyHost: () => SimBroker): void {
+    const { world, ledger } = this.#context
+    const route = drawCrowdRoute(world)
+    const hop = present(route[0], 'a route has a first queue')
+    for (let left = CROWD_SIZE; left > 0; left -= 1)
+      this.#publisherFor(hop.queue.vhost, anyHost).publish(ledger.addRoot(route, true), hop)
   }
 
   #drawRoot(): Root {

@@ -2,6 +2,7 @@
 import type { Stream } from '@warren/broker'
 import type { QueueName } from '@warren/kernel'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
+import { CROWD_SIZE } from '../../commits/group-counts.ts'
 import type { Hop, WorkQueue } from '../scenario/work-plan.ts'
 import type { ClientContext } from './client-context.ts'
 import { type Received, WorkConnection } from './work-connection.ts'
@@ -12,6 +13,8 @@ const POSITION_NAME = 'workers'
 const HOLD_MS = [1, 20, 150, 700]
 const PREFETCH = [3, 10, 30]
 const AUDIT_PREFETCH = 100
+/** The workers of a crowd commit at the multiples of this time. */
+const CROWD_PERIOD_MS = 20
 
 export interface Consumer {
   readonly isClosed: boolean
@@ -21,6 +24,7 @@ export interface Consumer {
 /** Starts the consumer that the queue's `consumption` asks for. */
 export function startConsumer(host: SimBroker, queue: WorkQueue, context: ClientContext): Consumer {
   if (queue.consumption === 'reader') return new OffsetStoringReader(host, queue, context)
+  if (queue.consumption === 'crowd') return startCrowd(host, queue, context)
 
   const { world, ledger } = context
   const isTransactional = queue.consumption !== 'sink' && queue.consumption !== 'rejecter' && world.chance(0.35)
@@ -37,6 +41,26 @@ export function startConsumer(host: SimBroker, queue: WorkQueue, context: Client
   const table = queue.consumption === 'group' ? { 'x-stream-group': POSITION_NAME, 'x-stream-offset': 'first' } : {}
   consumeSlowly(connection, queue, table, context, process)
   return connection
+}
+
+/** Each worker holds one message at a time, so that a burst is spread over all of them. */
+function startCrowd(host: SimBroker, queue: WorkQueue, context: ClientContext): Consumer {
+  const connections = Array.from({ length: CROWD_SIZE }, () => {
+    const connection = new WorkConnection(host, queue.vhost, 'transactions', context)
+    connection.consume(queue, 1, {}, (received) => {
+      const holdMs = CROWD_PERIOD_MS - (context.world.nowMs % CROWD_PERIOD_MS)
+      host.timers.after(holdMs, () => connection.isClosed || connection.commit(received, nextHop(received, context)))
+    })
+    return connection
+  })
+  return {
+    get isClosed() {
+      return connections.every(({ isClosed }) => isClosed)
+    },
+    leave: () => {
+      for (const connection of connections) connection.leave()
+    },
+  }
 }
 
 /** Reads a stream from `offset` on without delay, so that the checks learn the offsets of all committed messages. */

@@ -14,9 +14,9 @@ const DELAY_MS_MAX = 600
 /**
  * How a queue is consumed. A `worker` publishes a result and acknowledges. A `rejecter` has the broker dead-letter the
  * message instead. A stream is read by a consumer `group`, or by a `reader` that stores its own offset. A `sink` holds
- * final results, and is consumed only by an audit.
+ * final results, and is consumed only by an audit. A `crowd` is several workers whose commits form groups.
  */
-export type Consumption = 'worker' | 'rejecter' | 'group' | 'reader' | 'sink'
+export type Consumption = 'worker' | 'rejecter' | 'group' | 'reader' | 'sink' | 'crowd'
 
 export interface WorkQueue {
   readonly vhost: VhostName
@@ -49,7 +49,8 @@ const CLASSIC_SINKS = [queue('results', 'sink'), queue('mirrored-results', 'sink
 const SINKS = [...CLASSIC_SINKS, queue('quorum-results', 'sink', QUORUM)]
 const OTHER_STEP = queue('other-inbox', 'worker', {}, OTHER_VHOST)
 const OTHER_SINK = queue('other-results', 'sink', {}, OTHER_VHOST)
-export const WORK_QUEUES = [...STEPS, DEAD_LETTERS, ...SINKS, OTHER_STEP, OTHER_SINK]
+const CROWDED = queue('mirrored-crowded', 'crowd')
+export const WORK_QUEUES = [...STEPS, CROWDED, DEAD_LETTERS, ...SINKS, OTHER_STEP, OTHER_SINK]
 /** The queue of the persistent MQTT session, which the broker declares. */
 export const MQTT_SESSION = queue('mqtt-session', 'sink')
 
@@ -75,6 +76,11 @@ export function drawRoute(world: World): Route {
     const hop = { queue: each, delayMs: isDelayed ? 1 + world.random.below(DELAY_MS_MAX) : undefined }
     return each === REJECTED ? [hop, { queue: DEAD_LETTERS }] : [hop]
   })
+}
+
+/** Commits form a group only if they have the same queues, so all roots of a burst take this route. */
+export function drawCrowdRoute(world: World): Route {
+  return [{ queue: CROWDED }, { queue: world.pick(SINKS) ?? OTHER_SINK }]
 }
 
 /** A route for a transient message, which stays in its queue until an audit. */
