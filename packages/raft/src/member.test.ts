@@ -80,7 +80,7 @@ test.each([
   expect(server.node.role).toBe(role)
 })
 
-test.each(['c', 'bc'])('a server whose demotion is uncommitted needs all votes of %s', (ids) => {
+test.each(['c', 'bc'])('a server whose change to a learner is uncommitted needs all votes of %s', (ids) => {
   const server = new SingleServer({ entries: [entryAt(1, 1, membersOf(ids, 'a'))] })
   server.node.campaign()
   server.receive('requestVoteReply', { term: 3, preVote: true, granted: true })

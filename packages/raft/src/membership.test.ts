@@ -111,10 +111,10 @@ test('a leader that removes itself leads until that is committed and is not coun
   expect(group.node('b').commitIndex).toBe(2)
 })
 
-test('a leader that crashed with its own demotion in no other log is elected once more', () => {
+test('a leader that crashed with its own change to a learner in no other log is elected once more', () => {
   const group = elected(['a', 'b'])
   group.isolate('a')
-  change(group, 'a', 'demoteVoter', 'a')
+  change(group, 'a', 'makeLearner', 'a')
   group.deliverAll()
   group.crash('a')
   group.heal()
@@ -185,7 +185,7 @@ test('a memory-only learner that restarted is brought up again', () => {
 test('the last voter stays', () => {
   const alone = { voters: ['a'], learners: ['b'] }
   expect(changeConfiguration(alone, { kind: 'remove', peer: 'a' })).toMatchObject({ error: { kind: 'lastVoter' } })
-  expect(changeConfiguration(alone, { kind: 'demoteVoter', peer: 'a' })).toMatchObject({ error: { kind: 'lastVoter' } })
+  expect(changeConfiguration(alone, { kind: 'makeLearner', peer: 'a' })).toMatchObject({ error: { kind: 'lastVoter' } })
 })
 
 test('a server that is to join follows and does nothing else', () => {

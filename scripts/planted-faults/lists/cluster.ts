@@ -395,11 +395,11 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/server/src/lifecycle/fence.test.ts',
   },
   ...['forget-running', 'away-voters'].map((file) => ({
-    name: `cluster/removal-demotes-a-starting-voter/${file}`,
+    name: `cluster/removal-drops-a-starting-voter/${file}`,
     file: 'packages/cluster/src/membership/membership-coordinator.ts',
     original: "this.#host.staysWithout(id))) return 'again'",
     faulty: `this.#host.staysWithout(id))) {
-      this.#host.changeVoters({ kind: 'demoteVoter', peer: demotionsBeforeStop(node.configuration, id, this.#host.runs)[0] })
+      this.#host.changeVoters({ kind: 'makeLearner', peer: votersToDropBeforeStop(node.configuration, id, this.#host.runs)[0] })
       return 'again'
     }`,
     test: `packages/cluster/src/membership/${file}.test.ts`,

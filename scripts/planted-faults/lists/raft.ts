@@ -109,7 +109,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
     test: 'packages/raft/src/raft-node.test.ts',
   },
   {
-    name: 'raft/demoted-leader-never-campaigns-again',
+    name: 'raft/leader-made-a-learner-never-campaigns-again',
     file: 'packages/raft/src/state/entry-log.ts',
     original: 'if (placed.index <= this.#commitIndex) return false',
     faulty: 'return false',

@@ -1,5 +1,5 @@
 /**
- * Performs a planned stop without disrupting the cluster: transfers the Raft leadership, has voters demoted if the rest
+ * Performs a planned stop without disrupting the cluster: transfers the Raft leadership, has voters made learners if the rest
  * would be no majority, and proposes nodeDown for this node. Each step has a deadline. If a step fails, the other nodes
  * fall back on failure detection.
  */

@@ -174,7 +174,7 @@ describe('the voters', () => {
       [voters('ab', 'c'), STOPPED, { facts: { stopping: ['c'] } }],
       { kind: 'promoteVoter', peer: 'c', isStopped: true },
     ],
-    ['no longer a voter', [SWITCHED_OVER], { kind: 'demoteVoter', peer: 'c' }],
+    ['no longer a voter', [SWITCHED_OVER], { kind: 'makeLearner', peer: 'c' }],
   ]
 
   test.each(CHANGES)('change with the log line "%s"', (text, changes, expected) => {

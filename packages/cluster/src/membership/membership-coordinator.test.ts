@@ -125,13 +125,13 @@ test.each([
 test.each([
   ['stopping', 'done', STOPPING],
   ['rejoining', 'come', REJOIN],
-])('a %s voter gets the answer %s only when its demotion is committed', (_, kind, type) => {
+])('a %s voter gets the answer %s only when it is a learner in the committed configuration', (_, kind, type) => {
   const { node, tick } = coordinating(voters('ac'), BUSY)
   const responses = node.receive(type, { id: 'c', incarnation: 1 })
   node.facts.acceptsChanges = true
   tick()
-  expect(node.voterChanges).toEqual([{ kind: 'demoteVoter', peer: 'c' }])
-  expect(node.log.matching('demoted')).toHaveLength(1)
+  expect(node.voterChanges).toEqual([{ kind: 'makeLearner', peer: 'c' }])
+  expect(node.log.matching('made a learner')).toHaveLength(1)
 
   node.set(voters('a', 'c'), UNCOMMITTED)
   tick()

@@ -50,9 +50,9 @@ import {
   checkLeave,
   checkNodeGroup,
   checkSite,
-  demotionsBeforeStop,
   hasQuorumWithout,
   lastCopyText,
+  votersToDropBeforeStop,
 } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
@@ -240,7 +240,7 @@ export class MembershipCoordinator {
       if (running !== undefined)
         return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal: { kind: 'running', node: running } })
       // The node to remove is stopped, for a reset too. Without a running majority, the quorum depends on a voter that
-      // is still starting, so the removal waits for that voter and must not demote it.
+      // is still starting, so the removal waits for that voter and must not make it a learner.
       if (!hasQuorumWithout(node.configuration, id, this.#host.staysWithout(id))) return 'again'
       const [next = id] = leavers
       const isAppended = this.#host.proposeConfiguration(
@@ -273,22 +273,22 @@ export class MembershipCoordinator {
     return [...metadata.members()].some((member) => canReach(member.id) && reachableFrom(member.id).includes(id))
   }
 
-  /** The stopping node waits for the response, so that its vote still counts for the demotions. */
+  /** The stopping node waits for the response, so that its vote still counts for the changes of the voters. */
   #stopping({ id: leaver, incarnation }: StoppingQuestion, answer: Answer): void {
     this.#leavers.set(leaver, incarnation)
     this.#enqueue(answer, () => {
       const { node } = this.#host
       if (node.commitIndex < node.configurationIndex) return 'again'
-      const [next] = demotionsBeforeStop(node.configuration, leaver, this.#host.staysWithout(leaver))
+      const [next] = votersToDropBeforeStop(node.configuration, leaver, this.#host.staysWithout(leaver))
       if (next === undefined) return this.#reply<StoppingAnswer>(answer, { kind: 'done' })
-      if (this.#host.changeVoters({ kind: 'demoteVoter', peer: next })) {
-        this.#host.log.info('voter demoted for a planned stop', { voter: next, stopping: leaver })
+      if (this.#host.changeVoters({ kind: 'makeLearner', peer: next })) {
+        this.#host.log.info('voter made a learner for a planned stop', { voter: next, stopping: leaver })
       }
       return 'again'
     })
   }
 
-  /** Readmits a member from another lineage. It may discard its log and its votes, so it must be demoted first. */
+  /** Readmits a member from another lineage. It may discard its log and its votes, so it must become a learner first. */
   #rejoin(question: RejoinQuestion, answer: Answer): void {
     const { id, lineage = FOUNDING_LINEAGE, position } = question
     let recording: 'notBegun' | 'pending' | 'ended' = 'notBegun'
@@ -319,7 +319,7 @@ export class MembershipCoordinator {
       if (!node.configuration.voters.includes(id)) {
         return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo(), ...history, keepsLog })
       }
-      if (this.#host.changeVoters({ kind: 'demoteVoter', peer: id })) log.info('rejoining voter demoted', { id })
+      if (this.#host.changeVoters({ kind: 'makeLearner', peer: id })) log.info('rejoining voter made a learner', { id })
       return 'again'
     })
   }

@@ -6,9 +6,9 @@ import { allFlagsExcept, declareQueue, nodeDown } from '../../../model/src/metad
 import {
   checkJoin,
   checkLeave,
-  demotionsBeforeStop,
   hasQuorumWithout,
   lastCopyText,
+  votersToDropBeforeStop,
   voterToRestore,
 } from './membership-rules.ts'
 
@@ -69,13 +69,13 @@ test.each([
   ['a learner costs no majority', { voters: ['a', 'b'], learners: ['r'] }, 'r', ['a', 'r'], []],
   ['the third of five', { voters: ['a', 'b', 'c', 'd', 'e'], learners: [] }, 'c', ['a', 'b', 'c'], ['d', 'e']],
 ])('planned stop, %s', (_name, configuration, leaver, runs, expected) => {
-  expect(demotionsBeforeStop(configuration, leaver as NodeId, running(...runs))).toEqual(expected)
+  expect(votersToDropBeforeStop(configuration, leaver as NodeId, running(...runs))).toEqual(expected)
 })
 
 test.each([
   ['where the voters are even', ['a', 'b'], 'c'],
   ['not where one more would have to run', ['a', 'b', 'd'], undefined],
-])('who was demoted for its stop votes again: %s', (_name, voters, expected) => {
+])('a node that became a learner for its stop votes again: %s', (_name, voters, expected) => {
   const members = [member('a', 'disc'), member('b', 'disc'), member('c', 'disc', false), member('d', 'disc')]
   const configuration = { voters, learners: ['c'] }
   expect(voterToRestore(configuration, members, () => false)).toBe(expected)

@@ -97,7 +97,7 @@ export function hasQuorumWithout(
 }
 
 /**
- * Returns a stopped disc node that was demoted for its stop and can be a voter again. With an even number of voters,
+ * Returns a stopped disc node that became a learner for its stop and can be a voter again. With an even number of voters,
  * one more does not raise the quorum, and once it is back the cluster tolerates one more failure. Returns undefined
  * while a running member is about to stop.
  */
@@ -117,11 +117,11 @@ export function voterToRestore(
 }
 
 /**
- * Returns the voters to demote, in order, so that the nodes still running after a planned stop of `leaver` are a
- * majority. The last disc node to stop can then work alone, and must start first. Demotes no more than necessary,
+ * Returns the voters to make learners, in order, so that the nodes still running after a planned stop of `leaver` are a
+ * majority. The last disc node to stop can then work alone, and must start first. Returns no more than necessary,
  * because more voters tolerate more failures.
  */
-export function demotionsBeforeStop(
+export function votersToDropBeforeStop(
   configuration: Configuration,
   leaver: NodeId,
   runs: (node: NodeId) => boolean,
@@ -130,14 +130,14 @@ export function demotionsBeforeStop(
   // Stopping a learner does not affect the majority, and the last running voter keeps its vote.
   if (staying.length === 0 || !configuration.voters.includes(leaver)) return []
   const gone = configuration.voters.filter((voter) => voter !== leaver && !runs(voter as NodeId))
-  const demotions: NodeId[] = []
+  const dropped: NodeId[] = []
   let voters = configuration.voters.length
   for (const voter of [...gone, leaver]) {
     if (staying.length > voters / 2) break
-    demotions.push(voter as NodeId)
+    dropped.push(voter as NodeId)
     voters -= 1
   }
-  return demotions
+  return dropped
 }
 
 /** RESORT-7, for `reset`. The stopped node's own metadata does not show the queues that have gone down since. */

@@ -5,7 +5,7 @@
  * whose members then join the winner one by one. A node that has no leader and cannot elect one joins any side that has
  * a leader.
  *
- * To join, a node has the winner's leader demote it, because it is about to lose its log and its votes. It then
+ * To join, a node has the winner's leader make it a learner, because it is about to lose its log and its votes. It then
  * discards its Raft state and restarts; queue contents are kept. A node that has only fallen behind keeps its log and
  * continues (LINEAGE-2 in membership/follow-lineage.ts).
  *

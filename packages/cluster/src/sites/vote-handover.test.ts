@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { voterToDemote } from './vote-handover.ts'
+import { voterToDrop } from './vote-handover.ts'
 
 /** The old voters are o, p and q. */
 test.each([
@@ -8,7 +8,7 @@ test.each([
   ['on', 'n', 'o'],
   ['onm', 'on', undefined],
   ['opnm', 'opn', 'o'],
-])('VOTES-1: of the voters %s, with %s usable, %s is demoted', (voters, usable, expected) => {
+])('VOTES-1: of the voters %s, with %s usable, %s becomes a learner', (voters, usable, expected) => {
   const old = [...voters].filter((id) => 'opq'.includes(id))
-  expect(voterToDemote([...voters], old, (id) => usable.includes(id))).toBe(expected)
+  expect(voterToDrop([...voters], old, (id) => usable.includes(id))).toBe(expected)
 })

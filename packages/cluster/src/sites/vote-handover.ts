@@ -1,10 +1,10 @@
 /**
  * Moves the Raft votes to the new primary site after a switchover, which leaves them with standby members. The leader
  * promotes each disc node of the new site as it starts, like any other (membership/leader-duties.ts). It then transfers
- * the leadership to one of them, which demotes the old voters. Every step follows from the log and the metadata, so the
+ * the leadership to one of them, which makes the old voters learners. Every step follows from the log and the metadata, so the
  * next leader continues after a crash.
  *
- * VOTES-1 A standby voter is demoted only while a majority of the remaining voters is reachable.
+ * VOTES-1 A standby voter becomes a learner only while a majority of the remaining voters is reachable.
  * VOTES-2 While a standby member votes, the group gains no voter that is stopped, and no node starts a lineage by itself.
  * The old voters restart at different times, which would look like a partition.
  * VOTES-3 Raft changes one voter at a time, so a single voter cannot hand over without a phase of two, which tolerates no
@@ -29,7 +29,7 @@ export class VoteHandover {
     const { node, self, isStandby } = this.#host
     if (node.commitIndex < node.configurationIndex) return
     if (isStandby(self.id)) this.#transferLeadership()
-    else this.#demote()
+    else this.#dropVoter()
   }
 
   #transferLeadership(): void {
@@ -43,17 +43,17 @@ export class VoteHandover {
     this.#host.wake()
   }
 
-  #demote(): void {
+  #dropVoter(): void {
     const { node, self, log, metadata, canReach, isStoreBehind } = this.#host
     const isUsable = (id: NodeId): boolean => (id === self.id || canReach(id)) && !isStoreBehind(id)
-    const peer = voterToDemote(node.configuration.voters as readonly NodeId[], this.#host.standbyVoters(), isUsable)
-    if (peer === undefined || !this.#host.changeVoters({ kind: 'demoteVoter', peer })) return
+    const peer = voterToDrop(node.configuration.voters as readonly NodeId[], this.#host.standbyVoters(), isUsable)
+    if (peer === undefined || !this.#host.changeVoters({ kind: 'makeLearner', peer })) return
     log.info('switchover: standby node is no longer a voter', { node: metadata.member(peer)?.name })
   }
 }
 
-/** VOTES-1. An unusable voter goes first, because its demotion costs the majority nothing. */
-export function voterToDemote(
+/** VOTES-1. An unusable voter goes first, because its loss costs the majority nothing. */
+export function voterToDrop(
   voters: readonly NodeId[],
   standbyVoters: readonly NodeId[],
   isUsable: (node: NodeId) => boolean,

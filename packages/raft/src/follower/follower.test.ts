@@ -18,7 +18,7 @@ test.each([
   ['one of three voters', 4, 'abc', entryAt(4)],
   ['one of four voters', 0, 'abcd', entryAt(4)],
   ['a learner', 0, 'bc', entryAt(4)],
-  ['the follower of a demoted leader', 0, 'ac', entryAt(4)],
+  ['the follower of a leader that is now a learner', 0, 'ac', entryAt(4)],
   ['a voter with an entry of an earlier term', 0, 'abc', entryAt(4, 1)],
   ['a voter whose group grows to four', 0, 'abc', entryAt(4, 2, membersOf('abcd'))],
   ['a voter whose group shrinks to three', 0, 'abcd', entryAt(4, 2, membersOf('abc'))],

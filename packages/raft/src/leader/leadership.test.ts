@@ -80,9 +80,9 @@ test.each([
   expect(server.node.role).toBe(role)
 })
 
-test('a leader that is being demoted does not count itself in the quorum check', () => {
+test('a leader that is becoming a learner does not count itself in the quorum check', () => {
   const server = SingleServer.leader()
-  server.node.proposeConfiguration({ kind: 'demoteVoter', peer: 'a' }, NO_DATA)
+  server.node.proposeConfiguration({ kind: 'makeLearner', peer: 'a' }, NO_DATA)
   server.tick(10)
   server.receive('heartbeatReply')
   server.tick(10)

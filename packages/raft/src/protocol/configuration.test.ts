@@ -6,7 +6,7 @@ test.each([
   ['addLearner', 'voter', 'alreadyMember'],
   ['addLearner', 'learner', 'alreadyMember'],
   ['promoteVoter', 'voter', 'alreadyVoter'],
-  ['demoteVoter', 'learner', 'notVoter'],
+  ['makeLearner', 'learner', 'notVoter'],
 ])('%s for a %s fails as %s', (kind, peer, error) => {
   expect(changeConfiguration({ voters: ['voter'], learners: ['learner'] }, { kind, peer })).toEqual(
     fail({ kind: error, peer }),

@@ -14,7 +14,7 @@ export type ConfigurationChange =
   | { readonly kind: 'addLearner'; readonly peer: PeerId }
   /** `isStopped` skips the catch-up check, for a stopped peer when the running voters remain a majority. */
   | { readonly kind: 'promoteVoter'; readonly peer: PeerId; readonly isStopped?: boolean }
-  | { readonly kind: 'demoteVoter'; readonly peer: PeerId }
+  | { readonly kind: 'makeLearner'; readonly peer: PeerId }
   | { readonly kind: 'remove'; readonly peer: PeerId }
 
 /** The reasons why a change does not apply to the current configuration. */
@@ -53,7 +53,7 @@ export function changeConfiguration(
     case 'promoteVoter':
       if (votes) return fail({ kind: 'alreadyVoter', peer })
       return ok({ voters: [...voters, peer], learners: without(learners, peer) })
-    case 'demoteVoter':
+    case 'makeLearner':
       if (!votes) return fail({ kind: 'notVoter', peer })
       return ok({ voters: without(voters, peer), learners: [...learners, peer] })
     case 'remove':

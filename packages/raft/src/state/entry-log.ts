@@ -96,7 +96,7 @@ export class EntryLog {
   }
 
   /**
-   * Whether `peer` is a voter in the committed configuration or a later one. A leader that appended its own demotion
+   * Whether `peer` is a voter in the committed configuration or a later one. A leader that made itself a learner
    * and crashed may be the only server with that entry. Unless it campaigns again, no leader can be elected
    * (dissertation §4.2.2).
    */

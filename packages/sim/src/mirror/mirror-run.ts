@@ -267,7 +267,7 @@ export class MirrorRun {
   #breakOne(): void {
     const node = this.#world.pick([...this.#nodes.values()])
     if (node === undefined || this.#metadata.committed.member(node.id) === undefined) return
-    // A majority must survive. The voters change: a joining node is not one yet, and a planned stop demotes some.
+    // A majority must survive. The voters change: a joining node is not one yet, and a planned stop makes some learners.
     const known = [...this.#nodes.values()].flatMap(({ service }) => service?.status() ?? [])
     const isCurrent = known.some(({ appliedIndex }) => appliedIndex >= this.#metadata.committed.appliedIndex)
     if (!isCurrent || known.some(({ voters }) => voters.length < 3)) return

@@ -204,7 +204,7 @@ export class RaftRun implements RaftServerHost {
     return true
   }
 
-  /** An operator who adds, promotes, demotes and removes servers. */
+  /** An operator who adds and removes servers, and makes them voters or learners. */
   #changeMembers(pauseMsMax: number): void {
     this.#world.schedule(this.#world.between(10, pauseMsMax), () => {
       if (!this.#isFaulty) return
@@ -229,7 +229,7 @@ export class RaftRun implements RaftServerHost {
     } else {
       const peer = this.#world.pick(roll < 0.85 ? voters : [...voters, ...learners])
       if (peer === undefined) return
-      const kind = roll < 0.85 ? 'demoteVoter' : 'remove'
+      const kind = roll < 0.85 ? 'makeLearner' : 'remove'
       leader.call((node) => node.proposeConfiguration({ kind, peer }, context))
     }
   }

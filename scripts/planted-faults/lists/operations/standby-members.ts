@@ -37,7 +37,7 @@ export const STANDBY_MEMBER_FAULTS: readonly PlantedFault[] = [
     test: NODES,
   },
   {
-    name: 'standby-member/demotes-without-a-majority',
+    name: 'standby-member/drops-a-voter-without-a-majority',
     rules: ['VOTES-1'],
     file: 'packages/cluster/src/sites/vote-handover.ts',
     original: 'remaining.filter(isUsable).length * 2 > remaining.length',
